@@ -2,16 +2,12 @@
 /* daemon.c - what both daemons do besides running their engine. */
 #include "app/daemon.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/admin.h"
+#include "app/daemon_service.h"
 #include "base/build_info.h"
 #include "base/reason.h"
 #include "config/options.h"
@@ -21,101 +17,6 @@
 
 /* For what is left of the log at the end, when nobody reads it. */
 #define LOG_END_NS SEC_NS
-
-/*
- * ---- As a systemd service: the journal, and reloads that report their outcome ----
- *
- * A signal has no answer, and the admin interface may be off or need a token. So the daemon writes the outcome of each
- * reload to $RUNTIME_DIRECTORY/reload, where `--reload PID` waits for it. The file has one line: when the reload began
- * (monotonic ns), its outcome, and the reason.
- */
-
-#define WAIT_MAX_NS (600 * SEC_NS)
-#define POLL_MS     20
-
-/* Whether standard error leads to the journal. */
-static bool
-has_journal(void)
-{
-    struct stat status;
-    struct reason own;
-    const char *journal = getenv("JOURNAL_STREAM");
-    if (journal == NULL || fstat(STDERR_FILENO, &status) != 0) {
-        return false;
-    }
-    reason_set(&own, "%ju:%ju", (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
-    return strcmp(own.text, journal) == 0;
-}
-
-static FILE *
-open_outcome(const char *mode)
-{
-    struct reason path;
-    const char *folders = getenv("RUNTIME_DIRECTORY");
-    if (folders == NULL || folders[0] != '/') {
-        return NULL;
-    }
-    reason_set(&path, "%.*s/reload", (int)strcspn(folders, ":"), folders);
-    return fopen(path.text, mode);
-}
-
-/* An observer of the reloader, which is also its owner. */
-static void
-note_reload(void *reloader)
-{
-    FILE *file = open_outcome("we");
-    const struct reloader_status *status = reloader_status(reloader);
-    if (file != NULL) {
-        (void)fprintf(file, "%" PRIu64 " %s: %s\n", status->began_at.ns,
-            reloader_outcome_name(status->outcome),
-            status->reason[0] == '\0' ? "see the log" : status->reason);
-        (void)fclose(file);
-    }
-}
-
-/* The rest of the line, if it is complete and of a reload that began after `since`; else NULL. */
-static const char *
-read_outcome(struct instant since, struct reason *line)
-{
-    char *rest = NULL;
-    FILE *file = open_outcome("re");
-    if (file == NULL) {
-        return NULL;
-    }
-    bool is_whole =
-        fgets(line->text, sizeof(line->text), file) != NULL && strchr(line->text, '\n') != NULL;
-    (void)fclose(file);
-    return is_whole && strtoull(line->text, &rest, 10) >= since.ns ? rest : NULL;
-}
-
-/* --reload PID: send HUP and wait for the outcome. Returns the exit code. */
-static int
-reload_service(const char *program, const char *pid_text)
-{
-    struct reason line;
-    uint64_t pid = 0;
-    const struct instant since = log_sink_now().mono;
-    if (value_read_number(pid_text, &pid) != VALUE_OK || pid == 0 || pid > INT32_MAX ||
-        getenv("RUNTIME_DIRECTORY") == NULL) {
-        (void)fprintf(stderr,
-            "%s: --reload needs a process id and that process's $RUNTIME_DIRECTORY\n", program);
-        return APP_USAGE;
-    }
-    for (int number = SIGHUP; kill((pid_t)pid, number) == 0; number = 0) {
-        const char *outcome = read_outcome(since, &line);
-        if (span_starts_with(span_from_text(outcome), SPAN(" applied"))) {
-            return APP_OK;
-        }
-        if (outcome != NULL || instant_between(since, log_sink_now().mono) > WAIT_MAX_NS) {
-            (void)fprintf(stderr, "%s: reload%s", program,
-                outcome == NULL ? " has not ended in time\n" : outcome);
-            return APP_FAILED;
-        }
-        (void)poll(NULL, 0, POLL_MS);
-    }
-    (void)fprintf(stderr, "%s: process %s: %s\n", program, pid_text, strerror(errno));
-    return APP_FAILED;
-}
 
 /* ---- The command line ---- */
 
@@ -140,7 +41,7 @@ daemon_read_options(const struct command *command, int argc, char **argv,
             break;
         case DAEMON_OPTION_RELOAD:
             signals_give_back();
-            *exit_code = reload_service(command->name, line.value);
+            *exit_code = daemon_service_reload(command->name, line.value);
             return false;
         case DAEMON_OPTION_VERSION:
             (void)printf("%s %s (%s)\n", command->name, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
@@ -239,7 +140,7 @@ daemon_init(struct daemon *daemon, const char *program, const struct daemon_conf
                                      .put = put_line,
                                      .level = config->log->level,
                                      .format = config->log->format });
-    daemon->sink.for_journal = has_journal();
+    daemon->sink.for_journal = daemon_service_has_journal();
     mem_init(&daemon->mem, config->memory_max);
     (void)snprintf(daemon->instance_id, sizeof(daemon->instance_id), "%016" PRIx64 "%016" PRIx64,
         runtime_entropy(), runtime_entropy());
@@ -375,7 +276,7 @@ daemon_set_engine(struct daemon *daemon, const struct runtime_engine *engine, bo
     };
     runtime_set_engine(daemon->runtime, engine, &(struct runtime_hangup){ reloader, on_hangup });
     runtime_set_leave_time(daemon->runtime, daemon->config.leave_time_ns);
-    reloader_observe(reloader, reloader, note_reload);
+    reloader_observe(reloader, reloader, daemon_service_note_reload);
     if (is_watching) {
         runtime_notify(daemon->runtime, &config);
     } else {

@@ -245,8 +245,7 @@ struct policy_settings {
     struct policy_import_limits import_limits;
     enum policy_overlap overlap;
     enum policy_report report;
-    uint32_t
-        withdraw_max_percent; /* of the functions, that a reload which nobody forces may take; 100: all */
+    uint32_t withdraw_max_percent; /* of functions that an unforced reload may remove */
     bool passes_through; /* some rule of its export accepts what other federations serve */
     enum route_freedom
         route_freedom; /* the parts of a route, path and origin, that no rule matches on */

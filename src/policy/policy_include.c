@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_include.c - one condition implies another, or it is not claimed.
+ * policy_include.c - whether earlier rules hide a rule, and whether two renames collide.
  */
 #include "policy/policy_include.h"
 

@@ -197,7 +197,7 @@ find(struct hunt *hunt, struct span hint, struct span *text)
     return text->data == NULL ? prove_doubt(prover, PROVE_NO_MEMORY) : PROVE_MET;
 }
 
-/* find(), for these demands. */
+/* Find a text that meets these demands. Resets the scratch arena. */
 static enum prove_fit
 solve(struct hunt *hunt, const struct prove_demand *demands, struct span hint, struct span *text)
 {

@@ -300,6 +300,7 @@ void rib_service_judged(struct rib *rib, uint32_t link, const struct rib_service
 /* Compare a service for this link, and for the following ones that have the same policy and candidate. Returns for how many. */
 uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_service *service);
 
+/* rib_events.c */
 /* Count, keep and log it; its number and time are set here. */
 void rib_note_event(struct rib *rib, const struct rib_event *event);
 /* A function was lost for lack of memory: count it, and warn at most once a second. `link` may be RIB_LINKS_MAX: all links. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * yaml_name.c - an odd character is named by its position and code point, since looking at the file does not show it.
+ * yaml_name.c - names that mislead. An odd character is named by its position and code point, since the file does not show it.
  */
 #include "config/yaml/yaml_name.h"
 
@@ -94,7 +94,7 @@ yaml_hint_odd_character(struct span text, uint32_t line, struct yaml_errors *err
     return true;
 }
 
-/* ---- Names that are split at the characters that other notations separate lists with ---- */
+/* ---- Several names that YAML has read as one ---- */
 
 /* Bytes of the separator that `text` begins with; 0: none. */
 static size_t

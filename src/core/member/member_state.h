@@ -243,7 +243,7 @@ void member_note_former(
     struct member *member, const struct peer *peer, const struct function_endpoint *endpoint);
 void member_free_offers(struct member *member);
 
-/* The entries of one delta that were accepted and new. Their texts borrow from it. */
+/* For member_gossip.c and member_items.c: the entries of one delta that were accepted and new. Their texts borrow from it. */
 struct member_news {
     struct node_descriptor *nodes;
     struct function_endpoint *functions;

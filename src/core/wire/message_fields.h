@@ -105,7 +105,7 @@ enum message_result message_refuse(
 MUST_CHECK enum message_result message_read(const struct message_reader *reader, uint32_t object,
     const char *name, const struct field *fields, size_t field_count);
 
-/* One row alone. `value` is the token of the field's value, or 0. */
+/* One row alone, without the members of a FIELD_GROUP. `value` is the token of the field's value, or 0. */
 MUST_CHECK enum message_result message_read_field(
     const struct message_reader *reader, uint32_t value, const struct field *field);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * ctl_screen.h - what stdout is: a terminal of some width, perhaps with colours; or a file or pipe, which gets everything.
+ * A filter below stdout and stderr keeps foreign control sequences from the terminal.
  */
 #ifndef CTL_CTL_SCREEN_H
 #define CTL_CTL_SCREEN_H
@@ -28,7 +29,7 @@ enum ctl_tone {
     CTL_TONE_GOOD,
     CTL_TONE_PART, /* on its way, or not whole */
     CTL_TONE_BAD,
-    CTL_TONE_FAINT,
+    CTL_TONE_FAINT, /* must be the last */
 };
 
 /* Of the state that begins the text: "up", "suspended, 12s left", "yes" … */

@@ -48,7 +48,7 @@ MUST_CHECK json_t *ctl_policy_change_perform(const struct ctl *ctl, const char *
 int ctl_policy_change_compare(const struct ctl *ctl);
 
 /*
- * Send `body` to /v1/policy/VERB, wait, and print how it ended; but for confirm also what it changes.
+ * Send `body` to /v1/policy/ and the command's name, and wait. Print how it ended and, except for confirm, what it changes.
  * APP_OK when it is applied, confirmed or not, or when rollback has taken back what waited.
  */
 int ctl_policy_change_run(const struct ctl *ctl, json_t *body);

@@ -128,7 +128,7 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
 
 /*
  * The first free place of a link with max_bridges dials the addresses that have no connection. With a connection for each
- * item of `connect`, a failure is only that of a name's other address family.
+ * item of `connect`, a failure is probably only that of a name's other address family.
  */
 static void
 look_at_free_place(struct doctor *doctor, const struct config_link *link)

@@ -161,7 +161,7 @@ struct runtime_stats runtime_stats(const struct runtime *runtime);
 
 /* ---- The service manager (runtime_notify.c) ---- */
 
-/* How often the line is looked at. */
+/* How often the STATUS line is checked for a change. */
 #define RUNTIME_NOTIFY_LOOK_NS (2 * SEC_NS)
 
 struct runtime_notify_config {

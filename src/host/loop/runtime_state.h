@@ -50,6 +50,7 @@ struct runtime_conns {
     uint32_t first_free; /* room: none */
 };
 
+/* runtime_conns.c */
 void runtime_conns_destroy(struct runtime_conns *conns);
 
 /* NULL: no memory. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * tls_issue.h - a small certificate authority for development and small installations.
+ * tls_issue.h - a small certificate authority for development and small installations, and requests to another one.
  *
  * Keys are on P-256, signatures ECDSA with SHA-256, serial numbers random. The authority's key lies
  * in a file without a password: whoever can read it can be any bridge. Large installations bring

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * commands_catalog.c - what the catalog lists, as clients ask for it: catalog_query, dns_list, rpc_list,
- * rpc_describe.
+ * rpc_describe, dns_describe.
  */
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"

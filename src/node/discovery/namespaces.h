@@ -23,6 +23,7 @@
 
 /* Askers whose rate is kept. One more takes the place of the one who asked least lately. */
 #define NAMESPACE_ASKERS_MAX 2000u
+
 /* A journal has the last events of one kind, each as a JSON object: as many as the reference keeps, and at most so many bytes. */
 #define JOURNAL_COUNT_MAX 500u
 #define JOURNAL_SIZE_MAX  ((size_t)1024 * 1024)

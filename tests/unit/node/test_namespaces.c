@@ -194,6 +194,11 @@ START_TEST(one_viewer_asks_as_often_as_all_may)
     now.mono.ns += 60 * SEC_NS;
     ck_assert(namespaces_ask(&namespaces, "catalog_query", SPAN("x"), &us, now));
     ck_assert_uint_eq(namespaces.refusals.count, 2);
+    size_t size = 0;
+    LIST_EACH (const struct backlog_entry, entry, &namespaces.refusals.entries, link) {
+        size += entry->message.size;
+    }
+    ck_assert_uint_eq(namespaces.refusals.size, size);
     /* Those who ask now take the place of those who do not. */
     for (uint32_t i = 0; i < 2 * NAMESPACE_ASKERS_MAX; i++) {
         char name[16];

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_policy_tree.c - block style down to the keys of rules and tests, flow style below. */
+#include "ctl/policy/ctl_policy_tree.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+/* ---- Reading ---- */
+
+static json_t *
+read_node(const struct yaml_node *node)
+{
+    if (node == NULL || node->kind == YAML_SCALAR) {
+        return node == NULL || node->no_value ? json_null() : json_string(node->text);
+    }
+    json_t *json = node->kind == YAML_MAPPING ? json_object() : json_array();
+    for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
+        if (node->kind == YAML_MAPPING) {
+            (void)json_object_set_new(json, item->key->text, read_node(item));
+        } else {
+            (void)json_array_append_new(json, read_node(item));
+        }
+    }
+    return json;
+}
+
+/* The list `key` of all files, in a section or, with NULL, at their top. */
+static json_t *
+join_lists(const struct policy_yaml *loaded, const char *section, const char *key)
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i <= loaded->included_count; i++) {
+        const struct yaml_node *root =
+            yaml_doc_root(i < loaded->included_count ? loaded->included[i] : loaded->doc);
+        json_t *list = read_node(yaml_find(section == NULL ? root : yaml_find(root, section), key));
+        (void)(json_is_object(list) ? json_array_append(all, list) : json_array_extend(all, list));
+        json_decref(list);
+    }
+    return all;
+}
+
+json_t *
+ctl_policy_tree_read(const struct policy_yaml *loaded)
+{
+    json_t *tree = read_node(yaml_doc_root(loaded->doc));
+    (void)json_object_del(tree, "include");
+    (void)json_object_del(tree, "define");
+    (void)json_object_del(tree, "tests");
+    for (enum policy_direction direction = POLICY_EXPORT; direction <= POLICY_IMPORT; direction++) {
+        const char *name = policy_side_name(POLICY_FUNCTIONS, direction);
+        if (!json_is_object(json_object_get(tree, name))) {
+            (void)json_object_set_new(tree, name, json_object());
+        }
+        (void)json_object_set_new(
+            json_object_get(tree, name), "rules", join_lists(loaded, name, "rules"));
+    }
+    (void)json_object_set_new(tree, "assert", join_lists(loaded, NULL, "assert"));
+    return tree;
+}
+
+/* ---- Writing ---- */
+
+struct writer {
+    struct buf *out;
+    bool has_definitions; /* in this section a leading @ names one */
+};
+
+static bool
+is_plain(const char *text)
+{
+    bool plain = isalnum((uint8_t)text[0]) && strcasecmp(text, "null") != 0;
+    for (size_t i = 0; plain && text[i] != '\0'; i++) {
+        plain = isalnum((uint8_t)text[i]) || strchr("._-/%", text[i]) != NULL;
+    }
+    return plain;
+}
+
+static void
+write_text(const struct writer *writer, const char *text, bool is_key)
+{
+    if (is_plain(text)) {
+        buf_add_text(writer->out, text);
+        return;
+    }
+    json_t *json =
+        json_sprintf("%s%s", !is_key && writer->has_definitions && text[0] == '@' ? "@" : "", text);
+    char *quoted = json_dumps(json, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+    writer->out->overflowed |= quoted == NULL;
+    for (size_t i = 0; quoted != NULL && quoted[i] != '\0'; i++) {
+        buf_add(writer->out, quoted[i] == '$' && !is_key ? SPAN("$$") : span_from(&quoted[i], 1));
+    }
+    free(quoted);
+    json_decref(json);
+}
+
+static bool
+is_absent(const json_t *json)
+{
+    return json_is_null(json) || (json_is_array(json) && json_array_size(json) == 0);
+}
+
+static void
+write_flow(const struct writer *writer, json_t *json)
+{
+    const char *separator = "";
+    const char *key = NULL;
+    json_t *value = NULL;
+    if (json_is_string(json)) {
+        write_text(writer, json_string_value(json), false);
+        return;
+    }
+    buf_add_text(writer->out, json_is_array(json) ? "[" : "{");
+    for (size_t i = 0; i < json_array_size(json); i++) {
+        buf_add_text(writer->out, i == 0 ? "" : ", ");
+        write_flow(writer, json_array_get(json, i));
+    }
+    json_object_foreach(json, key, value)
+    {
+        if (!is_absent(value)) {
+            buf_add_text(writer->out, separator);
+            write_text(writer, key, true);
+            buf_add_text(writer->out, ": ");
+            write_flow(writer, value);
+            separator = ", ";
+        }
+    }
+    buf_add_text(writer->out, json_is_array(json) ? "]" : "}");
+}
+
+/* `is_item`: its first line begins with the dash of a list. */
+static void
+write_block(struct writer *writer, json_t *mapping, size_t depth, bool is_item)
+{
+    const char *key = NULL;
+    json_t *value = NULL;
+    json_object_foreach(mapping, key, value)
+    {
+        if (is_absent(value)) {
+            continue;
+        }
+        if (depth == 0) {
+            writer->has_definitions = strcmp(key, "export") == 0 || strcmp(key, "import") == 0 ||
+                                      strcmp(key, "assert") == 0;
+        }
+        for (size_t i = 1; i <= depth; i++) {
+            buf_add_text(writer->out, is_item && i == depth ? "- " : "  ");
+        }
+        is_item = false;
+        write_text(writer, key, true);
+        if (json_array_size(json_object_get(value, "rules")) > 0) {
+            buf_add_text(writer->out, ":\n");
+            write_block(writer, value, depth + 1, false);
+        } else if (json_is_object(json_array_get(value, 0))) {
+            buf_add_text(writer->out, ":\n");
+            for (size_t i = 0; i < json_array_size(value); i++) {
+                write_block(writer, json_array_get(value, i), depth + 2, true);
+            }
+        } else {
+            buf_add_text(writer->out, ": ");
+            write_flow(writer, value);
+            buf_add_u8(writer->out, '\n');
+        }
+    }
+}
+
+void
+ctl_policy_tree_write(struct buf *out, json_t *tree)
+{
+    struct writer writer = { .out = out };
+    write_block(&writer, tree, 0, false);
+}
