@@ -251,8 +251,7 @@ class Server:
                 function["name"] == payload["command"] and set(payload["resources"]) <= set(function["resources"])
                 for function in self.config["functions"])
             success, value = self.execute(payload["command"] if fits else None, payload["args"])
-            caller = payload["reply_to"]
-            self.send(self.dialed.get(caller) or self.inbound.get(caller),
+            self.post(payload["reply_to"],
                       mpreg.response(self.url, self.cluster_id, message, success, **{"result" if success else "error": value}))
 
     def forward(self, url, command):

@@ -2,15 +2,10 @@
 /* interest.c - see interest.h. */
 #include "bridge/topics/interest.h"
 
-#include "base/minmax.h"
+#include "core/member/topics/barrier.h"
 
-/*
- * A server sends each publication to the bridges one after another. So just after a change of carrier, we may still receive
- * one that a sibling has exported. The change therefore takes at least HANDOVER_NS, of which the link's round trip is a part.
- * PAUSE_MIN_NS covers what was waiting in our sockets beside the INTEREST.
- */
-#define HANDOVER_NS  (50 * MS_NS)
-#define PAUSE_MIN_NS (2 * MS_NS)
+/* A node that has not answered a barrier by then is exported from again. */
+#define BARRIER_WAIT_NS SEC_NS
 
 /* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
 struct pattern_set {
@@ -214,12 +209,11 @@ interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *
     const struct link_interest *fresh = interest == NULL ? &none : interest;
     topics->told_digest = interest == NULL ? 0 : topics->told_digest;
     if (fresh->term != topics->heard.term) {
-        struct link_session *session = &bridge->ports[link].session;
-        uint64_t pause_ns =
-            HANDOVER_NS - min_u64(session->sender.path.round_trip_ns, HANDOVER_NS - PAUSE_MIN_NS);
-        topics->exports_from =
-            instant_after(bridge->now.mono, bridge->topics.has_met_sibling ? pause_ns : 0);
-        link_session_limit_publications(session, bridge->now.mono);
+        /* A server sends a publication to one bridge after another, so we may yet get one that a sibling has exported. */
+        bool takes_over = fresh->term != 0 && bridge->topics.has_met_sibling;
+        topics->barrier = takes_over ? barrier_set(bridge->member) : 0;
+        topics->barrier_until = instant_after(bridge->now.mono, takes_over ? BARRIER_WAIT_NS : 0);
+        link_session_limit_publications(&bridge->ports[link].session, bridge->now.mono);
     }
     if (interest == NULL || fresh->exports != topics->heard.exports) {
         topics_wake(&bridge->topics);

@@ -3,6 +3,7 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/topic_rules.h"
+#include "core/member/topics/barrier.h"
 
 /* More than the head of any PUBLISH. */
 #define HEAD_SIZE_MAX (4 * NAME_SIZE_MAX)
@@ -62,7 +63,7 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
         result = interest_wants(topics, crossing->verdict.out.identity.name) ? export->prepared
                                                                              : TOPIC_NO_INTEREST;
     }
-    if (result == TOPIC_PASSED && !instant_reached(topics->exports_from, bridge->now.mono)) {
+    if (result == TOPIC_PASSED && !instant_reached(topics->barrier_until, bridge->now.mono) && barrier_is_pending(bridge->member, topics->barrier, export->node_id)) {
         return TOPIC_NOT_CARRIER;
     }
     result = result == TOPIC_PASSED ? check_link(bridge, crossing) : result;

@@ -95,7 +95,8 @@ struct link_topics {
     struct topic_side sides[2]; /* by enum policy_direction */
     struct call_limits limits;
     struct link_interest heard;  /* the last; it stays when the session ends */
-    struct instant exports_from; /* nothing is exported before, since a sibling may have sent it */
+    uint64_t barrier; /* set when its term began; what nodes sent before is not exported */
+    struct instant barrier_until;
     struct arena heard_memory;
     uint64_t told_digest;    /* of our last INTEREST in this session; 0: none */
     uint64_t term;           /* see link_interest.term */

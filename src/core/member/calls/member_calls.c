@@ -4,6 +4,7 @@
  *
  * Arguments and results are never copied or parsed here: a message is composed around them, as parts.
  */
+#include "core/member/topics/barrier.h"
 #include "core/member/member_state.h"
 
 /* A call with nearly the default time does not name it: the difference is noise, and the message is cheaper. */
@@ -389,7 +390,9 @@ member_take_response(
     }
     struct waiting_call *call = calls_find(&member->calls, response->request_id);
     if (call == NULL) {
-        relay_response(member, peer, response);
+        if (!barrier_take_response(member, peer_text_span(&peer->url), response->request_id)) {
+            relay_response(member, peer, response);
+        }
         return;
     }
     /* A node that was called can guess the counted ids of calls to others. */

@@ -90,6 +90,8 @@ struct roster_node {
     bool stops;     /* that process has announced its stop, with or without a restart */
     bool told_stop; /* of our own stop */
     bool confirmed_stop;
+    uint64_t barrier_asked; /* the newest of each (barrier.h) */
+    uint64_t barrier_answered;
     struct roster_status status;
     struct roster_clock clock;
 };

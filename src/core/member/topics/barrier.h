@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * barrier.h - which of a node's publications it has sent before a certain moment.
+ *
+ * A barrier asks each connected node for an echo. A node sends its publications and that answer in order, on one connection.
+ */
+#ifndef CORE_MEMBER_BARRIER_H
+#define CORE_MEMBER_BARRIER_H
+
+#include "core/member/member.h"
+
+/* Returns the barrier's number, which is not 0. */
+uint64_t barrier_set(struct member *member);
+/* Whether the node was asked for this barrier, and has not answered yet. */
+bool barrier_is_pending(const struct member *member, uint64_t number, struct span node_id);
+/* For the member. true: the response belongs to a barrier. */
+bool barrier_take_response(struct member *member, struct span node_id, struct span request_id);
+
+#endif
