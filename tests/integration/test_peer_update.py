@@ -134,7 +134,7 @@ class UpdatesOnHosts(HostsCase):
         await_that("the doctor warns", lambda: "bridge eu-1 has not accepted our new certificate" in doctor())
         await_that("the bridge has seen a refusal", lambda: self.us.get_json("/v1/status")["last_tls_alert"])
         before = self.eu.read("peers/us.d/ca.pem")
-        self.assertIn("bridge us-1 still uses another authority", self.update("--authority authority/ca.pem", code=1))
+        self.assertIn("bridge us-1 still uses another authority", self.update("--authority authority/ca.pem --files-only", code=1))
         self.assertEqual(self.eu.read("peers/us.d/ca.pem"), before)
         self.us.stop()
         self.us.start()
@@ -143,6 +143,16 @@ class UpdatesOnHosts(HostsCase):
         self.update("--authority authority/ca.pem")
         self.us.await_far("eu-1")
         self.assertNotIn("has not accepted", doctor())
+
+    def test_an_update_after_a_refused_certificate_adds_its_authority(self):
+        self.issue_new()
+        await_that("the doctor warns", lambda: "has not accepted our new certificate" in self.us.shell("mpregctl doctor || true"))
+        self.update("--authority authority/ca.pem")
+        self.assertEqual(self.eu.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem") + self.us.read("old/ca.pem"))
+        await_that("the session moves", lambda: [one["outdated"] for one in self.us.get_json("/v1/certificates")["far_bridges"]] == [False])
+        await_that("eu sees it", lambda: [one["authority"] for one in self.eu.get_json("/v1/certificates")["far_bridges"]] == ["CN=us-2036"])
+        self.update("--authority authority/ca.pem")
+        self.assertEqual(self.eu.read("peers/us.d/ca.pem"), self.us.read("authority/ca.pem"))
 
     def test_an_authority_that_only_a_sibling_needs_is_not_dropped(self):
         def connections():

@@ -291,6 +291,19 @@ read_new_authority(struct peering *peer, bool *is_in_use)
     return found;
 }
 
+/* Whether the running bridge has a connection to this partner that was made with an earlier certificate of ours. */
+static bool
+uses_earlier_certificate(const struct peering *peer, const char *far)
+{
+    bool found = false;
+    json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", false);
+    CTL_EACH (bridge, bridges) {
+        found = found || (ctl_is(bridge, "link", far) && ctl_flag(bridge, "outdated"));
+    }
+    json_decref(bridges);
+    return found;
+}
+
 json_t *
 peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
 {
@@ -308,7 +321,8 @@ peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
             : json_object_get(earlier, "addresses"));
     if (peer->authority != NULL) {
         (void)json_object_set_new(card, "authority", peering_string(&peer->text));
-        (void)json_object_set_new(card, "keep_authorities", json_boolean(!is_in_use));
+        (void)json_object_set_new(card, "keep_authorities",
+            json_boolean(!is_in_use || uses_earlier_certificate(peer, far)));
     } else {
         (void)json_object_set(card, "authority", json_object_get(earlier, "authority"));
         (void)json_object_set(
