@@ -128,6 +128,7 @@ struct bridge_link_stats {
     bool has_topics; /* the session can carry topics and services */
     bool dials;      /* we dial; else the far side does */
     bool spare;      /* a member of a group that is down, and that nobody needs to be told of */
+    uint32_t group;  /* as in its configuration */
     bool group_down; /* this is the first link of a group, and no member has a connection */
     bool moves;      /* the session waits for a new connection, as after a renewal */
     const struct link_session_stats *session;

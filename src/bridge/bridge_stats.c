@@ -91,6 +91,7 @@ bridge_link_stats(const struct bridge *bridge, uint32_t link)
     const struct rib_link_counts *counts = rib_link_counts(bridge->rib, link);
     struct bridge_link_stats stats = port->stats;
     stats.index = link;
+    stats.group = bridge->links[link].group;
     stats.spare = is_spare(bridge, link);
     stats.group_down =
         bridge->links[link].group != 0 && !stats.spare && !link_session_is_greeted(&port->session);

@@ -69,6 +69,7 @@ class Rollout(PartnersCase):
         bridge.config["tls"] = {"cert_file": f"{name}-foreign.pem", "key_file": f"{name}-foreign.key"}
         self.reload(bridge)
         await_that("the alert begins", lambda: alerted() == [link])
+        await_that("it has the reason", lambda: "the other end refused" in json.dumps(bridge.get_json("/v1/alerts")))
         self.assert_undisturbed(bridge, link)
         bridge.config["tls"] = trusted
         self.reload(bridge)

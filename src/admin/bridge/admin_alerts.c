@@ -55,14 +55,16 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     }
 }
 
+/* A link with max_bridges is judged by its best place, since the others may have been unused. */
 static void
 judge_availability(const struct round *round, const struct bridge_link_stats *link)
 {
-    uint32_t up_ppm = admin_state_availability_ppm(
+    const struct span name = link_name_of_member(link->name);
+    uint32_t up_ppm = admin_state_best_availability_ppm(
         round->admin, link, round->rule->window_value, round->now.mono);
     if (up_ppm < round->rule->limit_value) {
-        tell(round, link->name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
-            "Link %.*s was up for %u.%02u%% of the last %s, less than %s", SPAN_ARGS(link->name),
+        tell(round, name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
+            "Link %.*s was up for %u.%02u%% of the last %s, less than %s", SPAN_ARGS(name),
             up_ppm / 10000, up_ppm / 100 % 100, link_window_name(round->rule->window_value),
             round->rule->limit);
     }
@@ -337,9 +339,10 @@ judge_move(const struct round *round, const struct bridge_link_stats *link)
     if (!link->moves) {
         return;
     }
-    reason_set(&message,
-        "Link %.*s cannot replace its connection; one end may refuse the other's new certificate",
-        SPAN_ARGS(link->name));
+    const char *why = link->session->dial_refusal;
+    why = why[0] == '\0' ? admin_bridge_recent_alert(round->admin, round->now.mono) : why;
+    reason_set(&message, "Link %.*s cannot replace its connection: %s", SPAN_ARGS(link->name),
+        why[0] == '\0' ? "the partner does not dial again" : why);
     const struct alert_fault fault = { .rule = SPAN("reconnect-failing"),
         .subject = link_name_of_member(link->name),
         .condition = "connection",

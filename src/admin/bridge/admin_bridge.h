@@ -94,6 +94,13 @@ struct admin_link_past {
 struct admin_link_past admin_bridge_link_past(
     const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now);
 
+/* `last_alert`, if it is of the last minute; else "". */
+static inline const char *
+admin_bridge_recent_alert(const struct admin_bridge *admin, struct instant now)
+{
+    return instant_between(admin->last_alert_at, now) < 60 * SEC_NS ? admin->last_alert.text : "";
+}
+
 /* This bridge or a partner has refused the other's certificate. */
 void admin_bridge_note_distrust(struct admin_bridge *admin, struct instant now);
 

@@ -102,9 +102,8 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "links",
         json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
             admin_u64(suspended), "refused", admin_u64(stats.links_refused)));
-    bool is_recent = instant_between(admin->last_alert_at, admin_now(admin).mono) < 60 * SEC_NS;
-    (void)json_object_set_new(
-        status, "last_tls_alert", admin_string_or_null(is_recent ? admin->last_alert.text : ""));
+    (void)json_object_set_new(status, "last_tls_alert",
+        admin_string_or_null(admin_bridge_recent_alert(admin, admin_now(admin).mono)));
     (void)json_object_set_new(status, "functions_offered", admin_u64(stats.functions_offered));
     (void)json_object_set_new(status, "functions_stale", admin_u64(stale));
     (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));

@@ -46,6 +46,9 @@ bool admin_state_add_usage_metrics(
  */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
+/* That of the best member of the link's group, in any state. */
+uint32_t admin_state_best_availability_ppm(const struct admin_bridge *admin,
+    const struct bridge_link_stats *link, enum link_window window, struct instant now);
 
 /* `self` is a struct admin_bridge. */
 void admin_state_serve_audit(void *self, const struct admin_call *call);

@@ -146,12 +146,12 @@ own_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_
 }
 
 uint32_t
-admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
-    enum link_window window, struct instant now)
+admin_state_best_availability_ppm(const struct admin_bridge *admin,
+    const struct bridge_link_stats *link, enum link_window window, struct instant now)
 {
     uint32_t best = own_availability_ppm(admin, link, window, now);
-    for (uint32_t i = 0; link->group_down && i < bridge_link_count(admin->bridge); i++) {
-        if (bridge_link_stands_for(admin->bridge, link->index, i) &&
+    for (uint32_t i = 0; link->group != 0 && i < bridge_link_count(admin->bridge); i++) {
+        if (bridge_link_stands_for(admin->bridge, link->group - 1, i) &&
             bridge_link_is_there(admin->bridge, i)) {
             const struct bridge_link_stats member = bridge_link_stats(admin->bridge, i);
             uint32_t ppm = own_availability_ppm(admin, &member, window, now);
@@ -159,4 +159,12 @@ admin_state_availability_ppm(const struct admin_bridge *admin, const struct brid
         }
     }
     return best;
+}
+
+uint32_t
+admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
+    enum link_window window, struct instant now)
+{
+    return link->group_down ? admin_state_best_availability_ppm(admin, link, window, now)
+                            : own_availability_ppm(admin, link, window, now);
 }

@@ -40,6 +40,7 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
         return;
     }
     session->stats.dials_refused++;
+    link_session_compose(session->stats.dial_refusal, turn->event->reason, SPAN_NONE);
     if (turn->event->stalled) {
         link_session_note_stalled_dial(session, turn->now.mono);
     }

@@ -192,7 +192,8 @@ struct link_session_stats {
      * why the last connection that was greeted ended, empty when none has.
      */
     char last_reason[160];
-    bool ended_far; /* because the far side said so */
+    char dial_refusal[160]; /* why the last dial since link_session_move() failed */
+    bool ended_far;         /* because the far side said so */
     /* Until then, two processes are taken to compete for this link under one bridge name: ours, or the far bridge's. */
     struct instant clone_until;
     bool is_own_clone;

@@ -33,6 +33,7 @@ void
 link_session_move(struct link_session *session)
 {
     session->dial_is_outdated = session->dial_ticket != 0;
+    session->stats.dial_refusal[0] = '\0';
     if (session->state == LINK_GREETING || can_move(session)) {
         session->move_at = (struct instant){ .ns = 0 };
         session->moves_asked = 0;

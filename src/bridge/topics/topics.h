@@ -94,7 +94,7 @@ struct link_topics {
     struct arena rule_memory;
     struct topic_side sides[2]; /* by enum policy_direction */
     struct call_limits limits;
-    struct link_interest heard;  /* the last; it stays when the session ends */
+    struct link_interest heard; /* the last; it stays when the session ends */
     uint64_t barrier; /* set when its term began; what nodes sent before is not exported */
     struct instant barrier_until;
     struct arena heard_memory;

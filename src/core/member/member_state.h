@@ -129,7 +129,7 @@ struct member {
     uint32_t deferred_count;
     size_t deferred_size;
     struct instant stale_dial_at; /* the earliest of the peers' */
-    uint64_t barrier; /* the number of the newest (barrier.h) */
+    uint64_t barrier;             /* the number of the newest (barrier.h) */
     struct instant catalog_pending_until;
     struct wall started_wall;
     struct list former; /* offers of our previous process */

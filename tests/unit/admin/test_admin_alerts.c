@@ -181,6 +181,26 @@ START_TEST(a_link_that_was_down_for_too_long_is_not_available)
 }
 END_TEST
 
+START_TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
+{
+    const struct rig_link places[] = { { .federation = "eu" }, { .federation = "eu" } };
+    rig->grouped = true;
+    uint32_t hub = rig_add_bridge(rig, "ap", places, COUNT_OF(places));
+    admin_us.bridge = rig->bridges[hub].bridge;
+    begin(CONDITION_AVAILABILITY, 990000, LINK_WINDOW_5_MINUTES);
+    rig_start(rig);
+    rig_far_join(rig, hub, "eu", "eu-1");
+    judge();
+    rig_far_join(rig, hub, "eu", "eu-2");
+    judge();
+    ck_assert_int_eq(rig_link_stats(rig, hub, 1).state, LINK_UP);
+    expect_state("(none)", "");
+    cut_off_eu();
+    judge();
+    expect_state("firing", "Link eu was up for 66");
+}
+END_TEST
+
 START_TEST(functions_that_vanish_are_counted_by_reason)
 {
     static const char *const reasons[] = { "node_goodbye" };
@@ -345,6 +365,7 @@ main(void)
     tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
     tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
     tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
+    tcase_add_test(tests, a_place_that_was_unused_does_not_make_its_link_unavailable);
     tcase_add_test(tests, functions_that_vanish_are_counted_by_reason);
     tcase_add_test(tests, a_certificate_is_told_of_before_it_ends);
     tcase_add_test(tests, links_that_no_rule_means_or_that_are_taken_away_are_not_missed);

@@ -4,8 +4,8 @@
  *
  * Arguments and results are never copied or parsed here: a message is composed around them, as parts.
  */
-#include "core/member/topics/barrier.h"
 #include "core/member/member_state.h"
+#include "core/member/topics/barrier.h"
 
 /* A call with nearly the default time does not name it: the difference is noise, and the message is cheaper. */
 #define TIMEOUT_SLACK_MS 250u

@@ -33,8 +33,9 @@ barrier_is_pending(const struct member *member, uint64_t number, struct span nod
 bool
 barrier_take_response(struct member *member, struct span node_id, struct span request_id)
 {
-    struct roster_node *node =
-        span_starts_with(request_id, SPAN(ID_PREFIX)) ? roster_find(&member->roster, node_id) : NULL;
+    struct roster_node *node = span_starts_with(request_id, SPAN(ID_PREFIX))
+                                   ? roster_find(&member->roster, node_id)
+                                   : NULL;
     return node != NULL && ascii_read_decimal(span_after(request_id, SPAN(ID_PREFIX).size),
                                node->barrier_asked, &node->barrier_answered);
 }
