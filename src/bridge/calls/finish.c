@@ -6,7 +6,7 @@
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/calls/probe_results.h"
-#include "bridge/link/link_hop.h"
+#include "bridge/link/link_codec.h"
 #include "bridge/ports/siblings.h"
 #include "core/wire/function_rename.h"
 

@@ -15,7 +15,7 @@ struct call_trace {
     uint32_t link;
     const char *result; /* a literal: call_result_name() */
     struct span function;
-    struct span hops; /* link_hop.h; ours first */
+    struct span hops; /* encoded struct link_hop; ours first */
 };
 
 #endif

@@ -199,12 +199,21 @@ enum link_reply_status {
 #define LINK_CODE_OVERLOADED        2005
 #define LINK_CODE_REMOTE_FAILED     2009
 
+/* One bridge's part of a traced call. A REPLY has one for each bridge, the sender's first (docs/internals/link-protocol.md 4.7). */
+struct link_hop {
+    uint32_t took_us; /* from the call's arrival at the bridge until its answer left */
+    uint32_t
+        next_us; /* of that, how long whoever came next took: a node, or a link and what is behind it */
+    struct span bridge;
+    struct span rule; /* that let it pass; or empty */
+};
+
 struct link_reply {
     uint64_t call_id;
     enum link_reply_status status;
     uint16_t code;    /* LINK_REPLY_ERROR: one of the "Error codes" of docs/reference/mpregctl.md */
     struct span rule; /* LINK_REPLY_ERROR: the rule's id, or empty */
-    struct span hops; /* of a traced call: link_hop.h; or empty */
+    struct span hops; /* of a traced call: see struct link_hop; or empty */
     bool not_run;     /* LINK_REPLY_ERROR: the function did not run, so the call may go elsewhere */
     uint32_t took_us; /* from the call's arrival at the sender until this answer; 0: not said */
     struct span body;
@@ -377,6 +386,11 @@ void link_encode_segment_head(
     uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link_segment *segment);
 void link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark);
 void link_encode_cancel(struct buf *out, uint64_t call_id);
+
+void link_hop_encode(struct buf *out, const struct link_hop *hop);
+
+/* Take the first hop off `hops`. false: there is none, or it cannot be read. */
+bool link_hop_next(struct span *hops, struct link_hop *hop);
 
 /* The functions below take a whole frame that was encoded here. */
 static inline enum link_frame_type

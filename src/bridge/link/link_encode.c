@@ -336,6 +336,14 @@ shorten_tracestate(struct span text)
     return span_part(text, 0, size);
 }
 
+static inline void
+add_name(struct buf *out, struct span name)
+{
+    CHECK(name.size <= NAME_SIZE_MAX);
+    buf_add_u16(out, (uint16_t)name.size);
+    buf_add(out, name);
+}
+
 void
 link_encode_call_head(struct buf *out, const struct link_call *call)
 {
@@ -358,10 +366,7 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
                          (uint64_t)call->path.count << 16 | (uint16_t)fields_size);
     buf_add_u64(out, (uint64_t)announced_size(call->args) << 32 | announced_size(call->kwargs));
     for (uint32_t i = 0; i < call->path.count; i++) {
-        struct span federation = call->path.items[i];
-        CHECK(federation.size <= NAME_SIZE_MAX);
-        buf_add_u16(out, (uint16_t)federation.size);
-        buf_add(out, federation);
+        add_name(out, call->path.items[i]);
     }
     add_optional_text(out, LINK_TAG_CALL_ID, call->id);
     add_optional_text(out, LINK_TAG_CALL_TRACE, trace);
@@ -399,6 +404,15 @@ link_encode_reply_head(struct buf *out, const struct link_reply *reply)
         add_u32(out, LINK_TAG_REPLY_TOOK, reply->took_us);
     }
     end_frame(out, start, reply->body.size);
+}
+
+void
+link_hop_encode(struct buf *out, const struct link_hop *hop)
+{
+    buf_add_u32(out, hop->took_us);
+    buf_add_u32(out, hop->next_us);
+    add_name(out, hop->bridge);
+    add_name(out, hop->rule);
 }
 
 void

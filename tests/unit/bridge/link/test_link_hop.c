@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_hop.c - hops of a traced call in one REPLY, one after the other. */
-#include "bridge/link/link_hop.h"
+#include "bridge/link/link_codec.h"
 
 #include <check.h>
 #include <stdlib.h>
