@@ -153,6 +153,18 @@ link_session_end_move(struct link_session *session, const struct link_turn *turn
     deliver_end(session, turn, LINK_DELIVERS_CUT);
 }
 
+void
+link_session_end_suspended(struct link_session *session, const struct link_turn *turn)
+{
+    CHECK(session->state == LINK_DOWN);
+    LOG_WARN(session->log, "link.session_over", LOG_SPAN("link", session->config.name),
+        LOG_TEXT("reason", session->stats.last_reason));
+    session->stats.flaps += link_session_is_moving(session);
+    link_session_clear_stalls(session);
+    link_session_forget_suspended(session, turn->actions->arena);
+    deliver_end(session, turn, LINK_DELIVERS_DOWN);
+}
+
 static void
 log_end(const struct link_session *session, bool greeted, uint64_t lasted_ns)
 {

@@ -4,7 +4,6 @@
  *
  * A fault ends the session (link_session_break_off); what is left is counted and delivered.
  */
-#include "base/check.h"
 #include "base/cursor.h"
 #include "base/minmax.h"
 #include "bridge/link/link_flow.h"
@@ -13,6 +12,13 @@
 
 /* Missed intervals that are death. */
 #define HOLD_FACTOR 3u
+
+static void
+deliver(const struct link_turn *turn, enum link_delivery_kind kind, const struct link_frame *frame)
+{
+    turn->delivery->kind = kind;
+    turn->delivery->frame = *frame;
+}
 
 static void
 refuse_type(
@@ -132,22 +138,45 @@ begin_session(
     stats->sequence_acked = 0;
     stats->sequence_received = 0;
     link_flow_mark(session, turn->now.mono, turn->actions);
-    turn->delivery->kind = LINK_DELIVERS_GREETED;
-    turn->delivery->frame = *frame;
+    deliver(turn, LINK_DELIVERS_GREETED, frame);
 }
 
+/* The session cannot go on, although both ends meant it to. */
+static void
+give_up(struct link_session *session, const struct link_turn *turn, enum link_error_code error,
+    struct span what)
+{
+    link_session_refuse_frame(session, turn, error, what, SPAN_NONE);
+    link_session_end_suspended(session, turn);
+}
+
+/* Both HELLOs say that the suspended session goes on: take up its place in the sequence. */
 static void
 resume_session(
-    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
+    struct link_session *session, const struct link_turn *turn, const struct link_hello *hello)
 {
     struct link_session_stats *stats = &session->stats;
-    if (!link_session_resume(session, turn, &frame->hello)) {
+    struct link_outbox *outbox = &session->sender.outbox;
+    if (hello->received > outbox->acked && link_session_far_may_pause(session)) {
+        link_session_clear_stalls(session); /* the far side was reading, only slowly */
+    }
+    if (hello->received < outbox->acked || hello->received > outbox->added) {
+        give_up(session, turn, LINK_ERROR_SEQUENCE,
+            SPAN("HELLO has received a number that was not sent, or less than an earlier ACK"));
         return;
     }
+    link_outbox_acknowledge(outbox, hello->received);
+    stats->sequence_acked = hello->received;
+    if (session->sender.overflowed) {
+        give_up(session, turn, LINK_ERROR_OVERLOADED,
+            SPAN("no room to keep what the partner has not received"));
+        return;
+    }
+    stats->traffic.frames_resent += outbox->added - outbox->acked;
     bool far_synced = session->suspension.far_synced;
     bool moved = link_session_is_moving(session);
     session->suspension.until = INSTANT_NEVER;
-    enter_greeted(session, turn, &frame->hello);
+    enter_greeted(session, turn, hello);
     if (!moved) {
         /* Else the far side is as far away as it was, and what goes by that stays. */
         link_health_note_session(&stats->health);
@@ -179,7 +208,7 @@ receive_hello(
         link_session_refuse_frame(session, turn, LINK_ERROR_IDENTITY,
             SPAN("HELLO names another bridge than the certificate"), hello->bridge);
     } else if (link_session_both_resume(session, hello)) {
-        resume_session(session, turn, frame);
+        resume_session(session, turn, hello);
     } else {
         begin_session(session, turn, frame);
     }
@@ -208,13 +237,6 @@ take_sequence(struct link_session *session, const struct link_turn *turn, uint64
     }
     count_numbered(session, turn);
     return true;
-}
-
-static void
-deliver(const struct link_turn *turn, enum link_delivery_kind kind, const struct link_frame *frame)
-{
-    turn->delivery->kind = kind;
-    turn->delivery->frame = *frame;
 }
 
 static void
@@ -257,19 +279,6 @@ acknowledge(struct link_session *session, const struct link_turn *turn, uint64_t
     link_outbox_acknowledge(&session->sender.outbox, sequence);
     stats->sequence_acked = sequence;
     return true;
-}
-
-static void
-receive_ping(
-    struct link_session *session, const struct link_turn *turn, const struct link_frame *frame)
-{
-    link_session_send_pong(session, turn, frame->ping.number);
-    if (frame->ping.move) {
-        link_session_hear_move(session, turn->now.mono);
-    }
-    if (frame->ping.has_table) {
-        deliver(turn, LINK_DELIVERS_TABLE, frame);
-    }
 }
 
 /* The pong that was awaited: how far away the far side is, and what time it is there. */
@@ -553,7 +562,13 @@ receive_greeted_frame(
         deliver(turn, LINK_DELIVERS_REPORT, frame);
         break;
     case LINK_FRAME_PING:
-        receive_ping(session, turn, frame);
+        link_session_send_pong(session, turn, frame->ping.number);
+        if (frame->ping.move) {
+            link_session_hear_move(session, turn->now.mono);
+        }
+        if (frame->ping.has_table) {
+            deliver(turn, LINK_DELIVERS_TABLE, frame);
+        }
         break;
     case LINK_FRAME_PONG:
         receive_pong(session, turn, frame);

@@ -10,7 +10,6 @@
  * An end that has dialed also dials again when its connection falls silent: the address may lead to another host by now,
  * or the path may need smaller segments (link_session_mtu.c). Either end moves when TCP goes by an outdated round trip.
  */
-#include "base/check.h"
 #include "base/minmax.h"
 #include "bridge/link/link_flow.h"
 #include "bridge/link/link_session_parts.h"

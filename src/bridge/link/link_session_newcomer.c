@@ -94,18 +94,6 @@ newcomer_wins(const struct link_session *session, const struct link_turn *turn)
     return dialed == ours_survives;
 }
 
-static void
-replace_with_newcomer(struct link_session *session, const struct link_turn *turn)
-{
-    const struct event *event = turn->event;
-    LOG_INFO(session->log, "link.replaced", LOG_SPAN("link", session->config.name),
-        LOG_SPAN("bridge", event->identity.bridge), LOG_SPAN("address", event->address),
-        LOG_TEXT("state", link_state_name(session->state)));
-    link_session_break_off(session, turn, LINK_ERROR_REPLACED,
-        SPAN("replaced by a newer connection of bridge"), event->identity.bridge);
-    greet_newcomer(session, turn);
-}
-
 void
 link_session_admit(struct link_session *session, const struct link_turn *turn)
 {
@@ -137,7 +125,12 @@ link_session_admit(struct link_session *session, const struct link_turn *turn)
     } else if (session->state == LINK_DOWN) {
         greet_newcomer(session, turn);
     } else if (newcomer_wins(session, turn)) {
-        replace_with_newcomer(session, turn);
+        LOG_INFO(session->log, "link.replaced", LOG_SPAN("link", session->config.name),
+            LOG_SPAN("bridge", far->bridge), LOG_SPAN("address", turn->event->address),
+            LOG_TEXT("state", link_state_name(session->state)));
+        link_session_break_off(session, turn, LINK_ERROR_REPLACED,
+            SPAN("replaced by a newer connection of bridge"), far->bridge);
+        greet_newcomer(session, turn);
     } else if (span_equal(far->bridge, session->far.bridge)) {
         refuse_newcomer(session, turn, LINK_ERROR_REPLACED,
             SPAN("both ends dialed and the other connection survives"), SPAN_NONE);

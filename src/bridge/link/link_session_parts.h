@@ -4,10 +4,9 @@
  *
  *   link_session.c          states, dials, timers
  *   link_session_newcomer.c which connection is the session's    link_session_frames.c  what comes on it
- *   link_session_resume.c   a session goes on over another connection
  *   link_session_end.c      a connection ends                    link_session_mtu.c     stalls, the segment size
  *   link_session_send.c     control frames go out                link_session_messages.c calls, replies, table updates
- *   link_session_suspend.c  what is kept meanwhile               link_session_state.c   names
+ *   link_session_resume.c   what is kept between connections     link_session_state.c   names
  *   link_scheduler.c        whose turn it is                     link_flow.c            how much may leave
  */
 #ifndef BRIDGE_LINK_LINK_SESSION_PARTS_H
@@ -105,10 +104,6 @@ void link_session_choose_number(struct link_session *session, struct span bridge
 
 /* GREETING: whether both HELLOs say that the suspended session goes on. */
 bool link_session_both_resume(const struct link_session *session, const struct link_hello *hello);
-
-/* They do: take up its place in the sequence. false: it was refused. */
-bool link_session_resume(
-    struct link_session *session, const struct link_turn *turn, const struct link_hello *hello);
 
 /* Nothing is left of it. `step` takes the memory that actions may point to. */
 void link_session_forget_suspended(struct link_session *session, struct arena *step);

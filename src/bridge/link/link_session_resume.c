@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_session_resume.c - a session that outlives its connection.
+ * link_session_resume.c - what is kept of a session whose connection broke, and whether another connection may take it up.
  *
  * Both ends remember the two numbers of the session. Each HELLO that offers to go on names the session by the
  * sender's own number, the receiver's, and how much of the receiver's sequence came; both decide alike, each by
@@ -8,53 +8,87 @@
  * one begins on both sides.
  */
 #include "base/check.h"
+#include "bridge/link/link_scheduler.h"
 #include "bridge/link/link_session_parts.h"
 
-/* The session cannot go on, although both ends meant it to. */
-static void
-give_up(struct link_session *session, const struct link_turn *turn, enum link_error_code error,
-    struct span what)
+bool
+link_session_is_suspended_with(const struct link_session *session, struct span bridge)
 {
-    link_session_refuse_frame(session, turn, error, what, SPAN_NONE);
-    link_session_end_suspended(session, turn);
+    return link_session_is_suspended(session) &&
+           span_equal(
+               bridge, span_from(session->suspension.bridge, session->suspension.bridge_size));
+}
+
+enum link_state
+link_session_shown_state(const struct link_session *session)
+{
+    return !link_session_is_moving(session) ? session->state
+           : session->suspension.far_synced ? LINK_UP
+                                            : LINK_SYNCING;
+}
+
+void
+link_session_forget_suspended(struct link_session *session, struct arena *step)
+{
+    session->suspension = (struct link_suspension){ .until = INSTANT_NEVER };
+    link_scheduler_reset(session, step);
+    link_assembly_clear(&session->assembly);
+}
+
+/* An end for these reasons says nothing against the session itself. */
+static bool
+is_cut(enum link_error_code error)
+{
+    return error == LINK_ERROR_NONE || error == LINK_ERROR_SILENT || error == LINK_ERROR_REPLACED;
 }
 
 bool
-link_session_resume(
-    struct link_session *session, const struct link_turn *turn, const struct link_hello *hello)
+link_session_suspend(struct link_session *session, const struct link_turn *turn)
 {
-    struct link_outbox *outbox = &session->sender.outbox;
-    if (hello->received > outbox->acked && link_session_far_may_pause(session)) {
-        link_session_clear_stalls(session); /* the far side was reading, only slowly */
-    }
-    if (hello->received < outbox->acked || hello->received > outbox->added) {
-        give_up(session, turn, LINK_ERROR_SEQUENCE,
-            SPAN("HELLO has received a number that was not sent, or less than an earlier ACK"));
+    struct instant now = turn->now.mono;
+    CHECK(link_session_is_greeted(session));
+    bool moving = session->stats.last_error == LINK_ERROR_REPLACED;
+    bool can = session->config.resume_window_ns > 0 && is_cut(session->stats.last_error) &&
+               (moving || session->state != LINK_DRAINING) && !session->stopping &&
+               !session->sender.overflowed;
+    if (!can) {
+        link_session_forget_suspended(session, turn->actions->arena);
         return false;
     }
-    link_outbox_acknowledge(outbox, hello->received);
-    session->stats.sequence_acked = hello->received;
-    if (session->sender.overflowed) {
-        give_up(session, turn, LINK_ERROR_OVERLOADED,
-            SPAN("no room to keep what the partner has not received"));
-        return false;
+    struct link_suspension *suspension = &session->suspension;
+    *suspension = (struct link_suspension){
+        .until = instant_after(now, session->config.resume_window_ns),
+        .cut_at = moving ? instant_after(now, LINK_MOVE_WITHIN_NS) : INSTANT_NEVER,
+        .number = session->number,
+        .far_number = session->far.session,
+        .far_boot = session->far.boot,
+        .far_synced = session->far_synced,
+        .dials_left = session->config.address_count - (session->config.address_count > 0),
+        .bridge_size = session->far.bridge.size,
+    };
+    /* A dial that is under way beside a silent connection has that address already. */
+    if (session->dial_ticket == 0) {
+        session->address_next = session->address_held;
     }
-    session->stats.traffic.frames_resent += outbox->added - outbox->acked;
+    memcpy(suspension->bridge, session->far.bridge.data, suspension->bridge_size);
     return true;
 }
 
 void
-link_session_end_suspended(struct link_session *session, const struct link_turn *turn)
+link_session_choose_number(struct link_session *session, struct span bridge)
 {
-    CHECK(session->state == LINK_DOWN);
-    LOG_WARN(session->log, "link.session_over", LOG_SPAN("link", session->config.name),
-        LOG_TEXT("reason", session->stats.last_reason));
-    session->stats.flaps += link_session_is_moving(session);
-    link_session_clear_stalls(session);
-    link_session_forget_suspended(session, turn->actions->arena);
-    *turn->delivery = (struct link_delivery){
-        .kind = LINK_DELIVERS_DOWN,
-        .error = session->stats.last_error,
-        .reason = span_from_text(session->stats.last_reason),
-    };
+    const struct link_suspension *suspension = &session->suspension;
+    session->offers =
+        link_session_is_suspended_with(session, bridge) && !session->sender.overflowed;
+    session->number = session->offers ? suspension->number : prng_next(session->prng);
+    while (session->number == 0) {
+        session->number = prng_next(session->prng); /* 0 says that there is none */
+    }
+}
+
+bool
+link_session_both_resume(const struct link_session *session, const struct link_hello *hello)
+{
+    return session->offers && hello->session == session->suspension.far_number &&
+           hello->resume == session->number && hello->boot == session->suspension.far_boot;
 }
