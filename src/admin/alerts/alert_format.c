@@ -95,28 +95,27 @@ group_fires(const struct alert_book *book)
 }
 
 static void
-write_webhook(const struct alert_batch *batch, struct buf *body)
+write_webhook(const struct alert_batch *batch, struct json_writer *json)
 {
     const struct alert_sender *sender = batch->sender;
-    struct json_writer json = json_write_into(body);
-    json_begin_object(&json);
-    json_put_string(&json, "version", SPAN("4"));
-    json_put_string(&json, "groupKey", sender->bridge);
-    json_put_string(&json, "receiver", SPAN("webhook"));
-    json_put_u64(&json, "truncatedAlerts", 0);
-    json_put_object(&json, "groupLabels");
-    put_origin(sender, &json);
-    json_end_object(&json);
-    json_put_object(&json, "commonLabels");
-    put_origin(sender, &json);
-    json_end_object(&json);
-    json_put_object(&json, "commonAnnotations");
-    json_end_object(&json);
-    json_put_string(&json, "externalURL", SPAN(""));
-    json_write_key(&json, "alerts");
-    write_alerts(batch, &json);
-    json_put_string(&json, "status", group_fires(sender->book) ? SPAN("firing") : SPAN("resolved"));
-    json_end_object(&json);
+    json_begin_object(json);
+    json_put_string(json, "version", SPAN("4"));
+    json_put_string(json, "groupKey", sender->bridge);
+    json_put_string(json, "receiver", SPAN("webhook"));
+    json_put_u64(json, "truncatedAlerts", 0);
+    json_put_object(json, "groupLabels");
+    put_origin(sender, json);
+    json_end_object(json);
+    json_put_object(json, "commonLabels");
+    put_origin(sender, json);
+    json_end_object(json);
+    json_put_object(json, "commonAnnotations");
+    json_end_object(json);
+    json_put_string(json, "externalURL", SPAN(""));
+    json_write_key(json, "alerts");
+    write_alerts(batch, json);
+    json_put_string(json, "status", group_fires(sender->book) ? SPAN("firing") : SPAN("resolved"));
+    json_end_object(json);
 }
 
 /* Peers choose parts of a message. Unescaped, "<!channel>" would notify everybody. */
@@ -155,7 +154,7 @@ alert_format_write(const struct alert_batch *batch, struct buf *body)
     struct json_writer json = json_write_into(body);
     switch (batch->sender->target.format) {
     case CONFIG_WEBHOOK_PLAIN:
-        write_webhook(batch, body);
+        write_webhook(batch, &json);
         break;
     case CONFIG_WEBHOOK_ALERTMANAGER:
         write_alerts(batch, &json);

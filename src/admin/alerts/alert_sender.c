@@ -66,23 +66,7 @@ next_news(const struct alert_book *book, struct alert *alert)
 
 /* ---- The message ---- */
 
-/* Marks the alerts that it includes. */
-static void
-write_body(const struct alert_sender *sender, struct wall now, struct buf *body)
-{
-    const struct alert *alerts[ALERTS_A_MESSAGE];
-    struct alert_batch batch = { .sender = sender, .alerts = alerts, .now = now };
-    size_t count_max =
-        sender->target.format == CONFIG_WEBHOOK_SLACK ? ALERTS_A_SLACK_MESSAGE : ALERTS_A_MESSAGE;
-    struct alert *alert = NULL;
-    while (batch.count < count_max && (alert = next_news(sender->book, alert)) != NULL) {
-        alert->message_state = alert->state;
-        alerts[batch.count++] = alert;
-    }
-    alert_format_write(&batch, body);
-}
-
-/* NULL: no memory. */
+/* Marks the alerts that it includes. NULL: no memory. */
 static struct alert_message *
 make_message(const struct alert_sender *sender, struct wall now)
 {
@@ -96,7 +80,16 @@ make_message(const struct alert_sender *sender, struct wall now)
     message->post = sender->post;
     message->url = strdup(target->url);
     message->ca_file = target->ca_file == NULL ? NULL : strdup(target->ca_file);
-    write_body(sender, now, &message->body);
+    const struct alert *alerts[ALERTS_A_MESSAGE];
+    struct alert_batch batch = { .sender = sender, .alerts = alerts, .now = now };
+    size_t count_max =
+        target->format == CONFIG_WEBHOOK_SLACK ? ALERTS_A_SLACK_MESSAGE : ALERTS_A_MESSAGE;
+    struct alert *alert = NULL;
+    while (batch.count < count_max && (alert = next_news(sender->book, alert)) != NULL) {
+        alert->message_state = alert->state;
+        alerts[batch.count++] = alert;
+    }
+    alert_format_write(&batch, &message->body);
     if (message->url == NULL || message->body.overflowed ||
         (message->ca_file == NULL) != (target->ca_file == NULL)) {
         free_message(message);

@@ -147,18 +147,6 @@ monitor_is_page(struct span path, bool *is_change)
     return entry != NULL;
 }
 
-static void
-refuse(struct http_response *response, const struct monitor_refusal *refusal)
-{
-    buf_reset(response->body);
-    response->status = refusal->status;
-    struct json_writer json = json_write_into(response->body);
-    json_begin_object(&json);
-    json_put_string(&json, "status", SPAN("error"));
-    json_put_text(&json, "message", refusal->message);
-    json_end_object(&json);
-}
-
 /* false: no memory. */
 static bool
 make_graph(struct monitor_page *page)
@@ -169,22 +157,6 @@ make_graph(struct monitor_page *page)
     return paths != NULL &&
            source->list_paths(source->owner, page->arena, paths, MONITOR_PATHS_MAX, &count) &&
            monitor_graph_make(&page->clusters, paths, count, page->arena, &page->graph);
-}
-
-static void
-write_page(const struct monitor_entry *entry, struct monitor_page *page)
-{
-    struct json_writer *json = &page->json;
-    page->lately = monitor_past_summary(&page->monitor->past, MONITOR_LATELY_NS);
-    json_begin_object(json);
-    if (!entry->is_bare) {
-        json_put_string(json, "status", SPAN("ok"));
-    }
-    entry->write(page);
-    if (!entry->is_bare) {
-        monitor_put_time(json, "timestamp", page->view->now.wall);
-    }
-    json_end_object(json);
 }
 
 /* Ask the program, and note what it says, so that what has just happened is seen. */
@@ -260,7 +232,16 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
         return (struct monitor_refusal){ 404, "there is no such cluster; see /health/clusters" };
     }
     page.subject = entry->subject;
-    write_page(entry, &page);
+    page.lately = monitor_past_summary(&monitor->past, MONITOR_LATELY_NS);
+    json_begin_object(&page.json);
+    if (!entry->is_bare) {
+        json_put_string(&page.json, "status", SPAN("ok"));
+    }
+    entry->write(&page);
+    if (!entry->is_bare) {
+        monitor_put_time(&page.json, "timestamp", view.now.wall);
+    }
+    json_end_object(&page.json);
     return page.refusal;
 }
 
@@ -284,7 +265,13 @@ monitor_serve(
     arena_init(&arena, &mem);
     struct monitor_refusal refusal = answer(monitor, request, &arena, response->body);
     if (refusal.status != 0) {
-        refuse(response, &refusal);
+        buf_reset(response->body);
+        response->status = refusal.status;
+        struct json_writer json = json_write_into(response->body);
+        json_begin_object(&json);
+        json_put_string(&json, "status", SPAN("error"));
+        json_put_text(&json, "message", refusal.message);
+        json_end_object(&json);
     }
     arena_destroy(&arena);
     response->content_type = "application/json";

@@ -7,29 +7,24 @@
 
 #define ALERT_TEXT_SIZE_MAX 256
 
-static void
-put_alert(const struct monitor_alert *alert, struct json_writer *json)
-{
-    json_begin_object(json);
-    json_put_string(json, "alert_id", alert->id);
-    json_put_string(json, "severity", alert->severity);
-    json_put_string(json, "metric_name", alert->metric);
-    monitor_put_number(json, "current_value", alert->value);
-    monitor_put_number(json, "threshold_value", alert->limit);
-    json_put_string(json, "cluster_id", alert->cluster_id);
-    json_put_optional(json, "node_id", alert->node_id);
-    monitor_put_time(json, "timestamp", alert->at);
-    json_put_string(json, "message", alert->message);
-    json_put_bool(json, "resolved", alert->is_resolved);
-    json_end_object(json);
-}
-
 void
 monitor_put_alerts(struct json_writer *json, const char *key, const struct monitor_alerts *alerts)
 {
     json_put_array(json, key);
     for (size_t i = 0; i < alerts->count; i++) {
-        put_alert(&alerts->list[i], json);
+        const struct monitor_alert *alert = &alerts->list[i];
+        json_begin_object(json);
+        json_put_string(json, "alert_id", alert->id);
+        json_put_string(json, "severity", alert->severity);
+        json_put_string(json, "metric_name", alert->metric);
+        monitor_put_number(json, "current_value", alert->value);
+        monitor_put_number(json, "threshold_value", alert->limit);
+        json_put_string(json, "cluster_id", alert->cluster_id);
+        json_put_optional(json, "node_id", alert->node_id);
+        monitor_put_time(json, "timestamp", alert->at);
+        json_put_string(json, "message", alert->message);
+        json_put_bool(json, "resolved", alert->is_resolved);
+        json_end_object(json);
     }
     json_end_array(json);
 }
@@ -48,29 +43,25 @@ monitor_write_alert_list(
     return true;
 }
 
-static void
-put_severities(const struct monitor_alerts *alerts, struct json_writer *json)
+void
+monitor_write_alerts(struct monitor_page *page)
 {
     static const char *const severities[] = { "critical", "error", "warning", "info" };
+    struct json_writer *json = &page->json;
+    struct monitor_alerts alerts;
+    if (!monitor_write_alert_list(page, "active_alerts", false, &alerts)) {
+        return;
+    }
+    json_put_u64(json, "alert_count", alerts.count);
     json_put_object(json, "severity_breakdown");
     for (size_t i = 0; i < COUNT_OF(severities); i++) {
         uint64_t count = 0;
-        for (size_t j = 0; j < alerts->count; j++) {
-            count += span_is(alerts->list[j].severity, severities[i]);
+        for (size_t j = 0; j < alerts.count; j++) {
+            count += span_is(alerts.list[j].severity, severities[i]);
         }
         json_put_u64(json, severities[i], count);
     }
     json_end_object(json);
-}
-
-void
-monitor_write_alerts(struct monitor_page *page)
-{
-    struct monitor_alerts alerts;
-    if (monitor_write_alert_list(page, "active_alerts", false, &alerts)) {
-        json_put_u64(&page->json, "alert_count", alerts.count);
-        put_severities(&alerts, &page->json);
-    }
 }
 
 void

@@ -136,16 +136,6 @@ add(struct monitor_cluster *cluster, const struct monitor_connection *connection
 }
 
 static void
-conclude(struct monitor_cluster *cluster, uint64_t sum_ppm)
-{
-    cluster->score_ppm = (uint32_t)(sum_ppm / cluster->node_count);
-    cluster->score = monitor_share(cluster->score_ppm, PPM, 1);
-    enum monitor_health health =
-        judge(cluster->score_ppm, CLUSTER_HEALTHY_PPM, CLUSTER_DEGRADED_PPM);
-    cluster->health = health > cluster->health ? health : cluster->health;
-}
-
-static void
 conclude_all(struct monitor_clusters *clusters)
 {
     uint64_t sum_ppm = 0;
@@ -205,7 +195,11 @@ monitor_clusters_make(
     }
     for (uint32_t i = 0; i < clusters->count; i++) {
         struct monitor_cluster *cluster = &clusters->list[i];
-        conclude(cluster, sums_ppm[i]);
+        cluster->score_ppm = (uint32_t)(sums_ppm[i] / cluster->node_count);
+        cluster->score = monitor_share(cluster->score_ppm, PPM, 1);
+        enum monitor_health health =
+            judge(cluster->score_ppm, CLUSTER_HEALTHY_PPM, CLUSTER_DEGRADED_PPM);
+        cluster->health = health > cluster->health ? health : cluster->health;
         if (i > 0 && cluster->connected_count == 0) {
             cluster->health = MONITOR_UNAVAILABLE;
         }

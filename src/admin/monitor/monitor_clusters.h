@@ -81,7 +81,7 @@ struct monitor_graph {
     size_t path_count;
     const struct span *ids; /* the own cluster first, then those of connections, then the others */
     uint32_t count;         /* <= MONITOR_CLUSTERS_MAX */
-    const struct monitor_cluster_set *neighbours; /* of each in `ids` */
+    struct monitor_cluster_set *neighbours; /* of each in `ids` */
 };
 
 /* Into the arena. `paths` may have a way several times. false: no memory. */

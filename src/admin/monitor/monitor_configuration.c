@@ -67,22 +67,6 @@ monitor_write_validation(struct monitor_page *page)
 
 /* ---- Ports ---- */
 
-static void
-put_listener(const struct monitor_listener *listener, struct json_writer *json)
-{
-    char endpoint[ENDPOINT_SIZE_MAX];
-    bool is_ipv6 = span_find(listener->host, ':') < listener->host.size;
-    (void)snprintf(endpoint, sizeof(endpoint), is_ipv6 ? "%s://[%.*s]:%u" : "%s://%.*s:%u",
-        listener->protocol, SPAN_ARGS(listener->host), (unsigned)listener->port);
-    json_begin_object(json);
-    json_put_text(json, "connection_type", listener->connection_type);
-    json_put_text(json, "protocol", listener->protocol);
-    json_put_string(json, "host", listener->host);
-    json_put_u64(json, "port", listener->port);
-    json_put_text(json, "endpoint", endpoint);
-    json_end_object(json);
-}
-
 void
 monitor_write_listeners(struct monitor_page *page)
 {
@@ -92,7 +76,18 @@ monitor_write_listeners(struct monitor_page *page)
     monitor_put_time(json, "last_updated", view->started_at);
     json_put_array(json, "assignments");
     for (size_t i = 0; i < view->listener_count; i++) {
-        put_listener(&view->listeners[i], json);
+        const struct monitor_listener *listener = &view->listeners[i];
+        char endpoint[ENDPOINT_SIZE_MAX];
+        bool is_ipv6 = span_find(listener->host, ':') < listener->host.size;
+        (void)snprintf(endpoint, sizeof(endpoint), is_ipv6 ? "%s://[%.*s]:%u" : "%s://%.*s:%u",
+            listener->protocol, SPAN_ARGS(listener->host), (unsigned)listener->port);
+        json_begin_object(json);
+        json_put_text(json, "connection_type", listener->connection_type);
+        json_put_text(json, "protocol", listener->protocol);
+        json_put_string(json, "host", listener->host);
+        json_put_u64(json, "port", listener->port);
+        json_put_text(json, "endpoint", endpoint);
+        json_end_object(json);
     }
     json_end_array(json);
     json_end_object(json);

@@ -26,31 +26,24 @@ set_count_common(const struct monitor_cluster_set *a, const struct monitor_clust
     return count;
 }
 
-struct builder {
-    struct monitor_graph *graph;
-    struct monitor_names *names;
-    struct monitor_cluster_set *neighbours;
-};
-
 static void
-join(struct builder *builder, uint32_t a, uint32_t b)
+join(struct monitor_graph *graph, uint32_t a, uint32_t b)
 {
     if (a < MONITOR_CLUSTERS_MAX && b < MONITOR_CLUSTERS_MAX && a != b) {
-        set_add(&builder->neighbours[a], b);
-        set_add(&builder->neighbours[b], a);
+        set_add(&graph->neighbours[a], b);
+        set_add(&graph->neighbours[b], a);
     }
 }
 
 static void
-add_path(struct builder *builder, const struct text_list *path)
+add_path(struct monitor_graph *graph, struct monitor_names *names, const struct text_list *path)
 {
     uint32_t before = 0; /* ours */
     for (uint32_t i = path->count; i > 0; i--) {
-        uint32_t next = monitor_names_add(builder->names, path->items[i - 1]);
-        join(builder, before, next);
+        uint32_t next = monitor_names_add(names, path->items[i - 1]);
+        join(graph, before, next);
         before = next;
     }
-    struct monitor_graph *graph = builder->graph;
     for (size_t i = 0; i < graph->path_count; i++) {
         if (graph->origins[i] == before && text_list_equal(&graph->paths[i], path)) {
             return;
@@ -64,30 +57,26 @@ bool
 monitor_graph_make(const struct monitor_clusters *clusters, struct text_list *paths,
     size_t path_count, struct arena *arena, struct monitor_graph *graph)
 {
-    struct builder builder = {
-        .graph = graph,
-        .names = arena_take(arena, sizeof(struct monitor_names)),
-        .neighbours = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(struct monitor_cluster_set)),
-    };
+    struct monitor_names *names = arena_take(arena, sizeof(*names));
     *graph = (struct monitor_graph){
         .paths = paths,
         .origins = arena_take(arena, path_count * sizeof(*graph->origins)),
-        .neighbours = builder.neighbours,
+        .neighbours = arena_take(arena, MONITOR_CLUSTERS_MAX * sizeof(*graph->neighbours)),
     };
-    if (builder.names == NULL || builder.neighbours == NULL || graph->origins == NULL) {
+    if (names == NULL || graph->neighbours == NULL || graph->origins == NULL) {
         return false;
     }
-    *builder.names = *clusters->names;
+    *names = *clusters->names;
     for (uint32_t i = 0; i < clusters->count; i++) {
         if (clusters->list[i].connected_count > 0) {
-            join(&builder, 0, i);
+            join(graph, 0, i);
         }
     }
     for (size_t i = 0; i < path_count; i++) {
-        add_path(&builder, &paths[i]);
+        add_path(graph, names, &paths[i]);
     }
-    graph->ids = builder.names->ids;
-    graph->count = builder.names->count;
+    graph->ids = names->ids;
+    graph->count = names->count;
     return true;
 }
 

@@ -89,7 +89,6 @@ monitor_write_health_clusters(struct monitor_page *page)
 void
 monitor_write_health_cluster(struct monitor_page *page)
 {
-    const struct monitor_cluster *cluster = page->cluster;
     json_write_key(&page->json, "cluster");
-    put_cluster(cluster, &page->json);
+    put_cluster(page->cluster, &page->json);
 }

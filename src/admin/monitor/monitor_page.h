@@ -6,6 +6,7 @@
 #include "admin/monitor/monitor.h"
 #include "admin/monitor/monitor_clusters.h"
 #include "core/json/json_put.h"
+#include "core/wire/message.h"
 
 /* Why there is no page; `message` lives until the answer is written. */
 struct monitor_refusal {
@@ -28,8 +29,17 @@ struct monitor_page {
     struct monitor_refusal refusal;        /* set it and return; what was written is thrown away */
 };
 
-void monitor_refuse(struct monitor_page *page, uint16_t status, const char *message);
-void monitor_refuse_memory(struct monitor_page *page);
+static inline void
+monitor_refuse(struct monitor_page *page, uint16_t status, const char *message)
+{
+    page->refusal = (struct monitor_refusal){ .status = status, .message = message };
+}
+
+static inline void
+monitor_refuse_memory(struct monitor_page *page)
+{
+    monitor_refuse(page, 500, "no memory for the answer");
+}
 
 /* How many borders the known ways cross, on the average; unknown: there is none. */
 struct monitor_number monitor_mean_length(const struct monitor_graph *graph);
@@ -42,11 +52,38 @@ or_zero(struct monitor_number number)
 
 /* ---- Members of an object ---- */
 
-void monitor_put_number(struct json_writer *json, const char *key, struct monitor_number number);
+static inline void
+monitor_put_number(struct json_writer *json, const char *key, struct monitor_number number)
+{
+    json_write_key(json, key);
+    if (number.known) {
+        json_write_seconds(json, number.billionths);
+    } else {
+        json_write_null(json);
+    }
+}
+
 /* Seconds since 1970; null: never. */
-void monitor_put_time(struct json_writer *json, const char *key, struct wall at);
-void monitor_put_health(struct json_writer *json, const char *key, enum monitor_health health);
-void monitor_put_texts(struct json_writer *json, const char *key, const struct text_list *texts);
+static inline void
+monitor_put_time(struct json_writer *json, const char *key, struct wall at)
+{
+    monitor_put_number(
+        json, key, (struct monitor_number){ .known = at.ns != 0, .billionths = at.ns });
+}
+
+static inline void
+monitor_put_health(struct json_writer *json, const char *key, enum monitor_health health)
+{
+    json_put_text(json, key, monitor_health_name(health));
+}
+
+static inline void
+monitor_put_texts(struct json_writer *json, const char *key, const struct text_list *texts)
+{
+    json_write_key(json, key);
+    text_list_encode(json, texts);
+}
+
 void monitor_put_alerts(
     struct json_writer *json, const char *key, const struct monitor_alerts *alerts);
 

@@ -46,30 +46,6 @@ put_node(struct json_writer *json, const struct node *node)
     json_end_object(json);
 }
 
-static struct node
-describe_own(const struct monitor_view *view)
-{
-    return (struct node){ .node_id = view->node_id,
-        .cluster_id = view->cluster_id,
-        .host = view->listeners[0].host,
-        .port = view->listeners[0].port,
-        .score = monitor_count(1),
-        .health = monitor_health_name(MONITOR_HEALTHY),
-        .heard_at = view->now.wall };
-}
-
-static struct node
-describe_far(const struct monitor_view *view, const struct monitor_connection *connection)
-{
-    bool is_known = connection->node_id.size > 0;
-    return (struct node){ .node_id = is_known ? connection->node_id : connection->endpoint,
-        .cluster_id = monitor_cluster_of(view, connection),
-        .host = connection->endpoint,
-        .score = monitor_share(monitor_connection_score_ppm(connection), 1000000, 1),
-        .health = monitor_health_name(monitor_connection_health(connection)),
-        .heard_at = connection->heard_at };
-}
-
 /* Ours, those that connections lead to, and one for each cluster that only paths tell of. */
 static uint64_t
 put_nodes(struct monitor_page *page, const char *key)
@@ -77,11 +53,24 @@ put_nodes(struct monitor_page *page, const char *key)
     const struct monitor_view *view = page->view;
     const struct monitor_graph *graph = &page->graph;
     struct json_writer *json = &page->json;
-    struct node node = describe_own(view);
+    struct node node = { .node_id = view->node_id,
+        .cluster_id = view->cluster_id,
+        .host = view->listeners[0].host,
+        .port = view->listeners[0].port,
+        .score = monitor_count(1),
+        .health = monitor_health_name(MONITOR_HEALTHY),
+        .heard_at = view->now.wall };
     json_put_array(json, key);
     put_node(json, &node);
     for (size_t i = 0; i < view->connection_count; i++) {
-        node = describe_far(view, &view->connections[i]);
+        const struct monitor_connection *connection = &view->connections[i];
+        bool is_known = connection->node_id.size > 0;
+        node = (struct node){ .node_id = is_known ? connection->node_id : connection->endpoint,
+            .cluster_id = monitor_cluster_of(view, connection),
+            .host = connection->endpoint,
+            .score = monitor_share(monitor_connection_score_ppm(connection), 1000000, 1),
+            .health = monitor_health_name(monitor_connection_health(connection)),
+            .heard_at = connection->heard_at };
         put_node(json, &node);
     }
     for (uint32_t i = page->clusters.count; i < graph->count; i++) {
@@ -134,12 +123,17 @@ walk_edges(struct monitor_page *page, bool listed)
     return count;
 }
 
-/* ---- Clusters ---- */
+/* ---- Pages ---- */
 
-static void
-put_clusters(struct monitor_page *page)
+void
+monitor_write_topology(struct monitor_page *page)
 {
     struct json_writer *json = &page->json;
+    json_put_object(json, "topology");
+    uint64_t nodes = put_nodes(page, "nodes");
+    json_put_array(json, "edges");
+    uint64_t edges = walk_edges(page, true);
+    json_end_array(json);
     json_put_object(json, "clusters");
     for (uint32_t i = 0; i < page->graph.count; i++) {
         const struct monitor_cluster *known =
@@ -155,20 +149,6 @@ put_clusters(struct monitor_page *page)
         json_end_object(json);
     }
     json_end_object(json);
-}
-
-/* ---- Pages ---- */
-
-void
-monitor_write_topology(struct monitor_page *page)
-{
-    struct json_writer *json = &page->json;
-    json_put_object(json, "topology");
-    uint64_t nodes = put_nodes(page, "nodes");
-    json_put_array(json, "edges");
-    uint64_t edges = walk_edges(page, true);
-    json_end_array(json);
-    put_clusters(page);
     json_put_object(json, "summary");
     json_put_u64(json, "total_nodes", nodes);
     json_put_u64(json, "total_edges", edges);
@@ -255,24 +235,6 @@ monitor_write_paths(struct monitor_page *page)
     json_end_object(json);
 }
 
-static void
-put_advice(struct monitor_page *page)
-{
-    json_put_array(&page->json, "recommendations");
-    for (uint32_t i = 1; i < page->graph.count; i++) {
-        uint64_t ways = count_ways(page, i);
-        if (ways < 2) {
-            char text[ADVICE_SIZE_MAX];
-            (void)snprintf(text, sizeof(text),
-                ways == 0 ? "No way leads to cluster %.*s: see its link"
-                          : "Only one way leads to cluster %.*s: a second link keeps it in reach",
-                SPAN_ARGS(page->graph.ids[i]));
-            json_write_text(&page->json, text);
-        }
-    }
-    json_end_array(&page->json);
-}
-
 void
 monitor_write_analysis(struct monitor_page *page)
 {
@@ -283,6 +245,18 @@ monitor_write_analysis(struct monitor_page *page)
     monitor_put_health(json, "network_health", page->clusters.health);
     monitor_put_number(json, "topology_score",
         others == 0 ? monitor_count(100) : monitor_share(sum_ways(page).doubled, others, 100));
-    put_advice(page);
+    json_put_array(json, "recommendations");
+    for (uint32_t i = 1; i < page->graph.count; i++) {
+        uint64_t ways = count_ways(page, i);
+        if (ways < 2) {
+            char text[ADVICE_SIZE_MAX];
+            (void)snprintf(text, sizeof(text),
+                ways == 0 ? "No way leads to cluster %.*s: see its link"
+                          : "Only one way leads to cluster %.*s: a second link keeps it in reach",
+                SPAN_ARGS(page->graph.ids[i]));
+            json_write_text(json, text);
+        }
+    }
+    json_end_array(json);
     json_end_object(json);
 }

@@ -13,7 +13,6 @@
 #include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
 #include "bridge/services/service_lists.h"
-#include "core/limits.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
 
@@ -284,9 +283,8 @@ asked(void *owner, struct conn_id conn, const struct rpc_request *request)
 static void
 asked_other(void *owner, struct conn_id conn, const struct envelope *envelope)
 {
-    struct bridge *bridge = owner;
     struct rpc_request request = { .u = envelope->u.size == 0 ? SPAN("unknown") : envelope->u };
-    asked(bridge, conn, &request);
+    asked(owner, conn, &request);
 }
 
 static void

@@ -18,10 +18,7 @@ lacks_spec(const struct bridge *bridge, const struct function_endpoint *endpoint
 void
 specs_notice(struct bridge *bridge, const struct function_endpoint *endpoint)
 {
-    struct bridge_specs *specs = &bridge->specs;
-    if (!specs->wanted && lacks_spec(bridge, endpoint)) {
-        specs->wanted = true;
-    }
+    bridge->specs.wanted = bridge->specs.wanted || lacks_spec(bridge, endpoint);
 }
 
 static bool
@@ -104,22 +101,12 @@ ask_node(struct bridge *bridge, const struct catalog_node *node)
 /* ---- The walk ---- */
 
 static void
-begin_walk(struct bridge *bridge)
-{
-    struct bridge_specs *specs = &bridge->specs;
-    specs->wanted = false;
-    specs->next_at = instant_after(bridge->now.mono, SPECS_PAUSE_NS);
-    catalog_walk_begin(member_catalog(bridge->member), &specs->walk);
-}
-
-static void
 go_on_walking(struct bridge *bridge)
 {
     struct bridge_specs *specs = &bridge->specs;
     struct catalog *catalog = member_catalog(bridge->member);
-    const struct catalog_entry *entry;
     for (uint32_t i = 0; i < SPECS_PIECE_MAX && specs->walk.at != NULL; i++) {
-        entry = catalog_walk_next(catalog, &specs->walk);
+        const struct catalog_entry *entry = catalog_walk_next(catalog, &specs->walk);
         if (entry == NULL) {
             return;
         }
@@ -144,7 +131,9 @@ specs_step(struct bridge *bridge)
     }
     if (specs->walk.at == NULL && specs->wanted && !rib_has_work(bridge->rib) &&
         instant_reached(specs->next_at, bridge->now.mono)) {
-        begin_walk(bridge);
+        specs->wanted = false;
+        specs->next_at = instant_after(bridge->now.mono, SPECS_PAUSE_NS);
+        catalog_walk_begin(member_catalog(bridge->member), &specs->walk);
     }
     if (specs->walk.at != NULL) {
         go_on_walking(bridge);

@@ -132,14 +132,25 @@ make_uri(const struct cert *cert, char *uri, size_t size)
 }
 
 static int
-make_certificate(const struct cert *cert)
+issue(const struct cert *cert)
 {
+    const struct options *line = &cert->ctl->line;
+    bool is_bridge = cert->bridge != NULL;
+    if (cert->ca == NULL) {
+        return options_fault(line, "--ca DIR is missing: the folder that 'cert ca' made");
+    }
+    if ((cert->federation != NULL) != is_bridge) {
+        return options_fault(line, "--federation and --bridge go together");
+    }
+    if (is_bridge == (cert->name != NULL)) {
+        return options_fault(
+            line, "write either --federation F --bridge B for a bridge, or --name NAME for a node");
+    }
     char uri[1024];
     const struct ctl_path files[] = { ctl_path("%s/ca.pem", cert->ca),
         ctl_path("%s/ca.key", cert->ca), ctl_path("%s.pem", cert->out),
         ctl_path("%s.key", cert->out) };
     struct reason reason;
-    bool is_bridge = cert->bridge != NULL;
     if (files[0].text[0] == '\0' || files[2].text[0] == '\0') {
         return ctl_fail(cert->ctl, "--ca or --out is too long");
     }
@@ -162,24 +173,6 @@ make_certificate(const struct cert *cert)
         return ctl_fail(cert->ctl, "%s", reason.text);
     }
     return report_made(cert->ctl, &files[2], &files[3], request.uri);
-}
-
-static int
-issue(const struct cert *cert)
-{
-    const struct options *line = &cert->ctl->line;
-    bool both = cert->federation != NULL && cert->bridge != NULL;
-    if (cert->ca == NULL) {
-        return options_fault(line, "--ca DIR is missing: the folder that 'cert ca' made");
-    }
-    if ((cert->federation != NULL) != (cert->bridge != NULL)) {
-        return options_fault(line, "--federation and --bridge go together");
-    }
-    if (both == (cert->name != NULL)) {
-        return options_fault(
-            line, "write either --federation F --bridge B for a bridge, or --name NAME for a node");
-    }
-    return make_certificate(cert);
 }
 
 /* ---- The verbs ---- */

@@ -66,16 +66,6 @@ place_of(const json_t *item)
 }
 
 static void
-add_row(struct ctl_table *table, const json_t *item)
-{
-    bool has_days = json_is_integer(json_object_get(item, "days_left"));
-    CTL_ROW(table, place_of(item).text, ctl_text(item, "kind"), ctl_text(item, "subject"),
-        ctl_text(item, "issuer"), ctl_text(item, "serial"),
-        has_days ? ctl_count(item, "days_left").text : "", ctl_text(item, "not_after"),
-        ctl_text(item, "names"));
-}
-
-static void
 print_table(const json_t *answer)
 {
     static const char *const heads[] = { "IN", "KIND", "SUBJECT", "ISSUER", "SERIAL", "DAYS",
@@ -88,7 +78,11 @@ print_table(const json_t *answer)
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
     CTL_EACH (item, json_object_get(answer, "certificates")) {
-        add_row(&table, item);
+        bool has_days = json_is_integer(json_object_get(item, "days_left"));
+        CTL_ROW(&table, place_of(item).text, ctl_text(item, "kind"), ctl_text(item, "subject"),
+            ctl_text(item, "issuer"), ctl_text(item, "serial"),
+            has_days ? ctl_count(item, "days_left").text : "", ctl_text(item, "not_after"),
+            ctl_text(item, "names"));
     }
     ctl_table_show(&table);
     ctl_print_rows(json_object_get(answer, "far_bridges"), far_columns, true);
