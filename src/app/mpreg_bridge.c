@@ -311,6 +311,13 @@ main(int argc, char **argv)
         code = APP_DIFFERENT;
     } else if (options.check) {
         config_bridge_print(config, stdout);
+        /* A start runs no tests or asserts, so their failures leave the exit code alone. */
+        yaml_errors_destroy(&errors);
+        for (size_t i = 0; i < config->policy_set.file_count; i++) {
+            policy_file_prove(config->policy_set.files[i], log_sink_now().wall, &errors);
+        }
+        (void)fputs(errors.count > 0 ? "warning: a reload refuses these policies:\n" : "", stderr);
+        yaml_errors_print(&errors, stderr);
     } else {
         code = serve(config, options.config, tls);
     }

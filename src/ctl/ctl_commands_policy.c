@@ -90,7 +90,7 @@ const struct command ctl_policy_verbs[] = {
         .is_core = true,
         .usage = "FILE...",
         .summary = "look for errors and likely mistakes in policy files",
-        .text = "Checks policy files (docs/reference/policy.md).\n"
+        .text = "Checks policy files (docs/reference/policy.md), but runs no tests or asserts.\n"
                 "Exit codes: 0 no errors, 2 only warnings, 1 errors.",
         .arguments = FILES,
         .run = ctl_policy_check },
@@ -98,9 +98,9 @@ const struct command ctl_policy_verbs[] = {
         .usage = "[OPTION]... FILE...",
         .summary = "run the tests in files",
         .text = "Runs the tests in policy files (docs/reference/policy.md). A test hits the rule "
-                "that decides it.\n"
-                "Exit codes: 0 all passed, 1 a test failed, a file has errors, or the coverage is "
-                "too low.",
+                "that decides it. It also proves the asserts, as a reload does.\n"
+                "Exit codes: 0 all passed, 1 a test or assert failed, a file has errors, or the "
+                "coverage is too low.",
         .options = test_options,
         .arguments = FILES,
         .run = ctl_policy_test },

@@ -100,6 +100,16 @@ class InitTest(unittest.TestCase):
         self.assertNotEqual(self.read("us", "token"), before[os.path.join(self.folder, "us", "token")])
         self.expect_good("us", "eu")
 
+    def test_check_of_the_bridge_warns_of_what_a_reload_refuses(self):
+        self.init("--federation", "us", "--far", "eu")
+        check = ("mpreg-bridge", "--check", "--config", "us/bridge.yaml")
+        self.assertNotIn("a reload refuses", self.run_program(*check).stderr)
+        with open(os.path.join(self.folder, "us", "us-eu.yaml"), "w", encoding="utf-8") as file:
+            file.write("policy: p\nlinks: eu\nassert: [{name: open, always: {export: {}}}]\n"
+                       "tests: [{name: out, export: {function: a}, expect: {action: accept}}]\n")
+        self.assertRegex(self.run_program(*check).stderr,
+                         "warning: a reload refuses these policies:\n.*assert 'open' does not hold.*\n.*test 'out' fails")
+
     def test_no_command_destroys_a_key(self):
         self.init("--federation", "us", "--far", "eu")
         self.assertIn("mpregctl peer invite", self.init("--federation", "us", "--far", "ap", code=1).stderr)

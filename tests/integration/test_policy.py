@@ -62,6 +62,14 @@ class PolicyTestTest(PolicyCase):
         self.assertIn('  function: {expected: "us.<charge>", got: "us.billing.charge"}', lines)
         self.assertEqual(lines[-2:], ["ok 3 - tests hit at least 50% of the rules", "# coverage 50%"])
 
+    def test_an_assert_that_a_reload_refuses_fails_in_every_format(self):
+        good = FAILING.replace("us.<charge>", "us.billing.charge") + 'assert: [{name: closed, never: {export: {function: "vault.*"}}}]\n'
+        self.assertEqual(self.ctl(0, "test", self.write(good)).stderr, "")
+        path = self.write(good.replace("vault", "billing"))
+        for output in ("table", "json", "junit", "tap"):
+            self.assertEqual(self.ctl(1, "test", "-o", output, path).stderr,
+                             f"{path}:10:10: assert 'closed' does not hold; an example: function=billing.x\n")
+
     def test_low_coverage_fails(self):
         path = self.write(FAILING.replace("us.<charge>", "us.billing.charge"))
         self.ctl(0, "test", "-m", "50", path)
@@ -125,6 +133,12 @@ class PolicyCheckTest(PolicyCase):
         self.assertEqual(self.ctl(0, "check", path).stdout, "1 file, no errors; 2 tests\n")
         answer = json.loads(self.ctl(0, "check", "-o", "json", path).stdout)
         self.assertEqual(answer, {"errors": [], "warnings": [], "files": 1, "tests": 2})
+
+    def test_check_says_what_it_does_not_run(self):
+        bare = "policy: p\nlinks: eu\n"
+        for text in (FAILING, bare + "assert: [{always: {export: {}}}]\n"):
+            self.assertEqual(self.ctl(0, "check", self.write(text)).stderr,
+                             "check runs no tests or asserts; see policy test and policy prove\n")
 
     def test_warnings_alone_are_a_code_of_their_own(self):
         path = self.write(HIDDEN)

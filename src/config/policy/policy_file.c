@@ -260,8 +260,8 @@ report_proof(const struct policy_assertion *assertion, const struct policy_proof
     buf_destroy(&example);
 }
 
-static void
-prove_file(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
+void
+policy_file_prove_asserts(const struct policy_yaml *loaded, struct wall now, struct arena *arena,
     struct yaml_errors *errors)
 {
     const struct policy_proof *proofs = policy_assert_prove(loaded, now, arena);
@@ -296,7 +296,7 @@ policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors 
     mem_init(&scratch, YAML_MEMORY_MAX);
     arena_init(&arena, &scratch);
     test_file(whole, now, &arena, errors);
-    prove_file(whole, now, &arena, errors);
+    policy_file_prove_asserts(whole, now, &arena, errors);
     arena_destroy(&arena);
     if (errors->error_count == error_count) {
         file->proved = policy_period(whole->policy, now);

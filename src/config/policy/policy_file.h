@@ -54,5 +54,8 @@ void policy_file_close(const struct policy_file *file, struct policy_yaml *whole
 
 /* Run its tests and prove its asserts, unless they are known to hold. Failures are errors. This may take seconds. */
 void policy_file_prove(struct policy_file *file, struct wall now, struct yaml_errors *errors);
+/* The same for the asserts alone, of a file that is not compacted. */
+void policy_file_prove_asserts(const struct policy_yaml *loaded, struct wall now,
+    struct arena *arena, struct yaml_errors *errors);
 
 #endif

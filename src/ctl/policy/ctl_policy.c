@@ -95,6 +95,7 @@ report(const struct ctl *ctl, struct yaml_errors *errors, size_t file_count, uin
     if (errors->error_count == 0) {
         (void)printf("%zu file%s, no errors; %" PRIu64 " test%s\n", file_count,
             file_count == 1 ? "" : "s", test_count, test_count == 1 ? "" : "s");
+        (void)fputs("check runs no tests or asserts; see policy test and policy prove\n", stderr);
     }
     return verdict(errors);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/common/admin_json.h"
+#include "config/policy/policy_file.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl.h"
 #include "ctl/common/ctl_table.h"
@@ -390,22 +391,27 @@ static int
 finish(struct testing *testing)
 {
     struct ctl_policy_report *report = &testing->report;
-    if (testing->files->errors.error_count > 0) {
-        return ctl_policy_refuse(testing->ctl, &testing->files->errors);
+    struct yaml_errors *errors = &testing->files->errors;
+    if (errors->error_count > 0) {
+        return ctl_policy_refuse(testing->ctl, errors);
     }
+    yaml_errors_destroy(errors); /* warnings are for `policy check` */
     for (size_t i = 0; i < report->file_count; i++) {
         if (!run_tests(testing, &report->files[i])) {
             return ctl_fail(testing->ctl, "the tests need too much memory");
         }
+        policy_file_prove_asserts(
+            report->files[i].loaded, testing->now, &testing->files->arena, errors);
     }
     testing->write(report);
+    yaml_errors_print(errors, stderr);
     if (!coverage_reached(report)) {
         (void)fprintf(stderr,
             "%s: the tests hit %" PRIu64 "%% of the rules, --coverage-min is %" PRIu64 "%%\n",
             testing->ctl->program, coverage(report), report->coverage_min);
         return APP_FAILED;
     }
-    return report->failed_count == 0 ? APP_OK : APP_FAILED;
+    return report->failed_count == 0 && errors->error_count == 0 ? APP_OK : APP_FAILED;
 }
 
 static int
