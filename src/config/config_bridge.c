@@ -536,6 +536,12 @@ config_bridge_load(const char *path, enum config_loading loading,
     }
     loader->folder = config_folder(doc, path);
     struct config_bridge *config = config_take(doc, sizeof(*config), errors);
+    /* A partial load accepts a node's file: mpregctl --config finds its admin interface there. */
+    if (loading != CONFIG_LOAD_PARTLY && yaml_find(yaml_doc_root(doc), "node") != NULL &&
+        yaml_find(yaml_doc_root(doc), "bridge") == NULL) {
+        YAML_FAIL(errors, yaml_doc_root(doc), "this is a node's file; use mpreg-node --check");
+        config = NULL;
+    }
     if (config == NULL) {
         yaml_doc_free(doc);
         return NULL;

@@ -137,6 +137,7 @@ static const struct yaml_key file_keys[] = {
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files"),
 };
 static const struct yaml_stray file_strays[] = {
+    { "bridge", "this is a bridge's file; use mpreg-bridge --check" },
     { "queues", "a node hosts no queues; run them on an MPREG server in the cluster" },
     { "cache", "a node hosts no cache; run it on an MPREG server in the cluster" },
     { "persistence", "a node keeps nothing on disk; it learns the catalog from the other members" },

@@ -134,6 +134,10 @@ class DoctorTest(SharedTest):
         self.expect(found, "certificates", "warning", r"certificate CN=us-2 expires in \d days")
         self.expect(found, "policies", "warning", "link eu has no policy")
 
+    def test_the_file_of_a_node(self):
+        path = self.world.us_node_1.config_file
+        self.assertEqual(self.doctor(path), (1, [("files", "failed", f"{path}:1:1: this is a node's file; use mpreg-node --check")]))
+
     def test_as_a_text(self):
         done = self.world.ctl("doctor", self.world.us_bridge.config_file)
         self.assertRegex(done.stdout, r"(?s)^files\n  ok       .*\nports\n.*\ncalls\n  skipped  no function was called\n           > ")

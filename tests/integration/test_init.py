@@ -110,6 +110,11 @@ class InitTest(unittest.TestCase):
         self.assertRegex(self.run_program(*check).stderr,
                          "warning: a reload refuses these policies:\n.*assert 'open' does not hold.*\n.*test 'out' fails")
 
+    def test_a_node_names_the_program_for_the_file_of_a_bridge(self):
+        self.init("--federation", "us")
+        self.assertIn("this is a bridge's file; use mpreg-bridge --check",
+                      self.run_program("mpreg-node", "--check", "--config", "us/bridge.yaml", code=2).stderr)
+
     def test_no_command_destroys_a_key(self):
         self.init("--federation", "us", "--far", "eu")
         self.assertIn("mpregctl peer invite", self.init("--federation", "us", "--far", "ap", code=1).stderr)
