@@ -2,11 +2,12 @@
 """mpregctl finds its bridge, token and node in bridge.yaml."""
 import json
 import os
+import signal
 import subprocess
 import unittest
 
 from partners import PartnersCase
-from world import PATIENCE_SECONDS, free_port, program
+from world import PATIENCE_SECONDS, await_that, free_port, program
 
 
 class FindsBridge(PartnersCase):
@@ -49,6 +50,14 @@ class FindsBridge(PartnersCase):
         self.assertIn("401", self.ctl("reload", "--token-file", wrong, code=1))
         self.assertIn("401", self.ctl("reload", MPREG_TOKEN_FILE=wrong, code=1))
         self.assertIn("401", self.ctl("reload", MPREG_TOKEN="x" * 20, code=1))
+
+    def test_a_replaced_token_needs_hup(self):
+        self.world.write("token", "n" * 20)
+        said = self.ctl("reload", code=1)
+        self.assertRegex(said, r"the token of the file '\S*token' is another one; send HUP .*systemctl reload")
+        self.assertNotIn("--token-file", said)
+        self.us.popen.send_signal(signal.SIGHUP)
+        await_that("the new token is accepted", lambda: self.world.ctl("reload", "--config", self.us.config_file).returncode == 0)
 
     def test_errors_matter_only_if_they_hide_the_address(self):
         self.configure(keepalive="soon", policies=["missing.yaml"])

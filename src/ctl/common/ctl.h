@@ -33,6 +33,7 @@ struct ctl {
         *admin; /* NULL: MPREG_ADMIN, else as ctl/common/ctl_local.h says, else CTL_ADMIN_DEFAULT */
     const char *config_file;  /* NULL: as ctl_local_config_file() says */
     const char *token_file;   /* NULL: as ctl/common/ctl_http.h says */
+    bool token_is_found;      /* token_file is from bridge.yaml, not from --token-file */
     const char *former_token; /* tried first, while a reload may replace it; or NULL */
     const char *admin_ca;     /* these three: NULL: MPREG_ADMIN_CA, _CERT, _KEY, else none */
     const char *admin_cert;

@@ -118,8 +118,8 @@ ctl_token_read(const struct ctl *ctl, struct ctl_token *token)
     const char *text = ctl_setting(NULL, "MPREG_TOKEN");
     *token = (struct ctl_token){ .text = "" };
     if (ctl->token_file != NULL) {
-        (void)snprintf(token->source, sizeof(token->source), "--token-file %s",
-            value_quote(ctl->token_file).text);
+        (void)snprintf(token->source, sizeof(token->source), "%s %s",
+            ctl->token_is_found ? "the file" : "--token-file", value_quote(ctl->token_file).text);
         return take_file(ctl, ctl->token_file, token);
     }
     if (path != NULL) {
@@ -300,7 +300,9 @@ advise(const struct ask *ask, const json_t *answer)
             "; give it with --token-file FILE, in the file that MPREG_TOKEN_FILE names, or in "
             "MPREG_TOKEN");
     } else if (ask->status == HTTP_UNAUTHORIZED) {
-        reason_set(&advice, "; the token of %s is another one", ask->token.source);
+        reason_set(&advice,
+            "; the token of %s is another one; send HUP (systemctl reload) to load a new one",
+            ask->token.source);
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.tls") != NULL) {
         reason_set(&advice, "; see --admin-cert and --admin-key");
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.token_file") != NULL) {

@@ -52,6 +52,7 @@ ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct co
         (ctl->token_file == NULL && getenv("MPREG_TOKEN_FILE") == NULL &&
             getenv("MPREG_TOKEN") == NULL)) {
         ctl->token_file = find_token_file(admin);
+        ctl->token_is_found = true;
     }
     return listen->port != 0;
 }
