@@ -59,6 +59,10 @@ class FindsBridge(PartnersCase):
         self.us.popen.send_signal(signal.SIGHUP)
         await_that("the new token is accepted", lambda: self.world.ctl("reload", "--config", self.us.config_file).returncode == 0)
 
+    def test_an_unknown_name_points_to_the_verb_that_lists_them(self):
+        self.assertIn("see mpregctl links ", self.ctl("explain", "f", "--export", "euu", code=1))
+        self.assertIn("see mpregctl policy versions ", self.ctl("policy", "rollback", "99", code=1))
+
     def test_errors_matter_only_if_they_hide_the_address(self):
         self.configure(keepalive="soon", policies=["missing.yaml"])
         self.ctl("link", "disable", "eu")

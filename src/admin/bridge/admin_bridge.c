@@ -28,7 +28,8 @@ admin_bridge_find_link(const struct admin_bridge *admin, const struct admin_call
             return true;
         }
     }
-    return admin_reply_error(call->response, 404, "there is no link of this name; see /v1/links");
+    return admin_reply_error(
+        call->response, 404, "there is no link of this name; see mpregctl links or /v1/links");
 }
 
 bool

@@ -131,7 +131,7 @@ reply(const struct admin_bridge *admin, const struct admin_call *call,
         }
         break;
     case POLICY_STORE_NO_VERSION:
-        admin_reply_error(response, 404, "there is no such version; see /v1/policy/versions");
+        admin_reply_error(response, 404, "there is no such version; see mpregctl policy versions");
         break;
     case POLICY_STORE_NOTHING_PENDING:
         admin_reply_error(response, 409, "no change waits for confirmation");
@@ -220,8 +220,8 @@ admin_policy_rollback(void *self, const struct admin_call *call)
     bool known =
         version == NULL || (json_is_integer(version) && number >= 1 && number <= UINT32_MAX);
     if (!known) {
-        admin_reply_error(
-            call->response, 400, "version must be a number from 1; see /v1/policy/versions");
+        admin_reply_error(call->response, 400,
+            "version must be a number from 1; see mpregctl policy versions or /v1/policy/versions");
     } else if (read_manner(change, call)) {
         reply(admin, call,
             policy_store_rollback(

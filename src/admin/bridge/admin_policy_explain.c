@@ -122,7 +122,7 @@ read_question(struct question *question, const struct admin_call *call)
     }
     if (question->link == ADMIN_ANY_LINK) {
         return admin_reply_error(
-            call->response, 400, "link is missing; add link=NAME; see /v1/links");
+            call->response, 400, "link is missing; add link=NAME; see mpregctl links or /v1/links");
     }
     question->link = bridge_link_in_use(question->admin->bridge, question->link);
     return true;

@@ -369,8 +369,8 @@ admin_siblings_forward(void *self, const struct admin_call *call)
         forget(sibling);
         admin_reply_json(call->response, json_pack("{s:b}", "ok", true));
     } else if (sibling == NULL || !is_proven(sibling->entry)) {
-        admin_reply_error(
-            call->response, 404, "no sibling has answered at this address; see /v1/siblings");
+        admin_reply_error(call->response, 404,
+            "no sibling has answered at this address; see mpregctl status --all or /v1/siblings");
     } else {
         struct waiting *waiting = admin_reply_later(call, sizeof(*waiting), send_answer, release);
         if (waiting != NULL) {
