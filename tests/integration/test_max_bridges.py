@@ -29,6 +29,9 @@ class MaxBridges(PartnersCase):
         self.reload(hub)
         third.start().await_link("us")
         await_that("the new member has the policy", lambda: "shared-rule" in self.world.ctl("--admin", hub.admin_url, "explain", "math.add", "--export", "eu~3").stdout)
+        opened = self.world.write("open.yaml", "{policy: p, links: eu, export: {rules: [{id: all, action: accept}]}}")
+        self.assertIn("names count once for each place of a link (max_bridges)\nappear 3,", self.world.ctl(
+            "--admin", hub.admin_url, "--token-file", self.world.path("token"), "policy", "diff", opened).stdout)
         self.assert_undisturbed(hub, "eu~2")
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
         await_that("all members are disabled", lambda: not held(hub))
