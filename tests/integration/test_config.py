@@ -60,8 +60,8 @@ WRONG_NODES = (
     ("three errors in one run", NODE + "admin: {listen: 9181}\nlog: {level: loud}\nmemory_max: 1MiB\n",
      ["2:17: admin.listen: '9181' has no valid host; a host is a name, an IPv4 address, or an IPv6 address in "
       "brackets: [::1]:9101",
-      "3:14: log.level cannot be 'loud'; (allowed: error, warn, info, debug)",
-      "4:13: memory_max: '1MiB' is out of range; (allowed: 64MiB or more)"]),
+      "3:14: log.level cannot be 'loud' (allowed: error, warn, info, debug)",
+      "4:13: memory_max: '1MiB' is out of range (allowed: 64MiB or more)"]),
 )
 
 WRONG_BRIDGES = (
@@ -91,7 +91,7 @@ WRONG_BRIDGES = (
     ("a duration without a unit", BRIDGE + TLS + LINK + POLICY + "keepalive: 2\n",
      ["6:12: keepalive: '2' has no unit; add a unit, such as 2s (allowed: ns, us, ms, s, m, h, d)"]),
     ("a duration that is too long", BRIDGE + TLS + LINK + POLICY + "keepalive: 1h\n",
-     ["6:12: keepalive: '1h' is out of range; (allowed: 100ms to 1m)"]),
+     ["6:12: keepalive: '1h' is out of range (allowed: 100ms to 1m)"]),
 )
 
 

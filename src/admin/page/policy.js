@@ -32,7 +32,7 @@ async function settled() {
 
 /** @param {any} faults */
 const listFaults = (faults) => (faults?.errors ?? []).map((/** @type {any} */ one) =>
-  `${one.file}:${one.line}:${one.column}: ${one.message}${one.hint ? `; ${one.hint}` : ""}`);
+  `${one.file}:${one.line}:${one.column}: ${one.message}${one.hint ? `${one.hint.startsWith("(") ? "" : ";"} ${one.hint}` : ""}`);
 
 /** @param {string} path @param {object} body */
 async function change(path, body) {

@@ -209,7 +209,7 @@ yaml_errors_print(struct yaml_errors *errors, FILE *out)
             fprintf(out, "%" PRIu32 ":%" PRIu32 ":", error->place.line, error->place.column);
         }
         fprintf(out, " %s%s%s%s\n", error->severity == YAML_WARNING ? "warning: " : "",
-            error->message, error->hint[0] == '\0' ? "" : "; ", error->hint);
+            error->message, HINT_GAP(error->hint), error->hint);
     }
     if (errors->more > 0) {
         fprintf(out, "... and %zu more\n", errors->more);

@@ -28,6 +28,9 @@
 /* Longer messages and hints are cut, and end with "...". */
 #define YAML_ERROR_TEXT_SIZE_MAX 1023
 
+/* The text between a message and its hint. */
+#define HINT_GAP(hint_) ((hint_)[0] == '\0' ? "" : (hint_)[0] == '(' ? " " : "; ")
+
 enum yaml_severity {
     YAML_ERROR = 0, /* the configuration cannot be used */
     YAML_WARNING,   /* it can, but is hardly what was meant */

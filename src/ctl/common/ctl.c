@@ -19,6 +19,7 @@
 #include "base/printable.h"
 #include "base/reason.h"
 #include "config/value/suggest.h"
+#include "config/yaml/yaml_errors.h"
 #include "ctl/common/ctl_screen.h"
 #include "ctl/ctl_commands.h"
 
@@ -195,7 +196,7 @@ ctl_value_fault(
     const struct options *line, enum value_kind kind, enum value_result result, const char *text)
 {
     struct value_words words = value_explain(kind, result, text);
-    return options_fault(line, "%s; %s", words.message, words.hint);
+    return options_fault(line, "%s%s%s", words.message, HINT_GAP(words.hint), words.hint);
 }
 
 const char *

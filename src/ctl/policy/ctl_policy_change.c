@@ -29,7 +29,8 @@ take_confirm_within(struct ctl_policy_change *change, const struct options *line
     enum value_result result = value_read_duration(line->value, &change->confirm_within_ns);
     if (result != VALUE_OK) {
         struct value_words words = value_explain(VALUE_DURATION, result, line->value);
-        return options_fault(line, "--confirm-within: %s; %s", words.message, words.hint);
+        return options_fault(
+            line, "--confirm-within: %s%s%s", words.message, HINT_GAP(words.hint), words.hint);
     }
     if (change->confirm_within_ns < CONFIRM_WITHIN_MIN_NS ||
         change->confirm_within_ns > CONFIRM_WITHIN_MAX_NS) {
@@ -109,7 +110,7 @@ ctl_policy_change_print_faults(const json_t *list, const char *label)
     CTL_EACH (error, list) {
         (void)fprintf(stderr, "%s:%" JSON_INTEGER_FORMAT ":%" JSON_INTEGER_FORMAT ": %s%s%s%s\n",
             ctl_text(error, "file"), ctl_integer(error, "line"), ctl_integer(error, "column"),
-            label, ctl_text(error, "message"), ctl_text(error, "hint")[0] == '\0' ? "" : "; ",
+            label, ctl_text(error, "message"), HINT_GAP(ctl_text(error, "hint")),
             ctl_text(error, "hint"));
     }
 }

@@ -115,7 +115,7 @@ take_time(const struct options *line, const char *text, struct wall *at)
     enum value_result result = value_read_time(text, at);
     if (result != VALUE_OK) {
         struct value_words words = value_explain(VALUE_TIME, result, text);
-        return options_fault(line, "at=: %s; %s", words.message, words.hint);
+        return options_fault(line, "at=: %s%s%s", words.message, HINT_GAP(words.hint), words.hint);
     }
     return APP_OK;
 }

@@ -142,7 +142,8 @@ take_option(void *owner, const struct options *line, int code)
     enum value_result result = value_read_duration(line->value, &question->never_ns);
     if (result != VALUE_OK) {
         struct value_words words = value_explain(VALUE_DURATION, result, line->value);
-        return options_fault(line, "--never-hit: %s; %s", words.message, words.hint);
+        return options_fault(
+            line, "--never-hit: %s%s%s", words.message, HINT_GAP(words.hint), words.hint);
     }
     return question->never_ns > 0 ? APP_OK
                                   : options_fault(line, "--never-hit must be more than 0s");

@@ -112,7 +112,7 @@ static const struct wrong {
     const char *text;
     const char *want;
 } wrong[] = {
-    { "rules: []", "b.yaml:1:8: rules has 0 items; (allowed: 1 to 64)\n" },
+    { "rules: []", "b.yaml:1:8: rules has 0 items (allowed: 1 to 64)\n" },
     { "rules: [{name: a, when: link_dwn}]",
         "b.yaml:1:25: rules[0].when cannot be 'link_dwn'; did you mean 'link_down'? (allowed: "
         "link_down, availability, divergence, certificate, failures, prunes, siblings)\n" },

@@ -394,7 +394,7 @@ static const struct wrong {
         "b.yaml:3:35: tls.key_file: cannot read '/nowhere/b.key': No such file or directory\n"
         "b.yaml:3:60: tls.ca_file: cannot read '%s/lost.pem': No such file or directory\n" },
     { "a policy with errors", HEAD TLS LINK "policies: [bad.yaml]\n",
-        "%s/bad.yaml:2:8: links has 0 items; (allowed: 1 to 1024)\n" },
+        "%s/bad.yaml:2:8: links has 0 items (allowed: 1 to 1024)\n" },
     { "a policy for links that are not there", HEAD TLS BOTH "policies: [lost.yaml, all.yaml]\n",
         "%s/all.yaml:2:9: link 'eu' already has a policy, at %s/lost.yaml:2:9; a link has one "
         "policy; put the rules into one file\n%s/lost.yaml:2:13: b.yaml has no link 'app'; did you "
@@ -410,8 +410,8 @@ static const struct wrong {
         "%s/theirs.yaml:4:24: link 'eu' leads to 'ap' by this policy, but in b.yaml it leads to "
         "'eu'; correct one of the two\n" },
     { "too slow, too fast", HEAD TLS LINK "policies: eu.yaml\nkeepalive: 1h\ndial_timeout: 1ms\n",
-        "b.yaml:6:12: keepalive: '1h' is out of range; (allowed: 100ms to 1m)\n"
-        "b.yaml:7:15: dial_timeout: '1ms' is out of range; (allowed: 100ms to 1m)\n" },
+        "b.yaml:6:12: keepalive: '1h' is out of range (allowed: 100ms to 1m)\n"
+        "b.yaml:7:15: dial_timeout: '1ms' is out of range (allowed: 100ms to 1m)\n" },
     { "a door that is shut",
         HEAD TLS LINK "policies: eu.yaml\nlink_handshakes: {rate: 0/s, burst: 0}\n",
         "b.yaml:6:25: link_handshakes.rate cannot be '0/s'; to accept no connections, leave "
@@ -435,13 +435,13 @@ static const struct wrong {
         "b.yaml:5:52: links[0].probes[1]: timeout (11000 ms) is longer than every (10000 ms); a "
         "call must end before the next one begins\n"
         "b.yaml:5:58: key 'function' is missing in this probe; give it a text\n"
-        "b.yaml:5:66: links[0].probes[2].every: '1ms' is out of range; (allowed: 100ms to 1h)\n" },
+        "b.yaml:5:66: links[0].probes[2].every: '1ms' is out of range (allowed: 100ms to 1h)\n" },
     { "pauses of nothing and of days",
         HEAD TLS LINK "policies: eu.yaml\nretry: {base: 1ms, cap: 2d, stable: 1d, max: 1s}\n",
-        "b.yaml:6:15: retry.base: '1ms' is out of range; (allowed: 10ms to 1h)\n"
-        "b.yaml:6:25: retry.cap: '2d' is out of range; (allowed: 10ms to 1h)\n"
-        "b.yaml:6:37: retry.stable: '1d' is out of range; (allowed: 0s to 1h)\n"
-        "b.yaml:6:41: unknown key 'max' in retry; (allowed: base, cap, stable)\n" },
+        "b.yaml:6:15: retry.base: '1ms' is out of range (allowed: 10ms to 1h)\n"
+        "b.yaml:6:25: retry.cap: '2d' is out of range (allowed: 10ms to 1h)\n"
+        "b.yaml:6:37: retry.stable: '1d' is out of range (allowed: 0s to 1h)\n"
+        "b.yaml:6:41: unknown key 'max' in retry (allowed: base, cap, stable)\n" },
     { "an address without a port",
         HEAD TLS
         "links: [{name: eu, federation: eu, connect: [eu-1, '::1:9']}]\npolicies: eu.yaml\n",

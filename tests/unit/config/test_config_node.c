@@ -464,12 +464,12 @@ static const struct wrong {
         "strict, bridging, open)\n" },
     { "a plugin", NODE "functions: [{name: img.thumb, plugin: ./thumb.so}]",
         "n.yaml:2:13: key 'exec' is missing in this function; give it a list\n"
-        "n.yaml:2:31: unknown key 'plugin' in this function; (allowed: name, function_id, version, "
+        "n.yaml:2:31: unknown key 'plugin' in this function (allowed: name, function_id, version, "
         "exec, directory, resources, tags, scope, spec)\n" },
     { "a version that is none", NODE "functions: [{name: x, exec: x, version: 1.0-beta}]",
         "n.yaml:2:41: functions[0].version: '1.0-beta' is not a version; write 1.2.3\n" },
     { "nothing to run", NODE "functions: [{name: x, exec: []}]",
-        "n.yaml:2:29: functions[0].exec has 0 items; (allowed: 1 to 256)\n" },
+        "n.yaml:2:29: functions[0].exec has 0 items (allowed: 1 to 256)\n" },
     { "a function twice",
         NODE
         "functions: [{name: x, version: 1.0.0, exec: a, resources: [p, q]}, {name: x, version: "
@@ -489,10 +489,10 @@ static const struct wrong {
     { "admin on a name", NODE "admin: {listen: localhost:9181}",
         "n.yaml:2:17: admin.listen: 'localhost' is not an IP address; write 127.0.0.1:9181\n" },
     { "a log level that is none", NODE "log: {level: verbose, format: yaml}",
-        "n.yaml:2:14: log.level cannot be 'verbose'; (allowed: error, warn, info, debug)\n"
-        "n.yaml:2:31: log.format cannot be 'yaml'; (allowed: text, json)\n" },
+        "n.yaml:2:14: log.level cannot be 'verbose' (allowed: error, warn, info, debug)\n"
+        "n.yaml:2:31: log.format cannot be 'yaml' (allowed: text, json)\n" },
     { "too little memory", NODE "memory_max: 1MiB",
-        "n.yaml:2:13: memory_max: '1MiB' is out of range; (allowed: 64MiB or more)\n" },
+        "n.yaml:2:13: memory_max: '1MiB' is out of range (allowed: 64MiB or more)\n" },
     { "no variable", "node: {cluster_id: \"${NOWHERE}\", listen: 'ws://127.0.0.1:1'}",
         "n.yaml:1:20: 'NOWHERE' is not defined in the environment; define it, or "
         "write ${NOWHERE:-default}\n" },

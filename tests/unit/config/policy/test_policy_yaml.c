@@ -504,7 +504,7 @@ static const struct fault_case {
         true },
     { "definitions that are none",
         "policy: p\nlinks: [eu]\ndefine: {a b: c, d: [], e: {f: g}, h: \"@d\", i: [j, [k]], l: }\n",
-        "p.yaml:3:10: a definition cannot be called 'a b'; (allowed: letters\n"
+        "p.yaml:3:10: a definition cannot be called 'a b' (allowed: letters\n"
         "p.yaml:3:21: define.d has 0 items (allowed: 1 to 1024)\n"
         "p.yaml:3:28: define.e must be a text, not a mapping\n"
         "p.yaml:3:39: define.h: a definition cannot use another one\n"

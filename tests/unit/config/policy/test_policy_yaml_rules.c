@@ -328,7 +328,7 @@ static const struct fault_case {
         "p.yaml:3:47: import.limits.updates.burst cannot be '0'; to import nothing, write no "
         "rules\n" },
     { "names longer than any", HEAD "import: {limits: {name: 1KiB}}\n",
-        "p.yaml:3:25: import.limits.name: '1KiB' is out of range; (allowed: 1B to 512B)\n" },
+        "p.yaml:3:25: import.limits.name: '1KiB' is out of range (allowed: 1B to 512B)\n" },
     { "no bytes at all", HEAD "import: {limits: {bytes: {max: 0B}}}\n",
         "p.yaml:3:32: import.limits.bytes.max cannot be '0B'; to import nothing, write no "
         "rules\n" },
@@ -336,12 +336,12 @@ static const struct fault_case {
         HEAD "import: {limits: {functions: {max: 0, action: stop}}, overlap: local}\n",
         "p.yaml:3:36: import.limits.functions.max cannot be '0'; to import nothing, write no "
         "rules\n"
-        "p.yaml:3:47: import.limits.functions.action cannot be 'stop'; (allowed: warn, block, "
+        "p.yaml:3:47: import.limits.functions.action cannot be 'stop' (allowed: warn, block, "
         "restart, disable)\n"
-        "p.yaml:3:64: import.overlap cannot be 'local'; (allowed: prefer_local, failover, "
+        "p.yaml:3:64: import.overlap cannot be 'local' (allowed: prefer_local, failover, "
         "balance)\n" },
     { "a report that is none", HEAD "import: {report: all}\n",
-        "p.yaml:3:18: import.report cannot be 'all'; (allowed: counts, none, names)\n" },
+        "p.yaml:3:18: import.report cannot be 'all' (allowed: counts, none, names)\n" },
     { "a report of what leaves", HEAD "export: {report: none}\n",
         "p.yaml:3:10: unknown key 'report' in export; it is about imported functions: write it "
         "into import\n" },
@@ -372,7 +372,7 @@ static const struct fault_case {
                "      action: accept\n",
         "p.yaml:7:26: export.rules[0].set.function_id: 'x' is captured neither by the pattern "
         "'b.*' "
-        "of match.function nor by '{number}' of match.function_id; (every pattern of one of the "
+        "of match.function nor by '{number}' of match.function_id (every pattern of one of the "
         "two "
         "must capture it)\n"
         "p.yaml:7:26: export.rules[0].set.function_id: 'numbr' is captured neither by the pattern "
@@ -385,7 +385,7 @@ static const struct fault_case {
                "      action: accept\n",
         "p.yaml:7:23: export.rules[0].set.function: the rule has no match.function that captures "
         "'x'\n"
-        "p.yaml:7:46: export.rules[0].set.function_id: 'x' is not captured by the pattern '*.*'; "
+        "p.yaml:7:46: export.rules[0].set.function_id: 'x' is not captured by the pattern '*.*' "
         "(every pattern of the rule must capture it)\n" },
     { "a capture of nothing", EXPORT "    - {id: a, set: {function_id: \"{x}\"}, action: accept}\n",
         "p.yaml:5:34: export.rules[0].set.function_id: the rule has no match.function and no "
@@ -440,7 +440,7 @@ START_TEST(included_files_have_no_settings)
         policy_yaml_load_text(own, SPAN(HEAD "include: in.yaml\n"), &nothing, &mem, &errors));
     (void)snprintf(want, sizeof(want),
         "%s:1:10: unknown key 'overlap' in import; write it into the file that includes this one\n"
-        "%s:2:1: unknown key 'guard' in this included file; (allowed: define, export, import, "
+        "%s:2:1: unknown key 'guard' in this included file (allowed: define, export, import, "
         "topics, services, tests, assert)\n",
         path, path);
     yaml_support_expect(&errors, "included", want);

@@ -189,14 +189,14 @@ static const struct bad_case {
     { "unknown key", "cluster_id: us\nlisten: ws://a:1\nlisen: x\n",
         "t.yaml:3:1: unknown key 'lisen' in the sample; did you mean 'listen'? " ALL_KEYS },
     { "unknown key, nothing near", GIVEN "zebra: x\n",
-        "t.yaml:3:1: unknown key 'zebra' in the sample; " ALL_KEYS },
+        "t.yaml:3:1: unknown key 'zebra' in the sample " ALL_KEYS },
     { "unknown keys inside", GIVEN "limits: {brust: 1}\nbridges: [{cluster_id: eu, node: []}]\n",
         "t.yaml:3:10: unknown key 'brust' in limits; did you mean 'burst'? (allowed: rate, burst, "
         "hops, calls, timeout, size, share, until)\n"
         "t.yaml:4:28: unknown key 'node' in a bridge; did you mean 'nodes'? (allowed: cluster_id, "
         "nodes, limits)\n" },
     { "quoted merge key", GIVEN "'<<': {mode: open}\n",
-        "t.yaml:3:1: unknown key '<<' in the sample; " ALL_KEYS },
+        "t.yaml:3:1: unknown key '<<' in the sample " ALL_KEYS },
     { "missing keys", "mode: open\n",
         "t.yaml:1:1: key 'cluster_id' is missing in the sample; give it a text\n"
         "t.yaml:1:1: key 'listen' is missing in the sample; give it a URL such as "
@@ -212,12 +212,12 @@ static const struct bad_case {
         "t.yaml:2:9: listen: 'x' begins with neither ws:// nor wss://; write a URL such as "
         "ws://127.0.0.1:9101\n"
         "t.yaml:3:8: admin: 'y' has no port; write an address such as 127.0.0.1:9101\n"
-        "t.yaml:4:9: accept: 'yes' is neither true nor false; (allowed: true, false)\n"
+        "t.yaml:4:9: accept: 'yes' is neither true nor false (allowed: true, false)\n"
         "t.yaml:5:7: mode cannot be 'strct'; did you mean 'strict'? (allowed: strict, bridging, "
         "open)\n"
         "t.yaml:6:19: limits.timeout: '30' has no unit; add a unit, such as 30s " DURATIONS
         "t.yaml:6:29: limits.size: '4' has no unit; add a unit, such as 4B " SIZES
-        "t.yaml:7:1: unknown key 'zebra' in the sample; " ALL_KEYS },
+        "t.yaml:7:1: unknown key 'zebra' in the sample " ALL_KEYS },
 
     { "no value", "cluster_id:\nlisten: ~\nmode: null\ntags:\nlimits:\nfunction:\n",
         "t.yaml:1:12: cluster_id has no value; give it a text, or remove it\n"
@@ -255,29 +255,29 @@ static const struct bad_case {
         "t.yaml:4:19: connect[2]: 'c:x' has no valid port; a port is a number from 1 to 65535\n" },
     { "too few and too many items",
         GIVEN "bridges: [{cluster_id: a, nodes: []},\n {cluster_id: b, nodes: [x, y, z]}]\n",
-        "t.yaml:3:34: bridges[0].nodes has 0 items; (allowed: 1 to 2)\n"
-        "t.yaml:4:25: bridges[1].nodes has 3 items; (allowed: 1 to 2)\n" },
+        "t.yaml:3:34: bridges[0].nodes has 0 items (allowed: 1 to 2)\n"
+        "t.yaml:4:25: bridges[1].nodes has 3 items (allowed: 1 to 2)\n" },
     { "pairs", GIVEN "rename: {gpu: [x], cpu: y, tpu: }\n",
         "t.yaml:3:15: rename.gpu must be a text, not a list\nt.yaml:3:33: rename.tpu has no value; "
         "give it a text, or remove it\n" },
 
     { "numbers", GIVEN "limits: {burst: 1001, hops: 65536, calls: -1}\n",
-        "t.yaml:3:17: limits.burst: '1001' is out of range; (allowed: 1 to 1000)\n"
-        "t.yaml:3:29: limits.hops: '65536' is out of range; (allowed: 0 to 65535)\n"
+        "t.yaml:3:17: limits.burst: '1001' is out of range (allowed: 1 to 1000)\n"
+        "t.yaml:3:29: limits.hops: '65536' is out of range (allowed: 0 to 65535)\n"
         "t.yaml:3:43: limits.calls: '-1' is not a whole number; write digits only, without a sign "
         "or a leading zero\n" },
     { "number too low", GIVEN "limits: {burst: 0, calls: 18446744073709551616}\n",
-        "t.yaml:3:17: limits.burst: '0' is out of range; (allowed: 1 to 1000)\n"
+        "t.yaml:3:17: limits.burst: '0' is out of range (allowed: 1 to 1000)\n"
         "t.yaml:3:27: limits.calls: '18446744073709551616' is too large; the most is "
         "18446744073709551615\n" },
     { "durations",
         GIVEN "limits: {timeout: 2h}\nbridges: [{cluster_id: a, limits: {timeout: 1us}}]\n",
-        "t.yaml:3:19: limits.timeout: '2h' is out of range; (allowed: 1ms to 1m)\n"
-        "t.yaml:4:45: bridges[0].limits.timeout: '1us' is out of range; (allowed: 1ms to 1m)\n" },
+        "t.yaml:3:19: limits.timeout: '2h' is out of range (allowed: 1ms to 1m)\n"
+        "t.yaml:4:45: bridges[0].limits.timeout: '1us' is out of range (allowed: 1ms to 1m)\n" },
     { "duration with a wrong unit", GIVEN "limits: {timeout: 5S}\n",
         "t.yaml:3:19: limits.timeout: '5S' has an unknown unit; did you mean '5s'? " DURATIONS },
     { "size too small", GIVEN "limits: {size: 1023B}\n",
-        "t.yaml:3:16: limits.size: '1023B' is out of range; (allowed: 1KiB or more)\n" },
+        "t.yaml:3:16: limits.size: '1023B' is out of range (allowed: 1KiB or more)\n" },
     { "size with a wrong unit", GIVEN "limits: {size: 4kB}\n",
         "t.yaml:3:16: limits.size: '4kB' has an unknown unit; did you mean '4KB'? " SIZES },
     { "rates", GIVEN "limits: {rate: 500}\nbridges: [{cluster_id: a, limits: {rate: 0/s}}]\n",
@@ -288,7 +288,7 @@ static const struct bad_case {
         "t.yaml:3:17: limits.calls cannot be '0'; leave them out\n" },
     { "percentages and times", GIVEN "limits: {share: 101%, until: 2026-02-29}\n",
         "t.yaml:3:17: limits.share: '101%' is too large; the most is 100%\n"
-        "t.yaml:3:30: limits.until: '2026-02-29' has an invalid date; (allowed: the days of the "
+        "t.yaml:3:30: limits.until: '2026-02-29' has an invalid date (allowed: the days of the "
         "years 1970 to 2261)\n" },
     { "a time that is none", GIVEN "limits: {share: , until: [x]}\n",
         "t.yaml:3:17: limits.share has no value; give it a percentage such as 20%, or remove it\n"
@@ -304,10 +304,10 @@ static const struct bad_case {
     { "IPv6 without brackets", GIVEN "admin: ::1:9181\n",
         "t.yaml:3:8: admin: '::1:9181' looks like an IPv6 address without brackets; " HOSTS },
     { "terminal control in a key", GIVEN "? \"a\\tb\"\n: x\n",
-        "t.yaml:3:3: unknown key 'a\\tb' in the sample; " ALL_KEYS },
+        "t.yaml:3:3: unknown key 'a\\tb' in the sample " ALL_KEYS },
 
     { "duplicate is said once", GIVEN "zebra: 1\nzebra: 2\n",
-        "t.yaml:3:1: unknown key 'zebra' in the sample; " ALL_KEYS
+        "t.yaml:3:1: unknown key 'zebra' in the sample " ALL_KEYS
         "t.yaml:4:1: key 'zebra' is given twice; it is already at t.yaml:3:1\n" },
     { "faulty values are said once",
         "cluster_id: ${NONE}\nlisten: *x\ntags: [*x]\nlimits: *x\n? [a]\n: b\n",
@@ -423,11 +423,11 @@ START_TEST(refused_single_value_is_not_touched)
     ck_assert_int_eq(choice, 4711);
     yaml_support_expect(&errors, "single refusals",
         "t.yaml:1:2: [0] must be a text, not a list\n"
-        "t.yaml:1:6: [1]: 'x' is neither true nor false; (allowed: true, false)\n"
-        "t.yaml:1:6: [1] cannot be 'x'; (allowed: strict, bridging, open)\n"
-        "t.yaml:1:9: [2]: '7' is out of range; (allowed: 8 to 9)\n"
-        "t.yaml:1:12: [3]: '7s' is out of range; (allowed: 8ns to 9ns)\n"
-        "t.yaml:1:16: [4]: '7KiB' is out of range; (allowed: 8B to 9B)\n");
+        "t.yaml:1:6: [1]: 'x' is neither true nor false (allowed: true, false)\n"
+        "t.yaml:1:6: [1] cannot be 'x' (allowed: strict, bridging, open)\n"
+        "t.yaml:1:9: [2]: '7' is out of range (allowed: 8 to 9)\n"
+        "t.yaml:1:12: [3]: '7s' is out of range (allowed: 8ns to 9ns)\n"
+        "t.yaml:1:16: [4]: '7KiB' is out of range (allowed: 8B to 9B)\n");
     yaml_doc_free(doc);
 }
 END_TEST
