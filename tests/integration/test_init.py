@@ -115,6 +115,10 @@ class InitTest(unittest.TestCase):
         self.assertIn("this is a bridge's file; use mpreg-bridge --check",
                       self.run_program("mpreg-node", "--check", "--config", "us/bridge.yaml", code=2).stderr)
 
+    def test_force_speaks_of_replaced_files_only_if_there_were_some(self):
+        self.assertNotIn("replaced", self.init("--federation", "us", "--force").stdout)
+        self.assertIn("replaced is kept as", self.init("--federation", "us", "--force").stdout)
+
     def test_no_command_destroys_a_key(self):
         self.init("--federation", "us", "--far", "eu")
         self.assertIn("mpregctl peer invite", self.init("--federation", "us", "--far", "ap", code=1).stderr)

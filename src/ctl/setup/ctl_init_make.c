@@ -52,6 +52,7 @@ struct making {
     struct ctl_path authority; /* a folder */
     struct buf text;
     struct buf ca; /* what the far bridge is to believe */
+    bool replaces; /* one of the files existed */
 };
 
 /* ---- Names ---- */
@@ -105,12 +106,13 @@ name_files(struct making *making)
 
 /* false: reported. */
 static bool
-look_at_names(const struct making *making)
+look_at_names(struct making *making)
 {
     for (int file = 0; file < FILE_COUNT; file++) {
         struct stat status;
-        if (!making->init->force && is_made(making->init, (enum file)file) &&
-            lstat(making->files[file].text, &status) == 0) {
+        making->replaces |=
+            is_made(making->init, (enum file)file) && lstat(making->files[file].text, &status) == 0;
+        if (making->replaces && !making->init->force) {
             return ctl_refuse(making->ctl, "'%s' exists already, so nothing was written; %s",
                 making->files[file].text,
                 file == FILE_CONFIG && lstat(making->files[FILE_TOKEN].text, &status) == 0
@@ -306,7 +308,7 @@ print_steps(const struct making *making)
     const struct ctl_init *init = making->init;
     const struct ctl_path *files = making->files;
     int step = 1;
-    if (init->force) {
+    if (making->replaces) {
         (void)printf("Any file that was replaced is kept as NAME.~N~. The token is new: restart a "
                      "bridge that runs.\n");
     }
