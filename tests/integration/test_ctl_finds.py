@@ -63,6 +63,14 @@ class FindsBridge(PartnersCase):
         self.assertIn("see mpregctl links ", self.ctl("explain", "f", "--export", "euu", code=1))
         self.assertIn("see mpregctl policy versions ", self.ctl("policy", "rollback", "99", code=1))
 
+    def test_doctor_names_a_dead_seed_once(self):
+        seed = f"ws://127.0.0.1:{free_port()}"
+        bridge = self.bridge("eu-1", [], cluster={"cluster_id": "eu", "listen": f"ws://127.0.0.1:{free_port()}", "seeds": seed})
+        await_that("the bridge misses the seed", lambda: bridge.get_json("/v1/status")["cluster"]["missing_seeds"])
+        checks = json.loads(self.world.ctl("doctor", "-o", "json", bridge.config_file).stdout)["checks"]
+        text, = (check["text"] for check in checks if check["group"] == "ports" and seed in check["text"])
+        self.assertRegex(text, f"^nobody answers at the seed {seed}: [^/]+$")
+
     def test_errors_matter_only_if_they_hide_the_address(self):
         self.configure(keepalive="soon", policies=["missing.yaml"])
         self.ctl("link", "disable", "eu")

@@ -61,7 +61,7 @@ find_running(struct doctor *doctor)
 
 /* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. */
 static void
-look_at_seed(struct doctor *doctor, const struct value_url *seed)
+look_at_seed(struct doctor *doctor, const struct value_url *seed, json_t *silent)
 {
     struct ctl_ask ask;
     doctor_prepare_ask(doctor, &ask, seed, "cluster_map");
@@ -70,9 +70,11 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     json_t *map = result == CTL_ASK_VALUE ? admin_parse(ask.value) : NULL;
     const char *cluster_id = ctl_text(map, "cluster_id");
     if (result != CTL_ASK_VALUE && result != CTL_ASK_FAILURE) {
+        const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
+        (void)json_object_set_new(silent, seed->text, json_true());
         doctor_find(doctor, DOCTOR_WARNING,
             "start that node, or correct `cluster.seeds` and `cluster.tls`",
-            "nobody answers at the seed %s: %s", seed->text, ask.reason.text);
+            "nobody answers at the seed %s:%s", seed->text, after_url);
     } else if (doctor->status == NULL && cluster_id[0] != '\0' &&
                strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {
         doctor_find(doctor, DOCTOR_WARNING, link_remedy("cluster_id mismatch"),
@@ -88,25 +90,24 @@ static void
 look_at_seeds(struct doctor *doctor)
 {
     const struct config_cluster *cluster = &doctor->config->cluster;
+    json_t *silent = json_object(); /* the URLs of the seeds where nobody answers */
     if (cluster->seed_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING,
             "name some nodes under `cluster.seeds`, unless all nodes have this bridge as a seed",
             "the bridge connects to no node of its cluster");
     }
     for (size_t i = 0; i < cluster->seed_count; i++) {
-        look_at_seed(doctor, &cluster->seeds[i]);
+        look_at_seed(doctor, &cluster->seeds[i], silent);
     }
-}
-
-/* Other nodes can be reached, and will have nothing to do with us: another cluster, for example. */
-static void
-look_at_missing_seeds(struct doctor *doctor)
-{
+    /* A seed may answer and still refuse the bridge: a node of another cluster, for example. */
     CTL_EACH (seed, ctl_at(doctor->status, "cluster.missing_seeds")) {
-        doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
-            "this bridge has not joined the seed %s: %s", ctl_text(seed, "url"),
-            ctl_text(seed, "reason"));
+        if (json_object_get(silent, ctl_text(seed, "url")) == NULL) {
+            doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
+                "this bridge has not joined the seed %s: %s", ctl_text(seed, "url"),
+                ctl_text(seed, "reason"));
+        }
     }
+    json_decref(silent);
 }
 
 void
@@ -129,7 +130,6 @@ doctor_look_at_ports(struct doctor *doctor)
         }
     }
     look_at_seeds(doctor);
-    look_at_missing_seeds(doctor);
     CTL_EACH (reason, json_object_get(doctor->status, "reasons")) {
         if (json_is_string(reason) &&
             strstr(json_string_value(reason), "of the cluster is connected") != NULL) {
