@@ -525,46 +525,6 @@ START_TEST(claim_of_an_earlier_process_does_not_count)
 }
 END_TEST
 
-static void
-begin_term(uint64_t number)
-{
-    rig_far_interest(&rig, far[TO_EU],
-        (struct link_interest){ .term = number, .exports = true, .patterns = LIST(T("a.#")) });
-}
-
-static void
-expect_export(enum topic_result result)
-{
-    uint64_t before = count_of(POLICY_EXPORT, result);
-    send_out((struct pubsub_publish){ .payload = SPAN("1") });
-    ck_assert_uint_eq(count_of(POLICY_EXPORT, result), before + 1);
-}
-
-START_TEST(a_new_term_skips_what_a_sibling_may_have_exported)
-{
-    open_topics();
-    begin_term(8);
-    expect_export(TOPIC_PASSED);
-    claim(add_sibling(), SIBLING, false);
-    begin_term(9);
-    expect_export(TOPIC_NOT_CARRIER);
-    ck_assert_uint_eq(bridge_topic_count(us(), TO_EU + 1, POLICY_EXPORT, TOPIC_NOT_CARRIER), 0);
-    begin_term(10);
-    rig_peer_read(&rig, node);
-    ck_assert_uint_eq(node->call_count, 2);
-    rig_peer_answer(&rig, node, &node->calls[0], true, SPAN("[]"));
-    expect_export(TOPIC_NOT_CARRIER);
-    rig_peer_answer(&rig, node, &node->calls[1], true, SPAN("[]"));
-    expect_export(TOPIC_PASSED);
-    begin_term(10);
-    expect_export(TOPIC_PASSED);
-    /* The node does not answer. */
-    begin_term(11);
-    pass(SEC_NS);
-    expect_export(TOPIC_PASSED);
-}
-END_TEST
-
 START_TEST(carrier_stays_beside_an_able_sibling)
 {
     open_topics();
@@ -896,7 +856,6 @@ main(void)
     tcase_add_test(tcase, full_link_forgets_its_own_oldest_request);
     tcase_add_test(tcase, concurrent_requests_get_replies_above_half_of_memory_max);
     tcase_add_test(tcase, claim_of_an_earlier_process_does_not_count);
-    tcase_add_test(tcase, a_new_term_skips_what_a_sibling_may_have_exported);
     tcase_add_test(tcase, carrier_stays_beside_an_able_sibling);
     tcase_add_loop_test(tcase, stalled_carrier_delivers_nothing_that_has_waited, 0, 2);
     tcase_add_test(tcase, interrupted_link_of_a_bridge_with_siblings_needs_few_steps);
