@@ -98,8 +98,8 @@ const struct command ctl_policy_verbs[] = {
         .usage = "[OPTION]... FILE...",
         .summary = "run the tests in files",
         .text = "Runs the tests in policy files (docs/reference/policy.md). A test hits the rule "
-                "that decides it. It also proves the asserts, as a reload does.\n"
-                "Exit codes: 0 all passed, 1 a test or assert failed, a file has errors, or the "
+                "that decides it. It warns of asserts that do not hold.\n"
+                "Exit codes: 0 all passed, 1 a test failed, a file has errors, or the "
                 "coverage is too low.",
         .options = test_options,
         .arguments = FILES,

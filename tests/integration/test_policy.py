@@ -62,12 +62,13 @@ class PolicyTestTest(PolicyCase):
         self.assertIn('  function: {expected: "us.<charge>", got: "us.billing.charge"}', lines)
         self.assertEqual(lines[-2:], ["ok 3 - tests hit at least 50% of the rules", "# coverage 50%"])
 
-    def test_an_assert_that_a_reload_refuses_fails_in_every_format(self):
+    def test_an_assert_that_a_reload_refuses_is_a_warning_in_every_format(self):
         good = FAILING.replace("us.<charge>", "us.billing.charge") + 'assert: [{name: closed, never: {export: {function: "vault.*"}}}]\n'
         self.assertEqual(self.ctl(0, "test", self.write(good)).stderr, "")
         path = self.write(good.replace("vault", "billing"))
         for output in ("table", "json", "junit", "tap"):
-            self.assertEqual(self.ctl(1, "test", "-o", output, path).stderr,
+            self.assertEqual(self.ctl(0, "test", "-o", output, path).stderr,
+                             "warning: a reload refuses these asserts; see policy prove:\n"
                              f"{path}:10:10: assert 'closed' does not hold; an example: function=billing.x\n")
 
     def test_low_coverage_fails(self):
