@@ -326,6 +326,13 @@ check_call(const struct catalog *catalog, struct span url, const struct fabric_r
     if (span_is(call->command, "rpc_describe_local") || span_is(call->command, "dns_list")) {
         return;
     }
+    /* Its own echo at a new term carries nothing of a partner. */
+    if (span_starts_with(call->request_id, SPAN("barrier-"))) {
+        CHECK(span_is(call->command, "echos"));
+        CHECK(span_is(call->args, "[]"));
+        CHECK(span_is(call->kwargs, "{}"));
+        return;
+    }
     CHECK(node != NULL);
     bool parsed = version_constraint_parse(call->version_constraint, &constraint);
     CHECK(parsed);

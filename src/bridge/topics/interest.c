@@ -4,8 +4,8 @@
 
 #include "core/member/topics/barrier.h"
 
-/* A node that has not answered a barrier by then is exported from again. */
-#define BARRIER_WAIT_NS SEC_NS
+/* A barrier costs each server a call, and the partner decides when a term begins. */
+#define BARRIER_PAUSE_NS (100 * MS_NS)
 
 /* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
 struct pattern_set {
@@ -210,9 +210,13 @@ interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *
     topics->told_digest = interest == NULL ? 0 : topics->told_digest;
     if (fresh->term != topics->heard.term) {
         /* A server sends a publication to one bridge after another, so we may yet get one that a sibling has exported. */
-        bool takes_over = fresh->term != 0 && bridge->topics.has_met_sibling;
-        topics->barrier = takes_over ? barrier_set(bridge->member) : 0;
-        topics->barrier_until = instant_after(bridge->now.mono, takes_over ? BARRIER_WAIT_NS : 0);
+        if (fresh->term != 0 && bridge->topics.has_met_sibling &&
+            topics->sides[POLICY_EXPORT].accepts &&
+            (topics->barrier == 0 ||
+                instant_between(topics->barrier_at, bridge->now.mono) >= BARRIER_PAUSE_NS)) {
+            topics->barrier = barrier_set(bridge->member);
+            topics->barrier_at = bridge->now.mono;
+        }
         link_session_limit_publications(&bridge->ports[link].session, bridge->now.mono);
     }
     if (interest == NULL || fresh->exports != topics->heard.exports) {

@@ -63,7 +63,8 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
         result = interest_wants(topics, crossing->verdict.out.identity.name) ? export->prepared
                                                                              : TOPIC_NO_INTEREST;
     }
-    if (result == TOPIC_PASSED && !instant_reached(topics->barrier_until, bridge->now.mono) &&
+    if (result == TOPIC_PASSED &&
+        instant_between(topics->barrier_at, bridge->now.mono) < BARRIER_WAIT_NS &&
         barrier_is_pending(bridge->member, topics->barrier, export->node_id)) {
         return TOPIC_NOT_CARRIER;
     }

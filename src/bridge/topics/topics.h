@@ -96,7 +96,7 @@ struct link_topics {
     struct call_limits limits;
     struct link_interest heard; /* the last; it stays when the session ends */
     uint64_t barrier; /* set when its term began; what nodes sent before is not exported */
-    struct instant barrier_until;
+    struct instant barrier_at;
     struct arena heard_memory;
     uint64_t told_digest;    /* of our last INTEREST in this session; 0: none */
     uint64_t term;           /* see link_interest.term */

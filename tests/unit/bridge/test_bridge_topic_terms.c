@@ -4,6 +4,7 @@
 #include "tests/support/topic_world.h"
 
 #define SIBLING "ws://us-0:1"
+#define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
 
 static void
 begin_term(uint64_t number)
@@ -21,32 +22,72 @@ expect_export(enum topic_result result)
     ck_assert_uint_eq(bridge_topic_count(us(), TO_EU, POLICY_EXPORT, result), before + 1);
 }
 
+static void
+meet_sibling(void)
+{
+    rig_peer_subscribe(&rig, rig_peer_join(&rig, US, SIBLING), "mpreg-bridge:" SIBLING "/exports",
+        NO_TEXTS, NO_TEXTS);
+}
+
+static uint32_t
+echoes(void)
+{
+    rig_peer_read(&rig, node);
+    return node->call_count;
+}
+
+static void
+answer_echo(uint32_t index)
+{
+    ck_assert_uint_gt(echoes(), index);
+    rig_peer_answer(&rig, node, &node->calls[index], true, SPAN("[]"));
+}
+
 START_TEST(a_new_term_skips_what_a_sibling_may_have_exported)
 {
-    open_world("topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n");
+    open_world(EXPORTS);
     rig_far_interest(
         &rig, far[TO_EU + 1], (struct link_interest){ .term = 1, .patterns = LIST(T("a.#")) });
     begin_term(8);
     expect_export(TOPIC_PASSED);
-    rig_peer_subscribe(&rig, rig_peer_join(&rig, US, SIBLING), "mpreg-bridge:" SIBLING "/exports",
-        NO_TEXTS, NO_TEXTS);
+    meet_sibling();
     begin_term(9);
     expect_export(TOPIC_NOT_CARRIER);
     ck_assert_uint_eq(bridge_topic_count(us(), TO_EU + 1, POLICY_EXPORT, TOPIC_PASSED), 2);
+    pass(200 * MS_NS);
     begin_term(10);
-    rig_peer_read(&rig, node);
-    ck_assert_uint_eq(node->call_count, 2);
-    rig_peer_answer(&rig, node, &node->calls[0], true, SPAN("[]"));
+    ck_assert_uint_eq(echoes(), 1);
+    answer_echo(0);
     expect_export(TOPIC_NOT_CARRIER);
-    rig_peer_answer(&rig, node, &node->calls[1], true, SPAN("[]"));
+    answer_echo(1);
     expect_export(TOPIC_PASSED);
+    /* Neither a late answer nor the same term again starts another wait. */
+    answer_echo(0);
+    pass(200 * MS_NS);
     begin_term(10);
     expect_export(TOPIC_PASSED);
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame), 3);
-    /* The node does not answer. */
+    /* The node does not answer, and is asked again for the next term. */
     begin_term(11);
     pass(SEC_NS);
     expect_export(TOPIC_PASSED);
+    begin_term(12);
+    ck_assert_uint_eq(echoes(), 4);
+}
+END_TEST
+
+/* With export rules, and without. */
+START_TEST(a_partner_cannot_flood_a_node_with_echoes)
+{
+    open_world(_i == 0 ? EXPORTS : "");
+    meet_sibling();
+    for (uint64_t number = 1; number <= 20; number++) {
+        begin_term(number);
+        if (echoes() > 0) {
+            answer_echo(echoes() - 1);
+        }
+    }
+    ck_assert_uint_eq(echoes(), _i == 0);
 }
 END_TEST
 
@@ -56,5 +97,6 @@ main(void)
     TCase *tcase = tcase_create("bridge_topic_terms");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, a_new_term_skips_what_a_sibling_may_have_exported);
+    tcase_add_loop_test(tcase, a_partner_cannot_flood_a_node_with_echoes, 0, 2);
     return run_suite("bridge_topic_terms", tcase);
 }

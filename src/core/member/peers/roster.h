@@ -49,6 +49,14 @@ struct roster_status {
     uint32_t unavailable[STATUS_UNAVAILABLE_MAX]; /* hashes of the names */
 };
 
+/* The newest barrier in each state (barrier.h). */
+struct roster_barrier {
+    uint64_t wanted;
+    uint64_t asked;
+    uint64_t answered;
+    struct instant asked_at;
+};
+
 struct roster_node {
     struct list link;
     struct peer_text url;        /* the node's id; for a seed the URL that was configured */
@@ -90,8 +98,7 @@ struct roster_node {
     bool stops;     /* that process has announced its stop, with or without a restart */
     bool told_stop; /* of our own stop */
     bool confirmed_stop;
-    uint64_t barrier_asked; /* the newest of each (barrier.h) */
-    uint64_t barrier_answered;
+    struct roster_barrier barrier;
     struct roster_status status;
     struct roster_clock clock;
 };

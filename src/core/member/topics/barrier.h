@@ -9,9 +9,12 @@
 
 #include "core/member/member.h"
 
+/* An echo that has no answer by then counts as lost. */
+#define BARRIER_WAIT_NS SEC_NS
+
 /* Returns the barrier's number, which is not 0. */
 uint64_t barrier_set(struct member *member);
-/* Whether the node was asked for this barrier, and has not answered yet. */
+/* Whether the node was connected for this barrier or a later one, and has answered neither. */
 bool barrier_is_pending(const struct member *member, uint64_t number, struct span node_id);
 /* For the member. true: the response belongs to a barrier. */
 bool barrier_take_response(struct member *member, struct span node_id, struct span request_id);
