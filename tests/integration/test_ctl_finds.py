@@ -54,7 +54,7 @@ class FindsBridge(PartnersCase):
     def test_a_replaced_token_needs_hup(self):
         self.world.write("token", "n" * 20)
         said = self.ctl("reload", code=1)
-        self.assertRegex(said, r"the token of the file '\S*token' is another one; send HUP .*systemctl reload")
+        self.assertRegex(said, r"the token of the file '\S*token' is another one; after replacing a token file, send HUP .*systemctl reload")
         self.assertNotIn("--token-file", said)
         self.us.popen.send_signal(signal.SIGHUP)
         await_that("the new token is accepted", lambda: self.world.ctl("reload", "--config", self.us.config_file).returncode == 0)

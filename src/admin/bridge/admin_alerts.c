@@ -60,8 +60,12 @@ static void
 judge_availability(const struct round *round, const struct bridge_link_stats *link)
 {
     const struct span name = link_name_of_member(link->name);
-    uint32_t up_ppm = admin_state_best_availability_ppm(
+    uint32_t up_ppm = admin_state_availability_ppm(
         round->admin, link, round->rule->window_value, round->now.mono);
+    if (up_ppm < round->rule->limit_value) {
+        up_ppm = admin_state_best_availability_ppm(
+            round->admin, link, round->rule->window_value, round->now.mono);
+    }
     if (up_ppm < round->rule->limit_value) {
         tell(round, name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
             "Link %.*s was up for %u.%02u%% of the last %s, less than %s", SPAN_ARGS(name),
@@ -339,10 +343,13 @@ judge_move(const struct round *round, const struct bridge_link_stats *link)
     if (!link->moves) {
         return;
     }
-    const char *why = link->session->dial_refusal;
-    why = why[0] == '\0' ? admin_bridge_recent_alert(round->admin, round->now.mono) : why;
-    reason_set(&message, "Link %.*s cannot replace its connection: %s", SPAN_ARGS(link->name),
-        why[0] == '\0' ? "the partner does not dial again" : why);
+    const char *refusal = admin_bridge_recent_alert(round->admin, round->now.mono);
+    reason_set(&message, "Link %.*s cannot replace its connection", SPAN_ARGS(link->name));
+    if (link->session->dial_refusal[0] != '\0') {
+        reason_add(&message, ": %s", link->session->dial_refusal);
+    } else if (refusal[0] != '\0') {
+        reason_add(&message, "; the last refused handshake, perhaps of another link: %s", refusal);
+    }
     const struct alert_fault fault = { .rule = SPAN("reconnect-failing"),
         .subject = link_name_of_member(link->name),
         .condition = "connection",

@@ -12,9 +12,13 @@
 #ifndef BRIDGE_LINK_LINK_SESSION_PARTS_H
 #define BRIDGE_LINK_LINK_SESSION_PARTS_H
 
+#include <assert.h>
+
 #include "bridge/link/link_session.h"
 
 #define LINK_REASON_SIZE sizeof(((struct link_session_stats *)0)->last_reason)
+static_assert(
+    sizeof(((struct link_session_stats *)0)->dial_refusal) == LINK_REASON_SIZE, "composed alike");
 
 /* TCP segment sizes that fit the smallest MTU of IPv6, and that of IPv4. */
 #define LINK_MSS_TUNNEL 1200u

@@ -298,9 +298,19 @@ uses_earlier_certificate(const struct peering *peer, const char *far)
     bool found = false;
     json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", false);
     CTL_EACH (bridge, bridges) {
-        found = found || (ctl_is(bridge, "link", far) && ctl_flag(bridge, "outdated"));
+        for (size_t i = 0; ctl_flag(bridge, "outdated") && i < peer->config->link_count; i++) {
+            const struct config_link *link = &peer->config->links[i];
+            found =
+                found || (ctl_is(bridge, "link", link->name) && strcmp(link->federation, far) == 0);
+        }
     }
     json_decref(bridges);
+    if (found) {
+        (void)fprintf(stderr,
+            "%s: a link to %s still runs on an earlier certificate, so the update keeps the "
+            "present authorities\n",
+            peer->ctl->program, far);
+    }
     return found;
 }
 
