@@ -54,7 +54,8 @@ class Server:
         self.topics = serial_topics.Topics(self)
         self.services = serial_services.Services(self)
         self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
-                         "dns_list": self.services.query, "catalog_query": self.query_catalog}
+                         "dns_list": self.services.query, "catalog_query": self.query_catalog,
+                         "stand_in_dialed": lambda _: sorted(self.dialed)}
 
     def run(self):
         ws.Listener(self.config["port"], self.accept)

@@ -162,6 +162,7 @@ class OnlyBridgeTest(BetweenServers):
             near.start().await_fact("peer.up")
             self.assertIsNone(self.world.us.call("eu.same", None))
         else:
+            await_that("the server has noticed the kill", lambda: near.url not in self.world.us.call("stand_in_dialed"))
             self.assert_call_waits_for_start(near)
         near.await_link("eu")
         self.world.us.await_offers(near, "eu.same")
