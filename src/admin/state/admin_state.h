@@ -46,7 +46,7 @@ bool admin_state_add_usage_metrics(
  */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
-/* That of the best member of the link's group, in any state. */
+/* The availability of the best member of the link's group, whether the group is up or down. */
 uint32_t admin_state_best_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
 

@@ -247,7 +247,7 @@ retire(struct rib *rib, struct rib_import *import)
     }
 }
 
-/* It goes for good. */
+/* Remove the import from its link and from the offers, and free it. */
 static void
 forget_import(struct rib *rib, struct rib_import *import)
 {

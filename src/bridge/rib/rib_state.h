@@ -352,7 +352,7 @@ void rib_slot_free(struct rib *rib, uint32_t link, struct rib_slot *slot);
 /* The export that the service is part of, or NULL. */
 const struct rib_export *rib_service_export(
     const struct rib *rib, uint32_t link, const struct rib_service *service);
-/* Of a service that has a slot or RIB_DENIED. */
+/* The service as this link sees it. The service must have a slot there, or RIB_DENIED. */
 struct rib_service_view rib_view_service(
     const struct rib *rib, uint32_t link, const struct rib_service *service);
 
