@@ -2,6 +2,6 @@ apiVersion: v2
 name: mpreg-bridge
 description: A gateway that shares selected functions between isolated MPREG clusters
 type: application
-version: 0.4.0
-appVersion: 0.4.0
+version: 0.5.0
+appVersion: 0.5.0
 kubeVersion: ">=1.27.0-0"
