@@ -13,14 +13,16 @@ import subprocess
 import urllib.error
 import urllib.request
 
+import pubsub
 import wire
 from commandline import knows
 from place import EU_POLICY, TOKEN, US_POLICY, Place
 from record import Items
+from topic_world import TopicWorld
 from world import PATIENCE_SECONDS, await_that, free_port, program
 
 # Objects whose keys are names, of which only those that occurred are there.
-NAMES = ("connections", "isolation_rejects", "results", "prunes", "rejects", "reloads")
+NAMES = ("connections", "isolation_rejects", "results", "prunes", "rejects", "reloads", "trust")
 MONITORING_NAMES = ("transport_health_snapshots", "cluster_details", "connections_by_cluster", "clusters")
 # Labels whose values are the user's, or the version's.
 FREE_LABELS = {"link", "function", "port", "rule", "policy", "version"}
@@ -221,6 +223,31 @@ class Story:
             self.run("mpregctl", "init", "--federation", name, "--address", "127.0.4.1")
         self.ctl(0, "peer", "invite", "oc", "--config", "sa/bridge.yaml", subject="peer invite")
         self.ctl(2, "peer", "accept", "sa-to-oc.invitation", "--config", "oc/bridge.yaml", subject="peer accept", when="no bridge runs")
+
+    def step_backups_and_updates(self):
+        """Verbs that came with 0.4.0. They use the folders of the step before."""
+        if not knows(["mpregctl", "backup"]):
+            return
+        self.ctl(0, "peer", "update", "sa", "--address", "127.0.4.2:9443", "--files-only", "--config", "oc/bridge.yaml", subject="peer update")
+        self.ctl(0, "backup", "oc.backup", "--config", "oc/bridge.yaml", subject="backup FILE")
+        self.ctl(0, "backup", "oc-2.bundle", "--sibling", "oc-2", "--config", "oc/bridge.yaml", subject="backup FILE --sibling NAME")
+        self.ctl(0, "restore", "oc.backup", "--config", "restored/bridge.yaml", subject="restore FILE")
+        self.ctl(0, "restore", "oc-2.bundle", "--address", "127.0.4.2", "--config", "oc-2/bridge.yaml", subject="restore FILE", when="a sibling's")
+
+    def step_topics_and_services(self):
+        """Verbs, pages and metrics that came with 0.4.0, in two federations of their own."""
+        if not knows(["mpregctl", "topics"]):
+            return
+        with contextlib.closing(TopicWorld(servers=False)) as world, pubsub.Subscriber(world.eu[0], "us.news.#") as subscriber:
+            pubsub.register_service(world.us[0], "db", "shop")
+            await_that("a publication crosses", lambda: pubsub.publish(world.us[0], "news.new", 1) and subscriber.payloads())
+            await_that("the service record crosses", lambda: pubsub.list_services(world.eu[0], name="us-db"))
+            self.ctl(0, "publish", "news.new", "2", member=world.us[0], token=False, subject="publish TOPIC")
+            for bridge in world.pairs[0]:
+                self.look(bridge, "/v1/topics", "/v1/services")
+                self.metrics(bridge)
+                for verb in ("topics", "services"):
+                    self.ctl(0, verb, member=bridge, token=False)
 
     def step_probe_that_recovers(self):
         bridge, node = self.place.us_bridge, self.place.eu_node

@@ -4,6 +4,9 @@
 stored/COMMIT/ has a folder of `mpregctl init` for each federation. us has three partners of `mpregctl peer`: eu with an applied
 policy and usage, af with a disabled link, and ap with an open invitation. sa comes from `init --far`.
 
+From 0.4.0 on, us also exports topics and services to eu. The folder then has a backup of us, the bundle for its sibling us-2, an update
+for eu that announces that sibling, and the chart's values for a federation oc.
+
 Certificates and usage records expire, so the programs run with their wall clock set to an hour after the recording.
 """
 import contextlib
@@ -19,6 +22,9 @@ import time
 import unittest
 from pathlib import Path
 
+import pubsub
+import yaml
+from commandline import knows
 from world import (
     PATIENCE_SECONDS,
     WORKER,
@@ -32,6 +38,7 @@ from world import (
 
 STORED = Path(__file__).resolve().parent / "stored"
 ADDRESSES = {name: f"127.0.3.{number}" for number, name in enumerate(("us", "eu", "af", "ap", "sa"), 1)}
+SIBLING_ADDRESS = "127.0.3.6"
 CALLS = 3
 APPLIED = """policy: us-eu
 links: [eu]
@@ -39,6 +46,9 @@ export:
   rules:
     - {id: block, match: {function: math.square}, action: reject}
     - {id: math, match: {function: "math.*"}, action: accept}
+"""
+SECTIONS = """topics: {export: {rules: [{id: news, match: {topic: "news.*"}, action: accept}]}}
+services: {export: {rules: [{id: db, match: {service: db.shop}, action: accept}]}}
 """
 
 
@@ -87,19 +97,25 @@ class Site(World):
         config = {"node": {"cluster_id": name, "listen": f"ws://{address}:9101"}, "functions": functions,
                   "admin": {"listen": f"{address}:9181"}}
         node = Member(self, f"{name}-node", "mpreg-node", json.dumps(config), (9101, 9181))
-        bridge = Bridge(self, f"{name}-1", "mpreg-bridge", "", (9100, 9180))
-        bridge.config_file = self.path(f"{name}/bridge.yaml")
-        for process in (node, bridge):
-            process.url, process.admin_url = (url.replace("127.0.0.1", address) for url in (process.url, process.admin_url))
-            self.processes.append(process.start(env=self.environment))
-            await_that(f"{process.name} answers", lambda process=process: process.get("/v1/status"))
-        return node, bridge
+        return self.start_process(node, address), self.start_bridge(f"{name}-1", name, address)
+
+    def start_bridge(self, name, folder, address):
+        bridge = Bridge(self, name, "mpreg-bridge", "", (9100, 9180))
+        bridge.config_file = self.path(f"{folder}/bridge.yaml")
+        return self.start_process(bridge, address)
+
+    def start_process(self, process, address):
+        process.url, process.admin_url = (url.replace("127.0.0.1", address) for url in (process.url, process.admin_url))
+        self.processes.append(process.start(env=self.environment))
+        await_that(f"{process.name} answers", lambda: process.get("/v1/status"))
+        return process
 
 
 def save(site, folder, facts):
     """git keeps neither modes nor empty folders, so the manifest lists both."""
     source = Path(site.folder)
-    paths = [source / facts["invitation"]["file"], *(path for name in ADDRESSES for path in (source / name, *(source / name).rglob("*")))]
+    files = [facts["invitation"]["file"], *facts.get("files", {}).values()]
+    paths = [*(source / name for name in files), *(path for name in ADDRESSES for path in (source / name, *(source / name).rglob("*")))]
     modes = {str(path.relative_to(source)) + "/" * path.is_dir(): f"{path.stat().st_mode & 0o777:o}" for path in sorted(paths)}
     shutil.rmtree(folder, ignore_errors=True)
     for name in modes:
@@ -109,35 +125,74 @@ def save(site, folder, facts):
     (folder / "manifest.json").write_text(json.dumps({**facts, "modes": modes}, indent=1) + "\n", encoding="utf-8")
 
 
-def record(commit):
-    """Let the programs write stored/COMMIT."""
+def await_publication_and_service(publisher, receiver):
+    pubsub.register_service(publisher, "db", "shop")
+    await_that("the service record crosses", lambda: pubsub.list_services(receiver, name="db"))
+    with pubsub.Subscriber(receiver, "news.#") as subscriber:
+        await_that("a publication crosses", lambda: pubsub.publish(publisher, "news.new", 1) and subscriber.payloads())
+
+
+def write_values(site, source):
+    """The output of the release's values-from, for a federation with one partner."""
+    site.run("init", "--federation", "oc", "--identity", "bridges.oc.example")
+    site.run("init", "--federation", "an", "--address", "127.0.3.7")
+    invitation = site.peer("an", "invite", "oc", "--files-only", "--export", "math.*")
+    site.peer("oc", "accept", invitation["file"], "--files-only", "--import", "math.*")
+    environment = {**os.environ, "PATH": programs_folder() + os.pathsep + os.environ["PATH"]}
+    values = subprocess.run([os.path.abspath(os.path.join(source, "deploy/helm/values-from")), "oc"], cwd=site.folder, env=environment,
+                            text=True, capture_output=True, timeout=PATIENCE_SECONDS, check=True).stdout
+    site.write("oc-values.yaml", values)
+
+
+def write_portable_files(site, source):
+    """The files that operators carry to other hosts. Returns their entries of the manifest."""
+    addresses = [word for host in (ADDRESSES["us"], SIBLING_ADDRESS) for word in ("--address", f"{host}:9443")]
+    update = site.peer("us", "update", "eu", *addresses)
+    site.run("backup", "us.backup", "--config", "us/bridge.yaml")
+    site.run("backup", "us-2.bundle", "--sibling", "us-2", "--config", "us/bridge.yaml")
+    write_values(site, source)
+    return {"files": {"backup": "us.backup", "bundle": "us-2.bundle", "update": update["file"], "values": "oc-values.yaml"},
+            "update_code": update["code"]}
+
+
+def record(commit, source):
+    """Let the programs write stored/COMMIT. source: the release's source tree."""
+    has_topics = knows(["mpregctl", "topics"])
     with contextlib.closing(Site()) as site:
         for name, address in ADDRESSES.items():
             far = ("--far", "us", "--connect", f"{ADDRESSES['us']}:9443") if name == "sa" else ()
             site.run("init", "--federation", name, "--address", address, *far)
-        _, us = site.start("us")
+        us_node, us = site.start("us")
         nodes = {}
         for name in ("eu", "af"):
             nodes[name], _ = site.start(name)
             invitation = site.peer("us", "invite", name, "--export", "math.*")
             site.peer("us", "accept", site.peer(name, "accept", invitation["file"], "--import", "math.*", "--prefix", "us.")["file"])
+        if has_topics:
+            with open(site.path("eu/peers/us.d/policy.yaml"), "a", encoding="utf-8") as policy:
+                policy.write(SECTIONS.replace("export", "import"))
+            site.ask("eu", "policy", "reload")
         nodes["eu"].await_knows("us.math.add", "us.math.square")
         for _ in range(CALLS):
             nodes["eu"].call("us.math.add", 1, 2)
         site.ask("us", "link", "disable", "af")
-        site.ask("us", "policy", "apply", site.write("applied.yaml", APPLIED), "--force")
+        site.ask("us", "policy", "apply", site.write("applied.yaml", APPLIED + SECTIONS * has_topics), "--force")
+        if has_topics:
+            await_publication_and_service(us_node, nodes["eu"])
+            await_that("usage has the publications", lambda: site.ask("us", "usage")["topics"])
         invitation = site.peer("us", "invite", "ap", "--export", "math.add")
         audit = us.get_json("/v1/audit?limit=1000")["records"]
+        portable = write_portable_files(site, source) if knows(["mpregctl", "backup"]) else {}
         for process in site.processes:
             process.stop()
         for name in nodes:
             shutil.rmtree(site.path(f"{name}/state"))
         os.remove(site.path("us/state/state.db-shm"))  # SQLite's index of the log, which it builds again
-        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit,
+        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable,
                                      "invitation": {key: invitation[key] for key in ("file", "code")}})
 
 
-class StoredTest(unittest.TestCase):
+class StoredCase(unittest.TestCase):
     folder = None
 
     def setUp(self):
@@ -151,8 +206,13 @@ class StoredTest(unittest.TestCase):
                 shutil.copyfile(self.folder / name, self.site.path(name))
             os.chmod(self.site.path(name), int(mode, 8))
         self.site.set_clock(self.manifest["recorded_at"] + 3600)
-        _, self.us = self.site.start("us")
+        self.start_us()
 
+    def start_us(self):
+        self.us_node, self.us = self.site.start("us")
+
+
+class StoredTest(StoredCase):
     def test_a_partner_links_and_calls_under_the_applied_policy(self):
         node, _ = self.site.start("eu")
         node.await_knows("us.math.add")
@@ -190,12 +250,47 @@ class StoredTest(unittest.TestCase):
         self.assertEqual(bridge.link("us")["federation"], "us")
 
 
+class RestoredTest(StoredTest):
+    """The same tests, on the folder that today's `restore` makes of the release's backup."""
+
+    def start_us(self):
+        shutil.rmtree(self.site.path("us"))
+        self.site.run("restore", self.manifest["files"]["backup"], "--config", "us/bridge.yaml")
+        super().start_us()
+
+
+class PortableFilesTest(StoredCase):
+    def test_topics_and_services_cross_and_their_usage_is_kept(self):
+        self.assertEqual([row["rule"] for row in self.site.ask("us", "usage", "--since", "7d")["topics"]], ["news"])
+        await_publication_and_service(self.us_node, self.site.start("eu")[0])
+
+    def test_the_update_and_the_bundle_add_a_sibling(self):
+        files = self.manifest["files"]
+        _, eu = self.site.start("eu")
+        self.site.peer("eu", "accept", files["update"], "--code", self.manifest["update_code"])
+        self.assertIn(f"{SIBLING_ADDRESS}:9443", Path(self.site.path("eu/peers/us.yaml")).read_text(encoding="utf-8"))
+        self.site.run("restore", files["bundle"], "--address", SIBLING_ADDRESS, "--config", "us-2/bridge.yaml")
+        sibling = self.site.start_bridge("us-2", "us-2", SIBLING_ADDRESS)
+        self.assertEqual(sibling.link("af")["state"], "disabled")
+        await_that("eu has links to both bridges", lambda: sum(link["state"] == "up" for link in eu.get_json("/v1/links")["links"]) == 2)
+
+    def test_the_files_in_the_chart_values_load(self):
+        self.site.run("init", "--federation", "oc", "--identity", "bridges.oc.example")  # the secrets, which values leave out
+        values = yaml.safe_load(Path(self.site.path(self.manifest["files"]["values"])).read_text(encoding="utf-8"))
+        for name, text in values["files"].items():
+            Path(self.site.path(f"oc/{name}")).parent.mkdir(parents=True, exist_ok=True)
+            self.site.write(f"oc/{name}", text)
+        self.assertEqual([peer["name"] for peer in self.site.peer("oc", "list", "--files-only")["peers"]], ["an"])
+
+
 def check():
     """The name of each test of each release, and what it found broken."""
     verdicts = {}
     for folder in sorted(STORED.iterdir()):
-        for test in unittest.defaultTestLoader.loadTestsFromTestCase(StoredTest):
+        has_files = "files" in json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
+        cases = (StoredTest, RestoredTest, PortableFilesTest) if has_files else (StoredTest,)
+        for test in (test for case in cases for test in unittest.defaultTestLoader.loadTestsFromTestCase(case)):
             test.folder = folder
             result = test.run(unittest.TestResult())
-            verdicts[f"{folder.name}/{test.id().split('.')[-1]}"] = [text for _, text in result.failures + result.errors]
+            verdicts[f"{folder.name}/{test.id().partition('.')[2]}"] = [text for _, text in result.failures + result.errors]
     return verdicts

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """two_versions.py - a federation of released programs linked to one of today's; its bridge dials, or is dialed."""
+import itertools
 import json
 import os
 import subprocess
@@ -10,6 +11,7 @@ import yaml
 from case import SharedTest
 from record import Items, compare
 from test_resume import CutFederations
+from test_siblings import Siblings
 from topic_world import RULES, TopicWorld, count, topics
 from world import PATIENCE_SECONDS, await_that, program
 
@@ -167,6 +169,17 @@ class TodayDialsReleasedTest(Tests, SharedTest):
         return TwoVersions("eu")
 
 
+def released_has_topics():
+    """Topics, services and the siblings' channel came with 0.4.0."""
+    return subprocess.run([program("mpregctl", os.environ["RELEASED_PROGRAMS"]), "topics", "--help"], capture_output=True,
+                          timeout=PATIENCE_SECONDS, check=False).returncode == 0
+
+
+def use_released_programs(world, names):
+    for process in world.processes:
+        process.programs = os.environ["RELEASED_PROGRAMS"] if process.name in names else None
+
+
 class TopicsWithReleased(TopicWorld):
     """The processes with these names have released programs. A released bridge has only the rules for functions."""
 
@@ -176,8 +189,7 @@ class TopicsWithReleased(TopicWorld):
 
     def _describe(self):
         super()._describe()
-        for process in self.processes:
-            process.programs = os.environ["RELEASED_PROGRAMS"] if process.name in self.released else None
+        use_released_programs(self, self.released)
         if "eu-1" in self.released:
             self.write("eu-us.yaml", ("policy: eu-us\nlinks: us\n" + RULES[:RULES.index("topics:")]).replace("OWN", "eu").replace("FAR", "us"))
 
@@ -193,6 +205,8 @@ class TopicsTest(unittest.TestCase):
         return world
 
     def test_a_released_bridge_gets_no_frame_of_topics_or_services(self):
+        if released_has_topics():
+            self.skipTest("this release has topics")
         world = self.begin("eu-1")
         near, _ = world.pairs[0]
         pubsub.await_subscription(world.us[0], "news.#")
@@ -212,3 +226,55 @@ class TopicsTest(unittest.TestCase):
             world.await_interest("us.orders.#")
             pubsub.await_subscription(world.us[0], "orders.#")
             self.assertEqual(pubsub.publish_with_reply(world.us[0], "orders.ask", 7)["payload"], 7)
+
+
+class MixedPairs(TopicWorld):
+    """Two bridges a side. Each link, and each pair of siblings, has one released bridge and one of today."""
+
+    def __init__(self):
+        super().__init__(pairs=2, servers=False)
+
+    def _describe(self):
+        super()._describe()
+        use_released_programs(self, ("us-1", "eu-2"))
+
+
+class MixedSiblings(Siblings):
+    def _describe(self):
+        super()._describe()
+        use_released_programs(self, ("us-2",))
+
+
+class SiblingsTest(unittest.TestCase):
+    def begin(self, make_world):
+        if not released_has_topics():
+            self.skipTest("this release has no topics, and no channel between siblings")
+        self.world = make_world()
+        self.addCleanup(self.world.close)
+        return self.world
+
+    def test_topics_and_services_cross_each_mixed_link_once(self):
+        world = self.begin(MixedPairs)
+        us, eu = world.us[0], world.eu[0]
+        for round_number in range(2):
+            for source, target, prefix in ((us, eu, "us"), (eu, us, "eu")):
+                name, topic = f"db{round_number}", f"orders.round{round_number}"
+                pubsub.register_service(source, name, "shop")
+                await_that("the record crosses", lambda target=target, name=f"{prefix}-{name}": pubsub.list_services(target, name=name))
+                with pubsub.Subscriber(target, f"{prefix}.{topic}") as subscriber:
+                    await_that("a publication crosses", lambda source=source, topic=topic, subscriber=subscriber:
+                               pubsub.publish(source, topic, "first") and subscriber.payloads())
+                    pubsub.flood(source, topic, range(CALLS))
+                    subscriber.await_payload(CALLS - 1)
+                    self.assertEqual([payload for payload in subscriber.payloads() if payload != "first"], list(range(CALLS)))
+            for bridge in world.carrying_pair():
+                self.assertEqual(bridge.stop(), 0)
+
+    def test_a_block_reaches_the_sibling_of_the_other_version(self):
+        world = self.begin(MixedSiblings)
+        for (bridge, link), (other, other_link) in itertools.permutations(((world.one, "eu"), (world.two, "europe"))):
+            for verb, state in (("disable", "disabled"), ("enable", "up")):
+                done = world.run(bridge, "link", verb, link, "--all")
+                self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+                other.await_link(other_link, state)
+            self.assertEqual(bridge.get_json("/v1/siblings?fresh=1")["differences"], [])

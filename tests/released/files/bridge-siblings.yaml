@@ -1,0 +1,8 @@
+# Keys that came with 0.4.0.
+bridge: {name: us-1, federation: us}
+cluster: {cluster_id: us, listen: "ws://127.0.0.1:9100"}
+tls: {cert_file: us-1.pem, key_file: us-1.key, ca_file: ca.pem}
+links:
+  - {name: eu, federation: eu, connect: ["eu.example:9443"], mss: 1200}
+alerts: {rules: [{name: differ, when: siblings, for: 5m}]}
+admin: {listen: "127.0.0.1:9180", tls: {cert_file: node.pem, key_file: node.key}}
