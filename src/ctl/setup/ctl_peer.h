@@ -153,7 +153,7 @@ MUST_CHECK bool peering_write_accept(struct peering *peer, const struct config_l
 
 /* ---- ctl_peer_bridge.c ---- */
 
-/* Read the configuration with its policies; errors are printed. */
+/* Read the configuration and check its policies; errors are printed. `peer --files-only` needs no private key or token. */
 MUST_CHECK struct config_bridge *peering_load_config(const struct peering *peer);
 
 /*

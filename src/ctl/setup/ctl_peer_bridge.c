@@ -1,10 +1,72 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_bridge.c - the bridge that gets a partner: its configuration, and the running program. */
+#include <string.h>
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/policy/ctl_policy_change.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/setup/ctl_socket.h"
+
+/* Whether `error` is about the file that `key` of `group` names. `path` is NULL if the key itself is wrong. */
+static bool
+is_about_file(const struct yaml_error *error, const struct yaml_node *group, const char *key,
+    const char *path)
+{
+    if (path == NULL) {
+        return false;
+    }
+    const struct yaml_place place = yaml_place(yaml_find(group, key));
+    return place.line == error->place.line && place.column == error->place.column &&
+           strcmp(place.file, error->place.file) == 0;
+}
+
+static bool
+is_about_secret(const struct yaml_error *error, const struct config_bridge *config)
+{
+    const struct config_admin *admin = &config->admin;
+    bool found =
+        is_about_file(error, config->tls.yaml, "key_file", config->tls.key_file) ||
+        is_about_file(error, config->cluster.tls.yaml, "key_file", config->cluster.tls.key_file) ||
+        is_about_file(error, admin->tls.yaml, "key_file", admin->tls.key_file) ||
+        is_about_file(error, admin->yaml, "token_file", admin->token_file);
+    for (size_t i = 0; !found && i < admin->token_count; i++) {
+        found = is_about_file(error, admin->tokens[i].yaml, "token_file", admin->tokens[i].file);
+    }
+    return found;
+}
+
+/*
+ * `errors` are those of a full load. Drops the ones about private keys and tokens, which a repository lacks or holds
+ * encrypted. If no error is left, returns the configuration without its policies.
+ */
+static struct config_bridge *
+load_without_secrets(const char *path, struct yaml_errors *errors)
+{
+    static struct yaml_errors others;
+    yaml_errors_init(&others);
+    struct config_bridge *config =
+        config_bridge_load(path, CONFIG_LOAD_PARTLY, &yaml_process_environment, &others);
+    yaml_errors_destroy(&others);
+    if (config == NULL || errors->more > 0) {
+        config_bridge_free(config);
+        return NULL;
+    }
+    for (size_t i = 0; i < errors->count; i++) {
+        const struct yaml_error *error = &errors->list[i];
+        if (!is_about_secret(error, config)) {
+            yaml_errors_add(&others, error->severity, error->place, "%s", error->message);
+            yaml_errors_hint(&others, "%s", error->hint);
+        }
+    }
+    yaml_errors_destroy(errors);
+    yaml_errors_append(errors, &others);
+    yaml_errors_destroy(&others);
+    if (errors->error_count > 0) {
+        config_bridge_free(config);
+        return NULL;
+    }
+    return config;
+}
 
 struct config_bridge *
 peering_load_config(const struct peering *peer)
@@ -13,6 +75,9 @@ peering_load_config(const struct peering *peer)
     yaml_errors_init(&errors);
     struct config_bridge *config =
         config_bridge_load(peer->config_file, CONFIG_LOAD_ALL, &yaml_process_environment, &errors);
+    if (config == NULL && peer->files_only && strcmp(peer->ctl->command->name, "restore") != 0) {
+        config = load_without_secrets(peer->config_file, &errors);
+    }
     if (config == NULL) {
         yaml_errors_print(&errors, stderr);
         (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors");
