@@ -201,15 +201,6 @@ keep_certificates(struct daemon *daemon, const struct runtime_certificates *link
     return daemon_check(daemon, runtime_keep_certificates(daemon->runtime, &all, &reason), &reason);
 }
 
-/* An interface that goes with the next restart is not left open without its token until then. */
-static void
-change_token(struct daemon *daemon, const struct config_admin *config)
-{
-    if (config->listen.port != 0) {
-        admin_access_set(&daemon->admin->access, config);
-    }
-}
-
 bool
 daemon_open_admin(struct daemon *daemon, struct admin *admin, struct admin_monitor *monitor,
     http_handler serve, const struct runtime_certificates *links)
@@ -224,7 +215,9 @@ daemon_open_admin(struct daemon *daemon, struct admin *admin, struct admin_monit
         .log = &daemon->sink.log,
         .runtime = daemon->runtime,
         .source = admin_runtime_source(daemon->runtime) };
-    change_token(daemon, config);
+    daemon->tokens.admin = admin;
+    daemon->tokens.runtime = daemon->runtime;
+    daemon_tokens_configure(&daemon->tokens, config);
     admin_monitor_add_listener(
         monitor, "internal", cluster->secure ? "wss" : "ws", &cluster->address);
     admin_monitor_add_listener(
@@ -316,7 +309,9 @@ daemon_follow(struct daemon *daemon, const struct daemon_config *config, struct 
     runtime_set_leave_time(daemon->runtime, config->leave_time_ns);
     daemon->sink.log.level = config->log->level;
     daemon->sink.format = config->log->format;
-    change_token(daemon, config->admin);
+    daemon_tokens_configure(&daemon->tokens, config->admin);
+    /* A token may have changed since the reload read it. */
+    daemon_tokens_refresh(&daemon->tokens);
 }
 
 void
@@ -350,8 +345,8 @@ daemon_watch(
 {
     struct reason reason;
     const struct runtime_hangup reload = { daemon->admin->reloader, on_file_change };
-    bool all = runtime_watch_files(
-        daemon->runtime, files->names, files->count, change == NULL ? &reload : change, &reason);
+    bool all = runtime_watch_files(daemon->runtime, RUNTIME_WATCH_CONFIG, files->names,
+        files->count, change == NULL ? &reload : change, &reason);
     if (!all) {
         LOG_ERROR(&daemon->sink.log, "config.not_watched", LOG_TEXT("reason", reason.text));
     }

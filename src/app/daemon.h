@@ -9,6 +9,7 @@
 
 #include "admin/common/admin_monitor.h"
 #include "app/daemon_commands.h"
+#include "app/daemon_tokens.h"
 #include "base/hash.h"
 #include "config/beside.h"
 #include "config/config_common.h"
@@ -56,7 +57,8 @@ struct daemon {
     struct now started;
     struct admin *admin;     /* from daemon_open_admin() on */
     struct ws_tls admin_tls; /* without files: plain HTTP */
-    char instance_id[33];    /* hexadecimal, drawn for this start */
+    struct daemon_tokens tokens;
+    char instance_id[33]; /* hexadecimal, drawn for this start */
 };
 
 /* false: reported. The daemon is static: all zero, and there as long as the process. */

@@ -106,34 +106,43 @@ is_token(const char *text)
     return text[size] == '\0' && size >= TOKEN_SIZE_MIN;
 }
 
+bool
+config_token_read(const char *path, char token[CONFIG_TOKEN_SIZE_MAX + 1])
+{
+    static const char white[] = " \t\r\n";
+    char text[CONFIG_TOKEN_SIZE_MAX + 2];
+    if (!read_small_file(path, text, sizeof(text))) {
+        return false;
+    }
+    const char *first = text + strspn(text, white);
+    size_t size = strlen(first);
+    while (size > 0 && strchr(white, first[size - 1]) != NULL) {
+        size--;
+    }
+    (void)snprintf(token, CONFIG_TOKEN_SIZE_MAX + 1, "%.*s", (int)size, first);
+    return is_token(token);
+}
+
 /* The token in the `token_file` of `node`. NULL: there is none, or reported. */
 static const char *
 read_token(
     const struct yaml_node *node, const char **file, const char *folder, struct yaml_errors *errors)
 {
-    static const char white[] = " \t\r\n";
-    char text[CONFIG_TOKEN_SIZE_MAX + 2];
+    char token[CONFIG_TOKEN_SIZE_MAX + 1];
     config_resolve_file(node, "token_file", folder, errors, file);
     if (*file == NULL || access(*file, R_OK) != 0) {
         return NULL;
     }
     config_warn_of_readers(node, "token_file", *file, errors);
     struct yaml_place place = yaml_place(yaml_find(node, "token_file"));
-    bool whole = read_small_file(*file, text, sizeof(text));
-    char *first = whole ? text + strspn(text, white) : text;
-    size_t size = whole ? strlen(first) : 0;
-    while (size > 0 && strchr(white, first[size - 1]) != NULL) {
-        size--;
-    }
-    first[size] = '\0';
-    if (!whole || !is_token(first)) {
+    if (!config_token_read(*file, token)) {
         yaml_errors_add(errors, YAML_ERROR, place,
             "%s.token_file: '%s' does not contain a token of 16 to 512 printable characters",
             yaml_path(node).text, *file);
         yaml_errors_hint(errors, "make one: openssl rand -hex 32 > %s", *file);
         return NULL;
     }
-    struct span copy = yaml_doc_copy(node->doc, span_from(first, size));
+    struct span copy = yaml_doc_copy(node->doc, span_from_text(token));
     if (copy.data == NULL) {
         yaml_errors_add(errors, YAML_ERROR, place, "no memory for the token");
     }

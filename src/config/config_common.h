@@ -132,6 +132,9 @@ void config_cluster_check(
 /* Also reads the token; it lives as long as the document. */
 void config_admin_check(struct config_admin *admin, const char *folder, struct yaml_errors *errors);
 
+/* The token in a file, without white space around it. Blocks. false: the file is unreadable, or has no valid token. */
+MUST_CHECK bool config_token_read(const char *path, char token[CONFIG_TOKEN_SIZE_MAX + 1]);
+
 /* Fills in and returns `tls`; NULL: plain HTTP. */
 const struct ws_tls *config_admin_tls(const struct config_admin *admin, struct ws_tls *tls);
 

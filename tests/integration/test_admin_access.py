@@ -88,6 +88,22 @@ class AdminTokenTest(AdminCase):
         self.assertIn("admin.tokens[viewer].token_file", self.ctl("reload").stdout)
         self.assertEqual([self.status("GET", "/v1/links", token) for token in (None, "viewer", "fresh")], [401, 401, 200])
 
+    def test_a_token_follows_its_file_while_reloads_are_refused(self):
+        self.start(f"{TOKENS}, token_file: legacy")
+        self.world.write("p.yaml", "[")
+        self.assertEqual(self.ctl("reload").returncode, 1)
+        for name, fresh in (("ops", "fresh"), ("legacy", "newer")):
+            self.world.write(name, fresh * 8)
+            await_that("the new token works", lambda fresh=fresh: self.status("GET", "/v1/reload", fresh) == 200)
+            self.assertEqual(self.status("GET", "/v1/reload", name), 401)
+
+    def test_a_token_file_that_is_invalid_or_a_duplicate_changes_nothing(self):
+        self.start(f"{TOKENS}, require_token: true")
+        for text, reason in (("short", "has no token"), ("viewer" * 8, "same secret")):
+            self.world.write("ops", text)
+            self.bridge.await_fact("admin.token_refused", file="/ops$", reason=reason)
+            self.assertEqual([self.status("GET", "/v1/reload", token) for token in (None, "viewer", "ops")], [401, 403, 200])
+
     def test_ambiguous_or_missing_tokens_are_errors(self):
         for admin, message in (("require_token: true", "no token is configured"), (f"{TOKENS}, token_file: viewer", "same name or secret"),
                                (TOKENS.replace("name: ops", "name: viewer"), "same name or secret"), ("tokens: [x]", "tokens"),

@@ -125,7 +125,9 @@ runtime_shut_down(struct runtime *runtime)
     }
     runtime_keeper_stop(runtime->keeper);
     runtime_notifier_close(&runtime->notifier);
-    file_watches_close(&runtime->watches);
+    for (size_t i = 0; i < COUNT_OF(runtime->watches); i++) {
+        file_watches_close(&runtime->watches[i].files);
+    }
     uv_update_time(&runtime->loop);
     uv_timer_start(&runtime->hard_stop, on_hard_stop, RUNTIME_CLOSE_MAX_NS / MS_NS, 0);
 }
@@ -256,10 +258,23 @@ on_signal(void *owner, int number)
 static void
 on_file_change(void *owner)
 {
-    const struct runtime *runtime = owner;
-    if (!runtime->stopping) {
-        runtime->file_change.handle(runtime->file_change.owner);
+    const struct runtime_watches *watches = owner;
+    if (!watches->runtime->stopping) {
+        watches->change.handle(watches->change.owner);
     }
+}
+
+static void
+init_watches(
+    struct runtime *runtime, enum runtime_watch_set set, struct file_watch *items, uint32_t max)
+{
+    struct runtime_watches *watches = &runtime->watches[set];
+    watches->runtime = runtime;
+    watches->files = (struct file_watches){ .loop = &runtime->loop,
+        .items = items,
+        .max = max,
+        .owner = watches,
+        .on_change = on_file_change };
 }
 
 static void
@@ -277,11 +292,8 @@ init_handles(struct runtime *runtime)
     runtime->last_prepare.data = runtime;
     uv_prepare_start(&runtime->last_prepare, on_last_prepare);
     runtime->signals = (struct signals){ .owner = runtime, .on_signal = on_signal };
-    runtime->watches = (struct file_watches){ .loop = &runtime->loop,
-        .items = runtime->watched,
-        .max = RUNTIME_WATCHES_MAX,
-        .owner = runtime,
-        .on_change = on_file_change };
+    init_watches(runtime, RUNTIME_WATCH_CONFIG, runtime->watched_config, RUNTIME_WATCHES_MAX);
+    init_watches(runtime, RUNTIME_WATCH_TOKENS, runtime->watched_tokens, RUNTIME_TOKEN_WATCHES_MAX);
     if (!runtime->config.is_forked) {
         signals_listen(&runtime->signals, &runtime->loop);
         children_open(&runtime->children, &runtime->loop);
@@ -358,14 +370,15 @@ runtime_work(
 }
 
 bool
-runtime_watch_files(struct runtime *runtime, const char *const *paths, size_t path_count,
-    const struct runtime_hangup *change, struct reason *reason)
+runtime_watch_files(struct runtime *runtime, enum runtime_watch_set set, const char *const *paths,
+    size_t path_count, const struct runtime_hangup *change, struct reason *reason)
 {
     if (runtime->finished) {
         return true;
     }
-    runtime->file_change = *change;
-    return file_watches_set(&runtime->watches, paths, path_count, !runtime->started, reason);
+    runtime->watches[set].change = *change;
+    return file_watches_set(
+        &runtime->watches[set].files, paths, path_count, !runtime->started, reason);
 }
 
 void

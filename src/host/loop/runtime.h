@@ -89,13 +89,22 @@ MUST_CHECK bool runtime_add_worker(
 /* It gets no call any more. When those that it has are answered it ends, and its index is free. */
 void runtime_retire_worker(struct runtime *runtime, uint32_t index);
 
+/* Sets of watched files, each with its own callback. */
+enum runtime_watch_set {
+    RUNTIME_WATCH_CONFIG = 0,
+    RUNTIME_WATCH_TOKENS,
+};
+#define RUNTIME_WATCH_SET_COUNT   2u
+#define RUNTIME_WATCHES_MAX       2304u /* a policy and a peer file for each link, and some more */
+#define RUNTIME_TOKEN_WATCHES_MAX 33u
+
 /*
- * Watch these files (NULL: none) and no others any more; one that is watched already misses no change. `change` is called
+ * Watch these files (NULL: none) and no others in this set; one that is watched already misses no change. `change` is called
  * within a second or two after one changed, and also when it vanishes or comes back. false: *reason says which is not watched.
  */
-#define RUNTIME_WATCHES_MAX 2304u /* a policy and a peer file for each link, and some more */
-MUST_CHECK bool runtime_watch_files(struct runtime *runtime, const char *const *paths,
-    size_t path_count, const struct runtime_hangup *change, struct reason *reason);
+MUST_CHECK bool runtime_watch_files(struct runtime *runtime, enum runtime_watch_set set,
+    const char *const *paths, size_t path_count, const struct runtime_hangup *change,
+    struct reason *reason);
 
 /* The engine is often created after the runtime (it needs the port numbers): set it before running. Without this call, HUP is only logged. */
 void runtime_set_engine(struct runtime *runtime, const struct runtime_engine *engine,

@@ -104,9 +104,13 @@ struct runtime {
     struct signals signals;
     struct children children;
     struct runtime_hangup hangup;
-    struct file_watches watches;
-    struct file_watch watched[RUNTIME_WATCHES_MAX];
-    struct runtime_hangup file_change;
+    struct runtime_watches {
+        const struct runtime *runtime;
+        struct file_watches files;
+        struct runtime_hangup change;
+    } watches[RUNTIME_WATCH_SET_COUNT];
+    struct file_watch watched_config[RUNTIME_WATCHES_MAX];
+    struct file_watch watched_tokens[RUNTIME_TOKEN_WATCHES_MAX];
     struct ws_host *ws;
     struct ws_listener *listener;     /* of the cluster; NULL: closed */
     struct ws_listener *tls_listener; /* of the cluster; NULL: it is plain */
