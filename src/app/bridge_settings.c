@@ -126,6 +126,10 @@ static bool
 is_ready(const struct bridge_settings *settings)
 {
     const struct bridge *bridge = settings->admin->bridge;
+    if (bridge_fallback_delays_reload(settings->fallback) &&
+        (settings->next == NULL || !settings->request.force)) {
+        return false;
+    }
     bool loads = strcmp(policy_store_state(settings->admin->policies), "loading") == 0;
     return (!loads && bridge_reload_is_possible(bridge)) ||
            bridge_reload(bridge)->state == RELOAD_CONFIRMING;
@@ -193,12 +197,15 @@ bridge_settings_notice(struct bridge_settings *settings)
         reload_policies(settings);
     }
     enum policy_store_outcome outcome = policy_store_status(policies)->outcome;
-    if (!settings->waits || outcome == POLICY_STORE_NONE) {
-        return;
+    if (settings->waits && outcome != POLICY_STORE_NONE) {
+        settings->waits = false;
+        yaml_errors_append(reloader_errors(settings->reloader), policy_store_errors(policies));
+        reloader_prepared(settings->reloader, refusal(outcome));
     }
-    settings->waits = false;
-    yaml_errors_append(reloader_errors(settings->reloader), policy_store_errors(policies));
-    reloader_prepared(settings->reloader, refusal(outcome));
+    /* While policies are loaded on a thread, that thread may change the files of the store. */
+    if (!settings->waits && strcmp(policy_store_state(policies), "loading") != 0) {
+        bridge_fallback_poll(settings->fallback, settings->current);
+    }
 }
 
 /* ---- Everything else ---- */
@@ -327,6 +334,13 @@ bridge_settings_of_daemon(const struct config_bridge *config)
         .leave_time_ns = config->leave_time_ns };
 }
 
+static void
+set_current(struct bridge_settings *settings, const struct config_bridge *config)
+{
+    settings->current = config;
+    sha256_write(yaml_doc_text(config->doc), settings->admin->config_digest);
+}
+
 static bool
 apply(void *self, void *next)
 {
@@ -336,7 +350,7 @@ apply(void *self, void *next)
         return false;
     }
     keep(settings, config);
-    settings->current = config;
+    set_current(settings, config);
     admin_state_follow(settings->admin, config);
     admin_alerts_follow(&settings->admin->alerts, &config->alerts);
     const struct daemon_config common = bridge_settings_of_daemon(config);
@@ -360,7 +374,7 @@ bridge_settings_begin(struct bridge_settings *settings)
         .apply = apply,
         .release = release,
     };
-    settings->current = settings->started;
+    set_current(settings, settings->started);
     settings->reloader = daemon_create_reloader(settings->daemon, program);
     return settings->reloader != NULL;
 }

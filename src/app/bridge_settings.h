@@ -7,6 +7,7 @@
 #define APP_BRIDGE_SETTINGS_H
 
 #include "admin/bridge/admin_bridge.h"
+#include "app/bridge_fallback.h"
 #include "app/daemon.h"
 #include "config/config_bridge.h"
 #include "config/reloader.h"
@@ -21,6 +22,7 @@ struct bridge_settings {
     uint64_t boot; /* config_bridge_engine() */
     struct daemon *daemon;
     struct admin_bridge *admin; /* its bridge and policies are there; gets the reloader */
+    struct bridge_fallback *fallback;
 
     /* The rest is its own, and zero at first. */
     struct reloader *reloader;

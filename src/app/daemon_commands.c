@@ -25,9 +25,12 @@ const struct command daemon_bridge_command = {
     .name = "mpreg-bridge",
     .usage = "--config FILE [--check]",
     .summary = "gateway between federations of MPREG clusters",
-    .text = "Joins its own cluster as an ordinary member, holds links to bridges of other "
-            "federations, and passes on the functions that policy allows. mpregctl init writes a "
-            "first FILE.\n" SIGNALS_AND_CODES,
+    .text =
+        "Joins its own cluster as an ordinary member, holds links to bridges of other "
+        "federations, and passes on the functions that policy allows. mpregctl init writes a "
+        "first FILE. With the environment variable MPREG_FALLBACK_DIR, it keeps a copy of its last "
+        "good files in that folder, and starts with them if a reload would refuse "
+        "FILE.\n" SIGNALS_AND_CODES,
     .files = "bridge.yaml\tthe usual name of FILE: the cluster, certificates, links and policies. "
              "docs/reference/configuration.md has every key",
     .options = options,

@@ -197,6 +197,7 @@ run_bridge(
                               .text),
         LOG_TEXT("monitoring", daemon_url("http://", &config->monitoring.listen).text),
         LOG_U64("links", config->link_count));
+    bridge_fallback_start(settings->fallback, settings->admin, daemon->runtime, config);
     return runtime_run(daemon->runtime);
 }
 
@@ -229,13 +230,14 @@ create_service(struct bridge_settings *settings)
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
 static int
 open_and_run(struct daemon *daemon, const struct config_bridge *config, const char *path,
-    struct tls_context *tls)
+    struct tls_context *tls, struct bridge_fallback *fallback)
 {
     struct reason reason;
     struct admin_bridge admin = {
         .name = span_from_text(config->bridge.name),
         .federation = span_from_text(config->bridge.federation),
         .tls = tls,
+        .deferral = bridge_fallback_deferral(fallback),
         .siblings.channel = { .admin = &admin.admin,
             .url = config->cluster.advertise.text,
             .serve = admin_bridge_serve },
@@ -253,6 +255,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .boot = runtime_entropy(),
         .daemon = daemon,
         .admin = &admin,
+        .fallback = fallback,
     };
     if (!daemon_open_cluster(daemon) || !open_links(daemon, config, tls, &admin) ||
         !daemon_open_admin(daemon, &admin.admin, &admin.monitor, admin_bridge_serve, &links) ||
@@ -277,7 +280,8 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
 
 /* `tls` NULL: there are no links. */
 static int
-serve(const struct config_bridge *config, const char *path, struct tls_context *tls)
+serve(const struct config_bridge *config, const char *path, struct tls_context *tls,
+    struct bridge_fallback *fallback)
 {
     static struct daemon daemon;
     const struct daemon_config begin = bridge_settings_of_daemon(config);
@@ -286,7 +290,7 @@ serve(const struct config_bridge *config, const char *path, struct tls_context *
     }
     struct handover handover;
     bridge_handover_begin(&handover, &daemon, config);
-    int code = open_and_run(&daemon, config, path, tls);
+    int code = open_and_run(&daemon, config, path, tls, fallback);
     daemon_destroy(&daemon);
     bridge_handover_end(&handover, config);
     return code;
@@ -296,6 +300,7 @@ int
 main(int argc, char **argv)
 {
     static struct yaml_errors errors;
+    static struct bridge_fallback fallback;
     struct daemon_options options;
     int code = APP_OK;
     if (!daemon_read_options(&daemon_bridge_command, argc, argv, &options, &code)) {
@@ -307,7 +312,12 @@ main(int argc, char **argv)
     yaml_errors_print(&errors, stderr);
     /* The certificates are a part of the configuration: what is wrong with them is found by --check too. */
     struct tls_context *tls = NULL;
-    if (config == NULL || !read_certificates(config, &tls)) {
+    bool is_valid = config != NULL && read_certificates(config, &tls);
+    if (!options.check && bridge_fallback_select(&fallback, options.config, is_valid, &config)) {
+        tls_context_unref(tls);
+        is_valid = read_certificates(config, &tls);
+    }
+    if (!is_valid) {
         code = APP_DIFFERENT;
     } else if (options.check) {
         config_bridge_print(config, stdout);
@@ -319,7 +329,7 @@ main(int argc, char **argv)
         (void)fputs(errors.count > 0 ? "warning: a reload refuses these policies:\n" : "", stderr);
         yaml_errors_print(&errors, stderr);
     } else {
-        code = serve(config, options.config, tls);
+        code = serve(config, options.config, tls, &fallback);
     }
     tls_context_unref(tls);
     config_bridge_free(config);

@@ -458,12 +458,35 @@ static const char *const may_be_empty[] = { "cluster.seeds", "cluster.resources"
 static const char *const may_be_empty_in_peer[] = { "connect", "probes", "probes.args", NULL };
 
 /* Editors and Kubernetes keep their own files under names with a dot in front. */
+static bool
+is_peer_name(const char *name)
+{
+    const char *suffix = strrchr(name, '.');
+    return name[0] != '.' && suffix != NULL &&
+           (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0);
+}
+
 static int
 is_peer_file(const struct dirent *entry)
 {
-    const char *suffix = strrchr(entry->d_name, '.');
-    return entry->d_name[0] != '.' && suffix != NULL &&
-           (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0);
+    return is_peer_name(entry->d_name);
+}
+
+/* The files of a snapshot replace the folder's listing, so a partner that was added since stays out. */
+static void
+load_snapshot_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
+    const struct yaml_environment *environment, struct yaml_errors *errors)
+{
+    size_t size = strlen(folder);
+    peers->docs = config_take(key->doc, environment->file_count * sizeof(*peers->docs), errors);
+    for (size_t i = 0; peers->docs != NULL && i < environment->file_count; i++) {
+        const char *path = environment->files[i].path;
+        if (strncmp(path, folder, size) == 0 && strrchr(path, '/') == &path[size] &&
+            is_peer_name(&path[size + 1])) {
+            peers->docs[peers->count] = yaml_load_file(path, environment, errors);
+            peers->count += peers->docs[peers->count] != NULL;
+        }
+    }
 }
 
 /* A folder that is missing is a warning at `key`, since git keeps no empty ones. */
@@ -471,6 +494,10 @@ static void
 load_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
     const struct yaml_environment *environment, struct yaml_errors *errors)
 {
+    if (environment != NULL && environment->file_count > 0) {
+        load_snapshot_peers(peers, key, folder, environment, errors);
+        return;
+    }
     struct dirent **entries = NULL;
     int count = scandir(folder, &entries, is_peer_file, alphasort);
     if (count < 0) {

@@ -200,6 +200,12 @@ policy_store_status(const struct policy_store *store)
     return &store->status;
 }
 
+void
+policy_store_set_refusal(struct policy_store *store, const struct reason *refusal)
+{
+    store->status.refusal = *refusal;
+}
+
 struct yaml_errors *
 policy_store_errors(struct policy_store *store)
 {
@@ -311,6 +317,9 @@ adopt_files(struct policy_store *store)
         }
     }
     store->status.refusal = (struct reason){ "" };
+    store->status.files_revision++;
+    store->status.deferred_count = 0;
+    memset(store->status.is_deferred, 0, sizeof(store->status.is_deferred));
     policy_set_destroy(&store->configured);
     store->configured = job->read;
     job->read = (struct policy_set){ .bridge = NULL };
@@ -504,6 +513,20 @@ follow_changed_files(
     return true;
 }
 
+/* Deferred links count as if their files had not been read yet. */
+static void
+defer_links(struct policy_store *store, struct policy_stored *stored)
+{
+    for (size_t i = 0; i < store->configured.bridge->link_count; i++) {
+        store->status.is_deferred[i] = stored->is_deferred[i];
+        store->status.deferred_count += stored->is_deferred[i];
+    }
+    if (store->status.deferred_count > 0) {
+        replace_links(&store->configured, &stored->previous_files, stored->is_deferred);
+    }
+    policy_set_destroy(&stored->previous_files);
+}
+
 bool
 policy_store_restore(struct policy_store *store, struct policy_stored *stored, struct now now)
 {
@@ -512,6 +535,7 @@ policy_store_restore(struct policy_store *store, struct policy_stored *stored, s
     CHECK(store->version_count == 1);
     store->keeps_applied = true;
     list_move_all(&store->files, &stored->files);
+    defer_links(store, stored);
     if (stored->version_count > 0) {
         policy_set_destroy(&store->versions[0].set);
         memcpy(store->versions, stored->versions, sizeof(store->versions));

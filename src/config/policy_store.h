@@ -96,6 +96,13 @@ MUST_CHECK struct policy_store *policy_store_create(struct bridge *bridge,
     struct wall now);
 void policy_store_free(struct policy_store *store);
 
+/* Which policies that changed while the bridge was stopped wait for a reload. Until then their links keep the stored policy. */
+enum policy_deferral {
+    POLICY_DEFER_NONE = 0,
+    POLICY_DEFER_GUARDED, /* those whose old or new text has a guard */
+    POLICY_DEFER_ALL,
+};
+
 /* What an earlier process has stored. The sets are for the links of the present configuration. */
 struct policy_stored {
     struct list files;
@@ -105,7 +112,9 @@ struct policy_stored {
     uint64_t confirm_within_ns;        /* 0: there is no `pending` */
     bool files_changed[RIB_LINKS_MAX]; /* since it was stored */
     bool was_applied[RIB_LINKS_MAX];
-    bool has_new_policy; /* a link with a policy was added since */
+    bool is_deferred[RIB_LINKS_MAX];  /* then `files_changed` is false */
+    struct policy_set previous_files; /* policy_store_files() of the deferred links */
+    bool has_new_policy;              /* a link with a policy was added since */
 };
 
 /* Before the bridge's first step. Takes the files and sets. false: no memory; the bridge must not start. */
@@ -153,6 +162,9 @@ struct policy_store_status {
     struct reason
         refusal; /* where policy_store_reload() has failed, until the files come into use; else "" */
     uint64_t counts[POLICY_STORE_OUTCOMES]; /* changes so far */
+    uint64_t files_revision;         /* how often the files have come into use since the start */
+    bool is_deferred[RIB_LINKS_MAX]; /* see enum policy_deferral; until the files come into use */
+    uint32_t deferred_count;
 };
 
 const struct policy_store_status *policy_store_status(const struct policy_store *store);
@@ -160,6 +172,9 @@ const struct policy_store_status *policy_store_status(const struct policy_store 
 struct yaml_errors *policy_store_errors(struct policy_store *store);
 
 /* ---- Changing it ---- */
+
+/* Say in the status why the files are not in use. It is cleared when they come into use. */
+void policy_store_set_refusal(struct policy_store *store, const struct reason *refusal);
 
 /* Read the configuration's files again. */
 enum policy_store_result policy_store_reload(

@@ -24,6 +24,8 @@ struct admin_bridge {
     struct span federation;
     const struct tls_context *tls; /* NULL: there are no links */
     struct policy_store *policies;
+    enum policy_deferral deferral;            /* for admin_state_start() */
+    char config_digest[SHA256_TEXT_SIZE + 1]; /* of the text of bridge.yaml that is in use */
     struct admin_history history;
     struct admin_monitor monitor;
     struct admin_alerts alerts;

@@ -93,6 +93,10 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     if (refusal[0] != '\0') {
         (void)json_object_set_new(status, "reload_refused", admin_string(refusal));
     }
+    bool is_deferred =
+        admin->policies != NULL && policy_store_status(admin->policies)->deferred_count > 0;
+    (void)json_object_set_new(
+        status, "config_digest", admin_string_or_null(is_deferred ? "" : admin->config_digest));
     (void)json_object_set_new(status, "bridge", admin_text(admin->name));
     (void)json_object_set_new(status, "federation", admin_text(admin->federation));
     (void)json_object_set_new(status, "ready", json_boolean(bridge_ready(admin->bridge)));

@@ -162,6 +162,19 @@ find_entry(const struct restoring *restoring, const json_t *links, size_t index)
     return federation[0] == '\0' || strcmp(federation, link->federation) == 0 ? entry : NULL;
 }
 
+/* The file that a stored entry names, loaded once. NULL: restoring->fault says why. */
+static struct policy_file *
+find_stored_file(struct restoring *restoring, const json_t *entry)
+{
+    const char *digest = admin_get_text(entry, "digest");
+    LIST_EACH (struct policy_file, known, &restoring->stored.files, link) {
+        if (strcmp(policy_digest(known), digest) == 0) {
+            return known;
+        }
+    }
+    return load_file(restoring, admin_get_text(entry, "file"), digest);
+}
+
 /* A link that is new, or that the version does not know, gets its configured policy. NULL: nothing passes. */
 static struct policy_file *
 find_file(struct restoring *restoring, const json_t *version, size_t link)
@@ -182,12 +195,7 @@ find_file(struct restoring *restoring, const json_t *version, size_t link)
     if (digest[0] == '\0') {
         return NULL;
     }
-    LIST_EACH (struct policy_file, known, &restoring->stored.files, link) {
-        if (strcmp(policy_digest(known), digest) == 0) {
-            return known;
-        }
-    }
-    file = load_file(restoring, admin_get_text(entry, "file"), digest);
+    file = find_stored_file(restoring, entry);
     if (file == NULL) {
         LOG_ERROR(restoring->state->log, "policy.not_restored", LOG_TEXT("link", name),
             LOG_U64("version", (uint64_t)stored_number(version, "number")),
@@ -266,6 +274,50 @@ read_versions(struct restoring *restoring, const json_t *settings)
     }
 }
 
+static bool
+has_guard(const struct policy_file *file)
+{
+    return file != NULL && policy_settings(file->loaded->policy)->withdraw_max_percent < 100;
+}
+
+/* The link's file as the last process read it. Only the texts of versions are stored, so a link with an applied policy may get that. */
+static struct policy_file *
+find_previous_file(struct restoring *restoring, size_t link)
+{
+    const json_t *entry = find_entry(restoring, restoring->links, link);
+    const char *digest = admin_get_text(entry, "digest");
+    if (digest[0] == '\0') {
+        return NULL;
+    }
+    struct policy_file *file = find_stored_file(restoring, entry);
+    return file != NULL ? file : restoring->stored.versions[0].set.of_link[link];
+}
+
+static void
+defer_changed_files(struct restoring *restoring, enum policy_deferral deferral)
+{
+    struct policy_stored *stored = &restoring->stored;
+    const struct policy_set *configured = restoring->configured;
+    policy_set_init(&stored->previous_files, configured->bridge);
+    if (deferral == POLICY_DEFER_NONE || stored->version_count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < configured->bridge->link_count; i++) {
+        bool is_guarded =
+            has_guard(configured->of_link[i]) || has_guard(stored->versions[0].set.of_link[i]);
+        if (!stored->files_changed[i] || find_entry(restoring, restoring->links, i) == NULL ||
+            (!is_guarded && deferral == POLICY_DEFER_GUARDED)) {
+            continue;
+        }
+        policy_set_assign(&stored->previous_files, i, find_previous_file(restoring, i));
+        stored->is_deferred[i] = true;
+        stored->files_changed[i] = false;
+        LOG_INFO(restoring->state->log, "policy.deferred",
+            LOG_TEXT("link", configured->bridge->links[i].name),
+            LOG_TEXT("advice", "the stored policy stays until a reload accepts the files"));
+    }
+}
+
 static void
 read_pending(struct restoring *restoring, const json_t *json, struct now now)
 {
@@ -308,6 +360,7 @@ stored_policies_restore(struct admin_state *state, const json_t *settings, struc
         state->saved_files = json_copy(sources);
         list_init(&restoring->stored.files);
         read_versions(restoring, settings);
+        defer_changed_files(restoring, state->admin->deferral);
         read_pending(restoring, json_object_get(settings, "policy.pending"), now);
         done = policy_store_restore(state->admin->policies, &restoring->stored, now);
     }

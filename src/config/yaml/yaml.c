@@ -106,6 +106,11 @@ yaml_load_file(
     struct yaml_doc *doc = NULL;
     struct mem mem;
     struct buf content;
+    for (size_t i = 0; environment != NULL && i < environment->file_count; i++) {
+        if (strcmp(environment->files[i].path, path) == 0) {
+            return yaml_load_text(path, environment->files[i].text, environment, errors);
+        }
+    }
     if (read_file(path, &mem, &content)) {
         doc = yaml_load_text(path, buf_span(&content), environment, errors);
     } else {

@@ -68,9 +68,16 @@ struct yaml_node {
 /* Where variables come from. NULL: undefined. The text is copied at once. */
 typedef const char *(*yaml_lookup)(void *host, const char *name);
 
+struct yaml_file {
+    const char *path;
+    struct span text;
+};
+
 struct yaml_environment {
-    yaml_lookup lookup; /* NULL: every variable is undefined */
-    void *host;         /* handed to `lookup` */
+    yaml_lookup lookup;            /* NULL: every variable is undefined */
+    void *host;                    /* handed to `lookup` */
+    const struct yaml_file *files; /* read instead of the disk; may be NULL */
+    size_t file_count;
 };
 
 /* The environment of this process. */

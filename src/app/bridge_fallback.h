@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * bridge_fallback.h - with MPREG_FALLBACK_DIR, a start evaluates the files as a reload does
+ * (docs/adr/0050-a-start-can-fall-back.md).
+ *
+ *     the files have errors         start from the snapshot of the last good files, and reload at once, which reports the errors
+ *     a guarded policy has changed  start with the stored policy, and reload when the guard has tables to count
+ *
+ * Without the variable, all of these functions do nothing.
+ */
+#ifndef APP_BRIDGE_FALLBACK_H
+#define APP_BRIDGE_FALLBACK_H
+
+#include <limits.h>
+
+#include "admin/bridge/admin_bridge.h"
+#include "config/config_bridge.h"
+
+/* Starts as zero, and outlives runtime_run(). */
+struct bridge_fallback {
+    char file[PATH_MAX]; /* the snapshot; empty: the option is off */
+    bool is_refused;     /* a reload would refuse the files that the start found */
+    bool uses_snapshot;
+    struct admin_bridge *admin;
+    struct runtime *runtime;
+    /* Deferred policies. */
+    struct instant connected_at; /* since when their links and the cluster are up; or 0 */
+    bool is_evaluated;           /* the reload for them was requested */
+    /* Saving. */
+    uint64_t saved_revision; /* policy_store_status.files_revision of the newest snapshot */
+    bool is_saving;          /* the thread owns the next three */
+    struct mem mem;
+    struct buf encoded;
+    int error;
+};
+
+/*
+ * Before the start. *config is what `path` loaded to, or NULL; `is_valid`: its certificates load too. true: *config was freed, and
+ * replaced by the last good configuration. Errors go to stderr.
+ */
+MUST_CHECK bool bridge_fallback_select(struct bridge_fallback *fallback, const char *path,
+    bool is_valid, struct config_bridge **config);
+
+/* Which changed policies the start must leave to a reload. */
+enum policy_deferral bridge_fallback_deferral(const struct bridge_fallback *fallback);
+
+/* Once the reloader exists, before runtime_run(). */
+void bridge_fallback_start(struct bridge_fallback *fallback, struct admin_bridge *admin,
+    struct runtime *runtime, const struct config_bridge *config);
+
+/* Whether a reload has to wait, since the guard would count empty tables. True for at most BRIDGE_STARTUP_NS. */
+bool bridge_fallback_delays_reload(const struct bridge_fallback *fallback);
+
+/* After each step in which no reload is half applied. `config` is in use. Cheap. */
+void bridge_fallback_poll(struct bridge_fallback *fallback, const struct config_bridge *config);
+
+#endif

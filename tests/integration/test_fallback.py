@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: Apache-2.0
+"""MPREG_FALLBACK_DIR: a start evaluates the files as a reload does, and falls back to the last good ones."""
+import hashlib
+import os
+import pathlib
+import shutil
+import subprocess
+
+from state_world import BLOCK, NEVER, POLICY, StateTest
+from world import PATIENCE_SECONDS, await_that, program
+
+GUARD = "guard: {withdraw_max: 30%}\n"
+NO_EXPORTS = POLICY.replace("tags: {any: public}", "tags: {any: other}")
+FAILING_TEST = "tests: [{name: wrong, export: {function: a, tags: [public]}, expect: {action: reject}}]\n"
+PEER = "{name: %s, federation: %s, connect: ['127.0.0.1:1']}\n"
+
+
+class FallbackCase(StateTest):
+    def setUp(self):
+        super().setUp()
+        self.folder = self.world.path("disk/fallback")
+        self.snapshot = pathlib.Path(self.folder, "last-good-files")
+        shutil.rmtree(self.world.path("peers"), ignore_errors=True)
+
+    def start(self, faulty=False, **variables):
+        super().start(faulty, **{"MPREG_FALLBACK_DIR": self.folder, **variables})
+
+    def run_once(self):
+        self.start()
+        self.await_whole()
+        self.assertEqual(self.bridge.stop(), 0)
+
+    def exit_code(self, folder, *arguments):
+        return subprocess.run([program("mpreg-bridge"), "--config", self.bridge.config_file, *arguments], capture_output=True, check=False,
+                              env={**os.environ, "MPREG_FALLBACK_DIR": folder}, timeout=PATIENCE_SECONDS).returncode
+
+    def status(self):
+        return self.bridge.get_json("/v1/status")
+
+    def links(self):
+        return {link["name"] for link in self.bridge.get_json("/v1/links")["links"]}
+
+    def await_refusal(self):
+        await_that("the alert fires", lambda: "reload-refused" in self.firing())
+
+    def await_files_in_use(self):
+        digest = hashlib.sha256(pathlib.Path(self.bridge.config_file).read_bytes()).hexdigest()
+        await_that("the files are in use", lambda: self.status()["config_digest"] == digest and "reload-refused" not in self.firing())
+
+
+class InvalidFilesTest(FallbackCase):
+    def test_each_kind_of_error_starts_the_last_good_files_and_alerts(self):
+        self.run_once()
+        for name, text in (("us.yaml", BLOCK.replace("accept", "acept")), ("us.yaml", BLOCK + FAILING_TEST), ("never.yaml", "["),
+                           ("us-1.yaml", self.world.config + "kepalive: 1s\n"), ("us-1.yaml", "{")):
+            with self.subTest(name=name, text=text[-40:]):
+                good = pathlib.Path(self.world.path(name)).read_text(encoding="utf-8")
+                self.world.write(name, text)
+                self.start()
+                self.bridge.await_fact("config.fallback")
+                self.await_refusal()
+                self.await_whole()
+                self.bridge.kill()
+                self.world.write(name, good)
+
+    def test_corrected_files_end_the_fallback(self):
+        self.configure("watch_files: true\n")
+        self.run_once()
+        os.remove(self.world.path("us.yaml"))
+        self.start()
+        self.await_refusal()
+        self.world.write("us.yaml", BLOCK)
+        self.await_exports("math.square")
+        self.await_files_in_use()
+
+    def test_the_snapshot_follows_reloads_and_has_the_partners_of_its_time(self):
+        os.mkdir(self.world.path("peers"))
+        self.configure("peers_dir: peers\n")
+        self.world.write("peers/af.yaml", PEER % ("af", "af"))
+        self.start()
+        os.remove(self.world.path("peers/af.yaml"))
+        self.world.write("peers/sa.yaml", PEER % ("sa", "sa"))
+        self.ctl("reload")
+        self.world.write("us.yaml", BLOCK)
+        self.ctl("policy", "reload")
+        await_that("it is saved", lambda: b"id: block" in self.snapshot.read_bytes())
+        self.assertEqual(self.snapshot.stat().st_mode & 0o777, 0o600)
+        self.world.write("peers/oc.yaml", PEER % ("oc", "oc"))
+        self.world.write("never.yaml", "[")
+        self.crash()
+        self.assertEqual(self.links(), {"eu", "ap", "sa"})
+        self.await_exports("math.square")
+
+        self.world.write("never.yaml", NEVER)
+        shutil.rmtree(self.world.path("peers"))
+        self.crash()
+        self.await_refusal()
+        self.assertEqual(self.links(), {"eu", "ap", "sa"})
+
+    def test_tokens_come_from_their_files(self):
+        self.run_once()
+        self.assertNotIn(b"secret-of", self.snapshot.read_bytes())
+        self.assertNotIn(b"PRIVATE KEY", self.snapshot.read_bytes())
+        self.addCleanup(self.world.write, "ada.token", "secret-of-ada-0123456789\n")
+        self.world.write("ada.token", "the-next-secret-of-ada\n")
+        self.world.write("us.yaml", "[")
+        self.start()
+        self.ctl("link", "disable", "eu")
+
+    def test_without_the_option_or_a_usable_snapshot_the_start_fails(self):
+        self.run_once()
+        self.world.write("us.yaml", "[")
+        self.assertEqual(self.exit_code(""), 2)
+        self.assertEqual(self.exit_code(self.folder, "--check"), 2)
+        self.assertEqual(self.exit_code(self.world.path("disk/other")), 2)
+        good = self.snapshot.read_bytes()
+        for damaged in (b"", good[:-1], good.replace(b"internal", b"external")):
+            self.snapshot.write_bytes(damaged)
+            self.assertEqual(self.exit_code(self.folder), 2)
+
+    def test_a_failing_test_keeps_the_stored_policy_without_a_snapshot(self):
+        self.run_once()
+        self.snapshot.unlink()
+        self.world.write("us.yaml", BLOCK + FAILING_TEST)
+        self.start()
+        self.await_refusal()
+        self.await_whole()
+
+    def test_a_folder_that_cannot_be_written_stops_no_start(self):
+        self.start(MPREG_FALLBACK_DIR=self.world.path("disk/no/parent"))
+        self.bridge.await_fact("config.fallback_not_saved")
+        self.await_whole()
+
+
+class GuardTest(FallbackCase):
+    def setUp(self):
+        super().setUp()
+        self.world.write("us.yaml", POLICY + GUARD)
+
+    def test_a_refused_policy_stays_refused_until_it_is_forced(self):
+        self.start()
+        self.await_whole()
+        self.world.write("us.yaml", NO_EXPORTS + GUARD)
+        self.ctl("reload", code=1)
+        self.crash()
+        self.crash()
+        self.assertIn("guard.withdraw_max", self.ctl("reload", code=1))
+        self.await_refusal()
+        self.await_whole()
+        self.assertIsNone(self.status()["config_digest"])
+        self.ctl("reload", "--force")
+        self.await_files_in_use()
+        self.crash()
+        self.assertEqual(self.bridge.facts("policy.deferred"), [])
+        self.bridge.await_connected([self.world.us_node])
+        self.assertEqual(self.exports(), set())
+
+    def test_a_change_within_the_guard_comes_into_use_and_so_do_keys_that_need_a_restart(self):
+        self.run_once()
+        self.world.write("us.yaml", BLOCK + GUARD)
+        self.world.write("us-1.yaml", self.world.config.replace("  seeds:", "  region: west\n  seeds:"))
+        self.start()
+        self.bridge.await_fact("config.reload_ended", author="start", outcome="applied", need_restart="^0$")
+        self.await_exports("math.square")
+        self.await_files_in_use()
+
+    def test_the_guard_waits_for_a_link_that_is_down_and_alerts(self):
+        self.run_once()
+        self.world.write("us.yaml", POLICY.replace("eu.{name}", "europe.{name}") + GUARD)
+        self.world.eu.kill()
+        try:
+            self.start()
+            await_that("the status says why", lambda: "waits for link eu" in str(self.status()["reload_refused"]), 2 * PATIENCE_SECONDS)
+            self.await_refusal()
+        finally:
+            self.world.eu.start()
+        self.bridge.await_fact("config.reload_ended", author="start", outcome="refused")
+        self.await_whole()
+
+    def test_a_policy_without_a_guard_is_in_use_at_once(self):
+        self.world.write("us.yaml", POLICY)
+        self.run_once()
+        self.world.write("us.yaml", BLOCK)
+        self.start()
+        self.assertIsNotNone(self.status()["config_digest"])
+        self.await_exports("math.square")
+
+    def test_without_the_option_a_start_does_not_ask_the_guard(self):
+        self.run_once()
+        self.world.write("us.yaml", BLOCK.replace("math.add", "'math.*'") + GUARD)
+        self.start(MPREG_FALLBACK_DIR="")
+        await_that("the other exports are there", lambda: self.exports() == {"fail.now", "gate.pass"})
+        self.assertEqual(self.firing().keys() & {"reload-refused"}, set())
