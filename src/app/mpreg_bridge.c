@@ -10,6 +10,7 @@
 #include "app/bridge_handover.h"
 #include "app/bridge_settings.h"
 #include "app/daemon.h"
+#include "app/daemon_certificates.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
 #include "host/link/link_remedy.h"
@@ -321,6 +322,7 @@ main(int argc, char **argv)
         code = APP_DIFFERENT;
     } else if (options.check) {
         config_bridge_print(config, stdout);
+        code = daemon_check_bridge_certificates(PROGRAM, config, tls);
         /* A start runs no tests or asserts, so their failures leave the exit code alone. */
         yaml_errors_destroy(&errors);
         for (size_t i = 0; i < config->policy_set.file_count; i++) {

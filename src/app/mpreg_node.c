@@ -8,6 +8,7 @@
 
 #include "admin/node/admin_node.h"
 #include "app/daemon.h"
+#include "app/daemon_certificates.h"
 #include "config/config_node.h"
 #include "config/config_write.h"
 #include "host/loop/program.h"
@@ -325,6 +326,7 @@ main(int argc, char **argv)
         code = APP_DIFFERENT;
     } else if (options.check) {
         config_write(stdout, &config_node_shape, config);
+        code = daemon_check_port_certificates(PROGRAM, &config->node, &config->admin);
     } else {
         code = serve(config, options.config);
     }

@@ -179,7 +179,7 @@ class BackupOfFiles(BackupCase):
         config = self.us.read("bridge.yaml").replace(f"'{self.us.address}:9443'", "0.0.0.0:9443")
         Path(self.us.config_file).write_text(config.replace(f"'ws://{self.us.address}:9100'", f"ws://{self.us.address}:9100"))
         self.us.ctl("backup ../backup")
-        self.restore("--address 2001:db8::1 --seed ws://[2001:db8::2]:9101")
+        self.restore("--address 2001:db8::1 --seed ws://[2001:db8::2]:9101", 2)  # this host lacks the address
         for line in ("listen: 'ws://[2001:db8::1]:9100'", "seeds: ['ws://[2001:db8::2]:9101']", "link_listen: 0.0.0.0:9443",
                      f"listen: '{self.us.address}:9180'"):
             self.assertIn(line, self.new.read("bridge.yaml"))
@@ -191,7 +191,7 @@ class BackupOfFiles(BackupCase):
         flipped = [whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:] for at in (3, 20, 100, len(whole) - 1)]
         for text in (*flipped, *(whole[:size] for size in (0, 15, 80, 200, len(whole) - 1)), whole + b"\n"):
             self.backup.write_bytes(text)
-            self.assertRegex(self.restore(code=1), "damaged or cut short|not a backup")
+            self.assertRegex(self.restore(code=1), "damaged or cut short|not a backup|is empty")
         for size in (-1, 1, 10 ** 12):
             self.backup.write_bytes(whole)
             self.rewrite(lambda head, size=size: head["files"]["token"].update(size=size))

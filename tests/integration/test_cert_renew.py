@@ -134,6 +134,8 @@ class RenewFiles(RenewCase):
         self.us.start().await_fact("bridge.ready")
 
     def test_a_failure_changes_nothing(self):
+        with open(self.world.path("us-1.pem"), "a", encoding="ascii") as both, open(self.world.path("us-1.key"), encoding="ascii") as key:
+            both.write(key.read())
         self.configure(tls={"cert_file": "us-1.pem", "key_file": "us-1.pem"})
         self.assert_fails("also holds the key")
         self.configure()

@@ -129,7 +129,7 @@ class DoctorTest(SharedTest):
         Authority(self.world, "ca").issue("us-2", start=-360 * DAY, end=5 * DAY)
         code, found = self.doctor(path)
         self.assertEqual(code, 1)  # us-1 has the ports
-        self.expect(found, "ports", "failed", "cannot listen")
+        self.expect(found, "ports", "failed", "the bridge us-1 of federation us still runs at admin.listen, not us-2")
         self.expect(found, "ports", "warning", "nobody answers at the seed ws://127.0.0.1:1")
         self.expect(found, "certificates", "warning", r"certificate CN=us-2 expires in \d days")
         self.expect(found, "policies", "warning", "link eu has no policy")

@@ -72,13 +72,13 @@ class Peers(PeerCase):
     def test_a_refused_reload_leaves_the_links_as_they_were(self):
         us, eu = self.side("us"), self.side("eu")
         self.pair(us, eu)
-        invitation = self.send(self.side("ap", starts=False), "invite", "us")
+        reply = self.send(self.side("ap", starts=False), "accept", self.send(us, "invite", "ap")["file"], "--files-only")
         us.config["admin"]["require_token"] = True
         self.reload(us)
         os.rename(self.world.path("us-peers"), self.world.path("away"))
         self.assertIn("peers_dir is missing", self.reload(us, 1))
         os.rename(self.world.path("away"), self.world.path("us-peers"))
         self.world.write("us-1.key", "damaged")
-        self.assertIn("refuses to reload", self.send(us, "accept", invitation["file"], code=1)["error"])
+        self.assertIn("refuses to reload", self.peer(us, "accept", reply["file"], code=1)["error"])
         self.peer(us, "remove", "eu", "--token-file", self.world.write("wrong", "x" * 20), code=1)
         self.assertEqual(glob.glob("*.yaml", root_dir=self.world.path("us-peers")), ["eu.yaml"])

@@ -67,7 +67,8 @@ class PeersAgain(PeerCase):
                 (theirs, "export", "topic=orders.new", None), (theirs, "export", "service=db.shop", None)):
             with self.subTest(policy, direction=direction, question=question):
                 self.assertEqual(self.verdict(policy, direction, question), name)
-        self.assertIn("other options", self.send(eu, "accept", invitation["file"], OFFLINE, "--import-topic", "**", code=1)["error"])
+        self.send(eu, "accept", invitation["file"], OFFLINE, "--import-topic", "**")
+        self.assertEqual(self.verdict(theirs, "import", "topic=news.a"), "news.a")
         refused = self.world.ctl("peer", "invite", "ap", "--config", us.config_file, "--export-topic", "orders.#")
         self.assertEqual((refused.returncode, "write **" in refused.stderr), (64, True))
 
@@ -189,9 +190,9 @@ class PeersAgain(PeerCase):
         self.assertEqual(first[0], invitation)
         self.change("us-peers/eu.d/policy.yaml", "  rules:\n", REJECT)
         before = self.files()
-        self.assertEqual(self.exchange(us, eu, *options), first)
-        self.assertIn("partner already", self.send(us, "invite", "eu", "--export", "**", code=1)["error"])
-        self.assertIn("other options", self.send(eu, "accept", invitation["file"], "--import", "**", code=1)["error"])
+        self.assertEqual(self.exchange(us, eu, *options), (*first[:2], {**first[2], "shared": None}))
+        self.assertIn("partner already", self.send(us, "invite", "eu", "--address", "new.example:1", code=1)["error"])
+        self.assertIn("other addresses", self.send(eu, "accept", invitation["file"], "--address", "new.example:1", code=1)["error"])
         self.assertEqual(self.files(), before)
         self.part(us, eu)
         before = self.files()

@@ -20,6 +20,6 @@ class PeerTransit(HostsCase):
         self.assertEqual(eu.node.call("ap.math.add", 1, 2), 3)
         self.assertEqual([one["name"] for one in us.get_json("/v1/functions?side=exported")["functions"]], ["ap.math.add"])
         self.assertEqual(self.world.executed(hosts["ap"].node), ["math.add"])
-        self.assertIn("other options", us.ctl("peer accept eu-to-us.reply --transit sa", 1))
+        self.assertRegex(us.ctl("peer accept eu-to-us.reply --transit sa"), "(?s)imported from sa.*imported from ap")
         self.assertIn("'a b'", us.ctl("peer invite sa --transit 'a b'", 64))
         self.assertEqual(glob.glob(us.path("peers/sa*")), [])

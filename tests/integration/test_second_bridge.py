@@ -119,12 +119,12 @@ class SecondBridge(HostsCase):
     def test_a_seed_on_loopback_does_not_go_to_another_host(self):
         """No bridge is started, so nothing is sent to these addresses."""
         us, second = self.first_bridge("us", seed=absent_node()), self.new_host("us-2")
-        command = "mpregctl backup --sibling us-2 - | ssh us-2 mpregctl restore - --address 192.0.2.2 --force"
+        command = "mpregctl backup --sibling us-2 - | ssh us-2 mpregctl restore - --address 203.0.113.2 --force"
         self.assertIn("could never meet", us.shell(command, 1))
         us.ctl("backup ../backup")
-        self.assertIn("joins the node on this host", us.ctl("restore ../backup --address 192.0.2.1 --force"))
-        us.shell(command)
-        self.assertIn("seeds: ['ws://192.0.2.1:9100']", second.read("bridge.yaml"))
+        self.assertIn("joins the node on this host", us.ctl("restore ../backup --address 203.0.113.1 --force", 2))
+        us.shell(command, 2)  # this host has neither address
+        self.assertIn("seeds: ['ws://203.0.113.1:9100']", second.read("bridge.yaml"))
 
     def test_a_new_token_comes_along_and_the_changes_are_listed(self):
         us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()

@@ -289,12 +289,41 @@ perform(struct ask *ask)
     return code;
 }
 
+/*
+ * A program refuses the token of its configuration if it was started with an earlier one. Says so if the program has another
+ * name too.
+ */
+static bool
+advise_restart(const struct ask *ask, struct reason *advice)
+{
+    const struct config_bridge *config = NULL;
+    struct ctl asking = *ask->ctl;
+    asking.quiet = true;
+    asking.admin = NULL;
+    if (ask->ctl->quiet || !ask->ctl->token_is_found || !ctl_local_find(&asking, &config) ||
+        config == NULL || config->bridge.name == NULL || config->bridge.federation == NULL) {
+        return false;
+    }
+    asking.admin = ask->ctl->admin;
+    json_t *status = ctl_get(&asking, "/v1/status", NULL);
+    bool is_other = status != NULL && !ctl_local_is_ours(config, status);
+    if (is_other) {
+        reason_set(advice, "; %s", ctl_local_describe_other(config, status).text);
+    }
+    json_decref(status);
+    return is_other;
+}
+
 /* What an operator can do about a status, to follow what the program says itself. */
 static struct reason
 advise(const struct ask *ask, const json_t *answer)
 {
     struct reason advice = { .text = "" };
     const char *error = ctl_text(answer, "error");
+    if ((ask->status == HTTP_UNAUTHORIZED || ask->status == HTTP_FORBIDDEN) &&
+        advise_restart(ask, &advice)) {
+        return advice;
+    }
     if (ask->status == HTTP_UNAUTHORIZED && ask->token.text[0] == '\0') {
         reason_set(&advice,
             "; give it with --token-file FILE, in the file that MPREG_TOKEN_FILE names, or in "
@@ -307,8 +336,10 @@ advise(const struct ask *ask, const json_t *answer)
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.tls") != NULL) {
         reason_set(&advice, "; see --admin-cert and --admin-key");
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.token_file") != NULL) {
-        reason_set(
-            &advice, "; add it, restart the program, and give the token with --token-file FILE");
+        reason_set(&advice, "%s",
+            ask->ctl->token_is_found && ask->ctl->token_file != NULL
+                ? "; the file has a token now, so the program runs with an earlier one: restart it"
+                : "; add it, restart the program, and give the token with --token-file FILE");
     } else if (json_object_get(answer, "pages") != NULL) {
         reason_set(&advice, strstr(ask->url, "/v1/siblings") == NULL
                                 ? "; only a bridge has this page, or this one is too old for it"

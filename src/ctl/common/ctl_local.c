@@ -77,6 +77,15 @@ ctl_path_beside(const char *file, const char *name)
     return ctl_path("%.*s%s", slash == NULL ? 0 : (int)(slash + 1 - file), file, name);
 }
 
+bool
+ctl_is_same_file(const char *a, const char *b)
+{
+    struct stat first;
+    struct stat second;
+    return a != NULL && stat(a, &first) == 0 && stat(b, &second) == 0 &&
+           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
+}
+
 const char *
 ctl_local_config_file(const struct ctl *ctl)
 {
@@ -233,6 +242,30 @@ ctl_local_is_ours(const struct config_bridge *config, const json_t *status)
 {
     return ctl_is(status, "bridge", config->bridge.name) &&
            ctl_is(status, "federation", config->bridge.federation);
+}
+
+struct reason
+ctl_local_describe_other(const struct config_bridge *config, const json_t *status)
+{
+    struct reason text;
+    const char *bridge = ctl_text(status, "bridge");
+    if (bridge[0] == '\0') {
+        reason_set(&text,
+            "a program that is no bridge answers at admin.listen; give %s another port",
+            config->bridge.name);
+        return text;
+    }
+    /* The names in the example configuration of the packages. */
+    bool is_example = strcmp(bridge, "local-1") == 0 && ctl_is(status, "federation", "local");
+    reason_set(&text,
+        "%s %s of federation %s still runs at admin.listen, not %s; %s: systemctl restart "
+        "mpreg-bridge",
+        is_example ? "the example bridge" : "the bridge",
+        reason_escape(span_from_text(bridge)).text,
+        reason_escape(span_from_text(ctl_text(status, "federation"))).text, config->bridge.name,
+        is_example ? "a new configuration needs a restart"
+                   : "give one of them other ports, or replace it by a restart");
+    return text;
 }
 
 const struct passwd *

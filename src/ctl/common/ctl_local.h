@@ -29,6 +29,9 @@ struct ctl_path ctl_path(const char *format, ...) PRINTF(1);
 /* `name` in the folder of `file`. */
 struct ctl_path ctl_path_beside(const char *file, const char *name);
 
+/* Whether both paths lead to one existing file. `a` may be NULL. */
+bool ctl_is_same_file(const char *a, const char *b);
+
 /* The file of --config, else bridge.yaml in this folder, else the one in CTL_LOCAL_CONFIG_FOLDER. */
 const char *ctl_local_config_file(const struct ctl *ctl);
 /* false: reported; that file was found in this folder, and belongs to a stranger. */
@@ -50,6 +53,9 @@ MUST_CHECK json_t *ctl_local_list_files(
 
 /* Whether an answer of /v1/status comes from the bridge of `config`. */
 bool ctl_local_is_ours(const struct config_bridge *config, const json_t *status);
+
+/* For a `status` that is not ours: that another program runs at admin.listen, and what to do. */
+struct reason ctl_local_describe_other(const struct config_bridge *config, const json_t *status);
 
 /* A configured link in the array of /v1/links. NULL: it is not there. */
 const json_t *ctl_local_link(const json_t *links, const char *name);

@@ -12,8 +12,8 @@
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_bundle.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
 #include "host/ws/http_host.h"
 
@@ -137,7 +137,7 @@ static bool
 add_sibling_authority(struct backup *backup, const char *identity)
 {
     struct peering *peer = backup->peer;
-    struct reason name;
+    const struct config_bridge_tls *tls = &peer->config->tls;
     struct reason reason;
     const struct ctl_path root = ctl_path("%s/authority/ca.pem", backup->folder);
     const struct ctl_path root_key = ctl_path_beside(root.text, "ca.key");
@@ -157,9 +157,9 @@ add_sibling_authority(struct backup *backup, const char *identity)
         return ctl_fail_path(peer->ctl, "read", root_key.text);
     }
     /* The root's key may be kept elsewhere once the sibling has its authority. */
-    bool is_issued = tls_export_own(cert.text, root.text, &peer->text, &name, &reason);
+    bool is_issued = peering_has_issued(peer, root.text, cert.text, key.text);
     if ((!is_issued && access(root_key.text, F_OK) != 0) ||
-        !tls_export_own(peer->config->tls.cert_file, root.text, &peer->text, &name, &reason)) {
+        !peering_has_issued(peer, root.text, tls->cert_file, tls->key_file)) {
         return true; /* another authority signs the sibling's request */
     }
     (void)mkdir(folder.text, 0700);
@@ -184,7 +184,7 @@ add_sibling_identity(struct backup *backup)
             "--sibling needs a bridge with a certificate, and another name than %s",
             config->bridge.name);
     }
-    if (!peering_find_authority(peer, &identity)) {
+    if (!peering_find_authority(peer, NULL, &identity)) {
         return false;
     }
     char *last = strrchr(identity.text, '/');
@@ -283,6 +283,30 @@ add_state(struct backup *backup)
            add(backup, BUNDLE_STATE, path.text, peering_string(&peer->text));
 }
 
+/* The backup is written even if the bridge cannot work with it: it may be the only copy of the other files. */
+static int
+report(const struct backup *backup, bool is_piped)
+{
+    const struct peering *peer = backup->peer;
+    json_t *problems = json_array();
+    tls_context_unref(ctl_problems_add_certificates(problems, peer->config));
+    CTL_EACH (problem, problems) {
+        ctl_warn(peer->ctl, "a bridge will not work fully with this backup: %s",
+            json_string_value(problem));
+    }
+    if (!is_piped && peer->ctl->json) {
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O}", "ok", 1, "file", peer->argument, "outside",
+            backup->outside, "problems", problems));
+    } else if (!is_piped) {
+        (void)printf(
+            "%s holds keys and tokens, unencrypted, and has the mode 0600. Keep it secret.\n",
+            peer->argument);
+    }
+    size_t count = json_array_size(backup->outside) + json_array_size(problems);
+    json_decref(problems);
+    return count > 0 ? APP_DIFFERENT : APP_OK;
+}
+
 int
 bundle_backup(struct peering *peer)
 {
@@ -312,15 +336,7 @@ bundle_backup(struct peering *peer)
                 add_files(&backup) && add_state(&backup) && bundle_write(peer, bundle) &&
                 (peer->sibling == NULL || write_history(&backup, history));
     json_decref(history);
-    if (done && !is_piped && peer->ctl->json) {
-        ctl_print_json(
-            json_pack("{s:b,s:s,s:O}", "ok", 1, "file", peer->argument, "outside", backup.outside));
-    } else if (done && !is_piped) {
-        (void)printf(
-            "%s holds keys and tokens, unencrypted, and has the mode 0600. Keep it secret.\n",
-            peer->argument);
-    }
-    int code = !done ? APP_FAILED : json_array_size(backup.outside) > 0 ? APP_DIFFERENT : APP_OK;
+    int code = done ? report(&backup, is_piped) : APP_FAILED;
     json_decref(backup.outside);
     json_decref(bundle->head);
     json_decref(bundle->texts);

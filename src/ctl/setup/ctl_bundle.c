@@ -75,6 +75,12 @@ bundle_read(struct peering *peer, struct bundle *bundle)
                                  : whole_file_read(path, &peer->text))) {
         return ctl_fail_path(peer->ctl, "read", path);
     }
+    if (peer->text.size == 0) {
+        return strcmp(path, "-") == 0
+                   ? peering_fail(peer, "nothing was changed: the input is empty; see the error of "
+                                        "the command before the pipe")
+                   : peering_fail(peer, "nothing was changed: '%s' is empty", path);
+    }
     if (peer->text.size < FIRST_LINE_SIZE ||
         !span_starts_with(buf_span(&peer->text), SPAN(FORMAT))) {
         return peering_fail(

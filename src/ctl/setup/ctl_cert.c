@@ -13,6 +13,7 @@
 #include "config/value/value.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
+#include "ctl/setup/ctl_carry.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_issue.h"
@@ -172,7 +173,9 @@ issue(const struct cert *cert)
     if (!tls_issue_create_certificate(&request, &reason)) {
         return ctl_fail(cert->ctl, "%s", reason.text);
     }
-    return report_made(cert->ctl, &files[2], &files[3], request.uri);
+    int code = report_made(cert->ctl, &files[2], &files[3], request.uri);
+    ctl_carry_print_for_file(cert->ctl, ctl_local_config_file(cert->ctl), files[2].text);
+    return code;
 }
 
 /* ---- The verbs ---- */

@@ -12,6 +12,7 @@
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
+#include "ctl/setup/ctl_carry.h"
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_issue.h"
@@ -77,7 +78,8 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
     buf_destroy(&request);
 }
 
-static void
+/* Returns whether the file was changed. */
+static bool
 renew_certificate(struct renewing *renewing, const char *authority, const char *cert_file,
     const char *key_file, bool is_of_links)
 {
@@ -85,12 +87,13 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
     const struct ctl_path ca_key = ctl_path("%s/ca.key", authority);
     struct reason text;
     if (cert_file == NULL || key_file == NULL) {
-        return;
+        return false;
     }
     /* One file may serve links, cluster and admin interface. */
     for (size_t i = 0; i < json_array_size(renewing->results); i++) {
-        if (ctl_is(json_array_get(renewing->results, i), "file", cert_file)) {
-            return;
+        const char *done = ctl_text(json_array_get(renewing->results, i), "file");
+        if (strcmp(done, cert_file) == 0 || ctl_is_same_file(done, cert_file)) {
+            return false;
         }
     }
     struct tls_renewal renewal = { .cert_file = cert_file,
@@ -99,7 +102,8 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         .ca_key_file = ca_key.text,
         .now = log_sink_now().wall,
         .force = renewing->force };
-    switch (tls_renew(&renewal, &text)) {
+    enum tls_renew_result result = tls_renew(&renewal, &text);
+    switch (result) {
     case TLS_RENEW_NOT_DUE:
         reason_set(&text, "is not due before %s", value_write_time(renewal.due).text);
         report(renewing, cert_file, "valid", APP_OK, text.text);
@@ -120,6 +124,24 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         report(renewing, cert_file, "failed", APP_FAILED, text.text);
         break;
     }
+    return result == TLS_RENEW_DONE;
+}
+
+/* All but tls.cert_file; siblings have copies of these. Returns whether one was changed. */
+static bool
+renew_copied(struct renewing *renewing, const char *authority, const struct config_bridge *config)
+{
+    const struct config_tls *const ports[] = { &config->cluster.tls, &config->admin.tls };
+    bool is_changed = false;
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        is_changed |= renew_certificate(renewing, authority, link->cert_file, link->key_file, true);
+    }
+    for (size_t i = 0; i < COUNT_OF(ports); i++) {
+        is_changed |=
+            renew_certificate(renewing, authority, ports[i]->cert_file, ports[i]->key_file, false);
+    }
+    return is_changed;
 }
 
 /* An error elsewhere in the configuration must not let a certificate expire. */
@@ -136,7 +158,8 @@ renew_bridge(struct renewing *renewing, const char *path)
     const char *authority = renewing->ca_folder != NULL ? renewing->ca_folder : beside.text;
     int start = open(".", O_PATH | O_CLOEXEC);
     if (config != NULL && config->tls.cert_file != NULL && config->tls.key_file != NULL) {
-        renew_certificate(renewing, authority, config->tls.cert_file, config->tls.key_file, true);
+        (void)renew_certificate(
+            renewing, authority, config->tls.cert_file, config->tls.key_file, true);
     } else if (errors.error_count > 0) {
         yaml_errors_print(&errors, stderr);
         reason_set(&text, "cannot find the certificate: %s cannot be used; see --config", path);
@@ -144,15 +167,13 @@ renew_bridge(struct renewing *renewing, const char *path)
     } else {
         report(renewing, path, "skipped", APP_OK, "has no certificate for links");
     }
-    if (config != NULL) {
-        renew_certificate(renewing, authority, config->cluster.tls.cert_file,
-            config->cluster.tls.key_file, false);
-        renew_certificate(
-            renewing, authority, config->admin.tls.cert_file, config->admin.tls.key_file, false);
-    }
+    bool siblings_differ = config != NULL && renew_copied(renewing, authority, config);
     /* Renewing changes the working directory, and the path of the next configuration may be relative. */
     if (start >= 0 && (fchdir(start) != 0 || close(start) != 0)) {
         report(renewing, path, "failed", APP_FAILED, "cannot return to the working directory");
+    }
+    if (siblings_differ && config->bridge.name != NULL) {
+        ctl_carry_print(renewing->ctl, path, config->bridge.name, NULL);
     }
     config_bridge_free(config);
     yaml_errors_destroy(&errors);

@@ -28,6 +28,7 @@ add(void *owner, const struct tls_item *item)
     const struct listing *listing = owner;
     json_t *json = certificate_json(item, listing->now);
     (void)json_object_set_new(json, "file", json_string(listing->file));
+    (void)json_object_set_new(json, "superseded", json_boolean(item->is_superseded));
     (void)json_array_append_new(listing->certificates, json);
 }
 
@@ -79,8 +80,9 @@ print_table(const json_t *answer)
     table.ranks = ranks;
     CTL_EACH (item, json_object_get(answer, "certificates")) {
         bool has_days = json_is_integer(json_object_get(item, "days_left"));
-        CTL_ROW(&table, place_of(item).text, ctl_text(item, "kind"), ctl_text(item, "subject"),
-            ctl_text(item, "issuer"), ctl_text(item, "serial"),
+        CTL_ROW(&table, place_of(item).text,
+            ctl_flag(item, "superseded") ? "unused copy" : ctl_text(item, "kind"),
+            ctl_text(item, "subject"), ctl_text(item, "issuer"), ctl_text(item, "serial"),
             has_days ? ctl_count(item, "days_left").text : "", ctl_text(item, "not_after"),
             ctl_text(item, "names"));
     }
@@ -104,7 +106,8 @@ needs_somebody(const json_t *answer)
     CTL_EACH (item, ending != NULL ? ending : json_object_get(answer, "certificates")) {
         struct wall start;
         struct wall end;
-        if (value_read_time(ctl_text(item, "not_before"), &start) == VALUE_OK &&
+        if (!ctl_flag(item, "superseded") &&
+            value_read_time(ctl_text(item, "not_before"), &start) == VALUE_OK &&
             value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK &&
             tls_ends_soon(start, end, log_sink_now().wall, SOON_NS)) {
             return true;

@@ -11,6 +11,7 @@
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_init.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/system/whole_file.h"
 
 static void
@@ -51,28 +52,25 @@ look_at_certificate_files(struct doctor *doctor)
     struct reason reason;
     const struct config_bridge *config = doctor->config;
     size_t faults = doctor->faults;
+    json_t *problems = json_array();
+    doctor->tls = ctl_problems_add_certificates(problems, config);
+    CTL_EACH (problem, problems) {
+        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", json_string_value(problem));
+    }
+    json_decref(problems);
     if (config->link_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING,
             "mpregctl peer invite NAME, or name the partner's bridge under `links`",
             "there is no link to another federation");
-        return;
+        tls_context_unref(doctor->tls);
+        doctor->tls = NULL;
     }
-    doctor->tls = config_bridge_read_tls(config, &config->bridge, NULL, &reason);
     if (doctor->tls == NULL) {
-        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", reason.text);
         return;
-    }
-    if (tls_context_fault(doctor->tls) != NULL) {
-        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", tls_context_fault(doctor->tls));
     }
     look_at_authority_file(doctor, config->tls.ca_file);
     for (size_t i = 0; i < config->link_count; i++) {
-        const struct config_link *link = &config->links[i];
-        const char *fault = tls_context_link_fault(doctor->tls, span_from_text(link->name));
-        look_at_authority_file(doctor, link->ca_file);
-        if (fault != NULL) {
-            doctor_find(doctor, DOCTOR_FAULT, NULL, "link %s: %s", link->name, fault);
-        }
+        look_at_authority_file(doctor, config->links[i].ca_file);
     }
     if (tls_context_mixes_trust(doctor->tls, &reason)) {
         doctor_find(doctor, DOCTOR_WARNING,

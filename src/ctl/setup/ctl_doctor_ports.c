@@ -54,6 +54,12 @@ find_running(struct doctor *doctor)
         json_decref(links);
         return;
     }
+    /* With --admin the answer says nothing about this host's ports. */
+    if (status != NULL && doctor->ctl->admin == NULL) {
+        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s",
+            ctl_local_describe_other(doctor->config, status).text);
+        doctor->is_blocked = true;
+    }
     json_decref(status);
 }
 
@@ -119,7 +125,7 @@ doctor_look_at_ports(struct doctor *doctor)
     if (doctor->status != NULL) {
         doctor_find(
             doctor, DOCTOR_OK, NULL, "bridge %s is running and listening", config->bridge.name);
-    } else {
+    } else if (!doctor->is_blocked) {
         bool free = look_at_listener(doctor, "cluster.listen", &config->cluster.listen.address);
         free = look_at_listener(doctor, "link_listen", &config->link_listen) && free;
         free = look_at_listener(doctor, "admin.listen", &config->admin.listen) && free;

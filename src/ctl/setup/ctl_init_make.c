@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "ctl/common/ctl.h"
+#include "ctl/setup/ctl_carry.h"
 #include "ctl/setup/ctl_changes.h"
 #include "ctl/setup/ctl_init.h"
 #include "host/loop/log_sink.h"
@@ -362,6 +363,7 @@ make(struct making *making)
     } else {
         print_steps(making);
     }
+    ctl_carry_print(making->ctl, making->files[FILE_CONFIG].text, making->init->bridge, NULL);
     return APP_OK;
 }
 

@@ -213,6 +213,7 @@ ctl_peer_run(struct ctl *ctl)
     mem_init(&peer.mem, has_bundle ? SIZE_MAX : 8 * size_max);
     buf_init(&peer.text, &peer.mem, size_max);
     if (read_options(&peer)) {
+        peering_terms_warn(&peer);
         peer.config_file = ctl_local_config_file(ctl);
         ctl->exit_code = ctl_local_check_owner(ctl) ? run_verb(&peer) : APP_FAILED;
     }
@@ -349,8 +350,9 @@ const struct command ctl_peer_verbs[] = {
         .usage = "[OPTION]... FILE",
         .summary = "accept an invitation, a reply or an update",
         .text = "Writes the link with its own authority and policy into peers_dir, reloads the "
-                "bridge, and prints a code to "
-                "compare with the partner. For an invitation it also writes the reply.\n"
+                "bridge, and prints what is shared and a code to "
+                "compare with the partner. For an invitation it also writes the reply. To correct "
+                "what is shared, repeat the command with other options.\n"
                 "Exit codes: 0 done, 2 written, but the bridge does not answer or the link has not "
                 "come up, 1 not accepted.",
         .options = accept_options,

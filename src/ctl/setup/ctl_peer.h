@@ -12,6 +12,7 @@
 
 #include "config/config_bridge.h"
 #include "ctl/setup/ctl_changes.h"
+#include "policy/policy.h"
 
 #define PEERING_TEXT_SIZE_MAX ((size_t)256 * 1024)
 
@@ -55,8 +56,11 @@ struct peering_code {
 };
 struct peering_code peering_card_code(const json_t *card);
 
-/* Put the authority that has issued our certificate into peer->text. *name is the certificate's identity. */
-MUST_CHECK bool peering_find_authority(struct peering *peer, struct reason *name);
+/*
+ * Why --code does not name `code`; NULL: it does. Case, dashes and spaces do not count, and the letters O, I and L are read as
+ * the digits that they resemble.
+ */
+const char *peering_code_fault(const struct peering *peer, const char *code);
 
 /* Ours for the federation `far`; a reply if peer->far is set. */
 MUST_CHECK json_t *peering_card_make(struct peering *peer, const char *far);
@@ -84,6 +88,45 @@ bool peering_card_expired(const json_t *card);
 
 /* A partner's, with every field checked. */
 MUST_CHECK json_t *peering_card_read(struct peering *peer, const char *path);
+
+/* ---- ctl_peer_authority.c ---- */
+
+/*
+ * Put the authority of our certificate into peer->text, as tls_export_own() does. *name is the certificate's identity. `far` is
+ * the partner, whose link may have a certificate of its own; NULL: the shared one.
+ */
+MUST_CHECK bool peering_find_authority(struct peering *peer, const char *far, struct reason *name);
+
+/* Put the authority of --authority into peer->text. *is_in_use: it has issued the certificate that `far` sees. */
+MUST_CHECK bool peering_read_new_authority(struct peering *peer, const char *far, bool *is_in_use);
+
+/* Whether an authority in `ca_file` has issued `cert_file`; nothing is reported. Overwrites peer->text. */
+bool peering_has_issued(
+    struct peering *peer, const char *ca_file, const char *cert_file, const char *key_file);
+
+/* ---- ctl_peer_terms.c ---- */
+
+/* Whether an array has this string. */
+bool peering_has_text(const json_t *array, const char *text);
+
+/* Whether none of the options is given. */
+bool peering_terms_are_empty(const json_t *terms);
+
+/* Set peer->terms from peer->record: the options of accept, together with those of invite. */
+void peering_terms_load(struct peering *peer);
+
+/* The patterns of --export, --import-topic and so on, and the text that is put before their names. */
+const json_t *peering_terms_patterns(
+    const struct peering *peer, enum policy_subject subject, const char *direction);
+struct reason peering_terms_prefix(
+    const struct peering *peer, enum policy_subject subject, const char *direction);
+
+/* What peer->terms share: [{direction, kind, pattern, as, origin}] for json_decref(), or as lines of text. */
+MUST_CHECK json_t *peering_terms_list(const struct peering *peer);
+void peering_terms_print(const struct peering *peer, const char *name);
+
+/* Warn of an option that is probably a mistake. */
+void peering_terms_warn(const struct peering *peer);
 
 /* ---- ctl_peer_files.c ---- */
 
@@ -137,6 +180,9 @@ MUST_CHECK bool peering_write_authority(struct peering *peer, const char *name);
 /* The policy from the terms. An edited policy stays, and the generated one is written beside it. */
 MUST_CHECK bool peering_write_policy(struct peering *peer, const char *name);
 
+/* Whether the partner's policy differs from the last generated one, so that the terms do not describe it. */
+bool peering_policy_is_edited(struct peering *peer, const char *name);
+
 /* ---- ctl_peer_link.c ---- */
 
 /* Whether the bridge has a place for another link. Sets peer->bridge_max. */
@@ -172,6 +218,12 @@ enum peering_reload {
 /* Check the files, and reload the bridge unless --files-only is given. */
 MUST_CHECK enum peering_reload peering_apply(const struct peering *peer);
 
+/* The running bridge and its siblings, asked anew. NULL as for peering_get(). */
+MUST_CHECK json_t *peering_list_siblings(const struct peering *peer);
+
+/* If the command has changed files in peers_dir, name the siblings that now differ. */
+void peering_print_siblings(const struct peering *peer);
+
 /* A line that says when the change takes effect; empty if it has. */
 const char *peering_effect_text(const struct peering *peer, enum peering_reload result);
 
@@ -187,6 +239,12 @@ MUST_CHECK bool peering_check_new(struct peering *peer, const char *name);
 struct ctl_path peering_card_path(const struct peering *peer, const char *kind);
 
 void peering_print_addresses(const json_t *card);
+
+/* Write an existing partner's policy and record, after the options in peer->record have changed. */
+MUST_CHECK bool peering_rewrite_policy(struct peering *peer, const char *name);
+
+/* What an existing partner's policy shares, as far as peer->terms tell. */
+void peering_print_shared(struct peering *peer, const char *name);
 
 /* Each verb returns the exit code. */
 int peering_invite(struct peering *peer);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_accept.c - `peer accept`: which files are accepted. The changes stay only if the bridge can use the result. */
 #include <string.h>
-#include <strings.h>
 
 #include <unistd.h>
 
@@ -13,37 +12,6 @@ static bool
 is_reply(const struct peering *peer)
 {
     return json_object_get(peer->far, "reply_to") != NULL;
-}
-
-static bool
-has_text(const json_t *array, const char *text)
-{
-    CTL_EACH (item, array) {
-        if (json_is_string(item) && strcmp(json_string_value(item), text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Add the terms that were given with our invitation. */
-static void
-add_invited_terms(struct peering *peer)
-{
-    static const char *const directions[] = { "export", "import", "transit", "export-topic",
-        "import-topic", "export-service", "import-service" };
-    for (size_t i = 0; i < COUNT_OF(directions); i++) {
-        json_t *patterns = json_object_get(peer->terms, directions[i]);
-        const json_t *invited = json_object_get(peer->pending, directions[i]);
-        for (size_t k = 0; k < json_array_size(invited); k++) {
-            json_t *pattern = json_array_get(invited, k);
-            if (json_is_string(pattern) && !has_text(patterns, json_string_value(pattern))) {
-                (void)json_array_append(patterns, pattern);
-            }
-        }
-    }
-    (void)json_object_update_missing(peer->terms, peer->pending);
-    (void)json_object_set(peer->record, "invited", peer->pending);
 }
 
 /* Sets peer->own to the invitation that the reply answers. */
@@ -68,7 +36,7 @@ take_reply(struct peering *peer, const char *name)
             "which %s accepts after mpregctl peer remove %s",
             ctl_text(peer->own, "expires"), name, name, peer->config->bridge.federation);
     }
-    add_invited_terms(peer);
+    (void)json_object_set(peer->record, "invited", peer->pending);
     return true;
 }
 
@@ -94,34 +62,58 @@ take_invitation(struct peering *peer, const char *name)
         if (json_array_size(peer->addresses) == 0) {
             (void)json_array_extend(peer->addresses, json_object_get(crossed, "addresses"));
         }
-        add_invited_terms(peer);
+        (void)json_object_set(peer->record, "invited", peer->pending);
     }
     peer->own = peering_card_make(peer, name);
     return peer->own != NULL;
+}
+
+/* The options of this command, as the record has them. */
+static json_t *
+describe_options(const struct peering *peer, const json_t *addresses)
+{
+    json_t *options = json_deep_copy(peer->terms);
+    (void)json_object_set_new(
+        options, "addresses", addresses == NULL ? json_array() : json_deep_copy(addresses));
+    return options;
+}
+
+/* The link was made from this same file. Other terms replace those of the earlier accept, and rewrite the policy. */
+static bool
+repeat_accept(struct peering *peer, const char *name)
+{
+    const json_t *addresses = ctl_at(peer->record, "options.addresses");
+    if (json_array_size(peer->addresses) > 0 && !json_equal(peer->addresses, addresses)) {
+        return peering_fail(peer,
+            "%s is a partner already, and was given other addresses; announce new ones with "
+            "mpregctl peer update %s --address HOST:PORT",
+            name, name);
+    }
+    json_t *options = describe_options(peer, addresses);
+    if (peering_terms_are_empty(options) ||
+        json_equal(options, json_object_get(peer->record, "options"))) {
+        json_decref(options);
+        peering_terms_load(peer);
+        return true;
+    }
+    (void)json_object_set_new(peer->record, "options", options);
+    return peering_rewrite_policy(peer, name);
 }
 
 /* Sets peer->own. `is_repeat`: the link was made from this same file. */
 static bool
 take_card(struct peering *peer, const char *name, bool is_repeat)
 {
-    json_t *options = json_deep_copy(peer->terms);
-    (void)json_object_set_new(options, "addresses", json_deep_copy(peer->addresses));
-    json_t *none = json_pack("{s:[],s:[],s:[]}", "export", "import", "addresses");
-    bool is_same =
-        json_equal(options, json_object_get(peer->record, "options")) || json_equal(options, none);
-    json_decref(none);
-    (void)json_object_set_new(peer->record, "options", options);
     if (is_repeat) {
         peer->own = json_incref(json_object_get(peer->record, "own"));
-        return is_same ||
-               peering_fail(peer,
-                   "%s is a partner already, with other options; edit %s or its link, and reload",
-                   name, peering_path(peer, name, PEERING_POLICY).text);
+        return true;
     }
+    (void)json_object_set_new(peer->record, "options", describe_options(peer, peer->addresses));
     if (!peering_check_new(peer, name)) {
         return false;
     }
-    if (has_text(json_object_get(peer->record, "removed"), peering_card_code(peer->far).text)) {
+    if (peering_has_text(
+            json_object_get(peer->record, "removed"), peering_card_code(peer->far).text)) {
         return peering_fail(peer,
             "%s was removed after this file was accepted; to restore it, start with a new "
             "invitation",
@@ -138,12 +130,10 @@ check_code(const struct peering *peer, struct reason *code)
     const struct peering_code first = peering_card_code(is_reply(peer) ? peer->own : peer->far);
     reason_set(
         code, "%s-%s", first.text, peering_card_code(is_reply(peer) ? peer->far : peer->own).text);
-    if (peer->code != NULL &&
-        strcasecmp(peer->code, is_reply(peer) ? code->text : first.text) != 0) {
-        return peering_fail(
-            peer, "nothing was changed: this file does not have the code that --code names");
-    }
-    return true;
+    const char *fault = peer->code == NULL
+                            ? NULL
+                            : peering_code_fault(peer, is_reply(peer) ? code->text : first.text);
+    return fault == NULL || peering_fail(peer, "nothing was changed: %s", fault);
 }
 
 static bool
@@ -151,6 +141,7 @@ write_partner(struct peering *peer, const char *name)
 {
     (void)json_object_set(peer->record, "own", peer->own);
     (void)json_object_set(peer->record, "far", peer->far);
+    peering_terms_load(peer);
     return peering_make_folders(peer, name) && peering_write_authority(peer, name) &&
            peering_write_policy(peer, name) && peering_write_link(peer, name);
 }
@@ -175,12 +166,13 @@ await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
 
 /* `reply` is the file for the far side; NULL: the exchange is complete. */
 static int
-report_accepted(const struct peering *peer, const char *code, const char *reply)
+report_accepted(struct peering *peer, const char *code, const char *reply)
 {
     const char *name = ctl_text(peer->far, "from");
     if (!peer->ctl->json) {
         peering_print_addresses(peer->far);
         peering_print_addresses(peer->own);
+        peering_print_shared(peer, name);
         (void)printf("Policy: %s\nCode: %s\nCompare it with the operator of %s. If it differs: "
                      "mpregctl peer remove %s\n",
             peering_path(peer, name, PEERING_POLICY).text, code, name, name);
@@ -193,8 +185,9 @@ report_accepted(const struct peering *peer, const char *code, const char *reply)
     int exit_code =
         is_up || peer->files_only || (link != NULL && reply != NULL) ? APP_OK : APP_DIFFERENT;
     if (peer->ctl->json) {
-        ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s,s:s,s:O}", "ok", 1, "peer", name, "file", reply,
-            "code", code, "state", state, "kept", peer->kept));
+        ctl_print_json(json_pack("{s:b,s:s,s:s?,s:s,s:s,s:O,s:o?}", "ok", 1, "peer", name, "file",
+            reply, "code", code, "state", state, "kept", peer->kept, "shared",
+            peering_policy_is_edited(peer, name) ? NULL : peering_terms_list(peer)));
     } else if (link == NULL) {
         (void)fputs(peering_effect_text(peer, PEERING_NOT_RUNNING), stdout);
     } else if (reply == NULL) {
@@ -212,6 +205,26 @@ report_accepted(const struct peering *peer, const char *code, const char *reply)
     }
     json_decref(link);
     return exit_code;
+}
+
+/*
+ * `peer remove --all` has disabled the partner on the siblings. They are not enabled from here: until the new files are carried
+ * over, a sibling would trust the authority of the ended partnership.
+ */
+static void
+print_blocks(const struct peering *peer, const char *name)
+{
+    json_t *bridges = peering_list_siblings(peer);
+    CTL_EACH (bridge, bridges) {
+        const json_t *partner = json_object_get(json_object_get(bridge, "partners"), name);
+        if (bridge_at > 0 && ctl_flag(partner, "blocked")) {
+            (void)fprintf(peer->ctl->json ? stderr : stdout,
+                "Sibling %s still blocks %s. When it has the new files: mpregctl link enable %s "
+                "--all\n",
+                reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text, name, name);
+        }
+    }
+    json_decref(bridges);
 }
 
 int
@@ -240,10 +253,16 @@ peering_accept(struct peering *peer)
     }
     const struct ctl_path reply = peering_card_path(peer, "reply");
     if ((!is_reply(peer) && !peering_write_json(peer, reply.text, peer->own)) ||
-        (!is_repeat && !write_partner(peer, name)) || peering_apply(peer) == PEERING_REFUSED) {
+        !(is_repeat ? repeat_accept(peer, name) : write_partner(peer, name)) ||
+        peering_apply(peer) == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
-    return report_accepted(peer, code.text, is_reply(peer) ? NULL : reply.text);
+    int exit_code = report_accepted(peer, code.text, is_reply(peer) ? NULL : reply.text);
+    peering_print_siblings(peer);
+    if (!is_repeat && access(peering_path(peer, name, PEERING_REMOVED_LINK).text, F_OK) == 0) {
+        print_blocks(peer, name);
+    }
+    return exit_code;
 }

@@ -4,6 +4,7 @@
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/policy/ctl_policy_change.h"
+#include "ctl/setup/ctl_carry.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/setup/ctl_socket.h"
 
@@ -110,6 +111,28 @@ peering_get(const struct peering *peer, const char *path, const char *key, bool 
     return member;
 }
 
+json_t *
+peering_list_siblings(const struct peering *peer)
+{
+    return peering_get(peer, "/v1/siblings?fresh=1", "bridges", false);
+}
+
+void
+peering_print_siblings(const struct peering *peer)
+{
+    const struct ctl_path folder = ctl_path("%s/", peer->config->peers_dir);
+    bool is_changed = false;
+    CTL_EACH (change, peer->changes.log) {
+        is_changed = is_changed || span_starts_with(span_from_text(ctl_text(change, "path")),
+                                       span_from_text(folder.text));
+    }
+    if (is_changed) {
+        json_t *running = peering_get(peer, "/v1/siblings", "bridges", false);
+        ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, running);
+        json_decref(running);
+    }
+}
+
 enum peering_reload
 peering_apply(const struct peering *peer)
 {
@@ -129,6 +152,9 @@ peering_apply(const struct peering *peer)
         return PEERING_REFUSED;
     }
     bool runs = ctl_local_is_ours(peer->config, status);
+    if (!runs) {
+        ctl_warn(peer->ctl, "%s", ctl_local_describe_other(peer->config, status).text);
+    }
     json_decref(status);
     if (!runs) {
         return PEERING_NOT_RUNNING;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_card.c - invitations and replies. A partner's file is untrusted input until peering_card_read() has passed it. */
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/ascii.h"
 #include "base/decode.h"
 #include "base/sha256.h"
 #include "ctl/common/ctl_siblings.h"
@@ -43,6 +45,38 @@ peering_card_code(const json_t *card)
         }
     }
     return code;
+}
+
+/* The letters and digits of a code, as peering_card_code() writes them. */
+static struct reason
+normalize_code(const char *text)
+{
+    struct reason code = { "" };
+    for (; text[0] != '\0'; text++) {
+        int letter = toupper((unsigned char)text[0]);
+        if (ascii_is_word(text[0]) && text[0] != '_') {
+            reason_add(&code, "%c",
+                letter == 'O'                    ? '0'
+                : letter == 'I' || letter == 'L' ? '1'
+                                                 : letter);
+        }
+    }
+    return code;
+}
+
+const char *
+peering_code_fault(const struct peering *peer, const char *code)
+{
+    const struct reason typed = normalize_code(peer->code);
+    const struct reason wanted = normalize_code(code);
+    if (strlen(typed.text) != strlen(wanted.text)) {
+        return strlen(code) < sizeof(struct peering_code)
+                   ? "--code needs the 12 letters and digits that the sender of this file sees"
+                   : "--code needs all 24 letters and digits that the sender of this reply sees";
+    }
+    return strcmp(typed.text, wanted.text) == 0
+               ? NULL
+               : "this file does not have the code that --code names";
 }
 
 bool
@@ -88,28 +122,6 @@ peering_card_reuse(struct peering *peer, json_t *earlier)
     bool is_same = json_equal(content, peer->own) && json_object_update(peer->own, earlier) == 0;
     json_decref(content);
     return is_same;
-}
-
-/* Without --authority it is where `init` has put it, or in tls.ca_file. */
-bool
-peering_find_authority(struct peering *peer, struct reason *name)
-{
-    static const char *const beside[] = { "own-authority.pem", "authority/ca.pem" };
-    const struct config_bridge_tls *tls = &peer->config->tls;
-    const char *given = peer->authority != NULL ? peer->authority : tls->ca_file;
-    struct reason reason;
-    buf_reset(&peer->text);
-    bool found = given != NULL && tls_export_own(tls->cert_file, given, &peer->text, name, &reason);
-    for (size_t i = 0; !found && peer->authority == NULL && i < COUNT_OF(beside); i++) {
-        const struct ctl_path path = ctl_path_beside(peer->config_file, beside[i]);
-        found = tls_export_own(tls->cert_file, path.text, &peer->text, name, &reason);
-    }
-    if (!found && peer->authority == NULL) {
-        reason_set(&reason,
-            "the authority that has issued %s was not found; name its certificate with --authority",
-            tls->cert_file);
-    }
-    return found || peering_fail(peer, "%s", reason.text);
 }
 
 /* Only a warning, since a load balancer may translate. */
@@ -255,7 +267,7 @@ json_t *
 peering_card_make(struct peering *peer, const char *far)
 {
     struct reason name;
-    if (!choose_addresses(peer) || !peering_find_authority(peer, &name)) {
+    if (!choose_addresses(peer) || !peering_find_authority(peer, far, &name)) {
         return NULL;
     }
     json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O,s:s,s:s%}", "format", FORMAT, "use",
@@ -267,28 +279,6 @@ peering_card_make(struct peering *peer, const char *far)
         (void)json_object_set_new(card, "reply_to", json_string(peering_card_code(peer->far).text));
     }
     return check(peer, card, "the file for the partner");
-}
-
-/* Into peer->text: the issuer of our certificate if --authority has it, else the first certificate there. */
-static bool
-read_new_authority(struct peering *peer, bool *is_in_use)
-{
-    struct reason name;
-    struct reason reason;
-    buf_reset(&peer->text);
-    *is_in_use =
-        tls_export_own(peer->config->tls.cert_file, peer->authority, &peer->text, &name, &reason);
-    json_t *pem = peering_read_text(peer, peer->authority);
-    bool found =
-        *is_in_use || (pem != NULL && tls_export_far(span_from_text(json_string_value(pem)),
-                                          log_sink_now().wall, &peer->text));
-    if (!found) {
-        (void)ctl_fail(peer->ctl, "cannot use '%s': %s", peer->authority,
-            pem == NULL ? strerror(errno)
-                        : "it is not the certificate of an authority, or has expired");
-    }
-    json_decref(pem);
-    return found;
 }
 
 /* Whether the running bridge has a connection to this partner that was made with an earlier certificate of ours. */
@@ -319,7 +309,7 @@ peering_card_make_update(struct peering *peer, const char *far, json_t *earlier)
 {
     bool is_in_use = false;
     if ((json_array_size(peer->addresses) > 0 && !choose_addresses(peer)) ||
-        (peer->authority != NULL && !read_new_authority(peer, &is_in_use))) {
+        (peer->authority != NULL && !peering_read_new_authority(peer, far, &is_in_use))) {
         return NULL;
     }
     json_t *card = json_pack("{s:s,s:s,s:s,s:s,s:O}", "format", PEERING_UPDATE_FORMAT, "use",

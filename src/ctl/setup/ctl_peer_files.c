@@ -10,7 +10,6 @@
 #include "ctl/setup/ctl_peer.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
-#include "policy/policy.h"
 
 struct ctl_path
 peering_path(const struct peering *peer, const char *name, const char *suffix)
@@ -143,10 +142,6 @@ add_renaming(struct buf *out, enum policy_subject subject, const char *pattern, 
     struct reason match = { "" };
     struct reason template;
     reason_set(&template, "%s", prefix);
-    /* The first dot of a service ends its name. */
-    for (char *dot; subject == POLICY_SERVICES && (dot = strchr(template.text, '.')) != NULL;) {
-        *dot = '-';
-    }
     for (unsigned part = 1; pattern[0] != '\0'; part++) {
         int size = (int)strcspn(pattern, "*");
         size_t stars = strspn(&pattern[size], "*");
@@ -162,21 +157,12 @@ add_renaming(struct buf *out, enum policy_subject subject, const char *pattern, 
     add_name(out, subject, "      set: {", template.text);
 }
 
-/* The patterns of --export, --import-topic and so on. */
-static const json_t *
-patterns_of(const struct peering *peer, enum policy_subject subject, const char *direction)
-{
-    struct reason key;
-    reason_set(&key, "%s-%s", direction, policy_subject_noun(subject));
-    return json_object_get(peer->terms, subject == POLICY_FUNCTIONS ? direction : key.text);
-}
-
 static void
-add_rules(
-    struct peering *peer, enum policy_subject subject, const char *direction, const char *prefix)
+add_rules(struct peering *peer, enum policy_subject subject, const char *direction)
 {
+    const struct reason prefix = peering_terms_prefix(peer, subject, direction);
     struct buf *out = &peer->text;
-    const json_t *patterns = patterns_of(peer, subject, direction);
+    const json_t *patterns = peering_terms_patterns(peer, subject, direction);
     const json_t *origins = subject == POLICY_FUNCTIONS && strcmp(direction, "export") == 0
                                 ? json_object_get(peer->terms, "transit")
                                 : NULL;
@@ -189,8 +175,8 @@ add_rules(
         peering_add_line(out, "", direction, "-");
         buf_add_decimal(out, i + 1);
         buf_add_u8(out, '\n');
-        if (pattern != NULL && prefix[0] != '\0') {
-            add_renaming(out, subject, pattern, prefix);
+        if (pattern != NULL && prefix.text[0] != '\0') {
+            add_renaming(out, subject, pattern, prefix.text);
         } else {
             add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
         }
@@ -206,6 +192,17 @@ add_rules(
 }
 
 bool
+peering_policy_is_edited(struct peering *peer, const char *name)
+{
+    const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
+    json_t *present = peering_read_text(peer, path.text);
+    bool is_edited = access(path.text, F_OK) == 0 &&
+                     !json_equal(present, ctl_at(peer->record, "written.policy"));
+    json_decref(present);
+    return is_edited;
+}
+
+bool
 peering_write_policy(struct peering *peer, const char *name)
 {
     struct buf *out = &peer->text;
@@ -217,26 +214,24 @@ peering_write_policy(struct peering *peer, const char *name)
     peering_add_line(out, "federation: ", peer->config->bridge.federation, "\n");
     peering_add_line(out, "links: ", name, "\n");
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
-        if (patterns_of(peer, subject, "export") == NULL &&
-            patterns_of(peer, subject, "import") == NULL) {
+        if (peering_terms_patterns(peer, subject, "export") == NULL &&
+            peering_terms_patterns(peer, subject, "import") == NULL) {
             continue;
         }
         if (subject != POLICY_FUNCTIONS) {
             peering_add_line(out, "\n", policy_subject_name(subject), ":\n");
         }
-        add_rules(peer, subject, "export", "");
-        add_rules(peer, subject, "import", ctl_text(peer->terms, "prefix"));
+        add_rules(peer, subject, "export");
+        add_rules(peer, subject, "import");
     }
 
     const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
     const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");
-    json_t *written = json_object_get(peer->record, "written");
-    json_t *present = peering_read_text(peer, path.text);
-    json_t *generated = peering_string(out);
-    bool is_edited = access(path.text, F_OK) == 0 && !json_equal(present, generated) &&
-                     !json_equal(present, json_object_get(written, "policy"));
-    json_decref(present);
-    (void)json_object_set_new(written, "policy", generated);
+    bool is_edited = peering_policy_is_edited(peer, name);
+    (void)json_object_set_new(
+        json_object_get(peer->record, "written"), "policy", peering_string(out));
+    /* An edit that equals the new policy is no edit. */
+    is_edited = is_edited && peering_policy_is_edited(peer, name);
     if (!is_edited) {
         return peering_write_text(peer, path.text, path.text);
     }

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_update.c - a new address or authority for an existing partner: writing the file, and accepting it. */
 #include <string.h>
-#include <strings.h>
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "ctl/setup/ctl_peer.h"
@@ -69,6 +67,7 @@ peering_update(struct peering *peer)
     if (peer->ctl->json) {
         ctl_print_json(json_pack(
             "{s:b,s:s,s:s,s:s}", "ok", 1, "peer", name, "file", file.text, "code", code.text));
+        peering_print_siblings(peer);
         return APP_OK;
     }
     (void)fputs(is_opened ? "The link is set to accept dials.\n" : "", stdout);
@@ -90,16 +89,8 @@ peering_update(struct peering *peer)
     (void)printf("Code of the update: %s\nSend %s to the operator of %s, and the code over a "
                  "second channel.\n",
         code.text, file.text, name);
+    peering_print_siblings(peer);
     return APP_OK;
-}
-
-static bool
-is_same_file(const char *a, const char *b)
-{
-    struct stat first;
-    struct stat second;
-    return a != NULL && stat(a, &first) == 0 && stat(b, &second) == 0 &&
-           first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
 /* An update repeats what earlier ones said. A part that is as in the last accepted update is not written again. */
@@ -118,10 +109,14 @@ has_new_authority(const struct peering *peer)
     return is_news(peer, "authority") || is_news(peer, "keep_authorities");
 }
 
+/* The root is the first item that tls_export_far() writes. */
 static void
-copy_item(void *copy, const struct tls_item *item)
+copy_first_item(void *owner, const struct tls_item *item)
 {
-    *(struct tls_item *)copy = *item;
+    struct tls_item *copy = owner;
+    if (copy->fingerprint[0] == '\0') {
+        *copy = *item;
+    }
 }
 
 /* Whether the partner's bridges that are connected here or to a sibling all use the authority that is to be its only one. */
@@ -139,7 +134,7 @@ check_connected(struct peering *peer, const char *name)
     bool done = (tls_export_far(span_from_text(ctl_text(peer->far, "authority")),
                      log_sink_now().wall, &peer->text) &&
                     whole_file_write(path.text, buf_span(&peer->text), 0600, true) &&
-                    tls_list_file(path.text, copy_item, &authority, &reason)) ||
+                    tls_list_file(path.text, copy_first_item, &authority, &reason)) ||
                 peering_fail(peer, "%s: %s", path.text, reason.text);
     (void)unlink(path.text);
     json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", true);
@@ -175,14 +170,12 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
         return "an update needs --code with the code that the partner sees; get it over a second "
                "channel";
     }
-    if (strcasecmp(peer->code, peering_card_code(peer->far).text) != 0) {
-        return "this file does not have the code that --code names";
+    const char *fault = peering_code_fault(peer, peering_card_code(peer->far).text);
+    if (fault != NULL) {
+        return fault;
     }
     if (peer->authority != NULL || peer->out != NULL || json_array_size(peer->addresses) > 0 ||
-        json_object_size(peer->terms) > 2 || /* export and import are always there */
-        json_array_size(json_object_get(peer->terms, "export")) +
-                json_array_size(json_object_get(peer->terms, "import")) >
-            0) {
+        !peering_terms_are_empty(peer->terms)) {
         return "an update takes no policy, --address, --authority or --out";
     }
     if (is_repeat) {
@@ -192,7 +185,7 @@ check_update(const struct peering *peer, const struct config_link *link, bool is
         ctl_integer(peer->far, "serial") <= ctl_integer(peer->record, "update.serial")) {
         return "this update has expired, or a newer one was accepted; ask for a new one";
     }
-    return has_new_authority(peer) && !is_same_file(link->ca_file, authority.text)
+    return has_new_authority(peer) && !ctl_is_same_file(link->ca_file, authority.text)
                ? "the link has another ca_file than peer wrote; change that file by hand"
                : NULL;
 }
@@ -254,5 +247,6 @@ peering_accept_update(struct peering *peer)
         print_changes(peer, link, sets_addresses && !is_repeat, sets_authority && !is_repeat);
         (void)printf("%s is updated.\n%s", name, peering_effect_text(peer, result));
     }
+    peering_print_siblings(peer);
     return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
 }

@@ -56,6 +56,25 @@ peering_card_path(const struct peering *peer, const char *kind)
                                    ctl_text(peer->own, "to"), kind);
 }
 
+bool
+peering_rewrite_policy(struct peering *peer, const char *name)
+{
+    peering_terms_load(peer);
+    return peering_write_policy(peer, name) &&
+           peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record);
+}
+
+void
+peering_print_shared(struct peering *peer, const char *name)
+{
+    if (peering_policy_is_edited(peer, name)) {
+        (void)puts("The edited policy decides what is shared.");
+    } else {
+        peering_terms_print(peer, name);
+        (void)puts("To correct that, repeat this command with other options.");
+    }
+}
+
 void
 peering_print_addresses(const json_t *card)
 {
@@ -66,6 +85,14 @@ peering_print_addresses(const json_t *card)
 }
 
 /* ---- invite ---- */
+
+/* The partner has accepted this invitation. Other terms replace those of the earlier invite, and rewrite the policy. */
+static bool
+correct_terms(struct peering *peer, const char *name)
+{
+    (void)json_object_set(peer->record, "invited", peer->terms);
+    return peering_rewrite_policy(peer, name);
+}
 
 /* Sets peer->own. A repeated command gives the same invitation, so that the reply to it stays valid. */
 static bool
@@ -83,7 +110,9 @@ make_invitation(struct peering *peer, const char *name, bool is_partner)
     bool is_reused = (is_partner || !peering_card_expired(card)) && peering_card_reuse(peer, card);
     (void)json_object_set(peer->terms, "invitation", peer->own);
     if (is_partner) {
-        return json_equal(peer->terms, earlier) || peering_check_new(peer, name);
+        return json_equal(peer->terms, earlier) ||
+               (is_reused && !peering_terms_are_empty(peer->terms) ? correct_terms(peer, name)
+                                                                   : peering_check_new(peer, name));
     }
     return (is_reused || peering_card_stamp(peer, peer->own)) && peering_make_folders(peer, name) &&
            peering_write_json(peer, peering_path(peer, name, PEERING_PENDING).text, peer->terms);
@@ -95,8 +124,11 @@ peering_invite(struct peering *peer)
     const char *name = peer->argument;
     bool is_partner = peering_is_partner(peer, name);
     peering_load_partner(peer, name);
-    if (!make_invitation(peer, name, is_partner) ||
-        !peering_write_json(peer, peering_card_path(peer, "invitation").text, peer->own)) {
+    bool done = make_invitation(peer, name, is_partner);
+    bool is_corrected = is_partner && json_array_size(peer->changes.log) > 0;
+    done = done && peering_write_json(peer, peering_card_path(peer, "invitation").text, peer->own);
+    enum peering_reload result = done && is_corrected ? peering_apply(peer) : PEERING_RELOADED;
+    if (!done || result == PEERING_REFUSED) {
         ctl_changes_undo(&peer->changes);
         return APP_FAILED;
     }
@@ -106,17 +138,23 @@ peering_invite(struct peering *peer)
     if (peer->ctl->json) {
         ctl_print_json(json_pack("{s:b,s:s,s:s,s:s,s:s?}", "ok", 1, "peer", name, "file", file.text,
             "code", code.text, "expires", expires));
+    } else if (is_corrected) {
+        peering_print_shared(peer, name);
+        (void)printf("%s is a partner already, and needs no new file.\n%s", name,
+            peering_effect_text(peer, result));
     } else if (is_partner) {
         (void)printf("%s is a partner already; %s is the invitation of that time.\n"
                      "To replace the partner, remove it first.\n",
             name, file.text);
     } else {
         peering_print_addresses(peer->own);
+        peering_terms_print(peer, name);
         (void)printf("Code of the invitation: %s\nExpires: %s\n"
                      "Send %s to the operator of %s, for mpregctl peer accept.\n",
             code.text, expires == NULL ? "never" : expires, file.text, name);
     }
-    return APP_OK;
+    peering_print_siblings(peer);
+    return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;
 }
 
 /* ---- list ---- */
@@ -264,6 +302,7 @@ peering_remove(struct peering *peer)
             "%s: no sibling was asked; on one of them, run mpregctl link disable %s --all\n",
             peer->ctl->program, name);
     }
+    peering_print_siblings(peer);
     ctl_print_json(peer->ctl->json && code != APP_FAILED ? json_incref(output) : NULL);
     json_decref(output);
     return code;

@@ -15,9 +15,10 @@
 #include "ctl/common/ctl_http.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_bundle.h"
+#include "ctl/setup/ctl_carry.h"
 #include "ctl/setup/ctl_init.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_export.h"
 
 struct restore {
     struct peering *peer;
@@ -36,6 +37,7 @@ struct restore {
     json_t *digests;        /* {NAME: digest} for the next record */
     json_t *changes;        /* [NAME] to write, or to remove if the bundle lacks it */
     json_t *lost;           /* disabled links that the bundle lacks */
+    json_t *problems;       /* [TEXT] why the result cannot work */
     json_t *blocked;        /* disabled links of the sibling, which an update leaves alone */
 };
 
@@ -257,9 +259,12 @@ plan(struct restore *restore)
     }
     return restore->is_update || json_array_size(peer->kept) == 0 ||
            peering_fail(peer,
-               "nothing was changed: %zu files here differ, such as %s; --force replaces them and "
-               "keeps copies. Blocks that would be lost: %s",
-               json_array_size(peer->kept), json_string_value(json_array_get(peer->kept, 0)),
+               "nothing was changed: %zu %s %s; --force replaces what differs and keeps copies. "
+               "Blocks that would be lost: %s",
+               json_array_size(peer->kept),
+               json_array_size(peer->kept) == 1 ? "file here differs:"
+                                                : "files here differ, such as",
+               json_string_value(json_array_get(peer->kept, 0)),
                list_links(restore->lost, NULL).text);
 }
 
@@ -320,8 +325,6 @@ make_certificate(struct restore *restore)
     const struct ctl_path cert = ctl_path("%s/%s.pem", restore->folder.text, restore->sibling);
     const struct ctl_path key = ctl_path("%s/%s.key", restore->folder.text, restore->sibling);
     const struct ctl_path root = path_of(restore, BUNDLE_ROOT);
-    struct reason name;
-    struct reason reason;
     bool has_authority = json_object_get(restore->bundle.texts, "authority/ca.key") != NULL;
     const struct ctl_init init = { .own = ctl_text(head, "federation"),
         .bridge = restore->sibling,
@@ -330,9 +333,7 @@ make_certificate(struct restore *restore)
         .authority = has_authority ? NULL : root.text,
         .folder = restore->folder.text,
         .force = true };
-    buf_reset(&peer->text);
-    if (restore->sibling[0] == '\0' ||
-        tls_export_own(cert.text, root.text, &peer->text, &name, &reason)) {
+    if (restore->sibling[0] == '\0' || peering_has_issued(peer, root.text, cert.text, NULL)) {
         return true;
     }
     restore->needs_signing = !has_authority;
@@ -401,6 +402,10 @@ print_update(const struct restore *restore, json_t *links)
 {
     CTL_EACH (change, restore->changes) {
         const char *name = json_string_value(change);
+        /* This file only keeps the edits of an ended partnership; the lines below name the links. */
+        if (strstr(name, PEERING_REMOVED_LINK) != NULL) {
+            continue;
+        }
         ctl_print_line("%s %s%s",
             json_object_get(restore->bundle.files, name) == NULL ? "Removed" : "Wrote", name,
             strcmp(name, BUNDLE_ROOT) == 0 ? ": the federation has another authority" : "");
@@ -410,6 +415,17 @@ print_update(const struct restore *restore, json_t *links)
         list_links(links, restore->old_links).text);
     (void)printf("Links removed: %s\nDisabled here: %s\n",
         list_links(restore->old_links, links).text, list_links(restore->blocked, NULL).text);
+    const char *link = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(restore->blocked, link, value)
+    {
+        if (json_object_get(links, link) != NULL &&
+            json_object_get(json_object_get(restore->bundle.head, "blocks"), link) == NULL) {
+            ctl_print_line("Link %s is disabled here, but not on %s. To open it: mpregctl link "
+                           "enable %s --all",
+                link, ctl_text(restore->bundle.head, "bridge"), link);
+        }
+    }
 }
 
 static void
@@ -430,6 +446,9 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
                      "anew), and write its certificate to %s.\n",
             restore->sibling, config->tls.cert_file);
     }
+    CTL_EACH (problem, restore->problems) {
+        ctl_print_line("Cannot work: %s", json_string_value(problem));
+    }
     if (restore->is_update) {
         print_update(restore, links);
         (void)fputs(reload == PEERING_RELOADED ? "The bridge has reloaded.\n"
@@ -437,12 +456,15 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
             stdout);
         return;
     }
-    (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%sStart the bridge.\n",
+    (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%s%s\n",
         list_links(json_object_get(restore->bundle.head, "blocks"), NULL).text,
         list_links(restore->lost, NULL).text,
         restore->sibling[0] != '\0'
             ? ""
-            : "Blocks and removals of partners after that time are missing. Repeat them.\n");
+            : "Blocks and removals of partners after that time are missing. Repeat them.\n",
+        json_array_size(restore->problems) == 0
+            ? "Start the bridge."
+            : "Correct what cannot work before you start the bridge.");
     if (restore->replaces_authority && restore->sibling[0] == '\0') {
         (void)puts("The backup has another authority than this host had. Partners that trust only "
                    "that one refuse the bridge.");
@@ -454,23 +476,43 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
     }
 }
 
+/* Whether more than the state was written. */
+static bool
+has_changed_files(const struct restore *restore)
+{
+    CTL_EACH (name, restore->changes) {
+        if (json_string_value(name)[0] != '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int
 report(const struct restore *restore, enum peering_reload reload)
 {
     const struct peering *peer = restore->peer;
     json_t *links = get_links(peer->config);
+    tls_context_unref(ctl_problems_add_certificates(restore->problems, peer->config));
+    /* With --files-only the folder may be meant for another host. */
+    if (!peer->files_only) {
+        ctl_problems_add_addresses(restore->problems, peer->config);
+    }
     if (peer->ctl->json) {
-        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:O*,s:O,s:b,s:b}", "ok", 1, "bridge",
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:O*,s:O,s:b,s:b,s:O}", "ok", 1, "bridge",
             peer->config->bridge.name, "links", links, "changed", restore->changes, "kept",
             peer->kept, "blocks",
             restore->is_update ? restore->blocked : json_object_get(restore->bundle.head, "blocks"),
             "lost_blocks", restore->lost, "needs_signing", restore->needs_signing, "in_effect",
-            reload == PEERING_RELOADED));
+            reload == PEERING_RELOADED, "problems", restore->problems));
     } else {
         print_result(restore, links, reload);
     }
+    if (restore->sibling[0] == '\0' && has_changed_files(restore)) {
+        ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, NULL);
+    }
     json_decref(links);
-    return restore->needs_signing ||
+    return restore->needs_signing || json_array_size(restore->problems) > 0 ||
                    json_array_size(peer->kept) + json_object_size(restore->lost) > 0 ||
                    (restore->is_update && reload != PEERING_RELOADED && !peer->files_only)
                ? APP_DIFFERENT
@@ -486,6 +528,7 @@ bundle_restore(struct peering *peer)
         .digests = json_object(),
         .changes = json_array(),
         .unchanged = json_array(),
+        .problems = json_array(),
         .blocked = json_object(),
         .lost = json_object() };
     int code = APP_FAILED;
@@ -509,6 +552,7 @@ bundle_restore(struct peering *peer)
     json_decref(restore.digests);
     json_decref(restore.changes);
     json_decref(restore.lost);
+    json_decref(restore.problems);
     json_decref(restore.blocked);
     json_decref(restore.unchanged);
     json_decref(restore.old_links);

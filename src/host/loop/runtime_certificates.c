@@ -28,6 +28,7 @@ struct port {
     /* The thread's, while it reads. */
     struct ssl_ctx_st *fresh;
     struct tls_expiries fresh_expiries;
+    struct wall fresh_start; /* the next time at which a certificate in the file becomes valid */
     struct reason fresh_fault;
 };
 
@@ -261,9 +262,28 @@ report_links(const struct runtime_keeper *keeper, const struct tls_context *befo
 
 /* ---- Reading ---- */
 
+struct next_start {
+    struct wall now;
+    struct wall start;
+};
+
 static void
-read_port(struct port *port)
+keep_next_start(void *owner, const struct tls_item *item)
 {
+    struct next_start *next = owner;
+    if (item->start.ns > next->now.ns && item->start.ns < next->start.ns) {
+        next->start = item->start;
+    }
+}
+
+static void
+read_port(struct port *port, struct wall now)
+{
+    struct next_start next = { .now = now, .start = { .ns = INT64_MAX } };
+    struct reason ignored;
+    bool is_listed = port->files.cert_file != NULL &&
+                     tls_list_file(port->files.cert_file, keep_next_start, &next, &ignored);
+    port->fresh_start.ns = is_listed ? next.start.ns : INT64_MAX;
     memset(&port->fresh_expiries, 0, sizeof(port->fresh_expiries));
     port->fresh_fault.text[0] = '\0';
     port->fresh = tls_peer_context_create(&port->files, &port->fresh_fault);
@@ -282,7 +302,7 @@ read_files(void *self)
     }
     for (size_t i = 0; i < COUNT_OF(keeper->ports); i++) {
         if (keeper->ports[i].context != NULL) {
-            read_port(&keeper->ports[i]);
+            read_port(&keeper->ports[i], keeper->read_at);
         }
     }
 }
@@ -323,13 +343,19 @@ renew_sockets(const struct runtime *runtime, struct port *port)
                ws_dialer_renew(runtime->tls_dialer, port->fresh, &port->fault));
 }
 
+/* The files are read again when a certificate of the port becomes valid. */
+static void
+schedule_port(struct runtime_keeper *keeper, const struct port *port)
+{
+    if (port->fresh_start.ns < keeper->next_start.ns) {
+        keeper->next_start = port->fresh_start;
+    }
+}
+
 static void
 take_port(struct runtime_keeper *keeper, struct port *port)
 {
-    struct wall start = port->fresh_expiries.of[TLS_ITEM_CERTIFICATE].start;
-    if (start.ns > keeper->read_at.ns && start.ns < keeper->next_start.ns) {
-        keeper->next_start = start;
-    }
+    schedule_port(keeper, port);
     port->fault = port->fresh_fault;
     bool renewed =
         port->fresh != NULL &&
@@ -490,8 +516,8 @@ start_handles(struct runtime_keeper *keeper, uint32_t file_max)
 }
 
 static bool
-open_port(struct port *port, enum runtime_certificate_use use, const struct ws_tls *tls,
-    struct reason *reason)
+open_port(struct runtime_keeper *keeper, struct port *port, enum runtime_certificate_use use,
+    const struct ws_tls *tls, struct reason *reason)
 {
     if (tls == NULL) {
         return true;
@@ -500,7 +526,8 @@ open_port(struct port *port, enum runtime_certificate_use use, const struct ws_t
     port->files = (struct tls_peer_files){
         .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
     };
-    read_port(port);
+    read_port(port, runtime_now(keeper->runtime).wall);
+    schedule_port(keeper, port);
     use_fresh(port);
     *reason = port->fresh_fault;
     return port->context != NULL;
@@ -532,8 +559,9 @@ runtime_keep_certificates(
         report(keeper, RUNTIME_CERTIFICATE_LINKS, false);
         report_links(keeper, NULL);
     }
-    if (!open_port(&keeper->ports[0], RUNTIME_CERTIFICATE_CLUSTER, config->cluster, reason) ||
-        !open_port(&keeper->ports[1], RUNTIME_CERTIFICATE_ADMIN, config->admin, reason) ||
+    if (!open_port(
+            keeper, &keeper->ports[0], RUNTIME_CERTIFICATE_CLUSTER, config->cluster, reason) ||
+        !open_port(keeper, &keeper->ports[1], RUNTIME_CERTIFICATE_ADMIN, config->admin, reason) ||
         !watch_all(keeper, reason)) {
         return false;
     }

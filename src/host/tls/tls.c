@@ -108,6 +108,12 @@ tls_context_link_fault(const struct tls_context *context, struct span name)
     return fault != NULL || link->own == NULL ? fault : text_or_null(&link->own->fault);
 }
 
+bool
+tls_context_link_has_certificate(const struct tls_context *context, struct span name)
+{
+    return tls_own_of(context, tls_link_named(context, name))->ssl != NULL;
+}
+
 struct wall
 tls_context_next_start(const struct tls_context *context)
 {

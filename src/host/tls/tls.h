@@ -52,7 +52,7 @@ struct tls_link_settings {
 };
 
 struct tls_settings {
-    const char *cert_file;  /* PEM: own certificate first, then intermediate ones if any */
+    const char *cert_file;  /* PEM: the own certificate and intermediate ones, in any order */
     const char *key_file;   /* PEM, not encrypted */
     const char *ca_file;    /* PEM, one or more; NULL: each link has its own */
     const char *crl_file;   /* PEM, one or more; NULL: revocation is not checked */
@@ -96,6 +96,9 @@ size_t tls_context_find_link(const struct tls_context *context, struct span name
 /* What is wrong with the shared files, or with those of one link. NULL: nothing. */
 const char *tls_context_fault(const struct tls_context *context);
 const char *tls_context_link_fault(const struct tls_context *context, struct span name);
+
+/* Whether the link has a certificate to present, its own or the shared one. */
+bool tls_context_link_has_certificate(const struct tls_context *context, struct span name);
 
 /* When something in the files becomes valid, so that they should be read again. .ns == INT64_MAX: never. */
 struct wall tls_context_next_start(const struct tls_context *context);

@@ -276,6 +276,14 @@ tls_files_time(const ASN1_TIME *time)
     return (struct wall){ .ns = seconds >= limit ? INT64_MAX - 1 : seconds * (int64_t)SEC_NS };
 }
 
+struct wall
+tls_files_now(void)
+{
+    struct timespec now;
+    CHECK(clock_gettime(CLOCK_REALTIME, &now) == 0);
+    return (struct wall){ .ns = ((int64_t)now.tv_sec * (int64_t)SEC_NS) + now.tv_nsec };
+}
+
 const char *
 tls_files_show_time(struct wall time, char text[32])
 {
@@ -308,69 +316,6 @@ tls_files_judge_dates(
         return false;
     }
     return true;
-}
-
-static bool
-judge_leaf(
-    X509 *leaf, EVP_PKEY *key, const char *const paths[2], struct wall now, struct reason *reason)
-{
-    bool has_begun = tls_files_time(X509_get0_notBefore(leaf)).ns <= now.ns;
-    if (has_begun && !tls_files_judge_dates(leaf, paths[0], now, reason)) {
-        return false;
-    }
-    if (X509_check_private_key(leaf, key) != 1) {
-        ERR_clear_error();
-        reason_set(reason,
-            "key file %s does not belong to certificate %s; use the two files that "
-            "were made together",
-            paths[1], paths[0]);
-        return false;
-    }
-    if ((X509_get_extension_flags(leaf) & EXFLAG_INVALID) != 0) {
-        ERR_clear_error();
-        reason_set(reason,
-            "certificate %s has an extension twice, or one that cannot be read; issue "
-            "it anew",
-            paths[0]);
-        return false;
-    }
-    if (X509_check_purpose(leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
-        X509_check_purpose(leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
-        reason_set(reason,
-            "certificate %s may not be used for both ends of TLS; issue it with "
-            "extendedKeyUsage serverAuth and clientAuth",
-            paths[0]);
-        return false;
-    }
-    return true;
-}
-
-bool
-tls_files_use_certificate(SSL_CTX *context, const char *cert_file, const char *key_file,
-    struct wall now, struct reason *reason)
-{
-    STACK_OF(X509) *chain = tls_files_read_certificates(cert_file, "certificate", reason);
-    EVP_PKEY *key = chain == NULL ? NULL : tls_files_read_key(key_file, reason);
-    bool done = false;
-    if (key != NULL) {
-        X509 *leaf = sk_X509_shift(chain);
-        const char *const paths[2] = { cert_file, key_file };
-        /* A root that follows the leaf is there for tls_sibling.c; peers have no use for it. */
-        if (sk_X509_num(chain) == 1 && X509_self_signed(sk_X509_value(chain, 0), 0) == 1) {
-            X509_free(sk_X509_pop(chain));
-        }
-        done = judge_leaf(leaf, key, paths, now, reason);
-        if (done && SSL_CTX_use_cert_and_key(context, leaf, key, chain, 1) != 1) {
-            reason_set(reason, "certificate %s is not usable: %s", cert_file,
-                ERR_reason_error_string(ERR_peek_last_error()));
-            ERR_clear_error();
-            done = false;
-        }
-        X509_free(leaf);
-    }
-    EVP_PKEY_free(key);
-    tls_files_free_certificates(chain);
-    return done;
 }
 
 static bool

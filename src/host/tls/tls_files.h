@@ -14,6 +14,9 @@
 #define TLS_FILES_SIZE_MAX ((size_t)1024 * 1024)
 #define TLS_FILES_URIS_MAX ((size_t)32)
 
+/* For signatures: OpenSSL chooses the digest by the key. That is SHA-256 for RSA and ECDSA; EdDSA refuses any. */
+#define TLS_FILES_DIGEST NULL
+
 /* All certificates of a PEM file, at least one. NULL: *reason names the file. */
 MUST_CHECK STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason);
@@ -38,9 +41,8 @@ MUST_CHECK bool tls_files_trust(X509_STORE *store, STACK_OF(X509) * list);
 MUST_CHECK bool tls_files_judge_dates(
     const X509 *certificate, const char *path, struct wall now, struct reason *reason);
 
-/* One that is not valid yet is accepted. false: *reason names the file, what is wrong and what to do. */
-MUST_CHECK bool tls_files_use_certificate(SSL_CTX *context, const char *cert_file,
-    const char *key_file, struct wall now, struct reason *reason);
+/* The wall clock, for callers that are given no time. */
+struct wall tls_files_now(void);
 
 /* "2026-11-22T10:00:00Z" */
 const char *tls_files_show_time(struct wall time, char text[32]);

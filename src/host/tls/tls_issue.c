@@ -22,7 +22,7 @@
 
 #include "base/ascii.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_files.h"
+#include "host/tls/tls_chain.h"
 
 #define DAY_NS           (86400 * SEC_NS)
 #define NAME_SIZE_MAX    64 /* ub-common-name of RFC 5280 */
@@ -38,9 +38,9 @@
 struct work {
     EVP_PKEY *key;
     X509 *certificate;
-    EVP_PKEY *issuer_key;   /* borrowed by a CA, which signs itself */
+    EVP_PKEY *issuer_key;   /* borrowed */
     X509 *issuer;           /* borrowed */
-    STACK_OF(X509) * chain; /* the issuer's file; NULL for a root */
+    struct tls_chain chain; /* the issuer's files; empty for a root, which signs itself */
     bool adds_root; /* to the file, if it is the issuer: a bridge recognises its siblings by it */
     bool self_signed;
 };
@@ -48,10 +48,7 @@ struct work {
 static void
 destroy_work(struct work *work)
 {
-    if (!work->self_signed) {
-        EVP_PKEY_free(work->issuer_key);
-        tls_files_free_certificates(work->chain);
-    }
+    tls_chain_destroy(&work->chain);
     EVP_PKEY_free(work->key);
     X509_free(work->certificate);
     ERR_clear_error();
@@ -389,11 +386,11 @@ sign_and_write(const struct work *work, const struct tls_issue_files *files, str
     BIO *key = BIO_new(BIO_s_secmem());
     BIO *certificate = BIO_new(BIO_s_mem());
     bool done = key != NULL && certificate != NULL &&
-                X509_sign(work->certificate, work->issuer_key, EVP_sha256()) > 0 &&
+                X509_sign(work->certificate, work->issuer_key, TLS_FILES_DIGEST) > 0 &&
                 PEM_write_bio_PKCS8PrivateKey(key, work->key, NULL, NULL, 0, NULL, NULL) == 1 &&
                 PEM_write_bio_X509(certificate, work->certificate) == 1;
-    for (int i = 0; done && i < sk_X509_num(work->chain); i++) {
-        X509 *issuer = sk_X509_value(work->chain, i);
+    for (int i = 0; done && i < work->chain.useful_count; i++) {
+        X509 *issuer = sk_X509_value(work->chain.certificates, i);
         done = (X509_self_signed(issuer, 0) == 1 && !(i == 0 && work->adds_root)) ||
                PEM_write_bio_X509(certificate, issuer) == 1;
     }
@@ -450,15 +447,14 @@ tls_issue_create_ca(const struct tls_issue_ca *ca, struct reason *reason)
 static bool
 read_issuer(const struct tls_issue_request *request, struct work *work, struct reason *reason)
 {
-    work->chain = tls_files_read_certificates(request->ca_cert_file, "authority file", reason);
-    if (work->chain == NULL) {
+    const struct tls_chain_files files = {
+        .cert_file = request->ca_cert_file, .key_file = request->ca_key_file, .is_authority = true
+    };
+    if (!tls_chain_read(&work->chain, &files, request->now, reason)) {
         return false;
     }
-    work->issuer = sk_X509_value(work->chain, 0);
-    work->issuer_key = tls_files_read_key(request->ca_key_file, reason);
-    if (work->issuer_key == NULL) {
-        return false;
-    }
+    work->issuer = work->chain.leaf;
+    work->issuer_key = work->chain.key;
     if (X509_check_ca(work->issuer) != 1) {
         reason_set(reason, "authority file %s is not an authority's certificate (CA:TRUE)",
             request->ca_cert_file);
@@ -468,11 +464,6 @@ read_issuer(const struct tls_issue_request *request, struct work *work, struct r
         reason_set(reason,
             "authority %s may not issue another authority; run this on the host that has the "
             "root's key",
-            request->ca_cert_file);
-        return false;
-    }
-    if (X509_check_private_key(work->issuer, work->issuer_key) != 1) {
-        reason_set(reason, "key file %s does not belong to authority %s", request->ca_key_file,
             request->ca_cert_file);
         return false;
     }

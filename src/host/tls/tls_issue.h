@@ -86,7 +86,7 @@ struct tls_issue_copy tls_issue_next_copy(const char *path);
 
 struct tls_renewal {
     const char *cert_file;
-    const char *key_file;
+    const char *key_file;     /* need not be readable */
     const char *ca_cert_file; /* need not exist */
     const char *ca_key_file;  /* read only if the certificate is due */
     struct wall now;

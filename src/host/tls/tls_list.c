@@ -9,7 +9,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "host/tls/tls_files.h"
+#include "host/tls/tls_chain.h"
 
 #define DAY_NS ((int64_t)86400 * (int64_t)SEC_NS)
 
@@ -79,8 +79,8 @@ show_digest(const unsigned char digest[EVP_MAX_MD_SIZE], char out[65])
     }
 }
 
-void
-tls_list_certificate(X509 *certificate, tls_visit visit, void *owner)
+static struct tls_item
+describe_certificate(X509 *certificate)
 {
     unsigned char digest[EVP_MAX_MD_SIZE] = { 0 };
     struct tls_item item = {
@@ -95,6 +95,13 @@ tls_list_certificate(X509 *certificate, tls_visit visit, void *owner)
     (void)X509_digest(certificate, EVP_sha256(), digest, NULL);
     show_digest(digest, item.fingerprint);
     ERR_clear_error();
+    return item;
+}
+
+void
+tls_list_certificate(X509 *certificate, tls_visit visit, void *owner)
+{
+    const struct tls_item item = describe_certificate(certificate);
     visit(owner, &item);
 }
 
@@ -179,7 +186,14 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
     STACK_OF(X509) *certificates = tls_files_read_certificates(path, "file", reason);
     STACK_OF(X509_CRL) *crls = tls_files_read_crls(path, "file", &other);
     bool found = certificates != NULL || crls != NULL;
-    tls_list_all(certificates, crls, visit, owner);
+    for (int i = 0; i < sk_X509_num(certificates); i++) {
+        X509 *certificate = sk_X509_value(certificates, i);
+        struct tls_item item = describe_certificate(certificate);
+        item.is_superseded = tls_chain_is_superseded(certificate, certificates, tls_files_now());
+        visit(owner, &item);
+    }
+    ERR_clear_error();
+    tls_list_all(NULL, crls, visit, owner);
     tls_files_free_certificates(certificates);
     sk_X509_CRL_pop_free(crls, X509_CRL_free);
     return found;

@@ -38,7 +38,8 @@ struct tls_item {
     char names[TLS_ITEM_NAMES_SIZE]; /* "URI:spiffe://…, DNS:…" */
     char fingerprint[65];            /* SHA-256, hexadecimal */
     struct wall start;
-    struct wall end; /* .ns == INT64_MAX: it does not say */
+    struct wall end;    /* .ns == INT64_MAX: it does not say */
+    bool is_superseded; /* from tls_list_file(): the file has a better certificate for this key */
 };
 
 typedef void (*tls_visit)(void *owner, const struct tls_item *item);

@@ -122,15 +122,36 @@ check_own_name(const struct tls_settings *settings, const char *cert_file, struc
     return true;
 }
 
-static void
-note_if_early(struct tls_context *context, const X509 *certificate, const char *cert_file,
-    struct tls_own *own)
+/* A root that follows the leaf is there for tls_sibling.c; peers have no use for it. */
+static int
+count_sent(const struct tls_chain *chain)
 {
-    struct wall start = tls_files_time(X509_get0_notBefore(certificate));
-    if (start.ns > context->read_at.ns) {
-        own->is_early =
-            !tls_files_judge_dates(certificate, cert_file, context->read_at, &own->fault);
+    bool has_only_root =
+        chain->useful_count == 2 && X509_self_signed(sk_X509_value(chain->certificates, 1), 0) == 1;
+    return has_only_root ? 1 : chain->useful_count;
+}
+
+static bool
+use_chain(const struct tls_context *context, const struct tls_chain *chain, struct tls_own *own)
+{
+    return tls_chain_check_for_links(chain, context->read_at, &own->fault) &&
+           tls_chain_use(chain, count_sent(chain), own->ssl, &own->fault) &&
+           check_own_name(&context->settings, chain->files.cert_file, own);
+}
+
+static void
+note_dates(struct tls_context *context, const struct tls_chain *chain, struct tls_own *own)
+{
+    tls_list_own_chain(own->ssl, tls_expiries_keep_first, &own->expiries);
+    for (int i = 0; i < sk_X509_num(chain->certificates); i++) {
+        const X509 *certificate = sk_X509_value(chain->certificates, i);
+        struct wall start = tls_files_time(X509_get0_notBefore(certificate));
+        /* A successor in the same file comes into use when the file is read again. */
         note_start(context, start);
+        if (i < count_sent(chain) && start.ns > context->read_at.ns) {
+            own->is_early = !tls_files_judge_dates(
+                certificate, chain->files.cert_file, context->read_at, &own->fault);
+        }
     }
 }
 
@@ -138,7 +159,8 @@ static void
 read_own(
     struct tls_context *context, const char *cert_file, const char *key_file, struct tls_own *own)
 {
-    STACK_OF(X509) *chain = NULL;
+    struct tls_chain chain;
+    const struct tls_chain_files files = { .cert_file = cert_file, .key_file = key_file };
     own->ssl = tls_session_make_context();
     if (own->ssl == NULL) {
         reason_set(&own->fault, "TLS 1.3 cannot be set up: %s",
@@ -146,18 +168,17 @@ read_own(
         ERR_clear_error();
         return;
     }
-    if (!tls_files_use_certificate(own->ssl, cert_file, key_file, context->read_at, &own->fault) ||
-        !check_own_name(&context->settings, cert_file, own)) {
+    if (tls_chain_read(&chain, &files, context->read_at, &own->fault) &&
+        use_chain(context, &chain, own)) {
+        note_dates(context, &chain, own);
+        if (own == &context->own) {
+            tls_sibling_set_trust(context, &chain);
+        }
+    } else {
         SSL_CTX_free(own->ssl);
         own->ssl = NULL;
-        return;
     }
-    tls_list_own_chain(own->ssl, tls_expiries_keep_first, &own->expiries);
-    note_if_early(context, SSL_CTX_get0_certificate(own->ssl), cert_file, own);
-    (void)SSL_CTX_get0_chain_certs(own->ssl, &chain);
-    for (int i = 0; i < sk_X509_num(chain); i++) {
-        note_if_early(context, sk_X509_value(chain, i), cert_file, own);
-    }
+    tls_chain_destroy(&chain);
 }
 
 /* ---- Contexts ---- */
@@ -241,9 +262,6 @@ read_context(const struct tls_settings *settings, struct wall now)
         note_start(context, context->bundle->next_start);
     }
     read_own(context, settings->cert_file, settings->key_file, &context->own);
-    if (context->own.ssl != NULL) {
-        tls_sibling_set_trust(context);
-    }
     find_mixed_trust(context);
     return context;
 }

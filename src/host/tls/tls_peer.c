@@ -10,7 +10,7 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "host/tls/tls_files.h"
+#include "host/tls/tls_chain.h"
 
 static bool
 use_certificate(SSL_CTX *context, const struct tls_peer_files *files, struct reason *reason)
@@ -19,22 +19,13 @@ use_certificate(SSL_CTX *context, const struct tls_peer_files *files, struct rea
         reason_set(reason, "%s: a certificate needs its key_file", files->cert_file);
         return false;
     }
-    STACK_OF(X509) *chain = tls_files_read_certificates(files->cert_file, "certificate", reason);
-    EVP_PKEY *key = chain == NULL ? NULL : tls_files_read_key(files->key_file, reason);
-    bool done = false;
-    if (key != NULL) {
-        X509 *own = sk_X509_shift(chain);
-        done = SSL_CTX_use_cert_and_key(context, own, key, chain, 1) == 1;
-        if (!done) {
-            const char *text = ERR_reason_error_string(ERR_peek_error());
-            reason_set(reason, "key file %s does not go with certificate %s: %s", files->key_file,
-                files->cert_file, text == NULL ? "not usable" : text);
-            ERR_clear_error();
-        }
-        X509_free(own);
-    }
-    EVP_PKEY_free(key);
-    tls_files_free_certificates(chain);
+    struct tls_chain chain;
+    const struct tls_chain_files own = { .cert_file = files->cert_file,
+        .key_file = files->key_file };
+    bool done = tls_chain_read(&chain, &own, tls_files_now(), reason) &&
+                tls_chain_check_leaf(&chain, reason) &&
+                tls_chain_use(&chain, chain.useful_count, context, reason);
+    tls_chain_destroy(&chain);
     return done;
 }
 
@@ -105,6 +96,18 @@ tls_peer_is_valid(
 {
     const X509 *own = SSL_CTX_get0_certificate(context);
     return own == NULL || tls_files_judge_dates(own, cert_file, now, reason);
+}
+
+bool
+tls_peer_check(const struct tls_peer_files *files, struct wall now, struct reason *reason)
+{
+    SSL_CTX *context = tls_peer_context_create(files, reason);
+    const X509 *own = context == NULL ? NULL : SSL_CTX_get0_certificate(context);
+    bool is_early = own != NULL && tls_files_time(X509_get0_notBefore(own)).ns > now.ns;
+    bool is_usable =
+        context != NULL && (is_early || tls_peer_is_valid(context, files->cert_file, now, reason));
+    SSL_CTX_free(context);
+    return is_usable;
 }
 
 void

@@ -39,6 +39,10 @@ MUST_CHECK struct ssl_ctx_st *tls_peer_context_create(
 MUST_CHECK bool tls_peer_is_valid(const struct ssl_ctx_st *context, const char *cert_file,
     struct wall now, struct reason *reason);
 
+/* Whether the files can be read and fit together, and the certificate has not expired. false: *reason says what is wrong. */
+MUST_CHECK bool tls_peer_check(
+    const struct tls_peer_files *files, struct wall now, struct reason *reason);
+
 /* NULL is allowed. Connections that use it keep it alive. */
 void tls_peer_context_free(struct ssl_ctx_st *context);
 

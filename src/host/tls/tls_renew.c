@@ -18,7 +18,7 @@
 
 #include "base/minmax.h"
 #include "host/system/whole_file.h"
-#include "host/tls/tls_files.h"
+#include "host/tls/tls_chain.h"
 #include "host/tls/tls_issue.h"
 
 /* Returns the lifetime in nanoseconds. */
@@ -61,7 +61,7 @@ sign_and_write(const struct tls_renewal *renewal, STACK_OF(X509) * chain, EVP_PK
     struct reason *reason)
 {
     BIO *pem = BIO_new(BIO_s_mem());
-    bool done = pem != NULL && X509_sign(sk_X509_value(chain, 0), issuer_key, EVP_sha256()) > 0;
+    bool done = pem != NULL && X509_sign(sk_X509_value(chain, 0), issuer_key, TLS_FILES_DIGEST) > 0;
     for (int i = 0; done && i < sk_X509_num(chain); i++) {
         done = PEM_write_bio_X509(pem, sk_X509_value(chain, i)) == 1;
     }
@@ -75,8 +75,8 @@ sign_and_write(const struct tls_renewal *renewal, STACK_OF(X509) * chain, EVP_PK
 }
 
 static bool
-reissue(
-    struct tls_renewal *renewal, STACK_OF(X509) * chain, const X509 *issuer, struct reason *reason)
+reissue(struct tls_renewal *renewal, STACK_OF(X509) * chain, const struct tls_chain *authority,
+    struct reason *reason)
 {
     char shown[32];
     X509 *certificate = sk_X509_value(chain, 0);
@@ -84,7 +84,7 @@ reissue(
     /* A short certificate must not be born due. */
     const struct wall start = { .ns = renewal->now.ns -
                                       (int64_t)min_u64(TLS_ISSUE_BACKDATE_NS, lifetime_ns / 10) };
-    const struct wall limit = tls_files_time(X509_get0_notAfter(issuer));
+    const struct wall limit = tls_files_time(X509_get0_notAfter(authority->leaf));
     if (limit.ns <= renewal->now.ns || limit.ns <= renewal->end.ns) {
         reason_set(reason,
             "%s cannot be extended: its authority %s ends at %s; replace the authority",
@@ -93,21 +93,24 @@ reissue(
     }
     const struct wall end =
         wall_after(start, min_u64(lifetime_ns, (uint64_t)(limit.ns - start.ns)));
-    EVP_PKEY *issuer_key = tls_files_read_key(renewal->ca_key_file, reason);
-    bool done = false;
-    if (issuer_key == NULL) {
-        reason_add(reason, "; if the authority is kept elsewhere, see --ca");
-    } else if (X509_check_private_key(issuer, issuer_key) != 1) {
-        reason_set(reason, "key file %s does not belong to authority %s", renewal->ca_key_file,
-            renewal->ca_cert_file);
-    } else if (!tls_issue_stamp(certificate, start, end)) {
+    if (!tls_issue_stamp(certificate, start, end)) {
         reason_set(reason, "no memory for the certificate");
-    } else {
-        done = sign_and_write(renewal, chain, issuer_key, reason);
-        (void)read_dates(renewal, certificate);
+        return false;
     }
-    EVP_PKEY_free(issuer_key);
-    return done;
+    (void)read_dates(renewal, certificate);
+    return sign_and_write(renewal, chain, authority->key, reason);
+}
+
+/* A bridge recognises its siblings by the issuer in its file. */
+static void
+add_issuer(STACK_OF(X509) * chain, X509 *issuer)
+{
+    struct span uris[TLS_FILES_URIS_MAX];
+    GENERAL_NAMES *names = NULL;
+    if (sk_X509_num(chain) == 1 && tls_files_uris(sk_X509_value(chain, 0), &names, uris) > 0) {
+        (void)X509_add_cert(chain, issuer, X509_ADD_FLAG_UP_REF);
+    }
+    GENERAL_NAMES_free(names);
 }
 
 static enum tls_renew_result
@@ -121,25 +124,28 @@ renew_chain(struct tls_renewal *renewal, STACK_OF(X509) * chain, struct reason *
     if (access(renewal->ca_cert_file, F_OK) != 0 && errno == ENOENT) {
         return TLS_RENEW_OTHER_AUTHORITY;
     }
-    STACK_OF(X509) *authorities =
-        tls_files_read_certificates(renewal->ca_cert_file, "authority file", reason);
-    if (authorities == NULL) {
-        return TLS_RENEW_FAILED;
+    struct tls_chain authority;
+    struct tls_chain_files files = {
+        .cert_file = renewal->ca_cert_file, .key_file = renewal->ca_key_file, .is_authority = true
+    };
+    /* An error of the key matters only if this authority has issued the certificate. */
+    bool is_read = tls_chain_read(&authority, &files, renewal->now, reason);
+    if (!is_read) {
+        tls_chain_destroy(&authority);
+        files.key_file = NULL;
+        is_read = tls_chain_read(&authority, &files, renewal->now, reason);
     }
-    X509 *issuer = sk_X509_value(authorities, 0);
-    enum tls_renew_result result = TLS_RENEW_OTHER_AUTHORITY;
+    enum tls_renew_result result = TLS_RENEW_FAILED;
     /* Without this check, whoever can write the file could have any name signed. */
-    if (X509_verify(certificate, X509_get0_pubkey(issuer)) == 1) {
-        struct span uris[TLS_FILES_URIS_MAX];
-        GENERAL_NAMES *names = NULL;
-        /* A bridge recognises its siblings by the issuer in its file. */
-        if (sk_X509_num(chain) == 1 && tls_files_uris(certificate, &names, uris) > 0) {
-            (void)X509_add_cert(chain, issuer, X509_ADD_FLAG_UP_REF);
-        }
-        GENERAL_NAMES_free(names);
-        result = reissue(renewal, chain, issuer, reason) ? TLS_RENEW_DONE : TLS_RENEW_FAILED;
+    if (is_read && X509_verify(certificate, X509_get0_pubkey(authority.leaf)) != 1) {
+        result = TLS_RENEW_OTHER_AUTHORITY;
+    } else if (authority.key != NULL) {
+        add_issuer(chain, authority.leaf);
+        result = reissue(renewal, chain, &authority, reason) ? TLS_RENEW_DONE : TLS_RENEW_FAILED;
+    } else if (is_read) {
+        reason_add(reason, "; if the authority is kept elsewhere, see --ca");
     }
-    tls_files_free_certificates(authorities);
+    tls_chain_destroy(&authority);
     return result;
 }
 
@@ -154,10 +160,14 @@ tls_renew(struct tls_renewal *renewal, struct reason *reason)
         reason_set(reason, "%s cannot be read: %s", renewal->cert_file, strerror(errno));
         return TLS_RENEW_FAILED;
     }
-    STACK_OF(X509) *chain = tls_files_read_certificates(name, "certificate", reason);
+    struct tls_chain chain;
+    const struct tls_chain_files files = { .cert_file = name,
+        .key_file = access(renewal->key_file, R_OK) == 0 ? renewal->key_file : NULL };
     enum tls_renew_result result =
-        chain == NULL ? TLS_RENEW_FAILED : renew_chain(renewal, chain, reason);
-    tls_files_free_certificates(chain);
+        tls_chain_read(&chain, &files, renewal->now, reason) && tls_chain_check_leaf(&chain, reason)
+            ? renew_chain(renewal, chain.certificates, reason)
+            : TLS_RENEW_FAILED;
+    tls_chain_destroy(&chain);
     ERR_clear_error();
     return result;
 }

@@ -7,7 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "host/tls/tls_files.h"
+#include "host/tls/tls_chain.h"
 
 /* What an authority is asked to put into the certificate; the rest it decides itself. */
 static const int asked[] = { NID_subject_alt_name, NID_key_usage, NID_ext_key_usage };
@@ -33,7 +33,7 @@ write_request(X509 *certificate, EVP_PKEY *key, struct buf *out)
     X509_REQ *request = X509_to_X509_REQ(certificate, NULL, NULL);
     BIO *pem = BIO_new(BIO_s_mem());
     bool done = request != NULL && pem != NULL && add_extensions(request, certificate) &&
-                X509_REQ_sign(request, key, EVP_sha256()) > 0 &&
+                X509_REQ_sign(request, key, TLS_FILES_DIGEST) > 0 &&
                 PEM_write_bio_X509_REQ(pem, request) == 1;
     if (done) {
         buf_add(out, tls_files_content(pem));
@@ -48,25 +48,14 @@ bool
 tls_request_make(
     const char *cert_file, const char *key_file, struct buf *out, struct reason *reason)
 {
-    STACK_OF(X509) *list = tls_files_read_certificates(cert_file, "certificate", reason);
-    EVP_PKEY *key = list == NULL ? NULL : tls_files_read_key(key_file, reason);
-    bool done = false;
-    if (key != NULL) {
-        X509 *certificate = sk_X509_value(list, 0);
-        if (X509_check_private_key(certificate, key) != 1) {
-            reason_set(reason,
-                "key file %s does not belong to certificate %s; use the two files that were made "
-                "together",
-                key_file, cert_file);
-        } else {
-            done = write_request(certificate, key, out);
-            if (!done) {
-                reason_set(reason, "no memory for the request");
-            }
-        }
-        ERR_clear_error();
+    struct tls_chain chain;
+    const struct tls_chain_files files = { .cert_file = cert_file, .key_file = key_file };
+    bool done = tls_chain_read(&chain, &files, tls_files_now(), reason);
+    if (done && !write_request(chain.leaf, chain.key, out)) {
+        reason_set(reason, "key file %s cannot sign a request", key_file);
+        done = false;
     }
-    EVP_PKEY_free(key);
-    tls_files_free_certificates(list);
+    ERR_clear_error();
+    tls_chain_destroy(&chain);
     return done;
 }

@@ -23,23 +23,18 @@ trust_issuers(X509_STORE *store, X509 *certificate, STACK_OF(X509) * candidates)
  * sign the name and key of our authority, and hand us that certificate together with its root.
  */
 void
-tls_sibling_set_trust(const struct tls_context *context)
+tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain *own)
 {
     /* The places where mpregctl init leaves the authority. */
     static const char *const names[] = { "authority/ca.pem", "own-authority.pem" };
     const char *path = context->settings.cert_file;
     int folder_size = strrchr(path, '/') == NULL ? 0 : (int)(strrchr(path, '/') - path) + 1;
     struct reason ignored;
-    STACK_OF(X509) *own = tls_files_read_certificates(path, "certificate", &ignored);
-    X509 *top = SSL_CTX_get0_certificate(context->own.ssl);
+    X509 *top = sk_X509_value(own->certificates, own->path_count - 1);
     X509_STORE *store = X509_STORE_new();
-    if (store != NULL && X509_STORE_add_cert(store, top) == 1) {
-        for (int i = 0; i < sk_X509_num(own); i++) {
-            X509 *authority = sk_X509_value(own, i);
-            if (tls_files_has_issued(authority, top) &&
-                X509_STORE_add_cert(store, authority) == 1) {
-                top = authority;
-            }
+    if (store != NULL) {
+        for (int i = 0; i < own->path_count; i++) {
+            (void)X509_STORE_add_cert(store, sk_X509_value(own->certificates, i));
         }
         for (size_t i = 0; i < COUNT_OF(names); i++) {
             struct reason file;
@@ -53,7 +48,6 @@ tls_sibling_set_trust(const struct tls_context *context)
         (void)SSL_CTX_set1_verify_cert_store(context->own.ssl, store);
     }
     X509_STORE_free(store);
-    tls_files_free_certificates(own);
     ERR_clear_error();
 }
 

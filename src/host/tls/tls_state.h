@@ -7,6 +7,7 @@
 
 #include "host/tls/tls.h"
 #include "host/tls/tls_bundle.h"
+#include "host/tls/tls_chain.h"
 
 /* An own certificate with its key. */
 struct tls_own {
@@ -64,8 +65,8 @@ tls_same_text(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* tls_sibling.c: find the authorities of the shared own certificate, which has been read. */
-void tls_sibling_set_trust(const struct tls_context *context);
+/* tls_sibling.c: find the authorities of the shared own certificate, which has been read as `own`. */
+void tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain *own);
 
 /* tls_sibling.c: X509_V_OK, or why the peer is no sibling. *identity is set if its certificate names one. */
 MUST_CHECK int tls_sibling_verify(

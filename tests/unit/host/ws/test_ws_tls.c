@@ -377,7 +377,7 @@ static const struct file_case {
         "nonsense.pem is not a whole PEM file of this kind",
         "nonsense.pem is not a whole PEM file of this kind" },
     { "somebody else's key", "server.pem", "client.key", "ca.pem", true,
-        "server.pem: private key mismatch", "server.pem: private key mismatch" },
+        "client.key does not belong to certificate", "client.key does not belong to certificate" },
     { "no authority in it", "server.pem", "server.key", "nonsense.pem", true,
         "nonsense.pem is not a whole PEM file of this kind",
         "nonsense.pem is not a whole PEM file of this kind" },

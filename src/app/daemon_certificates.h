@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* daemon_certificates.h - the certificates' part of --check. Each function reports what it finds, and returns the exit code. */
+#ifndef APP_DAEMON_CERTIFICATES_H
+#define APP_DAEMON_CERTIFICATES_H
+
+#include "config/config_bridge.h"
+
+/* The files of cluster.tls and admin.tls. */
+int daemon_check_port_certificates(
+    const char *program, const struct config_cluster *cluster, const struct config_admin *admin);
+
+/* Those, and the certificates for links. `tls` is what config_bridge_read_tls() has returned. */
+int daemon_check_bridge_certificates(
+    const char *program, const struct config_bridge *config, const struct tls_context *tls);
+
+#endif

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_carry.h - after a command has changed a bridge's files: which siblings differ, and how to carry the change over. */
+#ifndef CTL_SETUP_CTL_CARRY_H
+#define CTL_SETUP_CTL_CARRY_H
+
+#include "ctl/common/ctl_local.h"
+
+/*
+ * Name each sibling of the bridge `own`: those in the folder beside `config_file`, and those in `running`, the array of
+ * /v1/siblings or NULL. With -o json the lines go to standard error.
+ */
+void ctl_carry_print(
+    const struct ctl *ctl, const char *config_file, const char *own, const json_t *running);
+
+/* The same after `file` was written, if `backup --sibling` copies it, or if the authority of the siblings has been replaced. */
+void ctl_carry_print_for_file(const struct ctl *ctl, const char *config_file, const char *file);
+
+#endif

@@ -1,0 +1,325 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_chain.c - see tls_chain.h. The certificates are sorted in place: first the leaf, then its path, then other paths. */
+#include "host/tls/tls_chain.h"
+
+#include <openssl/err.h>
+#include <openssl/objects.h>
+
+/* As OpenSSL's security level 2, by which a link verifies its peer. */
+#define SECURITY_BITS_MIN 112
+
+/* The best one first. */
+enum validity {
+    VALID_NOW = 0,
+    VALID_LATER,
+    VALID_NO_MORE,
+};
+
+static enum validity
+validity_of(const X509 *certificate, struct wall now)
+{
+    return tls_files_time(X509_get0_notAfter(certificate)).ns <= now.ns   ? VALID_NO_MORE
+           : tls_files_time(X509_get0_notBefore(certificate)).ns > now.ns ? VALID_LATER
+                                                                          : VALID_NOW;
+}
+
+static bool
+has_key(const X509 *certificate, const EVP_PKEY *key)
+{
+    const EVP_PKEY *own = X509_get0_pubkey(certificate);
+    return own != NULL && key != NULL && EVP_PKEY_eq(own, key) == 1;
+}
+
+/* ---- The leaf ---- */
+
+static bool
+has_issued_another(STACK_OF(X509) * list, X509 *authority)
+{
+    for (int i = 0; i < sk_X509_num(list); i++) {
+        X509 *other = sk_X509_value(list, i);
+        if (!has_key(other, X509_get0_pubkey(authority)) &&
+            tls_files_has_issued(authority, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Without a key file: prefer a certificate that is no authority, then one that has issued no other, then a valid one. */
+static X509 *
+guess_leaf(STACK_OF(X509) * list, bool is_authority, struct wall now)
+{
+    X509 *best = NULL;
+    int best_rank = 0;
+    for (int i = 0; i < sk_X509_num(list); i++) {
+        X509 *candidate = sk_X509_value(list, i);
+        bool is_wrong_kind = (X509_check_ca(candidate) != 0) != is_authority;
+        int rank = (is_wrong_kind ? 8 : 0) + (has_issued_another(list, candidate) ? 4 : 0) +
+                   (int)validity_of(candidate, now);
+        if (best == NULL || rank < best_rank) {
+            best = candidate;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+static bool
+is_better_leaf(const X509 *candidate, const X509 *best, struct wall now)
+{
+    if (validity_of(candidate, now) != validity_of(best, now)) {
+        return validity_of(candidate, now) < validity_of(best, now);
+    }
+    return ASN1_TIME_compare(X509_get0_notAfter(candidate), X509_get0_notAfter(best)) > 0;
+}
+
+/* NULL: no certificate has this key. */
+static X509 *
+find_leaf(STACK_OF(X509) * list, const EVP_PKEY *key, struct wall now)
+{
+    X509 *best = NULL;
+    for (int i = 0; i < sk_X509_num(list); i++) {
+        X509 *candidate = sk_X509_value(list, i);
+        if (has_key(candidate, key) && (best == NULL || is_better_leaf(candidate, best, now))) {
+            best = candidate;
+        }
+    }
+    return best;
+}
+
+bool
+tls_chain_is_superseded(const X509 *certificate, STACK_OF(X509) * list, struct wall now)
+{
+    const X509 *best = find_leaf(list, X509_get0_pubkey(certificate), now);
+    return best != NULL && is_better_leaf(best, certificate, now);
+}
+
+/* ---- The order ---- */
+
+/* Whether one of the first `count` certificates is the same as `certificate`. */
+static bool
+is_among_first(STACK_OF(X509) * list, int count, const X509 *certificate)
+{
+    for (int i = 0; i < count; i++) {
+        if (X509_cmp(sk_X509_value(list, i), certificate) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* As tls_chain_find_issuer(), but skips the first `sorted_count` certificates and their duplicates. */
+static X509 *
+find_unsorted_issuer(X509 *certificate, STACK_OF(X509) * list, int sorted_count, struct wall now)
+{
+    X509 *best = NULL;
+    for (int i = sorted_count; i < sk_X509_num(list); i++) {
+        X509 *candidate = sk_X509_value(list, i);
+        if ((best == NULL || validity_of(candidate, now) < validity_of(best, now)) &&
+            !is_among_first(list, sorted_count, candidate) &&
+            tls_files_has_issued(candidate, certificate)) {
+            best = candidate;
+        }
+    }
+    return best;
+}
+
+X509 *
+tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now)
+{
+    return find_unsorted_issuer(certificate, candidates, 0, now);
+}
+
+/* Append `certificate`, which is in the list, to its sorted part. The others keep their order. */
+static void
+append_sorted(struct tls_chain *chain, X509 *certificate)
+{
+    X509 *moved = certificate;
+    int index = chain->useful_count++;
+    do {
+        X509 *displaced = sk_X509_value(chain->certificates, index);
+        (void)sk_X509_set(chain->certificates, index++, moved);
+        moved = displaced;
+    } while (moved != certificate);
+}
+
+static void
+sort_certificates(struct tls_chain *chain, struct wall now)
+{
+    STACK_OF(X509) *list = chain->certificates;
+    for (X509 *next = chain->leaf; next != NULL;) {
+        append_sorted(chain, next);
+        next = X509_self_signed(next, 0) == 1
+                   ? NULL
+                   : find_unsorted_issuer(next, list, chain->useful_count, now);
+    }
+    chain->path_count = chain->useful_count;
+    for (int i = 0; i < chain->useful_count;) {
+        X509 *other = find_unsorted_issuer(sk_X509_value(list, i), list, chain->useful_count, now);
+        if (other != NULL && validity_of(other, now) == VALID_NOW) {
+            append_sorted(chain, other);
+        } else {
+            i++;
+        }
+    }
+}
+
+bool
+tls_chain_read(struct tls_chain *chain, const struct tls_chain_files *files, struct wall now,
+    struct reason *reason)
+{
+    struct reason ignored;
+    *chain = (struct tls_chain){ .files = *files };
+    chain->certificates = tls_files_read_certificates(
+        files->cert_file, files->is_authority ? "authority file" : "certificate", reason);
+    if (chain->certificates == NULL) {
+        return false;
+    }
+    if (files->key_file != NULL) {
+        chain->key =
+            tls_files_read_key(files->key_file, files->key_is_optional ? &ignored : reason);
+        if (chain->key == NULL && !files->key_is_optional) {
+            return false;
+        }
+    }
+    const EVP_PKEY *key =
+        chain->key != NULL
+            ? chain->key
+            : X509_get0_pubkey(guess_leaf(chain->certificates, files->is_authority, now));
+    chain->leaf = find_leaf(chain->certificates, key, now);
+    if (chain->leaf != NULL) {
+        sort_certificates(chain, now);
+    } else if (chain->key == NULL) {
+        reason_set(reason, "the public key in %s cannot be read", files->cert_file);
+    } else {
+        reason_set(reason,
+            "key file %s does not belong to %s %s; use the two files that were made together",
+            files->key_file, files->is_authority ? "authority" : "certificate", files->cert_file);
+    }
+    ERR_clear_error();
+    return chain->leaf != NULL;
+}
+
+void
+tls_chain_destroy(struct tls_chain *chain)
+{
+    EVP_PKEY_free(chain->key);
+    tls_files_free_certificates(chain->certificates);
+    *chain = (struct tls_chain){ .key = NULL };
+}
+
+/* ---- Use in TLS ---- */
+
+/* RFC 8446, 4.2.3. OpenSSL loads other keys too, and then every handshake fails. */
+static bool
+has_tls_signature_scheme(const EVP_PKEY *key)
+{
+    char curve[64] = "";
+    if (EVP_PKEY_is_a(key, "EC") != 1) {
+        return EVP_PKEY_is_a(key, "DSA") != 1;
+    }
+    (void)EVP_PKEY_get_group_name(key, curve, sizeof(curve), NULL);
+    int id = OBJ_sn2nid(curve);
+    /* RFC 8734 adds these curves. */
+    bool is_brainpool =
+        id == NID_brainpoolP256r1 || id == NID_brainpoolP384r1 || id == NID_brainpoolP512r1;
+    return id == NID_X9_62_prime256v1 || id == NID_secp384r1 || id == NID_secp521r1 ||
+           (is_brainpool && OPENSSL_VERSION_PREREQ(3, 2));
+}
+
+/* A host's OpenSSL configuration may forbid a signature scheme. Only a handshake shows that, so one is begun in memory. */
+static bool
+is_forbidden_on_host(const struct tls_chain *chain)
+{
+    BIO *ends[2] = { NULL, NULL };
+    SSL_CTX *context = SSL_CTX_new(TLS_method());
+    bool is_ready = context != NULL &&
+                    SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
+                    SSL_CTX_use_cert_and_key(context, chain->leaf, chain->key, NULL, 1) == 1;
+    SSL *client = is_ready ? SSL_new(context) : NULL;
+    SSL *server = is_ready ? SSL_new(context) : NULL;
+    bool is_forbidden = false;
+    if (client != NULL && server != NULL && BIO_new_bio_pair(&ends[0], 0, &ends[1], 0) == 1) {
+        SSL_set_bio(client, ends[0], ends[0]);
+        SSL_set_bio(server, ends[1], ends[1]);
+        (void)SSL_connect(client);
+        ERR_clear_error();
+        (void)SSL_accept(server);
+        is_forbidden =
+            ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM;
+    }
+    SSL_free(client);
+    SSL_free(server);
+    SSL_CTX_free(context);
+    ERR_clear_error();
+    return is_forbidden;
+}
+
+bool
+tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason)
+{
+    const char *path = chain->files.cert_file;
+    const EVP_PKEY *key = X509_get0_pubkey(chain->leaf);
+    if (!has_tls_signature_scheme(key)) {
+        reason_set(reason,
+            "certificate %s has a key type that TLS 1.3 does not allow; use RSA, P-256, P-384, "
+            "P-521, Ed25519 or Ed448",
+            path);
+    } else if (EVP_PKEY_get_security_bits(key) < SECURITY_BITS_MIN) {
+        reason_set(reason,
+            "certificate %s has a key of %d bits, which is too short; RSA needs 2048", path,
+            EVP_PKEY_get_bits(key));
+    } else if ((X509_get_extension_flags(chain->leaf) & EXFLAG_INVALID) != 0) {
+        reason_set(reason,
+            "certificate %s has an extension twice, or one that cannot be read; issue it anew",
+            path);
+    } else if (chain->key != NULL && is_forbidden_on_host(chain)) {
+        reason_set(reason,
+            "certificate %s has a key of the type %s, which the OpenSSL configuration of this host "
+            "forbids (SignatureAlgorithms); use another type",
+            path, EVP_PKEY_get0_type_name(key));
+    } else {
+        return true;
+    }
+    ERR_clear_error();
+    return false;
+}
+
+bool
+tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct reason *reason)
+{
+    const char *path = chain->files.cert_file;
+    if ((validity_of(chain->leaf, now) == VALID_NO_MORE &&
+            !tls_files_judge_dates(chain->leaf, path, now, reason)) ||
+        !tls_chain_check_leaf(chain, reason)) {
+        return false;
+    }
+    if (X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
+        X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
+        reason_set(reason,
+            "certificate %s may not be used for both ends of TLS; issue it with "
+            "extendedKeyUsage serverAuth and clientAuth",
+            path);
+        return false;
+    }
+    return true;
+}
+
+bool
+tls_chain_use(const struct tls_chain *chain, int count, SSL_CTX *context, struct reason *reason)
+{
+    STACK_OF(X509) *issuers = sk_X509_new_reserve(NULL, count);
+    for (int i = 1; issuers != NULL && i < count; i++) {
+        (void)sk_X509_push(issuers, sk_X509_value(chain->certificates, i));
+    }
+    bool done = issuers != NULL &&
+                SSL_CTX_use_cert_and_key(context, chain->leaf, chain->key, issuers, 1) == 1;
+    if (!done) {
+        const char *text = ERR_reason_error_string(ERR_peek_last_error());
+        reason_set(reason, "certificate %s is not usable: %s", chain->files.cert_file,
+            text == NULL ? "out of memory" : text);
+        ERR_clear_error();
+    }
+    sk_X509_free(issuers); /* the certificates belong to the chain */
+    return done;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * tls_chain.h - a certificate file with its key. All programs read such files here, so they agree on the leaf and its chain.
+ *
+ * The certificates may be in any order, and the file may hold duplicates, expired copies and a successor. For host/tls only.
+ */
+#ifndef HOST_TLS_TLS_CHAIN_H
+#define HOST_TLS_TLS_CHAIN_H
+
+#include "host/tls/tls_files.h"
+
+struct tls_chain_files {
+    const char *cert_file;
+    const char *key_file; /* NULL: the leaf is a certificate that has issued no other in the file */
+    bool key_is_optional; /* a key file that cannot be read counts as NULL */
+    bool is_authority;    /* changes the wording of errors */
+};
+
+struct tls_chain {
+    struct tls_chain_files files;
+    EVP_PKEY *key; /* NULL: it was not read */
+    X509 *leaf;    /* the first of `certificates` */
+    /*
+     * All of the file. The first `path_count` are the leaf, its issuer, that one's issuer and so on. Up to `useful_count`
+     * follow valid authorities of other paths, such as cross-signed ones. Peers have no use for the rest.
+     */
+    STACK_OF(X509) * certificates;
+    int path_count;
+    int useful_count;
+};
+
+/*
+ * Of several certificates for the key, the leaf is the valid one that ends last; else one that is not valid yet; else an
+ * expired one. false: *reason names the file, what is wrong and what to do. tls_chain_destroy() follows in both cases.
+ */
+MUST_CHECK bool tls_chain_read(struct tls_chain *chain, const struct tls_chain_files *files,
+    struct wall now, struct reason *reason);
+
+void tls_chain_destroy(struct tls_chain *chain);
+
+/* Whether TLS 1.3 on this host can use the leaf's key, and its extensions can be read. Dates are not checked. false: *reason says why. */
+MUST_CHECK bool tls_chain_check_leaf(const struct tls_chain *chain, struct reason *reason);
+
+/* The same, and the leaf has not expired and may be used at both ends of a link. One that is not valid yet passes. */
+MUST_CHECK bool tls_chain_check_for_links(
+    const struct tls_chain *chain, struct wall now, struct reason *reason);
+
+/* Make the leaf and the key those of `context`, which then sends the first `count` certificates. false: *reason says why. */
+MUST_CHECK bool tls_chain_use(
+    const struct tls_chain *chain, int count, SSL_CTX *context, struct reason *reason);
+
+/* Whether another certificate in `list` has the same key, and would be chosen as the leaf. */
+bool tls_chain_is_superseded(const X509 *certificate, STACK_OF(X509) * list, struct wall now);
+
+/* The issuer of `certificate` in `candidates`: a valid one before others, and then the first. NULL: there is none. */
+X509 *tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now);
+
+#endif

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The mistakes that people make while they set up bridges and partners. Each is named, and can be corrected in place."""
+import os
+import re
+
+from hosts import HostsCase, absent_node
+from world import await_that
+
+CARRY = "mpregctl backup --sibling us-2 - | ssh us-2 mpregctl restore -"
+# RFC 5737 reserves it for documentation, so a host is unlikely to have it.
+ABSENT_ADDRESS = "203.0.113.77"
+
+
+class SetupCase(HostsCase):
+    def offline(self, *federations):
+        return [self.first_bridge(name, seed=absent_node()) for name in federations]
+
+    @staticmethod
+    def exchange(us, eu, of_us="", of_eu=""):
+        """What both accept commands print."""
+        us.ctl(f"peer invite eu --files-only --out ../invitation {of_us}")
+        return eu.ctl(f"peer accept ../invitation --files-only --out ../reply {of_eu}"), us.ctl("peer accept ../reply --files-only")
+
+
+class PeerMistakes(SetupCase):
+    def test_a_code_is_accepted_as_people_type_it(self):
+        us, eu = self.offline("us", "eu")
+
+        def assert_forms(host, file, code):
+            accept = f"peer accept ../{file} --files-only {'--out ../reply' if file == 'invitation' else ''} --code"
+            self.assertRegex(host.ctl(f"{accept} {code[:-1]}", 1), "--code needs (the 12|all 24) letters")
+            self.assertIn("does not have the code", host.ctl(f"{accept} {code[:-1]}{'3' if code[-1] == '2' else '2'}", 1))
+            for typed in (code.replace("-", ""), f" {code.replace('-', ' ').lower()}.", code.replace("0", "O").replace("1", "l").replace("-", "\u2013")):
+                answer = host.json(f"{accept} '{typed}'")
+            return answer
+
+        # The codes are random; this one has both digits that people read as letters.
+        code = await_that("a code with 0 and 1", lambda: re.fullmatch(r"(?=.*0)(?=.*1).*", self.new_invitation(us)))[0]
+        assert_forms(us, "reply", assert_forms(eu, "invitation", code)["code"])
+        assert_forms(eu, "update", us.json("peer update eu --files-only --address new.example:1 --out ../update")["code"])
+
+    @staticmethod
+    def new_invitation(us):
+        if os.path.exists(us.path("peers/eu.d/invitation.json")):
+            os.remove(us.path("peers/eu.d/invitation.json"))
+        return us.json("peer invite eu --files-only --out ../invitation")["code"]
+
+    def test_accept_shows_what_is_shared_and_under_which_names(self):
+        us, eu = self.offline("us", "eu")
+        guest, host = self.exchange(us, eu, "--export 'math.*' --export-topic 'news.**' --transit ap",
+                                    "--import 'math.*' --import-service '*.shop' --prefix us.")
+        self.assertIn("Exports to us: nothing\nImports from us: functions math.* as us.math.*\nImports from us: services *.shop as us-*.shop\n", guest)
+        self.assertIn("Exports to eu: functions math.*\nExports to eu: topics news.**\nExports to eu: all functions imported from ap\n"
+                      "Imports from eu: nothing\n", host)
+        self.assertEqual(eu.json("peer accept ../invitation --files-only")["shared"][0],
+                         {"direction": "import", "kind": "functions", "pattern": "math.*", "as": "us.math.*"})
+        eu.append("peers/us.d/policy.yaml", "# edited\n")
+        self.assertIsNone(eu.json("peer accept ../invitation --files-only")["shared"])
+        self.assertIn("edited policy", eu.ctl("peer accept ../invitation --files-only --import 'text.*'"))
+        self.assertIn("# edited", eu.read("peers/us.d/policy.yaml"))
+
+    def test_a_wrong_option_is_corrected_without_a_new_exchange(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        us.ctl("peer invite eu --export 'text.*' --out ../invitation")
+        accept = "peer accept ../invitation --out ../reply --import '**'"
+        self.assertIn("usmath.add; for us.math.add, repeat this command with --prefix us.", eu.ctl(f"{accept} --prefix us"))
+        us.ctl("peer accept ../reply")
+        eu.node.await_knows("ustext.upper")
+        reply = eu.read("../reply")
+        self.assertNotIn("warning", eu.ctl(f"{accept} --prefix us."))
+        eu.node.await_knows("us.text.upper")
+        self.assertIn("Exports to eu: functions math.*\nImports", us.ctl("peer invite eu --export 'math.*' --out ../invitation"))
+        eu.node.await_knows("us.math.add")
+        eu.node.await_forgets("us.text.upper", "ustext.upper")
+        self.assertEqual(eu.read("../reply"), reply)
+        self.assertIn("peer update us --address", eu.ctl(f"{accept} --address other.example:1", 1))
+        before = us.files()
+        us.ctl("peer invite eu --out ../invitation", 1)
+        us.ctl("peer accept ../reply --export '**' --code 0000-0000-0000-0000-0000-0000", 1)
+        self.assertEqual(us.files(), before)
+
+    def test_each_verb_says_that_the_example_bridge_still_runs(self):
+        us, eu = self.new_host("us-1"), self.offline("eu")[0]
+        example = us.read("bridge.yaml").replace("127.0.0.1:9101", absent_node()[5:]).replace("127.0.0.1:91", f"{us.address}:91")
+        self.world.write("us-1/bridge.yaml", example.replace("/var/lib/mpreg-bridge/local-1", "state").replace("35s", "0s"))
+        us.start()
+        us.ctl(f"init --federation us --out . --address {us.address} --seed {absent_node()} --force")
+        eu.ctl("peer invite us --files-only --out ../invitation")
+        for command, code in (("doctor", 1), ("reload", 1), ("peer accept ../invitation", 2)):
+            said = us.ctl(command, code)
+            self.assertRegex(said, "the example bridge local-1 of federation local still runs.*systemctl restart mpreg-bridge")
+            self.assertNotIn("Address already in use", said)
+
+
+class SiblingMistakes(SetupCase):
+    def test_each_verb_that_changes_files_names_the_sibling_and_the_command(self):
+        us, eu = self.offline("us", "eu")
+        second = self.second_bridge(us)
+        us.ctl("backup ../saved")
+        self.assertIn(CARRY, self.exchange(us, eu)[1])
+        self.assertNotIn("Sibling", us.ctl("peer accept ../reply --files-only"))
+        self.assertNotIn("Sibling", us.ctl("cert renew --force"))
+        issue = "cert issue --ca authority --federation us --bridge us-1 --force --out us-1"
+        for_link = "cert issue --ca authority --name us --dns us.example --force --out for-eu"
+        self.assertNotIn("Sibling", us.ctl(issue) + us.ctl(for_link))
+        us.append("peers/eu.yaml", "cert_file: ../for-eu.pem\nkey_file: ../for-eu.key\n")
+        self.carry(us, "--files-only")
+        self.assertIn("Sibling us-1 now differs. It does not get its files from here", second.ctl("peer remove eu --files-only"))
+        code = eu.json("peer update us --files-only --address new.example:1 --out ../update")["code"]
+        for command in ("peer invite ap --files-only", "peer accept ../reply --files-only --export 'math.*'",
+                        "peer update eu --files-only --address new.example:2", f"peer accept ../update --files-only --code {code}",
+                        "cert renew --force", for_link, "peer remove eu --files-only",
+                        f"init --federation us --out . --address {us.address} --force", "restore ../saved --force"):
+            self.assertIn(f"Sibling us-2 now differs. To carry the change over:\n    {CARRY}\n", us.ctl(command), command)
+        us.shell("mv authority old && mpregctl cert ca --out authority")
+        self.assertIn(CARRY, us.ctl(issue))
+
+    def test_peering_again_names_the_sibling_that_still_blocks(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us)
+        second = self.second_bridge(us).start()
+        eu.await_far("us-1", "us-2")
+        await_that("the siblings have met", lambda: "us-2" in str([one for one in us.get_json("/v1/siblings?fresh=1")["bridges"] if "partners" in one]))
+        us.ctl("peer remove eu --all")
+        eu.ctl("peer remove us")
+        eu.ctl("peer invite us --out ../invitation")
+        said = us.ctl("peer accept ../invitation --out ../reply")
+        eu.ctl("peer accept ../reply")
+        enable = "mpregctl link enable eu --all"
+        self.assertRegex(said, f"(?s){re.escape(CARRY)}.*Sibling us-2 still blocks eu.*{enable}")
+        carried = us.shell(CARRY)
+        self.assertIn(enable, carried)
+        self.assertNotIn("removed-link", carried)
+        us.shell(enable)
+        second.await_far("eu-1")
+
+
+class BackupMistakes(SetupCase):
+    def test_a_missing_authority_of_a_partner_is_named_by_both_verbs(self):
+        us, eu = self.offline("us", "eu")
+        self.exchange(us, eu)
+        os.remove(us.path("peers/eu.d/ca.pem"))
+        for answer in (us.json("backup ../saved", 2), self.new_host("new").json("restore ../saved --force", 2)):
+            self.assertRegex(" ".join(answer["problems"]), r"^link eu: .*eu\.d/ca\.pem cannot be read")
+
+    def test_restore_names_an_address_that_the_host_lacks(self):
+        us, new = self.offline("us")[0], self.new_host("new")
+        us.ctl("backup ../saved")
+        said = new.ctl(f"restore ../saved --force --address {ABSENT_ADDRESS}", 2)
+        self.assertIn(f"cluster.listen: this host does not have the address {ABSENT_ADDRESS}", said)
+        self.assertNotIn("Start the bridge", said)
+        self.assertIn("Start the bridge", new.ctl(f"restore ../saved --force --address {new.address}"))
+
+    def test_restore_says_what_is_wrong_with_its_input(self):
+        us = self.offline("us")[0]
+        self.assertIn("the input is empty", us.ctl("restore -", 1))
+        us.ctl("backup ../saved")
+        us.append("token", "0")
+        self.assertIn("1 file here differs", us.ctl("restore ../saved", 1))
