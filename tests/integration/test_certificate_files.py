@@ -19,7 +19,8 @@ import time
 import unittest
 
 from authority import DAY, Authority, stamp
-from hosts import Host
+from hosts import Host, absent_node
+from test_health import set_clock
 from world import PATIENCE_SECONDS, World, await_that, free_port, program
 
 KEYS = {"rsa": "RSA", "rsa-pss": "RSA-PSS", "ed25519": "ED25519", "ed448": "ED448",
@@ -271,6 +272,43 @@ class OtherFiles(CompanyCase):
         self.assertIn("this authority alone", host.ctl("peer update ap --files-only --authority partners.pem"))
         self.assertIn("beside the present ones", host.ctl("peer update eu --files-only --authority partners.pem"))
 
+    def test_a_removed_link_returns_with_the_authority_of_its_own_certificate(self):
+        host = self.bridge("P-256", self.issue("P-256")["L"])
+        self.partners.issue("us-1", out="for-sa")
+        os.makedirs(host.path(".peers/sa.d"))
+        self.world.write(f"{host.name}/.peers/sa.d/removed-link.yaml", "name: sa\ncert_file: ../../for-sa.pem\nkey_file: ../../for-sa.key\n")
+        self.assertIn("for-sa.pem was not found", host.ctl("peer invite sa --dial", 1))
+        self.assertEqual(self.pinned(host, "--authority partners.pem"), self.partners.text())
+
+    def test_a_partner_that_signs_our_issuer_does_not_become_our_root(self):
+        host = self.bridge("P-256", self.issue("P-256")["L"])
+        os.remove(host.path("own-authority.pem"))
+        crossed = self.sign(self.partners, "issuer", -DAY, 300 * DAY)
+        self.world.write(f"{host.name}/all.pem", crossed + self.partners.text())
+        config = {**host.config, "tls": {**host.config["tls"], "ca_file": "all.pem"}, "cluster": {"cluster_id": "us", "listen": "ws://127.0.0.1:9100"}}
+        self.world.write(f"{host.name}/bridge.yaml", json.dumps(config))
+        self.assertEqual(self.pinned(host), crossed)
+
+    def test_a_link_outlives_a_change_of_the_issuing_authority(self):
+        us, eu = Host(self.world, "us-1"), Host(self.world, "eu-2")
+        bundle = self.world.write("bundle.pem", self.texts["I"] + self.texts["R"])
+        us.ctl(f"init --federation us --out . --address {us.address} --seed {absent_node()} --authority {bundle}")
+        eu.ctl(f"init --federation eu --out . --address {eu.address} --seed {absent_node()}")
+        self.world.write("us-1/us-1.pem", self.sign(self.issuer, "us-1/us-1", -DAY, 90 * DAY))
+        for host in (us, eu):
+            self.addCleanup(host.start().end)
+        us.ctl("peer invite eu --out ../invitation")
+        eu.ctl("peer accept ../invitation --out ../reply")
+        us.ctl("peer accept ../reply")
+        # Without --force, the partner accepts only the authority that the link was verified with.
+        code = us.json(f"peer update eu --authority {bundle} --out ../update")["code"]
+        eu.ctl(f"peer accept ../update --code {code}")
+        us.stop()
+        eu.await_far()
+        successor = Authority(self.world, "next-issuer", self.root)
+        self.world.write("us-1/us-1.pem", successor.text() + self.sign(successor, "us-1/us-1", -DAY, 90 * DAY))
+        us.start().await_far("eu-1")
+
     def test_both_versions_of_a_cross_signed_issuer_are_sent(self):
         texts = self.issue("P-256")
         crossed = self.sign(self.partners, "issuer", -DAY, 300 * DAY)
@@ -279,9 +317,13 @@ class OtherFiles(CompanyCase):
 
     def test_a_successor_in_the_same_file_comes_into_use_by_itself(self):
         texts = self.issue("P-256")
-        successor = self.sign(self.issuer, "P-256", 2, 90 * DAY)
-        host = self.bridge("P-256", texts["L"] + texts["I"])
-        self.put(host, "admin", "P-256", texts["L"] + successor + texts["I"])
-        host.start()
-        self.addCleanup(host.end)
-        await_that("the successor is in use", lambda: ssl.DER_cert_to_PEM_cert(self.served(host, "admin", texts["R"])) == successor)
+        successor = self.sign(self.issuer, "P-256", 3600, 90 * DAY)
+        for place in ("admin", "shared"):
+            host = self.bridge("P-256", texts["L"] + texts["I"])
+            self.put(host, place, "P-256", successor + texts["L"] + texts["I"])
+            host.environment = set_clock(self.world, 0)
+            self.addCleanup(host.start().end)
+            self.assertNotIn("certificate.renewed", host.text())
+            set_clock(self.world, 7200)
+            await_that(f"the successor is in use in {place}", lambda host=host: re.search("certificate.renewed.* days_left=89", host.text()))
+            host.end()
