@@ -104,6 +104,9 @@ struct rig_far_call {
 
 static const struct rig_far_call plain_call = { 7, "ours", 5000, 4, LIST(T("eu")), "[1,2]", "{}" };
 
+static const struct rig_far_call plain_call_of_ap = { 7, "ours", 5000, 4, LIST(T("ap")), "[1,2]",
+    "{}" };
+
 static inline void
 far_calls(uint32_t far, const struct rig_far_call *call)
 {

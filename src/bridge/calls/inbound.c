@@ -134,6 +134,11 @@ may_enter(struct bridge *bridge, uint32_t link, const struct call_request *reque
                text_list_has(&message->path, bridge->config.federation)) {
         *error = bridge_call_error(
             bridge, CALL_LOOP, "the call already passed this federation, or has no hop left");
+    } else if (!span_equal(
+                   message->path.items[message->path.count - 1], bridge->link_federations[link])) {
+        /* Dispatch relies on the path to keep a call in transit from returning to its caller's federation. */
+        *error = bridge_call_error(
+            bridge, CALL_INVALID, "the call's path does not end with the federation that sent it");
     } else if (bridge->stop.at_once) {
         *error = bridge_call_error(bridge, CALL_DRAINING, "the partner's bridge is shutting down");
     } else if (message->timeout_ms == 0) {

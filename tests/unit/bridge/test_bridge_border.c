@@ -110,7 +110,7 @@ START_TEST(id_of_another_federation_finds_nothing)
     if (_i == 0) {
         rig_peer_answer(&rig, node, &first, true, SPAN("1"));
     }
-    call_with_id(ap, 1, "ours", plain_call.path);
+    call_with_id(ap, 1, "ours", plain_call_of_ap.path);
     if (_i == 1) {
         rig_peer_answer(&rig, node, &first, true, SPAN("1"));
     }
@@ -166,7 +166,7 @@ START_TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
     }
     far_calls(eu, &plain_call);
     expect_reply(eu, "the partner's bridge has too many calls under way");
-    far_calls(ap, &plain_call);
+    far_calls(ap, &plain_call_of_ap);
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("3"));
     expect_reply(ap, "3");
 }

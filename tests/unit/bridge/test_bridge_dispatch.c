@@ -422,6 +422,28 @@ START_TEST(call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allow
 }
 END_TEST
 
+/* ap announces the function that it is offered in transit, and asks for its own route with a path that omits ap. */
+START_TEST(call_with_a_false_path_does_not_return_to_its_sender)
+{
+    struct link_frame sent = { .type = LINK_FRAME_CALL,
+        .call = { .call_id = 7,
+            .timeout_ms = 20000,
+            .hops_left = 4,
+            .freedom = ROUTE_ANY_ORIGIN,
+            .target = T("ap"),
+            .path = LIST(T("oc")),
+            .args = T("[]"),
+            .kwargs = T("{}") } };
+    open_pair(plain);
+    announce(AP, 2, plain);
+    sent.call.route_id = route_of("f");
+    rig_far_send(&rig, far[AP], &sent);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_CALL), 0);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert_uint_eq(frame.reply.code, CALL_INVALID);
+}
+END_TEST
+
 START_TEST(call_is_as_free_as_the_rules_on_its_way_allow)
 {
     const struct policy_rule_source rules[] = {
@@ -590,6 +612,7 @@ main(void)
     tcase_add_loop_test(tcase,
         call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allows, 0,
         COUNT_OF(detours));
+    tcase_add_test(tcase, call_with_a_false_path_does_not_return_to_its_sender);
     tcase_add_loop_test(tcase, call_is_as_free_as_the_rules_on_its_way_allow, 0, 3);
     tcase_add_test(tcase, call_of_an_overloaded_function_takes_another_working_link);
     tcase_add_loop_test(tcase, call_for_another_federation_runs_neither_here_nor_elsewhere, 0, 2);

@@ -37,6 +37,10 @@ static const struct refused_case {
     { "no hop left", { 7, "ours", 5000, 0, LIST(T("eu")), "[]", "{}" }, CALL_LOOP },
     { "we are in the path", { 7, "ours", 5000, 4, LIST(T("ap"), T("us"), T("eu")), "[]", "{}" },
         CALL_LOOP },
+    { "the path omits the caller", { 7, "ours", 5000, 4, LIST(T("ap")), "[]", "{}" },
+        CALL_INVALID },
+    { "the path goes on after the caller",
+        { 7, "ours", 5000, 4, LIST(T("eu"), T("ap")), "[]", "{}" }, CALL_INVALID },
     { "no time left", { 7, "ours", 0, 4, LIST(T("eu")), "[]", "{}" }, CALL_DEADLINE_EXCEEDED },
     { "args that are not JSON", { 7, "ours", 5000, 4, LIST(T("eu")), "[1,", "{}" }, CALL_INVALID },
     { "args that break out", { 7, "ours", 5000, 4, LIST(T("eu")), "[],\"x\":[]", "{}" },
@@ -155,7 +159,7 @@ START_TEST(node_that_is_congested_is_overloaded_for_the_far_side)
     far_calls(far, &plain_call);
     expect_far_error("congested", far, 7, CALL_OVERLOADED);
     /* Another link still has its share. */
-    far_calls(rig_far_join(&rig, US, "ap", "ap-1"), &plain_call);
+    far_calls(rig_far_join(&rig, US, "ap", "ap-1"), &plain_call_of_ap);
     ck_assert(span_is(rig_peer_called(&rig, node)->args, plain_call.args));
 }
 END_TEST
