@@ -73,13 +73,13 @@ stopping_begin(struct bridge *bridge, bool for_good)
     }
 }
 
-/* Whether some link has bytes under way; with `moving`, only links count whose far side answers. */
+/* Whether some link has bytes of calls or tables under way; with `moving`, only links count whose far side answers. */
 static bool
 has_transfers(const struct bridge *bridge, bool moving)
 {
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
         const struct link_session *session = &bridge->ports[i].session;
-        if (link_session_is_greeted(session) && !link_session_is_flushed(session) &&
+        if (link_session_is_greeted(session) && link_session_has_transfers(session) &&
             !(moving && link_calls_is_silent(bridge, i))) {
             return true;
         }
@@ -87,13 +87,31 @@ has_transfers(const struct bridge *bridge, bool moving)
     return false;
 }
 
-/* A transfer that moves on a slow path may outlast the time for calls, by the time of one call at most. */
+/* Export no further publications. true: partners have acknowledged those exported so far. */
+static bool
+flush_publications(struct bridge *bridge)
+{
+    bool is_flushed = true;
+    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+        struct link_session *session = &bridge->ports[i].session;
+        link_session_close_publications(session, bridge->now.mono);
+        is_flushed =
+            is_flushed && (!link_session_is_greeted(session) || link_session_is_flushed(session));
+    }
+    return is_flushed;
+}
+
+/*
+ * Publications flow while calls keep the links open, but never extend the time for calls. A transfer that moves on a slow path
+ * may outlast that time, by the time of one call at most.
+ */
 static bool
 is_drained(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
     if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false) &&
-        (!stop->at_once || member_stop_is_confirmed(bridge->member))) {
+        (!stop->at_once || member_stop_is_confirmed(bridge->member)) &&
+        flush_publications(bridge)) {
         return true;
     }
     if (instant_reached(stop->phase_ends, bridge->now.mono) && has_transfers(bridge, true)) {

@@ -60,7 +60,7 @@
 #define BACKLOG_COUNT_MAX 10000u
 #define BACKLOG_SIZE_MAX  ((size_t)2 * 1024 * 1024)
 
-/* Publications that wait in a bridge for one link, in both directions together, and for how long. */
+/* Publications that wait in a bridge for one link, in each direction, and for how long. */
 #define PUBLICATIONS_QUEUE_MAX  ((size_t)32 * 1024 * 1024)
 #define PUBLICATION_WAIT_MAX_NS (UINT64_C(30) * 1000 * 1000 * 1000)
 

@@ -38,7 +38,8 @@ services:
 class TopicWorld(ServerFederations):
     """us and eu: the members of each cluster. pairs: (us bridge, eu bridge) each, whose link goes through wires[n]."""
 
-    def __init__(self, members=1, pairs=1, servers=True, rules=RULES, more=""):
+    def __init__(self, members=1, pairs=1, servers=True, rules=RULES, more="", link_keys=""):
+        self.link_keys = link_keys
         self.shape = members, pairs, servers, rules, more
         super().__init__()
 
@@ -56,7 +57,7 @@ class TopicWorld(ServerFederations):
         members = []
         for number in range(count):
             seeds = [member.url for member in members]
-            members.append(Server(self, f"{name}{number}", name, ["job.same", "job.enqueue"], seeds) if servers
+            members.append(Server(self, f"{name}{number}", name, ["job.same", "job.enqueue", "job.gate"], seeds) if servers
                            else self.node(f"{name}{number}", name, free_port(), seeds, [("job.same", "")]))
         return members
 
@@ -72,7 +73,7 @@ class TopicWorld(ServerFederations):
         for own, far, way in (("eu", "us", "accept: true"), ("us", "eu", f'connect: ["127.0.0.1:{wire_port}"]')):
             self.make_certificate(own, f"{own}-{number}")
             bridges.append(self.bridge(f"{own}-{number}", own, free_port(), [member.url for member in getattr(self, own)],
-                                       [f"{{name: {far}, federation: {far}, {way}}}"], link_port=port if own == "eu" else None,
+                                       [f"{{name: {far}, federation: {far}, {way}{self.link_keys}}}"], link_port=port if own == "eu" else None,
                                        policies=[self.path(f"{own}-{far}.yaml")], token_file=self.token_file, more=more))
         return bridges[::-1]
 

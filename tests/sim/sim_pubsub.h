@@ -8,7 +8,7 @@
  *   - Nothing crosses a link or reaches a subscriber that the policy of either side denies, or under another name.
  *   - Nothing returns to its federation or passes in transit. A reply reaches only the topic of its request.
  *   - A PUBLISH matches an INTEREST of its term, and an INTEREST has only the patterns of import rules.
- *   - A subscriber gets a far publication once, and in its publisher's order, except as enum sim_excuse says.
+ *   - A subscriber gets a far publication once, and in its publisher's order within an export rule, except as enum sim_excuse says.
  */
 #ifndef TESTS_SIM_SIM_PUBSUB_H
 #define TESTS_SIM_SIM_PUBSUB_H
@@ -64,7 +64,7 @@ struct sim_subscriber {
     const char *pattern;       /* NULL: none is wanted */
     uint64_t since;
     uint64_t first_at; /* of its first far publication; 0: none yet */
-    const struct sim_publication *newest[SIM_PUBSUB_HOSTS]; /* by publisher */
+    const struct sim_publication *newest[SIM_PUBSUB_HOSTS][2]; /* by publisher; [1]: of wrap.** */
 };
 
 /* The policies that a bridge has had for one federation. The last one is configured now. */

@@ -161,24 +161,45 @@ find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early
     return SIM_EXCUSE_NONE;
 }
 
+/* Whether wrap.** may have had an export rule of its own since the publication. All other topics share one. */
+static bool
+has_two_rules(
+    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
+{
+    const struct rule_set exports = rules_of(pubsub, federation_of(pubsub, publication->from),
+        federation_of(pubsub, node), publication->at);
+    bool unwraps = false;
+    for (uint32_t i = 0; i < exports.count; i++) {
+        unwraps = unwraps || exports.items[i]->unwraps;
+    }
+    return unwraps;
+}
+
 void
 sim_pubsub_judge_order(
     struct sim_pubsub *pubsub, struct sim_publication *publication, uint32_t node)
 {
-    const struct sim_publication **newest = &pubsub->subscribers[node].newest[publication->from];
+    const struct sim_publication **newest = pubsub->subscribers[node].newest[publication->from];
+    bool is_wrapped = strncmp(publication->topic, "wrap.", strlen("wrap.")) == 0;
+    const struct sim_publication *last = newest[is_wrapped];
+    const struct sim_publication *other = newest[!is_wrapped];
+    if (other != NULL && (last == NULL || last->id < other->id) &&
+        !has_two_rules(pubsub, publication, node)) {
+        last = other;
+    }
     bool is_repeated = (publication->received & SIM_BIT(node)) != 0;
     publication->received |= SIM_BIT(node);
     /* Replies leave on the subscriber's connection, so they have no order with the publisher's messages. */
     if (!is_repeated && publication->answers != NULL) {
         return;
     }
-    if (!is_repeated && (*newest == NULL || (*newest)->id < publication->id)) {
-        *newest = publication;
+    if (!is_repeated && (last == NULL || last->id < publication->id)) {
+        newest[is_wrapped] = publication;
         return;
     }
     const char *what = is_repeated ? "gets a duplicate" : "gets publications out of order";
     enum sim_excuse excuse =
-        find_excuse(pubsub, is_repeated ? publication : *newest, publication, node);
+        find_excuse(pubsub, is_repeated ? publication : last, publication, node);
     if (excuse == SIM_EXCUSE_NONE) {
         fail(pubsub, publication, node, what);
     } else if (pubsub->world->trace) {

@@ -27,6 +27,10 @@
 /* The window of a link allows a small queue however short the path is, so a shorter round trip counts as this. */
 #define SHORT_ROUND_TRIP_NS (32 * MS_NS)
 
+/* 2 Mbit/s, and the same bound for that rate. */
+#define SLOW_RATE                250000u
+#define SLOW_SHORT_ROUND_TRIP_NS (80 * MS_NS)
+
 #define STABLE_NS (30 * SEC_NS)
 
 /* Longer than a dial, the pause before the next one, and a server's cache of routes. */
@@ -258,6 +262,36 @@ end_carrier(struct episode *episode, bool kills)
     }
 }
 
+/* A slow call keeps the link open. Publications flow meanwhile, whichever end stops. */
+static void
+stop_only_carrier(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    const struct sim_stream *stream = find_carrying(episode);
+    if (stream == NULL || has_other_way(episode, stream, NULL)) {
+        return;
+    }
+    struct sim_host *bridge = &world->hosts[stream->ends[draw(episode, 2)].host];
+    const struct sim_request request = {
+        .from = episode->source,
+        .function = episode->pubsub->topology.names[episode->target->federation][SIM_SERVICE_WORK],
+        .work_ns = 4 * SEC_NS,
+    };
+    begin(episode, "the only carrier stops during a slow call");
+    sim_scenario_call(episode->scenario, &request);
+    publish_for(episode, 500 * MS_NS, CALM_PAUSE_NS);
+    sim_world_stop(world, bridge, false);
+    publish_for(episode, 3 * SEC_NS, CALM_PAUSE_NS);
+    expect_all(episode);
+    while (bridge->alive && !world->failed) {
+        sim_pubsub_wait(episode->pubsub, 100 * MS_NS);
+    }
+    if (!world->failed) {
+        sim_world_start(world, bridge);
+        sim_pubsub_wait(episode->pubsub, RETURN_NS);
+    }
+}
+
 static void
 stop_carrier(struct episode *episode)
 {
@@ -378,6 +412,52 @@ flood_link(struct episode *episode)
     expect_all(episode);
 }
 
+/* Give wrap.** an export rule of its own. false: some bridge cannot take it now. */
+static bool
+add_second_rule(struct episode *episode)
+{
+    struct sim_pubsub *pubsub = episode->pubsub;
+    const struct sim_federation *own = &episode->world->federations[episode->source->federation];
+    const struct sim_topic_uses *uses = &pubsub->uses[own->bridges[0]][episode->target->federation];
+    struct sim_topic_rules rules = uses->rules[uses->count - 1];
+    bool reloaded = true;
+    rules.unwraps = true;
+    for (uint32_t i = 0; i < own->bridge_count; i++) {
+        reloaded =
+            sim_pubsub_reload(pubsub, &episode->world->hosts[own->bridges[i]], &rules) && reloaded;
+    }
+    sim_pubsub_wait(pubsub, RETURN_NS);
+    return reloaded;
+}
+
+/* One rule has queued 16 s of a slow path. */
+static void
+alarm_beside_flood(struct episode *episode)
+{
+    struct sim_pubsub *pubsub = episode->pubsub;
+    struct sim_world *world = episode->world;
+    uint64_t limit_ns =
+        max_u64(episode->round_trip_ns, SLOW_SHORT_ROUND_TRIP_NS) * 5 / 2 + SLACK_NS;
+    if (!add_second_rule(episode)) {
+        return;
+    }
+    world->path.rate = SLOW_RATE;
+    begin(episode, "alarms beside a flood");
+    for (uint32_t i = 0; i < 160; i++) {
+        (void)sim_pubsub_publish(pubsub, episode->source, TOPIC, SLOW_RATE / 10, false);
+        sim_pubsub_wait(pubsub, 30 * MS_NS);
+    }
+    for (uint32_t i = 0; i < 12 && !world->failed; i++) {
+        uint32_t alarm = pubsub->count;
+        (void)sim_pubsub_publish(pubsub, episode->source, "wrap." TOPIC, 0, false);
+        sim_pubsub_wait(pubsub, limit_ns);
+        sim_pubsub_check_delivered(pubsub, alarm);
+    }
+    sim_pubsub_wait(pubsub, 16 * SEC_NS);
+    expect_all(episode);
+    world->path.rate = RATE;
+}
+
 static void
 stall_subscriber(struct episode *episode)
 {
@@ -478,7 +558,8 @@ sim_topics_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
         cut_connection, stop_carrier, stop_carrier, kill_carrier, drain_link, silence_link,
-        refuse_carrier, flood_link, stall_subscriber, change_services };
+        refuse_carrier, flood_link, stall_subscriber, change_services, stop_only_carrier,
+        alarm_beside_flood };
     struct sim_world *world = &scenario->world;
     world->path.rate = RATE;
     struct sim_pubsub *pubsub = sim_pubsub_create(scenario, true);

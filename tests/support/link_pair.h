@@ -69,6 +69,7 @@ static struct {
     uint32_t delivered;
     uint32_t unreadable;
     uint64_t last_delivered;
+    uint64_t last_alarm; /* the topic "alarm" has an order of its own */
     uint64_t payload[5 * MB / 8];
 } pair;
 
@@ -145,9 +146,10 @@ pair_take_publication(const struct link_publish *publish)
         pair.unreadable++;
         return;
     }
-    CHECK(publish->term > pair.last_delivered);
+    uint64_t *last = span_is(publish->topic, "alarm") ? &pair.last_alarm : &pair.last_delivered;
+    CHECK(publish->term > *last);
     CHECK(span_equal(publish->payload, pair_payload(publish->term, publish->payload.size)));
-    pair.last_delivered = publish->term;
+    *last = publish->term;
     pair.delivered++;
 }
 

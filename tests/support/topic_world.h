@@ -75,6 +75,7 @@ echo(uint32_t conn)
         struct link_frame heard;
         ck_assert_int_eq(link_decode(rig.conns[conn].inbox[i], &rig.wire.arena, &heard), LINK_OK);
         mark.received += link_frame_is_numbered(heard.type);
+        mark.calls_done |= heard.type == LINK_FRAME_DRAIN;
         if (i >= echoed[conn] && heard.type == LINK_FRAME_MARK && !heard.mark.is_echo) {
             mark.is_echo = true;
             mark.clock_ns = mark.echoed_ns = heard.mark.clock_ns;
@@ -86,8 +87,9 @@ echo(uint32_t conn)
         rig_push_event(&rig, conn, 0, (struct event){ .kind = EVENT_DRAINED });
     }
     rig_far_send(&rig, conn,
-        mark.is_echo ? &(struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark }
-                     : &(struct link_frame){ .type = LINK_FRAME_PING });
+        mark.is_echo || mark.calls_done
+            ? &(struct link_frame){ .type = LINK_FRAME_MARK, .mark = mark }
+            : &(struct link_frame){ .type = LINK_FRAME_PING });
 }
 
 /* Time passes, and the peers and far bridges stay alive. */

@@ -3,6 +3,7 @@
 #include "bridge/link/link_queue.h"
 
 #include "base/minmax.h"
+#include "base/pack.h"
 
 #define BUCKET_BITS 9u
 #define BUCKETS     ((size_t)1 << BUCKET_BITS)
@@ -32,6 +33,8 @@ link_queue_clear(struct link_queue *queue)
     mem_give(
         queue->mem, queue->buckets, queue->buckets == NULL ? 0 : BUCKETS * sizeof(struct list));
     queue->buckets = NULL;
+    mem_give(queue->mem, queue->topics, queue->topics == NULL ? 0 : sizeof(*queue->topics));
+    queue->topics = NULL;
 }
 
 void
@@ -104,9 +107,9 @@ bucket_of(const struct link_queue *queue, uint64_t call_id)
     return &queue->buckets[call_id * queue->hash_factor >> (64 - BUCKET_BITS)];
 }
 
-bool
-link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, uint8_t lane,
-    struct instant now)
+/* Allocate what a message of this lane is indexed by. false: no memory. */
+static bool
+ensure_index(struct link_queue *queue, uint8_t lane)
 {
     if (queue->buckets == NULL) {
         queue->buckets = mem_take(queue->mem, BUCKETS * sizeof(struct list));
@@ -117,8 +120,30 @@ link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, u
             list_init(&queue->buckets[i]);
         }
     }
+    if (lane == LINK_LANE_TOPICS && queue->topics == NULL) {
+        queue->topics = mem_take(queue->mem, sizeof(*queue->topics));
+        if (queue->topics == NULL) {
+            return false;
+        }
+        link_topic_lane_init(queue->topics);
+    }
+    return true;
+}
+
+static size_t
+memory_of(const struct link_message *message)
+{
+    return sizeof(*message) + message->size + message->label_size;
+}
+
+bool
+link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, uint8_t lane,
+    struct instant now)
+{
+    struct span label = lane == LINK_LANE_TOPICS ? outgoing->topic_class->label : SPAN_NONE;
+    size_t memory = sizeof(struct link_message) + outgoing->size + label.size;
     struct link_message *message =
-        mem_resize(queue->mem, NULL, 0, sizeof(*message) + outgoing->size); /* not zeroed */
+        ensure_index(queue, lane) ? mem_resize(queue->mem, NULL, 0, memory) : NULL; /* not zeroed */
     if (message == NULL) {
         return false;
     }
@@ -127,6 +152,7 @@ link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, u
         .lane = lane,
         .uncompressed = outgoing->uncompressed,
         .needs_segments = outgoing->needs_segments,
+        .label_size = (uint16_t)label.size,
         .call_id = outgoing->call_id,
         .deadline = outgoing->deadline,
         .queued_at = now,
@@ -139,11 +165,15 @@ link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, u
         max_u64(into->served, queue->served - (lane == LINK_LANE_SMALL ? SMALL_CREDIT : 0));
     into->backlog += message->size;
     list_push(&into->messages, &message->in_lane);
-    list_init(&message->in_bucket);
-    if (lane != LINK_LANE_TOPICS) {
-        list_push(bucket_of(queue, message->call_id), &message->in_bucket);
+    if (lane == LINK_LANE_TOPICS) {
+        struct packer packer = pack_into(&message->frame[message->size], label.size);
+        (void)pack_text(&packer, label);
+        message->topic_queue = outgoing->topic_class->queue;
+        link_topic_lane_add(queue->topics, message);
+    } else {
+        list_push(bucket_of(queue, message->call_id), &message->in_index);
     }
-    queue->memory += sizeof(*message) + message->size;
+    queue->memory += memory;
     queue->backlog += message->size;
     queue->call_count += message->type == LINK_FRAME_CALL;
     return true;
@@ -153,12 +183,16 @@ void
 link_queue_remove(struct link_queue *queue, struct link_message *message)
 {
     list_remove(&message->in_lane);
-    list_remove(&message->in_bucket);
+    if (message->lane == LINK_LANE_TOPICS) {
+        link_topic_lane_remove(queue->topics, message);
+    } else {
+        list_remove(&message->in_index);
+    }
     queue->lanes[message->lane].backlog -= message->backlog;
     queue->backlog -= message->backlog;
-    queue->memory -= sizeof(*message) + message->size;
+    queue->memory -= memory_of(message);
     queue->call_count -= message->type == LINK_FRAME_CALL;
-    mem_give(queue->mem, message, sizeof(*message) + message->size);
+    mem_give(queue->mem, message, memory_of(message));
 }
 
 struct link_message *
@@ -168,7 +202,7 @@ link_queue_find(const struct link_queue *queue, enum link_frame_type type, uint6
         return NULL;
     }
     struct list *bucket = bucket_of(queue, call_id);
-    LIST_EACH (struct link_message, message, bucket, in_bucket) {
+    LIST_EACH (struct link_message, message, bucket, in_index) {
         if (message->call_id == call_id && message->type == type) {
             return message;
         }
@@ -186,6 +220,9 @@ link_queue_next(const struct link_queue *queue)
             best = lane;
         }
     }
+    if (best == &queue->lanes[LINK_LANE_TOPICS]) {
+        return link_topic_lane_next(queue->topics);
+    }
     return best == NULL ? NULL : first_of(best);
 }
 
@@ -200,6 +237,9 @@ link_queue_advance(struct link_queue *queue, struct link_message *message, size_
     }
     queue->served = max_u64(queue->served, lane->served);
     lane->served += size;
+    if (message->lane == LINK_LANE_TOPICS) {
+        link_topic_lane_advance(queue->topics, message, size);
+    }
     message->started = true;
     message->offset += size;
     message->backlog -= original;

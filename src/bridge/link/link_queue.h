@@ -4,13 +4,14 @@
  *
  * Messages wait in lanes, each first in, first out. Lanes get equal shares of bytes (start-time fair queueing). Small and
  * medium messages have one lane each: interleaving them would make all of them finish late. Large ones spread over several.
- * Publications of all sizes share one lane, which keeps their order.
+ * Publications of all sizes share one lane, which has queues of its own (link_topic_lane.h).
  */
 #ifndef BRIDGE_LINK_LINK_QUEUE_H
 #define BRIDGE_LINK_LINK_QUEUE_H
 
 #include "base/list.h"
 #include "bridge/link/link_codec.h"
+#include "bridge/link/link_topic_lane.h"
 
 #define LINK_SMALL_SIZE_MAX  ((size_t)4 * 1024)
 #define LINK_MEDIUM_SIZE_MAX ((size_t)64 * 1024)
@@ -23,6 +24,12 @@ enum {
     LINK_LANE_TOPICS = LINK_LANES - 1,
 };
 
+/* Where a publication waits, and what its owner calls it. */
+struct link_topic_class {
+    uint8_t queue;     /* below LINK_TOPIC_QUEUES */
+    struct span label; /* at most NAME_SIZE_MAX bytes; it does not cross the link */
+};
+
 /* A message as it is handed over. The parts are borrowed; together they are one frame. */
 struct link_outgoing {
     enum link_frame_type type;
@@ -30,18 +37,21 @@ struct link_outgoing {
     struct instant deadline;
     struct span parts[3];
     size_t size;
+    const struct link_topic_class *topic_class; /* of a PUBLISH; else NULL */
     bool uncompressed;
     bool needs_segments; /* it is not valid as a frame of its own */
 };
 
 struct link_message {
     struct list in_lane;
-    struct list in_bucket;
+    struct list in_index; /* a bucket of call ids, or a queue of the lane of publications */
     enum link_frame_type type;
     uint8_t lane;
     bool uncompressed;
     bool needs_segments;
     bool started; /* a part was sent */
+    uint8_t topic_queue;
+    uint16_t label_size; /* the label follows the frame */
     uint64_t call_id;
     struct instant deadline;
     struct instant queued_at;
@@ -61,13 +71,28 @@ struct link_lane {
 struct link_queue {
     struct mem *mem;
     struct link_lane lanes[LINK_LANES];
-    struct list *buckets; /* messages by call_id; allocated with the first one */
+    struct list *buckets;           /* messages by call_id; allocated with the first one */
+    struct link_topic_lane *topics; /* allocated with the first publication */
     uint64_t hash_factor;
     uint64_t served; /* virtual time of the last turn */
     size_t memory;   /* of all messages; 0: the queue is empty */
     size_t backlog;
     size_t call_count;
 };
+
+static inline struct span
+link_message_label(const struct link_message *message)
+{
+    return span_from(&message->frame[message->size], message->label_size);
+}
+
+/* Whether another message of its lane is partly sent, so that this one must leave as a whole frame. */
+static inline bool
+link_queue_overtakes(const struct link_queue *queue, const struct link_message *message)
+{
+    return message->lane == LINK_LANE_TOPICS && queue->topics->partial != NULL &&
+           queue->topics->partial != message;
+}
 
 /* The far side chooses the ids of replies, so it must not know `seed`. */
 void link_queue_init(struct link_queue *queue, struct mem *mem, uint64_t seed);

@@ -24,6 +24,16 @@
 #define SMALL_RESERVE ((size_t)256 * 1024)
 
 void
+link_scheduler_report_drop(
+    struct link_session *session, const struct link_message *message, enum link_drop_reason reason)
+{
+    const struct link_topic_owner *owner = &session->topic_owner;
+    if (message->type == LINK_FRAME_PUBLISH && owner->dropped != NULL) {
+        owner->dropped(owner, link_message_label(message), reason);
+    }
+}
+
+void
 link_scheduler_reset(struct link_session *session, struct arena *step)
 {
     struct link_sender *sender = &session->sender;
@@ -33,7 +43,7 @@ link_scheduler_reset(struct link_session *session, struct arena *step)
             if (message->type == LINK_FRAME_CALL) {
                 buf_add_u64(&session->unsent_calls, message->call_id);
             }
-            session->stats.traffic.publications_lost += i == LINK_LANE_TOPICS;
+            link_scheduler_report_drop(session, message, LINK_DROP_SESSION_ENDED);
         }
     }
     link_queue_clear(&sender->queue);
@@ -41,6 +51,7 @@ link_scheduler_reset(struct link_session *session, struct arena *step)
     link_path_init(&sender->path);
     sender->admission = (struct link_admission){ .busy = false };
     sender->features = 0;
+    sender->last_essential = 0;
     sender->sample_at = INSTANT_NEVER;
     sender->overflowed = false;
     session->stats.traffic.queued_bytes = 0;
@@ -106,6 +117,9 @@ add_whole(struct link_session *session, const struct link_outgoing *outgoing)
     link_outgoing_copy(outgoing, frame);
     link_frame_set_sequence(frame, outbox->added);
     session->stats.sequence_sent = outbox->added;
+    if (outgoing->type != LINK_FRAME_PUBLISH) {
+        session->sender.last_essential = outbox->added;
+    }
     return true;
 }
 
@@ -115,6 +129,7 @@ add_piece(
     struct link_session *session, const struct link_message *message, struct span head, size_t size)
 {
     const struct link_outgoing piece = {
+        .type = message->type,
         .parts = { head, span_from(&message->frame[message->offset], size) },
         .size = head.size + size,
         .deadline = message->deadline,
@@ -170,7 +185,8 @@ static bool
 add_next(
     struct link_session *session, struct link_message *message, size_t room, struct instant now)
 {
-    if (message->block_end <= message->offset && !message->uncompressed &&
+    bool overtakes = link_queue_overtakes(&session->sender.queue, message);
+    if (message->block_end <= message->offset && !message->uncompressed && !overtakes &&
         message->size - message->offset >= COMPRESS_SIZE_MIN &&
         link_scheduler_compresses(session, now)) {
         compress_block(session, message, now);
@@ -180,8 +196,8 @@ add_next(
     /* A short tail is not worth a frame of its own. */
     size_t size = min_u64(rest <= room + room / 4 ? rest : room, session->config.fragment_size);
     bool added;
-    if (message->offset == 0 && !message->needs_segments &&
-        fits_whole(session, message->type, rest, room)) {
+    if (overtakes || (message->offset == 0 && !message->needs_segments &&
+                         fits_whole(session, message->type, rest, room))) {
         size = rest;
         added = add_piece(session, message, SPAN_NONE, size);
     } else if (link_flow_has_segments(session)) {
@@ -223,7 +239,7 @@ enqueue(struct link_session *session, const struct link_outgoing *outgoing, stru
 {
     struct link_sender *sender = &session->sender;
     uint8_t lane = choose_lane(session, outgoing, now);
-    /* link_session_has_room_for_publication() has admitted a publication. */
+    /* link_session_reserve_publication() has admitted a publication. */
     bool allowed =
         lane == LINK_LANE_TABLE || lane == LINK_LANE_TOPICS ||
         (outgoing->size <= LINK_SMALL_SIZE_MAX &&
@@ -257,11 +273,18 @@ link_scheduler_queue_error(struct link_session *session, uint64_t call_id, uint1
     }
 }
 
+/* Tell the far side to discard what it has of the message. false: the message must be sent to its end. */
+static bool
+abort_message(struct link_session *session, const struct link_message *message)
+{
+    return !message->started || (link_flow_has_segments(session) &&
+                                    add_segment(session, message, LINK_SEGMENT_ABORT, 0));
+}
+
 bool
 link_scheduler_drop(struct link_session *session, struct link_message *message)
 {
-    if (message->started && (!link_flow_has_segments(session) ||
-                                !add_segment(session, message, LINK_SEGMENT_ABORT, 0))) {
+    if (!abort_message(session, message)) {
         return false;
     }
     link_queue_remove(&session->sender.queue, message);
@@ -273,13 +296,13 @@ static bool
 expire(struct link_session *session, struct link_message *message, struct instant now)
 {
     bool is_reply = message->type == LINK_FRAME_REPLY;
-    bool is_publication = message->type == LINK_FRAME_PUBLISH;
     uint64_t call_id = message->call_id;
-    if (!instant_reached(message->deadline, now) || !link_scheduler_drop(session, message)) {
+    if (!instant_reached(message->deadline, now) || !abort_message(session, message)) {
         return false;
     }
+    link_scheduler_report_drop(session, message, LINK_DROP_EXPIRED);
+    link_queue_remove(&session->sender.queue, message);
     session->stats.traffic.messages_expired++;
-    session->stats.traffic.publications_expired += is_publication;
     if (is_reply) {
         /* An export rule's timeout may be shorter than the caller's. */
         link_scheduler_queue_error(session, call_id, LINK_CODE_DEADLINE_EXCEEDED,

@@ -23,6 +23,10 @@ MUST_CHECK bool link_scheduler_submit(struct link_session *session,
 /* Remove a queued message. false: it must be sent to its end. link_scheduler_run() must follow. */
 bool link_scheduler_drop(struct link_session *session, struct link_message *message);
 
+/* If the message is a publication, tell its owner that it will not be sent. */
+void link_scheduler_report_drop(
+    struct link_session *session, const struct link_message *message, enum link_drop_reason reason);
+
 /* Queue an error in the place of a result. link_scheduler_run() must follow. */
 void link_scheduler_queue_error(struct link_session *session, uint64_t call_id, uint16_t code,
     struct span text, struct instant now);

@@ -257,6 +257,7 @@ struct link_sender {
     struct link_admission admission;
     struct link_flow flow;
     uint64_t features;            /* LINK_FEATURE_ bits that the far side accepts */
+    uint64_t last_essential;      /* number of the newest frame that is not of a publication */
     struct instant began_at;      /* zero of the session's clock */
     struct instant backlog_since; /* the queue has had messages from then, */
     struct instant backlog_until; /* until its last piece left or now */
@@ -266,6 +267,22 @@ struct link_sender {
     struct instant paid_until; /* when the bytes sent so far would have left at the current pace */
     bool
         overflowed; /* a reply or table update was lost for lack of memory, so the session must end */
+};
+
+enum link_drop_reason {
+    LINK_DROP_DISPLACED = 0, /* by link_session_reserve_publication() */
+    LINK_DROP_EXPIRED,
+    LINK_DROP_SESSION_ENDED,
+};
+
+/* The owner of a session's queued publications. The callbacks get link_topic_class.label, and must not call the session. */
+struct link_topic_owner {
+    void *context;
+    uint32_t link;
+    uint8_t (*classify)(const struct link_topic_owner *owner, struct span label);
+    /* NULL: drops are not reported. */
+    void (*dropped)(
+        const struct link_topic_owner *owner, struct span label, enum link_drop_reason reason);
 };
 
 struct link_session {
@@ -278,6 +295,7 @@ struct link_session {
     bool dialed;                      /* by us; of conn */
     bool drains;                      /* we said DRAIN */
     bool far_drains;                  /* the far side said DRAIN */
+    bool publications_closed;         /* the bridge gives it no further ones */
     bool far_synced;                  /* its END_OF_SYNC was seen in this session */
     struct conn_id conn;              /* CONN_NONE in DOWN */
     uint64_t dial_ticket;             /* of the dial under way; 0: none */
@@ -310,6 +328,7 @@ struct link_session {
     struct link_suspension suspension;
     struct link_mtu mtu;
     struct link_sender sender;
+    struct link_topic_owner topic_owner; /* set by the bridge */
     struct buf
         unsent_calls; /* u64 ids of the calls that were still queued when the session ended */
     struct instant *shared_paid_until; /* of a group of links with one `bandwidth`; NULL: none */
@@ -385,13 +404,27 @@ void link_session_send_reply(struct link_session *session, const struct link_rep
 /* Whether the far side accepts INTEREST, PUBLISH and SERVICES in this session. */
 bool link_session_has_topics(const struct link_session *session);
 
-/* Whether the link's share has room for another publication. `queued_inbound`: bytes that wait for our cluster. */
-bool link_session_has_room_for_publication(
+/* Whether a publication from the link may wait for our cluster, where `queued_inbound` bytes wait already. */
+bool link_session_may_queue_inbound(
     const struct link_session *session, size_t queued_inbound, size_t size);
 
-/* Publications keep their order, and expire after PUBLICATION_WAIT_MAX_NS. false: no memory. */
+/*
+ * Whether this queue of the link can take another publication. If the queues are full, publications of a longer one are dropped
+ * for it.
+ */
+MUST_CHECK bool link_session_reserve_publication(
+    struct link_session *session, uint8_t topic_queue, size_t queued_inbound, size_t size);
+
+/* Publications of one queue keep their order. They expire after PUBLICATION_WAIT_MAX_NS. false: no memory. */
 MUST_CHECK bool link_session_send_publication(struct link_session *session,
-    const struct link_publish *publish, struct now now, struct actions *actions);
+    const struct link_publish *publish, const struct link_topic_class *topic_class, struct now now,
+    struct actions *actions);
+
+/* Move each queued publication to the queue that topic_owner.classify() names. */
+void link_session_reclassify_publications(struct link_session *session);
+
+/* A session that has sent DRAIN is about to end: set `publications_closed`, and give queued publications 2 s to leave. */
+void link_session_close_publications(struct link_session *session, struct instant now);
 
 /* The publications that are queued now expire at `deadline` at the latest. */
 void link_session_limit_publications(struct link_session *session, struct instant deadline);
@@ -426,7 +459,10 @@ bool link_session_admits_reply(
 /* An answer of the far side is overdue, or connections stall. The connection stays until the hold time is over. */
 bool link_session_is_silent(const struct link_session *session, struct instant now);
 
-/* Ending the session now would lose no message in either direction. */
+/* Whether ending the session now would lose a message other than a publication, in either direction. */
+bool link_session_has_transfers(const struct link_session *session);
+
+/* There are no such transfers, and the far side has acknowledged our publications. */
 bool link_session_is_flushed(const struct link_session *session);
 
 /* The part of link_session_deadline() that sending a message can bring forward. */

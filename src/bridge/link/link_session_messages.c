@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_session_messages.c - the calls, replies, publications and table updates that the bridge gives a session, and whether it takes more. */
+/* link_session_messages.c - the calls, replies and table updates that the bridge gives a session, and whether it takes more. */
 #include "base/minmax.h"
 #include "bridge/link/link_flow.h"
 #include "bridge/link/link_scheduler.h"
-#include "core/limits.h"
 
 /* Further table updates wait in the RIB, where a later change replaces an earlier one. */
 #define TABLE_BACKLOG_MAX ((size_t)64 * 1024)
@@ -13,9 +12,6 @@
 
 /* The best compression that a lone message is given the chance to reach. */
 #define HOPED_RATIO 4u
-
-/* A burst of publications may wait in the queue, but not with more than this part of the link's share. */
-#define PUBLICATIONS_SHARE_DIVISOR 4u
 
 /* The head of the message is in session->scratch. */
 static bool
@@ -90,46 +86,6 @@ link_session_send_table(struct link_session *session, struct span frame, uint32_
     };
     return link_scheduler_submit(session, &outgoing, now.mono, actions) &&
            !session->sender.overflowed;
-}
-
-bool
-link_session_has_topics(const struct link_session *session)
-{
-    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_TOPICS) != 0;
-}
-
-bool
-link_session_has_room_for_publication(
-    const struct link_session *session, size_t queued_inbound, size_t size)
-{
-    size_t queued = session->sender.queue.lanes[LINK_LANE_TOPICS].backlog + queued_inbound;
-    return (queued == 0 || queued + size <= PUBLICATIONS_QUEUE_MAX) &&
-           share_allows(link_scheduler_pool(session),
-               link_scheduler_memory(session) + queued_inbound,
-               size + (PUBLICATIONS_SHARE_DIVISOR - 1) * queued);
-}
-
-bool
-link_session_send_publication(struct link_session *session, const struct link_publish *publish,
-    struct now now, struct actions *actions)
-{
-    struct link_outgoing outgoing = {
-        .type = LINK_FRAME_PUBLISH,
-        .deadline = instant_after(now.mono, PUBLICATION_WAIT_MAX_NS),
-        .parts = { SPAN_NONE, publish->headers, publish->payload },
-    };
-    buf_reset(&session->scratch);
-    link_encode_publish_head(&session->scratch, publish);
-    return submit(session, &outgoing, now, actions);
-}
-
-void
-link_session_limit_publications(struct link_session *session, struct instant deadline)
-{
-    LIST_EACH (struct link_message, message,
-        &session->sender.queue.lanes[LINK_LANE_TOPICS].messages, in_lane) {
-        message->deadline = instant_earlier(message->deadline, deadline);
-    }
 }
 
 bool
@@ -221,19 +177,31 @@ link_session_admits_reply(
 }
 
 bool
+link_session_has_transfers(const struct link_session *session)
+{
+    const struct link_sender *sender = &session->sender;
+    const struct link_partial *publication = &session->assembly.lanes[LINK_LANE_TOPICS];
+    size_t backlog = sender->queue.backlog - sender->queue.lanes[LINK_LANE_TOPICS].backlog;
+    if (!link_session_is_greeted(session)) {
+        return link_session_is_moving(session) ||
+               backlog > sender->queue.lanes[LINK_LANE_TABLE].backlog;
+    }
+    if (backlog > 0 ||
+        session->assembly.memory > (publication->frame != NULL ? publication->size : 0)) {
+        return true;
+    }
+    if (!link_flow_has_segments(session)) {
+        return sender->outbox.unsent != NULL || sender->outbox.size > CLOSING_SIZE_MAX;
+    }
+    return sender->outbox.acked < sender->last_essential ||
+           (session->drains && !sender->flow.far_calls_done);
+}
+
+bool
 link_session_is_flushed(const struct link_session *session)
 {
     const struct link_sender *sender = &session->sender;
-    if (!link_session_is_greeted(session)) {
-        return !link_session_is_moving(session) &&
-               sender->queue.backlog == sender->queue.lanes[LINK_LANE_TABLE].backlog +
-                                            sender->queue.lanes[LINK_LANE_TOPICS].backlog;
-    }
-    if (sender->queue.memory > 0 || sender->outbox.unsent != NULL || session->assembly.memory > 0) {
-        return false;
-    }
-    if (!link_flow_has_segments(session)) {
-        return sender->outbox.size <= CLOSING_SIZE_MAX;
-    }
-    return sender->outbox.size == 0 && (sender->flow.far_calls_done || !session->drains);
+    bool has_publications = link_session_is_greeted(session) && link_flow_has_segments(session) &&
+                            (sender->queue.memory > 0 || sender->outbox.size > 0);
+    return !has_publications && !link_session_has_transfers(session);
 }

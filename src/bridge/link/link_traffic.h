@@ -9,14 +9,12 @@ struct link_traffic {
     /* Totals of all sessions. */
     uint64_t bytes_sent; /* frames, without TLS */
     uint64_t bytes_received;
-    uint64_t message_bytes;        /* calls, replies and table updates sent, before compression */
-    uint64_t compressed_bytes;     /* the same after it */
-    uint64_t frames_resent;        /* after a resume */
-    uint64_t retransmissions;      /* TCP segments */
-    uint64_t calls_refused;        /* by admission control, in either direction */
-    uint64_t messages_expired;     /* dropped from the queue */
-    uint64_t publications_expired; /* part of messages_expired */
-    uint64_t publications_lost;    /* still queued when their session ended */
+    uint64_t message_bytes;    /* calls, replies and table updates sent, before compression */
+    uint64_t compressed_bytes; /* the same after it */
+    uint64_t frames_resent;    /* after a resume */
+    uint64_t retransmissions;  /* TCP segments */
+    uint64_t calls_refused;    /* by admission control, in either direction */
+    uint64_t messages_expired; /* dropped from the queue */
     /* Current values. Rates are in bytes a second. */
     uint64_t send_rate;
     uint64_t receive_rate;

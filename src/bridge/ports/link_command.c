@@ -100,11 +100,15 @@ finish_drain(struct bridge *bridge, uint32_t link)
     port->wish = LINK_WISH_DRAINED;
 }
 
+/* Publications flow until the link's calls have ended. */
 static bool
-is_drained(const struct link_port *port, struct now now)
+is_drained(struct link_port *port, struct now now)
 {
     uint64_t calls = port->stats.to_link.in_flight + port->stats.from_link.in_flight;
     bool calls_ended = calls == 0 || !link_session_is_greeted(&port->session);
+    if (calls_ended && !link_session_has_transfers(&port->session)) {
+        link_session_close_publications(&port->session, now.mono);
+    }
     return (calls_ended && link_session_is_flushed(&port->session)) ||
            instant_reached(port->drain_by, now.mono);
 }

@@ -2,7 +2,7 @@
 /* topic_export.c - a publication of our cluster goes to each link whose policy accepts it and whose partner wants it. */
 #include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
-#include "bridge/topics/topic_rules.h"
+#include "bridge/topics/topic_queues.h"
 #include "core/member/topics/barrier.h"
 
 /* More than the head of any PUBLISH. */
@@ -17,32 +17,40 @@ struct export
     struct span node_id;
 };
 
-/* A link that drains takes replies, but no further publications: its queue has to become empty. */
+/* A link that drains carries publications until its calls have ended. Then its queue has to become empty. */
 static enum topic_result
 check_link(const struct bridge *bridge, const struct crossing *crossing)
 {
     const struct link_port *port = &bridge->ports[crossing->link];
     const struct link_session *session = &port->session;
-    bool drains = session->drains || session->far_drains;
     if (!bridge_port_has_session(port) || !link_session_has_topics(session) ||
-        (drains && crossing->topic.size > 0)) {
+        (session->publications_closed && crossing->topic.size > 0)) {
         return TOPIC_LINK_DOWN;
     }
-    if (crossing->size + HEAD_SIZE_MAX > link_session_frame_size_max(session)) {
-        return TOPIC_TOO_LARGE;
-    }
-    return link_session_has_room_for_publication(
-               session, port->topics.feed.queued_size, crossing->size)
-               ? TOPIC_PASSED
-               : TOPIC_QUEUE_FULL;
+    return crossing->size + HEAD_SIZE_MAX > link_session_frame_size_max(session) ? TOPIC_TOO_LARGE
+                                                                                 : TOPIC_PASSED;
 }
 
+/* `route` is the way back for replies, or NULL. */
 static enum topic_result
-send_frame(struct bridge *bridge, uint32_t link, const struct link_publish *frame)
+send_frame(struct bridge *bridge, const struct crossing *crossing, struct link_publish *frame,
+    const struct reply_route *route)
 {
+    struct link_port *port = &bridge->ports[crossing->link];
+    const struct link_topic_class topic_class = topic_queues_classify(bridge, crossing);
+    if (!link_session_reserve_publication(
+            &port->session, topic_class.queue, port->topics.feed.queued_size, crossing->size)) {
+        return TOPIC_QUEUE_FULL;
+    }
+    if (route != NULL) {
+        frame->token = replies_add(bridge, route);
+        if (frame->token == 0) {
+            return TOPIC_NO_MEMORY;
+        }
+    }
     bool sent = link_session_send_publication(
-        &bridge->ports[link].session, frame, bridge->now, &bridge->actions);
-    bridge_note_sent(bridge, link);
+        &port->session, frame, &topic_class, bridge->now, &bridge->actions);
+    bridge_note_sent(bridge, crossing->link);
     return sent ? TOPIC_PASSED : TOPIC_NO_MEMORY;
 }
 
@@ -76,19 +84,14 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
     struct link_publish frame = export->frame;
     frame.term = topics->heard.term;
     frame.topic = crossing->verdict.out.identity.name;
-    if (crossing->verdict.replies && may_reply_to(export->reply_to)) {
-        const struct reply_route route = {
-            .link = crossing->link,
-            .request_topic = crossing->topic,
-            .reply_topic = export->reply_to,
-            .node_id = export->node_id,
-        };
-        frame.token = replies_add(bridge, &route);
-        if (frame.token == 0) {
-            return TOPIC_NO_MEMORY;
-        }
-    }
-    return send_frame(bridge, crossing->link, &frame);
+    const struct reply_route route = {
+        .link = crossing->link,
+        .request_topic = crossing->topic,
+        .reply_topic = export->reply_to,
+        .node_id = export->node_id,
+    };
+    bool takes_replies = crossing->verdict.replies && may_reply_to(export->reply_to);
+    return send_frame(bridge, crossing, &frame, takes_replies ? &route : NULL);
 }
 
 /* A responder of our cluster answers a request that we imported. */
@@ -108,7 +111,7 @@ export_reply(struct bridge *bridge, struct export *export, struct crossing *repl
         result == TOPIC_PASSED ? topic_judge_reply(bridge, reply, route->request_topic) : result;
     result = result == TOPIC_PASSED ? check_link(bridge, reply) : result;
     topic_count(bridge, reply,
-        result == TOPIC_PASSED ? send_frame(bridge, reply->link, &export->frame) : result);
+        result == TOPIC_PASSED ? send_frame(bridge, reply, &export->frame, NULL) : result);
 }
 
 /*

@@ -93,9 +93,29 @@ add_subscribers(struct bridge *bridge, struct receivers *receivers, struct span 
     return receivers->count > 0 ? TOPIC_PASSED : TOPIC_NO_INTEREST;
 }
 
+/* If the link's feeds are full, the longest one loses publications, so a node that is blocked does not affect the others. */
+static enum member_call_result
+send_to_node(struct bridge *bridge, struct link_port *port, struct span node_id,
+    struct feed_publication *publication)
+{
+    struct feed_account *account = &port->topics.feed;
+    size_t size = publication->message.payload.size;
+    publication->may_queue =
+        link_session_may_queue_inbound(&port->session, account->queued_size, size);
+    enum member_call_result result = feeds_send(bridge->member, node_id, publication);
+    if (result != MEMBER_CALL_CONGESTED) {
+        return result;
+    }
+    while (!publication->may_queue && feeds_displace(bridge->member, account, node_id, size)) {
+        publication->may_queue =
+            link_session_may_queue_inbound(&port->session, account->queued_size, size);
+    }
+    return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
+}
+
 /* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */
 static enum topic_result
-deliver(struct bridge *bridge, uint32_t link, const struct link_publish *publish,
+deliver(struct bridge *bridge, const struct crossing *crossing, const struct link_publish *publish,
     const struct receivers *receivers, struct span reply_to)
 {
     static const enum topic_result results[] = {
@@ -106,7 +126,7 @@ deliver(struct bridge *bridge, uint32_t link, const struct link_publish *publish
         [MEMBER_CALL_TOO_MANY] = TOPIC_NO_MEMORY,
         [MEMBER_CALL_OVERLOADED] = TOPIC_QUEUE_FULL,
     };
-    struct link_port *port = &bridge->ports[link];
+    struct link_port *port = &bridge->ports[crossing->link];
     bool is_ahead = publish->timestamp.ns > wall_after(bridge->now.wall, TIMESTAMP_AHEAD_MAX_NS).ns;
     struct feed_publication publication = {
         .message = {
@@ -117,6 +137,7 @@ deliver(struct bridge *bridge, uint32_t link, const struct link_publish *publish
             .payload = publish->payload,
             .headers = publish->headers,
         },
+        .label = crossing->topic,
         .account = &port->topics.feed,
     };
     struct span ignored;
@@ -124,10 +145,8 @@ deliver(struct bridge *bridge, uint32_t link, const struct link_publish *publish
         replies_rewrite(bridge, &publication.message.headers, reply_to, &ignored);
     uint32_t count = result == TOPIC_PASSED ? receivers->count : 0;
     for (uint32_t i = 0; i < count; i++) {
-        publication.may_queue = link_session_has_room_for_publication(
-            &port->session, port->topics.feed.queued_size, publish->payload.size);
         enum member_call_result sent =
-            feeds_send(bridge->member, receivers->nodes[i], &publication);
+            send_to_node(bridge, port, receivers->nodes[i], &publication);
         result = sent == MEMBER_CALL_OK ? result : results[sent];
     }
     return result;
@@ -155,7 +174,7 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
         reply_to = token == 0 ? SPAN_NONE : replies_topic(bridge, token);
         result = reply_to.size == 0 ? TOPIC_NO_MEMORY : result;
     }
-    return result == TOPIC_PASSED ? deliver(bridge, crossing->link, publish, &receivers, reply_to)
+    return result == TOPIC_PASSED ? deliver(bridge, crossing, publish, &receivers, reply_to)
                                   : result;
 }
 
@@ -177,7 +196,7 @@ import_reply(struct bridge *bridge, struct link_publish *publish, const struct c
                      : TOPIC_NO_MEMORY;
     }
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
-    return result == TOPIC_PASSED ? deliver(bridge, crossing->link, publish, &receivers, SPAN_NONE)
+    return result == TOPIC_PASSED ? deliver(bridge, crossing, publish, &receivers, SPAN_NONE)
                                   : result;
 }
 

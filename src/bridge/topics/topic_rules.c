@@ -203,12 +203,18 @@ touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
     return seen;
 }
 
+static bool
+is_loss(const struct crossing *crossing, enum topic_result result)
+{
+    return result >= TOPIC_RATE_LIMITED || crossing->was_queued;
+}
+
 static void
-add_use(struct topic_use *use, enum topic_result result, size_t size)
+add_use(struct topic_use *use, const struct crossing *crossing, enum topic_result result)
 {
     use->passed += result == TOPIC_PASSED;
-    use->bytes += result == TOPIC_PASSED ? size : 0;
-    use->dropped += result == TOPIC_DENIED || result >= TOPIC_RATE_LIMITED;
+    use->bytes += result == TOPIC_PASSED ? crossing->size : 0;
+    use->dropped += result == TOPIC_DENIED || is_loss(crossing, result);
 }
 
 void
@@ -218,7 +224,7 @@ topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_r
     struct topic_side *side = &topics->sides[crossing->direction];
     side->results[result]++;
     side->bytes += result == TOPIC_PASSED ? crossing->size : 0;
-    if (result >= TOPIC_RATE_LIMITED && instant_reached(topics->warn_at, bridge->now.mono)) {
+    if (is_loss(crossing, result) && instant_reached(topics->warn_at, bridge->now.mono)) {
         topics->warn_at = instant_after(bridge->now.mono, WARN_PAUSE_NS);
         LOG_WARN(bridge->log, "topic.dropped",
             LOG_SPAN("link", bridge->links[crossing->link].session.name),
@@ -229,13 +235,15 @@ topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_r
         return;
     }
     if (crossing->verdict.rule < side->rule_count) {
-        add_use(&side->rules[crossing->verdict.rule].use, result, crossing->size);
+        add_use(&side->rules[crossing->verdict.rule].use, crossing, result);
     }
     struct topic_seen *seen = touch_seen(bridge, side, crossing->topic);
     if (seen != NULL) {
-        add_use(&seen->use, result, crossing->size);
+        add_use(&seen->use, crossing, result);
         seen->result = result;
-        seen->lost_reply_to = crossing->is_request && !crossing->verdict.replies;
+        seen->lost_reply_to = crossing->was_queued
+                                  ? seen->lost_reply_to
+                                  : crossing->is_request && !crossing->verdict.replies;
         seen->at = bridge->now.mono;
     }
 }

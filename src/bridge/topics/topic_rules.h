@@ -12,6 +12,7 @@ struct crossing {
     struct span topic; /* before our rules rename it; empty for a reply */
     size_t size;       /* of payload and headers */
     bool is_request;   /* it has a reply_to, or a token */
+    bool was_queued;   /* it has passed, and a queue drops it now */
     struct policy_verdict verdict;
 };
 

@@ -5,15 +5,12 @@
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
-#include "bridge/topics/topic_rules.h"
+#include "bridge/topics/topic_queues.h"
 
 /* A sibling that falls silent causes no event. */
 #define REVIEW_NS SEC_NS
 /* For what found no memory, or no room on a link. */
 #define RETRY_NS (100 * MS_NS)
-
-/* A link that drains sends its queued publications for so long at most. */
-#define DRAIN_NS (2 * SEC_NS)
 
 void
 topics_init_bridge(struct bridge *bridge)
@@ -44,6 +41,7 @@ topics_init_link(struct bridge *bridge, uint32_t link)
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
     list_init(&topics->replies);
     topics->policy_number = UINT32_MAX;
+    topic_queues_init(bridge, link);
 }
 
 void
@@ -53,6 +51,7 @@ topics_destroy_link(struct bridge *bridge, uint32_t link)
     if (bridge->member != NULL) {
         feeds_drop(bridge->member, &topics->feed);
     }
+    bridge->ports[link].session.topic_owner.dropped = NULL; /* the session outlives the counters */
     bool assigned = carriers_assign(bridge, link, false);
     CHECK(assigned);
     replies_expire(bridge, link, INSTANT_NEVER);
@@ -101,11 +100,7 @@ follow_policies(struct bridge *bridge)
 static bool
 review_link(struct bridge *bridge, uint32_t link, bool has_joined)
 {
-    struct link_session *session = &bridge->ports[link].session;
     replies_expire(bridge, link, bridge->now.mono);
-    if (session->state == LINK_DRAINING) {
-        link_session_limit_publications(session, instant_after(bridge->now.mono, DRAIN_NS));
-    }
     return interest_tell(bridge, link, has_joined);
 }
 
@@ -149,15 +144,7 @@ uint64_t
 bridge_topic_count(const struct bridge *bridge, uint32_t link, enum policy_direction direction,
     enum topic_result result)
 {
-    const struct link_port *port = &bridge->ports[link];
-    const struct link_traffic *traffic = &port->session.stats.traffic;
-    uint64_t from_queues[2][TOPIC_RESULT_COUNT] = {
-        [POLICY_EXPORT] = { [TOPIC_EXPIRED] = traffic->publications_expired,
-            [TOPIC_LINK_DOWN] = traffic->publications_lost },
-        [POLICY_IMPORT] = { [TOPIC_EXPIRED] = port->topics.feed.expired,
-            [TOPIC_NODE_DOWN] = port->topics.feed.lost },
-    };
-    return port->topics.sides[direction].results[result] + from_queues[direction][result];
+    return bridge->ports[link].topics.sides[direction].results[result];
 }
 
 size_t

@@ -8,6 +8,7 @@
  *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
  *   replies.c       the way back of publish_with_reply
  *   topic_rules.c   judging and counting a publication
+ *   topic_queues.c  the queue in which a publication waits, and what queues drop
  */
 #ifndef BRIDGE_TOPICS_TOPICS_H
 #define BRIDGE_TOPICS_TOPICS_H
@@ -101,6 +102,8 @@ struct link_topics {
     uint64_t told_digest;    /* of our last INTEREST in this session; 0: none */
     uint64_t term;           /* see link_interest.term */
     struct carrier *carrier; /* NULL: the link imports no topics */
+    uint32_t classified_by; /* rib_policy_number() by which queued exports have their queues, in: */
+    struct policy_period classified_for;
     struct feed_account feed;
     struct list replies; /* the oldest first */
     uint32_t reply_count;

@@ -13,10 +13,21 @@
  */
 #define BLOCKED_PAUSE_NS (45 * SEC_NS)
 
+/* Unconfirmed publications with further labels are counted without one. */
+#define LABELS_MAX 32u
+
 struct feed_message {
     struct list in_queue;
     struct instant expires_at;
-    size_t size; /* of the message, which follows */
+    size_t size;       /* of the message, which follows */
+    struct span label; /* follows the message */
+};
+
+/* The unconfirmed publications with one label. */
+struct label_count {
+    struct list in_feed;
+    uint64_t count;
+    struct span label; /* follows the struct */
 };
 
 struct feed {
@@ -24,6 +35,7 @@ struct feed {
     const struct peer *peer;
     struct feed_account *account;
     struct list queue;
+    size_t queued_size;
     /* The connection of its own, to a server: */
     struct conn_id conn;
     uint64_t dial_ticket;   /* 0: no dial is under way */
@@ -31,7 +43,9 @@ struct feed {
     bool by_seed;           /* see server_pool_dial() */
     bool congested;
     struct instant sent_at;
-    uint64_t unconfirmed; /* publications sent since the last sweep without congestion */
+    /* Publications sent since the last sweep without congestion. A blocked server may not have read them. */
+    struct list unconfirmed; /* of struct label_count */
+    uint64_t unlabelled;
 };
 
 /* CONN_NONE: the feed has to wait. */
@@ -54,16 +68,68 @@ static void
 unqueue(struct member *member, struct feed *feed, struct feed_message *message)
 {
     feed->account->queued_size -= message->size;
+    feed->queued_size -= message->size;
     list_remove(&message->in_queue);
-    mem_give(member->mem, message, sizeof(*message) + message->size);
+    mem_give(member->mem, message, sizeof(*message) + message->size + message->label.size);
+}
+
+static void
+drop(struct member *member, struct feed *feed, struct feed_message *message,
+    enum feed_drop_reason reason)
+{
+    feed->account->dropped(feed->account, message->label, reason, 1);
+    unqueue(member, feed, message);
+}
+
+static void
+note_sent(struct member *member, struct feed *feed, struct span label)
+{
+    uint32_t labels = 0;
+    feed->sent_at = member->now->mono;
+    if (!feed->peer->serial) {
+        return;
+    }
+    LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
+        if (span_equal(known->label, label)) {
+            known->count++;
+            return;
+        }
+        labels++;
+    }
+    struct label_count *added =
+        labels < LABELS_MAX ? mem_take(member->mem, sizeof(*added) + label.size) : NULL;
+    if (added == NULL) {
+        feed->unlabelled++;
+        return;
+    }
+    struct packer packer = pack_into(added + 1, label.size);
+    added->label = pack_text(&packer, label);
+    added->count = 1;
+    list_push(&feed->unconfirmed, &added->in_feed);
+}
+
+static void
+clear_unconfirmed(struct member *member, struct feed *feed, bool are_lost)
+{
+    const struct feed_account *account = feed->account;
+    LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
+        if (are_lost) {
+            account->dropped(account, known->label, FEED_DROP_EXPIRED, known->count);
+        }
+        list_remove(&known->in_feed);
+        mem_give(member->mem, known, sizeof(*known) + known->label.size);
+    }
+    if (are_lost && feed->unlabelled > 0) {
+        account->dropped(account, SPAN_NONE, FEED_DROP_EXPIRED, feed->unlabelled);
+    }
+    feed->unlabelled = 0;
 }
 
 static void
 lose_queue(struct member *member, struct feed *feed)
 {
     LIST_EACH (struct feed_message, message, &feed->queue, in_queue) {
-        feed->account->lost++;
-        unqueue(member, feed, message);
+        drop(member, feed, message, FEED_DROP_DISCARDED);
     }
 }
 
@@ -75,8 +141,7 @@ flush(struct member *member, struct feed *feed)
     size_t flushed = 0;
     while ((message = oldest(feed)) != NULL) {
         if (instant_reached(message->expires_at, member->now->mono)) {
-            feed->account->expired++;
-            unqueue(member, feed, message);
+            drop(member, feed, message, FEED_DROP_EXPIRED);
             continue;
         }
         member->feeds_due = member->feeds_due || flushed >= FLUSH_SIZE_MAX;
@@ -89,8 +154,7 @@ flush(struct member *member, struct feed *feed)
         }
         actions_send(member->actions, conn, copy);
         flushed += copy.size;
-        feed->sent_at = member->now->mono;
-        feed->unconfirmed++;
+        note_sent(member, feed, message->label);
         unqueue(member, feed, message);
     }
     if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
@@ -113,6 +177,7 @@ ensure_feed(struct member *member, const struct peer *peer, struct feed_account 
         feed->peer = peer;
         feed->account = account;
         list_init(&feed->queue);
+        list_init(&feed->unconfirmed);
         list_push(&member->feeds, &feed->in_member);
     }
     return feed;
@@ -171,24 +236,48 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     }
     if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
         uint64_t lost = member->actions->lost;
-        feed->sent_at = member->now->mono;
-        feed->unconfirmed++;
+        note_sent(member, feed, publication->label);
         actions_send_parts(member->actions, open_connection(feed), parts, COUNT_OF(parts));
         return member->actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
     }
+    size_t texts_size = size + publication->label.size;
     struct feed_message *message =
-        publication->may_queue ? mem_resize(member->mem, NULL, 0, sizeof(*message) + size) : NULL;
+        publication->may_queue ? mem_resize(member->mem, NULL, 0, sizeof(*message) + texts_size)
+                               : NULL;
     if (message == NULL) {
         return publication->may_queue ? MEMBER_CALL_TOO_MANY : MEMBER_CALL_CONGESTED;
     }
     message->expires_at = instant_after(member->now->mono, PUBLICATION_WAIT_MAX_NS);
     message->size = size;
-    struct packer packer = pack_into(message + 1, size);
+    struct packer packer = pack_into(message + 1, texts_size);
     (void)pack_parts(&packer, parts, COUNT_OF(parts));
+    message->label = pack_text(&packer, publication->label);
     list_push(&feed->queue, &message->in_queue);
+    feed->queued_size += size;
     feed->account->queued_size += size;
     flush(member, feed);
     return MEMBER_CALL_OK;
+}
+
+bool
+feeds_displace(
+    struct member *member, const struct feed_account *account, struct span node_id, size_t size)
+{
+    const struct peer *peer = member_peer_of(member, node_id);
+    struct feed *longest = NULL;
+    size_t own_size = size;
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->account == account) {
+            own_size += feed->peer == peer ? feed->queued_size : 0;
+            longest = longest == NULL || feed->queued_size > longest->queued_size ? feed : longest;
+        }
+    }
+    if (longest == NULL || longest->queued_size <= own_size) {
+        return false;
+    }
+    drop(member, longest, CONTAINER_OF(longest->queue.prev, struct feed_message, in_queue),
+        FEED_DROP_DISPLACED);
+    return true;
 }
 
 void
@@ -213,8 +302,7 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
         bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                            span_starts_with(event->reason, SPAN("nothing heard"));
         bool refused = event->kind == EVENT_REFUSED;
-        feed->account->expired += was_blocked ? feed->unconfirmed : 0;
-        feed->unconfirmed = 0;
+        clear_unconfirmed(member, feed, was_blocked);
         feed->conn = CONN_NONE;
         feed->dial_at = instant_after(member->now->mono, refused       ? SEC_NS
                                                          : was_blocked ? BLOCKED_PAUSE_NS
@@ -255,6 +343,7 @@ free_feed(struct member *member, struct feed *feed, struct actions *actions)
         actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
     }
     lose_queue(member, feed);
+    clear_unconfirmed(member, feed, false);
     list_remove(&feed->in_member);
     mem_give(member->mem, feed, sizeof(*feed));
 }
@@ -263,7 +352,9 @@ void
 feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        feed->unconfirmed = feed->congested ? feed->unconfirmed : 0;
+        if (!feed->congested) {
+            clear_unconfirmed(member, feed, false);
+        }
         flush(member, feed);
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
             instant_reached(feed->dial_at, member->now->mono) &&

@@ -14,22 +14,39 @@
 /* The start of the correlation_id of each publication in a feed, and of the ids of a bridge's own subscriptions. */
 #define FEED_ID_PREFIX "mpreg-bridge:"
 
-/* The caller's, and zero at first. It must live as long as the member. */
+enum feed_drop_reason {
+    FEED_DROP_DISPLACED = 0, /* by feeds_displace() */
+    FEED_DROP_EXPIRED,       /* it waited too long, here or at a blocked server */
+    FEED_DROP_DISCARDED,     /* its node has gone, or by feeds_drop() */
+};
+
+/* The caller's. It must live as long as the member. */
 struct feed_account {
     size_t queued_size; /* bytes now */
-    uint64_t expired;   /* publications that waited too long, here or at a blocked server */
-    uint64_t lost;      /* queued publications that were dropped */
+    void *context;
+    uint32_t link;
+    /* `count` accepted publications with this label are lost; an empty label may be unknown. It must not call the member. */
+    void (*dropped)(const struct feed_account *account, struct span label,
+        enum feed_drop_reason reason, uint64_t count);
 };
 
 struct feed_publication {
     struct pubsub_publish
         message; /* its parts are used, not the whole; the payload lives until the next step */
+    struct span label; /* for feed_account.dropped() */
     struct feed_account *account;
     bool may_queue; /* else a publication that would have to wait is MEMBER_CALL_CONGESTED */
 };
 
 MUST_CHECK enum member_call_result feeds_send(
     struct member *member, struct span node_id, const struct feed_publication *publication);
+
+/*
+ * Drop the newest publication of the account's longest queue, in favour of `size` more bytes for this node. false: the node's own
+ * queue would be the longest.
+ */
+bool feeds_displace(
+    struct member *member, const struct feed_account *account, struct span node_id, size_t size);
 
 /* Drop what waits for the account. Its connections stay until they are idle, so a link never has two to one server. */
 void feeds_drop(struct member *member, struct feed_account *account);

@@ -3,24 +3,60 @@
 #include "core/limits.h"
 #include "tests/support/link_pair.h"
 
+enum { BULK, ALARM };
+
+static const char *const topics[] = { [BULK] = "bulk", [ALARM] = "alarm" };
+static uint64_t drops[2][LINK_DROP_SESSION_ENDED + 1]; /* by queue and reason */
+
+static void
+count_drop(const struct link_topic_owner *owner, struct span label, enum link_drop_reason reason)
+{
+    (void)owner;
+    ck_assert(span_is(label, topics[BULK]) || span_is(label, topics[ALARM]));
+    drops[span_is(label, topics[ALARM])][reason]++;
+}
+
+static uint8_t
+classify_as_one(const struct link_topic_owner *owner, struct span label)
+{
+    (void)owner;
+    (void)label;
+    return LINK_TOPIC_QUEUES - 1;
+}
+
+static void
+reset_drops(void)
+{
+    memset(drops, 0, sizeof(drops));
+}
+
 /* false: the queue is full. */
 static bool
-publish(size_t size)
+publish_in(uint8_t queue, size_t size)
 {
-    if (!link_session_has_room_for_publication(pair_session(NEAR), 0, size)) {
+    const struct link_topic_class topic_class = { queue, span_from_text(topics[queue]) };
+    pair_session(NEAR)->topic_owner =
+        (struct link_topic_owner){ .classify = classify_as_one, .dropped = count_drop };
+    if (!link_session_reserve_publication(pair_session(NEAR), queue, 0, size)) {
         return false;
     }
     const struct link_publish frame = {
         .term = ++pair.published,
-        .topic = SPAN("t"),
+        .topic = topic_class.label,
         .message_id = SPAN("m"),
         .headers = SPAN("{}"),
         .payload = pair_payload(pair.published, size),
     };
     ck_assert(link_session_send_publication(
-        pair_session(NEAR), &frame, pair_now(NEAR), &pair.ends[NEAR].actions));
+        pair_session(NEAR), &frame, &topic_class, pair_now(NEAR), &pair.ends[NEAR].actions));
     pair_perform(NEAR);
     return true;
+}
+
+static bool
+publish(size_t size)
+{
+    return publish_in(BULK, size);
 }
 
 static size_t
@@ -83,13 +119,126 @@ START_TEST(the_queue_is_bounded_and_leaves_room_for_calls)
 }
 END_TEST
 
-START_TEST(what_waits_for_our_cluster_counts_too)
+static const struct {
+    const char *name;
+    uint64_t round_trip_ms;
+    size_t bulk_size;
+    uint32_t bits; /* of each byte of the payloads that are random */
+} floods[] = {
+    { "small publications", 80, 500, 8 },
+    { "medium publications", 80, 25 * KB, 8 },
+    { "each publication takes 4 s", 80, MB, 8 },
+    { "compressed publications", 80, MB, 2 },
+    { "a long path", 300, 25 * KB, 8 },
+};
+
+START_TEST(alarms_pass_a_full_queue_within_two_and_a_half_round_trips)
 {
-    pair_open(80, 100);
-    ck_assert(
-        link_session_has_room_for_publication(pair_session(NEAR), PUBLICATIONS_QUEUE_MAX - 10, 10));
-    ck_assert(!link_session_has_room_for_publication(
-        pair_session(NEAR), PUBLICATIONS_QUEUE_MAX - 10, 11));
+    pair_open(floods[_i].round_trip_ms, 2);
+    pair_fill(floods[_i].bits);
+    for (int round = 0; round < 60; round++) {
+        while (publish(floods[_i].bulk_size)) {
+        }
+        ck_assert(publish_in(ALARM, 1000));
+        pair_pass(floods[_i].round_trip_ms * 5 / 2);
+        ck_assert_msg(pair.last_alarm == pair.published, "%s: %d", floods[_i].name, round);
+    }
+    ck_assert_uint_gt(pair.last_delivered, 0);
+    ck_assert_uint_eq(drops[ALARM][LINK_DROP_DISPLACED] + drops[ALARM][LINK_DROP_EXPIRED], 0);
+}
+END_TEST
+
+START_TEST(busy_queues_get_equal_shares_of_bytes)
+{
+    static const size_t small_sizes[] = { 2 * KB, 10 * KB };
+    pair_open(80, 2);
+    for (int i = 0; i < 100; i++) {
+        ck_assert(publish(50 * KB));
+    }
+    for (size_t sent = 0; sent < 5 * MB; sent += small_sizes[_i]) {
+        ck_assert(publish_in(ALARM, small_sizes[_i]));
+    }
+    pair_pass(20000);
+    uint64_t bulk_bytes = pair.last_delivered * 50 * KB;
+    uint64_t alarm_bytes = (pair.last_alarm - 100) * small_sizes[_i];
+    ck_assert_uint_gt(bulk_bytes, 2 * MB);
+    ck_assert_uint_gt(alarm_bytes, bulk_bytes * 9 / 10);
+    ck_assert_uint_lt(alarm_bytes, bulk_bytes * 11 / 10);
+}
+END_TEST
+
+START_TEST(the_longest_queue_loses_publications_when_the_lane_is_full)
+{
+    pair_open(80, 1);
+    while (publish(100 * KB)) {
+    }
+    ck_assert_uint_eq(drops[BULK][LINK_DROP_DISPLACED], 0);
+    uint64_t alarms = 0;
+    while (publish_in(ALARM, 100 * KB)) {
+        alarms++;
+    }
+    ck_assert_uint_eq(drops[BULK][LINK_DROP_DISPLACED], alarms);
+    ck_assert_uint_eq(drops[ALARM][LINK_DROP_DISPLACED], 0);
+    ck_assert_uint_le(queued(), PUBLICATIONS_QUEUE_MAX + KB);
+    ck_assert_uint_gt(alarms * 100 * KB, PUBLICATIONS_QUEUE_MAX * 45 / 100);
+    ck_assert_uint_lt(alarms * 100 * KB, PUBLICATIONS_QUEUE_MAX * 55 / 100);
+}
+END_TEST
+
+START_TEST(queues_can_merge_while_a_publication_is_partly_sent)
+{
+    pair_open(80, 2);
+    for (int i = 0; i < 4; i++) {
+        ck_assert(publish(200 * KB));
+    }
+    ck_assert(publish_in(ALARM, 200 * KB));
+    pair_pass(1300);
+    ck_assert_uint_eq(pair.delivered, 1); /* the alarm is under way, before older publications */
+    link_session_reclassify_publications(pair_session(NEAR));
+    pair_pass(5000);
+    ck_assert_uint_eq(pair.delivered, 5);
+}
+END_TEST
+
+START_TEST(each_direction_has_its_own_bound)
+{
+    static const size_t caps[] = { 256 * MB, 16 * MB };
+    size_t bound = min_u64(PUBLICATIONS_QUEUE_MAX, caps[_i] / 4);
+    size_t inbound = 0;
+    pair_open(80, 1);
+    struct link_session *session = pair_session(NEAR);
+    pair.ends[NEAR].mem.cap = caps[_i];
+    while (link_session_may_queue_inbound(session, inbound, 100 * KB)) {
+        inbound += 100 * KB;
+    }
+    ck_assert_uint_le(inbound, PUBLICATIONS_QUEUE_MAX);
+    ck_assert_uint_gt(inbound, bound * 3 / 4);
+    while (
+        link_session_reserve_publication(session, BULK, inbound, 100 * KB) && publish(100 * KB)) {
+    }
+    ck_assert_uint_gt(queued(), bound / 2);
+    ck_assert(link_session_may_queue_inbound(session, 100 * KB, 100 * KB));
+}
+END_TEST
+
+START_TEST(publications_are_no_transfers_but_are_flushed)
+{
+    pair_open(80, 2);
+    for (int i = 0; i < 100; i++) {
+        ck_assert(publish(100 * KB));
+    }
+    link_session_drain(pair_session(NEAR), &pair.ends[NEAR].actions);
+    pair_perform(NEAR);
+    pair_pass(3000);
+    ck_assert_uint_eq(drops[BULK][LINK_DROP_EXPIRED], 0);
+    ck_assert(!link_session_has_transfers(pair_session(NEAR)));
+    ck_assert(link_session_is_flushed(pair_session(FAR)));
+    link_session_close_publications(pair_session(NEAR), pair.now);
+    pair_pass(1900);
+    ck_assert(!link_session_is_flushed(pair_session(NEAR)));
+    pair_pass(1000);
+    ck_assert(link_session_is_flushed(pair_session(NEAR)));
+    ck_assert_uint_eq(pair.delivered + drops[BULK][LINK_DROP_EXPIRED], 100);
 }
 END_TEST
 
@@ -103,7 +252,7 @@ START_TEST(publications_expire_in_the_queue)
         link_session_limit_publications(pair_session(NEAR), instant_after(pair.now, 2 * SEC_NS));
     }
     pair_pass(_i == 1 ? 5000 : 35000);
-    uint64_t expired = pair_session(NEAR)->stats.traffic.publications_expired;
+    uint64_t expired = drops[BULK][LINK_DROP_EXPIRED];
     ck_assert_uint_gt(expired, 50);
     ck_assert_uint_gt(pair.delivered, 0);
     ck_assert_uint_eq(pair.delivered + expired, 100);
@@ -121,7 +270,7 @@ START_TEST(publications_of_a_session_that_ends_are_counted)
     ck_assert(publish(10));
     pair_pass(25000);
     ck_assert(!link_session_is_suspended(pair_session(NEAR)));
-    ck_assert_uint_eq(pair_session(NEAR)->stats.traffic.publications_lost, 1);
+    ck_assert_uint_eq(drops[BULK][LINK_DROP_SESSION_ENDED], 1);
 }
 END_TEST
 
@@ -165,11 +314,17 @@ main(void)
     Suite *suite = suite_create("link_publications");
     TCase *tcase = tcase_create("link_publications");
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, NULL, pair_close);
+    tcase_add_checked_fixture(tcase, reset_drops, pair_close);
     tcase_add_loop_test(tcase, all_sizes_keep_their_order_across_a_cut, 0, 2);
     tcase_add_test(tcase, a_flood_neither_delays_nor_refuses_calls);
     tcase_add_loop_test(tcase, the_queue_is_bounded_and_leaves_room_for_calls, 0, 2);
-    tcase_add_test(tcase, what_waits_for_our_cluster_counts_too);
+    tcase_add_loop_test(
+        tcase, alarms_pass_a_full_queue_within_two_and_a_half_round_trips, 0, COUNT_OF(floods));
+    tcase_add_loop_test(tcase, busy_queues_get_equal_shares_of_bytes, 0, 2);
+    tcase_add_test(tcase, the_longest_queue_loses_publications_when_the_lane_is_full);
+    tcase_add_test(tcase, queues_can_merge_while_a_publication_is_partly_sent);
+    tcase_add_loop_test(tcase, each_direction_has_its_own_bound, 0, 2);
+    tcase_add_test(tcase, publications_are_no_transfers_but_are_flushed);
     tcase_add_loop_test(tcase, publications_expire_in_the_queue, 0, 2);
     tcase_add_test(tcase, publications_of_a_session_that_ends_are_counted);
     tcase_add_test(tcase, an_unreadable_publication_is_dropped_alone);

@@ -16,6 +16,16 @@ static struct rig rig;
 static struct conn_id peer;
 static struct conn_id own;
 static struct feed_account account;
+static uint64_t expired; /* with the label that publish() gives */
+
+static void
+count_drops(
+    const struct feed_account *of, struct span label, enum feed_drop_reason reason, uint64_t count)
+{
+    ck_assert_ptr_eq(of, &account);
+    ck_assert(span_is(label, "label"));
+    expired += reason == FEED_DROP_EXPIRED ? count : 0;
+}
 
 static enum member_call_result
 publish(const char *payload, bool may_queue)
@@ -25,6 +35,7 @@ publish(const char *payload, bool may_queue)
             .message_id = SPAN("m"),
             .headers = SPAN("{}"),
             .payload = span_from_text(payload) },
+        .label = SPAN("label"),
         .account = &account,
         .may_queue = may_queue,
     };
@@ -58,7 +69,8 @@ start(void)
     rig_init(&rig);
     rig.config.seeds = (struct text_list){ &seed, 1 };
     rig_start(&rig);
-    account = (struct feed_account){ .lost = 0 };
+    account = (struct feed_account){ .dropped = count_drops };
+    expired = 0;
     peer = rig_open(&rig, SERVER);
     run_seconds(1);
     ck_assert_int_eq(publish("\"first\"", true), MEMBER_CALL_OK);
@@ -90,7 +102,7 @@ START_TEST(congestion_queues_within_the_allowance_and_expires)
     tell(EVENT_DRAINED, NULL);
     ck_assert_uint_eq(rig_count(&rig, own, "pubsub"), 2);
     ck_assert_uint_eq(rig_count(&rig, own, "\"new\""), 1);
-    ck_assert_uint_eq(account.expired, 1);
+    ck_assert_uint_eq(expired, 1);
 }
 END_TEST
 
@@ -102,7 +114,7 @@ START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
     run_seconds(40);
     tell(EVENT_CLOSED,
         _i == 0 ? "keepalive ping timeout" : "nothing heard for 40 s, not even a pong");
-    ck_assert_uint_eq(account.expired, 1);
+    ck_assert_uint_eq(expired, 1);
     run_seconds(40);
     ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
     ck_assert_ptr_null(rig_dial(&rig, SERVER));
