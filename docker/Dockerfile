@@ -36,6 +36,19 @@ RUN apt-get update \
 COPY --from=build /image/ /
 COPY docker/entrypoint docker/healthcheck /usr/local/lib/mpreg/
 
+# A release passes the commit as REVISION, and the repository's address as SOURCE.
+ARG BASE
+ARG VERSION=0.5.0
+ARG REVISION=""
+ARG SOURCE=""
+LABEL org.opencontainers.image.title="mpreg-bridge" \
+      org.opencontainers.image.description="A gateway that shares selected functions between isolated MPREG clusters" \
+      org.opencontainers.image.licenses="Apache-2.0" \
+      org.opencontainers.image.base.name="${BASE}" \
+      org.opencontainers.image.version="${VERSION}" \
+      org.opencontainers.image.revision="${REVISION}" \
+      org.opencontainers.image.source="${SOURCE}"
+
 # By number, so that Kubernetes can verify runAsNonRoot.
 USER 10001:10001
 WORKDIR /var/lib/mpreg

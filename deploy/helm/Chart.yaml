@@ -4,4 +4,6 @@ description: A gateway that shares selected functions between isolated MPREG clu
 type: application
 version: 0.5.0
 appVersion: 0.5.0
+keywords: [mpreg, federation, gateway]
+annotations: {licenses: Apache-2.0}
 kubeVersion: ">=1.27.0-0"

@@ -1,10 +1,17 @@
-# docs/tasks/kubernetes.md shows how to install the chart. `values-from FOLDER` prints files, certificate.identity and authority.
+# README.md shows how to install the chart. `values-from FOLDER` prints files, folder, certificate.identity and authority.
+
+# The prefix of all names, instead of the release's name. Set it before the install.
+fullnameOverride: ""
+# Labels for all objects and pods.
+commonLabels: {}
 
 image:
   # With a tag or a digest of its own, such as NAME@sha256:…, `tag` is not used.
   repository: mpreg-bridge
   # Default: the chart's appVersion.
   tag: ""
+  # sha256:…, which replaces the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -13,8 +20,11 @@ replicas: 2
 
 # The text of bridge.yaml, policies, partners and their authorities, by path.
 files: {}
+# Which of `files` values-from has printed: `files` lists those of its last run, and `known` those of all merged runs.
+folder: {}
 # Keys that replace those of bridge.yaml. The chart sets bridge.name, cluster.listen, cluster.advertise, cluster.tls, tls.cert_file,
 # tls.key_file, link_listen, admin, state_dir and watch_files itself, and drops seeds on loopback addresses.
+# An access_log beside bridge.yaml goes to the container's log.
 config: {}
 # Variables for ${NAME} in these files, as in a container's `env`.
 env: []
@@ -44,7 +54,7 @@ authority:
 
 admin:
   # A Secret with token, read-token, admin.pem, admin.key and admin-ca.pem. The certificate needs the release's name and 127.0.0.1.
-  # Without it the chart makes them once, which needs `helm install`: `helm template` makes new ones each time.
+  # Without it a job makes them once, in the cluster.
   existingSecret: ""
 
 cluster:
@@ -58,6 +68,9 @@ service:
   enabled: true
   type: LoadBalancer
   port: 9443
+  # Fixed addresses, one for each bridge in order, so that an invitation can name them before the install.
+  nodePorts: []
+  loadBalancerIPs: []
   # {ordinal} in a value becomes the number of the bridge.
   annotations: {}
   # More keys of the Service's spec, such as loadBalancerClass or loadBalancerSourceRanges.
@@ -84,6 +97,7 @@ networkPolicy:
   egressPorts: []
 
 # The first two need the Prometheus Operator. Rules and dashboard cover all releases, so enable them in one.
+# The dashboard's row Nodes needs node.metrics.
 monitoring:
   serviceMonitor: false
   prometheusRule: false
@@ -94,6 +108,16 @@ monitoring:
 resources:
   requests: {cpu: 100m, memory: 128Mi}
   limits: {memory: 1280Mi}
+# Of the sidecar that brings changed files to the bridge. Default: requests of 10m and 16Mi, and a limit of 64Mi.
+syncResources: {}
+podDisruptionBudget:
+  enabled: true
+# The account of the bridges. It needs no rights.
+serviceAccount:
+  create: true
+  # Default: the release's name, or `default` without `create`.
+  name: ""
+  annotations: {}
 # A stop takes leave_time and at most 50 s more.
 terminationGracePeriodSeconds: 90
 podSecurityContext:
@@ -103,13 +127,29 @@ podSecurityContext:
   fsGroup: 10001
   seccompProfile: {type: RuntimeDefault}
 # These keys apply to all pods, also to those of jobs.
+# Keys that replace or add to those of each container: no privilege escalation, a read-only root, and no capabilities.
+containerSecurityContext: {}
+hostAliases: []
+dnsPolicy: ""
+dnsConfig: {}
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+
 # Default: bridges prefer different machines.
 affinity: {}
-priorityClassName: ""
+# For bridges and for nodes. Without a labelSelector, a constraint counts the pods of the same kind in this release.
+topologySpreadConstraints: []
+
+# Additions to the bridges' pods. The job that checks the files gets the volumes too, but a claim is empty there.
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []
+# More objects for the release. They get its labels, and may use templates.
+extraObjects: []
 
 # Nodes for functions of your own. Clients reach them at RELEASE-node:9101.
 node:
@@ -124,6 +164,10 @@ node:
   # Files beside node.yaml, by name.
   files: {}
   env: []
+  # Open the monitoring port 9181, which needs no token, and let monitoring.serviceMonitor scrape it.
+  metrics: false
+  # An account of your own for the functions.
+  serviceAccountName: ""
   resources:
     requests: {cpu: 100m, memory: 128Mi}
 

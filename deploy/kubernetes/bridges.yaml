@@ -49,6 +49,8 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            # A restart takes no files into use that a reload would refuse.
+            - {name: MPREG_FALLBACK_DIR, value: /var/lib/mpreg-bridge/fallback}
           ports:
             - {name: cluster, containerPort: 9100}
             - {name: link, containerPort: 9443}
@@ -74,8 +76,10 @@ spec:
               memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: files, mountPath: /etc/mpreg, readOnly: true}
             - {name: state, mountPath: /var/lib/mpreg-bridge}

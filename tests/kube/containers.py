@@ -43,6 +43,8 @@ def docker(images):
     """The commands of docs/tasks/installation.md, on a folder of an ordinary user."""
     start_podman(images)
     assert inspect("mpreg-bridge")["Config"]["User"] == "10001:10001"
+    labels = inspect("mpreg-bridge")["Config"]["Labels"]
+    assert [labels[f"org.opencontainers.image.{key}"] for key in ("title", "version", "licenses")] == ["mpreg-bridge", VERSION, "Apache-2.0"], labels
     init, run, status = documented("docs/tasks/installation.md", "Containers", "mpregctl|docker run|docker exec")
     sh(f"{init}; chown -R 1000:1000 us")
     sh("id() { echo 1000; }; " + run.replace("docker", "podman"))

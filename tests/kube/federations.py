@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""federations.py - the releases us and eu in one namespace, and what an operator does to them. Each public method is a step."""
+"""federations.py - the releases us and eu in one namespace, and what an operator does to them. The public methods are steps."""
 import base64
+import hashlib
 import json
 import os
 import pathlib
@@ -67,6 +68,22 @@ def sync_files(release):
     sh(f"kubectl annotate pods {' '.join(pods_of(release))} --overwrite sync={time.time()}")
 
 
+def await_files(release, pods=None):
+    """Until the pods use the files of the release's ConfigMap."""
+    digest = hashlib.sha256(files_of(release)["bridge.yaml"].encode()).hexdigest()
+    sync_files(release)
+    for pod in pods or pods_of(release):
+        until(f"{pod} uses the files", lambda pod=pod: ctl(pod, "status")["config_digest"] == digest and not ctl(pod, "status")["reload_refused"])
+
+
+def firing(pod):
+    return {alert["rule"] for alert in ctl(pod, "alerts")["alerts"] if alert["state"] == "firing"}
+
+
+def partners_of(pod):
+    return {link["federation"] for link in ctl(pod, "links")["links"]}
+
+
 def patch_secret(name, files):
     sh(f"kubectl patch secret {name} --patch-file /dev/stdin", json.dumps({"stringData": files}))
 
@@ -91,6 +108,11 @@ class Federations:
     def _upgrade(self, release, more=""):
         self.options[release] += f" {more}"
         sh(self._helm(release))
+
+    def deploy(self, release):
+        """Not a step: upgrade the release to its folder, and wait until its pods use that."""
+        self._upgrade(release)
+        await_files(release)
 
     def _await_mesh(self):
         """Each bridge has links to the two that its partner has named."""
@@ -220,20 +242,66 @@ class Federations:
         assert (files_of("us"), get("configmap us-node")["data"]) == before
 
     def renamed_file(self):
-        """The first new pod cannot be scheduled, and the old one goes on with its old files."""
+        """The first new pod cannot be scheduled, and the old one takes the new files by a reload."""
         before = processes("us")
         sh("mv us/peers/eu.d/ca.pem us/peers/eu.d/next.pem")
         edit("us/peers/eu.yaml", "ca.pem", "next.pem")
         sh(f"{self._helm('us').replace(' --wait', '')} --set resources.requests.cpu=1000")
         until("the new pod is pending", lambda: get("pod us-1")["status"]["phase"] == "Pending")
-        sync_files("us")
-        until("the kubelet has tried to update us-0",
-              lambda: 'configmap "us-' in sh("kubectl get events --field-selector involvedObject.name=us-0,reason=FailedMount"))
-        sh("kubectl exec us-0 -- sh -ec 'test -s /etc/mpreg/peers/eu.d/ca.pem; mpregctl reload'")
+        await_files("us", ["us-0"])
+        sh("kubectl exec us-0 -- sh -ec 'test -s /etc/mpreg/peers/eu.d/next.pem; test ! -e /etc/mpreg/peers/eu.d/ca.pem'")
         assert far_bridges("us-0", "eu") == {"eu-0", "eu-1"}
-        sh("mv us/peers/eu.d/next.pem us/peers/eu.d/ca.pem; cp us/peers/eu.d/ca.pem us/peers/eu.d/next.pem")
+        sh("mv us/peers/eu.d/next.pem us/peers/eu.d/ca.pem")
+        edit("us/peers/eu.yaml", "next.pem", "ca.pem")
         self._upgrade("us")
+        await_files("us")
+        assert processes("us")["us-0"] == before["us-0"]
+        self._settle()
+
+    def guard(self):
+        """An upgrade that the guard refuses fails `helm test`, and is still refused after a rollout."""
+        path = pathlib.Path("us/peers/eu.d/policy.yaml")
+        good = path.read_text() + "guard: {withdraw_max: 20%}\n"
+        path.write_text(good)
+        self.deploy("us")
+        path.write_text(good.replace("example.*", "other.*"))
+        self._upgrade("us")
+        sync_files("us")
+        done = attempt("helm test us --logs")
+        assert done.returncode != 0 and "has refused a reload" in done.stdout + sh("kubectl logs us-test"), done.stdout
+        before = processes("us")
+        sh("kubectl rollout restart statefulset us")
         self._await_rollout("us", before)
+        for pod in before:
+            until(f"{pod} alerts", lambda pod=pod: "reload-refused" in firing(pod))
+        path.write_text(good)
+        self.deploy("us")
+        sh("helm test us")
+        self._settle()
+
+    def authority(self):
+        """The recipe of the manual. Before it, a new authority that the partner does not know stops the rollout."""
+        before = processes("us")
+        sh("mv us/authority kept; mpregctl cert ca --out us/authority")
+        sh(self._helm("us").replace(" --wait", ""))
+        until("the new pod is refused", lambda: sync_files("us") or "certificate was refused" in sh("kubectl exec us-1 -- curl -sk https://localhost:9180/readyz/rollout"))
+        assert processes("us")["us-0"] == before["us-0"] and own_certificate("us-0")["issuer"] == "CN=us"
+        sh("rm -r us/authority; mv kept us/authority")
+        self.deploy("us")
+        self._await_mesh()
+
+        before, code = {release: processes(release) for release in ("us", "eu")}, ""
+        for command in documented("docs/tasks/kubernetes.md", "Replace the authority", r"(?:us|eu)\$ "):
+            output = sh(command[4:].replace("CODE", code))
+            if "peer update" in command:
+                code = re.search(r"Code of the update: (\S+)", output)[1]
+            elif "peer accept" in command or "cert issue" in command:
+                self.deploy(command[:2])
+                sh(f"helm test {command[:2]}")
+        self._await_rollout("us", before["us"])
+        assert processes("eu") == before["eu"]
+        assert {own_certificate(pod)["issuer"] for pod in before["us"]} == {"CN=us-2036"}
+        assert sh("kubectl exec eu-0 -- cat /etc/mpreg/peers/us.d/ca.pem") == pathlib.Path("us/authority/ca.pem").read_text()
         self._settle()
 
     def renewal(self):
@@ -282,16 +350,22 @@ class Federations:
         self._await_rollout("us", before)
         self._settle()
 
-    def absent_partner(self):
-        """A new partner takes a rollout, which ends although that partner has never answered."""
+    def partners(self):
+        """A partner that never answers comes by a reload, does not stop a rollout, and goes by a reload with --reuse-values."""
         before = processes("us")
         sh("mpregctl init --federation sa --identity bridge.sa.example;"
            "mpregctl --config sa/bridge.yaml peer invite us --files-only --address sa.example:443;"
            "mpregctl --config us/bridge.yaml peer accept sa-to-us.invitation --files-only")
-        self._upgrade("us")
-        self._await_rollout("us", before)
+        self.deploy("us")
         assert {"port": 443, "protocol": "TCP"} in get("networkpolicy us")["spec"]["egress"][-1]["ports"]
-        assert "sa" in {link["name"] for link in ctl("us-0", "links")["links"]}
+        assert all("sa" in partners_of(pod) for pod in before) and processes("us") == before
+        sh("kubectl rollout restart statefulset us")
+        self._await_rollout("us", before)
+
+        before = processes("us")
+        sh("mpregctl --config us/bridge.yaml peer remove sa --files-only; deploy/helm/values-from us | helm upgrade us deploy/helm -f - --reuse-values")
+        await_files("us")
+        assert all(partners_of(pod) == {"eu"} for pod in before) and processes("us") == before
         self._settle()
 
     def upgrade(self):

@@ -27,6 +27,7 @@ class Calls:
         self.url, self.function = url, function
         self.name = f"{function} at {url}"
         self.threads, self.ended = [], []
+        self.stopped = threading.Event()
         until(self.name, self.works)
         threading.Thread(target=self.run, args=(rate,), daemon=True).start()
 
@@ -37,11 +38,13 @@ class Calls:
             raise AssertionError(error) from error
 
     def run(self, rate):
-        while True:
-            time.sleep(1 / rate)
+        while not self.stopped.wait(1 / rate):
             thread = threading.Thread(target=self.call_once, daemon=True)
             thread.start()
             self.threads.append(thread)
+
+    def stop(self):
+        self.stopped.set()
 
     def call_once(self):
         began, stamp = time.monotonic(), time.strftime("%T")

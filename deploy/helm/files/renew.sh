@@ -1,5 +1,6 @@
 #!/bin/sh
-# Keep a valid certificate for IDENTITY in the Secret SECRET: issue it for DAYS, and renew it when it is due.
+# Keep a valid certificate for IDENTITY in the Secret SECRET: issue it for DAYS, and renew it when it is due. Needs secret.sh.
+# The key issued-for gets CERTIFICATE, the checksum of the values that it was issued for. A new pod waits for it (sync.sh).
 set -eu
 cd /tmp
 mkdir authority
@@ -18,15 +19,12 @@ renew() {
 
 if ! renew; then
     mpregctl cert issue --ca authority --name bridge --dns "$IDENTITY" --days "$DAYS" --out tls --force
-elif cmp -s tls.pem /current/tls.crt; then
+elif cmp -s tls.pem /current/tls.crt && [ "$(cat /current/issued-for 2>/dev/null)" = "$CERTIFICATE" ]; then
     exit 0
 fi
 
-account=/var/run/secrets/kubernetes.io/serviceaccount
-printf '{"data": {"tls.crt": "%s", "tls.key": "%s", "ca.crt": "%s", "settings": "%s"}}' \
+printf '{"data": {"tls.crt": "%s", "tls.key": "%s", "ca.crt": "%s", "settings": "%s", "issued-for": "%s"}}' \
     "$(base64 -w 0 tls.pem)" "$(base64 -w 0 tls.key)" "$(base64 -w 0 authority/ca.pem)" \
-    "$(echo "$settings" | base64 -w 0)" >patch.json
-curl --silent --show-error --fail --output /dev/null --max-time 20 --retry 3 --cacert $account/ca.crt \
-    --header "Authorization: Bearer $(cat $account/token)" --header 'Content-Type: application/merge-patch+json' \
-    --request PATCH --data @patch.json "https://kubernetes.default.svc/api/v1/namespaces/$(cat $account/namespace)/secrets/$SECRET"
+    "$(echo "$settings" | base64 -w 0)" "$(echo "$CERTIFICATE" | base64 -w 0)" >patch.json
+patch_secret patch.json
 echo "the Secret $SECRET has the new certificate"

@@ -1,3 +1,12 @@
+{{/*
+`helm upgrade --reuse-values` keeps the defaults of the installed chart, so the templates must work without the values that were added after 0.4.0.
+*/}}
+
+{{/* The name of the StatefulSet, and the prefix of all other names. */}}
+{{- define "mpreg.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{/* The labels that select a part of the release: (list $ "mpreg-bridge"). */}}
 {{- define "mpreg.selector" -}}
 {{- $root := first . -}}
@@ -12,31 +21,45 @@ app.kubernetes.io/instance: {{ $root.Release.Name | quote }}
 app.kubernetes.io/part-of: mpreg
 {{- end }}
 
-{{/* An object's name and labels: (list $ "-suffix" "mpreg-bridge"). */}}
+{{/* An object's name and labels: (list $ "-suffix" "mpreg-bridge" [MORE-LABELS]). */}}
 {{- define "mpreg.metadata" -}}
 {{- $root := first . -}}
-name: {{ print $root.Release.Name (index . 1) }}
+name: {{ print (include "mpreg.name" $root) (index . 1) }}
 {{- if not $root.Values.plain }}
 namespace: {{ $root.Release.Namespace | quote }}
 {{- end }}
+{{- $labels := include "mpreg.labels" (list $root (index . 2)) | fromYaml }}
+{{- if not $root.Values.plain }}
+{{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion }}
+{{- $_ = set $labels "app.kubernetes.io/managed-by" $root.Release.Service }}
+{{- $_ = set $labels "helm.sh/chart" (print $root.Chart.Name "-" $root.Chart.Version | replace "+" "_" | trunc 63) }}
+{{- end }}
 labels:
-  {{- include "mpreg.labels" (list $root (last .)) | nindent 2 }}
+  {{- merge $labels (slice . 3 | first | default dict) ($root.Values.commonLabels | default dict) | toYaml | nindent 2 }}
 {{- end }}
 
-{{/* The labels and annotations of a pod: (list $ TEMPLATE-OF-LABELS "mpreg-bridge"). */}}
+{{/*
+The labels and annotations of a pod: (list $ TEMPLATE-OF-LABELS "mpreg-bridge" [ANNOTATIONS]).
+A changed label restarts a pod. So none has the chart's version, and nodes, which may have an image of their own, have no version at all.
+*/}}
 {{- define "mpreg.podMetadata" -}}
 {{- $root := first . -}}
+{{- $labels := include (index . 1) (list $root (index . 2)) | fromYaml }}
+{{- if not (or $root.Values.plain (eq (index . 2) "mpreg-node")) }}
+{{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion }}
+{{- end -}}
 labels:
-  {{- include (index . 1) (list $root (last .)) | nindent 2 }}
-  {{- with $root.Values.podLabels }}{{ toYaml . | nindent 2 }}{{ end }}
-{{- with $root.Values.podAnnotations }}
+  {{- merge $labels ($root.Values.podLabels | default dict) ($root.Values.commonLabels | default dict) | toYaml | nindent 2 }}
+{{- with merge (slice . 3 | first | default dict) ($root.Values.podAnnotations | default dict) }}
 annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
 {{- define "mpreg.image" -}}
-{{- if or .Values.plain (regexMatch ":[^/]*$" .Values.image.repository) -}}
+{{- if .Values.image.digest -}}
+{{ regexReplaceAll "@.*$" .Values.image.repository "" }}@{{ .Values.image.digest }}
+{{- else if or .Values.plain (regexMatch ":[^/]*$" .Values.image.repository) -}}
 {{ .Values.image.repository }}
 {{- else -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion | toJson | trimAll "\"" }}
@@ -48,7 +71,7 @@ annotations:
 enableServiceLinks: false
 securityContext:
   {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "hostAliases" "dnsPolicy" "dnsConfig" }}
 {{- with get $.Values $key }}
 {{ toYaml (dict $key .) }}
 {{- end }}
@@ -59,10 +82,82 @@ securityContext:
 {{- if not .Values.plain -}}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{ end -}}
+{{- $context := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) }}
+{{- range $key, $value := .Values.containerSecurityContext }}{{ $_ := set $context $key $value }}{{ end -}}
 securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+  {{- toYaml $context | nindent 2 }}
+{{- end }}
+
+{{- define "mpreg.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict }}
+{{- $account.name | default (dig "create" true $account | ternary (include "mpreg.name" .) "default") }}
+{{- end }}
+
+{{/*
+The account, if any, of a pod that does not use the Kubernetes API.
+The API server copies serviceAccountName to its old alias and back. Unless Helm owns both, a rollback cannot remove the account.
+*/}}
+{{- define "mpreg.account" -}}
+{{- with . -}}
+serviceAccountName: {{ quote . }}
+serviceAccount: {{ quote . }}
+{{ end -}}
+automountServiceAccountToken: false
+{{- end }}
+
+{{/* The constraints, for a part of the release: (list $ "mpreg-bridge"). One without a selector counts the pods of that part. */}}
+{{- define "mpreg.topologySpread" -}}
+{{- $selector := dict "matchLabels" (include "mpreg.selector" . | fromYaml) }}
+{{- $constraints := list }}
+{{- range (first .).Values.topologySpreadConstraints }}
+{{- $constraints = append $constraints (set (deepCopy .) "labelSelector" (.labelSelector | default $selector)) }}
+{{- end }}
+{{- with $constraints }}{{ toYaml (dict "topologySpreadConstraints" .) }}{{ end }}
+{{- end }}
+
+{{/* A container's command that runs scripts of the folder `files` as one: (list $ NAME…). */}}
+{{- define "mpreg.script" -}}
+{{- $root := first . -}}
+command:
+  - sh
+  - -c
+  - |
+    {{- range rest . }}{{ $root.Files.Get (print "files/" .) | trim | nindent 4 }}{{ end }}
+{{- end }}
+
+{{/*
+The end of a hook's name: (list $ "-suffix" CONTENT). Helm replaces a hook, but `kubectl apply` cannot change a Job or a Pod.
+`helm template` renders an install, so there each content has a name of its own.
+*/}}
+{{- define "mpreg.hookSuffix" -}}
+{{- index . 1 }}{{ if not (first .).Release.IsUpgrade }}-{{ last . | toJson | sha256sum | trunc 8 }}{{ end }}
+{{- end }}
+
+{{/* The account of a job, with rights on one Secret: (list $ "renew" SECRET VERBS). */}}
+{{- define "mpreg.secretWriter" -}}
+{{- $root := first . }}
+{{- $name := print (include "mpreg.name" $root) "-" (index . 1) }}
+{{- $metadata := include "mpreg.metadata" (list $root (print "-" (index . 1)) (print "mpreg-" (index . 1))) -}}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- $metadata | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- $metadata | nindent 2 }}
+rules:
+  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ index . 2 }}], verbs: {{ last . | toJson }}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- $metadata | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $root.Release.Namespace }}}
 {{- end }}
 
 {{/* The container of a job, without its command. */}}
@@ -99,13 +194,13 @@ cronjob
 
 {{/* Each issuer has a Secret of its own, so a change of issuer is a rollout. */}}
 {{- define "mpreg.certificateSecret" -}}
-{{ .Values.certificate.existingSecret | default (print .Release.Name (eq (include "mpreg.issuer" .) "cronjob" | ternary "-tls" "-certificate")) }}
+{{ .Values.certificate.existingSecret | default (print (include "mpreg.name" .) (eq (include "mpreg.issuer" .) "cronjob" | ternary "-tls" "-certificate")) }}
 {{- end }}
 
 {{- define "mpreg.authoritySecret" -}}
-{{ .Values.authority.existingSecret | default (print .Release.Name "-authority") }}
+{{ .Values.authority.existingSecret | default (print (include "mpreg.name" .) "-authority") }}
 {{- end }}
 
 {{- define "mpreg.adminSecret" -}}
-{{ .Values.admin.existingSecret | default (print .Release.Name "-admin") }}
+{{ .Values.admin.existingSecret | default (print (include "mpreg.name" .) "-admin") }}
 {{- end }}

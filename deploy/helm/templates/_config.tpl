@@ -14,7 +14,7 @@
 {{- end }}
 {{- $seeds := list }}
 {{- if .Values.node.enabled }}
-{{- $seeds = list (printf "%s://%s-node.%s.svc:9101" (include "mpreg.scheme" .) .Release.Name .Release.Namespace) }}
+{{- $seeds = list (printf "%s://%s-node.%s.svc:9101" (include "mpreg.scheme" .) (include "mpreg.name" .) .Release.Namespace) }}
 {{- end }}
 {{- range (include "mpreg.items" $config.cluster.seeds | fromJson).items }}
 {{- if not (regexMatch `^wss?://(127\.[0-9.]+|localhost|\[::1\])(:|/|$)` .) }}{{ $seeds = append $seeds . }}{{ end }}
@@ -31,7 +31,24 @@
 {{- $_ = set $config "cluster" $cluster }}
 {{- $_ = set $config "bridge" (omit $config.bridge "name") }}
 {{- $_ = set $config "tls" (omit $config.tls "cert_file" "key_file") }}
+{{- with $config.access_log }}
+{{- $log := kindIs "map" . | ternary . (dict "file" .) }}
+{{- $_ = set $config "access_log" (set $log "file" (include "mpreg.accessLog" (list $ (toString $log.file)))) }}
+{{- end }}
 {{- omit $config "link_listen" "admin" "state_dir" "watch_files" | toJson }}
+{{- end }}
+
+{{/* Where the access log goes: (list $ FILE). The folder of bridge.yaml is read-only, so a name in it becomes the container's log. */}}
+{{- define "mpreg.accessLog" -}}
+{{- $file := last . }}
+{{- $writable := or (hasPrefix "$" $file) (hasPrefix "/dev/" $file) (hasPrefix "/var/lib/mpreg-bridge/" $file) }}
+{{- range (first .).Values.extraVolumeMounts }}
+{{- $writable = or $writable (and (not .readOnly) (hasPrefix (print (clean .mountPath) "/") $file)) }}
+{{- end }}
+{{- if and (isAbs $file) (not $writable) }}
+{{- fail (printf "access_log: a pod cannot write %s; use /dev/stdout, or a folder of extraVolumeMounts" $file) }}
+{{- end }}
+{{- $writable | ternary $file "/dev/stdout" }}
 {{- end }}
 
 {{- define "mpreg.scheme" -}}
@@ -59,12 +76,15 @@ advertise: "ws://{{ eq $root.Values.cluster.ipFamily "IPv6" | ternary "[${POD_IP
 {{- define "mpreg.bridgeYaml" -}}
 {{- $config := include "mpreg.config" . | fromJson -}}
 # The configuration of all replicas. NAME and POD_IP are those of the pod.
+{{- if not .Values.plain }}
+# With this checksum of the other files, config_digest in /v1/status stands for all: {{ include "mpreg.files" . | sha256sum }}
+{{- end }}
 bridge:
   name: "${NAME}"
   {{- toYaml $config.bridge | nindent 2 }}
 cluster:
   {{- toYaml $config.cluster | nindent 2 }}
-  {{- include "mpreg.member" (list . .Release.Name 9100) | nindent 2 }}
+  {{- include "mpreg.member" (list . (include "mpreg.name" .) 9100) | nindent 2 }}
 tls:
   cert_file: tls.crt
   key_file: tls.key
@@ -83,41 +103,19 @@ watch_files: true
 {{ omit $config "bridge" "cluster" "tls" | toYaml }}
 {{ end }}
 
-{{/* The data of the ConfigMap. Its keys cannot have a slash. */}}
-{{- define "mpreg.files" -}}
-bridge.yaml: |
-  {{- include "mpreg.bridgeYaml" . | trim | nindent 2 }}
-{{- range $path, $text := omit .Values.files "bridge.yaml" }}
-{{ toYaml (dict (replace "/" "__" $path) $text) }}
-{{- end }}
-{{- end }}
-
-{{/*
-The ConfigMap's name changes with everything that needs a rollout. A pod that is not replaced yet then keeps its files, since the
-kubelet leaves a volume as it is when a source is gone.
-*/}}
-{{- define "mpreg.configMap" -}}
+{{/* What a running bridge does not take over, so that a change needs a rollout. */}}
+{{- define "mpreg.restartChecksum" -}}
 {{- $config := include "mpreg.config" . | fromJson }}
 {{- $restart := pick $config "bridge" "link_handshakes" "proxy_protocol_from" "monitoring" "state_max" }}
-{{- $identity := list .Values.certificate.identity .Values.authority.cert }}
-{{- $version := list (keys .Values.files | sortAlpha) (omit $config.cluster "seeds") .Values.cluster $restart $identity | toJson | sha256sum }}
-{{- .Release.Name }}{{ if not .Values.plain }}-{{ trunc 8 $version }}{{ end }}
+{{- list (omit $config.cluster "seeds") .Values.cluster $restart | toJson | sha256sum }}
 {{- end }}
 
-{{/* The sources of a projected volume for those files and the operator's Secrets: (list $ CONFIGMAP). */}}
-{{- define "mpreg.sources" -}}
-{{- $root := first . -}}
-- configMap:
-    name: {{ last . }}
-    items:
-      - {key: bridge.yaml, path: bridge.yaml}
-      {{- range $path, $_ := omit $root.Values.files "bridge.yaml" }}
-      - {key: {{ replace "/" "__" $path | quote }}, path: {{ quote $path }}}
-      {{- end }}
-{{- range $root.Values.secrets }}
+{{/* The sources of a projected volume for the operator's Secrets. */}}
+{{- define "mpreg.secretSources" -}}
+{{- range .Values.secrets }}
 - secret: {name: {{ quote . }}}
 {{- end }}
-{{- include "mpreg.clusterSource" $root }}
+{{- include "mpreg.clusterSource" . }}
 {{- end }}
 
 {{- define "mpreg.clusterSource" -}}
@@ -132,8 +130,8 @@ kubelet leaves a volume as it is when a source is gone.
 {{- define "mpreg.egressPorts" -}}
 {{- $config := include "mpreg.config" . | fromJson }}
 {{- $links := (include "mpreg.items" $config.links | fromJson).items }}
-{{- range $path, $text := .Values.files }}
-{{- if and $config.peers_dir (eq (dir $path) (clean (toString $config.peers_dir))) (has (ext $path) (list ".yaml" ".yml")) }}
+{{- range $path, $text := include "mpreg.files" . | fromJson }}
+{{- if include "mpreg.isPeerFile" (list (include "mpreg.peersFolder" $) $path) }}
 {{- $links = append $links (fromYaml $text) }}
 {{- end }}
 {{- end }}

@@ -1,13 +1,13 @@
 {{- $config := include "mpreg.config" . | fromJson -}}
-{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" .Release.Name) }}
-{{- fail "the release's name becomes that of Services and Jobs: use at most 40 letters, digits and hyphens, and begin with a letter" }}
-{{- else if has .Release.Name (list "y" "n" "yes" "no" "on" "off" "true" "false" "null") }}
-{{- fail (printf "the release's name %q is not text in YAML: choose another, such as %s-bridge" .Release.Name .Release.Name) }}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" (include "mpreg.name" .)) }}
+{{- fail "the release's name, or fullnameOverride, becomes that of Services and Jobs: use at most 40 letters, digits and hyphens, and begin with a letter" }}
+{{- else if has (include "mpreg.name" .) (list "y" "n" "yes" "no" "on" "off" "true" "false" "null") }}
+{{- fail (printf "the release's name %q is not text in YAML: choose another, such as %s-bridge" (include "mpreg.name" .) (include "mpreg.name" .)) }}
 {{- end }}
 {{- $fixed := dict "federation" $config.bridge.federation "persistence" .Values.persistence | toJson }}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "mpreg-bridge/fixed" $fixed }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "mpreg.name" .) | dig "metadata" "annotations" "mpreg-bridge/fixed" $fixed }}
 {{- if ne $installed $fixed }}
-{{- fail (printf "the federation and persistence of a release cannot change: %s has %s, and these values have %s" .Release.Name $installed $fixed) }}
+{{- fail (printf "the federation and persistence of a release cannot change: %s has %s, and these values have %s" (include "mpreg.name" .) $installed $fixed) }}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -18,7 +18,7 @@ metadata:
   {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
-  serviceName: {{ .Release.Name }}
+  serviceName: {{ include "mpreg.name" . }}
   # All start at once; an update restarts the next one when the last is ready.
   podManagementPolicy: Parallel
   selector:
@@ -26,9 +26,10 @@ spec:
       {{- include "mpreg.selector" (list . "mpreg-bridge") | nindent 6 }}
   template:
     metadata:
-      {{- include "mpreg.podMetadata" (list . "mpreg.labels" "mpreg-bridge") | nindent 6 }}
+      {{- $annotations := dict "checksum/restart" (include "mpreg.restartChecksum" .) "kubectl.kubernetes.io/default-container" "mpreg-bridge" }}
+      {{- include "mpreg.podMetadata" (list . "mpreg.labels" "mpreg-bridge" (.Values.plain | ternary dict $annotations)) | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "mpreg.account" (.Values.plain | ternary "" (include "mpreg.serviceAccount" .)) | nindent 6 }}
       # A stop takes leave_time and at most 50 s more.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       {{- include "mpreg.pod" . | nindent 6 }}
@@ -45,12 +46,24 @@ spec:
                   matchLabels:
                     {{- include "mpreg.selector" (list . "mpreg-bridge") | nindent 20 }}
         {{- end }}
+      {{- with include "mpreg.topologySpread" (list . "mpreg-bridge") }}{{ nindent 6 . }}{{ end }}
+      {{- if not .Values.plain }}
+      initContainers:
+        - name: copy-files
+          {{- include "mpreg.syncContainer" . | nindent 10 }}
+          args: [sync, once]
+        {{- with .Values.extraInitContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- end }}
       containers:
         - name: mpreg-bridge
           image: {{ include "mpreg.image" . }}
           args: [--config, /etc/mpreg/bridge.yaml]
           env:
             {{- include "mpreg.podVariables" . | nindent 12 }}
+            {{- if not (contains `"name":"MPREG_FALLBACK_DIR"` (toJson .Values.env)) }}
+            # A restart takes no files into use that a reload would refuse.
+            - {name: MPREG_FALLBACK_DIR, value: /var/lib/mpreg-bridge/fallback}
+            {{- end }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: cluster, containerPort: 9100}
@@ -75,16 +88,23 @@ spec:
           volumeMounts:
             - {name: files, mountPath: /etc/mpreg, readOnly: true}
             - {name: state, mountPath: /var/lib/mpreg-bridge}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+        {{- if not .Values.plain }}
+        - name: sync-files
+          {{- include "mpreg.syncContainer" . | nindent 10 }}
+        {{- end }}
+        {{- with .Values.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
       volumes:
-        - name: files
+        - name: {{ .Values.plain | ternary "files" "source" }}
           projected:
             defaultMode: 0440
             sources:
               {{- if .Values.plain }}
-              - configMap: {name: {{ .Release.Name }}}
-              - secret: {name: {{ .Release.Name }}}
+              - configMap: {name: {{ include "mpreg.name" . }}}
+              - secret: {name: {{ include "mpreg.name" . }}}
               {{- else }}
-              {{- include "mpreg.sources" (list . (include "mpreg.configMap" .)) | nindent 14 }}
+              - configMap: {name: {{ include "mpreg.name" . }}-files}
+              {{- include "mpreg.secretSources" . | indent 14 }}
               - secret:
                   name: {{ include "mpreg.adminSecret" . }}
                   items:
@@ -95,7 +115,13 @@ spec:
               - secret:
                   name: {{ include "mpreg.certificateSecret" . }}
                   items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]
-              {{- if not (hasKey .Values.files "own-authority.pem") }}
+              {{- if eq (include "mpreg.issuer" .) "cronjob" }}
+              - secret:
+                  name: {{ include "mpreg.certificateSecret" . }}
+                  optional: true
+                  items: [{key: issued-for, path: .issued-for}]
+              {{- end }}
+              {{- if not (hasKey (include "mpreg.files" . | fromJson) "own-authority.pem") }}
               # Siblings recognize each other by their issuer, which cert-manager leaves out of tls.crt.
               - secret:
                   name: {{ include "mpreg.certificateSecret" . }}
@@ -103,6 +129,10 @@ spec:
                   items: [{key: ca.crt, path: own-authority.pem}]
               {{- end }}
               {{- end }}
+        {{- if not .Values.plain }}
+        - {name: files, emptyDir: {medium: Memory}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   {{- if not .Values.persistence.enabled }}
         - {name: state, emptyDir: {}}
   {{- else }}

@@ -47,5 +47,5 @@ spec:
   duration: {{ mul $certificate.days 24 }}h
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
-  issuerRef: {{ $certificate.issuerRef | default (dict "name" .Release.Name "kind" "Issuer") | toJson }}
+  issuerRef: {{ $certificate.issuerRef | default (dict "name" (include "mpreg.name" .) "kind" "Issuer") | toJson }}
 {{- end }}

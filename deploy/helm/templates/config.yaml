@@ -1,6 +1,6 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- include "mpreg.metadata" (list . (include "mpreg.configMap" . | trimPrefix .Release.Name) "mpreg-bridge") | nindent 2 }}
+  {{- include "mpreg.metadata" (list . (.Values.plain | ternary "" "-files") "mpreg-bridge") | nindent 2 }}
 data:
-  {{- include "mpreg.files" . | nindent 2 }}
+  {{- include "mpreg.configMapData" . | nindent 2 }}

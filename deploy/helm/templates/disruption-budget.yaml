@@ -1,3 +1,4 @@
+{{- if dig "enabled" true (.Values.podDisruptionBudget | default dict) -}}
 # Machines are emptied one bridge at a time. A bridge that is not ready may always be evicted.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -9,3 +10,4 @@ spec:
   selector:
     matchLabels:
       {{- include "mpreg.selector" (list . "mpreg-bridge") | nindent 6 }}
+{{- end }}

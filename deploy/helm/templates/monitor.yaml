@@ -1,6 +1,5 @@
 {{- define "mpreg.monitoringMetadata" -}}
-{{ include "mpreg.metadata" (list (first .) (last .) "mpreg-bridge") }}
-{{- with (first .).Values.monitoring.labels }}{{ toYaml . | nindent 2 }}{{ end }}
+{{ include "mpreg.metadata" (list (first .) (last .) "mpreg-bridge" (first .).Values.monitoring.labels) }}
 {{- end }}
 
 {{- if .Values.monitoring.serviceMonitor }}
@@ -20,8 +19,21 @@ spec:
         credentials: {name: {{ include "mpreg.adminSecret" . }}, key: read-token}
       scheme: https
       tlsConfig:
-        serverName: {{ .Release.Name }}
+        serverName: {{ include "mpreg.name" . }}
         ca: {secret: {name: {{ include "mpreg.adminSecret" . }}, key: admin-ca.pem}}
+{{- if and .Values.node.enabled .Values.node.metrics }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  {{- include "mpreg.monitoringMetadata" (list . "-node") | nindent 2 }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "mpreg.selector" (list . "mpreg-node") | nindent 6 }}
+  endpoints:
+    - {port: monitoring, path: /metrics}
+{{- end }}
 {{- end }}
 {{- if .Values.monitoring.prometheusRule }}
 ---

@@ -1,15 +1,24 @@
+{{/* The operator's configuration of the nodes as JSON. Their admin port is on loopback, so Prometheus needs the monitoring port. */}}
+{{- define "mpreg.nodeConfig" -}}
+{{- $config := deepCopy .Values.node.config }}
+{{- if .Values.node.metrics }}
+{{- $config = merge $config (dict "monitoring" (dict "listen" (print (include "mpreg.anyAddress" .) ":9181"))) }}
+{{- end }}
+{{- toJson $config }}
+{{- end }}
+
 {{/* The data of the nodes' ConfigMap. */}}
 {{- define "mpreg.nodeFiles" -}}
 {{- $cluster := (include "mpreg.config" . | fromJson).cluster }}
 {{- $seeds := rest $cluster.seeds }}
 {{- range until (min .Values.replicas 2 | int) }}
-{{- $seeds = append $seeds (printf "%s://%s-%d.%s.%s.svc:9100" (include "mpreg.scheme" $) $.Release.Name . $.Release.Name $.Release.Namespace) }}
+{{- $seeds = append $seeds (printf "%s://%s-%d.%s.%s.svc:9100" (include "mpreg.scheme" $) (include "mpreg.name" $) . (include "mpreg.name" $) $.Release.Namespace) }}
 {{- end }}
-{{- $config := merge (deepCopy .Values.node.config) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) -}}
+{{- $config := merge (include "mpreg.nodeConfig" . | fromJson) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) -}}
 node.yaml: |
   node:
     {{- merge (dict "cluster_id" $cluster.cluster_id "seeds" $seeds) (omit $config.node "listen" "advertise" "tls") | toYaml | nindent 4 }}
-    {{- include "mpreg.member" (list . (print .Release.Name "-nodes") 9101) | nindent 4 }}
+    {{- include "mpreg.member" (list . (print (include "mpreg.name" .) "-nodes") 9101) | nindent 4 }}
   admin: {listen: "127.0.0.1:9180"}
   watch_files: true
   {{- omit $config "node" "admin" "watch_files" | toYaml | nindent 2 }}
@@ -20,6 +29,7 @@ node.yaml: |
 {{- $cluster := (include "mpreg.config" . | fromJson).cluster }}
 {{- $metadata := include "mpreg.metadata" (list . "-node" "mpreg-node") }}
 {{- $selector := include "mpreg.selector" (list . "mpreg-node") }}
+{{- $config := include "mpreg.nodeConfig" . | fromJson }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -51,6 +61,9 @@ spec:
     {{- $selector | nindent 4 }}
   ports:
     - {name: cluster, port: 9101, targetPort: cluster}
+    {{- if .Values.node.metrics }}
+    - {name: monitoring, port: {{ regexFind "[0-9]+$" $config.monitoring.listen }}}
+    {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -58,22 +71,19 @@ metadata:
   {{- $metadata | nindent 2 }}
 spec:
   replicas: {{ .Values.node.replicas }}
-  serviceName: {{ .Release.Name }}-nodes
+  serviceName: {{ include "mpreg.name" . }}-nodes
   podManagementPolicy: Parallel
   selector:
     matchLabels:
       {{- $selector | nindent 6 }}
   template:
     metadata:
-      labels:
-        {{- include "mpreg.labels" (list . "mpreg-node") | nindent 8 }}
-        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
-      annotations:
-        # What a reload does not apply: a worker does not read its program again.
-        checksum/restart: {{ list $cluster.cluster_id .Values.cluster .Values.node.files (omit .Values.node.config "functions" "workers" "log") | toJson | sha256sum }}
-        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- /* What a reload does not apply: a worker does not read its program again. */}}
+      {{- $restart := list $cluster.cluster_id .Values.cluster .Values.node.files (omit $config "functions" "workers" "log") | toJson | sha256sum }}
+      {{- include "mpreg.podMetadata" (list . "mpreg.labels" "mpreg-node" (dict "checksum/restart" $restart)) | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "mpreg.account" .Values.node.serviceAccountName | nindent 6 }}
+      {{- with include "mpreg.topologySpread" (list . "mpreg-node") }}{{ nindent 6 . }}{{ end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       {{- include "mpreg.pod" . | nindent 6 }}
       containers:
@@ -101,7 +111,7 @@ spec:
           projected:
             defaultMode: 0550
             sources:
-              - configMap: {name: {{ .Release.Name }}-node}
+              - configMap: {name: {{ include "mpreg.name" . }}-node}
               {{- include "mpreg.clusterSource" . | indent 14 }}
         - {name: scratch, emptyDir: {}}
 {{- end }}

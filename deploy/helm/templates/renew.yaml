@@ -6,19 +6,16 @@ template:
     {{- include "mpreg.podMetadata" (list . "mpreg.selector" "mpreg-renew") | nindent 4 }}
   spec:
     restartPolicy: Never
-    serviceAccountName: {{ .Release.Name }}-renew
+    serviceAccountName: {{ include "mpreg.name" . }}-renew
     {{- include "mpreg.pod" . | nindent 4 }}
     containers:
       - name: renew
         {{- include "mpreg.tool" . | nindent 8 }}
-        command:
-          - sh
-          - -c
-          - |
-            {{- .Files.Get "files/renew.sh" | trim | nindent 12 }}
+        {{- include "mpreg.script" (list . "secret.sh" "renew.sh") | nindent 8 }}
         env:
           - {name: IDENTITY, value: {{ quote .Values.certificate.identity }}}
           - {name: DAYS, value: {{ quote .Values.certificate.days }}}
+          - {name: CERTIFICATE, value: {{ include "mpreg.certificateChecksum" . | quote }}}
           - {name: SECRET, value: {{ include "mpreg.certificateSecret" . }}}
         volumeMounts:
           - {name: authority, mountPath: /authority, readOnly: true}
@@ -38,26 +35,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- include "mpreg.metadata" (list . "-tls" "mpreg-bridge") | nindent 2 }}
----
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  {{- $metadata | nindent 2 }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  {{- $metadata | nindent 2 }}
-rules:
-  - {apiGroups: [""], resources: [secrets], resourceNames: [{{ include "mpreg.certificateSecret" . }}], verbs: [patch]}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  {{- $metadata | nindent 2 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ .Release.Name }}-renew}
-subjects:
-  - {kind: ServiceAccount, name: {{ .Release.Name }}-renew, namespace: {{ quote .Release.Namespace }}}
+{{ include "mpreg.secretWriter" (list . "renew" (include "mpreg.certificateSecret" .) (list "patch")) }}
 ---
 # Runs at each install and upgrade. A Job cannot be changed, so each has a new name.
 apiVersion: batch/v1

@@ -1,4 +1,14 @@
-# Names for the bridges in the cluster: {{ .Release.Name }}-0.{{ .Release.Name }}. They resolve also while a link is down.
+{{- /* An item of a list, or nothing if the list is shorter: (list LIST INDEX). */}}
+{{- define "mpreg.itemAt" -}}
+{{- range $index, $item := first . }}{{ if eq $index (last $) }}{{ $item }}{{ end }}{{ end }}
+{{- end }}
+
+{{- if and .Values.service.nodePorts (eq .Values.service.type "ClusterIP") }}
+{{- fail "service.nodePorts needs the service.type NodePort or LoadBalancer" }}
+{{- else if and .Values.service.loadBalancerIPs (ne .Values.service.type "LoadBalancer") }}
+{{- fail "service.loadBalancerIPs needs the service.type LoadBalancer" }}
+{{- end -}}
+# Names for the bridges in the cluster: {{ include "mpreg.name" . }}-0.{{ include "mpreg.name" . }}. They resolve also while a link is down.
 apiVersion: v1
 kind: Service
 metadata:
@@ -28,8 +38,12 @@ metadata:
 spec:
   type: {{ $.Values.service.type }}
   publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $ordinal }}}
+  selector: {statefulset.kubernetes.io/pod-name: {{ include "mpreg.name" $ }}-{{ $ordinal }}}
+  {{- with include "mpreg.itemAt" (list $.Values.service.loadBalancerIPs $ordinal) }}
+  loadBalancerIP: {{ quote . }}
+  {{- end }}
+  {{- $nodePort := include "mpreg.itemAt" (list $.Values.service.nodePorts $ordinal) }}
   ports:
-    - {name: link, port: {{ $.Values.service.port }}, targetPort: link}
+    - {name: link, port: {{ $.Values.service.port }}, targetPort: link{{ with $nodePort }}, nodePort: {{ . }}{{ end }}}
   {{- with $.Values.service.spec }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""chart_changes.py - what the chart renders for a folder that changes: merged values, `kubectl apply`, and the values of 0.4.0."""
+import json
+import pathlib
+
+from chart_case import CHART, EVERYTHING, ChartCase, bridge_pod, files_of, pod_of
+from commands import ROOT, attempt, edit, sh
+
+REMOVE = "mpregctl --config us/bridge.yaml peer remove eu --files-only"
+# The values-from of 0.4.0 printed no `folder`.
+OLD_VALUES = f"{CHART}/values-from us | sed '/^folder:/,/^files:/c files:' >before"
+
+
+class Changes(ChartCase):
+    def merged(self, options=""):
+        return f"{CHART}/values-from us | helm template us {CHART} -f before -f - --set node.enabled=true {options}"
+
+    def test_rendering_twice_gives_the_same_bytes(self):
+        sh(f"{self.command(EVERYTHING)} >one; {self.command(EVERYTHING)} >two; cmp one two")
+
+    def test_a_checkout_without_secrets_renders_the_same(self):
+        command = self.command(f"{EVERYTHING},authority.existingSecret=own,authority.key=")
+        sh(f"{command} >one; rm us/authority/ca.key us/us-1.key us/token; {command} >two; cmp one two")
+
+    def test_a_job_or_pod_that_changes_gets_another_name(self):
+        def immutable(options):
+            return {key: item["spec"] for key, item in self.render(options).items() if key[0] in ("Job", "Pod")}
+        before = immutable(EVERYTHING)
+        self.assertEqual(len(before), 4)
+        for change, options in (("true", ",image.tag=2"), ("true", ",commonLabels.a=b"), ("true", ",replicas=3"), (REMOVE, "")):
+            sh(change)
+            after = immutable(EVERYTHING + options)
+            self.assertEqual([key for key in after if before.get(key, after[key]) != after[key]], [], options)
+        edit("us/peers/eu.d/policy.yaml", "example", "other")
+        self.assertEqual(sorted(name.split("-")[1] for _, name in immutable(EVERYTHING).keys() - after.keys()), ["check", "test"])
+
+    def test_merged_values_render_what_the_folder_has_now(self):
+        sh(f"sed -i s/eu-1.example:9443/eu-1.example:8443/ us/peers/eu.yaml; {CHART}/values-from us >before")
+        for change in (REMOVE, "rm -r us/peers"):
+            sh(change)
+            self.assertEqual(self.parse(self.merged()), self.render())
+            self.assertNotIn("peers__eu.yaml", files_of(self.render()))
+
+    def test_a_removed_partner_is_gone_from_the_values_of_0_4_0(self):
+        sh(f"{OLD_VALUES}; {REMOVE}")
+        self.assertEqual(self.parse(self.merged()), self.render())
+
+    def test_a_partner_of_unknown_origin_is_an_error_and_other_files_stay(self):
+        sh(f"{OLD_VALUES}; rm -r us/peers")
+        self.assertIn("the values have the partner peers/eu.yaml", attempt(self.merged()).stdout)
+        self.assertIn("peers__eu.yaml", files_of(self.parse(self.merged("--set folder=null"))))
+        self.assertEqual(files_of(self.render("--set node.enabled=true,files.more=text"))["more"], "text")
+
+    def test_a_policy_may_be_json(self):
+        pathlib.Path("us/peers/eu.d/more.json").write_text("{}\n")
+        self.assertEqual([key for key in files_of(self.render()) if key.endswith(".json")], ["peers__eu.d__more.json"])
+
+    def test_the_identity_survives_a_certificate_with_other_names(self):
+        sh("mpregctl cert issue --ca us/authority --federation us --bridge us-1 --out us/us-1 --force")
+        self.assertIn('certificate: {identity: "bridge.us.example"}', sh(f"{CHART}/values-from us"))
+
+    def test_the_bridges_fall_back_unless_env_says_otherwise(self):
+        for options, folder in (("", "/var/lib/mpreg-bridge/fallback"), (",env[0].name=MPREG_FALLBACK_DIR,env[0].value=", "")):
+            variables = bridge_pod(self.render(f"--set node.enabled=true{options}"))["spec"]["containers"][0]["env"]
+            self.assertEqual([item["value"] for item in variables if item["name"] == "MPREG_FALLBACK_DIR"], [folder])
+
+    def test_a_release_of_0_4_0_can_be_upgraded_with_its_values(self):
+        """--reuse-values also keeps the defaults of the old chart, so a copy of this chart gets its values.yaml."""
+        if attempt(f"mkdir old; git -c safe.directory='*' -C {ROOT} archive c670eda deploy | tar -x -C old").returncode != 0:
+            self.skipTest("the history is missing")
+        sh(f"cp {ROOT}/tests/released/stored/c670eda/oc-values.yaml before; cp -RL {CHART} new; cp old/deploy/helm/values.yaml new")
+        options = "-f before --set node.enabled=true,node.image=own,monitoring.serviceMonitor=true"
+        old, new = self.parse(f"helm template us old/deploy/helm {options} --is-upgrade"), self.parse(f"helm template us new {options} --is-upgrade")
+        self.assertEqual(new, self.parse(f"helm template us {CHART} {options} --is-upgrade"))
+        self.assertEqual(sorted(name.rpartition("-")[0] for _, name in old.keys() - new.keys()), ["us", "us-issue"])
+        fixed = [json.dumps({key: value for key, value in objects["StatefulSet", "us"]["spec"].items() if key != "template"}) for objects in (old, new)]
+        self.assertEqual(*fixed)
+        self.assertEqual(*(pod_of(objects["StatefulSet", "us-node"]) for objects in (old, new)))
