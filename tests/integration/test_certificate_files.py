@@ -47,7 +47,7 @@ class CompanyCase(unittest.TestCase):
         cls.root = Authority(cls.world, "root")
         cls.issuer = Authority(cls.world, "issuer", cls.root)
         cls.partners = Authority(cls.world, "partners")
-        for name in ("eu-1", "ap-1"):
+        for name in ("eu-1", "ap-1", "sa-1"):
             cls.partners.issue(name)
         cls.texts = {"R": cls.root.text(), "I": certificates(cls.issuer.text())[0],
                      "r": cls.sign(cls.root, "root", -9 * DAY, -DAY, "-selfsign"), "i": cls.sign(cls.root, "issuer", -9 * DAY, -DAY)}
@@ -125,9 +125,9 @@ class CompanyCase(unittest.TestCase):
         host.ctl(f"peer invite sa --dial --files-only --out invitation {options}")
         partner = Host(self.world, f"sa.{next(self.numbers)}")
         config = {"bridge": {"name": "sa-1", "federation": "sa"}, "cluster": {"cluster_id": "sa", "listen": "ws://127.0.0.1:9100"},
-                  "tls": {"cert_file": self.eu.path("eu-1.pem"), "key_file": "absent.key"}, "link_listen": "127.0.0.1:9443", "peers_dir": "peers"}
+                  "tls": {"cert_file": self.world.path("sa-1.pem"), "key_file": "absent.key"}, "link_listen": "127.0.0.1:9443", "peers_dir": "peers"}
         self.world.write(f"{partner.name}/bridge.yaml", json.dumps(config))
-        partner.ctl(f"peer accept {host.path('invitation')} --files-only --authority {self.eu.path('authority/ca.pem')}")
+        partner.ctl(f"peer accept {host.path('invitation')} --files-only --authority {self.world.path('partners.pem')}")
         return partner.read("peers/us.d/ca.pem")
 
     def presented(self, host, trusted):

@@ -145,7 +145,7 @@ class InitTest(unittest.TestCase):
         self.assertIn("us/us-1.csr", made["files"])
         self.assertFalse(os.path.exists(os.path.join(self.folder, "us", "authority")))
         self.assertIn(self.read("company", "ca.pem"), self.read("us", "us-to-eu.pem"))
-        self.expect_good("us", "eu")
+        self.assertIn("us-1.pem is provisional", self.run_program("mpreg-bridge", "--check", "--config", "us/bridge.yaml", code=2).stderr)
         said = self.run_program("mpregctl", "doctor", "us/bridge.yaml", code=1).stdout
         self.assertIn("us-1.pem is provisional", said)
         done = subprocess.run(["openssl", "x509", "-req", "-in", "us/us-1.csr", "-CA", "company/ca.pem", "-CAkey",

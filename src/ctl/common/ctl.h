@@ -28,6 +28,8 @@ struct ctl_given {
     const char *value;
 };
 
+struct reason;
+
 struct ctl {
     const char
         *admin; /* NULL: MPREG_ADMIN, else as ctl/common/ctl_local.h says, else CTL_ADMIN_DEFAULT */
@@ -49,7 +51,9 @@ struct ctl {
     const struct command *command;               /* its row in the table */
     const struct command_option *common_options; /* of every verb */
     bool quiet;                                  /* say nothing when something fails */
-    long timeout_ms;     /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
+    struct reason
+        *refusal;    /* gets the cause when a request fails for its token or certificate; or NULL */
+    long timeout_ms; /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
     struct options line; /* the reader of the verb's command line */
     struct ctl_given given[COMMAND_OPTIONS_MAX + 1];
     size_t given_count;

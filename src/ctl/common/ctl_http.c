@@ -22,12 +22,15 @@
 #include "ctl/common/ctl_local.h"
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"
+#include "host/tls/tls_export.h"
 
 /* Of answers. */
 #define HTTP_UNAUTHORIZED     401
 #define HTTP_FORBIDDEN        403
 #define HTTP_CONFLICT         409
 #define HTTP_UPGRADE_REQUIRED 426
+
+#define PEM_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
 /* Ten minutes, as long as mpregctl waits for a change of its own. */
 #define TURN_PAUSE_NS     (100 * MS_NS)
@@ -49,6 +52,7 @@ struct ask {
     char url[2048];
     char base[1024];
     char fault[CURL_ERROR_SIZE];
+    struct reason file_error; /* why a certificate or key could not be read; or empty */
     struct buf body;
     long status;
     bool may_retry;
@@ -185,6 +189,13 @@ timeout_ms(const struct ctl *ctl)
 static void
 report(const struct ask *ask, CURLcode code)
 {
+    bool is_about_file = code == CURLE_SSL_CERTPROBLEM || code == CURLE_SSL_CACERT_BADFILE;
+    const char *cause = is_about_file && ask->file_error.text[0] != '\0' ? ask->file_error.text
+                        : ask->fault[0] == '\0'                          ? curl_easy_strerror(code)
+                                                                         : ask->fault;
+    if (ask->ctl->refusal != NULL && is_about_file) {
+        reason_set(ask->ctl->refusal, "%s", cause);
+    }
     switch ((int)code) {
     case CURLE_COULDNT_CONNECT:
         (void)ctl_fail(ask->ctl,
@@ -207,8 +218,7 @@ report(const struct ask *ask, CURLcode code)
             ask->ctl, "%s does not answer within %ld s", ask->base, timeout_ms(ask->ctl) / 1000);
         break;
     default:
-        (void)ctl_fail(ask->ctl, "cannot ask %s: %s", ask->base,
-            ask->fault[0] == '\0' ? curl_easy_strerror(code) : ask->fault);
+        (void)ctl_fail(ask->ctl, "cannot ask %s: %s", ask->base, cause);
         break;
     }
 }
@@ -239,17 +249,46 @@ add_headers(const struct ask *ask, struct curl_slist **headers)
                                      add_header(headers, "Expect:")));
 }
 
+/*
+ * Give curl a file as the daemons read it. Where that fails, curl reads the path itself: it knows more formats, and some builds
+ * take no blobs.
+ */
 static void
-set_tls(CURL *curl, const struct ctl *ctl)
+set_pem(CURL *curl, struct ask *ask, const char *cert_file, const char *key_file)
 {
+    struct buf pem = ctl_buf(PEM_SIZE_MAX);
+    if (tls_export_file(cert_file, key_file, &pem, &ask->file_error)) {
+        struct curl_blob blob = { .data = pem.data, .len = pem.size, .flags = CURL_BLOB_COPY };
+        if (key_file == NULL) {
+            (void)curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
+        } else if (curl_easy_setopt(curl, CURLOPT_SSLCERT_BLOB, &blob) == CURLE_OK &&
+                   curl_easy_setopt(curl, CURLOPT_SSLKEY_BLOB, &blob) == CURLE_OK) {
+            (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, NULL);
+            (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, NULL);
+        }
+        explicit_bzero(pem.data, pem.size);
+    }
+    buf_destroy(&pem);
+}
+
+static void
+set_tls(CURL *curl, struct ask *ask)
+{
+    const struct ctl *ctl = ask->ctl;
     const char *ca_file = ctl_setting(ctl->admin_ca, "MPREG_ADMIN_CA");
+    const char *cert_file = ctl_setting(ctl->admin_cert, "MPREG_ADMIN_CERT");
+    const char *key_file = ctl_setting(ctl->admin_key, "MPREG_ADMIN_KEY");
     if (ca_file != NULL) {
         (void)curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file);
         (void)curl_easy_setopt(curl, CURLOPT_CAPATH, NULL);
         (void)curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, ctl->admin_is_pinned ? 0L : 2L);
+        set_pem(curl, ask, ca_file, NULL);
     }
-    (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, ctl_setting(ctl->admin_cert, "MPREG_ADMIN_CERT"));
-    (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, ctl_setting(ctl->admin_key, "MPREG_ADMIN_KEY"));
+    (void)curl_easy_setopt(curl, CURLOPT_SSLCERT, cert_file);
+    (void)curl_easy_setopt(curl, CURLOPT_SSLKEY, key_file);
+    if (cert_file != NULL) {
+        set_pem(curl, ask, cert_file, key_file != NULL ? key_file : cert_file);
+    }
 }
 
 static CURLcode
@@ -276,7 +315,7 @@ perform(struct ask *ask)
     (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, ask->fault);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
     (void)curl_easy_setopt(curl, CURLOPT_WRITEDATA, ask);
-    set_tls(curl, ask->ctl);
+    set_tls(curl, ask);
     CURLcode code = curl_easy_perform(curl);
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &ask->status);
@@ -376,8 +415,14 @@ read_answer(struct ask *ask)
     if (ask->status >= 400) {
         /* The monitoring pages give their reason in "message". */
         const char *key = json_object_get(json, "error") != NULL ? "error" : "message";
+        const struct reason advice = advise(ask, json);
         (void)ctl_fail(ask->ctl, "%s says: %s (HTTP %ld)%s", ask->base, ctl_text(json, key),
-            ask->status, advise(ask, json).text);
+            ask->status, advice.text);
+        if (ask->ctl->refusal != NULL &&
+            (ask->status == HTTP_UNAUTHORIZED || ask->status == HTTP_FORBIDDEN)) {
+            reason_set(ask->ctl->refusal, "%s (HTTP %ld)%s", ctl_text(json, key), ask->status,
+                advice.text);
+        }
         json_decref(json);
         return NULL;
     }

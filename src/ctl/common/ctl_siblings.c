@@ -35,15 +35,21 @@ ctl_siblings_add_unmet(const char *config_file, json_t *bridges)
     bool is_ours = json_object_get(names, ctl_text(json_array_get(bridges, 0), "bridge")) != NULL;
     const char *name = NULL;
     const json_t *value = NULL;
+    bool has_nameless = false;
     CTL_EACH (bridge, bridges) {
-        (void)json_object_del(names, ctl_text(bridge, "bridge"));
+        /* A bridge whose handshake fails is listed by its address. */
+        bool is_expected = json_object_del(names, ctl_text(bridge, "bridge")) == 0;
+        has_nameless = has_nameless || (!is_expected && json_object_get(bridge, "error") != NULL);
     }
     json_object_foreach(is_ours ? names : NULL, name, value)
     {
-        (void)json_array_append_new(
-            bridges, json_pack("{s:s,s:s}", "bridge", name, "error",
-                         "it has not been met in the cluster; start it, and check cluster.seeds "
-                         "and cluster.listen of both bridges"));
+        (void)json_array_append_new(bridges,
+            json_pack("{s:s,s:s}", "bridge", name, "error",
+                has_nameless
+                    ? "it has not been met under this name; it may be a bridge that is listed with "
+                      "another error"
+                    : "it has not been met in the cluster; start it, and check cluster.seeds "
+                      "and cluster.listen of both bridges"));
     }
     json_decref(names);
 }

@@ -285,11 +285,14 @@ add_state(struct backup *backup)
 
 /* The backup is written even if the bridge cannot work with it: it may be the only copy of the other files. */
 static int
-report(const struct backup *backup, bool is_piped)
+report(const struct backup *backup, bool is_piped, bool is_new_sibling)
 {
     const struct peering *peer = backup->peer;
     json_t *problems = json_array();
     tls_context_unref(ctl_problems_add_certificates(problems, peer->config));
+    if (is_new_sibling) {
+        ctl_problems_add_sibling(problems, peer->config, peer->sibling);
+    }
     CTL_EACH (problem, problems) {
         ctl_warn(peer->ctl, "a bridge will not work fully with this backup: %s",
             json_string_value(problem));
@@ -335,8 +338,8 @@ bundle_backup(struct peering *peer)
                     (add_sibling_identity(&backup) && add_sibling_names(&backup, history))) &&
                 add_files(&backup) && add_state(&backup) && bundle_write(peer, bundle) &&
                 (peer->sibling == NULL || write_history(&backup, history));
+    int code = done ? report(&backup, is_piped, json_array_size(history) == 1) : APP_FAILED;
     json_decref(history);
-    int code = done ? report(&backup, is_piped) : APP_FAILED;
     json_decref(backup.outside);
     json_decref(bundle->head);
     json_decref(bundle->texts);

@@ -8,12 +8,14 @@
 #include <string.h>
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "config/config_common.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/setup/ctl_carry.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_identity.h"
 #include "host/tls/tls_issue.h"
@@ -174,7 +176,13 @@ issue(const struct cert *cert)
         return ctl_fail(cert->ctl, "%s", reason.text);
     }
     int code = report_made(cert->ctl, &files[2], &files[3], request.uri);
-    ctl_carry_print_for_file(cert->ctl, ctl_local_config_file(cert->ctl), files[2].text);
+    const struct ctl_path beside = ctl_path_beside(files[2].text, "bridge.yaml");
+    const char *config_file = cert->ctl->config_file == NULL && strchr(cert->out, '/') != NULL &&
+                                      access(beside.text, F_OK) == 0
+                                  ? beside.text
+                                  : ctl_local_config_file(cert->ctl);
+    ctl_problems_warn_of_file(cert->ctl, config_file, files[2].text);
+    ctl_carry_print_for_file(cert->ctl, config_file, files[2].text);
     return code;
 }
 

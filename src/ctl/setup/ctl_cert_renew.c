@@ -13,6 +13,7 @@
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/setup/ctl_carry.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/loop/log_sink.h"
 #include "host/system/whole_file.h"
 #include "host/tls/tls_issue.h"
@@ -24,6 +25,8 @@ struct renewing {
     struct ctl *ctl;
     const char *ca_folder; /* NULL: `authority` beside each configuration */
     bool force;
+    const struct config_bridge *config; /* of the present bridge */
+    struct ctl_path config_file;        /* an absolute path in its folder */
     json_t *results;
     int exit_code;
 };
@@ -59,7 +62,13 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         dot != NULL && strcmp(dot, ".pem") == 0 ? (size_t)(dot - file) : strlen(file);
     const struct ctl_path path = ctl_path("%.*s.csr", (int)stem_size, file);
     const char *name = whole_file_enter_folder(file);
-    if (name != NULL && !tls_request_make(name, renewal->key_file, &request, &text)) {
+    const struct config_bridge *config = renewing->config;
+    const struct tls_settings own = { .cert_file = name,
+        .key_file = renewal->key_file,
+        .identity = config->tls.identity,
+        .federation = config->bridge.federation,
+        .bridge = config->bridge.name };
+    if (name != NULL && !tls_request_make_for_links(&own, &request, &text)) {
         report(renewing, file, "failed", APP_FAILED, text.text);
     } else if (name == NULL ||
                !whole_file_write(&path.text[name - file], buf_span(&request), REQUEST_MODE, true)) {
@@ -76,6 +85,23 @@ write_request(struct renewing *renewing, const struct tls_renewal *renewal)
         report(renewing, file, "requested", APP_DIFFERENT, text.text);
     }
     buf_destroy(&request);
+}
+
+/* After tls_renew(). false: *reason says why a certificate that stays in use cannot work. */
+static bool
+check_certificate(const struct renewing *renewing, const struct tls_renewal *renewal,
+    enum tls_renew_result result, struct reason *reason)
+{
+    const struct tls_verdict_bridge options = { .config_file = renewing->config_file.text,
+        .key_is_optional = true };
+    if (result != TLS_RENEW_DONE && result != TLS_RENEW_NOT_DUE) {
+        return true;
+    }
+    /* The renewed file is in the working directory; its path may lead elsewhere by now. */
+    const char *file =
+        result == TLS_RENEW_DONE ? strrchr(renewal->target, '/') + 1 : renewal->cert_file;
+    return ctl_problems_check_certificate(
+        renewing->config, options, file, renewal->key_file, reason);
 }
 
 /* Returns whether the file was changed. */
@@ -103,14 +129,20 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
         .now = log_sink_now().wall,
         .force = renewing->force };
     enum tls_renew_result result = tls_renew(&renewal, &text);
+    struct reason cause;
+    bool can_work = !is_of_links || check_certificate(renewing, &renewal, result, &cause);
     switch (result) {
     case TLS_RENEW_NOT_DUE:
         reason_set(&text, "is not due before %s", value_write_time(renewal.due).text);
-        report(renewing, cert_file, "valid", APP_OK, text.text);
+        report(renewing, cert_file, can_work ? "valid" : "failed", can_work ? APP_OK : APP_FAILED,
+            can_work ? text.text : cause.text);
         break;
     case TLS_RENEW_DONE:
         reason_set(&text, "is renewed until %s", value_write_time(renewal.end).text);
-        report(renewing, cert_file, "renewed", APP_OK, text.text);
+        if (!can_work) {
+            reason_add(&text, ", but cannot work: %s", cause.text);
+        }
+        report(renewing, cert_file, "renewed", can_work ? APP_OK : APP_DIFFERENT, text.text);
         break;
     case TLS_RENEW_OTHER_AUTHORITY:
         if (is_of_links) {
@@ -156,6 +188,8 @@ renew_bridge(struct renewing *renewing, const char *path)
     const struct ctl_path beside =
         ctl_path("%s/authority", config == NULL ? "" : config_folder(config->doc, path));
     const char *authority = renewing->ca_folder != NULL ? renewing->ca_folder : beside.text;
+    renewing->config = config;
+    renewing->config_file = ctl_path_beside(beside.text, "bridge.yaml");
     int start = open(".", O_PATH | O_CLOEXEC);
     if (config != NULL && config->tls.cert_file != NULL && config->tls.key_file != NULL) {
         (void)renew_certificate(

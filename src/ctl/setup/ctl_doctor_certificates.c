@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "ctl/setup/ctl_doctor.h"
-#include "ctl/setup/ctl_init.h"
 #include "host/link/link_remedy.h"
 #include "host/link/link_visit.h"
 #include "host/loop/log_sink.h"
@@ -15,12 +14,7 @@ static void
 look_at_item(void *owner, const struct tls_item *item)
 {
     struct doctor *doctor = owner;
-    if (strstr(item->issuer, CTL_INIT_PROVISIONAL) != NULL) {
-        doctor_find(doctor, DOCTOR_FAULT,
-            "let your authority sign the .csr file beside it, and write its certificate over this "
-            "one",
-            "%s is provisional: no partner accepts it", doctor->config->tls.cert_file);
-    } else if (item->kind == TLS_ITEM_CERTIFICATE && !tls_context_names_itself(doctor->tls)) {
+    if (item->kind == TLS_ITEM_CERTIFICATE && !tls_context_names_itself(doctor->tls)) {
         doctor_find(doctor, DOCTOR_OK, NULL,
             "partners need one of these as the `identity` of their link: %s", item->names);
     }

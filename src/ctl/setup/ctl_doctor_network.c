@@ -192,7 +192,8 @@ doctor_look_at_siblings(struct doctor *doctor)
         if (json_object_get(bridge, "error") != NULL) {
             doctor_find(doctor, DOCTOR_WARNING,
                 link_remedy_is_distrust(ctl_text(bridge, "error"))
-                    ? "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike"
+                    ? "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike; "
+                      "with a company's certificates, all siblings need the same issuing authority"
                     : "if it is gone for good: mpregctl status --forget BRIDGE",
                 "%s cannot be asked: %s", ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
         } else if (bridge_at > 0) {

@@ -46,7 +46,15 @@ look_at_listener(struct doctor *doctor, const char *key, const struct value_addr
 static void
 find_running(struct doctor *doctor)
 {
+    struct reason refusal = { "" };
+    doctor->ctl->refusal = &refusal;
     json_t *status = doctor_ask(doctor, "/v1/status");
+    doctor->ctl->refusal = NULL;
+    if (status == NULL && refusal.text[0] != '\0') {
+        doctor_find(doctor, DOCTOR_FAULT, NULL,
+            "a program runs at the admin address, but cannot be asked: %s", refusal.text);
+        doctor->is_blocked = true;
+    }
     if (status != NULL && ctl_local_is_ours(doctor->config, status)) {
         json_t *links = doctor_ask(doctor, "/v1/links");
         doctor->status = status;

@@ -8,9 +8,8 @@
 #include "base/buf.h"
 #include "ctl/common/ctl.h"
 
-/* How the file begins that the far operator's takes the place of, and who signs a certificate that nobody has signed yet. */
+/* How the file begins that the far operator's takes the place of. */
 #define CTL_INIT_PLACEHOLDER "PLACEHOLDER"
-#define CTL_INIT_PROVISIONAL "provisional until an authority signs the request"
 
 /* Longer names would be cut in names of files and certificates. */
 #define CTL_INIT_NAME_MAX 48

@@ -16,7 +16,9 @@
 #include "host/loop/log_sink.h"
 #include "host/loop/runtime.h"
 #include "host/system/whole_file.h"
+#include "host/tls/tls_export.h"
 #include "host/tls/tls_issue.h"
+#include "host/tls/tls_verdict.h"
 
 #define TEXT_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
@@ -52,8 +54,10 @@ struct making {
     struct ctl_path files[FILE_COUNT];
     struct ctl_path authority; /* a folder */
     struct buf text;
-    struct buf ca; /* what the far bridge is to believe */
-    bool replaces; /* one of the files existed */
+    struct buf ca;          /* what the far bridge is to believe */
+    bool replaces;          /* one of the files existed */
+    bool keeps_authority;   /* init->authority was not given, but found in the folder */
+    bool keeps_certificate; /* a company has issued it, and it stays with its key */
 };
 
 /* ---- Names ---- */
@@ -163,7 +167,35 @@ read_company_authority(struct making *making)
             "the certificate",
             path);
     }
-    return true;
+    return tls_export_count_roots(path, log_sink_now().wall) > 0 ||
+           ctl_refuse(
+               making->ctl, "'%s' is not the certificate of an authority, or has expired", path);
+}
+
+/* Whether the folder has a certificate of the company that fits the new configuration. */
+static bool
+has_usable_certificate(const struct making *making)
+{
+    const struct ctl_init *init = making->init;
+    struct reason name;
+    struct reason ignored;
+    struct buf authority = ctl_buf(TEXT_SIZE_MAX);
+    const struct tls_verdict_bridge bridge = { .settings = { .federation = init->own,
+                                                   .bridge = init->bridge },
+        .config_file = making->files[FILE_CONFIG].text,
+        .authority_file = init->authority,
+        .now = log_sink_now().wall };
+    const struct tls_export export = { .cert_file = making->files[FILE_CERT].text,
+        .key_file = making->files[FILE_KEY].text,
+        .ca_file = init->authority,
+        .now = bridge.now };
+    /* The copy in the folder may be older than the certificate's root. */
+    bool is_usable = tls_verdict_for_links(&bridge, export.cert_file, export.key_file, &ignored) &&
+                     (tls_export_own(&export, &authority, &name, &ignored)
+                             ? init->identity == NULL || strcmp(init->identity, name.text) == 0
+                             : making->keeps_authority && init->identity == NULL);
+    buf_destroy(&authority);
+    return is_usable;
 }
 
 /* The bridge's, by the authority in our folder, for as long as certificates usually are good. */
@@ -175,7 +207,7 @@ issue(const struct making *making)
     const struct ctl_init *init = making->init;
     const struct wall now = log_sink_now().wall;
     const struct tls_issue_ca ca = {
-        .name = init->authority == NULL ? init->own : CTL_INIT_PROVISIONAL,
+        .name = init->authority == NULL ? init->own : TLS_ISSUE_PROVISIONAL,
         .now = now,
         .files = { .cert_file = making->files[FILE_CA_CERT].text,
             .key_file = making->files[FILE_CA_KEY].text,
@@ -226,8 +258,10 @@ make_request(struct making *making)
 static bool
 make_certificates(struct making *making)
 {
-    if (!ctl_changes_make_folder(&making->changes, making->authority.text, 0700) ||
-        !issue(making)) {
+    making->keeps_certificate = making->init->authority != NULL && has_usable_certificate(making);
+    if (!making->keeps_certificate &&
+        (!ctl_changes_make_folder(&making->changes, making->authority.text, 0700) ||
+            !issue(making))) {
         return false;
     }
     if (making->init->authority != NULL) {
@@ -313,9 +347,12 @@ print_steps(const struct making *making)
         (void)printf("Any file that was replaced is kept as NAME.~N~. The token is new: restart a "
                      "bridge that runs.\n");
     }
+    if (making->keeps_certificate) {
+        (void)printf("%s and its key stay as they are.\n", files[FILE_CERT].text);
+    }
     (void)printf("%s is the configuration of bridge %s. What is left to do:\n\n",
         files[FILE_CONFIG].text, init->bridge);
-    if (init->authority != NULL) {
+    if (init->authority != NULL && !making->keeps_certificate) {
         (void)printf("%d. Let your authority sign %s, and write its certificate to %s.\n", step++,
             files[FILE_REQUEST].text, files[FILE_CERT].text);
     }
@@ -370,8 +407,17 @@ make(struct making *making)
 int
 ctl_init_make(struct ctl *ctl, const struct ctl_init *init)
 {
+    /* --force keeps a company's authority, as it keeps one in AUTHORITY_FOLDER. */
+    const struct ctl_path company = ctl_path("%s/own-authority.pem", init->folder);
+    struct ctl_init completed = *init;
+    bool keeps_authority =
+        init->force && init->authority == NULL && !init->certificate_only &&
+        access(company.text, F_OK) == 0 &&
+        access(ctl_path("%s/" AUTHORITY_FOLDER "/ca.pem", init->folder).text, F_OK) != 0;
+    completed.authority = keeps_authority ? company.text : init->authority;
     struct making making = { .ctl = ctl,
-        .init = init,
+        .init = &completed,
+        .keeps_authority = keeps_authority,
         .changes = { .ctl = ctl },
         .text = ctl_buf(TEXT_SIZE_MAX),
         .ca = ctl_buf(TEXT_SIZE_MAX / 2) };

@@ -104,6 +104,9 @@ MUST_CHECK bool peering_read_new_authority(struct peering *peer, const char *far
 bool peering_has_issued(
     struct peering *peer, const char *ca_file, const char *cert_file, const char *key_file);
 
+/* Show the authority and the identity that a card asks its receiver to trust. */
+void peering_print_trust(const json_t *card);
+
 /* ---- ctl_peer_terms.c ---- */
 
 /* Whether an array has this string. */

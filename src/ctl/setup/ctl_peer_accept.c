@@ -170,6 +170,8 @@ report_accepted(struct peering *peer, const char *code, const char *reply)
 {
     const char *name = ctl_text(peer->far, "from");
     if (!peer->ctl->json) {
+        peering_print_trust(peer->far);
+        peering_print_trust(peer->own);
         peering_print_addresses(peer->far);
         peering_print_addresses(peer->own);
         peering_print_shared(peer, name);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "ctl/setup/ctl_peer.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/tls/tls_export.h"
 
 struct own_files {
@@ -62,11 +63,39 @@ prepare_export(struct peering *peer, const struct own_files *files, struct tls_e
         .ca_file = peer->authority,
         .now = log_sink_now().wall };
     buf_reset(&peer->text);
-    return tls_export_check(export, !peer->files_only, &reason) ||
+    /* The caller looks for the root itself, and an update may announce a new one. */
+    const struct tls_verdict_bridge options = { .authority_file = peer->authority,
+        .key_is_optional = peer->files_only,
+        .allows_unknown_root = true };
+    return ctl_problems_check_certificate(
+               peer->config, options, export->cert_file, export->key_file, &reason) ||
            peering_fail(peer, "%s", reason.text);
 }
 
-/* Without --authority it is where `init` has put it, or in tls.ca_file. */
+/* Try the authorities in `text`, which we have sent before. Nothing is reported. */
+static bool
+export_from_text(
+    struct peering *peer, struct tls_export export, struct span text, struct reason *name)
+{
+    struct reason ignored;
+    export.ca_file = "a file of mpregctl peer";
+    export.ca_text = text;
+    export.is_shared = false;
+    return text.size > 0 && tls_export_own(&export, &peer->text, name, &ignored);
+}
+
+/* After a change of the root, the updates have the new one. */
+static bool
+export_from_updates(struct peering *peer, const struct tls_export *export, struct reason *name)
+{
+    struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
+    ctl_problems_read_announced(peer->config, "update.json", &sent);
+    bool done = export_from_text(peer, *export, buf_span(&sent), name);
+    buf_destroy(&sent);
+    return done;
+}
+
+/* Without --authority it is that of the earlier invitation, or where `init` has put it, or in tls.ca_file, or in an update. */
 bool
 peering_find_authority(struct peering *peer, const char *far, struct reason *name)
 {
@@ -86,6 +115,12 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
         return tls_export_own(&export, &peer->text, name, &reason) ||
                peering_fail(peer, "%s", reason.text);
     }
+    const json_t *invited =
+        peer->pending != NULL ? peer->pending : json_object_get(peer->record, "invited");
+    if (far != NULL && export_from_text(peer, export,
+                           span_from_text(ctl_text(invited, "invitation.authority")), name)) {
+        return true;
+    }
     for (size_t i = 0; i < COUNT_OF(places); i++) {
         export.ca_file = places[i];
         export.is_shared = ctl_is_same_file(shared, places[i]);
@@ -99,9 +134,11 @@ peering_find_authority(struct peering *peer, const char *far, struct reason *nam
             reason_set(&first, " (%s)", reason.text);
         }
     }
-    return peering_fail(peer,
-        "the authority that has issued %s was not found%s; name its certificate with --authority",
-        export.cert_file, first.text);
+    return export_from_updates(peer, &export, name) ||
+           peering_fail(peer,
+               "the authority that has issued %s was not found%s; name its certificate with "
+               "--authority",
+               export.cert_file, first.text);
 }
 
 bool
@@ -116,6 +153,15 @@ peering_read_new_authority(struct peering *peer, const char *far, bool *is_in_us
     }
     export.is_shared = ctl_is_same_file(peer->config->tls.ca_file, peer->authority);
     *is_in_use = tls_export_own(&export, &peer->text, &name, &reason);
+    /* With the present and the next root in one file, either could be meant. */
+    size_t roots =
+        *is_in_use && export.is_shared ? 1 : tls_export_count_roots(peer->authority, export.now);
+    if (roots > 1) {
+        return peering_fail(peer,
+            "cannot use --authority: %s has %zu roots, and an update announces one; give a file "
+            "with only that root",
+            peer->authority, roots);
+    }
     return *is_in_use || tls_export_authority(peer->authority, export.now, &peer->text, &reason) ||
            peering_fail(peer, "cannot use --authority: %s", reason.text);
 }
@@ -131,4 +177,18 @@ peering_has_issued(
     };
     buf_reset(&peer->text);
     return tls_export_own(&export, &peer->text, &name, &reason);
+}
+
+void
+peering_print_trust(const json_t *card)
+{
+    struct tls_item root;
+    const char *from = ctl_text(card, "from");
+    if (tls_export_describe(span_from_text(ctl_text(card, "authority")), &root)) {
+        ctl_print_line("Authority of %s: %s, valid until %s", from, root.subject,
+            value_write_time(root.end).text);
+    }
+    if (!peering_card_is_update(card)) {
+        ctl_print_line("Identity of %s: %s", from, ctl_text(card, "identity"));
+    }
 }

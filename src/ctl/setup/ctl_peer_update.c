@@ -2,10 +2,7 @@
 /* ctl_peer_update.c - a new address or authority for an existing partner: writing the file, and accepting it. */
 #include <string.h>
 
-#include <unistd.h>
-
 #include "ctl/setup/ctl_peer.h"
-#include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_list.h"
 
@@ -77,6 +74,7 @@ peering_update(struct peering *peer)
         (void)puts(
             "That repeats the last update of this bridge. If it is outdated, add --address.");
     }
+    peering_print_trust(peer->own);
     if (peer->authority != NULL) {
         (void)printf(ctl_flag(peer->own, "keep_authorities")
                          ? "%s will trust this authority beside the present ones.\nWhen all "
@@ -109,34 +107,16 @@ has_new_authority(const struct peering *peer)
     return is_news(peer, "authority") || is_news(peer, "keep_authorities");
 }
 
-/* The root is the first item that tls_export_far() writes. */
-static void
-copy_first_item(void *owner, const struct tls_item *item)
-{
-    struct tls_item *copy = owner;
-    if (copy->fingerprint[0] == '\0') {
-        *copy = *item;
-    }
-}
-
 /* Whether the partner's bridges that are connected here or to a sibling all use the authority that is to be its only one. */
 static bool
 check_connected(struct peering *peer, const char *name)
 {
     struct tls_item authority = { .serial = "" };
-    struct reason reason = { "cannot write it" };
-    /* Not in ca.pem, which a running bridge reads by itself. */
-    const struct ctl_path path = peering_path(peer, name, ".d/.offered.pem");
     if (peer->force || ctl_flag(peer->far, "keep_authorities")) {
         return true;
     }
-    buf_reset(&peer->text);
-    bool done = (tls_export_far(span_from_text(ctl_text(peer->far, "authority")),
-                     log_sink_now().wall, &peer->text) &&
-                    whole_file_write(path.text, buf_span(&peer->text), 0600, true) &&
-                    tls_list_file(path.text, copy_first_item, &authority, &reason)) ||
-                peering_fail(peer, "%s: %s", path.text, reason.text);
-    (void)unlink(path.text);
+    bool done = tls_export_describe(span_from_text(ctl_text(peer->far, "authority")), &authority) ||
+                peering_fail(peer, "the authority of %s is damaged or has expired", name);
     json_t *bridges = peering_get(peer, "/v1/certificates", "far_bridges", true);
     CTL_EACH (bridge, bridges) {
         if (done && json_object_get(bridge, "error") != NULL) {
@@ -203,6 +183,7 @@ print_changes(const struct peering *peer, const struct config_link *link, bool s
         peering_print_addresses(peer->far);
     }
     if (sets_authority) {
+        peering_print_trust(peer->far);
         (void)puts(
             ctl_flag(peer->far, "keep_authorities")
                 ? "The link trusts one more authority: see mpregctl cert show."

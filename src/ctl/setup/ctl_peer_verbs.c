@@ -147,6 +147,7 @@ peering_invite(struct peering *peer)
                      "To replace the partner, remove it first.\n",
             name, file.text);
     } else {
+        peering_print_trust(peer->own);
         peering_print_addresses(peer->own);
         peering_terms_print(peer, name);
         (void)printf("Code of the invitation: %s\nExpires: %s\n"

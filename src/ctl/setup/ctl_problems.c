@@ -3,9 +3,78 @@
 #include "ctl/setup/ctl_problems.h"
 
 #include <errno.h>
+#include <glob.h>
 
 #include "ctl/setup/ctl_socket.h"
-#include "host/tls/tls_peer.h"
+
+#define ANNOUNCED_SIZE_MAX ((size_t)16 * 1024 * 1024)
+
+static void
+add_problem(json_t *problems, const char *text)
+{
+    (void)json_array_append_new(problems, json_string_nocheck(text));
+}
+
+void
+ctl_problems_read_announced(
+    const struct config_bridge *config, const char *pattern, struct buf *out)
+{
+    glob_t files = { 0 };
+    bool found = config->peers_dir != NULL &&
+                 glob(ctl_path("%s/*.d/%s", config->peers_dir, pattern).text, 0, NULL, &files) == 0;
+    for (size_t i = 0; found && i < files.gl_pathc; i++) {
+        json_t *file = json_load_file(files.gl_pathv[i], 0, NULL);
+        buf_add_text(out, ctl_text(file, "authority"));
+        buf_add_text(out, ctl_text(file, "own.authority"));
+        buf_add_text(out, ctl_text(file, "invitation.authority"));
+        json_decref(file);
+    }
+    globfree(&files);
+}
+
+bool
+ctl_problems_check_certificate(const struct config_bridge *config,
+    struct tls_verdict_bridge options, const char *cert_file, const char *key_file,
+    struct reason *reason)
+{
+    struct buf announced = ctl_buf(ANNOUNCED_SIZE_MAX);
+    ctl_problems_read_announced(config, "*.json", &announced);
+    options.settings = (struct tls_settings){ .cert_file = config->tls.cert_file,
+        .ca_file = config->tls.ca_file,
+        .identity = config->tls.identity,
+        .federation = config->bridge.federation,
+        .bridge = options.settings.bridge != NULL ? options.settings.bridge : config->bridge.name };
+    options.config_file =
+        options.config_file != NULL ? options.config_file : yaml_doc_name(config->doc);
+    options.announced = buf_span(&announced);
+    options.now = log_sink_now().wall;
+    bool can_work = tls_verdict_for_links(&options, cert_file, key_file, reason);
+    buf_destroy(&announced);
+    return can_work;
+}
+
+void
+ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file)
+{
+    static struct yaml_errors errors;
+    struct reason reason;
+    yaml_errors_init(&errors);
+    struct config_bridge *config =
+        config_bridge_load(config_file, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
+    for (size_t i = 0; config != NULL && i <= config->link_count; i++) {
+        const char *cert_file = i == 0 ? config->tls.cert_file : config->links[i - 1].cert_file;
+        const char *key_file = i == 0 ? config->tls.key_file : config->links[i - 1].key_file;
+        if (ctl_is_same_file(cert_file, file) &&
+            !ctl_problems_check_certificate(
+                config, (struct tls_verdict_bridge){ 0 }, cert_file, key_file, &reason)) {
+            ctl_warn(ctl, "the bridge of %s cannot work with this certificate: %s", config_file,
+                reason.text);
+            break;
+        }
+    }
+    config_bridge_free(config);
+    yaml_errors_destroy(&errors);
+}
 
 static void
 add_port(json_t *problems, const char *key, const struct config_tls *tls)
@@ -14,9 +83,19 @@ add_port(json_t *problems, const char *key, const struct config_tls *tls)
     const struct tls_peer_files files = {
         .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
     };
-    if (tls->yaml != NULL && !tls_peer_check(&files, log_sink_now().wall, &reason)) {
+    if (tls->yaml != NULL && !tls_verdict_for_port(&files, log_sink_now().wall, &reason)) {
         (void)json_array_append_new(
             problems, json_string_nocheck(ctl_path("%s: %s", key, reason.text).text));
+    }
+}
+
+static void
+add_authority(json_t *problems, const struct config_bridge *config)
+{
+    struct reason reason;
+    const struct ctl_path cert = ctl_path_beside(yaml_doc_name(config->doc), "authority/ca.pem");
+    if (!tls_verdict_for_authority(cert.text, ctl_path_beside(cert.text, "ca.key").text, &reason)) {
+        add_problem(problems, reason.text);
     }
 }
 
@@ -24,25 +103,75 @@ struct tls_context *
 ctl_problems_add_certificates(json_t *problems, const struct config_bridge *config)
 {
     struct reason reason;
+    const struct tls_verdict_bridge usual = { 0 };
     add_port(problems, "cluster.tls", &config->cluster.tls);
     add_port(problems, "admin.tls", &config->admin.tls);
     if (config->tls.yaml == NULL) {
         return NULL;
     }
+    add_authority(problems, config);
     struct tls_context *tls = config_bridge_read_tls(config, &config->bridge, NULL, &reason);
     const char *shared = tls == NULL ? reason.text : tls_context_fault(tls);
     if (shared != NULL) {
-        (void)json_array_append_new(problems, json_string_nocheck(shared));
+        add_problem(problems, shared);
+    }
+    if (tls != NULL && !ctl_problems_check_certificate(
+                           config, usual, config->tls.cert_file, config->tls.key_file, &reason)) {
+        add_problem(problems, reason.text);
     }
     for (size_t i = 0; tls != NULL && i < config->link_count; i++) {
-        const char *name = config->links[i].name;
-        const char *fault = tls_context_link_fault(tls, span_from_text(name));
+        const struct config_link *link = &config->links[i];
+        const char *fault = tls_context_link_fault(tls, span_from_text(link->name));
+        if (fault == NULL && link->cert_file != NULL &&
+            !ctl_problems_check_certificate(
+                config, usual, link->cert_file, link->key_file, &reason)) {
+            fault = reason.text;
+        }
         if (fault != NULL) {
-            (void)json_array_append_new(
-                problems, json_string_nocheck(ctl_path("link %s: %s", name, fault).text));
+            add_problem(problems, ctl_path("link %s: %s", link->name, fault).text);
         }
     }
     return tls;
+}
+
+void
+ctl_problems_add_sibling(json_t *problems, const struct config_bridge *config, const char *sibling)
+{
+    struct reason reason;
+    const struct tls_verdict_bridge usual = { 0 };
+    const struct tls_verdict_bridge as_sibling = { .settings = { .bridge = sibling } };
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (link->cert_file != NULL &&
+            ctl_problems_check_certificate(
+                config, usual, link->cert_file, link->key_file, &reason) &&
+            !ctl_problems_check_certificate(
+                config, as_sibling, link->cert_file, link->key_file, &reason)) {
+            add_problem(problems,
+                ctl_path(
+                    "link %s: %s names this bridge, so %s needs a certificate of its own in that "
+                    "file; "
+                    "for another authority, mpregctl cert renew --force there writes the request",
+                    link->name, link->cert_file, sibling)
+                    .text);
+        }
+    }
+}
+
+void
+ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config)
+{
+    const struct config_cluster *cluster = &config->cluster;
+    const char *host = cluster->advertise.address.host;
+    const struct tls_peer_files files = { .cert_file = cluster->tls.cert_file,
+        .key_file = cluster->tls.key_file };
+    if (cluster->advertise.secure && cluster->listen.secure && files.cert_file != NULL &&
+        !tls_verdict_names_host(&files, host)) {
+        add_problem(problems, ctl_path("cluster.tls: certificate %s is not issued for %s, so "
+                                       "clients refuse it; issue one for that address",
+                                  files.cert_file, host)
+                                  .text);
+    }
 }
 
 void

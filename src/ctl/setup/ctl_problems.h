@@ -1,9 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_problems.h - why a valid configuration cannot work on this host. Each function appends texts to a JSON array. */
+/* ctl_problems.h - why a valid configuration cannot work on this host. `problems` is a JSON array of texts. */
 #ifndef CTL_SETUP_CTL_PROBLEMS_H
 #define CTL_SETUP_CTL_PROBLEMS_H
 
 #include "ctl/common/ctl_local.h"
+#include "host/tls/tls_verdict.h"
+
+/* Append, as PEM, the authorities that `peer` has sent in the files `peers_dir`/NAME.d/PATTERN. */
+void ctl_problems_read_announced(
+    const struct config_bridge *config, const char *pattern, struct buf *out);
+
+/*
+ * tls_verdict_for_links() for a certificate of `config`, which may be loaded partly. `options` has what differs from a check of
+ * the bridge as it is: config_file, authority_file, key_is_optional, allows_unknown_root and settings.bridge.
+ */
+MUST_CHECK bool ctl_problems_check_certificate(const struct config_bridge *config,
+    struct tls_verdict_bridge options, const char *cert_file, const char *key_file,
+    struct reason *reason);
+
+/* Warn if `file`, which was just written, is a certificate for links in `config_file` and cannot work. */
+void ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file);
 
 /*
  * Certificates, keys, authorities and revocation lists, in each place of the configuration. Returns the context of the links,
@@ -11,6 +27,13 @@
  */
 MUST_CHECK struct tls_context *ctl_problems_add_certificates(
     json_t *problems, const struct config_bridge *config);
+
+/* Certificates of single links that the bridge `sibling` cannot present. */
+void ctl_problems_add_sibling(
+    json_t *problems, const struct config_bridge *config, const char *sibling);
+
+/* A certificate of cluster.tls that is not issued for the advertised address. */
+void ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config);
 
 /* Addresses to listen on that this host does not have. */
 void ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config);

@@ -287,6 +287,18 @@ set_permissions(const struct peering *peer, const char *path, const json_t *file
         &peer->changes, path, uid, gid, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS);
 }
 
+/* With --force, a symbolic link gives way to the file. Its target is not written: it may be outside the folder. */
+static bool
+remove_symbolic_link(const struct peering *peer, const char *name, const char *path)
+{
+    struct stat status;
+    if (!peer->force || name[0] == '/' || lstat(path, &status) != 0 || !S_ISLNK(status.st_mode)) {
+        return true;
+    }
+    ctl_warn(peer->ctl, "the symbolic link %s is replaced by a file, and kept as a copy", path);
+    return ctl_changes_remove(&peer->changes, path);
+}
+
 static bool
 write_files(struct restore *restore)
 {
@@ -298,7 +310,8 @@ write_files(struct restore *restore)
         const struct ctl_path path = path_of(restore, name);
         bool done = file != NULL && text == NULL
                         ? ctl_changes_make_folder(&peer->changes, path.text, 0700)
-                        : peering_replace_file(peer, path.text, text, 0600);
+                        : remove_symbolic_link(peer, name, path.text) &&
+                              peering_replace_file(peer, path.text, text, 0600);
         if (!done || (file != NULL && !set_permissions(peer, path.text, file, true))) {
             return false;
         }
@@ -494,6 +507,9 @@ report(const struct restore *restore, enum peering_reload reload)
     const struct peering *peer = restore->peer;
     json_t *links = get_links(peer->config);
     tls_context_unref(ctl_problems_add_certificates(restore->problems, peer->config));
+    if (peer->host != NULL) {
+        ctl_problems_add_cluster_name(restore->problems, peer->config);
+    }
     /* With --files-only the folder may be meant for another host. */
     if (!peer->files_only) {
         ctl_problems_add_addresses(restore->problems, peer->config);

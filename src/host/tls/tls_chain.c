@@ -2,8 +2,12 @@
 /* tls_chain.c - see tls_chain.h. The certificates are sorted in place: first the leaf, then its path, then other paths. */
 #include "host/tls/tls_chain.h"
 
+#include <string.h>
+
 #include <openssl/err.h>
 #include <openssl/objects.h>
+
+#include "host/tls/tls_issue.h"
 
 /* As OpenSSL's security level 2, by which a link verifies its peer. */
 #define SECURITY_BITS_MIN 112
@@ -21,6 +25,21 @@ validity_of(const X509 *certificate, struct wall now)
     return tls_files_time(X509_get0_notAfter(certificate)).ns <= now.ns   ? VALID_NO_MORE
            : tls_files_time(X509_get0_notBefore(certificate)).ns > now.ns ? VALID_LATER
                                                                           : VALID_NOW;
+}
+
+bool
+tls_chain_has_expired(const X509 *certificate, struct wall now)
+{
+    return validity_of(certificate, now) == VALID_NO_MORE;
+}
+
+bool
+tls_chain_is_provisional(const X509 *certificate)
+{
+    char issuer[128] = "";
+    (void)X509_NAME_get_text_by_NID(
+        X509_get_issuer_name(certificate), NID_commonName, issuer, sizeof(issuer));
+    return strcmp(issuer, TLS_ISSUE_PROVISIONAL) == 0;
 }
 
 static bool
@@ -70,6 +89,9 @@ is_better_leaf(const X509 *candidate, const X509 *best, struct wall now)
     if (validity_of(candidate, now) != validity_of(best, now)) {
         return validity_of(candidate, now) < validity_of(best, now);
     }
+    if (tls_chain_is_provisional(candidate) != tls_chain_is_provisional(best)) {
+        return tls_chain_is_provisional(best);
+    }
     return ASN1_TIME_compare(X509_get0_notAfter(candidate), X509_get0_notAfter(best)) > 0;
 }
 
@@ -108,7 +130,7 @@ is_among_first(STACK_OF(X509) * list, int count, const X509 *certificate)
     return false;
 }
 
-/* As tls_chain_find_issuer(), but skips the first `sorted_count` certificates and their duplicates. */
+/* A valid issuer before others, and then the first. Skips the first `sorted_count` certificates and their duplicates. */
 static X509 *
 find_unsorted_issuer(X509 *certificate, STACK_OF(X509) * list, int sorted_count, struct wall now)
 {
@@ -127,6 +149,13 @@ find_unsorted_issuer(X509 *certificate, STACK_OF(X509) * list, int sorted_count,
 X509 *
 tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now)
 {
+    for (int i = 0; i < sk_X509_num(candidates); i++) {
+        X509 *root = sk_X509_value(candidates, i);
+        if (X509_self_signed(root, 0) == 1 && validity_of(root, now) == VALID_NOW &&
+            tls_files_has_issued(root, certificate)) {
+            return root;
+        }
+    }
     return find_unsorted_issuer(certificate, candidates, 0, now);
 }
 
@@ -296,10 +325,10 @@ tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct
     }
     if (X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
         X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
-        reason_set(reason,
-            "certificate %s may not be used for both ends of TLS; issue it with "
-            "extendedKeyUsage serverAuth and clientAuth",
-            path);
+        bool may_sign = (X509_get_key_usage(chain->leaf) & KU_DIGITAL_SIGNATURE) != 0;
+        reason_set(reason, "certificate %s may not be used for both ends of TLS; issue it with %s",
+            path,
+            may_sign ? "extendedKeyUsage serverAuth and clientAuth" : "keyUsage digitalSignature");
         return false;
     }
     return true;

@@ -31,7 +31,7 @@ struct tls_chain {
 
 /*
  * Of several certificates for the key, the leaf is the valid one that ends last; else one that is not valid yet; else an
- * expired one. false: *reason names the file, what is wrong and what to do. tls_chain_destroy() follows in both cases.
+ * expired one. A provisional one is the last of its group. false: *reason names the file, what is wrong and what to do. tls_chain_destroy() follows in both cases.
  */
 MUST_CHECK bool tls_chain_read(struct tls_chain *chain, const struct tls_chain_files *files,
     struct wall now, struct reason *reason);
@@ -52,7 +52,12 @@ MUST_CHECK bool tls_chain_use(
 /* Whether another certificate in `list` has the same key, and would be chosen as the leaf. */
 bool tls_chain_is_superseded(const X509 *certificate, STACK_OF(X509) * list, struct wall now);
 
-/* The issuer of `certificate` in `candidates`: a valid one before others, and then the first. NULL: there is none. */
+bool tls_chain_has_expired(const X509 *certificate, struct wall now);
+
+/* Whether `mpregctl init` has issued it, to stand in until an authority signs the request. */
+bool tls_chain_is_provisional(const X509 *certificate);
+
+/* The issuer of `certificate` in `candidates`: a valid one before others, then a root, then the first. NULL: there is none. */
 X509 *tls_chain_find_issuer(X509 *certificate, STACK_OF(X509) * candidates, struct wall now);
 
 #endif

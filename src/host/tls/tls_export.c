@@ -7,7 +7,6 @@
 
 #include "host/tls/tls_chain.h"
 #include "host/tls/tls_identity.h"
-#include "host/tls/tls_list.h"
 
 /* The authorities between a leaf and its root that a link verifies, and the root. */
 #define AUTHORITIES_MAX 4
@@ -46,45 +45,37 @@ choose_name(const X509 *certificate, struct reason *chosen)
 }
 
 static bool
-has_expired(const X509 *certificate, struct wall now)
+is_later_root(X509 *candidate, X509 *best)
 {
-    return tls_files_time(X509_get0_notAfter(certificate)).ns <= now.ns;
-}
-
-bool
-tls_export_check(const struct tls_export *own, bool needs_key, struct reason *reason)
-{
-    struct tls_chain chain;
-    const struct tls_chain_files files = {
-        .cert_file = own->cert_file, .key_file = own->key_file, .key_is_optional = !needs_key
-    };
-    bool is_usable = tls_chain_read(&chain, &files, own->now, reason) &&
-                     tls_chain_check_for_links(&chain, own->now, reason);
-    tls_chain_destroy(&chain);
-    return is_usable;
+    return X509_self_signed(candidate, 0) == 1 &&
+           (X509_self_signed(best, 0) != 1 ||
+               ASN1_TIME_compare(X509_get0_notAfter(candidate), X509_get0_notAfter(best)) > 0);
 }
 
 /*
- * The authority that has issued the highest certificate of the chain; an expired one only if there is no other. *depth is the
- * number of authorities below it.
+ * The root that ends last among the issuers of the chain, else the authority that has issued its highest certificate; an expired
+ * one only if there is no other. *depth is the number of authorities below it.
  */
 static X509 *
-find_anchor(
-    const struct tls_chain *chain, STACK_OF(X509) * authorities, struct wall now, int *depth)
+find_anchor(const struct tls_export *own, const struct tls_chain *chain,
+    STACK_OF(X509) * authorities, int *depth)
 {
+    X509 *best = NULL;
     X509 *expired = NULL;
     for (int i = chain->useful_count - 1; i >= 0; i--) {
         X509 *certificate = sk_X509_value(chain->certificates, i);
-        X509 *issuer = i > 0 && has_expired(certificate, now)
+        X509 *issuer = i > 0 && tls_chain_has_expired(certificate, own->now)
                            ? NULL
-                           : tls_chain_find_issuer(certificate, authorities, now);
-        if (issuer != NULL && !has_expired(issuer, now)) {
+                           : tls_chain_find_issuer(certificate, authorities, own->now);
+        if (issuer != NULL && tls_chain_has_expired(issuer, own->now)) {
+            expired = issuer;
+        } else if (issuer != NULL &&
+                   (best == NULL || (!own->is_shared && is_later_root(issuer, best)))) {
             *depth = i < chain->path_count ? i : chain->path_count - 1;
-            return issuer;
+            best = issuer;
         }
-        expired = issuer != NULL ? issuer : expired;
     }
-    return expired;
+    return best != NULL ? best : expired;
 }
 
 /* Append `authority`, and its valid issuers in `candidates` up to a root; `count_max` limits the issuers with it. */
@@ -95,18 +86,12 @@ add_with_issuers(
     bool done = add_pem(authority, out);
     for (int count = 1; done && count < count_max && X509_self_signed(authority, 0) != 1; count++) {
         authority = tls_chain_find_issuer(authority, candidates, now);
-        if (authority == NULL || has_expired(authority, now)) {
+        if (authority == NULL || tls_chain_has_expired(authority, now)) {
             break;
         }
         done = add_pem(authority, out);
     }
     return done;
-}
-
-static void
-copy_issuer_name(void *name, const struct tls_item *item)
-{
-    *(struct reason_escaped *)name = reason_escape(span_from_text(item->issuer));
 }
 
 static bool
@@ -115,14 +100,13 @@ add_anchor(const struct tls_export *own, const struct tls_chain *chain,
 {
     char end[32];
     int depth = 0;
-    X509 *anchor = find_anchor(chain, authorities, own->now, &depth);
+    X509 *anchor = find_anchor(own, chain, authorities, &depth);
     if (anchor == NULL) {
-        struct reason_escaped issuer;
-        tls_list_certificate(
-            sk_X509_value(chain->certificates, chain->path_count - 1), copy_issuer_name, &issuer);
+        const struct reason_escaped issuer = tls_list_name(
+            X509_get_issuer_name(sk_X509_value(chain->certificates, chain->path_count - 1)));
         reason_set(reason, "no authority in %s has issued %s; add the certificate of %s to it",
             own->ca_file, own->cert_file, issuer.text);
-    } else if (has_expired(anchor, own->now)) {
+    } else if (tls_chain_has_expired(anchor, own->now)) {
         reason_set(reason, "the authority in %s that has issued %s has expired on %s", own->ca_file,
             own->cert_file, tls_files_show_time(tls_files_time(X509_get0_notAfter(anchor)), end));
     } else if (!add_with_issuers(anchor, authorities, own->is_shared ? 1 : AUTHORITIES_MAX - depth,
@@ -142,16 +126,118 @@ tls_export_own(
     const struct tls_chain_files files = {
         .cert_file = own->cert_file, .key_file = own->key_file, .key_is_optional = true
     };
-    STACK_OF(X509) *authorities =
-        tls_chain_read(&chain, &files, own->now, reason)
-            ? tls_files_read_certificates(own->ca_file, "authority file", reason)
-            : NULL;
+    STACK_OF(X509) *authorities = NULL;
+    if (tls_chain_read(&chain, &files, own->now, reason)) {
+        reason_set(reason, "%s has no authority that can be read", own->ca_file);
+        authorities = own->ca_text.size > 0
+                          ? tls_files_parse_certificates(own->ca_text)
+                          : tls_files_read_certificates(own->ca_file, "authority file", reason);
+    }
     bool done = authorities != NULL && add_anchor(own, &chain, authorities, authority, reason);
     if (done) {
         choose_name(chain.leaf, name);
     }
     tls_chain_destroy(&chain);
     tls_files_free_certificates(authorities);
+    ERR_clear_error();
+    return done;
+}
+
+static bool
+is_valid_authority(X509 *certificate, struct wall now)
+{
+    return X509_check_ca(certificate) != 0 && !tls_chain_has_expired(certificate, now);
+}
+
+/* Of several certificates for one key, only the first counts. */
+static bool
+is_new_root(STACK_OF(X509) * list, int index, struct wall now)
+{
+    X509 *candidate = sk_X509_value(list, index);
+    bool is_root = is_valid_authority(candidate, now);
+    for (int i = 0; is_root && i < sk_X509_num(list); i++) {
+        X509 *other = sk_X509_value(list, i);
+        if (i != index && is_valid_authority(other, now)) {
+            is_root =
+                X509_PUBKEY_eq(X509_get_X509_PUBKEY(other), X509_get_X509_PUBKEY(candidate)) == 1
+                    ? i > index
+                    : !tls_files_has_issued(other, candidate);
+        }
+    }
+    return is_root;
+}
+
+size_t
+tls_export_count_roots(const char *ca_file, struct wall now)
+{
+    struct reason ignored;
+    size_t count = 0;
+    STACK_OF(X509) *list = tls_files_read_certificates(ca_file, "authority file", &ignored);
+    for (int i = 0; i < sk_X509_num(list); i++) {
+        count += is_new_root(list, i, now);
+    }
+    tls_files_free_certificates(list);
+    ERR_clear_error();
+    return count;
+}
+
+static void
+copy_item(void *copy, const struct tls_item *item)
+{
+    *(struct tls_item *)copy = *item;
+}
+
+bool
+tls_export_describe(struct span pem, struct tls_item *root)
+{
+    /* Only what tls_export_far() would keep is described: the rest of a partner's text is not trusted. */
+    struct mem mem;
+    struct buf kept;
+    mem_init(&mem, 4 * TLS_FILES_SIZE_MAX);
+    buf_init(&kept, &mem, TLS_FILES_SIZE_MAX);
+    STACK_OF(X509) *list = tls_export_far(pem, tls_files_now(), &kept)
+                               ? tls_files_parse_certificates(buf_span(&kept))
+                               : NULL;
+    bool found = list != NULL;
+    if (found) {
+        tls_list_certificate(sk_X509_value(list, 0), copy_item, root);
+    }
+    tls_files_free_certificates(list);
+    buf_destroy(&kept);
+    return found;
+}
+
+static bool
+add_key(const EVP_PKEY *key, struct buf *out)
+{
+    BIO *pem = BIO_new(BIO_s_secmem());
+    bool done =
+        pem != NULL && PEM_write_bio_PKCS8PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL) == 1;
+    if (done) {
+        buf_add(out, tls_files_content(pem));
+    }
+    BIO_free(pem);
+    return done && !out->overflowed;
+}
+
+bool
+tls_export_file(const char *cert_file, const char *key_file, struct buf *out, struct reason *reason)
+{
+    struct tls_chain chain;
+    const struct tls_chain_files files = {
+        .cert_file = cert_file, .key_file = key_file, .is_authority = key_file == NULL
+    };
+    bool is_read = tls_chain_read(&chain, &files, tls_files_now(), reason);
+    bool done = is_read;
+    int count = key_file == NULL ? sk_X509_num(chain.certificates) : chain.useful_count;
+    for (int i = 0; done && i < count; i++) {
+        done = add_pem(sk_X509_value(chain.certificates, i), out);
+    }
+    done = done && (key_file == NULL || add_key(chain.key, out));
+    if (is_read && !done) {
+        reason_set(reason, "no memory for %s", cert_file);
+    }
+    tls_chain_destroy(&chain);
     ERR_clear_error();
     return done;
 }
@@ -163,7 +249,7 @@ tls_export_authority(
     struct tls_chain chain;
     const struct tls_chain_files files = { .cert_file = ca_file, .is_authority = true };
     bool done = tls_chain_read(&chain, &files, now, reason);
-    if (done && (X509_check_ca(chain.leaf) == 0 || has_expired(chain.leaf, now))) {
+    if (done && (X509_check_ca(chain.leaf) == 0 || tls_chain_has_expired(chain.leaf, now))) {
         reason_set(reason, "%s is not the certificate of an authority, or has expired", ca_file);
         done = false;
     } else if (done &&
@@ -186,7 +272,7 @@ tls_export_far(struct span pem, struct wall now, struct buf *authority)
     while (text != NULL && count < COUNT_OF(path) &&
            (count == 0 || X509_self_signed(path[count - 1], 0) != 1)) {
         X509 *next = PEM_read_bio_X509(text, NULL, NULL, no_password);
-        if (next == NULL || X509_check_ca(next) == 0 || has_expired(next, now) ||
+        if (next == NULL || X509_check_ca(next) == 0 || tls_chain_has_expired(next, now) ||
             (count > 0 && !tls_files_has_issued(next, path[count - 1]))) {
             X509_free(next);
             break;

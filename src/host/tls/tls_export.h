@@ -11,27 +11,36 @@
 #include "base/buf.h"
 #include "base/instant.h"
 #include "base/reason.h"
+#include "host/tls/tls_list.h"
 
 struct tls_export {
     const char *cert_file;
     const char *key_file; /* NULL, or not readable: the leaf is found without it */
     const char *ca_file;
+    struct span ca_text; /* PEM; unless it is empty, it stands for the contents of ca_file */
     /* ca_file also has authorities of partners. One of them could sign our authority, so only the direct issuer is exported. */
     bool is_shared;
     struct wall now;
 };
 
-/* Whether the certificate can be used for links, as far as its own files show. false: *reason says why not. */
-MUST_CHECK bool tls_export_check(
-    const struct tls_export *own, bool needs_key, struct reason *reason);
-
 /*
  * Append the valid authority in ca_file at which the chain in cert_file ends, then its issuers in ca_file, and nothing else of
- * that file. *name is what a partner can expect: the certificate's URI of the default pattern, else its first URI or DNS name.
+ * that file. Of several roots, the one that ends last is chosen.
+ * *name is what a partner can expect: the certificate's URI of the default pattern, else its first URI or DNS name.
  * false: *reason says why.
  */
 MUST_CHECK bool tls_export_own(const struct tls_export *own, struct buf *authority,
     struct reason *name, struct reason *reason);
+
+/* How many valid authorities with different keys in `ca_file` have no valid issuer there. 0 also if it cannot be read. */
+size_t tls_export_count_roots(const char *ca_file, struct wall now);
+
+/* The highest certificate of an exported authority. false: the text has none. */
+MUST_CHECK bool tls_export_describe(struct span pem, struct tls_item *root);
+
+/* A certificate file with its key as plain PEM, the leaf first; or with `key_file` NULL all its authorities. false: *reason says why. */
+MUST_CHECK bool tls_export_file(
+    const char *cert_file, const char *key_file, struct buf *out, struct reason *reason);
 
 /* Append the lowest authority in `ca_file`, then its issuers there. false: *reason says why. */
 MUST_CHECK bool tls_export_authority(

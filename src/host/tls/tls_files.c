@@ -208,6 +208,16 @@ STACK_OF(X509) *
     return list;
 }
 
+STACK_OF(X509) * tls_files_parse_certificates(struct span pem)
+{
+    STACK_OF(X509) *list = pem.size == 0 ? NULL : sk_X509_new_null();
+    if (list != NULL && !parse_objects(pem, read_certificate, list)) {
+        tls_files_free_certificates(list);
+        return NULL;
+    }
+    return list;
+}
+
 STACK_OF(X509_CRL) * tls_files_read_crls(const char *path, const char *what, struct reason *reason)
 {
     STACK_OF(X509_CRL) *list = sk_X509_CRL_new_null();

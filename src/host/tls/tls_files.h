@@ -21,7 +21,10 @@
 MUST_CHECK STACK_OF(X509) *
     tls_files_read_certificates(const char *path, const char *what, struct reason *reason);
 
-/* Likewise, revocation lists, in PEM or DER; freed with sk_X509_CRL_pop_free(). */
+/* The certificates of PEM text. NULL: there is none, or one is damaged. */
+MUST_CHECK STACK_OF(X509) * tls_files_parse_certificates(struct span pem);
+
+/* As tls_files_read_certificates(), but revocation lists, in PEM or DER; freed with sk_X509_CRL_pop_free(). */
 MUST_CHECK STACK_OF(X509_CRL) *
     tls_files_read_crls(const char *path, const char *what, struct reason *reason);
 

@@ -460,6 +460,13 @@ read_issuer(const struct tls_issue_request *request, struct work *work, struct r
             request->ca_cert_file);
         return false;
     }
+    if (request->not_after.ns == 0 && tls_chain_has_expired(work->issuer, request->now)) {
+        char end[32];
+        reason_set(reason, "authority %s has expired on %s; replace the authority",
+            request->ca_cert_file,
+            tls_files_show_time(tls_files_time(X509_get0_notAfter(work->issuer)), end));
+        return false;
+    }
     if (request->is_authority && X509_get_pathlen(work->issuer) == 0) {
         reason_set(reason,
             "authority %s may not issue another authority; run this on the host that has the "

@@ -17,6 +17,9 @@
 #include "base/instant.h"
 #include "base/reason.h"
 
+/* The issuer's name in a certificate that stands in until an authority has signed the request. */
+#define TLS_ISSUE_PROVISIONAL "provisional until an authority signs the request"
+
 #define TLS_ISSUE_CA_DAYS  3650u
 #define TLS_ISSUE_DAYS     365u
 #define TLS_ISSUE_DAYS_MAX 36500u
@@ -117,5 +120,11 @@ MUST_CHECK enum tls_renew_result tls_renew(struct tls_renewal *renewal, struct r
  */
 MUST_CHECK bool tls_request_make(
     const char *cert_file, const char *key_file, struct buf *out, struct reason *reason);
+
+struct tls_settings;
+
+/* The same for the files in `own`, but usages or a URI for which the bridge would refuse the certificate are corrected. */
+MUST_CHECK bool tls_request_make_for_links(
+    const struct tls_settings *own, struct buf *out, struct reason *reason);
 
 #endif

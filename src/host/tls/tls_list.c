@@ -48,6 +48,14 @@ show_name(const X509_NAME *name, char *out, size_t size)
     take_text(text, out, size);
 }
 
+struct reason_escaped
+tls_list_name(const X509_NAME *name)
+{
+    char text[TLS_ITEM_NAME_SIZE];
+    show_name(name, text, sizeof(text));
+    return reason_escape(span_from_text(text));
+}
+
 static void
 show_serial(const ASN1_INTEGER *serial, char out[TLS_ITEM_SERIAL_SIZE])
 {

@@ -19,6 +19,7 @@
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
 struct x509_st;
 struct X509_crl_st;
+struct X509_name_st;
 struct stack_st_X509;
 struct stack_st_X509_CRL;
 
@@ -43,6 +44,9 @@ struct tls_item {
 };
 
 typedef void (*tls_visit)(void *owner, const struct tls_item *item);
+
+/* A subject or an issuer, safe to print. */
+struct reason_escaped tls_list_name(const struct X509_name_st *name);
 
 void tls_list_certificate(struct x509_st *certificate, tls_visit visit, void *owner);
 void tls_list_crl(struct X509_crl_st *crl, tls_visit visit, void *owner);

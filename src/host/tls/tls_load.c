@@ -91,17 +91,20 @@ has_uri_or_dns_name(const X509 *certificate)
     return found;
 }
 
-static bool
-check_own_name(const struct tls_settings *settings, const char *cert_file, struct tls_own *own)
+bool
+tls_own_check_name(
+    struct tls_own *own, const struct tls_settings *settings, const struct tls_chain *chain)
 {
     struct tls_identity identity;
     struct reason why;
-    const X509 *certificate = SSL_CTX_get0_certificate(own->ssl);
+    const X509 *certificate = chain->leaf;
+    const char *cert_file = chain->files.cert_file;
     if (settings->federation == NULL) {
         return true;
     }
-    enum tls_identity_result result = tls_identify(
-        settings->identity, certificate, span_from_text(settings->federation), &identity, &why);
+    enum tls_identity_result result =
+        tls_identify(settings->identity == NULL ? TLS_IDENTITY_DEFAULT : settings->identity,
+            certificate, span_from_text(settings->federation), &identity, &why);
     own->is_named = result == TLS_IDENTITY_OK;
     if (!own->is_named && (result != TLS_IDENTITY_NONE || !has_uri_or_dns_name(certificate))) {
         reason_set(&own->fault,
@@ -131,12 +134,13 @@ count_sent(const struct tls_chain *chain)
     return has_only_root ? 1 : chain->useful_count;
 }
 
-static bool
-use_chain(const struct tls_context *context, const struct tls_chain *chain, struct tls_own *own)
+bool
+tls_own_use_chain(struct tls_own *own, const struct tls_settings *settings,
+    const struct tls_chain *chain, struct wall now)
 {
-    return tls_chain_check_for_links(chain, context->read_at, &own->fault) &&
+    return tls_chain_check_for_links(chain, now, &own->fault) &&
            tls_chain_use(chain, count_sent(chain), own->ssl, &own->fault) &&
-           check_own_name(&context->settings, chain->files.cert_file, own);
+           tls_own_check_name(own, settings, chain);
 }
 
 static void
@@ -169,7 +173,7 @@ read_own(
         return;
     }
     if (tls_chain_read(&chain, &files, context->read_at, &own->fault) &&
-        use_chain(context, &chain, own)) {
+        tls_own_use_chain(own, &context->settings, &chain, context->read_at)) {
         note_dates(context, &chain, own);
         if (own == &context->own) {
             tls_sibling_set_trust(context, &chain);

@@ -122,6 +122,16 @@ tls_peer_fault(const X509_STORE_CTX *judged)
     return X509_verify_cert_error_string(X509_STORE_CTX_get_error(judged));
 }
 
+/* An address is compared with addresses, a name with names; neither stands for the other. */
+bool
+tls_peer_names_host(X509 *certificate, const char *host)
+{
+    int by_address = X509_check_ip_asc(certificate, host, 0);
+    return by_address == 1 ||
+           (by_address == -2 && X509_check_host(certificate, host, strlen(host),
+                                    X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, NULL) == 1);
+}
+
 bool
 tls_peer_accept_server(const SSL *ssl, const char *host, struct reason *reason)
 {
@@ -136,11 +146,7 @@ tls_peer_accept_server(const SSL *ssl, const char *host, struct reason *reason)
             X509_verify_cert_error_string(verdict));
         return false;
     }
-    /* An address is compared with addresses, a name with names; neither stands for the other. */
-    int by_address = host == NULL ? 1 : X509_check_ip_asc(certificate, host, 0);
-    bool named = by_address == 1 ||
-                 (by_address == -2 && X509_check_host(certificate, host, strlen(host),
-                                          X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, NULL) == 1);
+    bool named = host == NULL || tls_peer_names_host(certificate, host);
     if (!named) {
         reason_set(reason, "the server's certificate is not issued for '%s'", host);
     }

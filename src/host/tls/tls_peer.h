@@ -13,6 +13,7 @@
 
 struct ssl_st;     /* OpenSSL's SSL */
 struct ssl_ctx_st; /* OpenSSL's SSL_CTX */
+struct x509_st;
 struct x509_store_ctx_st;
 
 struct tls_peer_files {
@@ -48,6 +49,9 @@ void tls_peer_context_free(struct ssl_ctx_st *context);
 
 /* What is wrong with a certificate that OpenSSL is just judging. */
 const char *tls_peer_fault(const struct x509_store_ctx_st *judged);
+
+/* Whether a certificate is issued for `host`, a name or an address. */
+bool tls_peer_names_host(struct x509_st *certificate, const char *host);
 
 /*
  * After a handshake as a client: is the server's certificate trusted, and made out to `host`, a

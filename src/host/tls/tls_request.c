@@ -7,7 +7,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "host/tls/tls_chain.h"
+#include "host/tls/tls_state.h"
 
 /* What an authority is asked to put into the certificate; the rest it decides itself. */
 static const int asked[] = { NID_subject_alt_name, NID_key_usage, NID_ext_key_usage };
@@ -44,18 +44,91 @@ write_request(X509 *certificate, EVP_PKEY *key, struct buf *out)
     return done;
 }
 
-bool
-tls_request_make(
-    const char *cert_file, const char *key_file, struct buf *out, struct reason *reason)
+/* Replace an extension of the certificate in memory. `value` is in the language of OpenSSL's configuration. */
+static bool
+replace_extension(X509 *certificate, int nid, const char *value)
+{
+    X509_EXTENSION *extension = X509V3_EXT_conf_nid(NULL, NULL, nid, value);
+    X509_EXTENSION_free(X509_delete_ext(certificate, X509_get_ext_by_NID(certificate, nid, -1)));
+    bool done = extension != NULL && X509_add_ext(certificate, extension, -1) == 1;
+    X509_EXTENSION_free(extension);
+    return done;
+}
+
+/* Names other than URIs stay. */
+static bool
+replace_uris(X509 *certificate, const char *uri)
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    names = names != NULL ? names : GENERAL_NAMES_new();
+    for (int i = sk_GENERAL_NAME_num(names) - 1; i >= 0; i--) {
+        if (sk_GENERAL_NAME_value(names, i)->type == GEN_URI) {
+            GENERAL_NAME_free(sk_GENERAL_NAME_delete(names, i));
+        }
+    }
+    GENERAL_NAME *name = a2i_GENERAL_NAME(NULL, NULL, NULL, GEN_URI, uri, 0);
+    bool is_added = names != NULL && name != NULL && sk_GENERAL_NAME_push(names, name) > 0;
+    bool done = is_added && X509_add1_ext_i2d(certificate, NID_subject_alt_name, names, 0,
+                                X509V3_ADD_REPLACE) == 1;
+    GENERAL_NAME_free(is_added ? NULL : name);
+    GENERAL_NAMES_free(names);
+    return done;
+}
+
+/* A wrong name becomes that of `mpregctl init`. If tls.identity asks for another form, that is an error. */
+static bool
+correct_leaf(
+    const struct tls_settings *settings, const struct tls_chain *chain, struct reason *reason)
+{
+    struct tls_own own = { .ssl = NULL };
+    struct reason uri;
+    bool done = true;
+    if (X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) != 1 ||
+        X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) != 1) {
+        done = replace_extension(chain->leaf, NID_key_usage, "critical,digitalSignature") &&
+               replace_extension(chain->leaf, NID_ext_key_usage, "serverAuth,clientAuth");
+    }
+    if (done && !tls_own_check_name(&own, settings, chain)) {
+        *reason = own.fault;
+        if (settings->bridge == NULL) {
+            return false;
+        }
+        reason_set(
+            &uri, "spiffe://mpreg/federation/%s/bridge/%s", settings->federation, settings->bridge);
+        return replace_uris(chain->leaf, uri.text) && tls_own_check_name(&own, settings, chain);
+    }
+    if (!done) {
+        reason_set(reason, "no memory for the request");
+    }
+    return done;
+}
+
+static bool
+make_request(const struct tls_settings *own, bool corrects, struct buf *out, struct reason *reason)
 {
     struct tls_chain chain;
-    const struct tls_chain_files files = { .cert_file = cert_file, .key_file = key_file };
-    bool done = tls_chain_read(&chain, &files, tls_files_now(), reason);
+    const struct tls_chain_files files = { .cert_file = own->cert_file, .key_file = own->key_file };
+    bool done = tls_chain_read(&chain, &files, tls_files_now(), reason) &&
+                (!corrects || correct_leaf(own, &chain, reason));
     if (done && !write_request(chain.leaf, chain.key, out)) {
-        reason_set(reason, "key file %s cannot sign a request", key_file);
+        reason_set(reason, "key file %s cannot sign a request", own->key_file);
         done = false;
     }
     ERR_clear_error();
     tls_chain_destroy(&chain);
     return done;
+}
+
+bool
+tls_request_make(
+    const char *cert_file, const char *key_file, struct buf *out, struct reason *reason)
+{
+    const struct tls_settings own = { .cert_file = cert_file, .key_file = key_file };
+    return make_request(&own, false, out, reason);
+}
+
+bool
+tls_request_make_for_links(const struct tls_settings *own, struct buf *out, struct reason *reason)
+{
+    return make_request(own, true, out, reason);
 }

@@ -29,7 +29,8 @@ struct session {
     const struct tls_link *link; /* in `context`; NULL: none, or not known yet */
     bool is_verified;
     bool is_sibling;
-    struct tls_identity claim; /* of the peer; empty texts: it has made none */
+    struct reason_escaped sibling_issuer; /* of the certificate that a sibling has presented */
+    struct tls_identity claim;            /* of the peer; empty texts: it has made none */
     char own_claim[2 * (TLS_IDENTITY_NAME_MAX + 1)];
     struct tls_expiries expiries;
 };
@@ -291,6 +292,7 @@ verify_peer(X509_STORE_CTX *check, void *unused)
         verdict = session->link != NULL ? verify_for_link(session, session->link, &peer)
                                         : find_and_verify(session, &peer);
     } else if (has_protocol(ssl, TLS_ALPN_SIBLING)) {
+        session->sibling_issuer = tls_list_name(X509_get_issuer_name(peer.certificate));
         verdict = tls_sibling_verify(session->context, check, &session->claim);
     }
     session->is_verified = verdict == X509_V_OK;
@@ -618,12 +620,31 @@ alert_advice(int alert)
 }
 
 static void
-explain_alert(int alert, struct reason *reason)
+explain_alert(const struct session *session, int alert, struct reason *reason)
 {
-    const char *advice = alert_advice(alert);
+    const char *advice = session != NULL && session->is_sibling && alert == SSL_AD_BAD_CERTIFICATE
+                             ? "bad certificate: siblings need the same issuing authority; the "
+                               "other end's log has the cause"
+                             : alert_advice(alert);
     const char *name = SSL_alert_desc_string_long(alert);
     reason_set(reason, "the other end refused with TLS alert %d: %s", alert,
         advice == NULL ? name : advice);
+}
+
+/* Name the issuer of a refused sibling, if it differs from ours. */
+static void
+explain_issuers(const SSL *ssl, struct reason *reason)
+{
+    const struct session *session = session_of(ssl);
+    const X509 *own = SSL_get_certificate(ssl);
+    if (session == NULL || own == NULL || session->sibling_issuer.text[0] == '\0') {
+        return;
+    }
+    const struct reason_escaped issuer = tls_list_name(X509_get_issuer_name(own));
+    if (strcmp(issuer.text, session->sibling_issuer.text) != 0) {
+        reason_add(reason, "; its issuer is %s, and ours is %s", session->sibling_issuer.text,
+            issuer.text);
+    }
 }
 
 void
@@ -638,6 +659,7 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
         reason_set(reason, "TLS failed: %s", text == NULL ? "the reason is unknown" : text);
     } else if (code == SSL_R_CERTIFICATE_VERIFY_FAILED) {
         reason_set(reason, "certificate verify failed: %s", X509_verify_cert_error_string(verdict));
+        explain_issuers(ssl, reason);
         explain_link(session_of(ssl), reason);
     } else if (code == SSL_R_CALLBACK_FAILED || code == SSL_R_NO_APPLICATION_PROTOCOL) {
         bool is_sibling = session_of(ssl) != NULL && session_of(ssl)->is_sibling;
@@ -648,7 +670,7 @@ tls_session_explain(const struct ssl_st *ssl, struct reason *reason)
     } else if (code == SSL_R_WRONG_VERSION_NUMBER || code == SSL_R_HTTP_REQUEST) {
         reason_set(reason, "the other end does not speak TLS: %s", text);
     } else if (code > SSL_AD_REASON_OFFSET && code <= SSL_AD_REASON_OFFSET + UINT8_MAX) {
-        explain_alert(code - SSL_AD_REASON_OFFSET, reason);
+        explain_alert(session_of(ssl), code - SSL_AD_REASON_OFFSET, reason);
     } else {
         reason_set(reason, "TLS failed: %s", text);
     }

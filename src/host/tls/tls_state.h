@@ -65,6 +65,14 @@ tls_same_text(const char *a, const char *b)
     return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
+/* tls_load.c: put the chain into own->ssl, if a bridge with these settings can present it. false: own->fault says why. */
+MUST_CHECK bool tls_own_use_chain(struct tls_own *own, const struct tls_settings *settings,
+    const struct tls_chain *chain, struct wall now);
+
+/* tls_load.c: only the check of the leaf's names. Sets own->is_named. */
+MUST_CHECK bool tls_own_check_name(
+    struct tls_own *own, const struct tls_settings *settings, const struct tls_chain *chain);
+
 /* tls_sibling.c: find the authorities of the shared own certificate, which has been read as `own`. */
 void tls_sibling_set_trust(const struct tls_context *context, const struct tls_chain *own);
 

@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* tls_verdict.c - see tls_verdict.h. The chain is verified by OpenSSL, as a peer would verify it. */
+#include "host/tls/tls_verdict.h"
+
+#include <limits.h>
+#include <stdio.h>
+
+#include <unistd.h>
+
+#include <openssl/err.h>
+
+#include "host/tls/tls_state.h"
+
+enum chain_result {
+    CHAIN_VALID = 0,
+    CHAIN_UNKNOWN_ROOT,
+    CHAIN_INVALID,
+};
+
+struct verification {
+    const struct tls_chain *chain;
+    bool is_for_links;
+    struct wall now;
+};
+
+/* ---- Known authorities ---- */
+
+/* Add the certificates of `list` that have not expired to `known`, and free `list`. It may be NULL. */
+static void
+add_known(STACK_OF(X509) * known, STACK_OF(X509) * list, struct wall now)
+{
+    for (int i = 0; i < sk_X509_num(list); i++) {
+        if (!tls_chain_has_expired(sk_X509_value(list, i), now)) {
+            (void)X509_add_cert(known, sk_X509_value(list, i), X509_ADD_FLAG_UP_REF);
+        }
+    }
+    tls_files_free_certificates(list);
+}
+
+static void
+add_known_file(STACK_OF(X509) * known, const char *path, struct wall now)
+{
+    struct reason ignored;
+    if (path != NULL) {
+        add_known(known, tls_files_read_certificates(path, "authority file", &ignored), now);
+    }
+}
+
+static const char *
+path_beside(const char *file, const char *name, char path[PATH_MAX])
+{
+    const char *slash = strrchr(file, '/');
+    (void)snprintf(
+        path, PATH_MAX, "%.*s%s", slash == NULL ? 0 : (int)(slash + 1 - file), file, name);
+    return path;
+}
+
+/* ---- The chain ---- */
+
+static int
+allow_future_start(int is_valid, X509_STORE_CTX *check)
+{
+    return is_valid == 1 || X509_STORE_CTX_get_error(check) == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
+static enum chain_result
+explain_error(const struct tls_chain *chain, const X509_STORE_CTX *check, struct reason *reason)
+{
+    char end[32];
+    int error = X509_STORE_CTX_get_error(check);
+    X509 *culprit = X509_STORE_CTX_get_current_cert(check);
+    if (error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+        error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT ||
+        error == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE ||
+        error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+        error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT) {
+        return CHAIN_UNKNOWN_ROOT;
+    }
+    culprit = culprit == NULL ? chain->leaf : culprit;
+    reason_set(reason, "certificate %s cannot be verified: %s ", chain->files.cert_file,
+        tls_list_name(X509_get_subject_name(culprit)).text);
+    if (error == X509_V_ERR_CERT_HAS_EXPIRED) {
+        reason_add(reason, "has expired on %s; put a valid certificate of it into the file",
+            tls_files_show_time(tls_files_time(X509_get0_notAfter(culprit)), end));
+    } else if (error == X509_V_ERR_INVALID_PURPOSE) {
+        reason_add(reason, "may not issue for both ends of TLS; use an authority whose "
+                           "extendedKeyUsage allows serverAuth and clientAuth");
+    } else {
+        reason_add(reason, "is refused (%s); ask its issuer for another",
+            X509_verify_cert_error_string(error));
+    }
+    return CHAIN_INVALID;
+}
+
+/* `purpose` 0: any. */
+static enum chain_result
+verify_purpose(
+    const struct verification *work, X509_STORE *store, int purpose, struct reason *reason)
+{
+    const struct tls_chain *chain = work->chain;
+    STACK_OF(X509) *sent = sk_X509_new_reserve(NULL, chain->useful_count);
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    enum chain_result result = CHAIN_INVALID;
+    for (int i = 1; sent != NULL && i < chain->useful_count; i++) {
+        (void)sk_X509_push(sent, sk_X509_value(chain->certificates, i));
+    }
+    if (sent == NULL || check == NULL ||
+        X509_STORE_CTX_init(check, store, chain->leaf, sent) != 1 ||
+        (purpose != 0 && X509_STORE_CTX_set_purpose(check, purpose) != 1)) {
+        reason_set(reason, "no memory to verify %s", chain->files.cert_file);
+    } else {
+        X509_STORE_CTX_set_time(check, 0, (time_t)(work->now.ns / (int64_t)SEC_NS));
+        X509_STORE_CTX_set_verify_cb(check, allow_future_start);
+        result = X509_verify_cert(check) == 1 ? CHAIN_VALID : explain_error(chain, check, reason);
+    }
+    X509_STORE_CTX_free(check);
+    sk_X509_free(sent); /* the certificates belong to the chain */
+    return result;
+}
+
+/* Trusts `known` as a ca_file is trusted, or else only `anchor`. */
+static enum chain_result
+verify(const struct verification *work, STACK_OF(X509) * known, X509 *anchor, struct reason *reason)
+{
+    X509_STORE *store = X509_STORE_new();
+    enum chain_result result = CHAIN_INVALID;
+    bool is_ready =
+        store != NULL &&
+        (anchor == NULL ? known != NULL && tls_files_trust(store, known)
+                        : X509_STORE_add_cert(store, anchor) == 1 &&
+                              X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN) == 1);
+    if (!is_ready) {
+        reason_set(reason, "no memory to verify %s", work->chain->files.cert_file);
+    } else if (work->is_for_links) {
+        result = verify_purpose(work, store, X509_PURPOSE_SSL_SERVER, reason);
+        result = result == CHAIN_VALID
+                     ? verify_purpose(work, store, X509_PURPOSE_SSL_CLIENT, reason)
+                     : result;
+    } else {
+        result = verify_purpose(work, store, 0, reason);
+    }
+    X509_STORE_free(store);
+    ERR_clear_error();
+    return result;
+}
+
+/* If no known authority has issued the chain, it is verified up to its highest authority that has not expired. */
+static enum chain_result
+verify_chain(const struct verification *work, STACK_OF(X509) * known, struct reason *reason)
+{
+    const struct tls_chain *chain = work->chain;
+    enum chain_result result = verify(work, known, NULL, reason);
+    int top = chain->path_count - 1;
+    while (top > 1 && tls_chain_has_expired(sk_X509_value(chain->certificates, top), work->now)) {
+        top--;
+    }
+    if (result == CHAIN_UNKNOWN_ROOT && top > 0 &&
+        verify(work, NULL, sk_X509_value(chain->certificates, top), reason) == CHAIN_INVALID) {
+        return CHAIN_INVALID;
+    }
+    return result;
+}
+
+static bool
+check_link_chain(
+    const struct tls_verdict_bridge *bridge, const struct tls_chain *chain, struct reason *reason)
+{
+    char local[PATH_MAX];
+    char company[PATH_MAX];
+    const char *const files[] = { path_beside(bridge->config_file, "own-authority.pem", company),
+        path_beside(bridge->config_file, "authority/ca.pem", local), bridge->settings.ca_file,
+        bridge->authority_file };
+    const struct verification work = { .chain = chain, .is_for_links = true, .now = bridge->now };
+    STACK_OF(X509) *known = sk_X509_new_null();
+    for (size_t i = 0; known != NULL && i < COUNT_OF(files); i++) {
+        add_known_file(known, files[i], bridge->now);
+    }
+    if (known != NULL) {
+        add_known(known, tls_files_parse_certificates(bridge->announced), bridge->now);
+    }
+    enum chain_result result = verify_chain(&work, known, reason);
+    tls_files_free_certificates(known);
+    if (result == CHAIN_UNKNOWN_ROOT && !bridge->allows_unknown_root &&
+        tls_same_text(chain->files.cert_file, bridge->settings.cert_file) &&
+        access(company, R_OK) == 0) {
+        const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
+        reason_set(reason,
+            "certificate %s leads to no valid authority in own-authority.pem, but ends at %s. If "
+            "that is an issuing authority, append its certificate to the file; if it is a new "
+            "root, announce it with mpregctl peer update, or add it to own-authority.pem",
+            chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
+        return false;
+    }
+    return result != CHAIN_INVALID;
+}
+
+/* ---- Verdicts ---- */
+
+/* What a start or a reload demands. */
+static bool
+check_loadable(
+    const struct tls_verdict_bridge *bridge, const struct tls_chain *chain, struct reason *reason)
+{
+    struct tls_own own = { .ssl = tls_session_make_context(), .fault = { "no memory for TLS" } };
+    bool is_loadable =
+        own.ssl != NULL && tls_own_use_chain(&own, &bridge->settings, chain, bridge->now);
+    if (!is_loadable) {
+        *reason = own.fault;
+    }
+    SSL_CTX_free(own.ssl);
+    return is_loadable;
+}
+
+static bool
+check_signed(const struct tls_chain *chain, struct reason *reason)
+{
+    bool is_provisional = tls_chain_is_provisional(chain->leaf);
+    if (is_provisional) {
+        reason_set(reason,
+            "%s is provisional: no partner accepts it; let your authority sign the .csr file "
+            "beside it, and write its certificate over this one",
+            chain->files.cert_file);
+    }
+    return !is_provisional;
+}
+
+bool
+tls_verdict_for_links(const struct tls_verdict_bridge *bridge, const char *cert_file,
+    const char *key_file, struct reason *reason)
+{
+    struct tls_chain chain;
+    const struct tls_chain_files files = {
+        .cert_file = cert_file, .key_file = key_file, .key_is_optional = bridge->key_is_optional
+    };
+    bool can_work = tls_chain_read(&chain, &files, bridge->now, reason) &&
+                    check_loadable(bridge, &chain, reason) && check_signed(&chain, reason) &&
+                    check_link_chain(bridge, &chain, reason);
+    tls_chain_destroy(&chain);
+    ERR_clear_error();
+    return can_work;
+}
+
+bool
+tls_verdict_for_port(const struct tls_peer_files *files, struct wall now, struct reason *reason)
+{
+    if (!tls_peer_check(files, now, reason)) {
+        return false;
+    }
+    if (files->cert_file == NULL) {
+        return true;
+    }
+    struct tls_chain chain;
+    const struct tls_chain_files own = { .cert_file = files->cert_file,
+        .key_file = files->key_file };
+    const struct verification work = { .chain = &chain, .now = now };
+    STACK_OF(X509) *known = sk_X509_new_null();
+    if (known != NULL) {
+        add_known_file(known, files->ca_file, now);
+    }
+    bool can_work = tls_chain_read(&chain, &own, now, reason) &&
+                    verify_chain(&work, known, reason) != CHAIN_INVALID;
+    tls_chain_destroy(&chain);
+    tls_files_free_certificates(known);
+    return can_work;
+}
+
+bool
+tls_verdict_names_host(const struct tls_peer_files *files, const char *host)
+{
+    struct tls_chain chain;
+    struct reason ignored;
+    const struct tls_chain_files own = {
+        .cert_file = files->cert_file, .key_file = files->key_file, .key_is_optional = true
+    };
+    bool is_named = !tls_chain_read(&chain, &own, tls_files_now(), &ignored) ||
+                    tls_peer_names_host(chain.leaf, host);
+    tls_chain_destroy(&chain);
+    return is_named;
+}
+
+bool
+tls_verdict_for_authority(const char *cert_file, const char *key_file, struct reason *reason)
+{
+    if (access(cert_file, R_OK) != 0) {
+        return true;
+    }
+    struct tls_chain chain;
+    const struct tls_chain_files files = {
+        .cert_file = cert_file, .key_file = key_file, .key_is_optional = true, .is_authority = true
+    };
+    bool fits = tls_chain_read(&chain, &files, tls_files_now(), reason);
+    tls_chain_destroy(&chain);
+    return fits;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * tls_verdict.h - whether an own certificate can work. --check and all verbs of mpregctl ask here, so they name the same cause.
+ *
+ * The verdict is stricter than a start: a daemon also runs with a certificate that only its peers refuse. A certificate that is
+ * not valid yet passes.
+ */
+#ifndef HOST_TLS_TLS_VERDICT_H
+#define HOST_TLS_TLS_VERDICT_H
+
+#include "host/tls/tls.h"
+#include "host/tls/tls_peer.h"
+
+/* A bridge, as far as its certificates depend on it. */
+struct tls_verdict_bridge {
+    struct tls_settings settings; /* without links */
+    const char *config_file;      /* own-authority.pem and authority/ca.pem are beside it */
+    const char *authority_file;   /* one more file that may have our authority; or NULL */
+    struct span announced;        /* PEM: the authorities that partners were asked to trust */
+    bool key_is_optional;
+    bool allows_unknown_root;
+    struct wall now;
+};
+
+/*
+ * A certificate for links: its key, names, usages and chain. If own-authority.pem exists, the shared certificate must lead to a
+ * known authority. false: *reason names the file, the cause and what to do.
+ */
+MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
+    const char *cert_file, const char *key_file, struct reason *reason);
+
+/* The files of cluster.tls or admin.tls. false: likewise. */
+MUST_CHECK bool tls_verdict_for_port(
+    const struct tls_peer_files *files, struct wall now, struct reason *reason);
+
+/* false: the certificate can be read, and is not issued for `host`, a name or an address. */
+bool tls_verdict_names_host(const struct tls_peer_files *files, const char *host);
+
+/* An authority's key must fit its certificate. An unreadable key passes: it may be kept elsewhere. false: *reason says why. */
+MUST_CHECK bool tls_verdict_for_authority(
+    const char *cert_file, const char *key_file, struct reason *reason);
+
+#endif

@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Certificates with which a bridge starts, but that cannot work; and which authority and name a partner is asked to trust."""
+import json
+import os
+import shutil
+
+from authority import DAY, Authority
+from hosts import Host, absent_node
+from test_certificate_files import AUTHORITY, LEAF, CompanyCase, certificates
+from world import await_that
+
+
+class InitCase(CompanyCase):
+    def company_bridge(self):
+        """Made by `init` under the root. `leaf` is its signed certificate, which is in use together with the issuer's."""
+        host = Host(self.world, f"us.{next(self.numbers)}")
+        host.init = f"init --federation us --out . --address {host.address} --seed {absent_node()}"
+        host.ctl(f"{host.init} --authority ../root.pem")
+        host.provisional, host.leaf = host.read("us-1.pem"), self.signed(host, self.issuer)
+        self.use(host, host.leaf + self.texts["I"])
+        return host
+
+    def signed(self, host, authority, extensions=None, *options):
+        """For the request of `init`, or for one with other extensions."""
+        if extensions is not None:
+            self.root.openssl("req", "-new", "-key", host.path("us-1.key"), "-subj", "/CN=us-1", "-out", host.path("other.csr"),
+                              *(f"-addext={one}" for one in extensions))
+        return self.sign(authority, f"{host.name}/{'us-1' if extensions is None else 'other'}", -DAY, 90 * DAY, *options)
+
+    def use(self, host, text):
+        self.world.write(f"{host.name}/us-1.pem", text)
+
+
+class Verdict(InitCase):
+    def test_each_verb_names_the_same_cause(self):
+        host = self.company_bridge()
+        self.root.sign("servers", [*AUTHORITY, "extendedKeyUsage=serverAuth"], -DAY, 300 * DAY)
+        servers, issuer = Authority(self.world, "servers"), self.texts["I"]
+        cases = {"CN=issuer has expired": host.leaf + self.texts["i"],
+                 "is provisional": host.provisional,
+                 "CN=issuer": host.leaf,
+                 "CN=partners": self.signed(host, self.partners),
+                 "CN=servers may not issue for both ends": self.signed(host, servers) + servers.text(),
+                 "keyUsage digitalSignature": self.signed(host, self.issuer, [*LEAF, "keyUsage=keyEncipherment"]) + issuer,
+                 "URI names federation us": self.signed(host, self.issuer, [LEAF[0].replace("/us/", "/ap/"), LEAF[1]]) + issuer,
+                 "other bridges would refuse it": self.signed(host, self.issuer, LEAF[1:]) + issuer,
+                 "too weak": self.signed(host, self.issuer, LEAF, "-md", "sha1") + issuer}
+        for cause, text in cases.items():
+            with self.subTest(cause=cause):
+                self.use(host, text)
+                said = {"--check": self.check(host, 2), "doctor": self.faults(host), "backup": host.ctl("backup saved --force", 2),
+                        "restore": host.ctl("restore saved", 2), "invite": host.ctl("peer invite sa --files-only", 1),
+                        "renew": host.ctl("cert renew", 1)}
+                for verb, words in said.items():
+                    self.assertIn(cause, words, verb)
+
+    def test_an_expired_issuer_of_a_link_or_port_is_named_and_the_bridge_still_starts(self):
+        good = self.issue("P-256")
+        host = self.bridge("P-256", good["L"] + good["i"])
+        self.world.write(f"{host.name}/own-authority.pem", good["R"])
+        said = self.check(host, 2)
+        for place in ("shared", "link", "cluster", "admin"):
+            self.assertIn(f"{place}.pem cannot be verified: CN=issuer has expired", said)
+        host.start().end()
+
+    def test_a_key_that_does_not_fit_the_local_authority_is_named(self):
+        host = Host(self.world, "ap-local")
+        host.ctl(f"init --federation ap --out . --address {host.address} --seed {absent_node()}")
+        shutil.copy(host.path("ap-1.key"), host.path("authority/ca.key"))
+        for words in (self.faults(host), host.ctl("backup saved", 2)):
+            self.assertIn("ca.key does not belong to authority", words)
+
+    def test_a_signed_certificate_wins_over_the_provisional_one(self):
+        host = self.company_bridge()
+        self.use(host, host.provisional + host.leaf + self.texts["I"])
+        self.assertEqual(self.pinned(host), self.texts["R"])
+
+    def test_a_request_corrects_names_and_usages(self):
+        host = self.company_bridge()
+        for extensions in ([], ["subjectAltName=URI:spiffe://mpreg/federation/ap/bridge/ap-1", "extendedKeyUsage=serverAuth"]):
+            self.use(host, self.signed(host, self.issuer, extensions) + self.texts["I"])
+            host.ctl("cert renew --force", 2)
+            self.use(host, self.signed(host, self.issuer) + self.texts["I"])
+            self.check(host, 0)
+
+    def test_init_keeps_a_working_certificate_and_refuses_what_is_no_authority(self):
+        host = self.company_bridge()
+        before = {name: host.read(name) for name in ("us-1.pem", "us-1.key", "own-authority.pem")}
+        for options in ("", "--authority ../root.pem"):
+            self.assertIn("stay as they are", host.ctl(f"{host.init} --force {options}"))
+            self.assertEqual({name: host.read(name) for name in before}, before)
+            self.assertFalse(os.path.exists(host.path("authority")))
+        for text in (host.leaf, self.texts["r"]):
+            self.assertIn("is not the certificate of an authority", host.ctl(f"{host.init} --force --authority {self.world.write('given.pem', text)}", 1))
+        self.assertIn("Let your authority sign", host.ctl(f"{host.init} --force --authority ../partners.pem"))
+
+    def test_cert_issue_names_an_expired_authority_and_warns_of_a_wrong_name(self):
+        host = self.company_bridge()
+        os.mkdir(host.path("ca"))
+        self.put(host, "ca/ca", "issuer", self.texts["i"])
+        command = f"cert issue --ca {host.path('ca')} --federation eu --bridge us-9 --out {host.path('us-1')} --force"
+        self.assertIn("ca.pem has expired", self.eu.ctl(command, 1))
+        self.put(host, "ca/ca", "issuer", self.texts["I"])
+        self.assertIn("cannot work with this certificate", self.eu.ctl(command))
+
+
+class Trust(InitCase):
+    def test_of_two_roots_the_one_that_ends_last_is_pinned_and_shown(self):
+        host = self.company_bridge()
+        retiring = Authority(self.world, "retiring", end=20 * DAY)
+        self.use(host, host.leaf + self.texts["I"] + self.sign(retiring, "root", -DAY, 20 * DAY))
+        both = self.world.write("both.pem", self.texts["R"] + retiring.text())
+        self.assertEqual(self.pinned(host, f"--authority {both}"), self.texts["R"])
+        self.assertRegex(host.ctl("peer invite sa --dial --files-only"),
+                         r"Authority of us: CN=root, valid until 2\S+\nIdentity of us: spiffe://mpreg/federation/us/bridge/us-1\n")
+
+    def test_a_repeated_invitation_keeps_its_authority(self):
+        host = self.company_bridge()
+        self.pinned(host, f"--authority {self.world.write('issuer-alone.pem', self.texts['I'])}")
+        self.assertEqual(self.pinned(host, "--export 'b.*'"), self.texts["I"])
+
+    def test_a_root_is_announced_alone_and_is_known_afterwards(self):
+        host = self.company_bridge()
+        host.ctl("peer invite eu --files-only --out ../invitation")
+        self.eu.ctl("peer accept ../invitation --files-only --out ../reply")
+        self.assertIn("Authority of eu: CN=eu", host.ctl("peer accept ../reply --files-only"))
+        self.world.write(f"{host.name}/own-authority.pem", Authority(self.world, "former").text())
+        self.check(host, 0)
+        both = self.world.write("both.pem", self.texts["R"] + self.partners.text())
+        self.assertIn("has 2 roots", host.ctl(f"peer update eu --files-only --authority {both}", 1))
+        self.assertIn("Authority of us: CN=partners", host.ctl("peer update eu --files-only --authority ../partners.pem"))
+        self.use(host, self.signed(host, self.partners))
+        self.check(host, 0)
+        self.assertEqual(self.pinned(host), self.partners.text())
+        host.ctl("backup --sibling us-2 saved")
+
+    def test_siblings_of_two_issuing_authorities_name_both(self):
+        first, second = self.company_bridge(), Host(self.world, "us-2")
+        first.ctl("backup --sibling us-2 ../bundle")
+        second.ctl(f"restore ../bundle --config bridge.yaml --address {second.address} --seed {first.url}", 2)
+        other = Authority(self.world, "other-issuer", self.root)
+        self.world.write("us-2/us-2.pem", self.sign(other, "us-2/us-2", -DAY, 90 * DAY) + other.text())
+        for host in (first, second):
+            self.addCleanup(host.start().end)
+        await_that("both issuers are named", lambda: "its issuer is CN=other-issuer, and ours is CN=issuer" in first.ctl("links --all", 2))
+        self.assertNotIn("start it", first.ctl("links --all", 2))
+        await_that("the sibling logs the cause", lambda: "siblings need the same issuing authority" in second.text())
+
+
+class Ports(InitCase):
+    def test_mpregctl_reads_its_files_as_the_bridge_does(self):
+        texts = self.issue("P-256")
+        host = self.bridge("P-256", texts["R"] + texts["I"] + texts["L"])
+        host.config["admin"]["tls"] = {**host.config["admin"]["tls"], "ca_file": "own-authority.pem"}
+        self.world.write(f"{host.name}/bridge.yaml", json.dumps(host.config))
+        for name in ("admin.pem", "admin.key", "own-authority.pem"):
+            with open(host.path(f"wide-{name}"), "w", encoding="utf-16") as file:
+                file.write(host.read(name))
+        self.addCleanup(host.start().end)
+        for prefix in ("", "wide-"):
+            host.ctl(f"links --admin-ca {prefix}own-authority.pem --admin-cert {prefix}admin.pem --admin-key {prefix}admin.key")
+        self.assertIn("does not belong", host.ctl("links --admin-cert admin.pem --admin-key ../partners.key", 1))
+        said = host.ctl("doctor", 1)
+        self.assertRegex(said, r"cannot be asked: .*HTTP 403.*--admin-cert")
+        self.assertNotIn("already in use", said)
+
+    def test_restore_names_a_cluster_certificate_without_the_new_address(self):
+        texts = self.issue("P-256")
+        host = self.bridge("P-256", texts["L"] + texts["I"])
+        host.ctl("backup saved")
+        self.assertRegex(host.ctl(f"restore saved --force --address {host.address}", 2), f"Cannot work: cluster.tls: .* not issued for {host.address}")
+        self.assertIn(f"is not issued for {host.address}", host.ctl("doctor", 1))
+
+    def test_restore_replaces_a_symbolic_link_and_leaves_its_target(self):
+        host = self.company_bridge()
+        host.ctl("backup saved")
+        os.remove(host.path("us-1.pem"))
+        os.symlink(self.world.write("live.pem", host.provisional), host.path("us-1.pem"))
+        self.assertIn("symbolic link", host.ctl("restore saved --force"))
+        self.assertEqual(certificates(host.read("us-1.pem")), [host.leaf, self.texts["I"]])
+        self.assertEqual(host.read("../live.pem"), host.provisional)
+        self.assertTrue(os.path.islink(host.path("us-1.pem.~1~")))
+
+    def test_a_new_sibling_needs_its_own_certificate_for_a_link(self):
+        texts = self.issue("P-256")
+        host = self.bridge("P-256", texts["L"] + texts["I"])
+        self.assertRegex(host.ctl("backup --sibling us-2 saved", 2), "link ap: .*us-2 needs a certificate of its own")
