@@ -183,11 +183,11 @@ print_changes(const struct peering *peer, const struct config_link *link, bool s
         peering_print_addresses(peer->far);
     }
     if (sets_authority) {
-        peering_print_trust(peer->far);
         (void)puts(
             ctl_flag(peer->far, "keep_authorities")
                 ? "The link trusts one more authority: see mpregctl cert show."
                 : "The link trusts only the authority of this update: see mpregctl cert show.");
+        peering_print_trust(peer->far);
     }
 }
 
