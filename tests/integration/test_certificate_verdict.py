@@ -63,6 +63,13 @@ class Verdict(InitCase):
             self.assertIn(f"{place}.pem cannot be verified: CN=issuer has expired", said)
         host.start().end()
 
+    def test_a_file_that_init_has_not_named_may_have_another_root(self):
+        """The chart checks a configuration with a throwaway tls.crt."""
+        host = self.company_bridge()
+        self.world.write(f"{host.name}/tls.crt", self.signed(host, self.partners))
+        self.world.write(f"{host.name}/bridge.yaml", host.read("bridge.yaml").replace("us-1.pem", "tls.crt"))
+        self.check(host, 0)
+
     def test_a_key_that_does_not_fit_the_local_authority_is_named(self):
         host = Host(self.world, "ap-local")
         host.ctl(f"init --federation ap --out . --address {host.address} --seed {absent_node()}")

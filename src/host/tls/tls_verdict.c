@@ -161,6 +161,17 @@ verify_chain(const struct verification *work, STACK_OF(X509) * known, struct rea
     return result;
 }
 
+/* own-authority.pem is about the shared certificate that `mpregctl init` has requested. Other files may have any issuer. */
+static bool
+is_file_of_init(const struct tls_settings *settings, const char *cert_file)
+{
+    struct reason name;
+    const char *slash = strrchr(cert_file, '/');
+    reason_set(&name, "%s.pem", settings->bridge == NULL ? "" : settings->bridge);
+    return tls_same_text(cert_file, settings->cert_file) &&
+           strcmp(slash == NULL ? cert_file : slash + 1, name.text) == 0;
+}
+
 static bool
 check_link_chain(
     const struct tls_verdict_bridge *bridge, const struct tls_chain *chain, struct reason *reason)
@@ -181,8 +192,7 @@ check_link_chain(
     enum chain_result result = verify_chain(&work, known, reason);
     tls_files_free_certificates(known);
     if (result == CHAIN_UNKNOWN_ROOT && !bridge->allows_unknown_root &&
-        tls_same_text(chain->files.cert_file, bridge->settings.cert_file) &&
-        access(company, R_OK) == 0) {
+        is_file_of_init(&bridge->settings, chain->files.cert_file) && access(company, R_OK) == 0) {
         const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
         reason_set(reason,
             "certificate %s leads to no valid authority in own-authority.pem, but ends at %s. If "

@@ -23,8 +23,8 @@ struct tls_verdict_bridge {
 };
 
 /*
- * A certificate for links: its key, names, usages and chain. If own-authority.pem exists, the shared certificate must lead to a
- * known authority. false: *reason names the file, the cause and what to do.
+ * A certificate for links: its key, names, usages and chain. If own-authority.pem exists, a shared certificate in BRIDGE.pem must
+ * lead to a known authority. false: *reason names the file, the cause and what to do.
  */
 MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
     const char *cert_file, const char *key_file, struct reason *reason);
