@@ -33,7 +33,8 @@ class BreakerTest(SharedTest):
             self.assertEqual(world.caller.call("eu.text.upper", "a"), "A")
         self.assertEqual(sorted(len(world.executed(node)) for node in world.providers), [1, 5])
 
-        world.caller.call("eu.text.upper", 1)
+        for _ in range(10):  # a provider that has succeeded gets nine times as many errors
+            world.caller.call("eu.text.upper", 1)
         self.assertEqual(world.far.metric("mpreg_breakers_open", port="us"), 2)
         self.assertEqual(world.caller.call("eu.text.upper", "b"), "B")
         world.far.await_fact("breaker.closed")

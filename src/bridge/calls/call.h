@@ -85,6 +85,7 @@ struct call_inbound {
     bool orphaned;                /* the caller is gone, but the function still runs */
     bool checked;                 /* its arguments are JSON */
     bool from_sibling;            /* CLUSTER */
+    uint16_t time_class; /* of the time that the caller allows; see call_note_callers_time() */
 };
 
 /* The current attempt, or the last one. */
@@ -145,6 +146,38 @@ call_take_request(struct call *call, const struct call_request *request)
         call->sampled = trace.sampled;
         memcpy(call->trace_id, trace.id.data, TRACE_ID_SIZE);
     }
+}
+
+/* Call it once the origin has set the deadline. Callers that allow at least `usual_ns` share their circuit breakers. */
+static inline void
+call_note_callers_time(struct call *call, uint64_t usual_ns)
+{
+    uint64_t time_ns = instant_between(call->started_at, call->deadline);
+    call->in.time_class = breakers_time_class(time_ns < usual_ns ? time_ns : usual_ns);
+}
+
+/* The circuit breaker that applies to this call for a route of a link. */
+static inline struct breaker_key
+call_link_breaker(const struct call *call, uint32_t link, uint64_t route_id)
+{
+    uint16_t caller = call->origin == CALL_FROM_LINK ? (uint16_t)(call->in.link + 1) : 0;
+    return (struct breaker_key){
+        .route_id = route_id,
+        .link = link,
+        .group = { .link = caller, .time_class = call->in.time_class },
+    };
+}
+
+/* The same for a node, by its catalog_node.number. The key's link is the caller's. */
+static inline struct breaker_key
+call_node_breaker(const struct call *call, uint32_t node)
+{
+    return (struct breaker_key){
+        .route_id = call->in.route_id,
+        .link = call->in.link,
+        .node = node,
+        .group.time_class = call->in.time_class,
+    };
 }
 
 #endif

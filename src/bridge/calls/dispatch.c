@@ -75,7 +75,7 @@ rank_import(void *owner, const struct rib_import *import)
     if (tried != NULL) {
         return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
     }
-    const struct breaker_key provider = { .route_id = import->route_id, .link = import->link };
+    const struct breaker_key provider = call_link_breaker(call, import->link, import->route_id);
     bool is_silent = link_calls_is_silent(bridge, import->link);
     search->bridge->ports[import->link].was_silent |= is_silent;
     /* A far bridge that has not ended its sync may still be dialing its nodes, and would hold the call. */
@@ -271,6 +271,7 @@ search_nodes(struct search *search, struct hop *best)
         .except_node = bridge->config.member.url,
         .route_id = exported->route_id,
         .link = exported->link,
+        .time_class = search->call->in.time_class,
         .filter_owner = search,
         .filter = is_allowed_node,
     };

@@ -79,6 +79,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
                          ? incoming->deadline
                          : instant_earlier(incoming->deadline,
                                instant_after(bridge->now.mono, bridge->config.call_timeout_ns));
+    call_note_callers_time(call, bridge->config.call_timeout_ns);
     member_track(back, call->ticket.number);
     dispatch_call(bridge, call);
 }
@@ -199,6 +200,7 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     call->in.limit = limit;
     call->deadline =
         call_limit_deadline(limit, now, instant_after(now, time_ns), &call->in.rule_timeout_ns);
+    call_note_callers_time(call, bridge->config.call_timeout_ns);
     call->uncompressed = message->uncompressed || out->uncompressed;
     call->idempotent = message->id.size > 0 && is_exported_idempotent(exported);
     bridge->ports[exported->link].stats.from_link.in_flight++;

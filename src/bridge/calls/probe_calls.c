@@ -42,6 +42,7 @@ begin(struct bridge *bridge, uint32_t link, uint32_t index)
     call->in.link = link;
     call->in.probe = probe_results_number(port, index);
     call->deadline = instant_after(bridge->now.mono, config->timeout_ns);
+    call_note_callers_time(call, bridge->config.call_timeout_ns);
     dispatch_call(bridge, call);
 }
 

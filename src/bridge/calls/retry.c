@@ -25,9 +25,8 @@ static struct breaker_key
 key_of(const struct call *call)
 {
     return call->out.hop == CALL_AT_NODE
-               ? (struct breaker_key){ call->in.route_id, call->in.link,
-                     call->out.nodes[call->out.node_count - 1] }
-               : (struct breaker_key){ .route_id = call->out.route_id, .link = call->out.link };
+               ? call_node_breaker(call, call->out.nodes[call->out.node_count - 1])
+               : call_link_breaker(call, call->out.link, call->out.route_id);
 }
 
 static void
@@ -62,12 +61,12 @@ providers_note_result(
     struct bridge *bridge, const struct call *call, const struct link_reply *result)
 {
     bool ok = result->status == LINK_REPLY_OK;
-    if (call->out.hop == CALL_AT_SIBLING || (ok && bridge->breakers->count == 0)) {
+    if (call->out.hop == CALL_AT_SIBLING) {
         return;
     }
     /* Links take turns. The skipped turn keeps a caller that alternates good and bad arguments from hitting one of them. */
     bridge->turn += !ok;
-    if (ok ? breakers_note_success(bridge->breakers, key_of(call))
+    if (ok ? breakers_note_success(bridge->breakers, key_of(call), bridge->now.mono)
            : breakers_note_error(bridge->breakers, key_of(call),
                  fabric_error_type(result->body, &bridge->tape), bridge->now.mono)) {
         log_change(bridge, call, !ok);
@@ -81,6 +80,12 @@ providers_note_error(struct bridge *bridge, const struct call *call, enum call_c
     switch (code) {
     case CALL_TIMED_OUT:
     case CALL_DEADLINE_EXCEEDED:
+        if (call->out.hop != CALL_AT_SIBLING &&
+            breakers_note_timeout(
+                bridge->breakers, key_of(call), call->out.sent_at, bridge->now.mono)) {
+            log_change(bridge, call, true);
+        }
+        break;
     case CALL_REMOTE_FAILED:
     case CALL_LINK_DOWN:
     case CALL_BREAKER_OPEN:

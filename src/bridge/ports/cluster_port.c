@@ -104,7 +104,8 @@ cluster_port_serves(void *owner, struct span name)
         const struct function_endpoint endpoint = catalog_endpoint(entry);
         struct span node_id = endpoint.key.node_id;
         if (!span_equal(node_id, bridge->config.member.url) && rib_is_own(&endpoint) &&
-            member_connected(bridge->member, node_id)) {
+            member_connected(bridge->member, node_id) &&
+            member_has_worker(bridge->member, node_id, name)) {
             return true;
         }
     }
@@ -113,15 +114,22 @@ cluster_port_serves(void *owner, struct span name)
 
 /* Whether its functions can be called has changed: what we offer beside them may have to. */
 static void
-reached(void *owner, struct span node_id)
+reconsider_functions(void *owner, struct span node_id)
 {
     struct bridge *bridge = owner;
     const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), node_id);
     const struct catalog_entry *entry = NULL;
-    note_learnt(bridge); /* what it knows comes next */
     while (node != NULL && (entry = catalog_next_of_node(node, entry)) != NULL) {
         rib_reconsider(bridge->rib, identity_name(entry->identity));
     }
+}
+
+static void
+reached(void *owner, struct span node_id)
+{
+    struct bridge *bridge = owner;
+    note_learnt(bridge); /* what it knows comes next */
+    reconsider_functions(bridge, node_id);
     topics_wake(&bridge->topics);
     service_lists_want(bridge, node_id);
     hold_wake(bridge);
@@ -318,6 +326,7 @@ cluster_port_events(struct bridge *bridge)
         .extended = retry_take_extension,
         .client_gone = client_gone,
         .reached = reached,
+        .workers_changed = reconsider_functions,
         .dial_failed = dial_failed,
         .catalog = { .owner = bridge, .changed = changed },
         .items = { .owner = bridge, .changed = item_changed },

@@ -90,6 +90,7 @@ struct member_config {
     uint32_t function_count_max;
     uint32_t hops_max;        /* below PATH_COUNT_MAX; 0: MEMBER_HOPS_DEFAULT */
     uint64_t call_timeout_ns; /* for calls whose caller names none: the reference's 30 s */
+    bool admits_all_calls;    /* no admission control; the simulator compares it with having none */
 };
 
 /* How a call that we sent ended. */
@@ -135,6 +136,8 @@ struct member_events {
     void (*client_gone)(void *owner, struct conn_id conn);
     /* A node can be called since now, or since now it cannot: member_connected(). May be left empty. */
     void (*reached)(void *owner, struct span node_id);
+    /* A node's list of functions whose worker is down has changed: member_has_worker(). May be left empty. */
+    void (*workers_changed)(void *owner, struct span node_id);
     /* A dial was in vain: member_connecting() may say less now. May be left empty. */
     void (*dial_failed)(void *owner);
     /* Hears of changes of the catalog, own offers included; may be left empty. */
@@ -361,6 +364,9 @@ bool member_is_restarting(const struct member *member, struct span node_id);
 
 /* Whether a call could reach the entry's node now, and its worker is not known to be down. */
 bool member_is_usable(const struct member *member, const struct catalog_entry *entry);
+
+/* false: that other node has reported that the worker of this function is down. */
+bool member_has_worker(const struct member *member, struct span node_id, struct span function);
 
 /* Whether the body of MEMBER_FAILED says that the call did not run. */
 bool member_error_did_not_run(struct member *member, struct span error);

@@ -339,9 +339,10 @@ request_answered(
     bool not_run = outcome == MEMBER_FAILED && member_error_did_not_run(node->member, body);
     if (!not_run && command->node_id.size > 0) {
         request_note_provider(node, command, command->node_id,
-            outcome == MEMBER_ANSWERED ? PROVIDER_SUCCEEDED
-            : outcome == MEMBER_FAILED ? PROVIDER_RAISED
-                                       : PROVIDER_FAILED,
+            outcome == MEMBER_ANSWERED    ? PROVIDER_SUCCEEDED
+            : outcome == MEMBER_FAILED    ? PROVIDER_RAISED
+            : outcome == MEMBER_TIMED_OUT ? PROVIDER_TIMED_OUT
+                                          : PROVIDER_FAILED,
             outcome == MEMBER_FAILED ? fabric_error_type(body, &node->tape) : SPAN_NONE);
     }
     switch (outcome) {

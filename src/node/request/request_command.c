@@ -34,7 +34,7 @@ request_note_provider(struct node *node, const struct command *command, struct s
     enum provider_event event, struct span error_type)
 {
     struct breakers *breakers = member_breakers(node->member);
-    if (breakers->count == 0 && event <= PROVIDER_SUCCEEDED) {
+    if (breakers->count == 0 && event == PROVIDER_CALLED) {
         return;
     }
     const struct breaker_key key =
@@ -45,13 +45,17 @@ request_note_provider(struct node *node, const struct command *command, struct s
         breakers_note_call(breakers, key, node->now.mono);
         break;
     case PROVIDER_SUCCEEDED:
-        changed = breakers_note_success(breakers, key);
+        changed = breakers_note_success(breakers, key, node->now.mono);
         break;
     case PROVIDER_RAISED:
         changed = breakers_note_error(breakers, key, error_type, node->now.mono);
         break;
     case PROVIDER_FAILED:
         changed = breakers_note_failure(breakers, key, node->now.mono);
+        break;
+    case PROVIDER_TIMED_OUT:
+        changed = breakers_note_timeout(
+            breakers, key, command->request->level_started_at, node->now.mono);
         break;
     }
     if (changed) {
@@ -81,7 +85,7 @@ run_built_in(struct node *node, struct command *command, const struct command_en
 }
 
 static void
-execute(struct node *node, struct command *command, const struct node_function *function,
+execute_admitted(struct node *node, struct command *command, const struct node_function *function,
     const struct rpc_command *ready)
 {
     const struct work_call call = {
@@ -96,11 +100,6 @@ execute(struct node *node, struct command *command, const struct node_function *
             node, command->request, request_describe_error(node, SPAN("TypeError"), fault));
         return;
     }
-    if (!work_is_admitted(node, function, call.deadline)) {
-        request_fail_with(
-            node, command->request, SPAN(FABRIC_TYPE_OVERLOADED ": " MEMBER_TEXT_OVERLOADED));
-        return;
-    }
     request_note_provider(node, command, node->config.member.url, PROVIDER_CALLED, SPAN_NONE);
     work_begin(node, &command->work, WORK_COMMAND);
     if (!work_execute(node, &command->work, function, &call)) {
@@ -109,6 +108,24 @@ execute(struct node *node, struct command *command, const struct node_function *
     }
     command->state = COMMAND_RUNNING;
     command->request->running_count++;
+}
+
+static void
+refuse_overloaded(struct node *node, struct command *command)
+{
+    request_fail_with(
+        node, command->request, SPAN(FABRIC_TYPE_OVERLOADED ": " MEMBER_TEXT_OVERLOADED));
+}
+
+static void
+execute(struct node *node, struct command *command, const struct node_function *function,
+    const struct rpc_command *ready)
+{
+    if (work_is_admitted(node, function, command->request->expires_at)) {
+        execute_admitted(node, command, function, ready);
+    } else {
+        refuse_overloaded(node, command);
+    }
 }
 
 static const char *
@@ -392,6 +409,23 @@ refuse_constraint(struct node *node, const struct command *command)
         request_describe_error(node, SPAN("ValueError"), span_from_text(why.text)));
 }
 
+/* A call that the local worker is too busy for goes to another provider, if there is one. */
+static void
+execute_or_pass_on(struct node *node, struct command *command, const struct node_function *function,
+    const struct rpc_command *ready)
+{
+    if (work_is_admitted(node, function, command->request->expires_at)) {
+        execute_admitted(node, command, function, ready);
+        return;
+    }
+    const struct route other = route_find(node, &command->asked, node->config.member.url);
+    if (other.kind == ROUTE_NODE) {
+        call_node(node, command, other.entry, ready);
+    } else {
+        refuse_overloaded(node, command);
+    }
+}
+
 static void
 run(struct node *node, struct command *command, const struct route *route)
 {
@@ -402,14 +436,7 @@ run(struct node *node, struct command *command, const struct route *route)
     } else if (route->kind == ROUTE_COMMAND) {
         run_built_in(node, command, route->command, &ready);
     } else if (route->kind == ROUTE_FUNCTION) {
-        struct route other = work_is_admitted(node, route->function, command->request->expires_at)
-                                 ? *route
-                                 : route_find(node, &command->asked, node->config.member.url);
-        if (other.kind == ROUTE_NODE) {
-            call_node(node, command, other.entry, &ready);
-        } else {
-            execute(node, command, route->function, &ready);
-        }
+        execute_or_pass_on(node, command, route->function, &ready);
     } else if (route->kind == ROUTE_NONE) {
         ask_bridge(node, command, &ready, route->entry);
     } else {

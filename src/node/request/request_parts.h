@@ -56,7 +56,8 @@ enum provider_event {
     PROVIDER_CALLED = 0,
     PROVIDER_SUCCEEDED,
     PROVIDER_RAISED, /* an error of `error_type` */
-    PROVIDER_FAILED, /* it did not answer */
+    PROVIDER_FAILED, /* it was lost */
+    PROVIDER_TIMED_OUT,
 };
 
 /* Move the circuit breaker of the command's function at this node. */

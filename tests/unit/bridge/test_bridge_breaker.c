@@ -9,6 +9,8 @@
 #define FAILURES 3
 #define OPEN_NS  (2 * SEC_NS)
 #define CRASH    "{\"error_type\":\"ConnectionError\"}"
+#define MISS     "{\"error_type\":\"KeyError\"}"
+#define DIED     "{\"error_type\":\"WorkerDied\"}"
 
 static uint32_t far[2];
 
@@ -52,12 +54,18 @@ link_of_call(const char *function)
 }
 
 static void
-end_calls(uint32_t link, int count, enum link_reply_status status)
+end_calls_with(uint32_t link, int count, enum link_reply_status status, const char *body)
 {
     for (int i = 0; i < count; i++) {
         ck_assert_uint_eq(link_of_call("f"), link);
-        far_replies(far[link], frame.call.call_id, status, 0, SPAN(CRASH));
+        far_replies(far[link], frame.call.call_id, status, 0, span_from_text(body));
     }
+}
+
+static void
+end_calls(uint32_t link, int count, enum link_reply_status status)
+{
+    end_calls_with(link, count, status, CRASH);
 }
 
 static const struct ending {
@@ -98,10 +106,63 @@ END_TEST
 START_TEST(success_ends_the_row)
 {
     open_two_links(FAILURES);
-    end_calls(0, FAILURES - 1, LINK_REPLY_FAILED);
+    end_calls_with(0, FAILURES - 1, LINK_REPLY_FAILED, DIED);
     end_calls(0, 1, LINK_REPLY_OK);
+    end_calls_with(0, FAILURES, LINK_REPLY_FAILED, DIED);
+    end_calls(1, 1, LINK_REPLY_OK);
+}
+END_TEST
+
+START_TEST(provider_that_also_succeeds_keeps_its_calls)
+{
+    struct prng prng = { .state = 1 };
+    open_two_links(FAILURES);
+    end_calls(0, 1, LINK_REPLY_OK);
+    end_calls_with(0, 2 * FAILURES, LINK_REPLY_FAILED, MISS);
+    for (int i = 0; i < 100; i++) {
+        end_calls_with(0, 1, prng_chance(&prng, 300) ? LINK_REPLY_FAILED : LINK_REPLY_OK, MISS);
+    }
+    ck_assert_uint_eq(link_stats().breakers_opened, 0);
+}
+END_TEST
+
+/* 0: many errors at once; 1: a few, over the open time. */
+START_TEST(provider_that_has_stopped_succeeding_loses_its_calls)
+{
+    open_two_links(FAILURES);
+    end_calls(0, 1, LINK_REPLY_OK);
+    end_calls(0, _i == 0 ? 9 * FAILURES : 1, LINK_REPLY_FAILED);
+    rig_pass(&rig, _i == 0 ? 0 : OPEN_NS);
     end_calls(0, FAILURES, LINK_REPLY_FAILED);
     end_calls(1, 1, LINK_REPLY_OK);
+}
+END_TEST
+
+START_TEST(slow_calls_of_a_batch_open_no_breaker)
+{
+    open_two_links(FAILURES);
+    for (int i = 0; i < 2 * FAILURES; i++) {
+        ck_assert_uint_eq(link_of_call("f"), 0);
+    }
+    rig_pass(&rig, MS_NS);
+    end_calls(0, 1, LINK_REPLY_OK);
+    rig_pass(&rig, SEC_NS);
+    end_calls(0, 1, LINK_REPLY_OK);
+}
+END_TEST
+
+START_TEST(runs_of_errors_protect_one_of_equal_providers)
+{
+    static struct breakers breakers = { .config = { 5, SEC_NS }, .hash_key = { 1, 2 } };
+    struct prng prng = { .state = 1 };
+    for (struct instant now = { 1 }; now.ns < 100000; now.ns++) {
+        const struct breaker_key key = { .route_id = 1, .link = now.ns % 2 };
+        if (prng_chance(&prng, 300)) {
+            ck_assert(!breakers_note_error(&breakers, key, SPAN("KeyError"), now));
+        } else {
+            breakers_note_success(&breakers, key, now);
+        }
+    }
 }
 END_TEST
 
@@ -182,6 +243,26 @@ START_TEST(failing_node_is_avoided_unless_it_is_the_last)
 }
 END_TEST
 
+/* An import rule of the partner, or a caller behind it, may allow little time. */
+START_TEST(short_timeout_counts_against_no_call_with_a_longer_one)
+{
+    struct rig_far_call hasty = plain_call;
+    hasty.timeout_ms = 100;
+    open_two_links(FAILURES);
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "ours" });
+    for (int i = 0; i < FAILURES; i++) {
+        far_calls(far[0], &hasty);
+        rig_pass(&rig, SEC_NS / 4);
+    }
+    rig_peer_read(&rig, node);
+    struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-node:2");
+    rig_peer_offer(&rig, other, (struct rib_facts){ .name = "ours" });
+    ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), 1);
+    fail_at(other, far[0], true);
+    fail_at(node, far[0], true);
+}
+END_TEST
+
 START_TEST(full_table_keeps_the_latest_failures)
 {
     static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
@@ -244,6 +325,11 @@ main(void)
     tcase_add_loop_test(
         tcase, failures_in_a_row_move_one_function_to_another_link, 0, (int)COUNT_OF(endings));
     tcase_add_test(tcase, success_ends_the_row);
+    tcase_add_test(tcase, provider_that_also_succeeds_keeps_its_calls);
+    tcase_add_loop_test(tcase, provider_that_has_stopped_succeeding_loses_its_calls, 0, 2);
+    tcase_add_test(tcase, slow_calls_of_a_batch_open_no_breaker);
+    tcase_add_test(tcase, runs_of_errors_protect_one_of_equal_providers);
+    tcase_add_test(tcase, short_timeout_counts_against_no_call_with_a_longer_one);
     tcase_add_test(tcase, half_open_breaker_lets_one_call_try);
     tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
     tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);

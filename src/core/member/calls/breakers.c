@@ -2,13 +2,45 @@
 /* breakers.c - see breakers.h. */
 #include "core/member/calls/breakers.h"
 
+#include "base/minmax.h"
+
 #define NOWHERE SIZE_MAX
 
-/* The providers of a function are all links that bring it, or all nodes that serve it for one link. */
+/* The factors of rules 1 and 4 in the header. */
+#define USUAL_RUN_FACTOR 3u
+#define LONG_RUN_FACTOR  9u
+
+/* A provider's runs of errors are forgotten after this time without one. */
+#define RUNS_LIFETIME_NS (600 * SEC_NS)
+
+/* The providers of a function are all links that bring it, or all nodes that serve it, for one group of callers. */
 static uint64_t
 scope_of(struct breaker_key key)
 {
-    return key.node == 0 ? 0 : (uint64_t)key.link + 1;
+    return (key.node == 0 ? 0 : (uint64_t)key.link + 1) << 32 | (uint64_t)key.group.link << 16 |
+           key.group.time_class;
+}
+
+static uint64_t
+hash_provider(const struct breakers *breakers, struct breaker_key key)
+{
+    uint64_t provider = hash_number(&breakers->hash_key, (uint64_t)key.link << 32 | key.node);
+    return hash_number(&breakers->hash_key, key.route_id ^ provider);
+}
+
+/* NULL: no success is known. */
+static const struct breaker_success *
+find_success(const struct breakers *breakers, struct breaker_key key)
+{
+    uint64_t provider = hash_provider(breakers, key);
+    const struct breaker_success *success = &breakers->successes[provider % BREAKERS_SUCCESSES];
+    return success->provider == provider ? success : NULL;
+}
+
+static bool
+is_used(const struct breaker *breaker)
+{
+    return breaker->streak > 0 || breaker->longest_run > 0;
 }
 
 static size_t
@@ -21,7 +53,7 @@ set_of(const struct breakers *breakers, struct breaker_key key)
 static bool
 has_function(const struct breaker *breaker, struct breaker_key key)
 {
-    return breaker->streak > 0 && breaker->key.route_id == key.route_id &&
+    return is_used(breaker) && breaker->key.route_id == key.route_id &&
            scope_of(breaker->key) == scope_of(key);
 }
 
@@ -83,7 +115,8 @@ void
 breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now)
 {
     size_t at = find(breakers, key);
-    if (at != NOWHERE && !is_open(breakers, &breakers->table[at], now)) {
+    if (at != NOWHERE && breakers->table[at].streak > 0 &&
+        !is_open(breakers, &breakers->table[at], now)) {
         breakers->table[at].since = now;
     }
 }
@@ -93,9 +126,26 @@ forget(struct breakers *breakers, struct breaker *breaker)
 {
     breaker->streak = 0;
     breaker->failures = 0;
+    breaker->longest_run = 0;
     breakers->count_by_set[(size_t)(breaker - breakers->table) / BREAKERS_WAYS]--;
     breakers->count--;
     breakers->count_by_link[breaker->key.link]--;
+}
+
+/* The entry stays while it remembers a run of errors. */
+static void
+end_streak(struct breakers *breakers, struct breaker *breaker, struct instant now)
+{
+    if (breaker->longest_run == 0 || instant_between(breaker->since, now) > RUNS_LIFETIME_NS) {
+        forget(breakers, breaker);
+    } else {
+        *breaker = (struct breaker){
+            .key = breaker->key,
+            .since = breaker->since,
+            .longest_run = breaker->longest_run,
+            .only_raised = true,
+        };
+    }
 }
 
 /* Whether `a` gives up its place before `b`: that of the link that holds more, a closed one, the least recently used one. */
@@ -114,11 +164,11 @@ extend_streak(struct breakers *breakers, struct breaker_key key, struct instant 
     size_t at = find(breakers, key);
     struct breaker *set = &breakers->table[set_of(breakers, key) * BREAKERS_WAYS];
     struct breaker *place = at == NOWHERE ? set : &breakers->table[at];
-    for (size_t i = 1; at == NOWHERE && i < BREAKERS_WAYS && place->streak > 0; i++) {
-        place = set[i].streak == 0 || yields_before(breakers, &set[i], place) ? &set[i] : place;
+    for (size_t i = 1; at == NOWHERE && i < BREAKERS_WAYS && is_used(place); i++) {
+        place = !is_used(&set[i]) || yields_before(breakers, &set[i], place) ? &set[i] : place;
     }
     if (at == NOWHERE) {
-        if (place->streak > 0) {
+        if (is_used(place)) {
             if (breakers->count_by_link[place->key.link] < breakers->count_by_link[key.link]) {
                 return NULL;
             }
@@ -129,6 +179,7 @@ extend_streak(struct breakers *breakers, struct breaker_key key, struct instant 
         breakers->count_by_link[key.link]++;
         *place = (struct breaker){ .key = key, .only_raised = true };
     }
+    place->streak_began = place->streak == 0 ? now : place->streak_began;
     place->streak = (uint16_t)(place->streak + (place->streak < UINT16_MAX));
     place->since = now;
     return place;
@@ -157,46 +208,99 @@ breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct 
 }
 
 bool
+breakers_note_timeout(
+    struct breakers *breakers, struct breaker_key key, struct instant sent_at, struct instant now)
+{
+    const struct breaker_success *success = find_success(breakers, key);
+    return (success == NULL || success->at.ns <= sent_at.ns) &&
+           breakers_note_failure(breakers, key, now);
+}
+
+/* Whether another provider of the function has failed last, and its breaker is still closed. */
+static bool
+has_failing_peer(const struct breakers *breakers, const struct breaker *breaker)
+{
+    const struct breaker *set = &breakers->table[set_of(breakers, breaker->key) * BREAKERS_WAYS];
+    bool found = false;
+    for (const struct breaker *other = set; other < set + BREAKERS_WAYS; other++) {
+        found = found || (other != breaker && other->streak > 0 &&
+                             has_function(other, breaker->key) && !has_tripped(breakers, other));
+    }
+    return found;
+}
+
+/* The numbered rules of the header. */
+static bool
+error_counts(const struct breakers *breakers, const struct breaker *breaker, struct span type,
+    struct instant now)
+{
+    if (breaker->streak <=
+        min_u64(USUAL_RUN_FACTOR * (uint64_t)breaker->longest_run, UINT16_MAX - 1)) {
+        return false; /* 1 */
+    }
+    if (breaker->other_succeeded) {
+        return true; /* 2 */
+    }
+    if (has_failing_peer(breakers, breaker) || span_is(type, "TypeError") ||
+        span_is(type, "ValueError")) {
+        return false; /* 3 */
+    }
+    return find_success(breakers, breaker->key) == NULL ||
+           instant_between(breaker->streak_began, now) >= breakers->config.open_ns ||
+           breaker->streak > LONG_RUN_FACTOR * (uint64_t)breakers->config.failures; /* 4 */
+}
+
+bool
 breakers_note_error(
     struct breakers *breakers, struct breaker_key key, struct span type, struct instant now)
 {
+    /* A node reports these for a worker that did not run the function. */
+    if (span_is(type, "WorkerDied") || span_is(type, "WorkerOverloaded")) {
+        return breakers_note_failure(breakers, key, now);
+    }
     struct breaker *breaker = extend_streak(breakers, key, now);
     if (breaker == NULL) {
         return false;
     }
-    bool is_suspect = !span_is(type, "TypeError") && !span_is(type, "ValueError");
-    const struct breaker *set = &breakers->table[set_of(breakers, key) * BREAKERS_WAYS];
-    for (const struct breaker *other = set; other < set + BREAKERS_WAYS; other++) {
-        is_suspect = is_suspect && (other == breaker || !has_function(other, key) ||
-                                       has_tripped(breakers, other));
-    }
-    bool counts = is_suspect || breaker->other_succeeded;
+    bool counts = error_counts(breakers, breaker, type, now);
     breaker->other_succeeded = false;
     return counts && count_failure(breakers, breaker);
 }
 
-bool
-breakers_note_success(struct breakers *breakers, struct breaker_key key)
+/* true: the breaker has closed by this. */
+static bool
+end_failures(struct breakers *breakers, struct breaker_key key, struct instant now)
 {
-    if (breakers->count == 0 || breakers->count_by_set[set_of(breakers, key)] == 0) {
-        return false;
-    }
     size_t at = find(breakers, key);
-    bool had_tripped = at != NOWHERE && has_tripped(breakers, &breakers->table[at]);
-    bool calls_were_bad = at != NOWHERE && !had_tripped && breakers->table[at].only_raised;
-    if (at != NOWHERE) {
-        forget(breakers, &breakers->table[at]);
+    struct breaker *breaker = at == NOWHERE ? NULL : &breakers->table[at];
+    bool had_tripped = breaker != NULL && has_tripped(breakers, breaker);
+    bool calls_were_bad =
+        breaker != NULL && breaker->streak > 0 && !had_tripped && breaker->only_raised;
+    if (calls_were_bad) {
+        breaker->longest_run = (uint16_t)max_u64(breaker->longest_run, breaker->streak);
+    }
+    if (breaker != NULL) {
+        end_streak(breakers, breaker, now);
     }
     struct breaker *set = &breakers->table[set_of(breakers, key) * BREAKERS_WAYS];
     for (struct breaker *other = set; other < set + BREAKERS_WAYS; other++) {
-        if (has_function(other, key)) {
+        if (other->streak > 0 && has_function(other, key)) {
             other->other_succeeded = true;
             if (calls_were_bad && other->only_raised && !has_tripped(breakers, other)) {
-                forget(breakers, other);
+                end_streak(breakers, other, now);
             }
         }
     }
     return had_tripped;
+}
+
+bool
+breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now)
+{
+    uint64_t provider = hash_provider(breakers, key);
+    breakers->successes[provider % BREAKERS_SUCCESSES] = (struct breaker_success){ provider, now };
+    return breakers->count > 0 && breakers->count_by_set[set_of(breakers, key)] > 0 &&
+           end_failures(breakers, key, now);
 }
 
 uint32_t
@@ -213,9 +317,11 @@ breakers_count_open(const struct breakers *breakers, uint32_t link, struct insta
 void
 breakers_forget_link(struct breakers *breakers, uint32_t link)
 {
-    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count_by_link[link] > 0; i++) {
-        if (breakers->table[i].streak > 0 && breakers->table[i].key.link == link) {
-            forget(breakers, &breakers->table[i]);
+    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count > 0; i++) {
+        struct breaker *breaker = &breakers->table[i];
+        if (is_used(breaker) &&
+            (breaker->key.link == link || breaker->key.group.link == link + 1)) {
+            forget(breakers, breaker);
         }
     }
 }

@@ -11,11 +11,19 @@
  *
  * Whoever chooses a provider takes one with an open breaker when there is no other.
  *
- * An error that the function raises may be the caller's fault. It counts if another provider has succeeded since this one's last
- * error. Without such evidence it counts only if no other provider is failing too, and its type does not blame the arguments. A
- * provider that raises an error and then succeeds shows that some calls are bad, which clears the errors of the others.
+ * A timeout counts only if the provider has not succeeded since the call was sent.
  *
- * The table has a fixed size and holds only providers whose last call failed; one that loses its place starts again as closed. A
+ * An error that the function raises may be the caller's fault, so it needs more evidence:
+ *
+ *   1. It does not count while the run of errors is at most three times the longest run that a success has ended.
+ *   2. Beyond that, it counts if another provider has succeeded since this one's last error.
+ *   3. Otherwise it does not count if another provider is failing too, or if its type blames the arguments.
+ *   4. Otherwise it counts at once for a provider without a known success. For others it counts once the run has lasted for
+ *      open_ns, or is nine times as long as the configured number of failures.
+ *
+ * A provider that raises an error and then succeeds shows that some calls are bad, which clears the errors of the others.
+ *
+ * The table has a fixed size and holds only providers that have failed lately; one that loses its place starts again as closed. A
  * link never takes a place from a link that holds fewer.
  */
 #ifndef CORE_MEMBER_BREAKERS_H
@@ -38,20 +46,38 @@ struct breakers_config {
 };
 #define BREAKERS_DEFAULT ((struct breakers_config){ .failures = 5, .open_ns = 10 * SEC_NS })
 
+/* Providers whose last success is remembered. One that loses its slot has no known success. */
+#define BREAKERS_SUCCESSES 1024u
+
+/* The callers that share breakers. What one group does opens no breaker for another. Zero: a node's clients. */
+struct breaker_group {
+    uint16_t link;       /* that brought the call, plus one; 0: the local cluster */
+    uint16_t time_class; /* breakers_time_class() of the time that the caller allows */
+};
+
 /* A function and its provider. */
 struct breaker_key {
     uint64_t route_id; /* in a node, a hash of the name */
     uint32_t link;
     uint32_t node; /* catalog_node.number; 0: the link provides the function */
+    struct breaker_group group;
 };
 
 struct breaker {
     struct breaker_key key;
     struct instant since; /* the last failure or trial */
-    uint32_t failures;    /* in a row, that count */
-    uint16_t streak;      /* in a row, of all kinds; 0: the place is free */
+    struct instant streak_began;
+    uint32_t failures; /* in a row, that count */
+    uint16_t streak;   /* in a row, of all kinds */
+    uint16_t
+        longest_run; /* of errors of the function that a success has ended. With `streak` 0: the place is free */
     bool only_raised;     /* all of them were errors of the function */
     bool other_succeeded; /* since the last one */
+};
+
+struct breaker_success {
+    uint64_t provider; /* a hash of the key without its group */
+    struct instant at;
 };
 
 struct breakers {
@@ -61,7 +87,15 @@ struct breakers {
     uint8_t count_by_set[BREAKERS_SETS];
     uint16_t count_by_link[RIB_LINKS_MAX];
     struct breaker table[BREAKERS_SETS * BREAKERS_WAYS];
+    struct breaker_success successes[BREAKERS_SUCCESSES];
 };
+
+/* Times within the same power of two of milliseconds share a class. */
+static inline uint16_t
+breakers_time_class(uint64_t time_ns)
+{
+    return (uint16_t)(64 - __builtin_clzll(time_ns / MS_NS | 1));
+}
 
 /* Whether calls are to avoid it now. */
 bool breakers_is_open(const struct breakers *breakers, struct breaker_key key, struct instant now);
@@ -73,12 +107,14 @@ uint32_t breakers_weight(
 /* A call was sent to it. */
 void breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now);
 
-/* It did not answer; or the function raised an error of this type. true: the breaker has opened by this. */
+/* It was lost; a call timed out; or the function raised an error of this type. true: the breaker has opened by this. */
 bool breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct instant now);
+bool breakers_note_timeout(
+    struct breakers *breakers, struct breaker_key key, struct instant sent_at, struct instant now);
 bool breakers_note_error(
     struct breakers *breakers, struct breaker_key key, struct span type, struct instant now);
 /* true: the breaker has closed by this. */
-bool breakers_note_success(struct breakers *breakers, struct breaker_key key);
+bool breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now);
 
 uint32_t breakers_count_open(const struct breakers *breakers, uint32_t link, struct instant now);
 void breakers_forget_link(struct breakers *breakers, uint32_t link);

@@ -115,6 +115,7 @@ member_select(const struct member *member, const struct catalog_query *query)
     };
     if (member->breakers.count > 0) {
         chooser.breaker.link = query->link;
+        chooser.breaker.group.time_class = query->time_class;
         chooser.breaker.route_id = query->route_id != 0
                                        ? query->route_id
                                        : hash_bytes(&member->breakers.hash_key, query->function);
@@ -138,17 +139,23 @@ member_find_offer(const struct member *member, const struct catalog_query *query
 }
 
 bool
+member_has_worker(const struct member *member, struct span node_id, struct span function)
+{
+    const struct chooser chooser = { .member = member, .function = function };
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    return node == NULL || !is_unavailable(&chooser, &node->status);
+}
+
+bool
 member_is_usable(const struct member *member, const struct catalog_entry *entry)
 {
     const struct function_key key = catalog_endpoint(entry).key;
     if (span_equal(key.node_id, member->config.url)) {
         return !is_unavailable_here(member, key.identity.name);
     }
-    const struct chooser chooser = { .member = member, .function = key.identity.name };
     const struct node_key to = { .cluster_id = key.cluster_id, .node_id = key.node_id };
-    const struct roster_node *node = roster_find(&member->roster, key.node_id);
     return member_next_hop(member, &to, NULL).v != 0 &&
-           (node == NULL || !is_unavailable(&chooser, &node->status));
+           member_has_worker(member, key.node_id, key.identity.name);
 }
 
 struct breakers *

@@ -226,6 +226,7 @@ struct catalog_query {
     const uint32_t *except_numbers; /* further nodes by catalog_node.number, up to a 0; or NULL */
     uint64_t route_id; /* with `link`: whose circuit breakers apply; 0: those of the name */
     uint32_t link;
+    uint16_t time_class; /* likewise; see struct breaker_group */
     void *filter_owner;
     /* Optional: false means never this endpoint. */
     bool (*filter)(void *filter_owner, const struct catalog_entry *entry);

@@ -475,7 +475,14 @@ member_heartbeat(struct member *member, struct peer *peer, const struct status *
 {
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     if (node != NULL) {
+        const struct roster_status before = node->status;
         note_status(member, node, status);
+        if (member->events.workers_changed != NULL &&
+            (before.unavailable_count != node->status.unavailable_count ||
+                memcmp(before.unavailable, node->status.unavailable, sizeof(before.unavailable)) !=
+                    0)) {
+            member->events.workers_changed(member->events.owner, peer_text_span(&node->url));
+        }
     }
     /* An empty instance_id may be filled in later; another one on the same connection is nonsense. */
     if (peer->instance_id.size == 0 && !peer_text_set(&peer->instance_id, status->instance_id)) {
