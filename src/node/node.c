@@ -248,6 +248,8 @@ take_result(struct node *node, const struct event *event)
     struct work *work = work_find(node, event->ticket);
     if (work == NULL || !work->executing) {
         LOG_DEBUG(node->log, "function.late_result", LOG_U64("ticket", event->ticket));
+        admission_note_late_answer(
+            member_admission(node->member), event->ticket, event->success, node->now.mono);
         return;
     }
     work_executed(node, work);

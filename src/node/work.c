@@ -14,7 +14,7 @@ work_begin(struct node *node, struct work *work, enum work_kind kind)
 void
 work_executed(struct node *node, struct work *work)
 {
-    admission_leave(&work->pass, true, node->now.mono);
+    admission_note_answer(&work->pass, node->now.mono);
     work->executing = false;
     member_count_local_call(node->member, false);
 }
@@ -29,7 +29,8 @@ cancel_execution(struct node *node, struct work *work)
             (struct cancellation){ node->actions.cancellations, work->worker, work->ticket.number };
         node->actions.cancellations = cancellation;
     }
-    admission_leave(&work->pass, false, node->now.mono);
+    admission_abandon(
+        member_admission(node->member), &work->pass, work->ticket.number, node->now.mono);
     work_executed(node, work);
 }
 

@@ -5,6 +5,7 @@
  *   mpreg-sim --seed N [--trace]      one world; --trace prints what its engines log
  *   mpreg-sim --seed N --hash         print only the hash of its trace
  *   mpreg-sim --seconds S [--seed N]  as many worlds as fit, from seed N (1) on: drawn ones and all scenarios
+ *   mpreg-sim --count C [--seed N]    the worlds of C seeds, from N (1) on
  *   mpreg-sim --seeds FILE            the worlds of a file: one seed a line, `#` comments
  *   mpreg-sim --scenario NAME …       only this scenario (sim_scenario.h); in a file, NAME stands before the seed
  *
@@ -49,7 +50,11 @@ static const struct sim_scenario_kind scenarios[] = {
     { "hole", sim_hole_run },
     { "topics", sim_topics_run },
     { "churn", sim_churn_run },
+    { "guards", sim_guards_run },
 };
+
+/* The last ones are measurements, of which some seeds miss their goal. They run only by name. */
+#define MEASUREMENT_COUNT 1u
 
 struct outcome {
     bool passed;
@@ -173,6 +178,7 @@ run_seed(const struct sim_scenario_kind *kind, uint64_t seed, bool trace, bool p
         return run_drawn(seed, trace, print);
     }
     struct sim_scenario *scenario = sim_scenario_create(kind->name, seed, trace);
+    scenario->prints_figures = print;
     kind->run(scenario);
     const struct outcome outcome = {
         .passed = !scenario->world.failed,
@@ -245,19 +251,30 @@ conclude(const struct tally *tally)
 static int
 run_for(const struct sim_scenario_kind *only, uint64_t first, double seconds, bool fail_fast)
 {
-    const size_t scenario_count = COUNT_OF(scenarios) - 1;
+    const size_t scenario_count = COUNT_OF(scenarios) - MEASUREMENT_COUNT - 1;
     struct tally tally = { .passed = 0 };
     double spent[COUNT_OF(scenarios)] = { 0 };
     uint64_t runs[COUNT_OF(scenarios)] = { 0 };
     double end = wall_seconds() + seconds;
     while (wall_seconds() < end && (tally.failed == 0 || !fail_fast)) {
         size_t next = only == NULL ? 0 : (size_t)(only - scenarios);
-        for (size_t i = 1; only == NULL && i < COUNT_OF(scenarios); i++) {
+        for (size_t i = 1; only == NULL && i <= scenario_count; i++) {
             next = spent[i] < spent[next] ? i : next;
         }
         double began = wall_seconds();
         struct outcome outcome = run_seed(&scenarios[next], first + runs[next]++, false, false);
         spent[next] += (wall_seconds() - began) * (next == 0 ? 1 : (double)scenario_count);
+        count(&tally, &outcome);
+    }
+    return conclude(&tally);
+}
+
+static int
+run_range(const struct sim_scenario_kind *kind, uint64_t first, uint64_t seed_count)
+{
+    struct tally tally = { .passed = 0 };
+    for (uint64_t seed = first; seed < first + seed_count; seed++) {
+        struct outcome outcome = run_seed(kind, seed, false, true);
         count(&tally, &outcome);
     }
     return conclude(&tally);
@@ -293,6 +310,7 @@ usage(void)
 {
     fprintf(stderr, "usage: mpreg-sim [--scenario NAME] --seed N [--trace | --hash]\n"
                     "       mpreg-sim [--scenario NAME] --seconds S [--seed N] [--fail-fast]\n"
+                    "       mpreg-sim [--scenario NAME] --count C [--seed N]\n"
                     "       mpreg-sim --seeds FILE\n"
                     "scenarios:");
     for (size_t i = 0; i < COUNT_OF(scenarios); i++) {
@@ -306,6 +324,7 @@ int
 main(int argc, char **argv)
 {
     uint64_t seed = 1;
+    uint64_t seed_count = 0;
     double seconds = 0;
     const char *file = NULL;
     const struct sim_scenario_kind *kind = NULL;
@@ -322,6 +341,8 @@ main(int argc, char **argv)
             fail_fast = true;
         } else if (strcmp(argv[i], "--seed") == 0 && more) {
             seed = strtoull(argv[++i], NULL, 10);
+        } else if (strcmp(argv[i], "--count") == 0 && more) {
+            seed_count = strtoull(argv[++i], NULL, 10);
         } else if (strcmp(argv[i], "--seconds") == 0 && more) {
             seconds = strtod(argv[++i], NULL);
         } else if (strcmp(argv[i], "--seeds") == 0 && more) {
@@ -337,6 +358,9 @@ main(int argc, char **argv)
     }
     if (file != NULL) {
         return run_file(file);
+    }
+    if (seed_count > 0) {
+        return run_range(kind, seed, seed_count);
     }
     if (seconds > 0) {
         return run_for(kind, seed, seconds, fail_fast);

@@ -118,7 +118,7 @@ on_work(void *owner, const struct sim_host *host, const struct action *action)
 {
     struct sim_scenario *scenario = owner;
     if (span_is(action->args, SIM_PROBE_ARGS)) {
-        return (struct sim_result){ SPAN("true"), false, 0 };
+        return (struct sim_result){ .json = SPAN("true") };
     }
     struct sim_request *request = find_request(scenario, sim_text_after(action->args, "["));
     CHECK(request != NULL);
@@ -134,7 +134,8 @@ on_work(void *owner, const struct sim_host *host, const struct action *action)
     if (scenario->events.executes != NULL) {
         scenario->events.executes(scenario->events.owner, request, host, action);
     }
-    return (struct sim_result){ result_of(scenario, request), request->fails, request->work_ns };
+    return (struct sim_result){ result_of(scenario, request), request->fails, request->work_ns,
+        request->error_type };
 }
 
 static void

@@ -30,7 +30,8 @@ struct sim_request {
     size_t result_size;
     bool compressible;
     bool idempotent;
-    bool fails; /* in the worker */
+    bool fails;             /* in the worker */
+    const char *error_type; /* of that failure; NULL: ValueError */
     uint64_t work_ns;
     uint64_t within_ns; /* it must succeed in this time; 0: it may fail */
 
@@ -62,6 +63,7 @@ struct sim_scenario {
     struct sim_world world;
     struct sim_scenario_events events;
     struct sim_pubsub *pubsub; /* NULL: nobody publishes */
+    bool prints_figures;       /* that it measures, on standard output */
     const char *phase;
     struct sim_stream *clients[SIM_OTHER_CLIENT]; /* NULL: not connected */
     struct buf text;
@@ -83,6 +85,7 @@ void sim_failover_run(struct sim_scenario *scenario);
 void sim_liveness_run(struct sim_scenario *scenario);
 void sim_topics_run(struct sim_scenario *scenario);
 void sim_churn_run(struct sim_scenario *scenario);
+void sim_guards_run(struct sim_scenario *scenario);
 
 struct sim_scenario *sim_scenario_create(const char *name, uint64_t seed, bool trace);
 void sim_scenario_free(struct sim_scenario *scenario);

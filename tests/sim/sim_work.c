@@ -9,7 +9,7 @@ sim_work_begin(struct sim_world *world, struct sim_host *host, const struct acti
 {
     const struct sim_client_events *clients = &world->clients;
     char text[SIM_TEXT_MAX * 3];
-    struct sim_result result;
+    struct sim_result result = { .error_type = NULL };
     if (clients->works != NULL) {
         result = clients->works(clients->owner, host, action);
     } else {
@@ -24,6 +24,7 @@ sim_work_begin(struct sim_world *world, struct sim_host *host, const struct acti
     work->life = host->life;
     work->ticket = action->ticket;
     work->fails = result.fails;
+    work->error_type = result.error_type != NULL ? result.error_type : "ValueError";
     work->size = result.json.size;
     memcpy(work->result, result.json.data, result.json.size);
     list_push(&world->works, &work->link);
@@ -41,7 +42,7 @@ sim_work_finish(struct sim_world *world, struct sim_work *work)
             .ticket = work->ticket,
             .success = !work->fails,
             .bytes = span_from(work->result, work->size),
-            .error_type = SPAN("ValueError"),
+            .error_type = span_from_text(work->error_type),
             .reason = SPAN("the simulated function failed"),
         };
         sim_world_step(world, host, &event);

@@ -14,6 +14,7 @@
 #define REST_LENGTH 3u
 #define LOAD_LENGTH 16u
 
+#define BACKLOG_MAX     512u
 #define BATCHES_MIN     60u
 #define TRICKLE_PERCENT 5u
 
@@ -62,7 +63,7 @@ static void
 draw_capacity(struct workload *workload, struct prng *prng)
 {
     static const uint32_t worker_counts[] = { 1, 1, 2, 4, 8 };
-    static const uint64_t timeouts_s[] = { 2, 10, 30 };
+    static const uint64_t timeouts_s[] = { 2, 5, 10 };
     workload->timeout_ns = timeouts_s[prng_below(prng, COUNT_OF(timeouts_s))] * SEC_NS;
     workload->workers =
         workload_is_link(workload) ? 1 : worker_counts[prng_below(prng, COUNT_OF(worker_counts))];
@@ -90,8 +91,9 @@ workload_from_seed(uint64_t seed)
     workload.partners = next_digit(&cell, 2) == 0 ? 1 : 3;
     draw_capacity(&workload, &prng);
     /* A function of an MPREG server does not learn the deadline. */
-    workload.on_server = prng_chance(&prng, 400) && (workload.bottleneck == WORKLOAD_UNLIMITED ||
-                                                        workload.bottleneck == WORKLOAD_WORKERS_RUN);
+    workload.on_server =
+        prng_chance(&prng, 400) &&
+        (workload.bottleneck == WORKLOAD_UNLIMITED || workload.bottleneck == WORKLOAD_WORKERS_RUN);
     workload.rejects_expired = prng_chance(&prng, 500);
     workload.duration_ns = RUN_LENGTH * workload.timeout_ns;
     if (workload.arrivals == WORKLOAD_BATCHES) {
@@ -150,8 +152,8 @@ share_at(const struct workload *workload, uint64_t at_ns)
         return rests ? 1000 * TRICKLE_PERCENT / workload->load_percent : 1000;
     }
     if (workload->arrivals == WORKLOAD_SURGES) {
-        uint64_t cycle_ns =
-            workload->interval_ns * max_u64(workload->load_percent, 100) / 50 + workload->timeout_ns;
+        uint64_t cycle_ns = workload->interval_ns * max_u64(workload->load_percent, 100) / 50 +
+                            workload->timeout_ns;
         return at_ns % cycle_ns < workload->interval_ns ? 1000 : 0;
     }
     return 1000;
@@ -162,7 +164,8 @@ workload_next_call(const struct workload *workload, struct workload_clock *clock
 {
     if (workload->arrivals == WORKLOAD_BATCHES) {
         uint64_t due_ns = clock->count * mean_gap_ns(workload);
-        clock->at_ns = max_u64(due_ns - due_ns % workload->interval_ns, clock->at_ns + BATCH_GAP_NS);
+        clock->at_ns =
+            max_u64(due_ns - due_ns % workload->interval_ns, clock->at_ns + BATCH_GAP_NS);
     } else {
         do {
             clock->at_ns += scaled(mean_gap_ns(workload), -log(draw_fraction(&clock->prng)));
@@ -174,10 +177,17 @@ workload_next_call(const struct workload *workload, struct workload_clock *clock
 
 /* Service. */
 
+static uint64_t
+mean_cost_at(const struct workload *workload, uint64_t at_ns)
+{
+    static const double steps[] = { 1, 0.4, 1.6, 1 };
+    size_t step = at_ns * COUNT_OF(steps) / workload->duration_ns % COUNT_OF(steps);
+    return scaled(workload->mean_cost_ns, workload->costs == WORKLOAD_CHANGING ? steps[step] : 1);
+}
+
 uint64_t
 workload_draw_cost(const struct workload *workload, struct prng *prng, uint64_t at_ns)
 {
-    static const double steps[] = { 1, 0.4, 1.6, 1 };
     double fraction = draw_fraction(prng);
     double factor = 1;
     switch (workload->costs) {
@@ -191,21 +201,19 @@ workload_draw_cost(const struct workload *workload, struct prng *prng, uint64_t 
         factor = fmin(0.355 / pow(fraction, 1 / 1.5), 40);
         break;
     case WORKLOAD_CHANGING:
-        factor = steps[at_ns * COUNT_OF(steps) / workload->duration_ns % COUNT_OF(steps)];
-        break;
     case WORKLOAD_EQUAL:
     case WORKLOAD_COSTS:
         break;
     }
-    return scaled(workload->mean_cost_ns, factor);
+    return scaled(mean_cost_at(workload, at_ns), factor);
 }
 
 struct workload_provider
 workload_provider_start(const struct workload *workload, uint32_t workers)
 {
     CHECK(workers <= WORKLOAD_WORKERS_MAX);
-    return (struct workload_provider){ .prng = { .state = workload->seed << 8 },
-        .workers = workers };
+    return (
+        struct workload_provider){ .prng = { .state = workload->seed << 8 }, .workers = workers };
 }
 
 static uint64_t *
@@ -223,8 +231,9 @@ workload_serve(const struct workload *workload, struct workload_provider *provid
     uint64_t deadline_ns)
 {
     if (workload->bottleneck == WORKLOAD_UNLIMITED) {
-        return (struct workload_service){ at_ns + workload_draw_cost(workload, &provider->prng, at_ns),
-            false };
+        return (struct workload_service){
+            at_ns + workload_draw_cost(workload, &provider->prng, at_ns), false
+        };
     }
     uint64_t *free_at_ns = first_free(provider);
     uint64_t start_ns = max_u64(*free_at_ns, at_ns);
@@ -235,17 +244,43 @@ workload_serve(const struct workload *workload, struct workload_provider *provid
     return (struct workload_service){ *free_at_ns, false };
 }
 
+/* The oracle. */
+
+/* The calls that a provider has taken and not finished, expired ones included. */
+struct backlog {
+    uint32_t count;
+    uint64_t ends_at_ns[BACKLOG_MAX];
+};
+
+static void
+remove_finished(struct backlog *backlog, uint64_t now_ns)
+{
+    for (uint32_t i = backlog->count; i > 0; i--) {
+        if (backlog->ends_at_ns[i - 1] <= now_ns) {
+            backlog->ends_at_ns[i - 1] = backlog->ends_at_ns[--backlog->count];
+        }
+    }
+}
+
+/* Calls are admitted while the backlog, at the mean cost of a call, takes at most `limit_ns`. */
 static uint64_t
-answered_with_limit(const struct workload *workload, uint64_t time_ns, uint64_t wait_max_ns)
+answered_with_limit(const struct workload *workload, uint64_t time_ns, uint64_t limit_ns)
 {
     struct workload_clock clock = workload_clock_start(workload);
     struct workload_provider provider = workload_provider_start(workload, workload->workers);
+    struct backlog backlog = { .count = 0 };
     uint64_t answered = 0;
     while (workload_next_call(workload, &clock)) {
-        if (*first_free(&provider) <= clock.at_ns + wait_max_ns) {
+        remove_finished(&backlog, clock.at_ns);
+        if (backlog.count * mean_cost_at(workload, clock.at_ns) <= limit_ns * workload->workers) {
             uint64_t deadline_ns = clock.at_ns + time_ns;
-            answered +=
-                workload_serve(workload, &provider, clock.at_ns, deadline_ns).ends_at_ns <= deadline_ns;
+            uint64_t start_ns = max_u64(*first_free(&provider), clock.at_ns);
+            uint64_t ends_at_ns =
+                workload_serve(workload, &provider, clock.at_ns, deadline_ns).ends_at_ns;
+            CHECK(backlog.count < BACKLOG_MAX);
+            backlog.ends_at_ns[backlog.count++] = ends_at_ns;
+            uint64_t worth = workload_is_link(workload) ? ends_at_ns - start_ns : 1;
+            answered += ends_at_ns <= deadline_ns ? worth : 0;
         }
     }
     return answered;
@@ -256,7 +291,7 @@ workload_oracle(const struct workload *workload, uint64_t transit_ns)
 {
     uint64_t time_ns = workload->timeout_ns - transit_ns;
     uint64_t best = 0;
-    for (uint64_t tenths = 1; tenths < 10; tenths++) {
+    for (uint64_t tenths = 1; tenths <= 10; tenths++) {
         best = max_u64(best, answered_with_limit(workload, time_ns, time_ns * tenths / 10));
     }
     return best;

@@ -18,7 +18,7 @@ enum workload_bottleneck {
     WORKLOAD_UNLIMITED = 0, /* none: the function runs any number of calls at once */
     WORKLOAD_WORKERS_DROP,  /* they skip a call that has expired in their queue */
     WORKLOAD_WORKERS_RUN,   /* they run every call */
-    WORKLOAD_STANDBY,       /* like WORKLOAD_WORKERS_DROP, with errors for 30 % of the calls and a smaller standby */
+    WORKLOAD_STANDBY, /* like WORKLOAD_WORKERS_DROP, with errors for 30 % of the calls and a smaller standby */
     WORKLOAD_LINK_ARGUMENTS,
     WORKLOAD_LINK_RESULTS,
     WORKLOAD_BOTTLENECKS,
@@ -42,7 +42,8 @@ enum workload_arrivals {
 };
 
 #define WORKLOAD_LOADS 5u
-#define WORKLOAD_CELLS (WORKLOAD_BOTTLENECKS * WORKLOAD_COSTS * WORKLOAD_ARRIVALS * WORKLOAD_LOADS * 2u)
+#define WORKLOAD_CELLS                                                                             \
+    (WORKLOAD_BOTTLENECKS * WORKLOAD_COSTS * WORKLOAD_ARRIVALS * WORKLOAD_LOADS * 2u)
 
 struct workload {
     uint64_t seed;
@@ -101,8 +102,10 @@ struct workload_service workload_serve(const struct workload *workload,
     struct workload_provider *provider, uint64_t at_ns, uint64_t deadline_ns);
 
 /*
- * The calls that an oracle answers in time. It knows exactly how long each call would wait, and refuses above a limit. The limit is
- * the best of several, in hindsight. `transit_ns` is the part of the timeout that the network takes.
+ * The calls that an oracle answers in time. It knows the provider's true capacity and backlog at each moment, and refuses above a
+ * limit. The limit is the best of ten, in hindsight. `transit_ns` is the part of the timeout that the network takes.
+ *
+ * For a link the result is the sum of their costs, since its lanes share it by bytes and not by calls.
  */
 uint64_t workload_oracle(const struct workload *workload, uint64_t transit_ns);
 

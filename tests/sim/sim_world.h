@@ -170,6 +170,7 @@ struct sim_work {
     uint64_t life;
     uint64_t ticket;
     bool fails;
+    const char *error_type;
     size_t size;
     char result[]; /* JSON */
 };
@@ -311,6 +312,7 @@ struct sim_result {
     struct span json;
     bool fails;
     uint64_t takes_ns;
+    const char *error_type; /* NULL: ValueError */
 };
 
 /* What clients see and do; see sim_clients.c. */

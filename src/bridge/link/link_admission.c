@@ -9,10 +9,17 @@
 /* Refused calls bring no new measurement. So an estimate of this age lets a call through, which then corrects it. */
 #define ESTIMATE_OLD_NS (1500 * MS_NS)
 
-/* Overload needs at least so many samples of growth, and ends when no call has been refused for a while. */
-#define OVERLOAD_SAMPLES  4u
-#define OVERLOAD_HOLD_NS  (2 * SEC_NS)
-#define OVERLOAD_DELAY_MS 1000u
+/* The wait that a steady overload is held to. */
+#define TARGET_WAIT_NS SEC_NS
+
+/* An overload ends when no call has been refused for this time, and for the pause between its batches. */
+#define OVERLOAD_QUIET_NS (2 * SEC_NS)
+
+/* The queue may hold so many of the pauses between batches. Then a falling load frees a full queue while its surge is remembered. */
+#define PAUSES_MAX 3u
+
+/* The guess of a result's size looks at the last 16 to 32 results. */
+#define RESULT_GROUP_COUNT 16u
 
 void
 link_admission_sample(struct link_admission *admission, const struct link_queue *queue,
@@ -23,6 +30,8 @@ link_admission_sample(struct link_admission *admission, const struct link_queue 
     if (admission->busy && (bytes == 0 || elapsed_ms == 0)) {
         return; /* one frame can take longer than an interval */
     }
+    admission->rate_is_old |= !admission->busy && elapsed_ms > ESTIMATE_OLD_NS / MS_NS &&
+                              link_admission_rate(admission, now) > 0;
     uint64_t rate = admission->busy ? bytes * 1000 / elapsed_ms : 0;
     /* While the rate still rises, as in TCP's slow start, it says little about the time to come. */
     bool rising = rate > admission->sampled_rate + admission->sampled_rate / 2;
@@ -31,20 +40,13 @@ link_admission_sample(struct link_admission *admission, const struct link_queue 
     if (rate > 0 && !rising && !falling) {
         admission->rate = (rate + admission->sampled_rate) / 2;
         admission->rate_until = instant_after(now, RATE_LIFETIME_NS);
+        admission->rate_is_old = false;
     } else {
         admission->rate = max_u64(admission->rate, rate);
     }
-    bool grew =
-        admission->busy && !falling &&
-        (admission->has_refused || queue->backlog > admission->sampled_backlog + bytes / 16);
-    admission->growing = grew ? admission->growing + 1 : 0;
-    admission->growing_since = grew ? admission->growing_since : now;
-    admission->longest_ns = admission->busy ? admission->longest_ns : 0;
-    admission->has_refused = false;
     admission->busy = queue->memory > 0;
     admission->sampled_at = now;
     admission->sampled_sent = sent;
-    admission->sampled_backlog = queue->backlog;
     admission->sampled_rate = rate;
 }
 
@@ -55,41 +57,130 @@ link_admission_interrupt(struct link_admission *admission)
     admission->rate_until = (struct instant){ .ns = 0 };
 }
 
-bool
-link_admission_allows(struct link_admission *admission, const struct link_queue *queue, size_t size,
-    uint64_t time_ns, struct instant now)
+/* 0: no rate is known that could justify a refusal. */
+static uint64_t
+current_rate(
+    const struct link_admission *admission, const struct link_queue *queue, struct instant now)
 {
-    uint64_t rate = link_admission_rate(admission, now);
-    if (rate == 0 ||
-        (queue->memory == 0 && instant_between(admission->sampled_at, now) > ESTIMATE_OLD_NS)) {
-        return true;
-    }
+    bool is_idle =
+        queue->memory == 0 && instant_between(admission->sampled_at, now) > ESTIMATE_OLD_NS;
+    return is_idle || admission->rate_is_old ? 0 : link_admission_rate(admission, now);
+}
+
+static uint64_t
+sending_ns(uint64_t bytes, uint64_t rate)
+{
+    return min_u64(bytes * 1000000 / rate, UINT64_MAX / 2 / US_NS) * US_NS;
+}
+
+/* When a message would leave the queue. */
+struct forecast {
+    uint64_t own_ns; /* on an idle link */
+    uint64_t wait_ns;
+    uint64_t sent_ns;        /* its last byte, if no further message comes */
+    uint64_t sent_loaded_ns; /* likewise, if the other lanes that are busy stay so */
+};
+
+static struct forecast
+make_forecast(const struct link_queue *queue, size_t size, uint64_t rate, struct instant now)
+{
     uint8_t lane = link_queue_choose_lane(queue, size, rate, now);
     size_t ahead = queue->lanes[lane].backlog;
-    uint64_t wait_ms = link_queue_bytes_until(queue, lane, ahead) * 1000 / rate;
-    /* A message that expires half sent has wasted the link, so the wait for others gets a margin. */
-    uint64_t bytes = link_queue_bytes_until(queue, lane, ahead + size);
-    bool is_late = (bytes + (bytes - size) / 4) * 1000 / rate > time_ns / MS_NS;
-    admission->longest_ns = max_u64(admission->longest_ns, time_ns);
-    uint64_t half_ns = admission->longest_ns / 2;
-    bool is_overload = !instant_reached(admission->overloaded_until, now) ||
-                       (admission->growing >= OVERLOAD_SAMPLES && wait_ms > half_ns / MS_NS &&
-                           (is_late || instant_between(admission->growing_since, now) > half_ns));
-    if (is_overload && wait_ms > OVERLOAD_DELAY_MS) {
-        admission->overloaded_until = instant_after(now, OVERLOAD_HOLD_NS);
-        return false;
+    uint64_t busy_lanes = 1;
+    for (size_t i = 0; i < LINK_LANES; i++) {
+        busy_lanes += i != lane && queue->lanes[i].backlog > 0;
     }
-    admission->has_refused = admission->has_refused || is_late;
-    return !is_late;
+    return (struct forecast){
+        .own_ns = sending_ns(size, rate),
+        .wait_ns = sending_ns(link_queue_bytes_until(queue, lane, ahead), rate),
+        .sent_ns = sending_ns(link_queue_bytes_until(queue, lane, ahead + size), rate),
+        .sent_loaded_ns = sending_ns(busy_lanes * (ahead + size), rate),
+    };
+}
+
+static bool
+passes_overload(const struct overload *overload, const struct link_demand *demand,
+    const struct forecast *forecast)
+{
+    /* A message that expires half sent has wasted the link, so a queue that never drains gets a margin. */
+    bool is_standing = overload->pause_ns < demand->time_ns / 3 * 2;
+    bool is_safe =
+        !is_standing || forecast->sent_loaded_ns + forecast->wait_ns / 4 <= demand->time_ns;
+    if (demand->kind == LINK_DEMAND_RESULT) {
+        /* Its call has run, so a result that needs much of its time anyway may try. */
+        return is_safe || forecast->own_ns > demand->time_ns / 4;
+    }
+    return is_safe && forecast->wait_ns <= max_u64(TARGET_WAIT_NS, PAUSES_MAX * overload->pause_ns);
+}
+
+static void
+note_arrival(struct overload *overload, uint64_t cost_ns, uint64_t time_ns, struct instant now)
+{
+    const struct overload_arrival arrival = {
+        .cost_ns = cost_ns,
+        .timeout_ns = time_ns,
+        .memory_ns = max_u64(time_ns, overload->timeout_ns) / 4,
+    };
+    overload_note_arrival(overload, &arrival, now);
+}
+
+/* The end of a batch costs no other call if it expires, so it gets the benefit of the doubt. */
+static bool
+is_late(const struct overload *overload, uint64_t time_ns, const struct forecast *forecast,
+    struct instant now)
+{
+    bool is_batch = instant_between(overload->paused_until, now) < time_ns / 16;
+    return is_batch ? forecast->sent_ns > time_ns + time_ns / 8
+                    : forecast->sent_ns + forecast->wait_ns / 16 > time_ns;
+}
+
+bool
+link_admission_allows(struct link_admission *admission, const struct link_queue *queue,
+    const struct link_demand *demand, struct instant now)
+{
+    struct overload *overload = &admission->overload;
+    uint64_t time_ns = demand->time_ns;
+    uint64_t rate = current_rate(admission, queue, now);
+    if (rate == 0) {
+        note_arrival(overload, UINT64_MAX, time_ns, now);
+        return true;
+    }
+    /* An expected result is counted when it arrives, or below if it never will. */
+    bool is_guess = demand->kind == LINK_DEMAND_EXPECTED_RESULT;
+    note_arrival(overload, is_guess ? 0 : sending_ns(demand->size, rate), time_ns, now);
+    overload_expire(overload, OVERLOAD_QUIET_NS + overload->pause_ns, now);
+    const struct forecast forecast = make_forecast(queue, demand->size, rate, now);
+    bool is_overloaded = overload_applies(overload, time_ns);
+    if (!is_late(overload, time_ns, &forecast, now) &&
+        (!is_overloaded || passes_overload(overload, demand, &forecast))) {
+        return true;
+    }
+    if (is_guess) {
+        note_arrival(overload, forecast.own_ns, time_ns, now);
+    }
+    /* A message that is too large even for an empty queue says nothing about the load. */
+    if (forecast.own_ns <= time_ns && !is_overloaded) {
+        overload_begin(overload, time_ns, now);
+    }
+    overload_note_refusal(overload, time_ns, now);
+    return false;
 }
 
 void
-link_admission_note_result(struct link_admission *admission, uint64_t route_id, size_t size)
+link_admission_note_result(
+    struct link_admission *admission, uint64_t route_id, size_t size, struct instant now)
 {
     struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
-    result->sizes[1] = result->route_id == route_id ? result->sizes[0] : (uint32_t)size;
-    result->sizes[0] = (uint32_t)size;
-    result->route_id = route_id;
+    if (result->route_id != route_id) {
+        *result = (struct link_result_sizes){ .route_id = route_id,
+            .smallest = { UINT32_MAX, UINT32_MAX } };
+    } else if (result->group_count == RESULT_GROUP_COUNT) {
+        *result = (struct link_result_sizes){ .route_id = route_id,
+            .smallest = { UINT32_MAX, result->smallest[0] } };
+    }
+    result->smallest[0] = (uint32_t)min_u64(result->smallest[0], size);
+    result->group_count++;
+    result->valid_until = instant_after(now, ESTIMATE_OLD_NS);
     result->is_refused = false;
 }
 
@@ -98,22 +189,17 @@ link_admission_expected_result(
     const struct link_admission *admission, uint64_t route_id, struct instant now)
 {
     const struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
-    if (result->route_id != route_id) {
-        return LINK_SMALL_SIZE_MAX + 1;
-    }
-    size_t size = min_u64(result->sizes[0], result->sizes[1]);
-    bool is_old =
-        result->is_refused && instant_between(result->refused_since, now) > ESTIMATE_OLD_NS;
-    return is_old ? min_u64(size, LINK_SMALL_SIZE_MAX) : size;
+    bool is_known = result->route_id == route_id && !instant_reached(result->valid_until, now);
+    return is_known ? min_u64(result->smallest[0], result->smallest[1]) : 0;
 }
 
 void
-link_admission_note_verdict(
-    struct link_admission *admission, uint64_t route_id, bool admitted, struct instant now)
+link_admission_note_refused_call(
+    struct link_admission *admission, uint64_t route_id, struct instant now)
 {
     struct link_result_sizes *result = &admission->results[route_id % LINK_RESULT_HISTORY];
-    if (result->route_id == route_id) {
-        result->refused_since = result->is_refused ? result->refused_since : now;
-        result->is_refused = !admitted;
+    if (link_admission_expected_result(admission, route_id, now) > 0 && !result->is_refused) {
+        result->valid_until = instant_after(now, ESTIMATE_OLD_NS);
+        result->is_refused = true;
     }
 }

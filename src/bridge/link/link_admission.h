@@ -1,24 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_admission.h - whether a link's queue can take one more call.
+ * link_admission.h - whether a link's queue can take one more call or result.
  *
- * A call is refused if it would expire in the queue. A batch may fill the queue up to that point. A queue that takes half
- * of a call's time and keeps growing is overload, though, and waiting helps nobody: then the delay is held to a short target until
- * the overload ends.
+ * The link knows its queue and measures its rate, so it needs no further evidence: the first message that would expire in the queue
+ * starts an overload (core/overload.h). If calls then keep coming faster than they leave, waiting helps nobody, and the wait is held
+ * to a short target. A surge or a batch may fill the queue up to its deadlines.
  */
 #ifndef BRIDGE_LINK_LINK_ADMISSION_H
 #define BRIDGE_LINK_LINK_ADMISSION_H
 
 #include "bridge/link/link_queue.h"
+#include "core/overload.h"
 
 #define LINK_RESULT_HISTORY 32u
 
-/* The sizes of a function's last two results. */
+/* The smallest of a function's recent results, in the current group of results and in the one before. */
 struct link_result_sizes {
     uint64_t route_id;
-    uint32_t sizes[2];
-    bool is_refused; /* the function's calls have all been refused since `refused_since` */
-    struct instant refused_since;
+    uint32_t smallest[2];
+    uint32_t group_count;
+    struct instant valid_until;
+    bool is_refused; /* a call was refused since the last result */
 };
 
 /* Zero is the initial state. Bytes are counted before compression. */
@@ -26,16 +28,24 @@ struct link_admission {
     bool busy; /* the queue has not been empty since the last sample */
     struct instant sampled_at;
     uint64_t sampled_sent;
-    size_t sampled_backlog;
     uint64_t sampled_rate; /* 0: the link was not busy */
-    uint32_t growing;      /* samples in a row in which the backlog grew, or calls were refused */
-    struct instant growing_since;
-    bool has_refused;    /* a call was refused as too late since the last sample */
-    uint64_t longest_ns; /* the most time that a call has had since the queue was empty */
-    uint64_t rate;       /* bytes a second that leave a busy queue; valid until: */
+    uint64_t rate;         /* bytes a second that leave a busy queue; valid until: */
     struct instant rate_until;
-    struct instant overloaded_until;
+    bool rate_is_old; /* the link has been idle since it was measured */
+    struct overload overload;
     struct link_result_sizes results[LINK_RESULT_HISTORY];
+};
+
+enum link_demand_kind {
+    LINK_DEMAND_CALL = 0,
+    LINK_DEMAND_EXPECTED_RESULT, /* of a call that has not run yet; its size is a guess */
+    LINK_DEMAND_RESULT,          /* its call has run, so it is refused only if it would be late */
+};
+
+struct link_demand {
+    enum link_demand_kind kind;
+    size_t size;
+    uint64_t time_ns; /* within which it must be sent */
 };
 
 /* Call it at intervals while messages wait. `sent` is a running total. */
@@ -52,18 +62,18 @@ link_admission_rate(const struct link_admission *admission, struct instant now)
     return instant_reached(admission->rate_until, now) ? 0 : admission->rate;
 }
 
-/* Whether to accept a message that must be sent within `time_ns`. */
 bool link_admission_allows(struct link_admission *admission, const struct link_queue *queue,
-    size_t size, uint64_t time_ns, struct instant now);
+    const struct link_demand *demand, struct instant now);
 
 /*
- * A call must be refused before it runs, so the size of its result is guessed from earlier ones. When a function's calls have been
- * refused for a while, one is expected to be small, so that its result tests the guess.
+ * To refuse a call before it runs, the size of its result is guessed: it is the smallest of the function's recent results. The guess
+ * lasts for 1.5 s after the last result, or after the first call that it refuses. Then it is 0, so that the next call runs and renews it.
  */
-void link_admission_note_result(struct link_admission *admission, uint64_t route_id, size_t size);
+void link_admission_note_result(
+    struct link_admission *admission, uint64_t route_id, size_t size, struct instant now);
 size_t link_admission_expected_result(
     const struct link_admission *admission, uint64_t route_id, struct instant now);
-void link_admission_note_verdict(
-    struct link_admission *admission, uint64_t route_id, bool admitted, struct instant now);
+void link_admission_note_refused_call(
+    struct link_admission *admission, uint64_t route_id, struct instant now);
 
 #endif

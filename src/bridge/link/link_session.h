@@ -128,6 +128,7 @@ struct link_session_config {
     uint64_t boot;      /* drawn by the host for this process */
     uint64_t bandwidth; /* bytes a second that we send at most; 0: no limit */
     const struct compressor *compressor; /* NULL: no compression in either direction */
+    bool admits_all_calls; /* no admission control; the simulator compares it with having none */
 };
 
 enum link_delivery_kind {

@@ -13,6 +13,18 @@
 /* The best compression that a lone message is given the chance to reach. */
 #define HOPED_RATIO 4u
 
+static bool
+admits(struct link_session *session, struct link_demand demand, struct instant now)
+{
+    struct link_sender *sender = &session->sender;
+    /* A busy path has a queue of its own. On a short path it is the socket's buffer, and may hold many round trips. */
+    uint64_t rate = link_admission_rate(&sender->admission, now);
+    uint64_t buffered_ns = rate == 0 ? 0 : sender->outbox.in_flight * SEC_NS / rate;
+    demand.time_ns -= min_u64(demand.time_ns, max_u64(2 * sender->path.round_trip_ns, buffered_ns));
+    return session->config.admits_all_calls ||
+           link_admission_allows(&sender->admission, &sender->queue, &demand, now);
+}
+
 /* The head of the message is in session->scratch. */
 static bool
 submit(struct link_session *session, struct link_outgoing *outgoing, struct now now,
@@ -43,6 +55,19 @@ link_session_send_call(struct link_session *session, const struct link_call *cal
     }
 }
 
+/* The head of the reply is in session->scratch. A result on an idle link delays nothing, so it may always try. */
+static bool
+admits_result(struct link_session *session, const struct link_reply *reply, struct instant deadline,
+    struct instant now)
+{
+    size_t size = session->scratch.size + reply->body.size;
+    link_admission_note_result(&session->sender.admission, reply->route_id, size, now);
+    return session->sender.queue.memory == 0 || deadline.ns == INSTANT_NEVER.ns ||
+           admits(session,
+               (struct link_demand){ LINK_DEMAND_RESULT, size, instant_between(now, deadline) },
+               now);
+}
+
 void
 link_session_send_reply(struct link_session *session, const struct link_reply *reply,
     struct now now, struct actions *actions)
@@ -57,18 +82,20 @@ link_session_send_reply(struct link_session *session, const struct link_reply *r
     };
     buf_reset(&session->scratch);
     link_encode_reply_head(&session->scratch, reply);
-    if (is_result) {
-        link_admission_note_result(
-            &session->sender.admission, reply->route_id, session->scratch.size + reply->body.size);
-    }
-    if (submit(session, &outgoing, now, actions)) {
+    if (is_result && !admits_result(session, reply, outgoing.deadline, now.mono)) {
+        session->stats.traffic.messages_expired++;
+        link_scheduler_queue_error(session, reply->call_id, LINK_CODE_DEADLINE_EXCEEDED,
+            SPAN("the call was executed, but its result would not cross the link in time"),
+            now.mono);
+    } else if (submit(session, &outgoing, now, actions)) {
         return;
+    } else {
+        link_scheduler_queue_error(session, reply->call_id,
+            is_result ? LINK_CODE_REMOTE_FAILED : reply->code,
+            is_result ? SPAN("the call was executed, but the link had no memory for its result")
+                      : reply->body,
+            now.mono);
     }
-    link_scheduler_queue_error(session, reply->call_id,
-        is_result ? LINK_CODE_REMOTE_FAILED : reply->code,
-        is_result ? SPAN("the call was executed, but the link had no memory for its result")
-                  : reply->body,
-        now.mono);
     link_scheduler_run(session, now.mono, actions);
 }
 
@@ -140,26 +167,19 @@ link_session_has_room(const struct link_session *session, size_t size)
            share_allows(link_scheduler_pool(session), held, held + size);
 }
 
-static bool
-admits(struct link_session *session, size_t size, uint64_t time_ns, struct instant now)
-{
-    struct link_sender *sender = &session->sender;
-    /* A busy path has a queue of its own. */
-    uint64_t transit_ns = 2 * sender->path.round_trip_ns;
-    return link_admission_allows(
-        &sender->admission, &sender->queue, size, time_ns - min_u64(time_ns, transit_ns), now);
-}
-
 bool
 link_session_admits_call(
     struct link_session *session, size_t size, struct instant deadline, struct instant now)
 {
-    if (link_admission_rate(&session->sender.admission, now) == 0) {
+    if (session->sender.queue.memory == 0 &&
+        link_admission_rate(&session->sender.admission, now) == 0) {
         return true;
     }
     bool may_shrink = session->sender.queue.memory == 0 && link_scheduler_compresses(session, now);
-    return admits(
-        session, may_shrink ? size / HOPED_RATIO : size, instant_between(now, deadline), now);
+    return admits(session,
+        (struct link_demand){ LINK_DEMAND_CALL, may_shrink ? size / HOPED_RATIO : size,
+            instant_between(now, deadline) },
+        now);
 }
 
 bool
@@ -169,10 +189,13 @@ link_session_admits_reply(
     if (session->sender.queue.memory == 0) {
         return link_session_has_room(session, 0);
     }
-    struct link_admission *admission = &session->sender.admission;
-    size_t size = link_admission_expected_result(admission, route_id, now);
-    bool admitted = link_session_has_room(session, size) && admits(session, size, time_ns, now);
-    link_admission_note_verdict(admission, route_id, admitted, now);
+    size_t size = link_admission_expected_result(&session->sender.admission, route_id, now);
+    bool admitted =
+        link_session_has_room(session, size) &&
+        admits(session, (struct link_demand){ LINK_DEMAND_EXPECTED_RESULT, size, time_ns }, now);
+    if (!admitted) {
+        link_admission_note_refused_call(&session->sender.admission, route_id, now);
+    }
     return admitted;
 }
 

@@ -78,6 +78,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     list_init(&member->former);
     list_init(&member->deferred);
     arena_init(&member->unavailable_memory, mem);
+    member->admission.admits_all = config->admits_all_calls;
     member_init_owed(member);
     return member;
 }

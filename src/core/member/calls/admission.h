@@ -1,47 +1,60 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admission.h - admission by delay, for the calls of one function at a worker or an MPREG server.
+ * admission.h - whether a worker or an MPREG server gets one more call of a function.
  *
- * Nobody knows how many calls such a provider runs at once, so its queue shows only in the time that calls take. A function that
- * is merely slow takes the same time for each; in a queue, all calls take longer and longer. Once that is seen, a call is refused
- * if the open calls before it would use up most of its time. One quick answer, or an empty queue, ends that.
+ * Every call is admitted until the provider's answers prove that it has a queue (provider_queue.h), and that queue would make the
+ * call late. That starts an overload (core/overload.h), during which the queue is kept just long enough to keep the provider busy.
+ * Admitted calls keep measuring the provider, and the overload ends when no call is refused any more.
  */
 #ifndef CORE_MEMBER_ADMISSION_H
 #define CORE_MEMBER_ADMISSION_H
 
-#include "base/instant.h"
+#include "core/member/calls/provider_queue.h"
+#include "core/overload.h"
 
-/* Functions with open calls. One whose place is taken is admitted unchecked. */
+/* Functions with open calls. One whose slot is taken is admitted unchecked. */
 #define ADMISSION_QUEUES 256u
+
+/* Calls that were given up, whose late answers are recognised. The others only make the evidence coarser. */
+#define ADMISSION_ABANDONED 1024u
 
 struct admission_queue {
     uint64_t key;
-    uint32_t open;           /* 0: the place is free */
-    uint32_t answers;        /* counts up, and wraps */
-    uint32_t longer;         /* calls in a row that took twice first_delay_ns */
-    uint64_t first_delay_ns; /* of the delayed calls in a row; 0: the last call was quick */
-    uint64_t per_call_ns;    /* delay that each open call adds; 0: no queue was seen */
-};
-
-struct admission {
-    struct admission_queue queues[ADMISSION_QUEUES];
+    struct provider_queue provider;
+    struct overload overload;
+    bool is_sustained; /* the overload has outlasted a surge */
 };
 
 /* Kept with an open call. All zero: it is not counted. */
 struct admission_pass {
     struct admission_queue *queue;
-    uint32_t answers; /* of the queue, when the call came */
-    struct instant at;
-    struct instant deadline;
+    struct provider_call call;
 };
 
-/* `key` is a hash of the function and its provider. */
+struct admission_abandoned {
+    uint64_t ticket;
+    struct admission_pass pass; /* all zero: the slot is free */
+};
+
+struct admission {
+    bool admits_all;
+    struct admission_queue queues[ADMISSION_QUEUES];
+    struct admission_abandoned abandoned[ADMISSION_ABANDONED];
+};
+
+/* Call it once for each call. `key` is a hash of the function and its provider. */
 bool admission_allows(
-    const struct admission *admission, uint64_t key, struct instant deadline, struct instant now);
+    struct admission *admission, uint64_t key, struct instant deadline, struct instant now);
 struct admission_pass admission_enter(
     struct admission *admission, uint64_t key, struct instant deadline, struct instant now);
 
-/* The call was answered, or else given up. The pass is cleared. */
-void admission_leave(struct admission_pass *pass, bool answered, struct instant now);
+/* The call was answered; or it was given up, and the provider may still answer it. Both clear the pass. */
+void admission_note_answer(struct admission_pass *pass, struct instant now);
+void admission_abandon(
+    struct admission *admission, struct admission_pass *pass, uint64_t ticket, struct instant now);
+
+/* An answer for which nobody waits. Unknown tickets are ignored. */
+void admission_note_late_answer(
+    struct admission *admission, uint64_t ticket, bool succeeded, struct instant now);
 
 #endif

@@ -115,6 +115,20 @@ calls_set_alias(struct calls *calls, struct waiting_call *call, struct span id)
     return true;
 }
 
+/* `id` is counted. */
+static inline bool
+read_own_ticket(const struct calls *calls, struct span id, uint64_t *ticket)
+{
+    return memcmp(id.data, calls->prefix, sizeof(calls->prefix)) == 0 &&
+           ascii_read_hex(span_after(id, HEX_DIGITS + 1), ticket);
+}
+
+bool
+calls_read_ticket(const struct calls *calls, struct span id, uint64_t *ticket)
+{
+    return calls_id_is_counted(id) && read_own_ticket(calls, id, ticket);
+}
+
 struct waiting_call *
 calls_find(const struct calls *calls, struct span id)
 {
@@ -122,8 +136,7 @@ calls_find(const struct calls *calls, struct span id)
     if (!calls_id_is_counted(id)) {
         return map_find(&calls->by_alias, hash_bytes(&calls->hash_key, id), &id);
     }
-    if (memcmp(id.data, calls->prefix, sizeof(calls->prefix)) != 0 ||
-        !ascii_read_hex(span_after(id, HEX_DIGITS + 1), &ticket)) {
+    if (!read_own_ticket(calls, id, &ticket)) {
         return NULL;
     }
     (void)tickets_prefetch(&calls->by_ticket, ticket + 1, sizeof(struct waiting_call));

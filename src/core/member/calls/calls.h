@@ -72,6 +72,9 @@ void calls_conceal_id(const struct calls *calls, uint8_t id[CALLS_ID_SIZE]);
 /* From now on only `id` finds the call. false: it is empty, counted or taken, or there is no memory. */
 MUST_CHECK bool calls_set_alias(struct calls *calls, struct waiting_call *call, struct span id);
 
+/* The ticket in a counted id of this process. false: `id` is not one. */
+bool calls_read_ticket(const struct calls *calls, struct span id, uint64_t *ticket);
+
 /* The call with this id, or NULL: not ours, answered, or too late. */
 struct waiting_call *calls_find(const struct calls *calls, struct span id);
 struct waiting_call *calls_find_ticket(const struct calls *calls, uint64_t ticket);

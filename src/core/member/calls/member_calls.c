@@ -287,7 +287,11 @@ member_can_be_bypassed(const struct member *member, uint64_t ticket)
 static void
 forget_call(struct member *member, struct waiting_call *call, bool answered, struct instant now)
 {
-    admission_leave(&call->pass, answered, now);
+    if (answered) {
+        admission_note_answer(&call->pass, now);
+    } else if (call->pass.queue != NULL) {
+        admission_abandon(&member->admission, &call->pass, call->ticket.number, now);
+    }
     struct peer *peer = member_peer(member, call->conn);
     if (peer != NULL) {
         peer->load.open_calls--;
@@ -303,7 +307,7 @@ member_cancel(struct member *member, uint64_t ticket)
 {
     struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
     if (call != NULL) {
-        forget_call(member, call, false, call->pass.at);
+        forget_call(member, call, false, call->pass.call.sent_at);
     }
 }
 
@@ -390,6 +394,11 @@ member_take_response(
     }
     struct waiting_call *call = calls_find(&member->calls, response->request_id);
     if (call == NULL) {
+        uint64_t ticket;
+        if (calls_read_ticket(&member->calls, response->request_id, &ticket)) {
+            admission_note_late_answer(
+                &member->admission, ticket, response->success, member->now->mono);
+        }
         if (!barrier_take_response(member, peer_text_span(&peer->url), response->request_id)) {
             relay_response(member, peer, response);
         }

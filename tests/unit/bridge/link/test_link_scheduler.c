@@ -311,7 +311,7 @@ START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
     size_t size = loads[_i / 2].size;
     size_t delivered = 0;
     pair_open(300, 2);
-    while (pair.call_count * size < 2 * pair.rate * 80) {
+    while (pair.call_count * size < 2 * pair.rate * 160) {
         transfer(_i % 2, size, loads[_i / 2].timeout_ms);
         pair_pass(size * 1000 / pair.rate / 2);
     }
@@ -322,7 +322,7 @@ START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
         ck_assert(call->ok || (call->code == LINK_CODE_OVERLOADED && call->runs == 0));
         delivered += call->ok && call->took_ns < call->timeout_ms * MS_NS ? size : 0;
     }
-    ck_assert_uint_gt(delivered, pair.rate * 40 * 9 / 10);
+    ck_assert_uint_gt(delivered, pair.rate * 80 * 9 / 10);
 }
 END_TEST
 
@@ -375,8 +375,9 @@ START_TEST(wrong_guess_of_a_result_ends_within_two_seconds)
     pair_open(300, 2);
     transfer(FAR, 4 * MB, 0);
     pair_pass(5000);
-    link_admission_note_result(&pair_session(FAR)->sender.admission, 2, 16 * MB);
-    link_admission_note_result(&pair_session(FAR)->sender.admission, 2, 16 * MB);
+    for (int i = 0; i < 32; i++) {
+        link_admission_note_result(&pair_session(FAR)->sender.admission, 2, 16 * MB, pair.now);
+    }
     for (int i = 0; i < 40; i++) {
         transfer(FAR, 100, 0);
         pair_pass(100);
@@ -385,6 +386,31 @@ START_TEST(wrong_guess_of_a_result_ends_within_two_seconds)
     ck_assert_uint_eq(pair.calls[1].code, LINK_CODE_OVERLOADED);
     for (uint32_t i = 19; i < pair.call_count; i++) {
         expect_done(&pair.calls[i], 1000);
+    }
+}
+END_TEST
+
+START_TEST(old_guess_of_a_result_refuses_no_call)
+{
+    pair_open(300, 2);
+    transfer(FAR, 5 * MB, 0);
+    pair_pass(12000);
+    const struct pair_call *call = transfer(FAR, 100, 10000);
+    pair_pass(1000);
+    expect_done(call, 1000);
+}
+END_TEST
+
+START_TEST(surge_that_fills_the_queue_to_its_deadlines_is_answered)
+{
+    pair_open(80, 2);
+    for (int i = 0; i < 650; i++) {
+        transfer(_i, 20 * KB, 0);
+        pair_pass(40);
+    }
+    pair_pass(30000);
+    for (uint32_t i = 0; i < pair.call_count; i++) {
+        expect_done(&pair.calls[i], 30000);
     }
 }
 END_TEST
@@ -572,6 +598,9 @@ main(void)
     tcase_add_loop_test(tcase, batch_that_can_finish_in_time_is_no_overload, 0, 4);
     tcase_add_test(tcase, wrong_guess_of_a_result_ends_within_two_seconds);
     tcase_add_loop_test(tcase, overload_of_a_short_path_is_refused_too, 0, 4);
+    tcase_add_test(tcase, old_guess_of_a_result_refuses_no_call);
+    tcase_add_loop_test(
+        tcase, surge_that_fills_the_queue_to_its_deadlines_is_answered, NEAR, FAR + 1);
     tcase_add_test(tcase, old_rate_of_an_idle_link_refuses_no_call);
     tcase_add_test(tcase, bandwidth_caps_the_rate);
     tcase_add_test(tcase, full_resume_buffer_holds_messages_back);

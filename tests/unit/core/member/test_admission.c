@@ -9,7 +9,9 @@
 #include "base/span.h"
 #include "tests/support/check_failed.h"
 
-#define CALLS_MAX 20000u
+#define CALLS_MAX   20000u
+#define THREADS_MAX 9999u
+#define STEP_MS     25u
 
 /* A provider that starts its calls in order, in virtual milliseconds. */
 static const struct load {
@@ -34,11 +36,32 @@ static const struct load {
     { "any duration, without a queue", 9999, 1, 15000, 10, 30000, 120000, false, false },
 };
 
-static struct open_call {
+struct open_call {
     struct admission_pass pass;
     uint32_t deadline_ms;
     uint32_t done_ms;
-} calls[CALLS_MAX];
+    bool is_skipped;
+    bool has_ended; /* at the provider too */
+};
+
+static struct world {
+    struct admission admission;
+    struct prng prng;
+    struct open_call calls[CALLS_MAX];
+    uint32_t free_ms[THREADS_MAX];
+    uint32_t count;
+    uint32_t oldest;
+    uint32_t now_ms;
+    uint32_t answered;
+    uint32_t refused;
+} world;
+
+static void
+set_up(void)
+{
+    memset(&world, 0, sizeof(world));
+    world.prng.state = 7;
+}
 
 static struct instant
 at(uint32_t ms)
@@ -46,62 +69,155 @@ at(uint32_t ms)
     return (struct instant){ .ns = ms * MS_NS };
 }
 
-/* When the call's answer comes; after its deadline if it is skipped. */
-static uint32_t
-schedule(const struct load *load, uint32_t *free_ms, uint32_t now_ms, uint32_t work_ms)
+/* Deliver the answers and expiries that are due. */
+static void
+step(uint32_t duration_ms)
 {
-    uint32_t *first = free_ms;
-    for (uint32_t i = 1; i<load->threads && * first> now_ms; i++) {
-        first = free_ms[i] < *first ? &free_ms[i] : first;
+    world.now_ms += duration_ms;
+    const struct instant now = at(world.now_ms);
+    for (uint32_t i = world.oldest; i < world.count; i++) {
+        struct open_call *call = &world.calls[i];
+        bool in_time = call->done_ms <= call->deadline_ms;
+        if (!in_time && world.now_ms >= call->deadline_ms) {
+            admission_abandon(&world.admission, &call->pass, i, now);
+        }
+        if (!call->has_ended && world.now_ms >= call->done_ms) {
+            call->has_ended = true;
+            world.answered += in_time;
+            if (in_time) {
+                admission_note_answer(&call->pass, now);
+            } else if (!call->is_skipped) {
+                admission_note_late_answer(&world.admission, i, true, now);
+            }
+        }
+        world.oldest += i == world.oldest && call->has_ended;
     }
-    uint32_t start_ms = *first > now_ms ? *first : now_ms;
-    if (!load->skips_expired || start_ms < now_ms + load->time_ms) {
-        *first = start_ms + work_ms;
+}
+
+static void
+pass_time(uint32_t duration_ms)
+{
+    for (uint32_t ms = 0; ms < duration_ms; ms += STEP_MS) {
+        step(duration_ms - ms < STEP_MS ? duration_ms - ms : STEP_MS);
     }
-    return start_ms + work_ms;
+}
+
+static void
+offer_call(const struct load *load)
+{
+    uint32_t deadline_ms = world.now_ms + load->time_ms;
+    if (!admission_allows(&world.admission, 1, at(deadline_ms), at(world.now_ms))) {
+        world.refused++;
+        return;
+    }
+    uint32_t *first = world.free_ms;
+    for (uint32_t i = 1; i < load->threads && world.now_ms < *first; i++) {
+        first = world.free_ms[i] < *first ? &world.free_ms[i] : first;
+    }
+    uint32_t start_ms = *first > world.now_ms ? *first : world.now_ms;
+    uint32_t work_ms = load->work_ms + (uint32_t)prng_below(&world.prng, load->spread_ms + 1);
+    bool is_skipped = load->skips_expired && start_ms >= deadline_ms;
+    *first = is_skipped ? *first : start_ms + work_ms;
+    CHECK(world.count < CALLS_MAX);
+    world.calls[world.count++] = (struct open_call){
+        .pass = admission_enter(&world.admission, 1, at(deadline_ms), at(world.now_ms)),
+        .deadline_ms = deadline_ms,
+        .done_ms = start_ms + work_ms,
+        .is_skipped = is_skipped,
+    };
+}
+
+/* Returns how many calls were refused. */
+static uint32_t
+apply_load(const struct load *load)
+{
+    uint32_t before = world.refused;
+    for (uint32_t ms = 0; ms < load->lasts_ms; ms += load->every_ms) {
+        offer_call(load);
+        pass_time(load->every_ms);
+    }
+    return world.refused - before;
+}
+
+static void
+finish_calls(uint32_t step_ms)
+{
+    while (world.oldest < world.count) {
+        pass_time(step_ms);
+    }
 }
 
 START_TEST(only_a_queue_that_would_outlast_the_call_refuses_it)
 {
-    static struct admission admission;
-    static uint32_t free_ms[9999];
     const struct load *load = &loads[_i];
-    struct prng prng = { .state = 7 };
-    uint32_t count = 0;
-    uint32_t oldest = 0;
-    uint32_t answered = 0;
-    uint32_t refused = 0;
-    memset(free_ms, 0, sizeof(free_ms));
-    for (uint32_t now = 0; now < load->lasts_ms || oldest < count; now += load->every_ms) {
-        for (uint32_t i = oldest; i < count; i++) {
-            struct open_call *call = &calls[i];
-            bool in_time = call->done_ms <= call->deadline_ms;
-            if (call->pass.queue != NULL && now >= (in_time ? call->done_ms : call->deadline_ms)) {
-                answered += in_time;
-                admission_leave(&call->pass, in_time, at(now));
-            }
-            oldest += i == oldest && call->pass.queue == NULL;
-        }
-        uint32_t deadline_ms = now + load->time_ms;
-        if (now < load->lasts_ms && !admission_allows(&admission, 1, at(deadline_ms), at(now))) {
-            refused++;
-        } else if (now < load->lasts_ms) {
-            uint32_t work_ms = load->work_ms + (uint32_t)prng_below(&prng, load->spread_ms + 1);
-            calls[count++] =
-                (struct open_call){ admission_enter(&admission, 1, at(deadline_ms), at(now)),
-                    deadline_ms, schedule(load, free_ms, now, work_ms) };
-        }
-    }
+    uint32_t refused = apply_load(load);
+    finish_calls(load->every_ms);
+    uint32_t expired = world.count - world.answered;
     uint32_t capacity = load->threads * load->lasts_ms / (load->work_ms + load->spread_ms / 2);
     if (load->is_overload) {
-        ck_assert_msg(
-            answered >= capacity * 95 / 100, "%s: %u of %u", load->name, answered, capacity);
-        ck_assert_msg(
-            count - answered <= refused / 10, "%s: %u expired", load->name, count - answered);
+        ck_assert_msg(world.answered >= capacity * 95 / 100, "%s: %u of %u", load->name,
+            world.answered, capacity);
+        ck_assert_msg(expired <= refused / 10, "%s: %u expired", load->name, expired);
     } else {
-        ck_assert_msg(refused == 0 && answered == count, "%s: %u refused", load->name, refused);
+        ck_assert_msg(refused == 0 && expired == 0, "%s: %u refused", load->name, refused);
     }
-    ck_assert(admission_allows(&admission, 1, at(1), at(0)));
+    ck_assert(admission_allows(&world.admission, 1, at(world.now_ms + 1), at(world.now_ms)));
+}
+END_TEST
+
+/* The last of each history is a load that the provider can serve. All its calls are admitted, from `grace_ms` on. */
+static const struct history {
+    const char *name;
+    struct load loads[3];
+    uint32_t grace_ms;
+} histories[] = {
+    { "a slow function gets slower, and then a batch",
+        { { "", THREADS_MAX, 2000, 0, 1000, 30000, 1000, false, false },
+            { "", THREADS_MAX, 6000, 0, 1000, 30000, 11000, false, false },
+            { "", THREADS_MAX, 6000, 0, 1, 30000, 60, false, false } },
+        0 },
+    { "a function of two thirds of its timeout gets a batch",
+        { { "", THREADS_MAX, 15000, 10000, 1000, 30000, 100000, false, false },
+            { "", THREADS_MAX, 15000, 10000, 1, 30000, 600, false, false } },
+        0 },
+    { "another caller's timeout is too short for the function",
+        { { "", THREADS_MAX, 400, 0, 50, 200, 10000, false, false },
+            { "", THREADS_MAX, 400, 0, 1, 200, 500, false, false },
+            { "", THREADS_MAX, 400, 0, 1, 2000, 1000, false, false } },
+        0 },
+    { "a function hangs, and recovers",
+        { { "", THREADS_MAX, 100, 0, 20, 2000, 10000, false, false },
+            { "", THREADS_MAX, 1000000, 0, 20, 2000, 20000, false, false },
+            { "", THREADS_MAX, 100, 0, 20, 2000, 10000, false, false } },
+        0 },
+    { "a function is slower than its timeout, and recovers to half of it",
+        { { "", THREADS_MAX, 100, 0, 20, 2000, 10000, false, false },
+            { "", THREADS_MAX, 3000, 0, 20, 2000, 60000, false, false },
+            { "", THREADS_MAX, 1000, 0, 20, 2000, 60000, false, false } },
+        8000 },
+    { "an overloaded provider gets more threads",
+        { { "", 1, 50, 0, 10, 2000, 30000, false, true },
+            { "", 8, 50, 0, 10, 2000, 30000, false, false } },
+        2000 },
+    { "a surge after an overload",
+        { { "", 1, 50, 0, 25, 2000, 30000, true, true },
+            { "", 1, 50, 0, 500, 2000, 5000, true, false },
+            { "", 1, 50, 0, 25, 2000, 1800, true, false } },
+        0 },
+};
+
+START_TEST(a_load_that_the_provider_can_serve_is_admitted_whatever_came_before)
+{
+    const struct history *history = &histories[_i];
+    const struct load *last = &history->loads[history->loads[2].threads > 0 ? 2 : 1];
+    for (const struct load *load = history->loads; load < last; load++) {
+        apply_load(load);
+    }
+    struct load grace = *last;
+    grace.lasts_ms = history->grace_ms;
+    apply_load(&grace);
+    uint32_t refused = apply_load(last);
+    ck_assert_msg(refused == 0, "%s: %u refused", history->name, refused);
 }
 END_TEST
 
@@ -110,6 +226,9 @@ main(void)
 {
     Suite *suite = suite_create("admission");
     TCase *tcase = tcase_create("admission");
+    tcase_add_checked_fixture(tcase, set_up, NULL);
+    tcase_add_loop_test(tcase, a_load_that_the_provider_can_serve_is_admitted_whatever_came_before,
+        0, (int)COUNT_OF(histories));
     tcase_add_loop_test(
         tcase, only_a_queue_that_would_outlast_the_call_refuses_it, 0, (int)COUNT_OF(loads));
     suite_add_tcase(suite, tcase);

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* provider_queue.c - see provider_queue.h. The simulator's scenario "guards" measures the effect of each constant. */
+#include "core/member/calls/provider_queue.h"
+
+#include "base/minmax.h"
+
+/* A round has at least so many answers, and lasts for at least this part of a timeout. */
+#define ROUND_ANSWERS      3u
+#define ROUND_DIVISOR      16u
+#define GROWING_ROUNDS_MIN 3u
+
+/* Work is wasted from two late answers on, if they are more than one in 16. */
+#define WASTED_MIN     2u
+#define WASTED_DIVISOR 16u
+
+/* Throughput is averaged over at least so many answers, and over one and a half timeouts; but not over more timeouts than this. */
+#define THROUGHPUT_ANSWERS      UINT64_C(96)
+#define THROUGHPUT_TIMEOUTS_MAX 4u
+#define ANSWER_SCALE            16u
+
+/* The error of predictions is averaged over about so many answers. */
+#define ERROR_ANSWERS 16u
+
+/* A provider that is silent for so many timeouts is not working on expired calls. */
+#define SILENT_TIMEOUTS 2u
+
+uint64_t
+provider_queue_length(const struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    uint64_t behind = queue->sent - queue->front;
+    bool counts_expired =
+        queue->runs_expired && instant_between(queue->front_at, now) < SILENT_TIMEOUTS * timeout_ns;
+    return counts_expired ? behind : min_u64(behind, queue->open);
+}
+
+uint64_t
+provider_queue_predict(const struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    return (provider_queue_length(queue, timeout_ns, now) + 1) * queue->per_call_ns;
+}
+
+bool
+provider_queue_is_growing(const struct provider_queue *queue)
+{
+    return queue->growing_rounds >= GROWING_ROUNDS_MIN;
+}
+
+bool
+provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_ns)
+{
+    return (queue->wasted >= WASTED_MIN && queue->wasted > queue->timely / WASTED_DIVISOR) ||
+           (queue->runs_expired && queue->front_delay_ns > timeout_ns);
+}
+
+struct provider_call
+provider_queue_send(struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    const struct provider_call call = {
+        .number = queue->sent + 1,
+        .timeout_ns = timeout_ns,
+        .predicted_ns = provider_queue_predict(queue, timeout_ns, now),
+        .sent_at = now,
+        .was_alone = provider_queue_length(queue, timeout_ns, now) == 0,
+    };
+    queue->sent++;
+    queue->sent_at = now;
+    queue->open++;
+    return call;
+}
+
+void
+provider_queue_close(struct provider_queue *queue)
+{
+    queue->open--;
+}
+
+static void
+count_answer(struct provider_queue *queue, const struct provider_call *call,
+    enum provider_answer answer, struct instant now)
+{
+    if (instant_between(queue->halved_at, now) > call->timeout_ns) {
+        queue->halved_at = now;
+        queue->timely /= 2;
+        queue->wasted /= 2;
+    }
+    queue->timely += answer == PROVIDER_ANSWER_TIMELY;
+    bool calls_wait =
+        queue->open > 0 && instant_between(queue->sent_at, now) < call->timeout_ns / 4 * 3;
+    queue->wasted += answer == PROVIDER_ANSWER_LATE && calls_wait &&
+                     queue->front_delay_ns >= call->timeout_ns / 2;
+}
+
+/* The time between answers shows the provider's limit only while calls wait, or were expected to. */
+static void
+measure_throughput(
+    struct provider_queue *queue, const struct provider_call *call, struct instant now)
+{
+    uint64_t delay_ns = instant_between(call->sent_at, now);
+    uint64_t gap_ns = min_u64(instant_between(queue->answered_at, now), delay_ns);
+    uint64_t front_delay_ns = call->number > queue->front ? delay_ns : queue->front_delay_ns;
+    queue->answered_at = now;
+    if (max_u64(front_delay_ns, call->predicted_ns) < call->timeout_ns / 4) {
+        return;
+    }
+    queue->busy_ns += gap_ns;
+    queue->busy_answers += ANSWER_SCALE;
+    bool has_enough = queue->busy_answers > ANSWER_SCALE * THROUGHPUT_ANSWERS;
+    if (queue->busy_ns >
+        (has_enough ? call->timeout_ns / 2 * 3 : THROUGHPUT_TIMEOUTS_MAX * call->timeout_ns)) {
+        queue->busy_answers -= queue->busy_answers / 4;
+        queue->busy_ns -= queue->busy_ns / 4;
+    }
+    queue->per_call_ns = queue->busy_ns * ANSWER_SCALE / queue->busy_answers;
+}
+
+/* The error is scaled to a delay of one timeout. A prediction counts whole calls, so being off by one is no error. */
+static void
+measure_error(struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
+{
+    uint64_t larger_ns = max_u64(call->predicted_ns, delay_ns);
+    if (call->predicted_ns >= call->timeout_ns / 4 && larger_ns > 0) {
+        uint64_t exact_ns = min_u64(call->predicted_ns, delay_ns) + queue->per_call_ns;
+        uint64_t permille = (larger_ns - min_u64(larger_ns, exact_ns)) * 1000 / larger_ns;
+        uint64_t error_ns = call->timeout_ns / 1000 * permille;
+        queue->error_ns = (queue->error_ns * (ERROR_ANSWERS - 1) + error_ns) / ERROR_ANSWERS;
+    }
+}
+
+static void
+measure_growth(struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    struct provider_round *round = &queue->round;
+    round->least_delay_ns = queue->round_answers++ == 0
+                                ? queue->front_delay_ns
+                                : min_u64(round->least_delay_ns, queue->front_delay_ns);
+    if (queue->round_answers < ROUND_ANSWERS ||
+        instant_between(queue->round_began, now) < timeout_ns / ROUND_DIVISOR) {
+        return;
+    }
+    round->behind = queue->sent - queue->front;
+    bool grew = round->least_delay_ns > queue->last_round.least_delay_ns &&
+                round->behind > queue->last_round.behind;
+    queue->growing_rounds = grew ? queue->growing_rounds + 1 : 0;
+    queue->last_round = *round;
+    queue->round_answers = 0;
+    queue->round_began = now;
+}
+
+/*
+ * Refused calls measure nothing, so the throughput could stay too low for ever. Each call that hardly waits, although a long delay
+ * was predicted, raises it by an eighth.
+ */
+static void
+probe_throughput(struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
+{
+    uint64_t wait_ns = delay_ns - min_u64(delay_ns, queue->base_delay_ns);
+    bool was_near_limit = call->predicted_ns + queue->per_call_ns >= call->timeout_ns / 2;
+    bool was_quick = wait_ns < call->predicted_ns / 16 ||
+                     delay_ns + 4 * queue->error_ns < call->predicted_ns / 4 * 3;
+    if (queue->wasted == 0 && was_near_limit && was_quick) {
+        queue->busy_ns -= queue->busy_ns / 9;
+        queue->per_call_ns -= queue->per_call_ns / 9;
+    }
+}
+
+void
+provider_queue_note_answer(struct provider_queue *queue, const struct provider_call *call,
+    enum provider_answer answer, struct instant now)
+{
+    uint64_t delay_ns = instant_between(call->sent_at, now);
+    count_answer(queue, call, answer, now);
+    if (answer != PROVIDER_ANSWER_SKIPPED) {
+        measure_throughput(queue, call, now);
+    }
+    if (call->number <= queue->front) {
+        return;
+    }
+    /* With one worker, the call started when the one before it ended. With several, it started up to a run time earlier. */
+    uint64_t started_after_ns = instant_between(call->sent_at, queue->front_at);
+    queue->runs_expired |=
+        answer == PROVIDER_ANSWER_LATE &&
+        started_after_ns > call->timeout_ns + queue->base_delay_ns + call->timeout_ns / 16;
+    queue->front = call->number;
+    queue->front_at = now;
+    queue->front_delay_ns = delay_ns;
+    if (answer == PROVIDER_ANSWER_SKIPPED) {
+        return;
+    }
+    probe_throughput(queue, call, delay_ns);
+    if (call->was_alone || delay_ns < queue->base_delay_ns) {
+        queue->base_delay_ns = delay_ns;
+    }
+    measure_error(queue, call, delay_ns);
+    measure_growth(queue, call->timeout_ns, now);
+}

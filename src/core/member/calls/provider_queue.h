@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * provider_queue.h - what a provider's answers reveal about its queue of calls of one function.
+ *
+ * Nobody knows how many calls a worker or an MPREG server runs at once, and a delay alone does not tell a slow function from a queue.
+ * The order of the answers does. The front is the newest call that has been answered: all older calls have started. Only the calls
+ * behind the front can be waiting, and its delay is the shortest that any call has now. A function without a queue keeps that delay,
+ * however many calls are open and however long some of them take.
+ *
+ * Answers that come after their deadline count too. They show that the provider works for nothing.
+ */
+#ifndef CORE_MEMBER_PROVIDER_QUEUE_H
+#define CORE_MEMBER_PROVIDER_QUEUE_H
+
+#include "base/instant.h"
+
+/* A few answers of the front in a row. The queue grows if both values rise from round to round. */
+struct provider_round {
+    uint64_t least_delay_ns;
+    uint64_t behind; /* calls behind the front, at the round's end */
+};
+
+/* Zero is the initial state. */
+struct provider_queue {
+    uint32_t open; /* calls for which somebody waits */
+    uint64_t sent; /* calls are numbered from 1 */
+    struct instant sent_at;
+    uint64_t front; /* the number of that call */
+    struct instant front_at;
+    uint64_t front_delay_ns;
+    uint64_t base_delay_ns; /* of a call that does not wait */
+    uint64_t error_ns;      /* the mean error of predicted delays */
+    bool runs_expired;      /* the provider has started a call after its deadline */
+
+    /* Throughput while calls wait. Both sums decay. */
+    struct instant answered_at;
+    uint64_t busy_ns;
+    uint64_t busy_answers; /* in sixteenths */
+    uint64_t per_call_ns;  /* their quotient; 0: unknown */
+
+    struct provider_round round;
+    struct provider_round last_round;
+    struct instant round_began;
+    uint32_t round_answers;
+    uint32_t growing_rounds;
+
+    /* Answers of about the last two timeouts. */
+    uint32_t timely;
+    uint32_t wasted; /* late, while other calls waited */
+    struct instant halved_at;
+};
+
+struct provider_call {
+    uint64_t number;
+    uint64_t timeout_ns;
+    uint64_t predicted_ns;
+    struct instant sent_at;
+    bool was_alone; /* no call was waiting before it */
+};
+
+/* The calls that a new one would wait for. */
+uint64_t provider_queue_length(
+    const struct provider_queue *queue, uint64_t timeout_ns, struct instant now);
+
+/* The delay of a new call if the provider's throughput is at its limit. */
+uint64_t provider_queue_predict(
+    const struct provider_queue *queue, uint64_t timeout_ns, struct instant now);
+
+/* Evidence of a queue: the delay grows with the number of calls; or calls wait while the provider works for expired ones. */
+bool provider_queue_is_growing(const struct provider_queue *queue);
+bool provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_ns);
+
+/* The call counts as open until provider_queue_close(). */
+struct provider_call provider_queue_send(
+    struct provider_queue *queue, uint64_t timeout_ns, struct instant now);
+void provider_queue_close(struct provider_queue *queue);
+
+enum provider_answer {
+    PROVIDER_ANSWER_TIMELY = 0,
+    PROVIDER_ANSWER_LATE,    /* a result for a call that was given up */
+    PROVIDER_ANSWER_SKIPPED, /* an error for such a call, which probably has not run */
+};
+
+/* For a closed call. */
+void provider_queue_note_answer(struct provider_queue *queue, const struct provider_call *call,
+    enum provider_answer answer, struct instant now);
+
+#endif
