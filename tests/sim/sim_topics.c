@@ -262,7 +262,7 @@ end_carrier(struct episode *episode, bool kills)
     }
 }
 
-/* A slow call keeps the link open. Publications flow meanwhile. */
+/* A slow call keeps the link open. Publications flow meanwhile, whichever end stops. */
 static void
 stop_only_carrier(struct episode *episode)
 {
@@ -272,10 +272,6 @@ stop_only_carrier(struct episode *episode)
         return;
     }
     struct sim_host *bridge = &world->hosts[stream->ends[draw(episode, 2)].host];
-    /* A node sends no publications to a member that has announced a restart. */
-    if (bridge->federation == episode->source->federation && !episode->source->is_server) {
-        return;
-    }
     bridge->can_hand_over = true;
     const struct sim_request request = {
         .from = episode->source,

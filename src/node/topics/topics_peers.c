@@ -88,7 +88,8 @@ add_hop(struct sending *sending, const struct node_key *to, bool has_client)
         (passed_on != NULL && member_way_to(node->member, to, passed_on) != MEMBER_WAY_OPEN)) {
         return;
     }
-    struct conn_id conn = member_next_hop(node->member, to, own ? NULL : passed_on);
+    struct conn_id conn = own ? subscribers_connection(node->member, to->node_id)
+                              : member_next_hop(node->member, to, passed_on);
     const struct hop fresh = { .conn = conn, .node_id = to->node_id, .has_client = has_client };
     struct hop **link = &sending->hops;
     while (*link != NULL && !conn_equal((*link)->conn, conn)) {
@@ -106,7 +107,7 @@ add_hop(struct sending *sending, const struct node_key *to, bool has_client)
         (*link)->has_client = true;
         (*link)->node_id = to->node_id;
     }
-    (*link)->relays |= !member_connected(node->member, to->node_id);
+    (*link)->relays |= !own && !member_connected(node->member, to->node_id);
 }
 
 /* The envelope adds depth and values, and a peer closes the connection on a message that it cannot scan. */

@@ -2,6 +2,7 @@
 /* subscribers.c - see subscribers.h. */
 #include "core/member/topics/subscribers.h"
 
+#include "core/member/member_state.h"
 #include "core/member/topics/feeds.h"
 #include "core/wire/message_fields.h"
 
@@ -94,4 +95,11 @@ subscribers_is_of_bridge(const struct item *item, struct span *what)
     }
     *what = span_after(key->name, prefix_size + key->node_id.size + 1);
     return true;
+}
+
+struct conn_id
+subscribers_connection(const struct member *member, struct span node_id)
+{
+    const struct peer *peer = member_peer_of(member, node_id);
+    return peer == NULL ? CONN_NONE : peer->conn;
 }

@@ -29,4 +29,7 @@ bool subscribers_is_of_bridge(const struct item *item, struct span *what);
 void subscribers_write_item(struct buf *out, struct span id, const struct text_list *patterns,
     const struct text_list *tags);
 
+/* The connection for publications to a member of our cluster; CONN_NONE: none. Unlike calls, they go on while it restarts. */
+struct conn_id subscribers_connection(const struct member *member, struct span node_id);
+
 #endif
