@@ -57,7 +57,8 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           mkdir -p build/release
-          docker build -f docker/Dockerfile -t "mpreg-bridge:$version" .
+          docker build -f docker/Dockerfile --build-arg "REVISION=$GITHUB_SHA" \
+            --build-arg "SOURCE=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" -t "mpreg-bridge:$version" .
           docker run --rm "mpreg-bridge:$version" --version | grep -F "mpreg-bridge $version "
           docker save "mpreg-bridge:$version" | gzip >"build/release/mpreg-bridge-$version-image.tar.gz"
           helm package deploy/helm --destination build/release

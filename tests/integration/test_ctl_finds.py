@@ -2,7 +2,6 @@
 """mpregctl finds its bridge, token and node in bridge.yaml."""
 import json
 import os
-import signal
 import subprocess
 import unittest
 
@@ -51,12 +50,12 @@ class FindsBridge(PartnersCase):
         self.assertIn("401", self.ctl("reload", MPREG_TOKEN_FILE=wrong, code=1))
         self.assertIn("401", self.ctl("reload", MPREG_TOKEN="x" * 20, code=1))
 
-    def test_a_replaced_token_needs_hup(self):
+    def test_a_wrong_token_is_named_and_a_replaced_one_is_used(self):
+        os.chmod(self.world.write("other", "n" * 20), 0o600)
+        said = self.ctl("reload", "--token-file", self.world.path("other"), code=1)
+        self.assertRegex(said, r"the token of --token-file '\S*other' is another one; a bridge or node follows its token file")
+        self.assertNotIn("give it with", said)
         self.world.write("token", "n" * 20)
-        said = self.ctl("reload", code=1)
-        self.assertRegex(said, r"the token of the file '\S*token' is another one; after replacing a token file, send HUP .*systemctl reload")
-        self.assertNotIn("--token-file", said)
-        self.us.popen.send_signal(signal.SIGHUP)
         await_that("the new token is accepted", lambda: self.world.ctl("reload", "--config", self.us.config_file).returncode == 0)
 
     def test_an_unknown_name_points_to_the_verb_that_lists_them(self):

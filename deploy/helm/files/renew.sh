@@ -8,7 +8,7 @@ cp /authority/tls.crt authority/ca.pem
 (umask 077 && cp /authority/tls.key authority/ca.key)
 settings="$IDENTITY $DAYS $(sha256sum <authority/ca.pem | cut -c 1-64)"
 
-# Fails if the Secret is empty or damaged, or has other settings. `cert renew` does not read the key.
+# Fails if the Secret is empty or damaged, or has other settings.
 renew() {
     [ "$(cat /current/settings 2>/dev/null)" = "$settings" ] &&
         install -m 600 /current/tls.crt tls.pem && install -m 600 /current/tls.key tls.key &&

@@ -369,8 +369,8 @@ advise(const struct ask *ask, const json_t *answer)
             "MPREG_TOKEN");
     } else if (ask->status == HTTP_UNAUTHORIZED) {
         reason_set(&advice,
-            "; the token of %s is another one; after replacing a token file, send HUP to the "
-            "bridge or node (systemctl reload)",
+            "; the token of %s is another one; a bridge or node follows its token file within "
+            "seconds",
             ask->token.source);
     } else if (ask->status == HTTP_FORBIDDEN && strstr(error, "admin.tls") != NULL) {
         reason_set(&advice, "; see --admin-cert and --admin-key");
