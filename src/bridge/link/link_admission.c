@@ -21,6 +21,29 @@
 /* The guess of a result's size looks at the last 16 to 32 results. */
 #define RESULT_GROUP_COUNT 16u
 
+static uint64_t
+sending_ns(uint64_t bytes, uint64_t rate)
+{
+    return min_u64(bytes * 1000000 / rate, UINT64_MAX / 2 / US_NS) * US_NS;
+}
+
+/* Bytes of messages that will expire before their turn, even if the lane gets the whole rate. They delay nothing. */
+static size_t
+count_doomed(const struct link_lane *lane, uint64_t rate, struct instant now)
+{
+    size_t doomed = 0;
+    struct instant turn_at = now;
+    LIST_EACH (const struct link_message, message, &lane->messages, in_lane) {
+        if (instant_reached(message->deadline, turn_at)) {
+            doomed += message->backlog;
+        } else {
+            turn_at = instant_earlier(
+                instant_after(turn_at, sending_ns(message->backlog, rate)), message->deadline);
+        }
+    }
+    return doomed;
+}
+
 void
 link_admission_sample(struct link_admission *admission, const struct link_queue *queue,
     uint64_t sent, struct instant now)
@@ -43,6 +66,10 @@ link_admission_sample(struct link_admission *admission, const struct link_queue 
         admission->rate_is_old = false;
     } else {
         admission->rate = max_u64(admission->rate, rate);
+    }
+    for (size_t i = 0; i < LINK_LANES; i++) {
+        admission->doomed[i] =
+            admission->rate == 0 ? 0 : count_doomed(&queue->lanes[i], admission->rate, now);
     }
     admission->busy = queue->memory > 0;
     admission->sampled_at = now;
@@ -67,12 +94,6 @@ current_rate(
     return is_idle || admission->rate_is_old ? 0 : link_admission_rate(admission, now);
 }
 
-static uint64_t
-sending_ns(uint64_t bytes, uint64_t rate)
-{
-    return min_u64(bytes * 1000000 / rate, UINT64_MAX / 2 / US_NS) * US_NS;
-}
-
 /* When a message would leave the queue. */
 struct forecast {
     uint64_t own_ns; /* on an idle link */
@@ -82,10 +103,12 @@ struct forecast {
 };
 
 static struct forecast
-make_forecast(const struct link_queue *queue, size_t size, uint64_t rate, struct instant now)
+make_forecast(const struct link_admission *admission, const struct link_queue *queue, size_t size,
+    uint64_t rate, struct instant now)
 {
     uint8_t lane = link_queue_choose_lane(queue, size, rate, now);
     size_t ahead = queue->lanes[lane].backlog;
+    ahead -= min_u64(ahead, admission->doomed[lane]);
     uint64_t busy_lanes = 1;
     for (size_t i = 0; i < LINK_LANES; i++) {
         busy_lanes += i != lane && queue->lanes[i].backlog > 0;
@@ -106,11 +129,11 @@ passes_overload(const struct overload *overload, const struct link_demand *deman
     bool is_standing = overload->pause_ns < demand->time_ns / 3 * 2;
     bool is_safe =
         !is_standing || forecast->sent_loaded_ns + forecast->wait_ns / 4 <= demand->time_ns;
-    if (demand->kind == LINK_DEMAND_RESULT) {
-        /* Its call has run, so a result that needs much of its time anyway may try. */
-        return is_safe || forecast->own_ns > demand->time_ns / 4;
-    }
-    return is_safe && forecast->wait_ns <= max_u64(TARGET_WAIT_NS, PAUSES_MAX * overload->pause_ns);
+    bool is_result = demand->kind == LINK_DEMAND_RESULT;
+    uint64_t target_ns = max_u64(TARGET_WAIT_NS, is_result ? demand->time_ns / 2 : 0);
+    bool is_short = forecast->wait_ns <= max_u64(target_ns, PAUSES_MAX * overload->pause_ns);
+    /* A result that needs much of its time anyway may try, since its call has run. */
+    return (is_safe && is_short) || (is_result && forecast->own_ns > demand->time_ns / 4);
 }
 
 static void
@@ -149,7 +172,7 @@ link_admission_allows(struct link_admission *admission, const struct link_queue 
     bool is_guess = demand->kind == LINK_DEMAND_EXPECTED_RESULT;
     note_arrival(overload, is_guess ? 0 : sending_ns(demand->size, rate), time_ns, now);
     overload_expire(overload, OVERLOAD_QUIET_NS + overload->pause_ns, now);
-    const struct forecast forecast = make_forecast(queue, demand->size, rate, now);
+    const struct forecast forecast = make_forecast(admission, queue, demand->size, rate, now);
     bool is_overloaded = overload_applies(overload, time_ns);
     if (!is_late(overload, time_ns, &forecast, now) &&
         (!is_overloaded || passes_overload(overload, demand, &forecast))) {

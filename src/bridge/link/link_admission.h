@@ -31,7 +31,8 @@ struct link_admission {
     uint64_t sampled_rate; /* 0: the link was not busy */
     uint64_t rate;         /* bytes a second that leave a busy queue; valid until: */
     struct instant rate_until;
-    bool rate_is_old; /* the link has been idle since it was measured */
+    bool rate_is_old;          /* the link has been idle since it was measured */
+    size_t doomed[LINK_LANES]; /* bytes that will expire unsent, as of the last sample */
     struct overload overload;
     struct link_result_sizes results[LINK_RESULT_HISTORY];
 };
@@ -39,7 +40,7 @@ struct link_admission {
 enum link_demand_kind {
     LINK_DEMAND_CALL = 0,
     LINK_DEMAND_EXPECTED_RESULT, /* of a call that has not run yet; its size is a guess */
-    LINK_DEMAND_RESULT,          /* its call has run, so it is refused only if it would be late */
+    LINK_DEMAND_RESULT,          /* its call has run, so it may wait longer */
 };
 
 struct link_demand {
