@@ -35,6 +35,8 @@ def run(config, name, *args):
     if kind == "serial":
         with serial:
             time.sleep(args[0])  # the function's work, which limits its capacity
+    if kind == "parallel":
+        time.sleep(args[0])  # the function's work, of which any amount runs at once
     if kind == "replica":
         if args[0] == config["name"]:
             raise ValueError("bad settings on this host")

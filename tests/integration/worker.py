@@ -53,6 +53,7 @@ FUNCTIONS = {
     "only.here": lambda: "only here",
     "worker.pid": os.getpid,
     "job.serial": run_serially,
+    "job.parallel": time.sleep,
     "job.replica": run_replica,
     "data.make": lambda size: "x" * size,
 }
