@@ -68,7 +68,8 @@ on_execute(void *owner, const struct sim_request *executed, const struct sim_hos
     const struct workload_service service = workload_serve(trial->workload,
         host->federation == FEDERATION_PRIMARY ? &trial->primary : &trial->standby, now_ns,
         now_ns + time_ns);
-    bool is_answered = !service.skipped || trial->workload->rejects_expired;
+    bool is_hidden = trial->workload->hides_late && service.ends_at_ns > now_ns + time_ns;
+    bool is_answered = !is_hidden && (!service.skipped || trial->workload->rejects_expired);
     request->work_ns = is_answered ? min_u64(service.ends_at_ns - now_ns, never_ns) : never_ns;
     request->fails = request->fails || service.skipped;
 }

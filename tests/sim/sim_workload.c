@@ -103,6 +103,10 @@ workload_from_seed(uint64_t seed)
         workload.interval_ns = scaled(workload.timeout_ns, draw_between(&prng, 0.3, 1.5));
         workload.duration_ns *= 3;
     }
+    bool has_workers = workload.bottleneck != WORKLOAD_UNLIMITED && !workload_is_link(&workload);
+    workload.hides_late = has_workers && workload.bottleneck != WORKLOAD_WORKERS_RUN &&
+                          !workload.rejects_expired && prng_chance(&prng, 500);
+    workload.jump_permille = has_workers && prng_chance(&prng, 300) ? 20 : 0;
     return workload;
 }
 
@@ -212,8 +216,9 @@ struct workload_provider
 workload_provider_start(const struct workload *workload, uint32_t workers)
 {
     CHECK(workers <= WORKLOAD_WORKERS_MAX);
-    return (
-        struct workload_provider){ .prng = { .state = workload->seed << 8 }, .workers = workers };
+    return (struct workload_provider){ .prng = { .state = workload->seed << 8 },
+        .jumps = { .state = workload->seed << 16 },
+        .workers = workers };
 }
 
 static uint64_t *
@@ -234,6 +239,9 @@ workload_serve(const struct workload *workload, struct workload_provider *provid
         return (struct workload_service){
             at_ns + workload_draw_cost(workload, &provider->prng, at_ns), false
         };
+    }
+    if (workload->jump_permille > 0 && prng_chance(&provider->jumps, workload->jump_permille)) {
+        return (struct workload_service){ at_ns, false };
     }
     uint64_t *free_at_ns = first_free(provider);
     uint64_t start_ns = max_u64(*free_at_ns, at_ns);

@@ -55,6 +55,9 @@ struct workload {
     uint32_t workers;     /* 1 for a link; without a limit, the concurrency at a load of 100 % */
     bool on_server;       /* the function runs in an MPREG server */
     bool rejects_expired; /* a worker that skips a call answers it with an error */
+    bool
+        hides_late; /* such a worker has asked for cancellations, so its late answers are discarded */
+    uint32_t jump_permille; /* calls that are answered at once, ahead of the queue */
     uint64_t timeout_ns;
     uint64_t mean_cost_ns;
     uint64_t interval_ns; /* between batches, or the length of a surge */
@@ -88,6 +91,7 @@ uint64_t workload_draw_cost(const struct workload *workload, struct prng *prng, 
  */
 struct workload_provider {
     struct prng prng;
+    struct prng jumps;
     uint32_t workers;
     uint64_t free_at_ns[WORKLOAD_WORKERS_MAX];
 };

@@ -13,6 +13,9 @@
 /* The best compression that a lone message is given the chance to reach. */
 #define HOPED_RATIO 4u
 
+/* Replacing a result of this size by an error would save nothing. */
+#define TINY_RESULT_SIZE ((size_t)512)
+
 static bool
 admits(struct link_session *session, struct link_demand demand, struct instant now)
 {
@@ -20,7 +23,12 @@ admits(struct link_session *session, struct link_demand demand, struct instant n
     /* A busy path has a queue of its own. On a short path it is the socket's buffer, and may hold many round trips. */
     uint64_t rate = link_admission_rate(&sender->admission, now);
     uint64_t buffered_ns = rate == 0 ? 0 : sender->outbox.in_flight * SEC_NS / rate;
-    demand.time_ns -= min_u64(demand.time_ns, max_u64(2 * sender->path.round_trip_ns, buffered_ns));
+    uint64_t round_trip_ns = sender->path.round_trip_ns;
+    /* A result has only the way back before it. */
+    uint64_t transit_ns = demand.kind == LINK_DEMAND_RESULT
+                              ? max_u64(round_trip_ns, buffered_ns) - round_trip_ns / 2
+                              : max_u64(2 * round_trip_ns, buffered_ns);
+    demand.time_ns -= min_u64(demand.time_ns, transit_ns);
     return session->config.admits_all_calls ||
            link_admission_allows(&sender->admission, &sender->queue, &demand, now);
 }
@@ -62,7 +70,8 @@ admits_result(struct link_session *session, const struct link_reply *reply, stru
 {
     size_t size = session->scratch.size + reply->body.size;
     link_admission_note_result(&session->sender.admission, reply->route_id, size, now);
-    return session->sender.queue.memory == 0 || deadline.ns == INSTANT_NEVER.ns ||
+    return session->sender.queue.memory == 0 || size <= TINY_RESULT_SIZE ||
+           deadline.ns == INSTANT_NEVER.ns ||
            admits(session,
                (struct link_demand){ LINK_DEMAND_RESULT, size, instant_between(now, deadline) },
                now);

@@ -263,6 +263,36 @@ START_TEST(short_timeout_counts_against_no_call_with_a_longer_one)
 }
 END_TEST
 
+/* 0: at once; 1: a day later, with a stray error every five minutes. */
+START_TEST(outage_of_all_providers_does_not_disable_their_breakers)
+{
+    static struct breakers breakers;
+    const struct breaker_key keys[] = { { .route_id = 1, .link = 0 },
+        { .route_id = 1, .link = 1 } };
+    struct instant now = { 1 };
+    breakers = (struct breakers){ .config = BREAKERS_DEFAULT, .hash_key = { 1, 2 } };
+    for (int i = 0; i < 6002; i++) {
+        if (i < 2) {
+            breakers_note_success(&breakers, keys[i], now);
+        } else {
+            breakers_note_error(&breakers, keys[i % 2], SPAN("ConnectionError"), now);
+        }
+    }
+    breakers_note_success(&breakers, keys[0], now);
+    for (int i = 0; i < 288 * _i; i++) {
+        now.ns += 300 * SEC_NS;
+        breakers_note_error(&breakers, keys[0], SPAN("KeyError"), now);
+        breakers_note_success(&breakers, keys[0], now);
+    }
+    uint32_t errors = 0;
+    do {
+        breakers_note_success(&breakers, keys[1], now);
+        errors++;
+    } while (!breakers_note_error(&breakers, keys[0], SPAN("ConnectionError"), now));
+    ck_assert_uint_le(errors, _i == 0 ? 140 : 8);
+}
+END_TEST
+
 START_TEST(full_table_keeps_the_latest_failures)
 {
     static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
@@ -330,6 +360,7 @@ main(void)
     tcase_add_test(tcase, slow_calls_of_a_batch_open_no_breaker);
     tcase_add_test(tcase, runs_of_errors_protect_one_of_equal_providers);
     tcase_add_test(tcase, short_timeout_counts_against_no_call_with_a_longer_one);
+    tcase_add_loop_test(tcase, outage_of_all_providers_does_not_disable_their_breakers, 0, 2);
     tcase_add_test(tcase, half_open_breaker_lets_one_call_try);
     tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
     tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);

@@ -136,10 +136,8 @@ admission_enter(
         return (struct admission_pass){ .queue = NULL };
     }
     if (queue->key != key) {
-        /* The numbers go on, so that late answers of the former function stay behind the front. */
-        uint64_t sent = queue->provider.sent;
-        *queue =
-            (struct admission_queue){ .key = key, .provider = { .sent = sent, .front = sent } };
+        *queue = (struct admission_queue){ .key = key };
+        queue->generation = ++admission->generations;
     }
     return (struct admission_pass){ queue,
         provider_queue_send(&queue->provider, instant_between(now, deadline), now) };
@@ -178,9 +176,10 @@ admission_abandon(
         return;
     }
     provider_queue_close(&pass->queue->provider);
+    provider_queue_note_abandoned(&pass->queue->provider, &pass->call, now);
     struct admission_abandoned *slot = &admission->abandoned[ticket % ADMISSION_ABANDONED];
     if (!awaits_answer(&slot->pass, now)) {
-        *slot = (struct admission_abandoned){ ticket, *pass };
+        *slot = (struct admission_abandoned){ ticket, pass->queue->generation, *pass };
     }
     pass->queue = NULL;
 }
@@ -190,7 +189,8 @@ admission_note_late_answer(
     struct admission *admission, uint64_t ticket, bool succeeded, struct instant now)
 {
     struct admission_abandoned *slot = &admission->abandoned[ticket % ADMISSION_ABANDONED];
-    if (slot->pass.queue == NULL || slot->ticket != ticket) {
+    if (slot->pass.queue == NULL || slot->ticket != ticket ||
+        slot->generation != slot->pass.queue->generation) {
         return;
     }
     /* A call that its caller cancelled may be answered in time. */

@@ -20,6 +20,7 @@
 
 struct admission_queue {
     uint64_t key;
+    uint64_t generation; /* changes when another function takes the slot */
     struct provider_queue provider;
     struct overload overload;
     bool is_sustained; /* the overload has outlasted a surge */
@@ -33,11 +34,13 @@ struct admission_pass {
 
 struct admission_abandoned {
     uint64_t ticket;
+    uint64_t generation;
     struct admission_pass pass; /* all zero: the slot is free */
 };
 
 struct admission {
     bool admits_all;
+    uint64_t generations;
     struct admission_queue queues[ADMISSION_QUEUES];
     struct admission_abandoned abandoned[ADMISSION_ABANDONED];
 };

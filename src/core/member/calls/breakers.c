@@ -10,7 +10,7 @@
 #define USUAL_RUN_FACTOR 3u
 #define LONG_RUN_FACTOR  9u
 
-/* A provider's runs of errors are forgotten after this time without one. */
+/* A provider's longest run of errors is forgotten after this time without a similar one. */
 #define RUNS_LIFETIME_NS (600 * SEC_NS)
 
 /* The providers of a function are all links that bring it, or all nodes that serve it, for one group of callers. */
@@ -136,12 +136,14 @@ forget(struct breakers *breakers, struct breaker *breaker)
 static void
 end_streak(struct breakers *breakers, struct breaker *breaker, struct instant now)
 {
-    if (breaker->longest_run == 0 || instant_between(breaker->since, now) > RUNS_LIFETIME_NS) {
+    if (breaker->longest_run == 0 ||
+        instant_between(breaker->longest_run_at, now) > RUNS_LIFETIME_NS) {
         forget(breakers, breaker);
     } else {
         *breaker = (struct breaker){
             .key = breaker->key,
             .since = breaker->since,
+            .longest_run_at = breaker->longest_run_at,
             .longest_run = breaker->longest_run,
             .only_raised = true,
         };
@@ -276,8 +278,11 @@ end_failures(struct breakers *breakers, struct breaker_key key, struct instant n
     bool had_tripped = breaker != NULL && has_tripped(breakers, breaker);
     bool calls_were_bad =
         breaker != NULL && breaker->streak > 0 && !had_tripped && breaker->only_raised;
-    if (calls_were_bad) {
-        breaker->longest_run = (uint16_t)max_u64(breaker->longest_run, breaker->streak);
+    if (calls_were_bad && breaker->streak >= breaker->longest_run / 2) {
+        uint64_t run =
+            min_u64(breaker->streak, LONG_RUN_FACTOR * (uint64_t)breakers->config.failures);
+        breaker->longest_run = (uint16_t)max_u64(breaker->longest_run, run);
+        breaker->longest_run_at = now;
     }
     if (breaker != NULL) {
         end_streak(breakers, breaker, now);

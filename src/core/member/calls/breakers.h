@@ -15,7 +15,8 @@
  *
  * An error that the function raises may be the caller's fault, so it needs more evidence:
  *
- *   1. It does not count while the run of errors is at most three times the longest run that a success has ended.
+ *   1. It does not count while the run of errors is at most three times the longest run that a success has ended lately.
+ *      A run counts with at most the length of rule 4, since a longer one was an outage.
  *   2. Beyond that, it counts if another provider has succeeded since this one's last error.
  *   3. Otherwise it does not count if another provider is failing too, or if its type blames the arguments.
  *   4. Otherwise it counts at once for a provider without a known success. For others it counts once the run has lasted for
@@ -67,8 +68,9 @@ struct breaker {
     struct breaker_key key;
     struct instant since; /* the last failure or trial */
     struct instant streak_began;
-    uint32_t failures; /* in a row, that count */
-    uint16_t streak;   /* in a row, of all kinds */
+    struct instant longest_run_at; /* or the last run of half its length */
+    uint32_t failures;             /* in a row, that count */
+    uint16_t streak;               /* in a row, of all kinds */
     uint16_t
         longest_run; /* of errors of the function that a success has ended. With `streak` 0: the place is free */
     bool only_raised;     /* all of them were errors of the function */

@@ -21,6 +21,9 @@
 /* The error of predictions is averaged over about so many answers. */
 #define ERROR_ANSWERS 16u
 
+/* The front stays while less than one in so many of the calls behind it is answered. Those have jumped the queue. */
+#define JUMPERS_DIVISOR 8u
+
 /* A provider that is silent for so many timeouts is not working on expired calls. */
 #define SILENT_TIMEOUTS 2u
 
@@ -74,20 +77,39 @@ provider_queue_close(struct provider_queue *queue)
     queue->open--;
 }
 
-static void
-count_answer(struct provider_queue *queue, const struct provider_call *call,
-    enum provider_answer answer, struct instant now)
+/* Whether a call that has expired did so in a queue, and newer calls wait in it. Otherwise it was merely slow. */
+static bool
+expired_in_queue(
+    const struct provider_queue *queue, const struct provider_call *call, struct instant now)
 {
-    if (instant_between(queue->halved_at, now) > call->timeout_ns) {
+    uint64_t overtaken_by = queue->front - min_u64(queue->front, call->number);
+    return queue->open > 0 && instant_between(queue->sent_at, now) < call->timeout_ns / 4 * 3 &&
+           queue->front_delay_ns >= max_u64(call->timeout_ns / 2, 2 * queue->base_delay_ns) &&
+           overtaken_by <= (queue->sent - queue->front) / 4;
+}
+
+static void
+age_counts(struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    if (instant_between(queue->halved_at, now) > timeout_ns) {
         queue->halved_at = now;
         queue->timely /= 2;
         queue->wasted /= 2;
     }
-    queue->timely += answer == PROVIDER_ANSWER_TIMELY;
-    bool calls_wait =
-        queue->open > 0 && instant_between(queue->sent_at, now) < call->timeout_ns / 4 * 3;
-    queue->wasted += answer == PROVIDER_ANSWER_LATE && calls_wait &&
-                     queue->front_delay_ns >= call->timeout_ns / 2;
+}
+
+/* A provider that stops cancelled calls sends no late answers. Its queue shows when the calls just behind the front expire. */
+void
+provider_queue_note_abandoned(
+    struct provider_queue *queue, const struct provider_call *call, struct instant now)
+{
+    /* The end of a batch expires all at once and harms nobody, unless further calls keep coming. */
+    bool counts = call->number <= queue->front + 1 ||
+                  instant_between(queue->sent_at, now) < call->timeout_ns / 16;
+    age_counts(queue, call->timeout_ns, now);
+    queue->wasted += instant_between(call->sent_at, now) >= call->timeout_ns / 8 * 7 &&
+                     instant_between(queue->front_at, now) < call->timeout_ns / 4 && counts &&
+                     expired_in_queue(queue, call, now);
 }
 
 /* The time between answers shows the provider's limit only while calls wait, or were expected to. */
@@ -97,9 +119,8 @@ measure_throughput(
 {
     uint64_t delay_ns = instant_between(call->sent_at, now);
     uint64_t gap_ns = min_u64(instant_between(queue->answered_at, now), delay_ns);
-    uint64_t front_delay_ns = call->number > queue->front ? delay_ns : queue->front_delay_ns;
     queue->answered_at = now;
-    if (max_u64(front_delay_ns, call->predicted_ns) < call->timeout_ns / 4) {
+    if (max_u64(queue->front_delay_ns, call->predicted_ns) < call->timeout_ns / 4) {
         return;
     }
     queue->busy_ns += gap_ns;
@@ -163,33 +184,52 @@ probe_throughput(struct provider_queue *queue, const struct provider_call *call,
     }
 }
 
+/* true: this call is the front now. */
+static bool
+move_front(struct provider_queue *queue, const struct provider_call *call, struct instant now)
+{
+    if (call->number <= queue->front) {
+        return false;
+    }
+    uint64_t length = provider_queue_length(queue, call->timeout_ns, now);
+    uint64_t newer = queue->sent - call->number;
+    uint64_t overtaken = length - min_u64(length, newer);
+    queue->jumpers += ANSWER_SCALE;
+    if (queue->jumpers * JUMPERS_DIVISOR < overtaken * ANSWER_SCALE) {
+        return false;
+    }
+    queue->jumpers = (queue->jumpers - ANSWER_SCALE) * newer / (queue->sent - queue->front);
+    queue->front = call->number;
+    queue->front_at = now;
+    queue->front_delay_ns = instant_between(call->sent_at, now);
+    return true;
+}
+
 void
 provider_queue_note_answer(struct provider_queue *queue, const struct provider_call *call,
     enum provider_answer answer, struct instant now)
 {
     uint64_t delay_ns = instant_between(call->sent_at, now);
-    count_answer(queue, call, answer, now);
-    if (answer != PROVIDER_ANSWER_SKIPPED) {
-        measure_throughput(queue, call, now);
-    }
-    if (call->number <= queue->front) {
-        return;
-    }
     /* With one worker, the call started when the one before it ended. With several, it started up to a run time earlier. */
-    uint64_t started_after_ns = instant_between(call->sent_at, queue->front_at);
-    queue->runs_expired |=
-        answer == PROVIDER_ANSWER_LATE &&
-        started_after_ns > call->timeout_ns + queue->base_delay_ns + call->timeout_ns / 16;
-    queue->front = call->number;
-    queue->front_at = now;
-    queue->front_delay_ns = delay_ns;
+    uint64_t started_after_ns = instant_between(call->sent_at, queue->answered_at);
+    bool is_front = move_front(queue, call, now);
     if (answer == PROVIDER_ANSWER_SKIPPED) {
         return;
     }
-    probe_throughput(queue, call, delay_ns);
-    if (call->was_alone || delay_ns < queue->base_delay_ns) {
-        queue->base_delay_ns = delay_ns;
+    age_counts(queue, call->timeout_ns, now);
+    queue->timely += answer == PROVIDER_ANSWER_TIMELY;
+    queue->wasted += answer == PROVIDER_ANSWER_LATE && expired_in_queue(queue, call, now);
+    measure_throughput(queue, call, now);
+    if (!is_front) {
+        return;
     }
+    probe_throughput(queue, call, delay_ns);
+    if (call->was_alone || delay_ns < queue->base_delay_ns || queue->base_delay_ns == 0) {
+        queue->base_delay_ns = max_u64(delay_ns, 1);
+    }
+    queue->runs_expired |=
+        answer == PROVIDER_ANSWER_LATE &&
+        started_after_ns > call->timeout_ns + queue->base_delay_ns + call->timeout_ns / 16;
     measure_error(queue, call, delay_ns);
     measure_growth(queue, call->timeout_ns, now);
 }

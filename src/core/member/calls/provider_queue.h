@@ -3,9 +3,9 @@
  * provider_queue.h - what a provider's answers reveal about its queue of calls of one function.
  *
  * Nobody knows how many calls a worker or an MPREG server runs at once, and a delay alone does not tell a slow function from a queue.
- * The order of the answers does. The front is the newest call that has been answered: all older calls have started. Only the calls
- * behind the front can be waiting, and its delay is the shortest that any call has now. A function without a queue keeps that delay,
- * however many calls are open and however long some of them take.
+ * The order of the answers does. The front is the newest call that has been answered: older calls have started. Only the calls
+ * behind the front can be waiting, and its delay is about the shortest that any call has now. A function without a queue keeps that
+ * delay, however many calls are open and however long some of them take. A few calls that jump the queue do not move the front.
  *
  * Answers that come after their deadline count too. They show that the provider works for nothing.
  */
@@ -28,6 +28,7 @@ struct provider_queue {
     uint64_t front; /* the number of that call */
     struct instant front_at;
     uint64_t front_delay_ns;
+    uint64_t jumpers;       /* answered calls behind the front, in sixteenths */
     uint64_t base_delay_ns; /* of a call that does not wait */
     uint64_t error_ns;      /* the mean error of predicted delays */
     bool runs_expired;      /* the provider has started a call after its deadline */
@@ -46,7 +47,7 @@ struct provider_queue {
 
     /* Answers of about the last two timeouts. */
     uint32_t timely;
-    uint32_t wasted; /* late, while other calls waited */
+    uint32_t wasted; /* calls that waited until they expired, while other calls waited */
     struct instant halved_at;
 };
 
@@ -80,6 +81,10 @@ enum provider_answer {
     PROVIDER_ANSWER_LATE,    /* a result for a call that was given up */
     PROVIDER_ANSWER_SKIPPED, /* an error for such a call, which probably has not run */
 };
+
+/* For a closed call that was not answered. */
+void provider_queue_note_abandoned(
+    struct provider_queue *queue, const struct provider_call *call, struct instant now);
 
 /* For a closed call. */
 void provider_queue_note_answer(struct provider_queue *queue, const struct provider_call *call,

@@ -286,6 +286,7 @@ feeds_drop(struct member *member, struct feed_account *account)
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
         if (feed->account == account) {
             lose_queue(member, feed);
+            clear_unconfirmed(member, feed, false);
         }
     }
 }

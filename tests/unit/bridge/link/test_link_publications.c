@@ -34,7 +34,8 @@ reset_drops(void)
 static bool
 publish_in(uint8_t queue, size_t size)
 {
-    const struct link_topic_class topic_class = { queue, span_from_text(topics[queue]) };
+    const struct link_topic_class topic_class = { queue,
+        span_from_text(topics[queue == ALARM ? ALARM : BULK]) };
     pair_session(NEAR)->topic_owner =
         (struct link_topic_owner){ .classify = classify_as_one, .dropped = count_drop };
     if (!link_session_reserve_publication(pair_session(NEAR), queue, 0, size)) {
@@ -185,6 +186,18 @@ START_TEST(the_longest_queue_loses_publications_when_the_lane_is_full)
 }
 END_TEST
 
+START_TEST(a_partly_sent_publication_shields_no_other_queue)
+{
+    pair_open(80, 1);
+    ck_assert(publish_in(ALARM + 1, 4 * MB));
+    pair_pass(500);
+    for (uint8_t queue = ALARM + 2; publish_in(queue, 100 * KB);) {
+        queue = queue < ALARM + 13 ? queue + 1 : ALARM + 2;
+    }
+    ck_assert(publish_in(ALARM, 200 * KB));
+}
+END_TEST
+
 START_TEST(queues_can_merge_while_a_publication_is_partly_sent)
 {
     pair_open(80, 2);
@@ -322,6 +335,7 @@ main(void)
         tcase, alarms_pass_a_full_queue_within_two_and_a_half_round_trips, 0, COUNT_OF(floods));
     tcase_add_loop_test(tcase, busy_queues_get_equal_shares_of_bytes, 0, 2);
     tcase_add_test(tcase, the_longest_queue_loses_publications_when_the_lane_is_full);
+    tcase_add_test(tcase, a_partly_sent_publication_shields_no_other_queue);
     tcase_add_test(tcase, queues_can_merge_while_a_publication_is_partly_sent);
     tcase_add_loop_test(tcase, each_direction_has_its_own_bound, 0, 2);
     tcase_add_test(tcase, publications_are_no_transfers_but_are_flushed);

@@ -302,6 +302,7 @@ START_TEST(cancelled_transfer_frees_the_path)
 }
 END_TEST
 
+/* A surge may fill the queue first. With a timeout of 30 s that takes a minute to work off, so the second half is measured. */
 START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
 {
     static const struct {
@@ -398,6 +399,26 @@ START_TEST(old_guess_of_a_result_refuses_no_call)
     const struct pair_call *call = transfer(FAR, 100, 10000);
     pair_pass(1000);
     expect_done(call, 1000);
+}
+END_TEST
+
+/* The call's way has taken half a round trip, and its result needs only the other half. */
+START_TEST(result_with_little_time_left_crosses_a_busy_link)
+{
+    pair_open(300, 2);
+    transfer(FAR, 4 * MB, 0);
+    pair_pass(8000);
+    struct link_admission *admission = &pair_session(FAR)->sender.admission;
+    ck_assert_uint_gt(link_admission_rate(admission, pair.now), 0);
+    const struct link_reply reply = {
+        .call_id = 99,
+        .route_id = 9,
+        .body = _i == 0 ? SPAN("1") : span_from(pair.payload, 2000),
+        .deadline = instant_after(pair.now, 450 * MS_NS),
+    };
+    link_session_send_reply(
+        pair_session(FAR), &reply, (struct now){ .mono = pair.now }, &pair.ends[FAR].actions);
+    ck_assert_uint_eq(pair_session(FAR)->stats.traffic.messages_expired, 0);
 }
 END_TEST
 
@@ -601,6 +622,7 @@ main(void)
     tcase_add_test(tcase, old_guess_of_a_result_refuses_no_call);
     tcase_add_loop_test(
         tcase, surge_that_fills_the_queue_to_its_deadlines_is_answered, NEAR, FAR + 1);
+    tcase_add_loop_test(tcase, result_with_little_time_left_crosses_a_busy_link, 0, 2);
     tcase_add_test(tcase, old_rate_of_an_idle_link_refuses_no_call);
     tcase_add_test(tcase, bandwidth_caps_the_rate);
     tcase_add_test(tcase, full_resume_buffer_holds_messages_back);

@@ -54,6 +54,8 @@ static struct world {
     uint32_t now_ms;
     uint32_t answered;
     uint32_t refused;
+    uint32_t straggler_every; /* such a call outlasts its deadline; 0: none does */
+    uint32_t jumper_every;    /* such a call is answered at once, ahead of the queue */
 } world;
 
 static void
@@ -117,7 +119,15 @@ offer_call(const struct load *load)
     uint32_t start_ms = *first > world.now_ms ? *first : world.now_ms;
     uint32_t work_ms = load->work_ms + (uint32_t)prng_below(&world.prng, load->spread_ms + 1);
     bool is_skipped = load->skips_expired && start_ms >= deadline_ms;
-    *first = is_skipped ? *first : start_ms + work_ms;
+    if (world.straggler_every > 0 && world.count % world.straggler_every == 0) {
+        work_ms = load->time_ms / 6 * 7;
+    }
+    if (world.jumper_every > 0 && world.count % world.jumper_every == 0) {
+        start_ms = world.now_ms;
+        work_ms = 0;
+    } else if (!is_skipped) {
+        *first = start_ms + work_ms;
+    }
     CHECK(world.count < CALLS_MAX);
     world.calls[world.count++] = (struct open_call){
         .pass = admission_enter(&world.admission, 1, at(deadline_ms), at(world.now_ms)),
@@ -185,6 +195,10 @@ static const struct history {
             { "", THREADS_MAX, 400, 0, 1, 200, 500, false, false },
             { "", THREADS_MAX, 400, 0, 1, 2000, 1000, false, false } },
         0 },
+    { "another caller's timeout is too short, and ours is not much longer",
+        { { "", THREADS_MAX, 400, 0, 50, 200, 10000, false, false },
+            { "", THREADS_MAX, 400, 0, 1, 900, 1000, false, false } },
+        0 },
     { "a function hangs, and recovers",
         { { "", THREADS_MAX, 100, 0, 20, 2000, 10000, false, false },
             { "", THREADS_MAX, 1000000, 0, 20, 2000, 20000, false, false },
@@ -221,6 +235,27 @@ START_TEST(a_load_that_the_provider_can_serve_is_admitted_whatever_came_before)
 }
 END_TEST
 
+START_TEST(slow_function_with_stragglers_takes_ten_times_the_calls)
+{
+    struct load load = { "", THREADS_MAX, _i == 0 ? 15000 : 23000, 0, 1000, 30000, 120000, false,
+        false };
+    world.straggler_every = _i == 0 ? 10 : 5;
+    apply_load(&load);
+    load.every_ms = 100;
+    apply_load(&load);
+    ck_assert_uint_eq(world.refused, 0);
+}
+END_TEST
+
+START_TEST(calls_that_jump_the_queue_do_not_hide_it)
+{
+    const struct load load = { "", 1, 50, 0, 12, 2000, 60000, false, true };
+    world.jumper_every = 25U << _i;
+    apply_load(&load);
+    ck_assert_uint_ge(world.answered, 1200 * 9 / 10);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -231,6 +266,8 @@ main(void)
         0, (int)COUNT_OF(histories));
     tcase_add_loop_test(
         tcase, only_a_queue_that_would_outlast_the_call_refuses_it, 0, (int)COUNT_OF(loads));
+    tcase_add_loop_test(tcase, slow_function_with_stragglers_takes_ten_times_the_calls, 0, 2);
+    tcase_add_loop_test(tcase, calls_that_jump_the_queue_do_not_hide_it, 0, 3);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
