@@ -3,6 +3,7 @@
 import glob
 import os
 
+from authority import DAY, Authority
 from hosts import HostsCase, absent_node
 
 
@@ -38,3 +39,15 @@ class PeerRepository(HostsCase):
         said = us.ctl("peer invite eu --files-only", 1)
         self.assertIn("absent.yaml", said)
         self.assertNotRegex(said, "key_file|token_file")
+
+    def test_the_expiry_of_the_folders_certificate_is_a_warning(self):
+        us = self.first_bridge("us", seed=absent_node())
+        authority = Authority(self.world, "old")
+        authority.issue("us-1", out="expired", start=-366 * DAY, end=-DAY)
+        for source, target in (("old.pem", "authority/ca.pem"), ("old.key", "authority/ca.key"), ("expired.pem", "us-1.pem"), ("expired.key", "us-1.key")):
+            os.replace(self.world.path(source), us.path(target))
+        self.assertIn("has expired", us.ctl("peer invite eu", 1))
+        self.assertRegex(us.ctl("peer invite eu --files-only --out ../invitation"), "warning: .*us-1.pem has expired")
+        self.checkout("eu").ctl("peer accept ../invitation --files-only --out ../reply")
+        us.ctl("peer accept ../reply --files-only")
+        us.ctl("peer update eu --files-only --authority authority/ca.pem --out ../update")

@@ -53,6 +53,33 @@ find_own_files(const struct peering *peer, const char *far)
     return files;
 }
 
+static void
+note_latest_end(void *owner, const struct tls_item *item)
+{
+    struct wall *end = owner;
+    if (item->kind == TLS_ITEM_CERTIFICATE && item->end.ns > end->ns) {
+        *end = item->end;
+    }
+}
+
+/*
+ * When to verify the certificate. With --files-only it may never be deployed or renewed, as on Kubernetes, and only stands for
+ * the name and the authority. Then an expired one is verified as of its last second.
+ */
+static struct wall
+choose_verification_time(const struct peering *peer, const char *cert_file, struct wall now)
+{
+    struct wall end = { 0 };
+    struct reason ignored;
+    if (!peer->files_only || !tls_list_file(cert_file, note_latest_end, &end, &ignored) ||
+        end.ns == 0 || end.ns > now.ns) {
+        return now;
+    }
+    ctl_warn(peer->ctl, "certificate %s has expired on %s; renew it if a bridge uses this file",
+        cert_file, value_write_time(end).text);
+    return (struct wall){ end.ns - (int64_t)SEC_NS };
+}
+
 /* Sets *export, which borrows from `files`. A certificate that the bridge would refuse is an error. */
 static bool
 prepare_export(struct peering *peer, const struct own_files *files, struct tls_export *export)
@@ -66,7 +93,8 @@ prepare_export(struct peering *peer, const struct own_files *files, struct tls_e
     /* The caller looks for the root itself, and an update may announce a new one. */
     const struct tls_verdict_bridge options = { .authority_file = peer->authority,
         .key_is_optional = peer->files_only,
-        .allows_unknown_root = true };
+        .allows_unknown_root = true,
+        .now = choose_verification_time(peer, export->cert_file, export->now) };
     return ctl_problems_check_certificate(
                peer->config, options, export->cert_file, export->key_file, &reason) ||
            peering_fail(peer, "%s", reason.text);

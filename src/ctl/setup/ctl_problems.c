@@ -47,7 +47,7 @@ ctl_problems_check_certificate(const struct config_bridge *config,
     options.config_file =
         options.config_file != NULL ? options.config_file : yaml_doc_name(config->doc);
     options.announced = buf_span(&announced);
-    options.now = log_sink_now().wall;
+    options.now = options.now.ns != 0 ? options.now : log_sink_now().wall;
     bool can_work = tls_verdict_for_links(&options, cert_file, key_file, reason);
     buf_destroy(&announced);
     return can_work;

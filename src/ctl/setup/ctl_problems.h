@@ -12,7 +12,7 @@ void ctl_problems_read_announced(
 
 /*
  * tls_verdict_for_links() for a certificate of `config`, which may be loaded partly. `options` has what differs from a check of
- * the bridge as it is: config_file, authority_file, key_is_optional, allows_unknown_root and settings.bridge.
+ * the bridge as it is: config_file, authority_file, key_is_optional, allows_unknown_root, now and settings.bridge.
  */
 MUST_CHECK bool ctl_problems_check_certificate(const struct config_bridge *config,
     struct tls_verdict_bridge options, const char *cert_file, const char *key_file,
