@@ -59,6 +59,14 @@ read_announced(const char *peers_dir, struct buf *out)
     globfree(&files);
 }
 
+/* deploy/helm/files/check.sh knows these words. */
+static void
+complain_of_link(const char *program, const struct config_link *link, const char *cause)
+{
+    (void)fprintf(
+        stderr, "%s: link '%s' cannot use its certificate: %s\n", program, link->name, cause);
+}
+
 /* The certificates that a start would use, but that partners would refuse. */
 static bool
 check_verdicts(
@@ -86,7 +94,7 @@ check_verdicts(
         if (link->cert_file != NULL &&
             tls_context_link_has_certificate(tls, span_from_text(link->name)) &&
             !tls_verdict_for_links(&bridge, link->cert_file, link->key_file, &reason)) {
-            daemon_complain(program, reason.text);
+            complain_of_link(program, link, reason.text);
             can_work = false;
         }
     }
@@ -107,9 +115,7 @@ daemon_check_bridge_certificates(
         /* A link's file that is absent stays a warning: it may be delivered later. */
         if (!tls_context_link_has_certificate(tls, span_from_text(link->name)) &&
             access(link->cert_file, R_OK) == 0 && access(link->key_file, R_OK) == 0) {
-            struct reason reason;
-            reason_set(&reason, "link '%s' cannot use its certificate", link->name);
-            daemon_complain(program, reason.text);
+            complain_of_link(program, link, "see the warning above");
             code = APP_DIFFERENT;
         }
     }

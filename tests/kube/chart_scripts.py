@@ -8,13 +8,13 @@ import pathlib
 import re
 import shutil
 
-from chart_case import CHART, ChartCase, files_of, named
+from chart_case import CHART, ChartCase, files_of, named, pod_of
 from commands import attempt, edit, sh
 
 
 def script(name):
     """The script, with its mount points below the working directory."""
-    return re.sub(r"""(?<=[ "(])(?=/(tmp|authority|current|source|etc/mpreg|admin)\b)""", os.getcwd(), (CHART / "files" / name).read_text())
+    return re.sub(r"""(?<=[ "(>])(?=/(tmp|var/tmp|candidate|authority|current|source|etc/mpreg|admin)\b)""", os.getcwd(), (CHART / "files" / name).read_text())
 
 
 def read_tree(folder):
@@ -48,6 +48,32 @@ class Scripts(ChartCase):
             self.assertEqual([self.run_job("admin.sh", "NAME=us") for _ in range(2)], [True, False])
             self.assertEqual({key for key, value in read_tree("current").items() if value != before.get(key)}, made)
         sh("openssl verify -CAfile current/admin-ca.pem -verify_hostname us -verify_ip 127.0.0.1 current/admin.pem")
+
+    def check(self, options=""):
+        """Run the check job on the rendered files, and on the folder `secrets`."""
+        objects = self.render(f"--set node.enabled=true{options}")
+        sh("rm -rf candidate etc var; mkdir -p candidate etc/mpreg var/tmp; cp -r secrets/* candidate")
+        for key, text in objects["ConfigMap", "us-check"]["data"].items():
+            path = pathlib.Path("candidate", key.replace("__", "/"))
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text.replace("/etc/mpreg", f"{os.getcwd()}/etc/mpreg"))
+        variables = {item["name"]: item.get("value") for item in pod_of(named(objects, "Job", "us-check"))["spec"]["containers"][0]["env"]}
+        return attempt(f"NAME={variables['NAME'] or 'us-check-abcde'} POD_IP=127.0.0.1 sh", script("check.sh"))
+
+    def test_the_check_only_warns_of_the_certificate_of_a_link(self):
+        sh("mkdir secrets; printf 'cert_file: ../own.pem\\nkey_file: ../own.key\\n' >>us/peers/eu.yaml")
+        for bridge in ("us-0", "other"):
+            sh(f"mpregctl cert issue --ca us/authority --federation us --bridge {bridge} --out secrets/own --force")
+            done = self.check()
+            self.assertEqual((done.returncode, "cannot use its certificate" in done.stdout), (0, bridge == "other"), done.stdout)
+        for old, new in (("action: accept", "action: acept"), ("action: acept", "action: accept")):
+            edit("us/peers/eu.d/policy.yaml", old, new)
+            self.assertEqual(self.check().returncode, 2 if new.endswith("acept") else 0)
+        sh("mkdir secrets/cluster; cp us/us-1.pem secrets/cluster/tls.crt; cp us/authority/ca.pem secrets/cluster/ca.crt")
+        for key, code in (("us/us-1.key", 0), ("eu/eu-1.key", 2)):
+            sh(f"cp {key} secrets/cluster/tls.key")
+            done = self.check(",cluster.tlsSecret=members")
+            self.assertEqual(done.returncode, code, done.stdout)
 
     def sync(self, version, certificate, checksum=None):
         """Mount the ConfigMap as the kubelet does, and run the sidecar once. Returns the checksum that a new pod has."""

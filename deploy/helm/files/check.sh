@@ -14,6 +14,11 @@ echo read-token-for-this-check >read-token
 status=0
 mpreg-bridge --config bridge.yaml --check >/var/tmp/effective 2>/var/tmp/messages || status=$?
 cat /var/tmp/messages
+# A link's own certificate concerns only that link, and must not block a change for other partners.
+if [ $status -eq 2 ] && [ -s /var/tmp/effective ] &&
+    ! grep '^mpreg-bridge: ' /var/tmp/messages | grep -qv "^mpreg-bridge: link '[^']*' cannot use its certificate"; then
+    status=0
+fi
 [ $status -eq 0 ] || exit $status
 # A bridge only warns of a link without a usable authority, but that link would go down in all pods at once.
 if grep -qE "warning: link '[^']*': (authority|revocation)" /var/tmp/messages; then

@@ -55,7 +55,9 @@ template:
         {{- include "mpreg.tool" . | nindent 8 }}
         {{- include "mpreg.script" (list . "check.sh") | nindent 8 }}
         env:
-          {{- include "mpreg.podVariables" . | nindent 10 }}
+          {{- /* A link's own certificate may name the bridge. */}}
+          - {name: NAME, value: {{ include "mpreg.name" . }}-0}
+          - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           {{- with .Values.env }}{{ toYaml . | nindent 10 }}{{ end }}
         volumeMounts:
           - {name: candidate, mountPath: /candidate, readOnly: true}
