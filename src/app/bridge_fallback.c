@@ -51,31 +51,30 @@ load_snapshot(const struct bridge_fallback *fallback, const char *path)
     return config;
 }
 
-bool
+enum bridge_fallback_choice
 bridge_fallback_select(struct bridge_fallback *fallback, const char *path, bool is_valid,
     struct config_bridge **config)
 {
     const char *folder = getenv("MPREG_FALLBACK_DIR");
     if (folder == NULL || folder[0] == '\0') {
-        return false;
+        return BRIDGE_FALLBACK_FILES;
     }
     (void)mkdir(folder, 0700); /* the first save reports a failure */
     (void)snprintf(fallback->file, sizeof(fallback->file), "%s/" SNAPSHOT_NAME, folder);
-    fallback->is_refused = !is_valid || !policies_pass_tests(*config);
-    if (!fallback->is_refused && !(*config)->peers.is_missing) {
-        return false;
+    bool is_refused = !is_valid || !policies_pass_tests(*config);
+    if (!is_refused && !(*config)->peers.is_missing) {
+        return BRIDGE_FALLBACK_FILES;
     }
     struct config_bridge *last = load_snapshot(fallback, path);
     /* A reload refuses a missing peers_dir if that would remove partners. */
-    if (last == NULL || (!fallback->is_refused && last->peers.count == 0)) {
+    if (last == NULL || (!is_refused && last->peers.count == 0)) {
         config_bridge_free(last);
-        return false;
+        return is_refused ? BRIDGE_FALLBACK_NOTHING : BRIDGE_FALLBACK_FILES;
     }
     config_bridge_free(*config);
     *config = last;
-    fallback->is_refused = true;
     fallback->uses_snapshot = true;
-    return true;
+    return BRIDGE_FALLBACK_SNAPSHOT;
 }
 
 enum policy_deferral
@@ -84,7 +83,7 @@ bridge_fallback_deferral(const struct bridge_fallback *fallback)
     if (fallback->file[0] == '\0') {
         return POLICY_DEFER_NONE;
     }
-    return fallback->is_refused ? POLICY_DEFER_ALL : POLICY_DEFER_GUARDED;
+    return fallback->uses_snapshot ? POLICY_DEFER_ALL : POLICY_DEFER_GUARDED;
 }
 
 /* ---- Saving ---- */
@@ -221,12 +220,10 @@ bridge_fallback_start(struct bridge_fallback *fallback, struct admin_bridge *adm
         LOG_ERROR(admin->admin.log, "config.fallback", LOG_TEXT("file", fallback->file),
             LOG_TEXT("advice", "the files have errors, so the last good ones are in use; "
                                "mpregctl reload --dry-run lists the errors"));
-    } else {
-        save_snapshot(fallback, config, &config->policy_set);
-    }
-    if (fallback->is_refused) {
         fallback->is_evaluated = true;
         reloader_notify(admin->admin.reloader, "start");
+    } else {
+        save_snapshot(fallback, config, &config->policy_set);
     }
 }
 

@@ -19,8 +19,7 @@
 /* Starts as zero, and outlives runtime_run(). */
 struct bridge_fallback {
     char file[PATH_MAX]; /* the snapshot; empty: the option is off */
-    bool is_refused;     /* a reload would refuse the files that the start found */
-    bool uses_snapshot;
+    bool uses_snapshot;  /* a reload would refuse the files that the start found */
     struct admin_bridge *admin;
     struct runtime *runtime;
     /* Deferred policies. */
@@ -34,12 +33,15 @@ struct bridge_fallback {
     int error;
 };
 
-/*
- * Before the start. *config is what `path` loaded to, or NULL; `is_valid`: its certificates load too. true: *config was freed, and
- * replaced by the last good configuration. Errors go to stderr.
- */
-MUST_CHECK bool bridge_fallback_select(struct bridge_fallback *fallback, const char *path,
-    bool is_valid, struct config_bridge **config);
+enum bridge_fallback_choice {
+    BRIDGE_FALLBACK_FILES = 0, /* *config is unchanged */
+    BRIDGE_FALLBACK_SNAPSHOT,  /* *config was freed, and replaced by the last good configuration */
+    BRIDGE_FALLBACK_NOTHING,   /* the files are refused and there is no snapshot: do not start */
+};
+
+/* Before the start. *config is what `path` loaded to, or NULL; `is_valid`: its certificates load too. Errors go to stderr. */
+MUST_CHECK enum bridge_fallback_choice bridge_fallback_select(struct bridge_fallback *fallback,
+    const char *path, bool is_valid, struct config_bridge **config);
 
 /* Which changed policies the start must leave to a reload. */
 enum policy_deferral bridge_fallback_deferral(const struct bridge_fallback *fallback);

@@ -20,8 +20,12 @@ read_files(void *self)
 static void
 log_refusal(const struct daemon_tokens *tokens, size_t index, const char *reason)
 {
+    bool has_previous = tokens->admin->access.tokens[index].text[0] != '\0';
     LOG_WARN(tokens->admin->log, "admin.token_refused", LOG_TEXT("file", tokens->files[index]),
-        LOG_TEXT("reason", reason), LOG_TEXT("advice", "the previous token stays in use"));
+        LOG_TEXT("reason", reason),
+        LOG_TEXT("advice", has_previous
+                               ? "the previous token stays in use"
+                               : "this token is not accepted until its file is corrected"));
 }
 
 /* Two tokens with one secret could give a reader the role change, so a duplicate rejects all changes. */
@@ -36,7 +40,7 @@ replace_secrets(struct daemon_tokens *tokens)
             log_refusal(tokens, i, "it is unreadable, or has no token of 16 to 512 characters");
         }
         for (size_t j = 0; j < i; j++) {
-            if (strcmp(texts[i], texts[j]) == 0) {
+            if (texts[i][0] != '\0' && strcmp(texts[i], texts[j]) == 0) {
                 log_refusal(tokens, strcmp(texts[i], in_use[i].text) != 0 ? i : j,
                     "another token has the same secret");
                 return;
@@ -108,6 +112,9 @@ daemon_tokens_configure(struct daemon_tokens *tokens, const struct config_admin 
     }
     for (size_t i = 0; i < count; i++) {
         (void)snprintf(tokens->files[i], sizeof(tokens->files[i]), "%s", files[i]);
+        if (tokens->admin->access.tokens[i].text[0] == '\0') {
+            log_refusal(tokens, i, "it has no valid token, or that of another file");
+        }
     }
     tokens->is_outdated = true;
     if (!runtime_watch_files(tokens->runtime, RUNTIME_WATCH_TOKENS, files, count,

@@ -314,11 +314,14 @@ main(int argc, char **argv)
     /* The certificates are a part of the configuration: what is wrong with them is found by --check too. */
     struct tls_context *tls = NULL;
     bool is_valid = config != NULL && read_certificates(config, &tls);
-    if (!options.check && bridge_fallback_select(&fallback, options.config, is_valid, &config)) {
+    enum bridge_fallback_choice choice =
+        options.check ? BRIDGE_FALLBACK_FILES
+                      : bridge_fallback_select(&fallback, options.config, is_valid, &config);
+    if (choice == BRIDGE_FALLBACK_SNAPSHOT) {
         tls_context_unref(tls);
         is_valid = read_certificates(config, &tls);
     }
-    if (!is_valid) {
+    if (!is_valid || choice == BRIDGE_FALLBACK_NOTHING) {
         code = APP_DIFFERENT;
     } else if (options.check) {
         config_bridge_print(config, stdout);

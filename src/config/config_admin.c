@@ -149,6 +149,44 @@ read_token(
     return (const char *)copy.data;
 }
 
+/* Resolves *file. NULL: there is no such key. "": the file has no token. */
+static const char *
+read_token_or_empty(
+    const struct yaml_node *node, const char **file, const char *folder, struct yaml_errors *errors)
+{
+    char token[CONFIG_TOKEN_SIZE_MAX + 1];
+    if (*file == NULL) {
+        return NULL;
+    }
+    *file = config_path(node, folder, *file, errors);
+    const char *copy = config_token_read(*file, token)
+                           ? (const char *)yaml_doc_copy(node->doc, span_from_text(token)).data
+                           : NULL;
+    return copy == NULL ? "" : copy;
+}
+
+/* Tokens with the same secret all lose it, since a reader might get the role change. */
+static void
+read_usable_tokens(struct config_admin *admin, const char *folder, struct yaml_errors *errors)
+{
+    const char **texts[CONFIG_TOKENS_MAX + 1] = { &admin->token };
+    admin->token = read_token_or_empty(admin->yaml, &admin->token_file, folder, errors);
+    for (size_t i = 0; i < admin->token_count; i++) {
+        struct config_token *token = &admin->tokens[i];
+        token->text = read_token_or_empty(token->yaml, &token->file, folder, errors);
+        texts[i + 1] = &token->text;
+    }
+    for (size_t i = 0; i <= admin->token_count; i++) {
+        const char *secret = *texts[i];
+        for (size_t j = i + 1; j <= admin->token_count; j++) {
+            if (config_both_equal(secret, *texts[j])) {
+                *texts[i] = "";
+                *texts[j] = "";
+            }
+        }
+    }
+}
+
 static void
 check_tokens(struct config_admin *admin, const char *folder, struct yaml_errors *errors)
 {
@@ -215,7 +253,11 @@ config_admin_check(struct config_admin *admin, const char *folder, struct yaml_e
     if (admin->listen.port == 0) {
         return;
     }
-    check_tokens(admin, folder, errors);
+    if (admin->tolerates_bad_tokens) {
+        read_usable_tokens(admin, folder, errors);
+    } else {
+        check_tokens(admin, folder, errors);
+    }
     config_tls_resolve(&admin->tls, folder, errors);
     bool is_protected =
         admin->tls.cert_file != NULL &&

@@ -7,8 +7,10 @@
 #include <assert.h>
 #include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "config/config_common.h"
 #include "config/config_write.h"
@@ -472,6 +474,25 @@ is_peer_file(const struct dirent *entry)
     return is_peer_name(entry->d_name);
 }
 
+static bool
+is_snapshot(const struct yaml_environment *environment)
+{
+    return environment != NULL && environment->file_count > 0;
+}
+
+/* Whether `mpregctl peer remove` has moved this peer file aside. */
+static bool
+was_removed(const struct yaml_doc *doc, const char *folder)
+{
+    char aside[PATH_MAX];
+    const struct yaml_node *name = yaml_find(yaml_doc_root(doc), "name");
+    if (name == NULL || name->kind != YAML_SCALAR || access(yaml_doc_name(doc), F_OK) == 0) {
+        return false;
+    }
+    (void)snprintf(aside, sizeof(aside), "%s/%s" CONFIG_REMOVED_LINK, folder, name->text);
+    return access(aside, F_OK) == 0;
+}
+
 /* The files of a snapshot replace the folder's listing, so a partner that was added since stays out. */
 static void
 load_snapshot_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
@@ -483,8 +504,12 @@ load_snapshot_peers(struct config_peers *peers, const struct yaml_node *key, con
         const char *path = environment->files[i].path;
         if (strncmp(path, folder, size) == 0 && strrchr(path, '/') == &path[size] &&
             is_peer_name(&path[size + 1])) {
-            peers->docs[peers->count] = yaml_load_file(path, environment, errors);
-            peers->count += peers->docs[peers->count] != NULL;
+            struct yaml_doc *doc = yaml_load_file(path, environment, errors);
+            if (doc == NULL || was_removed(doc, folder)) {
+                yaml_doc_free(doc);
+            } else {
+                peers->docs[peers->count++] = doc;
+            }
         }
     }
 }
@@ -494,7 +519,7 @@ static void
 load_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
     const struct yaml_environment *environment, struct yaml_errors *errors)
 {
-    if (environment != NULL && environment->file_count > 0) {
+    if (is_snapshot(environment)) {
         load_snapshot_peers(peers, key, folder, environment, errors);
         return;
     }
@@ -587,6 +612,7 @@ config_bridge_load(const char *path, enum config_loading loading,
         config_path(config->yaml, loader->folder, config->access_log.file, errors);
     check_damping(&config->damping.links, "links", yaml_doc_root(doc), errors);
     check_damping(&config->damping.functions, "functions", yaml_doc_root(doc), errors);
+    config->admin.tolerates_bad_tokens = is_snapshot(environment);
     config_admin_check(&config->admin, loader->folder, errors);
     config_monitoring_check(&config->monitoring, errors);
     config_alerts_check(

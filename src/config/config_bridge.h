@@ -140,6 +140,9 @@ struct config_bridge {
     struct list policy_files;
 };
 
+/* `mpregctl peer remove` moves the file of the link NAME to this name with NAME in front, in peers_dir. */
+#define CONFIG_REMOVED_LINK ".d/removed-link.yaml"
+
 enum config_loading {
     CONFIG_LOAD_ALL = 0,
     CONFIG_LOAD_TO_RUN, /* for a bridge that will run: after policy_file_compact(), which needs the process's environment */

@@ -66,6 +66,8 @@ struct config_admin {
     struct config_token *tokens;
     size_t token_count;
     bool require_token; /* for reading over loopback too */
+    /* Set before config_admin_check(): a token with a bad file is no error, but has the text "", which nothing matches. */
+    bool tolerates_bad_tokens;
     struct config_tls tls;
 };
 

@@ -5,6 +5,8 @@ import os
 import pathlib
 import shutil
 import subprocess
+import urllib.error
+import urllib.request
 
 from state_world import BLOCK, NEVER, POLICY, StateTest
 from world import PATIENCE_SECONDS, await_that, program
@@ -12,6 +14,7 @@ from world import PATIENCE_SECONDS, await_that, program
 GUARD = "guard: {withdraw_max: 30%}\n"
 NO_EXPORTS = POLICY.replace("tags: {any: public}", "tags: {any: other}")
 FAILING_TEST = "tests: [{name: wrong, export: {function: a, tags: [public]}, expect: {action: reject}}]\n"
+FAILING_ASSERT = "assert: [{name: closed, never: {export: {function: 'math.**'}}}]\n"
 PEER = "{name: %s, federation: %s, connect: ['127.0.0.1:1']}\n"
 
 
@@ -90,6 +93,7 @@ class InvalidFilesTest(FallbackCase):
         self.crash()
         self.assertEqual(self.links(), {"eu", "ap", "sa"})
         self.await_exports("math.square")
+        self.await_refusal()  # the start's reload must not find the corrected file
 
         self.world.write("never.yaml", NEVER)
         shutil.rmtree(self.world.path("peers"))
@@ -118,13 +122,55 @@ class InvalidFilesTest(FallbackCase):
             self.snapshot.write_bytes(damaged)
             self.assertEqual(self.exit_code(self.folder), 2)
 
-    def test_a_failing_test_keeps_the_stored_policy_without_a_snapshot(self):
-        self.run_once()
-        self.snapshot.unlink()
-        self.world.write("us.yaml", BLOCK + FAILING_TEST)
+    def test_a_failing_test_or_assert_stops_a_start_without_a_snapshot(self):
+        for has_state in (False, True):
+            for failing in (FAILING_TEST, FAILING_ASSERT):
+                self.world.write("us.yaml", BLOCK + failing)
+                self.assertEqual(self.exit_code(self.folder, "--check"), 0)
+                self.assertEqual(self.exit_code(self.folder), 2)
+                self.assertEqual((self.snapshot.exists(), os.path.exists(self.database)), (False, has_state))
+            self.world.write("us.yaml", POLICY)
+            self.run_once()
+            self.snapshot.unlink()
+
+    def answer_to(self, token):
+        request = urllib.request.Request(f"{self.bridge.admin_url}/v1/status", headers={"Authorization": f"Bearer {token}"})
+        try:
+            with urllib.request.urlopen(request, timeout=PATIENCE_SECONDS) as answer:
+                return answer.status
+        except urllib.error.HTTPError as error:
+            with error:
+                return error.code
+
+    def test_a_bad_token_file_stops_no_start_and_lets_nobody_in(self):
+        ada, viewer = (f"secret-of-{name}-0123456789" for name in ("ada", "viewer"))
+        self.addCleanup(self.world.write, "ada.token", ada)
+        self.world.write("us-1.yaml", self.world.config.replace("admin: {", "admin: {require_token: true, "))
         self.start()
-        self.await_refusal()
-        self.await_whole()
+        await_that("it is saved", self.snapshot.exists)
+        for text, for_viewer in (("short", 200), (None, 200), (viewer, 401)):
+            with self.subTest(text):
+                self.world.write("ada.token", text or "")
+                if text is None:
+                    os.remove(self.world.path("ada.token"))
+                self.crash()
+                self.bridge.await_fact("admin.token_refused", file="ada.token")
+                self.assertEqual([self.answer_to(token) for token in ("", "short", ada, viewer)], [401, 401, 401, for_viewer])
+                self.world.write("ada.token", ada)
+                await_that("both tokens work", lambda: self.answer_to(ada) == self.answer_to(viewer) == 200)
+
+    def test_a_partner_that_peer_has_removed_stays_removed(self):
+        os.mkdir(self.world.path("peers"))
+        self.configure("peers_dir: peers\n")
+        for name in ("af", "sa"):
+            self.world.write(f"peers/{name}.yaml", PEER % (name, name))
+        self.run_once()
+        subprocess.run([program("mpregctl"), "--config", self.bridge.config_file, "peer", "remove", "af", "--files-only"],
+                       capture_output=True, check=True, timeout=PATIENCE_SECONDS)
+        os.remove(self.world.path("peers/sa.yaml"))
+        self.world.write("never.yaml", "[")
+        self.start()
+        self.assertEqual(self.links(), {"eu", "ap", "sa"})
 
     def test_a_folder_that_cannot_be_written_stops_no_start(self):
         self.start(MPREG_FALLBACK_DIR=self.world.path("disk/no/parent"))

@@ -32,11 +32,11 @@ admin_access_set(struct admin_access *access, const struct config_admin *config)
     }
 }
 
-/* In a time that depends on the lengths only. */
+/* In a time that depends on the lengths only. Nothing matches an empty secret. */
 static bool
 same_secret(struct span given, struct span secret)
 {
-    uint8_t differs = given.size != secret.size;
+    uint8_t differs = given.size != secret.size || secret.size == 0;
     for (size_t i = 0; i < given.size && secret.size > 0; i++) {
         differs |= given.data[i] ^ secret.data[i % secret.size];
     }

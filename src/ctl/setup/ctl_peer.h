@@ -148,7 +148,7 @@ struct ctl_path peering_path(const struct peering *peer, const char *name, const
 
 #define PEERING_SENT_UPDATE  ".d/update.json"
 #define PEERING_POLICY       ".d/policy.yaml"
-#define PEERING_REMOVED_LINK ".d/removed-link.yaml"
+#define PEERING_REMOVED_LINK CONFIG_REMOVED_LINK
 
 /* Set peer->pending and peer->record. */
 void peering_load_partner(struct peering *peer, const char *name);
