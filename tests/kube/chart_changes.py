@@ -2,9 +2,11 @@
 """chart_changes.py - what the chart renders for a folder that changes: merged values, `kubectl apply`, and the values of 0.4.0."""
 import json
 import pathlib
+import re
 
+import yaml
 from chart_case import CHART, EVERYTHING, ChartCase, bridge_pod, files_of, pod_of
-from commands import ROOT, attempt, edit, sh
+from commands import ROOT, attempt, documented, edit, sh
 
 REMOVE = "mpregctl --config us/bridge.yaml peer remove eu --files-only"
 # The values-from of 0.4.0 printed no `folder`.
@@ -53,7 +55,31 @@ class Changes(ChartCase):
 
     def test_a_policy_may_be_json(self):
         pathlib.Path("us/peers/eu.d/more.json").write_text("{}\n")
+        sh("echo 'include: [more.json]' >>us/peers/eu.d/policy.yaml")
         self.assertEqual([key for key in files_of(self.render()) if key.endswith(".json")], ["peers__eu.d__more.json"])
+
+    def test_json_that_no_file_names_is_left_out(self):
+        for name, text in (("credentials", '{"password": "hidden", "file": "key.json"}'), ("key", '"hidden"'),
+                           ("my-credentials", '{"include": ["part.json"]}'), ("part", "{}")):
+            pathlib.Path(f"us/{name}.json").write_text(text)
+        sh("echo 'policies: [./my-credentials.json] # not credentials.json' >>us/bridge.yaml")
+        self.assertIn("left out us/credentials.json", sh(f"{CHART}/values-from us >values"))
+        values = pathlib.Path("values").read_text()
+        self.assertNotIn("hidden", values)
+        self.assertEqual([name for name in yaml.safe_load(values)["files"] if name.endswith(".json")], ["my-credentials.json", "part.json"])
+
+    def test_the_identity_is_found_in_a_chain_of_any_order(self):
+        sh("rm -r us/peers; cat us/authority/ca.pem us/us-1.pem >chain; mv chain us/us-1.pem")
+        self.assertIn('certificate: {identity: "bridge.us.example"}', sh(f"{CHART}/values-from us"))
+
+    def test_a_new_authority_leaves_no_key_in_a_committed_folder(self):
+        page, code = "docs/tasks/kubernetes.md", ""
+        for command in documented(page, "Deploy from git", r"us\$ mkdir") + documented(page, "Replace the authority", r"(?:us|eu)\$ (?!kubectl)"):
+            output = sh(command[4:].replace("CODE", code))
+            if "peer update" in command:
+                code = re.search(r"Code of the update: (\S+)", output)[1]
+        self.assertEqual(attempt("grep -rl 'PRIVATE KEY' us").stdout, "")
+        self.assertIn(("StatefulSet", "us"), self.render("--set node.enabled=true,authority.existingSecret=us-ca"))
 
     def test_the_identity_survives_a_certificate_with_other_names(self):
         sh("mpregctl cert issue --ca us/authority --federation us --bridge us-1 --out us/us-1 --force")

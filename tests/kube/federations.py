@@ -291,7 +291,7 @@ class Federations:
         self._await_mesh()
 
         before, code = {release: processes(release) for release in ("us", "eu")}, ""
-        for command in documented("docs/tasks/kubernetes.md", "Replace the authority", r"(?:us|eu)\$ "):
+        for command in documented("docs/tasks/kubernetes.md", "Replace the authority", r"(?:us|eu)\$ (?!kubectl|mv us-secrets)"):
             output = sh(command[4:].replace("CODE", code))
             if "peer update" in command:
                 code = re.search(r"Code of the update: (\S+)", output)[1]
