@@ -40,6 +40,17 @@ class PeerRepository(HostsCase):
         self.assertIn("absent.yaml", said)
         self.assertNotRegex(said, "key_file|token_file")
 
+    def test_list_checks_the_configuration_and_other_verbs_name_the_option(self):
+        us = self.checkout("us")
+        self.assertIn("add --files-only", us.ctl("peer remove eu", 1))
+        us.ctl("peer invite eu --files-only --out ../invitation")
+        self.checkout("eu").ctl("peer accept ../invitation --files-only --out ../reply")
+        us.ctl("peer accept ../reply --files-only")
+        us.ctl("peer list --files-only")
+        us.append("peers/eu.d/policy.yaml", "exprot: {}\n")
+        self.assertIn("exprot", us.ctl("peer list --files-only", 1))
+        self.assertNotIn("add --files-only", us.ctl("peer remove eu", 1))
+
     def test_the_expiry_of_the_folders_certificate_is_a_warning(self):
         us = self.first_bridge("us", seed=absent_node())
         authority = Authority(self.world, "old")

@@ -81,7 +81,14 @@ peering_load_config(const struct peering *peer)
     }
     if (config == NULL) {
         yaml_errors_print(&errors, stderr);
-        (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors");
+        bool may_omit_secrets = !peer->files_only &&
+                                peer->ctl->command->options != ctl_backup_options &&
+                                peer->ctl->command->options != ctl_restore_options;
+        struct config_bridge *rest =
+            may_omit_secrets ? load_without_secrets(peer->config_file, &errors) : NULL;
+        (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors%s",
+            rest == NULL ? "" : "; in a folder without keys and tokens, add --files-only");
+        config_bridge_free(rest);
     }
     yaml_errors_destroy(&errors);
     return config;
