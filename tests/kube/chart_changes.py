@@ -68,6 +68,19 @@ class Changes(ChartCase):
         self.assertNotIn("hidden", values)
         self.assertEqual([name for name in yaml.safe_load(values)["files"] if name.endswith(".json")], ["my-credentials.json", "part.json"])
 
+    def test_values_and_kubernetes_objects_in_the_folder_are_left_out(self):
+        sh(f"rm us/authority/ca.key; {CHART}/values-from us >values")
+        pathlib.Path("us/secret.yaml").write_text("apiVersion: v1\nkind: Secret\nstringData: {token: hidden}\n")
+        for command in (">us/values.yaml", ">next; mv next us/values.yaml"):
+            self.assertIn("left out us/secret.yaml", sh(f"ulimit -f 1000; {CHART}/values-from us {command}"))
+            self.assertEqual(pathlib.Path("us/values.yaml").read_text(), pathlib.Path("values").read_text())
+
+    def test_a_key_that_is_given_twice_is_refused(self):
+        sh("printf 'leave_time: 10s\\nleave_time: 20s\\n' >>us/bridge.yaml")
+        done = attempt(self.command("--set node.enabled=true"))
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("key 'leave_time' is given twice", done.stdout)
+
     def test_the_identity_is_found_in_a_chain_of_any_order(self):
         sh("rm -r us/peers; cat us/authority/ca.pem us/us-1.pem >chain; mv chain us/us-1.pem")
         self.assertIn('certificate: {identity: "bridge.us.example"}', sh(f"{CHART}/values-from us"))

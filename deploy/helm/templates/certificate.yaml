@@ -9,7 +9,7 @@
 
 {{- if or (eq $issuer "nobody") $certificate.issuerRef .Values.authority.existingSecret }}
 {{- if .Values.authority.key }}
-{{- fail "authority.key is not used, but Helm would store it in its release records: add --set authority.key=" }}
+{{- fail "authority.key is not used, but Helm would store it in its release records: add --set authority.key=, and keep authority/ca.key out of a folder that you commit" }}
 {{- end }}
 {{- else }}
 {{- if not (and .Values.authority.cert .Values.authority.key) }}
