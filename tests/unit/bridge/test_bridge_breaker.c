@@ -293,6 +293,27 @@ START_TEST(outage_of_all_providers_does_not_disable_their_breakers)
 }
 END_TEST
 
+/* 0: its other calls time out; 1: they raise an error. */
+START_TEST(provider_that_rarely_succeeds_loses_its_calls)
+{
+    static struct breakers breakers;
+    const struct breaker_key key = { .route_id = 1 };
+    breakers = (struct breakers){ .config = BREAKERS_DEFAULT, .hash_key = { 1, 2 } };
+    uint32_t calls = 0;
+    for (struct instant now = { 10 * SEC_NS };
+         calls < 1000 && !breakers_is_open(&breakers, key, now); now.ns += 20 * MS_NS) {
+        if (calls++ % 20 == 0) {
+            breakers_note_success(&breakers, key, now);
+        } else if (_i == 0) {
+            breakers_note_timeout(&breakers, key, (struct instant){ now.ns - 2 * SEC_NS }, now);
+        } else {
+            breakers_note_error(&breakers, key, SPAN("RuntimeError"), now);
+        }
+    }
+    ck_assert_uint_le(calls, 70);
+}
+END_TEST
+
 START_TEST(full_table_keeps_the_latest_failures)
 {
     static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
@@ -361,6 +382,7 @@ main(void)
     tcase_add_test(tcase, runs_of_errors_protect_one_of_equal_providers);
     tcase_add_test(tcase, short_timeout_counts_against_no_call_with_a_longer_one);
     tcase_add_loop_test(tcase, outage_of_all_providers_does_not_disable_their_breakers, 0, 2);
+    tcase_add_loop_test(tcase, provider_that_rarely_succeeds_loses_its_calls, 0, 2);
     tcase_add_test(tcase, half_open_breaker_lets_one_call_try);
     tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
     tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);

@@ -99,6 +99,10 @@ admission_allows(
         return true;
     }
     uint64_t timeout_ns = instant_between(now, deadline);
+    provider_queue_forget_if_idle(&queue->provider, max_u64(timeout_ns, overload->timeout_ns), now);
+    if (provider->per_call_ns == 0) {
+        overload->timeout_ns = 0; /* its evidence is gone */
+    }
     const struct overload_arrival arrival = {
         .cost_ns = provider->per_call_ns > 0 ? provider->per_call_ns : timeout_ns,
         .timeout_ns = timeout_ns,

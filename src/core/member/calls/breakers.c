@@ -6,9 +6,10 @@
 
 #define NOWHERE SIZE_MAX
 
-/* The factors of rules 1 and 4 in the header. */
+/* The numbers of the header. */
 #define USUAL_RUN_FACTOR 3u
-#define LONG_RUN_FACTOR  9u
+#define CREDIT_FACTOR    9u
+#define SUCCESS_CREDIT   2u
 
 /* A provider's longest run of errors is forgotten after this time without a similar one. */
 #define RUNS_LIFETIME_NS (600 * SEC_NS)
@@ -25,16 +26,26 @@ static uint64_t
 hash_provider(const struct breakers *breakers, struct breaker_key key)
 {
     uint64_t provider = hash_number(&breakers->hash_key, (uint64_t)key.link << 32 | key.node);
-    return hash_number(&breakers->hash_key, key.route_id ^ provider);
+    return hash_number(&breakers->hash_key, key.route_id ^ (provider + scope_of(key)));
 }
 
-/* NULL: no success is known. */
+static uint64_t
+credit_max(const struct breakers *breakers)
+{
+    return CREDIT_FACTOR * (uint64_t)breakers->config.failures;
+}
+
+/* Use one unit of the provider's credit, and return its last success. NULL: it has no credit. */
 static const struct breaker_success *
-find_success(const struct breakers *breakers, struct breaker_key key)
+use_credit(struct breakers *breakers, struct breaker_key key)
 {
     uint64_t provider = hash_provider(breakers, key);
-    const struct breaker_success *success = &breakers->successes[provider % BREAKERS_SUCCESSES];
-    return success->provider == provider ? success : NULL;
+    struct breaker_success *success = &breakers->successes[provider % BREAKERS_SUCCESSES];
+    if (success->provider != provider || success->credit == 0) {
+        return NULL;
+    }
+    success->credit--;
+    return success;
 }
 
 static bool
@@ -213,7 +224,7 @@ bool
 breakers_note_timeout(
     struct breakers *breakers, struct breaker_key key, struct instant sent_at, struct instant now)
 {
-    const struct breaker_success *success = find_success(breakers, key);
+    const struct breaker_success *success = use_credit(breakers, key);
     return (success == NULL || success->at.ns <= sent_at.ns) &&
            breakers_note_failure(breakers, key, now);
 }
@@ -234,10 +245,10 @@ has_failing_peer(const struct breakers *breakers, const struct breaker *breaker)
 /* The numbered rules of the header. */
 static bool
 error_counts(const struct breakers *breakers, const struct breaker *breaker, struct span type,
-    struct instant now)
+    bool has_credit, struct instant now)
 {
-    if (breaker->streak <=
-        min_u64(USUAL_RUN_FACTOR * (uint64_t)breaker->longest_run, UINT16_MAX - 1)) {
+    if (has_credit && breaker->streak <= min_u64(USUAL_RUN_FACTOR * (uint64_t)breaker->longest_run,
+                                             UINT16_MAX - 1)) {
         return false; /* 1 */
     }
     if (breaker->other_succeeded) {
@@ -247,9 +258,8 @@ error_counts(const struct breakers *breakers, const struct breaker *breaker, str
         span_is(type, "ValueError")) {
         return false; /* 3 */
     }
-    return find_success(breakers, breaker->key) == NULL ||
-           instant_between(breaker->streak_began, now) >= breakers->config.open_ns ||
-           breaker->streak > LONG_RUN_FACTOR * (uint64_t)breakers->config.failures; /* 4 */
+    return !has_credit ||
+           instant_between(breaker->streak_began, now) >= breakers->config.open_ns; /* 4 */
 }
 
 bool
@@ -264,7 +274,7 @@ breakers_note_error(
     if (breaker == NULL) {
         return false;
     }
-    bool counts = error_counts(breakers, breaker, type, now);
+    bool counts = error_counts(breakers, breaker, type, use_credit(breakers, key) != NULL, now);
     breaker->other_succeeded = false;
     return counts && count_failure(breakers, breaker);
 }
@@ -279,8 +289,7 @@ end_failures(struct breakers *breakers, struct breaker_key key, struct instant n
     bool calls_were_bad =
         breaker != NULL && breaker->streak > 0 && !had_tripped && breaker->only_raised;
     if (calls_were_bad && breaker->streak >= breaker->longest_run / 2) {
-        uint64_t run =
-            min_u64(breaker->streak, LONG_RUN_FACTOR * (uint64_t)breakers->config.failures);
+        uint64_t run = min_u64(breaker->streak, credit_max(breakers));
         breaker->longest_run = (uint16_t)max_u64(breaker->longest_run, run);
         breaker->longest_run_at = now;
     }
@@ -303,7 +312,9 @@ bool
 breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now)
 {
     uint64_t provider = hash_provider(breakers, key);
-    breakers->successes[provider % BREAKERS_SUCCESSES] = (struct breaker_success){ provider, now };
+    struct breaker_success *success = &breakers->successes[provider % BREAKERS_SUCCESSES];
+    uint64_t credit = success->provider == provider ? success->credit + SUCCESS_CREDIT : UINT64_MAX;
+    *success = (struct breaker_success){ provider, now, min_u64(credit, credit_max(breakers)) };
     return breakers->count > 0 && breakers->count_by_set[set_of(breakers, key)] > 0 &&
            end_failures(breakers, key, now);
 }

@@ -11,16 +11,17 @@
  *
  * Whoever chooses a provider takes one with an open breaker when there is no other.
  *
- * A timeout counts only if the provider has not succeeded since the call was sent.
+ * A provider that succeeds has credit: at first nine times the configured number of failures, and never more. Each timeout or error
+ * uses one, and each success earns two. So the credit runs out if over two thirds of the calls fail.
+ *
+ * A timeout counts unless the provider has credit, and has succeeded since the call was sent.
  *
  * An error that the function raises may be the caller's fault, so it needs more evidence:
  *
- *   1. It does not count while the run of errors is at most three times the longest run that a success has ended lately.
- *      A run counts with at most the length of rule 4, since a longer one was an outage.
+ *   1. With credit, it does not count while the run of errors is at most three times the longest recent run that a success has ended.
  *   2. Beyond that, it counts if another provider has succeeded since this one's last error.
  *   3. Otherwise it does not count if another provider is failing too, or if its type blames the arguments.
- *   4. Otherwise it counts at once for a provider without a known success. For others it counts once the run has lasted for
- *      open_ns, or is nine times as long as the configured number of failures.
+ *   4. Otherwise it counts if the provider has no credit, or once the run has lasted for open_ns.
  *
  * A provider that raises an error and then succeeds shows that some calls are bad, which clears the errors of the others.
  *
@@ -78,8 +79,9 @@ struct breaker {
 };
 
 struct breaker_success {
-    uint64_t provider; /* a hash of the key without its group */
+    uint64_t provider; /* a hash of the key */
     struct instant at;
+    uint64_t credit;
 };
 
 struct breakers {

@@ -55,6 +55,29 @@ provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_
            (queue->runs_expired && queue->front_delay_ns > timeout_ns);
 }
 
+static void
+forget_measurements(struct provider_queue *queue)
+{
+    *queue = (struct provider_queue){
+        .open = queue->open,
+        .sent = queue->sent,
+        .sent_at = queue->sent_at,
+        .front = queue->front,
+        .front_at = queue->front_at,
+        .answered_at = queue->answered_at,
+    };
+}
+
+void
+provider_queue_forget_if_idle(struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    if (queue->open == 0 && queue->per_call_ns > 0 &&
+        instant_between(queue->answered_at, now) > timeout_ns / 2 * 3 &&
+        instant_between(queue->sent_at, now) > timeout_ns / 2 * 3) {
+        forget_measurements(queue);
+    }
+}
+
 struct provider_call
 provider_queue_send(struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
 {
@@ -222,6 +245,10 @@ provider_queue_note_answer(struct provider_queue *queue, const struct provider_c
     measure_throughput(queue, call, now);
     if (!is_front) {
         return;
+    }
+    if (call->was_alone && delay_ns < queue->base_delay_ns / 4 &&
+        answer == PROVIDER_ANSWER_TIMELY) {
+        forget_measurements(queue); /* the provider has become faster */
     }
     probe_throughput(queue, call, delay_ns);
     if (call->was_alone || delay_ns < queue->base_delay_ns || queue->base_delay_ns == 0) {

@@ -71,6 +71,10 @@ uint64_t provider_queue_predict(
 bool provider_queue_is_growing(const struct provider_queue *queue);
 bool provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_ns);
 
+/* A provider that has been idle for one and a half timeouts may have changed, and is measured anew. */
+void provider_queue_forget_if_idle(
+    struct provider_queue *queue, uint64_t timeout_ns, struct instant now);
+
 /* The call counts as open until provider_queue_close(). */
 struct provider_call provider_queue_send(
     struct provider_queue *queue, uint64_t timeout_ns, struct instant now);

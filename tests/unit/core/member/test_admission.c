@@ -247,6 +247,21 @@ START_TEST(slow_function_with_stragglers_takes_ten_times_the_calls)
 }
 END_TEST
 
+/* The provider is overloaded, and then ten times as fast. 0: it is idle for a while; 1: it gets a few single calls. */
+START_TEST(recovered_provider_takes_a_batch)
+{
+    apply_load(&(struct load){ "", 4, 400, 0, 50, 2000, 6000, false, true });
+    ck_assert_uint_gt(world.refused, 0);
+    finish_calls(STEP_MS);
+    if (_i == 0) {
+        pass_time(3500);
+    } else {
+        apply_load(&(struct load){ "", 4, 40, 0, 500, 2000, 2000, false, false });
+    }
+    ck_assert_uint_eq(apply_load(&(struct load){ "", 4, 40, 0, 1, 2000, 150, false, false }), 0);
+}
+END_TEST
+
 START_TEST(calls_that_jump_the_queue_do_not_hide_it)
 {
     const struct load load = { "", 1, 50, 0, 12, 2000, 60000, false, true };
@@ -268,6 +283,7 @@ main(void)
         tcase, only_a_queue_that_would_outlast_the_call_refuses_it, 0, (int)COUNT_OF(loads));
     tcase_add_loop_test(tcase, slow_function_with_stragglers_takes_ten_times_the_calls, 0, 2);
     tcase_add_loop_test(tcase, calls_that_jump_the_queue_do_not_hide_it, 0, 3);
+    tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
