@@ -55,6 +55,7 @@ provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_
            (queue->runs_expired && queue->front_delay_ns > timeout_ns);
 }
 
+/* The error stays: durations that vary widely keep doing so. */
 static void
 forget_measurements(struct provider_queue *queue)
 {
@@ -65,6 +66,7 @@ forget_measurements(struct provider_queue *queue)
         .front = queue->front,
         .front_at = queue->front_at,
         .answered_at = queue->answered_at,
+        .error_ns = queue->error_ns,
     };
 }
 
@@ -247,7 +249,7 @@ provider_queue_note_answer(struct provider_queue *queue, const struct provider_c
         return;
     }
     if (call->was_alone && delay_ns < queue->base_delay_ns / 4 &&
-        answer == PROVIDER_ANSWER_TIMELY) {
+        queue->error_ns < call->timeout_ns / 32 && answer == PROVIDER_ANSWER_TIMELY) {
         forget_measurements(queue); /* the provider has become faster */
     }
     probe_throughput(queue, call, delay_ns);
