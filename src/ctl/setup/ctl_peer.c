@@ -207,10 +207,10 @@ ctl_peer_run(struct ctl *ctl)
         .changes = { .ctl = ctl, .log = json_array() },
         .kept = json_array(),
         .terms = json_pack("{s:[],s:[]}", "export", "import") };
-    bool has_bundle =
+    peer.has_bundle =
         ctl->command->options == ctl_backup_options || ctl->command->options == ctl_restore_options;
-    size_t size_max = has_bundle ? BUNDLE_SIZE_MAX : PEERING_TEXT_SIZE_MAX;
-    mem_init(&peer.mem, has_bundle ? SIZE_MAX : 8 * size_max);
+    size_t size_max = peer.has_bundle ? BUNDLE_SIZE_MAX : PEERING_TEXT_SIZE_MAX;
+    mem_init(&peer.mem, peer.has_bundle ? SIZE_MAX : 8 * size_max);
     buf_init(&peer.text, &peer.mem, size_max);
     if (read_options(&peer)) {
         peering_terms_warn(&peer);

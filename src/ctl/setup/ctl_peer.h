@@ -30,6 +30,7 @@ struct peering {
     bool force;
     bool only_dials;
     bool files_only;
+    bool has_bundle; /* the verb is `backup` or `restore` */
     uint64_t wait_ns;
     uint64_t expires_ns;
     unsigned bridge_max; /* max_bridges of a new link */

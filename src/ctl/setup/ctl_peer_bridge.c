@@ -81,9 +81,7 @@ peering_load_config(const struct peering *peer)
     }
     if (config == NULL) {
         yaml_errors_print(&errors, stderr);
-        bool may_omit_secrets = !peer->files_only &&
-                                peer->ctl->command->options != ctl_backup_options &&
-                                peer->ctl->command->options != ctl_restore_options;
+        bool may_omit_secrets = !peer->files_only && !peer->has_bundle;
         struct config_bridge *rest =
             may_omit_secrets ? load_without_secrets(peer->config_file, &errors) : NULL;
         (void)ctl_fail(peer->ctl, "nothing was changed: the configuration has errors%s",
