@@ -418,6 +418,7 @@ START_TEST(result_with_little_time_left_crosses_a_busy_link)
     };
     link_session_send_reply(
         pair_session(FAR), &reply, (struct now){ .mono = pair.now }, &pair.ends[FAR].actions);
+    pair_perform(FAR);
     ck_assert_uint_eq(pair_session(FAR)->stats.traffic.messages_expired, 0);
 }
 END_TEST
