@@ -2,16 +2,13 @@
 /* daemon_certificates.c - see daemon_certificates.h. A start tolerates some of these errors, so that other links work. */
 #include "app/daemon_certificates.h"
 
-#include <glob.h>
-#include <limits.h>
 #include <stdio.h>
 
 #include <unistd.h>
 
+#include "admin/common/peers_json.h"
 #include "app/daemon.h"
 #include "host/tls/tls_verdict.h"
-
-#define ANNOUNCED_SIZE_MAX ((size_t)16 * 1024 * 1024)
 
 int
 daemon_check_port_certificates(
@@ -32,34 +29,7 @@ daemon_check_port_certificates(
     return code;
 }
 
-/* Append the authorities that `mpregctl peer` has sent to partners. Its JSON files are valid YAML. */
-static void
-read_announced(const char *peers_dir, struct buf *out)
-{
-    static struct yaml_errors errors;
-    char pattern[PATH_MAX];
-    glob_t files = { 0 };
-    (void)snprintf(pattern, sizeof(pattern), "%s/*.d/*.json", peers_dir);
-    bool found = glob(pattern, 0, NULL, &files) == 0;
-    for (size_t i = 0; found && i < files.gl_pathc; i++) {
-        yaml_errors_init(&errors);
-        struct yaml_doc *doc = yaml_load_file(files.gl_pathv[i], NULL, &errors);
-        const struct yaml_node *file = doc == NULL ? NULL : yaml_doc_root(doc);
-        const struct yaml_node *cards[] = { file, yaml_find(file, "own"),
-            yaml_find(file, "invitation") };
-        for (size_t k = 0; k < COUNT_OF(cards); k++) {
-            const struct yaml_node *authority = yaml_find(cards[k], "authority");
-            if (authority != NULL && authority->kind == YAML_SCALAR) {
-                buf_add_text(out, authority->text);
-            }
-        }
-        yaml_doc_free(doc);
-        yaml_errors_destroy(&errors);
-    }
-    globfree(&files);
-}
-
-/* deploy/helm/files/check.sh knows these words. */
+/* deploy/helm/files/check.sh matches the text of this message. */
 static void
 complain_of_link(const char *program, const struct config_link *link, const char *cause)
 {
@@ -74,11 +44,9 @@ check_verdicts(
 {
     struct mem mem;
     struct buf announced;
-    mem_init(&mem, 4 * ANNOUNCED_SIZE_MAX);
-    buf_init(&announced, &mem, ANNOUNCED_SIZE_MAX);
-    if (config->peers_dir != NULL) {
-        read_announced(config->peers_dir, &announced);
-    }
+    mem_init(&mem, 4 * PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    buf_init(&announced, &mem, PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    peers_json_read_authorities(config->peers_dir, "*.json", &announced);
     const struct tls_verdict_bridge bridge = { .settings = *tls_context_settings(tls),
         .config_file = yaml_doc_name(config->doc),
         .announced = buf_span(&announced),

@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "admin/common/peers_json.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/setup/ctl_problems.h"
 #include "host/tls/tls_export.h"
@@ -117,7 +118,7 @@ static bool
 export_from_updates(struct peering *peer, const struct tls_export *export, struct reason *name)
 {
     struct buf sent = ctl_buf(16 * PEERING_TEXT_SIZE_MAX);
-    ctl_problems_read_announced(peer->config, "update.json", &sent);
+    peers_json_read_authorities(peer->config->peers_dir, "update.json", &sent);
     bool done = export_from_text(peer, *export, buf_span(&sent), name);
     buf_destroy(&sent);
     return done;

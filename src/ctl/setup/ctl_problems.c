@@ -3,11 +3,9 @@
 #include "ctl/setup/ctl_problems.h"
 
 #include <errno.h>
-#include <glob.h>
 
+#include "admin/common/peers_json.h"
 #include "ctl/setup/ctl_socket.h"
-
-#define ANNOUNCED_SIZE_MAX ((size_t)16 * 1024 * 1024)
 
 static void
 add_problem(json_t *problems, const char *text)
@@ -15,30 +13,13 @@ add_problem(json_t *problems, const char *text)
     (void)json_array_append_new(problems, json_string_nocheck(text));
 }
 
-void
-ctl_problems_read_announced(
-    const struct config_bridge *config, const char *pattern, struct buf *out)
-{
-    glob_t files = { 0 };
-    bool found = config->peers_dir != NULL &&
-                 glob(ctl_path("%s/*.d/%s", config->peers_dir, pattern).text, 0, NULL, &files) == 0;
-    for (size_t i = 0; found && i < files.gl_pathc; i++) {
-        json_t *file = json_load_file(files.gl_pathv[i], 0, NULL);
-        buf_add_text(out, ctl_text(file, "authority"));
-        buf_add_text(out, ctl_text(file, "own.authority"));
-        buf_add_text(out, ctl_text(file, "invitation.authority"));
-        json_decref(file);
-    }
-    globfree(&files);
-}
-
 bool
 ctl_problems_check_certificate(const struct config_bridge *config,
     struct tls_verdict_bridge options, const char *cert_file, const char *key_file,
     struct reason *reason)
 {
-    struct buf announced = ctl_buf(ANNOUNCED_SIZE_MAX);
-    ctl_problems_read_announced(config, "*.json", &announced);
+    struct buf announced = ctl_buf(PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    peers_json_read_authorities(config->peers_dir, "*.json", &announced);
     options.settings = (struct tls_settings){ .cert_file = config->tls.cert_file,
         .ca_file = config->tls.ca_file,
         .identity = config->tls.identity,

@@ -6,10 +6,6 @@
 #include "ctl/common/ctl_local.h"
 #include "host/tls/tls_verdict.h"
 
-/* Append, as PEM, the authorities that `peer` has sent in the files `peers_dir`/NAME.d/PATTERN. */
-void ctl_problems_read_announced(
-    const struct config_bridge *config, const char *pattern, struct buf *out);
-
 /*
  * tls_verdict_for_links() for a certificate of `config`, which may be loaded partly. `options` has what differs from a check of
  * the bridge as it is: config_file, authority_file, key_is_optional, allows_unknown_root, now and settings.bridge.
