@@ -120,6 +120,7 @@ class Scripts(ChartCase):
     def test_a_new_pod_waits_until_its_certificate_is_issued(self):
         checksum = self.sync(1, "first")
         sh("rm -r etc/mpreg; mkdir etc/mpreg; echo earlier >source/..data/.issued-for")
+        # Nothing sleeps: the certificate is issued in place of the script's pause.
         issue = f"sleep() {{ cd {os.getcwd()}/source/..data; echo {checksum} >.issued-for; echo issued >tls.crt; cd -; }}\n"
         sh(f"CERTIFICATE={checksum} sh -s once", issue + script("sync.sh"))
         self.assertEqual(read_tree("etc/mpreg")["tls.crt"], "issued\n")

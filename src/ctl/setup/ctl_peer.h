@@ -125,8 +125,10 @@ const json_t *peering_terms_patterns(
 struct reason peering_terms_prefix(
     const struct peering *peer, enum policy_subject subject, const char *direction);
 
-/* What peer->terms share: [{direction, kind, pattern, as, origin}] for json_decref(), or as lines of text. */
+/* The exports and imports in peer->terms, as [{direction, kind, pattern, as, origin}]. The caller frees the array. */
 MUST_CHECK json_t *peering_terms_list(const struct peering *peer);
+
+/* Print the exports and imports for the partner `name`, one a line. */
 void peering_terms_print(const struct peering *peer, const char *name);
 
 /* Warn of an option that is probably a mistake. */
@@ -247,7 +249,7 @@ void peering_print_addresses(const json_t *card);
 /* Write an existing partner's policy and record, after the options in peer->record have changed. */
 MUST_CHECK bool peering_rewrite_policy(struct peering *peer, const char *name);
 
-/* What an existing partner's policy shares, as far as peer->terms tell. */
+/* Print an existing partner's exports and imports, or a notice that its policy was edited. */
 void peering_print_shared(struct peering *peer, const char *name);
 
 /* Each verb returns the exit code. */

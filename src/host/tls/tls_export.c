@@ -149,7 +149,7 @@ is_valid_authority(X509 *certificate, struct wall now)
     return X509_check_ca(certificate) != 0 && !tls_chain_has_expired(certificate, now);
 }
 
-/* Of several certificates for one key, only the first counts. */
+/* Whether list[index] is a valid authority with no valid issuer in the list, and the first such certificate for its key. */
 static bool
 is_new_root(STACK_OF(X509) * list, int index, struct wall now)
 {

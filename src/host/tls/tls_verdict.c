@@ -206,7 +206,7 @@ check_link_chain(
 
 /* ---- Verdicts ---- */
 
-/* What a start or a reload demands. */
+/* Whether a bridge would load this certificate at a start or a reload. */
 static bool
 check_loadable(
     const struct tls_verdict_bridge *bridge, const struct tls_chain *chain, struct reason *reason)

@@ -6,7 +6,7 @@
 
 #define NOWHERE SIZE_MAX
 
-/* The numbers of the header. */
+/* breakers.h explains these factors. */
 #define USUAL_RUN_FACTOR 3u
 #define CREDIT_FACTOR    9u
 #define SUCCESS_CREDIT   2u
@@ -242,7 +242,7 @@ has_failing_peer(const struct breakers *breakers, const struct breaker *breaker)
     return found;
 }
 
-/* The numbered rules of the header. */
+/* Whether an error of the function counts as a failure. The numbers are those of the rules in breakers.h. */
 static bool
 error_counts(const struct breakers *breakers, const struct breaker *breaker, struct span type,
     bool has_credit, struct instant now)

@@ -111,10 +111,12 @@ uint32_t breakers_weight(
 /* A call was sent to it. */
 void breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now);
 
-/* It was lost; a call timed out; or the function raised an error of this type. true: the breaker has opened by this. */
+/* The provider was lost during a call. This and the next two return true if the breaker has opened. */
 bool breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct instant now);
+/* A call that was sent to the provider at `sent_at` has timed out. */
 bool breakers_note_timeout(
     struct breakers *breakers, struct breaker_key key, struct instant sent_at, struct instant now);
+/* The function has raised an error of this type. */
 bool breakers_note_error(
     struct breakers *breakers, struct breaker_key key, struct span type, struct instant now);
 /* true: the breaker has closed by this. */

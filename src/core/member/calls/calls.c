@@ -115,7 +115,7 @@ calls_set_alias(struct calls *calls, struct waiting_call *call, struct span id)
     return true;
 }
 
-/* `id` is counted. */
+/* The ticket in an id for which calls_id_is_counted() holds. false: another process made the id. */
 static inline bool
 read_own_ticket(const struct calls *calls, struct span id, uint64_t *ticket)
 {
