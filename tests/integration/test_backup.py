@@ -191,7 +191,7 @@ class BackupOfFiles(BackupCase):
         flipped = [whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:] for at in (3, 20, 100, len(whole) - 1)]
         for text in (*flipped, *(whole[:size] for size in (0, 15, 80, 200, len(whole) - 1)), whole + b"\n"):
             self.backup.write_bytes(text)
-            self.assertRegex(self.restore(code=1), "damaged or cut short|not a backup|is empty")
+            self.assertRegex(self.restore(code=1), "damaged or cut short|not a backup" if text else "is empty")
         for size in (-1, 1, 10 ** 12):
             self.backup.write_bytes(whole)
             self.rewrite(lambda head, size=size: head["files"]["token"].update(size=size))
