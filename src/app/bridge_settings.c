@@ -334,11 +334,17 @@ bridge_settings_of_daemon(const struct config_bridge *config)
         .leave_time_ns = config->leave_time_ns };
 }
 
+static struct span
+text_of(const void *config)
+{
+    return yaml_doc_text(((const struct config_bridge *)config)->doc);
+}
+
 static void
 set_current(struct bridge_settings *settings, const struct config_bridge *config)
 {
     settings->current = config;
-    sha256_write(yaml_doc_text(config->doc), settings->admin->config_digest);
+    sha256_write(text_of(config), settings->admin->config_digest);
 }
 
 static bool
@@ -373,6 +379,7 @@ bridge_settings_begin(struct bridge_settings *settings)
         .prepare = prepare,
         .apply = apply,
         .release = release,
+        .text = text_of,
     };
     set_current(settings, settings->started);
     settings->reloader = daemon_create_reloader(settings->daemon, program);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "config/config_common.h"
+#include "config/config_renames.h"
 #include "config/config_write.h"
 #include "core/limits.h"
 
@@ -602,10 +603,14 @@ config_bridge_load(const char *path, enum config_loading loading,
     yaml_read_mapping(yaml_doc_root(doc), &config_bridge_shape, errors, config);
     config->doc = doc;
     loader->config = config;
+    struct config_bridge *refused = is_snapshot(environment) ? config_renames_load(path) : NULL;
+    config_renames_follow(config, loader->folder, refused);
     config_cluster_check(&config->cluster, loader->folder, errors);
     add_peers(loader);
     check_tls(loader);
     check_links(loader);
+    config_renames_follow_links(config, refused);
+    config_bridge_free(refused);
     check_retry(loader);
     config->state_dir = config_path(config->yaml, loader->folder, config->state_dir, errors);
     config->access_log.file =

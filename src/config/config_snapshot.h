@@ -3,6 +3,7 @@
  * config_snapshot.h - the texts of bridge.yaml, its peer files and its policies in one file, from which a bridge can start.
  *
  * Certificates, keys and tokens are not part of it: a running bridge also reads those from their own files.
+ * config_renames.h finds certificates and keys that have another name by now.
  * The file has a header, then the path and the text of each file, each ended by NUL, and last the SHA-256 of all that.
  */
 #ifndef CONFIG_CONFIG_SNAPSHOT_H

@@ -364,6 +364,10 @@ note_refusal(struct policy_store *store, enum policy_store_outcome outcome)
     if (job->change.mode == POLICY_STORE_APPLY && job->version.origin == POLICY_ORIGIN_FILE &&
         job->config == store->config && outcome != POLICY_STORE_REVERTED) {
         store->status.refusal = reload_errors_summary(&store->errors, "policy reload");
+        if (outcome == POLICY_STORE_GUARDED) {
+            reason_set(&store->status.refusal, "more names would vanish than guard.withdraw_max "
+                                               "allows; mpregctl policy reload lists them");
+        }
     }
 }
 

@@ -101,6 +101,25 @@ count_restarts(const struct config_changes *changes)
 }
 
 static void
+note_refusal(struct reloader *reloader, const void *next)
+{
+    struct reloader_status *status = &reloader->status;
+    status->refusal = (struct reason){ "" };
+    status->refused_digest[0] = '\0';
+    if (status->outcome == RELOADER_APPLIED) {
+        return;
+    }
+    if (status->outcome == RELOADER_REFUSED) {
+        reason_set(&status->refusal, "%s (mpregctl reload)", status->reason);
+    } else {
+        status->refusal = reload_errors_summary(&reloader->errors, "reload --dry-run");
+    }
+    if (next != NULL && reloader->program.text != NULL) {
+        sha256_write(reloader->program.text(next), status->refused_digest);
+    }
+}
+
+static void
 end(struct reloader *reloader, enum reloader_outcome outcome)
 {
     void *next = reloader->next;
@@ -115,10 +134,7 @@ end(struct reloader *reloader, enum reloader_outcome outcome)
     reloader->status.outcome = outcome;
     reloader->status.counts[outcome]++;
     if (!reloader->request.dry_run) {
-        reloader->status.refusal =
-            outcome == RELOADER_APPLIED
-                ? (struct reason){ "" }
-                : reload_errors_summary(reloader_errors(reloader), "reload --dry-run");
+        note_refusal(reloader, next);
     }
     if (outcome == RELOADER_APPLIED) {
         reloader->status.restart_count = count_restarts(&reloader->changes);

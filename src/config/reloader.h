@@ -16,6 +16,7 @@
 #include "base/instant.h"
 #include "base/log.h"
 #include "base/reason.h"
+#include "base/sha256.h"
 #include "config/beside.h"
 #include "config/config_diff.h"
 #include "config/yaml/yaml_errors.h"
@@ -56,6 +57,8 @@ struct reloader_program {
     /* false: no memory, and nothing has changed. */
     bool (*apply)(void *self, void *next);
     void (*release)(void *self, void *next);
+    /* The text of its main file, for reloader_status.refused_digest. May be NULL. */
+    struct span (*text)(const void *next);
     /* On the loop: a reload that may change something begins, or is over. May be NULL. */
     void (*announce)(void *listener, bool reloads);
     void *listener;
@@ -91,8 +94,10 @@ struct reloader_status {
     char author[RELOADER_AUTHOR_MAX + 1];
     struct instant began_at;
     char reason[RELOADER_REASON_MAX + 1]; /* REFUSED; else empty */
-    /* Where the last reload other than a dry run failed; it quotes no configuration. Empty: it was applied, or there was none. */
+    /* Where or why the last reload other than a dry run failed; it quotes no configuration. Empty: it was applied, or there was none. */
     struct reason refusal;
+    /* The SHA-256 of the main file of that reload. Empty: nothing was refused, or that file did not load. */
+    char refused_digest[SHA256_TEXT_SIZE + 1];
     /* Keys whose value in the files is not the one in use, since they need a restart. */
     size_t restart_count;
     uint64_t counts[RELOADER_OUTCOMES]; /* since start */

@@ -101,6 +101,39 @@ class InvalidFilesTest(FallbackCase):
         self.await_refusal()
         self.assertEqual(self.links(), {"eu", "ap", "sa"})
 
+    def test_certificates_that_were_renamed_together_with_an_error_are_found(self):
+        for name in ("ca.pem", "us-1.pem", "us-1.key"):
+            for prefix in ("a", "c"):
+                shutil.copy(self.world.path(name), self.world.path(f"{prefix}-{name}"))
+        self.world.write("us-1.yaml", self.config_with("a", "c"))
+        self.run_once()
+        for name in ("ca.pem", "us-1.pem", "us-1.key"):
+            for old, new in ("ab", "cd"):
+                os.rename(self.world.path(f"{old}-{name}"), self.world.path(f"{new}-{name}"))
+        self.world.write("us-1.yaml", self.config_with("b", "d") + "kepalive: 1s\n")
+        for _ in range(2):
+            self.start()
+            self.await_refusal()
+            self.await_whole()
+            self.bridge.kill()
+        self.world.write("us-1.yaml", self.config_with("absent", "d") + "kepalive: 1s\n")
+        self.assertEqual(self.exit_code(self.folder), 2)
+
+    def test_a_refused_change_replaces_no_certificate_that_still_exists(self):
+        self.run_once()
+        for name in ("ca.pem", "us-1.pem", "us-1.key"):
+            self.world.write(f"damaged-{name}", "damaged")
+        self.world.write("us-1.yaml", self.config_with("damaged", "damaged"))
+        self.start()
+        self.await_refusal()
+        self.await_whole()
+
+    def config_with(self, shared, of_link):
+        """The names of the files of `tls`, and of the link to eu, get these prefixes."""
+        files = "cert_file: {0}us-1.pem, key_file: {0}us-1.key, ca_file: {0}ca.pem"
+        return (self.world.config.replace(files.format(""), files.format(f"{shared}-"))
+                .replace("{name: eu, ", f"{{name: eu, {files.format(f'{of_link}-')}, "))
+
     def test_tokens_come_from_their_files(self):
         self.run_once()
         self.assertNotIn(b"secret-of", self.snapshot.read_bytes())
@@ -200,6 +233,19 @@ class GuardTest(FallbackCase):
         self.assertEqual(self.bridge.facts("policy.deferred"), [])
         self.bridge.await_connected([self.world.us_node])
         self.assertEqual(self.exports(), set())
+
+    def test_the_status_says_why_and_which_configuration_was_refused(self):
+        self.start()
+        self.await_whole()
+        self.world.write("us.yaml", NO_EXPORTS + GUARD)
+        self.configure("# the next one\n")
+        digest = hashlib.sha256(pathlib.Path(self.bridge.config_file).read_bytes()).hexdigest()
+        for verb in (["reload"], ["policy", "reload"]):
+            self.ctl(*verb, code=1)
+            self.assertIn("guard.withdraw_max", self.status()["reload_refused"])
+            self.assertEqual(self.status()["refused_digest"], digest)
+        self.ctl("reload", "--force")
+        self.assertEqual((self.status()["reload_refused"], self.status()["refused_digest"]), (None, None))
 
     def test_a_change_within_the_guard_comes_into_use_and_so_do_keys_that_need_a_restart(self):
         self.run_once()

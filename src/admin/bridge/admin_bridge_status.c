@@ -97,6 +97,9 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
         admin->policies != NULL && policy_store_status(admin->policies)->deferred_count > 0;
     (void)json_object_set_new(
         status, "config_digest", admin_string_or_null(is_deferred ? "" : admin->config_digest));
+    const struct reloader *reloader = admin->admin.reloader;
+    (void)json_object_set_new(status, "refused_digest",
+        admin_string_or_null(reloader == NULL ? "" : reloader_status(reloader)->refused_digest));
     (void)json_object_set_new(status, "bridge", admin_text(admin->name));
     (void)json_object_set_new(status, "federation", admin_text(admin->federation));
     (void)json_object_set_new(status, "ready", json_boolean(bridge_ready(admin->bridge)));
