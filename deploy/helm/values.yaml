@@ -20,10 +20,11 @@ replicas: 2
 
 # The text of bridge.yaml, policies, partners and their authorities, by path.
 files: {}
-# Which of `files` values-from has printed: `files` lists those of its last run, and `known` those of all merged runs.
+# Which of `files` values-from has printed: `files` lists those of its last run, and `known` those that any merged run has seen.
 folder: {}
 # Keys that replace those of bridge.yaml. The chart sets bridge.name, cluster.listen, cluster.advertise, cluster.tls, tls.cert_file,
 # tls.key_file, link_listen, admin, state_dir and watch_files itself, and drops seeds on loopback addresses.
+# It warns of such keys in its notes, and in a comment above the ConfigMap.
 # An access_log beside bridge.yaml goes to the container's log.
 config: {}
 # Variables for ${NAME} in these files, as in a container's `env`.
@@ -38,7 +39,7 @@ certificate:
   # Who issues and renews it: cronjob, cert-manager, or auto for cert-manager where it is installed.
   issuer: auto
   days: 90
-  # When the CronJob checks whether two thirds of the lifetime are over.
+  # When the CronJobs check whether two thirds of the lifetime are over, and whether a Secret has lost its data.
   schedule: "17 * * * *"
   # An issuer of cert-manager to use instead of `authority`: {name, kind, group}.
   issuerRef: {}
@@ -50,6 +51,7 @@ authority:
   cert: ""
   key: ""
   # A kubernetes.io/tls Secret that has both. `key` must then be empty, so that it stays out of Helm's release records.
+  # The CronJob issues nothing that `cert`, if it is set, does not verify.
   existingSecret: ""
 
 admin:
@@ -138,7 +140,15 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# Default: bridges prefer different machines.
+# For the jobs, and for their pods and that of `helm test`. Those keys replace the same ones of podAnnotations and podLabels.
+# A job does not end while a sidecar runs, so turn a service mesh off here.
+jobs:
+  annotations: {}
+  labels: {}
+  podAnnotations: {}
+  podLabels: {}
+
+# For bridges only. Default: they prefer different machines.
 affinity: {}
 # For bridges and for nodes. Without a labelSelector, a constraint counts the pods of the same kind in this release.
 topologySpreadConstraints: []

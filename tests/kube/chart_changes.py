@@ -5,7 +5,7 @@ import pathlib
 import re
 
 import yaml
-from chart_case import CHART, EVERYTHING, ChartCase, bridge_pod, files_of, pod_of
+from chart_case import CHART, EVERYTHING, ChartCase, bridge_pod, files_of, named, pod_of
 from commands import ROOT, attempt, documented, edit, sh
 
 REMOVE = "mpregctl --config us/bridge.yaml peer remove eu --files-only"
@@ -29,12 +29,19 @@ class Changes(ChartCase):
             return {key: item["spec"] for key, item in self.render(options).items() if key[0] in ("Job", "Pod")}
         before = immutable(EVERYTHING)
         self.assertEqual(len(before), 4)
-        for change, options in (("true", ",image.tag=2"), ("true", ",commonLabels.a=b"), ("true", ",replicas=3"), (REMOVE, "")):
+        edit("us/peers/eu.d/policy.yaml", "example", "other")
+        self.assertEqual(sorted(name.split("-")[1] for _, name in immutable(EVERYTHING).keys() - before.keys()), ["check", "test"])
+        for change, options in (("true", ",image.tag=2"), ("true", ",commonLabels.a=b"), ("true", ",jobs.podLabels.a=b"), ("true", ",replicas=3"), (REMOVE, "")):
             sh(change)
             after = immutable(EVERYTHING + options)
             self.assertEqual([key for key in after if before.get(key, after[key]) != after[key]], [], options)
-        edit("us/peers/eu.d/policy.yaml", "example", "other")
-        self.assertEqual(sorted(name.split("-")[1] for _, name in immutable(EVERYTHING).keys() - after.keys()), ["check", "test"])
+
+    def test_the_jobs_that_fill_secrets_never_give_up_and_have_a_cronjob(self):
+        objects = self.render()
+        for prefix, cron in (("us-admin", "us-admin"), ("us-issue", "us-renew")):
+            job = named(objects, "Job", prefix)["spec"]
+            self.assertEqual((job.get("activeDeadlineSeconds"), job["backoffLimit"], job["template"]["spec"]["restartPolicy"]), (None, 2**31 - 1, "OnFailure"))
+            self.assertEqual(pod_of(objects["CronJob", cron])["spec"]["containers"], job["template"]["spec"]["containers"])
 
     def test_merged_values_render_what_the_folder_has_now(self):
         sh(f"sed -i s/eu-1.example:9443/eu-1.example:8443/ us/peers/eu.yaml; {CHART}/values-from us >before")
@@ -67,6 +74,24 @@ class Changes(ChartCase):
         values = pathlib.Path("values").read_text()
         self.assertNotIn("hidden", values)
         self.assertEqual([name for name in yaml.safe_load(values)["files"] if name.endswith(".json")], ["my-credentials.json", "part.json"])
+
+    def test_yaml_that_the_configuration_does_not_use_is_left_out(self):
+        hidden = ("secrets.yaml", "policy.yaml", "old/bridge.yaml", "peers/eu.d/notes.yml", "peers/old/eu.yaml", "token.yaml", "shared.yaml")
+        for path in hidden:
+            sh(f"mkdir -p $(dirname us/{path}); echo 'password: hidden' >us/{path}")
+        sh("echo '{}' | tee us/peers/eu.d/shared.yaml us/peers/ap.yml us/a.yaml us/b.yaml us/c.yaml; sed -i 's/token_file: token/&.yaml/' us/bridge.yaml;"
+           "echo 'include: [shared.yaml]' >>us/peers/eu.d/policy.yaml; echo 'policy: ../c.yaml' >us/peers/ap.yml;"
+           "echo 'policies: [/etc/mpreg/a.yaml, \"${POLICY:-./b.yaml}\"] # not secrets.yaml' >>us/bridge.yaml")
+        self.assertCountEqual(re.findall(r"left out us/(\S+),", sh(f"{CHART}/values-from us >values")), hidden)
+        self.assertCountEqual(yaml.safe_load(pathlib.Path("values").read_text())["files"],
+                              ["bridge.yaml", "a.yaml", "b.yaml", "c.yaml", "peers/ap.yml", "peers/eu.yaml", *(f"peers/eu.d/{name}" for name in ("ca.pem", "policy.yaml", "shared.yaml"))])
+        pathlib.Path("before").write_text("files: {secrets.yaml: 'password: hidden'}")
+        self.assertNotIn("hidden", sh(self.merged()))
+
+    def test_the_text_of_a_removed_partner_is_left_out(self):
+        sh(f"echo 'proxy: http://a:hidden@proxy.example:3128' >>us/peers/eu.yaml; {REMOVE}")
+        self.assertNotIn("hidden", sh(f"{CHART}/values-from us"))
+        self.assertIn("peers__eu.d__removed-link.yaml", files_of(self.render()))
 
     def test_values_and_kubernetes_objects_in_the_folder_are_left_out(self):
         sh(f"rm us/authority/ca.key; {CHART}/values-from us >values")

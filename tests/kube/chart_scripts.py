@@ -6,10 +6,11 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 
 from chart_case import CHART, ChartCase, files_of, named, pod_of
-from commands import attempt, edit, sh
+from commands import attempt, documented, edit, sh
 
 
 def script(name):
@@ -26,9 +27,11 @@ class Scripts(ChartCase):
         """The folder `current` stands for the job's Secret. Returns whether the job has patched it."""
         secret = {"data": {path.name: base64.b64encode(path.read_bytes()).decode() for path in pathlib.Path("current").iterdir()}}
         pathlib.Path("secret.json").write_text(json.dumps(secret, indent=2))
-        sh(f"rm -rf tmp; mkdir tmp; {variables} SECRET=s sh", 'request_secret() { cp ../secret.json "$2"; }\npatch_secret() { cp "$1" sent; }\n' + script(name))
-        if sent := os.path.exists("tmp/sent"):
-            for key, value in json.loads(pathlib.Path("tmp/sent").read_text())["data"].items():
+        requests = f'request_secret() {{ cp {os.getcwd()}/secret.json "$2"; }}\npatch_secret() {{ cp "$1" {os.getcwd()}/sent; }}\n'
+        # As in a container that restarts, /tmp keeps its files.
+        sh(f"rm -f sent; mkdir -p tmp; {variables} SECRET=s sh", requests + script(name))
+        if sent := os.path.exists("sent"):
+            for key, value in json.loads(pathlib.Path("sent").read_text())["data"].items():
                 pathlib.Path("current", key).write_bytes(base64.b64decode(value))
         return sent
 
@@ -38,6 +41,37 @@ class Scripts(ChartCase):
             with self.subTest(damage):
                 sh(damage)
                 self.assertEqual([self.run_job("renew.sh", "IDENTITY=bridge.us.example DAYS=90 CERTIFICATE=abc") for _ in range(2)], [True, False])
+
+    def issue(self, authority):
+        """Run the job of the folder's values, with that folder as the authority's Secret."""
+        sh(f"mkdir -p authority current; cp {authority}/ca.pem authority/tls.crt; cp {authority}/ca.key authority/tls.key")
+        job = named(self.render("--set node.enabled=true,authority.existingSecret=own,authority.key="), "Job", "us-issue")
+        return self.run_job("renew.sh", " ".join(f"{item['name']}={shlex.quote(item['value'])}" for item in pod_of(job)["spec"]["containers"][0]["env"]))
+
+    def test_the_certificate_stays_until_the_secret_and_the_values_have_the_same_authority(self):
+        sh("cp -r us/authority old; mpregctl cert ca --out next --name us")
+        for values, secret in (("old", "next"), ("next", "old")):
+            with self.subTest(values=values, secret=secret):
+                sh("cp old/ca.pem us/authority")
+                self.issue("old")
+                before = read_tree("current")
+                sh(f"cp {values}/ca.pem us/authority")
+                with self.assertRaisesRegex(AssertionError, "keeps its certificate.*does not fit the value authority.cert"):
+                    self.issue(secret)
+                self.assertFalse(os.path.exists("sent"))
+                self.assertEqual(read_tree("current"), before)
+                sh("cp next/ca.pem us/authority")
+                self.assertEqual([self.issue("next") for _ in range(2)], [True, False])
+                sh("openssl verify -CAfile next/ca.pem current/tls.crt")
+
+    def test_the_secret_may_hold_the_authority_in_another_form_or_an_intermediate_one(self):
+        sh("cp -r us/authority same; (echo a comment; cat us/authority/ca.pem) | sed 's/$/\\r/' >same/ca.pem; mkdir below;"
+           "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=below -days 400 -keyout below/ca.key -out below/ca.pem"
+           " -CA us/authority/ca.pem -CAkey us/authority/ca.key")
+        for authority in ("same", "below"):
+            self.assertEqual([self.issue(authority) for _ in range(2)], [True, False], authority)
+        sh("rm -r us/authority")
+        self.assertTrue(self.issue("eu/authority"))
 
     def test_the_admin_job_makes_only_what_is_missing(self):
         os.mkdir("current")
@@ -89,6 +123,7 @@ class Scripts(ChartCase):
 
     def test_files_arrive_unchanged_and_keys_do_not(self):
         pathlib.Path("us/peers/eu.d/two__words.yaml").write_text("  # indented\n\n{{ .Values }}: 'ü'\n")
+        sh("echo 'x-files: [peers/eu.d/two__words.yaml]' >>us/bridge.yaml")
         self.sync(1, "first")
         arrived = read_tree("etc/mpreg")
         objects = self.render()
@@ -98,9 +133,39 @@ class Scripts(ChartCase):
         self.assertEqual(files_of(objects), objects["ConfigMap", "us-check"]["data"])
         self.assertEqual(objects["ConfigMap", "us-node"]["data"], objects["ConfigMap", "us-node-check"]["data"])
 
+    def test_each_path_has_a_key_of_its_own(self):
+        paths = ("a/b.pem", "a__b.pem", "c_/d.pem", "c/_d.pem", "/".join(["e" * 100] * 3) + ".pem")
+        for path in paths:
+            sh(f"mkdir -p $(dirname us/{path}); echo {path} >us/{path}")
+        self.sync(1, "first")
+        self.assertEqual([read_tree("etc/mpreg")[path] for path in paths], [f"{path}\n" for path in paths])
+        objects = self.render()
+        items = pod_of(named(objects, "Job", "us-check"))["spec"]["volumes"][1]["projected"]["sources"][0]["configMap"]["items"]
+        self.assertEqual({files_of(objects)[item["key"]] for item in items if item["path"] in paths}, {f"{path}\n" for path in paths})
+        self.assertLessEqual(max(map(len, files_of(objects))), 253)
+
+    def test_a_checkout_without_secrets_is_checked_by_the_documented_command(self):
+        [command] = documented("docs/tasks/kubernetes.md", "Check before you merge", r"us\$ ")
+        sh(f"ln -s {CHART}/.. deploy; rm us/authority/ca.key us/us-1.key us/token")
+        for options in ("", "--set cluster.ipFamily=IPv6", "--set cluster.tlsSecret=members --namespace mpreg"):
+            self.assertNotIn("warning", sh(f"{command[4:]} {options}"))
+        policy = "us/peers/eu.d/policy.yaml"
+        for spoil, options, words in ((f"sed -i s/accept/acept/ {policy}", "", policy), ("echo 'kepalive: 1s' >>us/bridge.yaml", "", "kepalive"),
+                                      (f"echo 'tests: [{{name: a, export: {{function: example.a}}, expect: {{action: reject}}}}]' >>{policy}", "", "1 failed"),
+                                      (f"echo 'assert: [{{never: {{export: {{function: example.a}}}}}}]' >>{policy}", "", "1 broken"),
+                                      ("echo >us/peers/eu.d/ca.pem", "", "ca.pem"), ("true", "--set config.keepalive=soon", "soon"),
+                                      ("true", "--set node.config.functons=1", "functons"), ("true", "--set replica=3", "replica")):
+            with self.subTest(words):
+                done = attempt(f"cp -r us good; {spoil}; {command[4:]} {options}")
+                sh("rm -r us; mv good us")
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(words, done.stdout)
+
     def test_removed_files_go_and_the_folder_of_partners_stays(self):
         pathlib.Path("us/more.yaml").write_text("a: b\n")
+        sh("echo 'x-files: [more.yaml]' >>us/bridge.yaml")
         self.sync(1, "first")
+        self.assertIn("more.yaml", os.listdir("etc/mpreg"))
         sh("rm -r us/peers us/more.yaml")
         self.sync(2, "first")
         self.sync(3, "first")
@@ -124,6 +189,22 @@ class Scripts(ChartCase):
         issue = f"sleep() {{ cd {os.getcwd()}/source/..data; echo {checksum} >.issued-for; echo issued >tls.crt; cd -; }}\n"
         sh(f"CERTIFICATE={checksum} sh -s once", issue + script("sync.sh"))
         self.assertEqual(read_tree("etc/mpreg")["tls.crt"], "issued\n")
+
+    def test_a_pod_that_the_rollout_has_not_reached_starts_with_its_certificate(self):
+        self.sync(1, "first")
+        sh("rm -r etc/mpreg; mkdir etc/mpreg; echo earlier >source/..data/.issued-for")
+        sh("CERTIFICATE=earlier sh -s once", "sleep() { exit 1; }\n" + script("sync.sh"))
+        self.assertEqual(read_tree("etc/mpreg")["tls.crt"], "first")
+
+    def test_helm_test_waits_only_while_the_refusal_is_of_other_files(self):
+        sh("mkdir admin; touch admin/read-token")
+        # The tenth pause brings the files.
+        stubs = """curl() { cat status; }\nsleep() { echo >>pauses; [ $(wc -l <pauses) -lt 10 ] || echo '{"config_digest":"new"}' >status; }\n"""
+        for refused, code, words in (("new", 1, 'us-1: it has refused a reload of the release\'s files: "the guard"'), ("old", 0, "us-1: ok")):
+            pathlib.Path("status").write_text(json.dumps({"reload_refused": "the guard", "refused_digest": refused}, separators=(",", ":")))
+            done = attempt(": >pauses; NAME=us PODS='us-0 us-1' DIGEST=new sh", stubs + script("test.sh"))
+            self.assertIn(words, done.stdout)
+            self.assertEqual(done.returncode, code)
 
     def test_helm_test_needs_the_files_of_the_release_in_use(self):
         objects = self.render()

@@ -268,7 +268,7 @@ class Federations:
         self._upgrade("us")
         sync_files("us")
         done = attempt("helm test us --logs")
-        assert done.returncode != 0 and "has refused a reload" in done.stdout + sh("kubectl logs us-test"), done.stdout
+        assert done.returncode != 0 and re.search("has refused a reload of the release's files.*guard.withdraw_max", done.stdout), done.stdout
         before = processes("us")
         sh("kubectl rollout restart statefulset us")
         self._await_rollout("us", before)

@@ -52,7 +52,13 @@ def from_git(federations):
     """The federation oc follows "Deploy from git", and uses only `helm template` and `kubectl apply`."""
     *setup, command = (re.sub(r"\bus\b", "oc", line[4:]).replace("registry.example/mpreg-bridge", REPOSITORY).replace("--skip-tests", f"--skip-tests {SANDBOX}")
                        for line in documented("docs/tasks/kubernetes.md", "Deploy from git", r"us\$ "))
-    sh(";".join(["mpregctl init --federation oc --identity bridge.oc.example", *setup, command, "kubectl rollout status statefulset oc --timeout 5m"]))
+    # The authority's Secret comes late, and is the wrong one at first.
+    sh(f"mpregctl init --federation oc --identity bridge.oc.example; cp -r oc/authority oc-authority; {setup[1]}; {command}")
+    sh(setup[0].replace("oc/authority", "eu/authority"))
+    logs = "kubectl logs --selector app.kubernetes.io/name=mpreg-renew,app.kubernetes.io/instance=oc"
+    until("the job says why", lambda: "does not fit the value authority.cert" in sh(logs))
+    assert not get("secret oc-tls").get("data")
+    sh(f"kubectl delete secret oc-ca; {setup[0].replace('oc/authority', 'oc-authority')}; kubectl rollout status statefulset oc --timeout 8m")
     before, secrets = processes("oc"), get("secret oc-admin")["data"]
     assert not re.search(r" (created|pruned)$", sh(command), re.MULTILINE)
 
@@ -85,6 +91,10 @@ def from_git(federations):
     await_files("oc")
     assert not any(map(partners_of, before)) and processes("oc") == before
     assert get("secret oc-admin")["data"]["read-token"] == secrets["read-token"]
+    sh(f"kubectl delete secret oc-admin oc-tls; {command}")
+    for repair in documented("docs/tasks/kubernetes.md", "Deploy from git", "kubectl create job"):
+        sh(re.sub(r"\bus\b", "oc", repair))
+    until("the Secrets are filled again", lambda: "token" in get("secret oc-admin").get("data", {}) and "tls.crt" in get("secret oc-tls").get("data", {}))
     sh("mpregctl --config eu/bridge.yaml peer remove oc --files-only")
     federations.deploy("eu")
 

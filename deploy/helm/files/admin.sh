@@ -2,9 +2,11 @@
 # Add the tokens and the certificate of the admin interface, for the name NAME, to the Secret SECRET. Those that it has stay. Needs secret.sh.
 set -eu
 umask 077
-cd /tmp
+# A container that restarts finds its earlier files.
+rm -rf /tmp/job
+mkdir /tmp/job /tmp/job/new
+cd /tmp/job
 request_secret --output current.json
-mkdir new
 
 has() { grep -q "\"$1\": *\"[^\"]" current.json; }
 

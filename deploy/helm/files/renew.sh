@@ -1,9 +1,12 @@
 #!/bin/sh
 # Keep a valid certificate for IDENTITY in the Secret SECRET: issue it for DAYS, and renew it when it is due. Needs secret.sh.
 # The key issued-for gets CERTIFICATE, the checksum of the values that it was issued for. A new pod waits for it (sync.sh).
+# AUTHORITY is the value authority.cert, which the partners trust. It may be empty.
 set -eu
-cd /tmp
-mkdir authority
+# A container that restarts finds its earlier files.
+rm -rf /tmp/job
+mkdir /tmp/job /tmp/job/authority
+cd /tmp/job
 cp /authority/tls.crt authority/ca.pem
 (umask 077 && cp /authority/tls.key authority/ca.key)
 settings="$IDENTITY $DAYS $(sha256sum <authority/ca.pem | cut -c 1-64)"
@@ -17,9 +20,26 @@ renew() {
         mpregctl --config bridge.yaml cert renew
 }
 
-if ! renew; then
-    mpregctl cert issue --ca authority --name bridge --dns "$IDENTITY" --days "$DAYS" --out tls --force
-elif cmp -s tls.pem /current/tls.crt && [ "$(cat /current/issued-for 2>/dev/null)" = "$CERTIFICATE" ]; then
+describe() { # describe FILE
+    openssl x509 -in "$1" -noout -subject -fingerprint -sha256 | paste -s -d ' '
+}
+
+renew || mpregctl cert issue --ca authority --name bridge --dns "$IDENTITY" --days "$DAYS" --out tls --force >/dev/null
+
+# The chain is verified, since the Secret may hold an intermediate authority, or the same one in another form.
+printf '%s\n' "${AUTHORITY:-}" >trusted.pem
+if [ -n "${AUTHORITY:-}" ] &&
+    ! openssl verify -no-CApath -no-CAstore -no_check_time -partial_chain -CAfile trusted.pem -untrusted tls.pem tls.pem >/dev/null; then
+    cat >&2 <<END
+the Secret $SECRET keeps its certificate: the authority's Secret does not fit the value authority.cert, which the partners trust.
+  the authority's Secret: $(describe authority/ca.pem)
+  authority.cert: $(describe trusted.pem)
+Replace that Secret, or deploy the folder that has its authority. The next attempt then succeeds.
+END
+    exit 1
+fi
+
+if cmp -s tls.pem /current/tls.crt && [ "$(cat /current/issued-for 2>/dev/null)" = "$CERTIFICATE" ]; then
     exit 0
 fi
 

@@ -1,18 +1,18 @@
 #!/bin/sh
 # Copy the volume /source to /etc/mpreg, with folders, whenever the kubelet has changed it. With the argument `once`, only once.
 #
-# A ConfigMap cannot hold folders, and naming each file in the pod would make a new partner a rollout. So the keys have __ for /, and the
-# key .paths lists the real paths. As in the kubelet's volumes, all files change at once, with the link ..data.
+# A ConfigMap cannot hold folders, and naming each file in the pod would make a new partner a rollout. So the key .paths lists the path
+# of each file with its key. As in the kubelet's volumes, all files change at once, with the link ..data.
 set -eu
 umask 027
 trap 'exit 0' INT TERM
 cd /etc/mpreg
 
 unflatten() { # unflatten FOLDER
-    while read -r path; do
+    while read -r path key; do
         case $path in
         */) mkdir -p "$1/$path" ;;
-        */*) mkdir -p "$1/${path%/*}" && mv "$1/$(echo "$path" | sed s,/,__,g)" "$1/$path" ;;
+        */*) mkdir -p "$1/${path%/*}" && mv "$1/$key" "$1/$path" ;;
         esac
     done <"$1/.paths"
 }
@@ -45,12 +45,13 @@ publish() { # publish VERSION
 }
 
 # A new pod that started with the previous certificate would let the rollout go on before any partner has seen the new one.
+# A pod that the rollout has not reached does not wait.
 awaits_certificate() {
-    [ -e /source/..data/.issued-for ] && [ "$(cat /source/..data/.issued-for)" != "$(cat /source/..data/.certificate)" ]
+    grep -qsvxF -e "$CERTIFICATE" -e "$(cat /source/..data/.certificate)" /source/..data/.issued-for
 }
 
 while [ "${1:-}" = once ] && awaits_certificate; do
-    echo "waiting for the job that issues the new certificate"
+    echo "waiting for the job that issues the new certificate; see kubectl logs --selector app.kubernetes.io/name=mpreg-renew"
     sleep 2
 done
 

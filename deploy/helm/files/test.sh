@@ -14,7 +14,9 @@ check() { # check POD
     if ! status=$(get "$1" /v1/status); then
         echo "$status"
     elif refusal=$(echo "$status" | grep -oE '"reload_refused":"([^"\\]|\\.)*"'); then
-        echo "it has refused a reload: ${refusal#*:}"
+        what="a reload"
+        ! echo "$status" | grep -q "\"refused_digest\":\"$DIGEST\"" || what="a reload of the release's files"
+        echo "it has refused $what: ${refusal#*:}"
     elif echo "$status" | grep -o '"config_digest":[^,]*' | grep -qv "$DIGEST"; then
         echo "it does not use the files of this release yet"
     elif ! ready=$(get "$1" /readyz); then
@@ -24,8 +26,15 @@ check() { # check POD
 
 code=0
 for pod in $PODS; do
+    refusals=0
     while problem=$(check "$pod") && [ -n "$problem" ] && [ "$(date +%s)" -lt $deadline ]; do
-        sleep 2
+        # A refusal of earlier files ends when the new ones arrive. One of these files is final, unless a reload follows at once.
+        case $problem in
+        *"of the release's files"*) refusals=$((refusals + 1)) ;;
+        *) refusals=0 ;;
+        esac
+        [ $refusals -lt 3 ] || deadline=0
+        sleep 1
     done
     echo "$pod: ${problem:-ok}"
     [ -z "$problem" ] || code=1

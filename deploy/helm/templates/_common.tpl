@@ -39,7 +39,7 @@ labels:
 {{- end }}
 
 {{/*
-The labels and annotations of a pod: (list $ TEMPLATE-OF-LABELS "mpreg-bridge" [ANNOTATIONS]).
+The labels and annotations of a pod: (list $ TEMPLATE-OF-LABELS "mpreg-bridge" [ANNOTATIONS [LABELS]]).
 A changed label restarts a pod. So none has the chart's version, and nodes, which may have an image of their own, have no version at all.
 */}}
 {{- define "mpreg.podMetadata" -}}
@@ -49,7 +49,7 @@ A changed label restarts a pod. So none has the chart's version, and nodes, whic
 {{- $_ := set $labels "app.kubernetes.io/version" $root.Chart.AppVersion }}
 {{- end -}}
 labels:
-  {{- merge $labels ($root.Values.podLabels | default dict) ($root.Values.commonLabels | default dict) | toYaml | nindent 2 }}
+  {{- merge $labels (gt (len .) 4 | ternary (last .) dict | default dict) ($root.Values.podLabels | default dict) ($root.Values.commonLabels | default dict) | toYaml | nindent 2 }}
 {{- with merge (slice . 3 | first | default dict) ($root.Values.podAnnotations | default dict) }}
 annotations:
   {{- toYaml . | nindent 2 }}
@@ -158,6 +158,76 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $root.Release.Namespace }}}
+{{- end }}
+
+{{/* The metadata of a Job or a CronJob: (list $ "-suffix" "mpreg-check" [ANNOTATIONS]). */}}
+{{- define "mpreg.jobMetadata" -}}
+{{- $jobs := (first .).Values.jobs | default dict }}
+{{- include "mpreg.metadata" (append (slice . 0 3) $jobs.labels) }}
+{{- with merge (slice . 3 | first | default dict) ($jobs.annotations | default dict) }}
+annotations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* The labels and annotations of a job's pod: (list $ "mpreg-check"). */}}
+{{- define "mpreg.jobPodMetadata" -}}
+{{- $root := first . }}
+{{- $jobs := $root.Values.jobs | default dict }}
+{{- include "mpreg.podMetadata" (list $root "mpreg.selector" (last .) (deepCopy ($jobs.podAnnotations | default dict)) $jobs.podLabels) }}
+{{- end }}
+
+{{/*
+The jobs that keep a Secret filled: (list $ "renew" "-issue" TEMPLATE-OF-POD-SPEC).
+`kubectl apply` never runs a Job again. So the Job tries until it succeeds, and the CronJob repairs what is lost later.
+*/}}
+{{- define "mpreg.secretJobs" -}}
+{{- $root := first . }}
+{{- $part := print "mpreg-" (index . 1) }}
+{{- $pod := include "mpreg.jobPodMetadata" (list $root $part) }}
+{{- $spec := include (last .) $root }}
+{{- $cron := include "mpreg.jobMetadata" (list $root (print "-" (index . 1)) $part) -}}
+---
+# Runs at each install and upgrade. A Job cannot be changed, so each has a new name.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- $version := print $pod $spec $root.Release.Revision | sha256sum | trunc 8 }}
+  {{- include "mpreg.jobMetadata" (list $root (print (index . 2) "-" $version) $part) | nindent 2 }}
+spec:
+  backoffLimit: 2147483647
+  template:
+    metadata:
+      {{- $pod | nindent 6 }}
+    spec:
+      restartPolicy: OnFailure
+      {{- $spec | nindent 6 }}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  {{- $cron | nindent 2 }}
+spec:
+  schedule: {{ quote $root.Values.certificate.schedule }}
+  concurrencyPolicy: Forbid
+  successfulJobsHistoryLimit: 1
+  jobTemplate:
+    {{- with $root.Values.jobs | default dict }}
+    {{- if or .labels .annotations }}
+    metadata:
+      {{- $labels := merge (include "mpreg.labels" (list $root $part) | fromYaml) (.labels | default dict) }}
+      {{- dict "labels" $labels "annotations" (.annotations | default dict) | toYaml | nindent 6 }}
+    {{- end }}
+    {{- end }}
+    spec:
+      backoffLimit: 4
+      activeDeadlineSeconds: 1800
+      template:
+        metadata:
+          {{- $pod | nindent 10 }}
+        spec:
+          restartPolicy: Never
+          {{- $spec | nindent 10 }}
 {{- end }}
 
 {{/* The container of a job, without its command. */}}

@@ -12,8 +12,8 @@
 {{/*
 The files beside bridge.yaml as JSON, by path.
 
-Helm merges maps and replaces lists. So after a merge, `files` and folder.known have every file that values-from ever printed, and
-folder.files has those of its last run. The difference was removed from the folder.
+Helm merges maps and replaces lists. So after a merge, `files` and folder.known have every file that values-from ever saw, and
+folder.files has those that its last run took. The difference was removed from the folder, or is not used.
 */}}
 {{- define "mpreg.files" -}}
 {{- $folder := .Values.folder | default dict }}
@@ -33,15 +33,28 @@ folder.files has those of its last run. The difference was removed from the fold
 {{- toJson $files }}
 {{- end }}
 
+{{/* The ConfigMap's key for each path, as JSON. It has __ for /, or is a checksum where that would be ambiguous or too long. */}}
+{{- define "mpreg.keys" -}}
+{{- $paths := include "mpreg.files" . | fromJson | keys }}
+{{- $counts := dict }}
+{{- range $paths }}{{ $_ := set $counts (replace "/" "__" .) (get $counts (replace "/" "__" .) | add1) }}{{ end }}
+{{- $keys := dict }}
+{{- range $paths }}
+{{- $key := replace "/" "__" . }}
+{{- $isUsable := or (eq $key .) (and (eq (get $counts $key) 1) (le (len $key) 253)) }}
+{{- $_ := set $keys . ($isUsable | ternary $key (print "." (sha256sum .))) }}
+{{- end }}
+{{- toJson $keys }}
+{{- end }}
+
 {{/* The data of the ConfigMap. Its keys cannot have a slash; files/sync.sh restores the paths. */}}
 {{- define "mpreg.configMapData" -}}
 {{- $data := dict }}
 {{- $paths := list }}
+{{- $keys := include "mpreg.keys" . | fromJson }}
 {{- range $path, $text := include "mpreg.files" . | fromJson }}
-{{- $key := replace "/" "__" $path }}
-{{- if hasKey $data $key }}{{ fail (printf "files: %s and another file are both stored as %s; rename one" $path $key) }}{{ end }}
-{{- $_ := set $data $key $text }}
-{{- $paths = append $paths $path }}
+{{- $_ := set $data (get $keys $path) $text }}
+{{- $paths = append $paths (print $path " " (get $keys $path)) }}
 {{- end }}
 {{- /* A bridge takes a missing folder for a mistake, and would keep its last partner. */}}
 {{- with include "mpreg.peersFolder" . }}{{ $paths = append $paths (print . "/") }}{{ end }}

@@ -14,36 +14,22 @@ data:
   {{- toYaml $rendered | nindent 2 }}
 {{- else }}
 {{ include "mpreg.secretWriter" (list . "admin" $name (list "get" "patch")) }}
----
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- $job := include "mpreg.adminJob" . }}
-  {{- include "mpreg.metadata" (list . (print "-admin-" (print $job .Release.Revision | sha256sum | trunc 8)) "mpreg-admin") | nindent 2 }}
-spec:
-  {{- $job | nindent 2 }}
+{{ include "mpreg.secretJobs" (list . "admin" "-admin" "mpreg.adminPod") }}
 {{- end }}
 {{- end }}
 
-{{- define "mpreg.adminJob" -}}
-backoffLimit: 4
-activeDeadlineSeconds: 1800
-template:
-  metadata:
-    {{- include "mpreg.podMetadata" (list . "mpreg.selector" "mpreg-admin") | nindent 4 }}
-  spec:
-    restartPolicy: Never
-    serviceAccountName: {{ include "mpreg.name" . }}-admin
-    {{- include "mpreg.pod" . | nindent 4 }}
-    containers:
-      - name: admin
-        {{- include "mpreg.tool" . | nindent 8 }}
-        {{- include "mpreg.script" (list . "secret.sh" "admin.sh") | nindent 8 }}
-        env:
-          - {name: NAME, value: {{ include "mpreg.name" . }}}
-          - {name: SECRET, value: {{ include "mpreg.adminSecret" . }}}
-        volumeMounts:
-          - {name: scratch, mountPath: /tmp}
-    volumes:
-      - {name: scratch, emptyDir: {medium: Memory}}
+{{- define "mpreg.adminPod" -}}
+serviceAccountName: {{ include "mpreg.name" . }}-admin
+{{ include "mpreg.pod" . }}
+containers:
+  - name: admin
+    {{- include "mpreg.tool" . | nindent 4 }}
+    {{- include "mpreg.script" (list . "secret.sh" "admin.sh") | nindent 4 }}
+    env:
+      - {name: NAME, value: {{ include "mpreg.name" . }}}
+      - {name: SECRET, value: {{ include "mpreg.adminSecret" . }}}
+    volumeMounts:
+      - {name: scratch, mountPath: /tmp}
+volumes:
+  - {name: scratch, emptyDir: {medium: Memory}}
 {{- end }}

@@ -28,11 +28,9 @@ kind: Job
 metadata:
   {{- $job := include "mpreg.checkJob" . }}
   {{- $suffix := include "mpreg.hookSuffix" (list . "-check" (list $job (include "mpreg.bridgeYaml" .) .Values.node)) }}
-  {{- include "mpreg.metadata" (list . $suffix "mpreg-check") | nindent 2 }}
-  annotations:
-    helm.sh/hook: pre-install,pre-upgrade,pre-rollback
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
-    helm.sh/hook-output-log-policy: hook-failed
+  {{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade,pre-rollback" "helm.sh/hook-output-log-policy" "hook-failed" }}
+  {{- $_ := set $hook "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
+  {{- include "mpreg.jobMetadata" (list . $suffix "mpreg-check" $hook) | nindent 2 }}
 spec:
   {{- $job | nindent 2 }}
 
@@ -43,7 +41,7 @@ activeDeadlineSeconds: 240
 ttlSecondsAfterFinished: 86400
 template:
   metadata:
-    {{- include "mpreg.podMetadata" (list . "mpreg.selector" "mpreg-check") | nindent 4 }}
+    {{- include "mpreg.jobPodMetadata" (list . "mpreg-check") | nindent 4 }}
   spec:
     restartPolicy: Never
     {{- /* An account of the release does not exist yet before the install. */}}
@@ -95,8 +93,8 @@ template:
                 name: {{ include "mpreg.name" . }}-check
                 items:
                   - {key: bridge.yaml, path: bridge.yaml}
-                  {{- range $path, $_ := include "mpreg.files" . | fromJson }}
-                  - {key: {{ replace "/" "__" $path | quote }}, path: {{ quote $path }}}
+                  {{- range $path, $key := include "mpreg.keys" . | fromJson }}
+                  - {key: {{ quote $key }}, path: {{ quote $path }}}
                   {{- end }}
             {{- include "mpreg.secretSources" . | indent 12 }}
       - {name: files, emptyDir: {medium: Memory}}

@@ -1,3 +1,7 @@
+{{- /* `helm template` prints no notes. */}}
+{{- range include "mpreg.warnings" . | splitList "\n" | compact -}}
+# {{ . }}
+{{ end -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

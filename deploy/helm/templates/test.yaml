@@ -4,8 +4,8 @@ apiVersion: v1
 kind: Pod
 metadata:
   {{- $metadata := include "mpreg.metadata" (list . (include "mpreg.hookSuffix" (list . "-test" $pod)) "mpreg-test") | fromYaml }}
-  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
-  {{- merge (dict "annotations" $hook) $metadata (dict "labels" .Values.podLabels "annotations" .Values.podAnnotations) | toYaml | nindent 2 }}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" "helm.sh/hook-output-log-policy" "hook-failed" }}
+  {{- merge (dict "annotations" $hook) (include "mpreg.jobPodMetadata" (list . "mpreg-test") | fromYaml) $metadata | toYaml | nindent 2 }}
 spec:
   {{- $pod | nindent 2 }}
 
