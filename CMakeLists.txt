@@ -9,6 +9,7 @@ project(mpreg-bridge VERSION 0.5.0 LANGUAGES C
     DESCRIPTION "Gateway between federations of MPREG clusters")
 
 option(MPREG_IPO "Optimise the programs as a whole (LTO)" OFF)
+option(MPREG_PROFILE "Optimise by the profile of a training run (gcc; cmake/profile.cmake)" OFF)
 option(MPREG_FUZZ "Build the fuzz targets too (clang)" OFF)
 set(MPREG_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=: address,undefined or thread")
 
@@ -16,6 +17,7 @@ include(GNUInstallDirs)
 include(cmake/flags.cmake)
 include(cmake/libraries.cmake)
 include(cmake/house.cmake)
+include(cmake/profile.cmake)
 
 configure_file(cmake/build_info.h.in generated/base/build_info.h @ONLY)
 
@@ -49,6 +51,16 @@ house_embed(admin page)
 house_add_room(ctl admin PkgConfig::libcurl PkgConfig::libwebsockets)
 house_add_room(app admin)
 
+# ---- the profile: the engine of a bridge, and the code of the host that needs no socket
+set(training tests/bench/training/training.c)
+if(profile_works)
+    profile_add_training(${training})
+    foreach(room IN ITEMS base core core_json core_wire core_member policy bridge_link bridge_rib bridge)
+        profile_train(${room} ".")
+    endforeach()
+    profile_train(host_ws "/ws_(frame|reader)\\.c$")
+endif()
+
 # ---- programs
 house_add_program(app/mpreg_node)
 house_add_program(app/mpreg_bridge)
@@ -64,6 +76,7 @@ if(BUILD_TESTING)
     house_add_tests(golden "tests/golden/*.c")
     house_add_simulator(mpreg-sim)
     house_add_benchmarks()
+    house_add_training_test(${training})
     if(MPREG_FUZZ)
         house_add_fuzz_targets()
     endif()

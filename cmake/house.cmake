@@ -160,6 +160,14 @@ function(house_add_benchmarks)
     endforeach()
 endfunction()
 
+# Tests do not make the profile-guided build, so they run its training without counters.
+function(house_add_training_test source)
+    house_add_test_program(training ${source} training "/bench")
+    flags_ipo_quick_link(training)
+    add_test(NAME unit/training COMMAND training)
+    set_tests_properties(unit/training PROPERTIES LABELS unit TIMEOUT 300)
+endfunction()
+
 # One program a file, run from the root. Sanitizers want the tests in one process.
 function(house_add_tests kind)
     house_glob(sources ${ARGN})

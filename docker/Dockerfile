@@ -18,8 +18,10 @@ COPY deploy deploy
 COPY docs docs
 COPY policies policies
 COPY src src
+COPY tests/bench/training tests/bench/training
+COPY tests/support tests/support
 COPY tools/layers.txt tools/layers.txt
-RUN cmake --preset release -DBUILD_TESTING=OFF \
+RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF \
     && cmake --build --preset release -j "$(nproc)" \
     && DESTDIR=/image cmake --install build --prefix /usr/local --strip
 
