@@ -88,8 +88,9 @@ function(house_add_program main)
     target_link_options(${name} PRIVATE -Wl,--undefined=check_failed)
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
     flags_system_code(${name})
-    # Only the daemons are worth the time that it takes to optimise them as a whole.
-    if(room STREQUAL "app")
+    # Only the daemons are worth the time that it takes to optimise them as a whole. The profile-guided build must be
+    # reproducible, though, and the machine code of fat objects has the build folder in its debug information.
+    if(room STREQUAL "app" OR profile_works)
         flags_ipo_program(${name})
     else()
         flags_ipo_quick_link(${name})
