@@ -296,12 +296,13 @@ struct link_session {
     bool dialed;                      /* by us; of conn */
     bool drains;                      /* we said DRAIN */
     bool far_drains;                  /* the far side said DRAIN */
-    bool publications_closed;         /* the bridge gives it no further ones */
-    bool far_synced;                  /* its END_OF_SYNC was seen in this session */
-    struct conn_id conn;              /* CONN_NONE in DOWN */
-    uint64_t dial_ticket;             /* of the dial under way; 0: none */
-    bool spare;              /* the last dial found no bridge that the link's group lacks */
-    uint32_t address_dialed; /* index of the last dial's address */
+    struct instant publications_end;  /* of those that are queued; .ns 0: they are not closing */
+    uint64_t backlogged_topics; /* bit n: queue n has not been empty since they began to close */
+    bool far_synced;            /* its END_OF_SYNC was seen in this session */
+    struct conn_id conn;        /* CONN_NONE in DOWN */
+    uint64_t dial_ticket;       /* of the dial under way; 0: none */
+    bool spare;                 /* the last dial found no bridge that the link's group lacks */
+    uint32_t address_dialed;    /* index of the last dial's address */
     uint32_t address_next;
     uint32_t address_held;      /* of the last connection that we dialed and kept */
     uint64_t keepalive_next_ns; /* config.keepalive_ns from the next HELLO on */
@@ -424,8 +425,12 @@ MUST_CHECK bool link_session_send_publication(struct link_session *session,
 /* Move each queued publication to the queue that topic_owner.classify() names. */
 void link_session_reclassify_publications(struct link_session *session);
 
-/* A session that has sent DRAIN is about to end: set `publications_closed`, and give queued publications 2 s to leave. */
+/*
+ * A session that has sent DRAIN is about to end: give queued publications 2 s to leave. Until they have left, the session takes
+ * further ones for the other queues. Call it at each step until the session is flushed.
+ */
 void link_session_close_publications(struct link_session *session, struct instant now);
+bool link_session_takes_publication(const struct link_session *session, uint8_t topic_queue);
 
 /* The publications that are queued now expire at `deadline` at the latest. */
 void link_session_limit_publications(struct link_session *session, struct instant deadline);

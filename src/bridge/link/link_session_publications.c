@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* link_session_publications.c - the publications that the bridge gives a session, and how many may wait in each direction. */
+#include "base/minmax.h"
 #include "bridge/link/link_flow.h"
 #include "bridge/link/link_scheduler.h"
 #include "core/limits.h"
@@ -9,6 +10,15 @@
 
 /* After link_session_close_publications(), queued publications have this long to leave. */
 #define CLOSING_NS (2 * SEC_NS)
+
+/* One that comes later has at least this long. */
+#define LAST_WAIT_NS (500 * MS_NS)
+
+static bool
+is_closing(const struct link_session *session)
+{
+    return session->publications_end.ns != 0;
+}
 
 bool
 link_session_has_topics(const struct link_session *session)
@@ -55,11 +65,15 @@ link_session_send_publication(struct link_session *session, const struct link_pu
     const struct link_topic_class *topic_class, struct now now, struct actions *actions)
 {
     CHECK(link_session_is_greeted(session) || link_session_is_suspended(session));
+    uint64_t wait_ns =
+        is_closing(session)
+            ? max_u64(instant_between(now.mono, session->publications_end), LAST_WAIT_NS)
+            : PUBLICATION_WAIT_MAX_NS;
     buf_reset(&session->scratch);
     link_encode_publish_head(&session->scratch, publish);
     const struct link_outgoing outgoing = {
         .type = LINK_FRAME_PUBLISH,
-        .deadline = instant_after(now.mono, PUBLICATION_WAIT_MAX_NS),
+        .deadline = instant_after(now.mono, wait_ns),
         .parts = { buf_span(&session->scratch), publish->headers, publish->payload },
         .size = session->scratch.size + publish->headers.size + publish->payload.size,
         .topic_class = topic_class,
@@ -106,11 +120,26 @@ link_session_limit_publications(struct link_session *session, struct instant dea
     }
 }
 
+static uint64_t
+active_queues(const struct link_session *session)
+{
+    return session->sender.queue.topics == NULL ? 0 : session->sender.queue.topics->active;
+}
+
 void
 link_session_close_publications(struct link_session *session, struct instant now)
 {
-    if (session->drains && !session->publications_closed) {
-        session->publications_closed = true;
-        link_session_limit_publications(session, instant_after(now, CLOSING_NS));
+    if (session->drains && !is_closing(session)) {
+        session->publications_end = instant_after(now, CLOSING_NS);
+        session->backlogged_topics = UINT64_MAX;
+        link_session_limit_publications(session, session->publications_end);
     }
+    session->backlogged_topics &= active_queues(session);
+}
+
+bool
+link_session_takes_publication(const struct link_session *session, uint8_t topic_queue)
+{
+    uint64_t backlogged = session->backlogged_topics & active_queues(session);
+    return !is_closing(session) || (backlogged != 0 && (backlogged >> topic_queue & 1) == 0);
 }

@@ -19,12 +19,14 @@ struct export
 
 /* A link that drains carries publications until its calls have ended. Then its queue has to become empty. */
 static enum topic_result
-check_link(const struct bridge *bridge, const struct crossing *crossing)
+check_link(struct bridge *bridge, const struct crossing *crossing)
 {
     const struct link_port *port = &bridge->ports[crossing->link];
     const struct link_session *session = &port->session;
     if (!bridge_port_has_session(port) || !link_session_has_topics(session) ||
-        (session->publications_closed && crossing->topic.size > 0)) {
+        (session->drains && crossing->topic.size > 0 &&
+            !link_session_takes_publication(
+                session, topic_queues_classify(bridge, crossing).queue))) {
         return TOPIC_LINK_DOWN;
     }
     return crossing->size + HEAD_SIZE_MAX > link_session_frame_size_max(session) ? TOPIC_TOO_LARGE

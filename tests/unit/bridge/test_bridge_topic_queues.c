@@ -237,6 +237,28 @@ START_TEST(losses_at_a_blocked_server_count_on_32_topics)
 }
 END_TEST
 
+START_TEST(losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_index)
+{
+    open_topics(POLICY(REST_RULE));
+    add_server("ws://us-server:1");
+    rig_peer_subscribe(&rig, &server, "t", (struct text_list)LIST(T("b.#")), NO_TEXTS);
+    publish(POLICY_IMPORT, "a.x", SPAN("1"));
+    uint32_t blocked = accept_dial();
+    struct bridge_link_config links[LINK_COUNT] = { [TO_AP] = rig.bridges[US].links[TO_AP] };
+    struct bridge_config config = rig.bridges[US].config;
+    config.links = links;
+    ck_assert(bridge_reconfigure(us(), &config));
+    pass(SEC_NS);
+    ck_assert(bridge_index_is_free(us(), TO_EU));
+    links[TO_EU] = links[TO_AP];
+    links[TO_EU].session.name = links[TO_EU].session.federation = SPAN("sa");
+    ck_assert(bridge_reconfigure(us(), &config));
+    rig_disconnect(&rig, blocked, SPAN("keepalive ping timeout"));
+    rig_run(&rig);
+    ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_EXPIRED), 0);
+}
+END_TEST
+
 /* Draining. */
 
 static void
@@ -337,6 +359,7 @@ main(void)
     tcase_add_loop_test(tcase, topic_keeps_its_order_when_it_gets_another_rule, 0, 2);
     tcase_add_loop_test(tcase, drop_from_a_queue_counts_on_its_topic_and_rule, 0, COUNT_OF(losses));
     tcase_add_test(tcase, losses_at_a_blocked_server_count_on_32_topics);
+    tcase_add_test(tcase, losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_index);
     tcase_add_loop_test(
         tcase, publications_flow_while_a_call_keeps_a_draining_link_open, 0, COUNT_OF(drains));
     tcase_add_test(tcase, publications_do_not_extend_the_time_for_calls);

@@ -255,6 +255,30 @@ START_TEST(publications_are_no_transfers_but_are_flushed)
 }
 END_TEST
 
+START_TEST(alarms_pass_while_a_closing_session_sends_its_backlog)
+{
+    pair_open(80, 2);
+    struct link_session *session = pair_session(NEAR);
+    for (int i = 0; i < 100; i++) {
+        ck_assert(publish(100 * KB));
+    }
+    link_session_drain(session, &pair.ends[NEAR].actions);
+    pair_perform(NEAR);
+    for (int i = 0; i < 10; i++) {
+        link_session_close_publications(session, pair.now);
+        ck_assert(!link_session_takes_publication(session, BULK));
+        ck_assert(link_session_takes_publication(session, ALARM));
+        ck_assert(publish_in(ALARM, 100));
+        pair_pass(190);
+    }
+    pair_pass(1000);
+    ck_assert_uint_eq(pair.last_alarm, 110);
+    ck_assert_uint_eq(drops[ALARM][LINK_DROP_EXPIRED], 0);
+    ck_assert(!link_session_takes_publication(session, ALARM));
+    ck_assert(link_session_is_flushed(session));
+}
+END_TEST
+
 START_TEST(publications_expire_in_the_queue)
 {
     pair_open(80, 1);
@@ -339,6 +363,7 @@ main(void)
     tcase_add_test(tcase, queues_can_merge_while_a_publication_is_partly_sent);
     tcase_add_loop_test(tcase, each_direction_has_its_own_bound, 0, 2);
     tcase_add_test(tcase, publications_are_no_transfers_but_are_flushed);
+    tcase_add_test(tcase, alarms_pass_while_a_closing_session_sends_its_backlog);
     tcase_add_loop_test(tcase, publications_expire_in_the_queue, 0, 2);
     tcase_add_test(tcase, publications_of_a_session_that_ends_are_counted);
     tcase_add_test(tcase, an_unreadable_publication_is_dropped_alone);
