@@ -136,15 +136,38 @@ passes_overload(const struct overload *overload, const struct link_demand *deman
     return (is_safe && is_short) || (is_result && forecast->own_ns > demand->time_ns / 4);
 }
 
-static void
-note_arrival(struct overload *overload, uint64_t cost_ns, uint64_t time_ns, struct instant now)
+/* An overload that lasts for longer is no surge. */
+static uint64_t
+longest_surge_ns(uint64_t timeout_ns)
 {
+    return timeout_ns / 2 * 3;
+}
+
+static void
+note_arrival(
+    struct link_admission *admission, uint64_t cost_ns, uint64_t time_ns, struct instant now)
+{
+    struct overload *overload = &admission->overload;
+    uint64_t longest_ns = max_u64(time_ns, overload->timeout_ns);
     const struct overload_arrival arrival = {
         .cost_ns = cost_ns,
         .timeout_ns = time_ns,
-        .memory_ns = max_u64(time_ns, overload->timeout_ns) / 4,
+        .memory_ns = admission->expects_surge ? longest_surge_ns(longest_ns) : longest_ns / 4,
     };
     overload_note_arrival(overload, &arrival, now);
+}
+
+static void
+expire_overload(struct link_admission *admission, struct instant now)
+{
+    struct overload *overload = &admission->overload;
+    if (overload->timeout_ns == 0) {
+        return;
+    }
+    bool is_short = instant_between(admission->overloaded_at, overload->refused_at) <
+                    longest_surge_ns(overload->timeout_ns);
+    overload_expire(overload, OVERLOAD_QUIET_NS + overload->pause_ns, now);
+    admission->expects_surge = is_short && (admission->expects_surge || overload->timeout_ns == 0);
 }
 
 /* The end of a batch costs no other call if it expires, so it gets the benefit of the doubt. */
@@ -165,13 +188,13 @@ link_admission_allows(struct link_admission *admission, const struct link_queue 
     uint64_t time_ns = demand->time_ns;
     uint64_t rate = current_rate(admission, queue, now);
     if (rate == 0) {
-        note_arrival(overload, UINT64_MAX, time_ns, now);
+        note_arrival(admission, UINT64_MAX, time_ns, now);
         return true;
     }
     /* An expected result is counted when it arrives, or below if it never will. */
     bool is_guess = demand->kind == LINK_DEMAND_EXPECTED_RESULT;
-    note_arrival(overload, is_guess ? 0 : sending_ns(demand->size, rate), time_ns, now);
-    overload_expire(overload, OVERLOAD_QUIET_NS + overload->pause_ns, now);
+    note_arrival(admission, is_guess ? 0 : sending_ns(demand->size, rate), time_ns, now);
+    expire_overload(admission, now);
     const struct forecast forecast = make_forecast(admission, queue, demand->size, rate, now);
     bool is_overloaded = overload_applies(overload, time_ns);
     if (!is_late(overload, time_ns, &forecast, now) &&
@@ -179,11 +202,12 @@ link_admission_allows(struct link_admission *admission, const struct link_queue 
         return true;
     }
     if (is_guess) {
-        note_arrival(overload, forecast.own_ns, time_ns, now);
+        note_arrival(admission, forecast.own_ns, time_ns, now);
     }
     /* A message that is too large even for an empty queue says nothing about the load. */
     if (forecast.own_ns <= time_ns && !is_overloaded) {
         overload_begin(overload, time_ns, now);
+        admission->overloaded_at = now;
     }
     overload_note_refusal(overload, time_ns, now);
     return false;

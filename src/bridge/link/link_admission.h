@@ -4,7 +4,8 @@
  *
  * The link knows its queue and measures its rate, so it needs no further evidence: the first message that would expire in the queue
  * starts an overload (core/overload.h). If calls then keep coming faster than they leave, waiting helps nobody, and the wait is held
- * to a short target. A surge or a batch may fill the queue up to its deadlines.
+ * to a short target. A surge or a batch may fill the queue up to its deadlines. After a surge, the next overload is taken for one
+ * too, and gets longer to prove otherwise.
  */
 #ifndef BRIDGE_LINK_LINK_ADMISSION_H
 #define BRIDGE_LINK_LINK_ADMISSION_H
@@ -34,6 +35,8 @@ struct link_admission {
     bool rate_is_old;          /* the link has been idle since it was measured */
     size_t doomed[LINK_LANES]; /* bytes that will expire unsent, as of the last sample */
     struct overload overload;
+    struct instant overloaded_at;
+    bool expects_surge; /* the last overload was short */
     struct link_result_sizes results[LINK_RESULT_HISTORY];
 };
 
