@@ -252,7 +252,7 @@ take_result(struct node *node, const struct event *event)
             member_admission(node->member), event->ticket, event->success, node->now.mono);
         return;
     }
-    work_executed(node, work);
+    work_executed(node, work, event->success);
     if (event->success) {
         services_worker_up(node, work->worker);
     }

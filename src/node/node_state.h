@@ -134,7 +134,7 @@ struct work_call {
 };
 
 /* Its worker has answered. */
-void work_executed(struct node *node, struct work *work);
+void work_executed(struct node *node, struct work *work, bool succeeded);
 
 /* Whether the function's queue would let a call finish by its deadline. */
 bool work_is_admitted(

@@ -12,9 +12,9 @@ work_begin(struct node *node, struct work *work, enum work_kind kind)
 }
 
 void
-work_executed(struct node *node, struct work *work)
+work_executed(struct node *node, struct work *work, bool succeeded)
 {
-    admission_note_answer(&work->pass, node->now.mono);
+    admission_note_answer(&work->pass, succeeded, node->now.mono);
     work->executing = false;
     member_count_local_call(node->member, false);
 }
@@ -31,7 +31,7 @@ cancel_execution(struct node *node, struct work *work)
     }
     admission_abandon(
         member_admission(node->member), &work->pass, work->ticket.number, node->now.mono);
-    work_executed(node, work);
+    work_executed(node, work, false);
 }
 
 void

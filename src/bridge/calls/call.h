@@ -98,8 +98,9 @@ struct call_outbound {
     struct call_limit *limit;   /* of the import rule; held, or NULL */
     uint64_t rule_timeout_ns;   /* not 0: the deadline is that rule's */
     struct instant sent_at;
-    bool has_tried_link;  /* this attempt, or an earlier one, went over a link */
-    bool counted;         /* in the in_flight of `link` */
+    struct breaker_totals provider_totals; /* when it was sent */
+    bool has_tried_link;                   /* this attempt, or an earlier one, went over a link */
+    bool counted;                          /* in the in_flight of `link` */
     bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
     bool has_other_way;   /* the hub was told that the call has another way */
     bool sibling_expects; /* a sibling of the last round expects a way */

@@ -375,8 +375,8 @@ send_over_link(
     }
     message.timeout_ms =
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
-    breakers_note_call(bridge->breakers, call_link_breaker(call, import->link, import->route_id),
-        bridge->now.mono);
+    call->out.provider_totals = breakers_note_call(bridge->breakers,
+        call_link_breaker(call, import->link, import->route_id), bridge->now.mono);
     link_calls_send(bridge, import->link, &message);
     /* A call in the link's queue has not left, and outlives the session. */
     if (call->origin != CALL_FROM_PROBE &&
@@ -470,7 +470,7 @@ send_to_node(
     if (hop->exported->merge || entry->in_name.next != entry->in_name.prev) {
         (void)call_table_copy(&bridge->calls, call); /* for another node */
     }
-    breakers_note_call(
+    call->out.provider_totals = breakers_note_call(
         bridge->breakers, call_node_breaker(call, entry->node->number), bridge->now.mono);
     return true;
 }

@@ -82,7 +82,7 @@ providers_note_error(struct bridge *bridge, const struct call *call, enum call_c
     case CALL_DEADLINE_EXCEEDED:
         if (call->out.hop != CALL_AT_SIBLING &&
             breakers_note_timeout(
-                bridge->breakers, key_of(call), call->out.sent_at, bridge->now.mono)) {
+                bridge->breakers, key_of(call), call->out.provider_totals, bridge->now.mono)) {
             log_change(bridge, call, true);
         }
         break;

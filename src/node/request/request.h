@@ -57,10 +57,11 @@ struct command {
     bool kwargs_refer;
     enum command_state state;
     struct work work;
-    struct list held;          /* in node->held */
-    struct instant held_until; /* .ns 0: it was never held */
-    struct span node_id;       /* the other node that runs it, or that it was held for; owned */
-    bool reroutable;           /* its arguments are kept, in case that node does not run it */
+    struct breaker_totals provider_totals; /* when it was sent */
+    struct list held;                      /* in node->held */
+    struct instant held_until;             /* .ns 0: it was never held */
+    struct span node_id; /* the other node that runs it, or that it was held for; owned */
+    bool reroutable;     /* its arguments are kept, in case that node does not run it */
     uint8_t reroute_count;
     uint8_t refuser_count;
     uint32_t refusers[REROUTES_MAX +

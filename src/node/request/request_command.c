@@ -30,19 +30,16 @@ log_breaker(struct node *node, struct span function, struct span node_id, bool o
 }
 
 void
-request_note_provider(struct node *node, const struct command *command, struct span node_id,
+request_note_provider(struct node *node, struct command *command, struct span node_id,
     enum provider_event event, struct span error_type)
 {
     struct breakers *breakers = member_breakers(node->member);
-    if (breakers->count == 0 && event == PROVIDER_CALLED) {
-        return;
-    }
     const struct breaker_key key =
         member_breaker_key(node->member, command->asked.function, node_id);
     bool changed = false;
     switch (event) {
     case PROVIDER_CALLED:
-        breakers_note_call(breakers, key, node->now.mono);
+        command->provider_totals = breakers_note_call(breakers, key, node->now.mono);
         break;
     case PROVIDER_SUCCEEDED:
         changed = breakers_note_success(breakers, key, node->now.mono);
@@ -54,8 +51,7 @@ request_note_provider(struct node *node, const struct command *command, struct s
         changed = breakers_note_failure(breakers, key, node->now.mono);
         break;
     case PROVIDER_TIMED_OUT:
-        changed = breakers_note_timeout(
-            breakers, key, command->request->level_started_at, node->now.mono);
+        changed = breakers_note_timeout(breakers, key, command->provider_totals, node->now.mono);
         break;
     }
     if (changed) {

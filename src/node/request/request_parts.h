@@ -61,7 +61,7 @@ enum provider_event {
 };
 
 /* Move the circuit breaker of the command's function at this node. */
-void request_note_provider(struct node *node, const struct command *command, struct span node_id,
+void request_note_provider(struct node *node, struct command *command, struct span node_id,
     enum provider_event event, struct span error_type);
 
 #endif

@@ -305,12 +305,34 @@ START_TEST(provider_that_rarely_succeeds_loses_its_calls)
         if (calls++ % 20 == 0) {
             breakers_note_success(&breakers, key, now);
         } else if (_i == 0) {
-            breakers_note_timeout(&breakers, key, (struct instant){ now.ns - 2 * SEC_NS }, now);
+            breakers_note_timeout(&breakers, key, (struct breaker_totals){ .answers = 0 }, now);
         } else {
             breakers_note_error(&breakers, key, SPAN("RuntimeError"), now);
         }
     }
     ck_assert_uint_le(calls, 70);
+}
+END_TEST
+
+START_TEST(end_of_a_long_batch_opens_no_breaker)
+{
+    static struct breakers breakers = { .hash_key = { 1, 2 } };
+    const struct breaker_key key = { .route_id = 1 };
+    const struct instant now = { 10 * SEC_NS };
+    breakers.config = BREAKERS_DEFAULT;
+    const struct breaker_totals batch = breakers_note_call(&breakers, key, now);
+    for (size_t i = 0; i < 100; i++) {
+        breakers_note_success(&breakers, key, now);
+    }
+    for (size_t i = 0; i < 300; i++) {
+        ck_assert(!breakers_note_timeout(&breakers, key, batch, now));
+    }
+    /* Those successes do not excuse later calls. */
+    const struct breaker_totals later = breakers_note_call(&breakers, key, now);
+    for (uint32_t i = 1; i <= breakers.config.failures; i++) {
+        ck_assert(
+            breakers_note_timeout(&breakers, key, later, now) == (i == breakers.config.failures));
+    }
 }
 END_TEST
 
@@ -387,6 +409,7 @@ main(void)
     tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
     tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);
     tcase_add_loop_test(tcase, failing_node_is_avoided_unless_it_is_the_last, 0, 2);
+    tcase_add_test(tcase, end_of_a_long_batch_opens_no_breaker);
     tcase_add_test(tcase, full_table_keeps_the_latest_failures);
     tcase_add_test(tcase, after_the_reserve_one_call_in_ten_is_repeated);
     tcase_add_test(tcase, failures_of_one_link_leave_the_breakers_of_another);

@@ -34,6 +34,9 @@ static bool
 starts_overload(const struct provider_queue *provider, uint64_t predicted_ns, uint64_t timeout_ns,
     struct instant now)
 {
+    if (provider_queue_has_stalled(provider, timeout_ns, now)) {
+        return predicted_ns > timeout_ns;
+    }
     if (predicted_ns < timeout_ns + margin_ns(provider) ||
         predicted_ns <= provider->front_delay_ns + provider->front_delay_ns / 5 ||
         instant_between(provider->front_at, now) >= timeout_ns / 3) {
@@ -120,7 +123,7 @@ admission_allows(
             return true;
         }
         overload_begin(overload, timeout_ns, now);
-        queue->is_sustained = false;
+        queue->is_sustained = provider_queue_has_stalled(provider, timeout_ns, now);
     }
     if (predicted_ns <= delay_limit_ns(queue, timeout_ns, now) ||
         keeps_provider_busy(queue, predicted_ns, timeout_ns, now)) {
@@ -155,11 +158,11 @@ note_answer(struct admission_pass *pass, enum provider_answer answer, struct ins
 }
 
 void
-admission_note_answer(struct admission_pass *pass, struct instant now)
+admission_note_answer(struct admission_pass *pass, bool succeeded, struct instant now)
 {
     if (pass->queue != NULL) {
         provider_queue_close(&pass->queue->provider);
-        note_answer(pass, PROVIDER_ANSWER_TIMELY, now);
+        note_answer(pass, succeeded ? PROVIDER_ANSWER_TIMELY : PROVIDER_ANSWER_ERROR, now);
     }
 }
 
@@ -199,9 +202,7 @@ admission_note_late_answer(
     }
     /* A call that its caller cancelled may be answered in time. */
     bool is_late = instant_between(slot->pass.call.sent_at, now) >= slot->pass.call.timeout_ns;
-    note_answer(&slot->pass,
-        !is_late    ? PROVIDER_ANSWER_TIMELY
-        : succeeded ? PROVIDER_ANSWER_LATE
-                    : PROVIDER_ANSWER_SKIPPED,
-        now);
+    enum provider_answer timely = succeeded ? PROVIDER_ANSWER_TIMELY : PROVIDER_ANSWER_ERROR;
+    enum provider_answer late = succeeded ? PROVIDER_ANSWER_LATE : PROVIDER_ANSWER_SKIPPED;
+    note_answer(&slot->pass, is_late ? late : timely, now);
 }

@@ -52,7 +52,7 @@ struct admission_pass admission_enter(
     struct admission *admission, uint64_t key, struct instant deadline, struct instant now);
 
 /* The call was answered; or it was given up, and the provider may still answer it. Both clear the pass. */
-void admission_note_answer(struct admission_pass *pass, struct instant now);
+void admission_note_answer(struct admission_pass *pass, bool succeeded, struct instant now);
 void admission_abandon(
     struct admission *admission, struct admission_pass *pass, uint64_t ticket, struct instant now);
 

@@ -10,6 +10,7 @@
 #define USUAL_RUN_FACTOR 3u
 #define CREDIT_FACTOR    9u
 #define SUCCESS_CREDIT   2u
+#define TIMEOUTS_FACTOR  3u
 
 /* A provider's longest run of errors is forgotten after this time without a similar one. */
 #define RUNS_LIFETIME_NS (600 * SEC_NS)
@@ -35,17 +36,26 @@ credit_max(const struct breakers *breakers)
     return CREDIT_FACTOR * (uint64_t)breakers->config.failures;
 }
 
-/* Use one unit of the provider's credit, and return its last success. NULL: it has no credit. */
-static const struct breaker_success *
-use_credit(struct breakers *breakers, struct breaker_key key)
+/* NULL: the provider has no known success. */
+static struct breaker_history *
+find_history(struct breakers *breakers, struct breaker_key key)
 {
     uint64_t provider = hash_provider(breakers, key);
-    struct breaker_success *success = &breakers->successes[provider % BREAKERS_SUCCESSES];
-    if (success->provider != provider || success->credit == 0) {
-        return NULL;
+    struct breaker_history *history = &breakers->histories[provider % BREAKERS_HISTORIES];
+    return history->provider == provider ? history : NULL;
+}
+
+/* Count an error of the function. false: the provider had no credit for it. */
+static bool
+use_credit(struct breakers *breakers, struct breaker_key key)
+{
+    struct breaker_history *history = find_history(breakers, key);
+    if (history == NULL || history->credit == 0) {
+        return false;
     }
-    success->credit--;
-    return success;
+    history->credit--;
+    history->totals.answers++;
+    return true;
 }
 
 static bool
@@ -122,7 +132,7 @@ breakers_weight(const struct breakers *breakers, struct breaker_key key, struct 
                                                                        : 0;
 }
 
-void
+struct breaker_totals
 breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now)
 {
     size_t at = find(breakers, key);
@@ -130,6 +140,8 @@ breakers_note_call(struct breakers *breakers, struct breaker_key key, struct ins
         !is_open(breakers, &breakers->table[at], now)) {
         breakers->table[at].since = now;
     }
+    const struct breaker_history *history = find_history(breakers, key);
+    return history == NULL ? (struct breaker_totals){ .answers = 0 } : history->totals;
 }
 
 static void
@@ -221,12 +233,21 @@ breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct 
 }
 
 bool
-breakers_note_timeout(
-    struct breakers *breakers, struct breaker_key key, struct instant sent_at, struct instant now)
+breakers_note_timeout(struct breakers *breakers, struct breaker_key key,
+    struct breaker_totals when_sent, struct instant now)
 {
-    const struct breaker_success *success = use_credit(breakers, key);
-    return (success == NULL || success->at.ns <= sent_at.ns) &&
-           breakers_note_failure(breakers, key, now);
+    struct breaker_history *history = find_history(breakers, key);
+    if (history != NULL) {
+        struct breaker_totals *totals = &history->totals;
+        totals->timeouts++;
+        /* The totals start again when a provider has lost its slot. */
+        uint64_t answers = totals->answers - min_u64(totals->answers, when_sent.answers);
+        uint64_t timeouts = totals->timeouts - min_u64(totals->timeouts - 1, when_sent.timeouts);
+        if (answers > 0 && timeouts <= TIMEOUTS_FACTOR * answers + breakers->config.failures) {
+            return false;
+        }
+    }
+    return breakers_note_failure(breakers, key, now);
 }
 
 /* Whether another provider of the function has failed last, and its breaker is still closed. */
@@ -274,7 +295,7 @@ breakers_note_error(
     if (breaker == NULL) {
         return false;
     }
-    bool counts = error_counts(breakers, breaker, type, use_credit(breakers, key) != NULL, now);
+    bool counts = error_counts(breakers, breaker, type, use_credit(breakers, key), now);
     breaker->other_succeeded = false;
     return counts && count_failure(breakers, breaker);
 }
@@ -312,9 +333,12 @@ bool
 breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now)
 {
     uint64_t provider = hash_provider(breakers, key);
-    struct breaker_success *success = &breakers->successes[provider % BREAKERS_SUCCESSES];
-    uint64_t credit = success->provider == provider ? success->credit + SUCCESS_CREDIT : UINT64_MAX;
-    *success = (struct breaker_success){ provider, now, min_u64(credit, credit_max(breakers)) };
+    struct breaker_history *history = &breakers->histories[provider % BREAKERS_HISTORIES];
+    if (history->provider != provider) {
+        *history = (struct breaker_history){ .provider = provider, .credit = credit_max(breakers) };
+    }
+    history->credit = min_u64(history->credit + SUCCESS_CREDIT, credit_max(breakers));
+    history->totals.answers++;
     return breakers->count > 0 && breakers->count_by_set[set_of(breakers, key)] > 0 &&
            end_failures(breakers, key, now);
 }

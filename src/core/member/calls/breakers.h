@@ -11,10 +11,11 @@
  *
  * Whoever chooses a provider takes one with an open breaker when there is no other.
  *
- * A provider that succeeds has credit: at first nine times the configured number of failures, and never more. Each timeout or error
- * uses one, and each success earns two. So the credit runs out if over two thirds of the calls fail.
+ * Answers that came while a call was open excuse its timeout: each one three timeouts, and together the configured number of failures
+ * more. So the end of a long batch opens no breaker, although its calls expire in a row.
  *
- * A timeout counts unless the provider has credit, and has succeeded since the call was sent.
+ * A provider that succeeds has credit: at first nine times the configured number of failures, and never more. Each error uses one,
+ * and each success earns two. So the credit runs out if over two thirds of the calls fail.
  *
  * An error that the function raises may be the caller's fault, so it needs more evidence:
  *
@@ -48,8 +49,8 @@ struct breakers_config {
 };
 #define BREAKERS_DEFAULT ((struct breakers_config){ .failures = 5, .open_ns = 10 * SEC_NS })
 
-/* Providers whose last success is remembered. One that loses its slot has no known success. */
-#define BREAKERS_SUCCESSES 1024u
+/* Providers whose successes are remembered. One that loses its slot has no known success. */
+#define BREAKERS_HISTORIES 1024u
 
 /* The callers that share breakers. What one group does opens no breaker for another. Zero: a node's clients. */
 struct breaker_group {
@@ -78,10 +79,16 @@ struct breaker {
     bool other_succeeded; /* since the last one */
 };
 
-struct breaker_success {
+/* Running totals of a provider, from its first success on. */
+struct breaker_totals {
+    uint64_t answers; /* results, and errors of the function that its credit covers */
+    uint64_t timeouts;
+};
+
+struct breaker_history {
     uint64_t provider; /* a hash of the key */
-    struct instant at;
     uint64_t credit;
+    struct breaker_totals totals;
 };
 
 struct breakers {
@@ -91,7 +98,7 @@ struct breakers {
     uint8_t count_by_set[BREAKERS_SETS];
     uint16_t count_by_link[RIB_LINKS_MAX];
     struct breaker table[BREAKERS_SETS * BREAKERS_WAYS];
-    struct breaker_success successes[BREAKERS_SUCCESSES];
+    struct breaker_history histories[BREAKERS_HISTORIES];
 };
 
 /* Times within the same power of two of milliseconds share a class. */
@@ -108,14 +115,15 @@ bool breakers_is_open(const struct breakers *breakers, struct breaker_key key, s
 uint32_t breakers_weight(
     const struct breakers *breakers, struct breaker_key key, struct instant now);
 
-/* A call was sent to it. */
-void breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now);
+/* A call was sent to it. Keep the result for breakers_note_timeout(). */
+struct breaker_totals breakers_note_call(
+    struct breakers *breakers, struct breaker_key key, struct instant now);
 
 /* The provider was lost during a call. This and the next two return true if the breaker has opened. */
 bool breakers_note_failure(struct breakers *breakers, struct breaker_key key, struct instant now);
-/* A call that was sent to the provider at `sent_at` has timed out. */
-bool breakers_note_timeout(
-    struct breakers *breakers, struct breaker_key key, struct instant sent_at, struct instant now);
+/* A call has timed out. */
+bool breakers_note_timeout(struct breakers *breakers, struct breaker_key key,
+    struct breaker_totals when_sent, struct instant now);
 /* The function has raised an error of this type. */
 bool breakers_note_error(
     struct breakers *breakers, struct breaker_key key, struct span type, struct instant now);

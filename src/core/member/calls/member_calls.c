@@ -285,11 +285,9 @@ member_can_be_bypassed(const struct member *member, uint64_t ticket)
 }
 
 static void
-forget_call(struct member *member, struct waiting_call *call, bool answered, struct instant now)
+forget_call(struct member *member, struct waiting_call *call, struct instant now)
 {
-    if (answered) {
-        admission_note_answer(&call->pass, now);
-    } else if (call->pass.queue != NULL) {
+    if (call->pass.queue != NULL) {
         admission_abandon(&member->admission, &call->pass, call->ticket.number, now);
     }
     struct peer *peer = member_peer(member, call->conn);
@@ -307,7 +305,7 @@ member_cancel(struct member *member, uint64_t ticket)
 {
     struct waiting_call *call = calls_find_ticket(&member->calls, ticket);
     if (call != NULL) {
-        forget_call(member, call, false, call->pass.call.sent_at);
+        forget_call(member, call, call->pass.call.sent_at);
     }
 }
 
@@ -328,7 +326,7 @@ member_abandon(struct member *member, uint64_t ticket)
         };
         member_send_notice(member, call->conn, SPAN(FABRIC_TOPIC_CANCEL), &notice);
     }
-    forget_call(member, call, false, member->now->mono);
+    forget_call(member, call, member->now->mono);
 }
 
 void
@@ -351,8 +349,10 @@ end_call(
     struct member *member, struct waiting_call *call, enum member_outcome outcome, struct span body)
 {
     uint64_t ticket = call->ticket.number;
-    bool answered = outcome == MEMBER_ANSWERED || (outcome == MEMBER_FAILED && !call->unsent);
-    forget_call(member, call, answered, member->now->mono);
+    if (outcome == MEMBER_ANSWERED || (outcome == MEMBER_FAILED && !call->unsent)) {
+        admission_note_answer(&call->pass, outcome == MEMBER_ANSWERED, member->now->mono);
+    }
+    forget_call(member, call, member->now->mono);
     member->events.answered(member->events.owner, ticket, outcome, body);
 }
 

@@ -21,16 +21,36 @@
 /* The error of predictions is averaged over about so many answers. */
 #define ERROR_ANSWERS 16u
 
-/* The front stays while less than one in so many of the calls behind it is answered. Those have jumped the queue. */
-#define JUMPERS_DIVISOR 8u
+/* The front stays while less than one in so many of the calls behind it is answered. */
+#define OVERTAKERS_DIVISOR 8u
+
+/* A jumper takes less than this part of the usual delay. */
+#define JUMPER_DELAY_DIVISOR 8u
+
+/* So many quick answers in a row show that the provider has become faster. */
+#define QUICK_ANSWERS 3u
+
+/* One slow call says little about the next, so the base delay rises by this part of the difference, unless that call was late. */
+#define BASE_RISE_DIVISOR 4u
+
+/* A provider has stalled once so many calls have expired without any answer. */
+#define STALL_CALLS 3u
 
 /* A provider that is silent for so many timeouts is not working on expired calls. */
 #define SILENT_TIMEOUTS 2u
 
+/* The calls behind the front, without jumpers. */
+static uint64_t
+count_behind(const struct provider_queue *queue)
+{
+    uint64_t behind = queue->sent - queue->front;
+    return behind - min_u64(behind, queue->jumpers.all - queue->front_jumpers.all);
+}
+
 uint64_t
 provider_queue_length(const struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
 {
-    uint64_t behind = queue->sent - queue->front;
+    uint64_t behind = count_behind(queue);
     bool counts_expired =
         queue->runs_expired && instant_between(queue->front_at, now) < SILENT_TIMEOUTS * timeout_ns;
     return counts_expired ? behind : min_u64(behind, queue->open);
@@ -55,6 +75,14 @@ provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_
            (queue->runs_expired && queue->front_delay_ns > timeout_ns);
 }
 
+bool
+provider_queue_has_stalled(
+    const struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
+{
+    return queue->unanswered >= STALL_CALLS && queue->base_delay_ns >= timeout_ns / 8 &&
+           instant_between(queue->answered_at, now) > timeout_ns;
+}
+
 /* The error stays: durations that vary widely keep doing so. */
 static void
 forget_measurements(struct provider_queue *queue)
@@ -65,6 +93,8 @@ forget_measurements(struct provider_queue *queue)
         .sent_at = queue->sent_at,
         .front = queue->front,
         .front_at = queue->front_at,
+        .jumpers = queue->jumpers,
+        .front_jumpers = queue->front_jumpers,
         .answered_at = queue->answered_at,
         .error_ns = queue->error_ns,
     };
@@ -88,7 +118,8 @@ provider_queue_send(struct provider_queue *queue, uint64_t timeout_ns, struct in
         .timeout_ns = timeout_ns,
         .predicted_ns = provider_queue_predict(queue, timeout_ns, now),
         .sent_at = now,
-        .was_alone = provider_queue_length(queue, timeout_ns, now) == 0,
+        .jumpers = queue->jumpers,
+        .ahead = provider_queue_length(queue, timeout_ns, now),
     };
     queue->sent++;
     queue->sent_at = now;
@@ -131,10 +162,11 @@ provider_queue_note_abandoned(
     /* The end of a batch expires all at once and harms nobody, unless further calls keep coming. */
     bool counts = call->number <= queue->front + 1 ||
                   instant_between(queue->sent_at, now) < call->timeout_ns / 16;
+    bool has_expired = instant_between(call->sent_at, now) >= call->timeout_ns / 8 * 7;
     age_counts(queue, call->timeout_ns, now);
-    queue->wasted += instant_between(call->sent_at, now) >= call->timeout_ns / 8 * 7 &&
-                     instant_between(queue->front_at, now) < call->timeout_ns / 4 && counts &&
-                     expired_in_queue(queue, call, now);
+    queue->unanswered += has_expired && call->number > queue->front;
+    queue->wasted += has_expired && instant_between(queue->front_at, now) < call->timeout_ns / 4 &&
+                     counts && expired_in_queue(queue, call, now);
 }
 
 /* The time between answers shows the provider's limit only while calls wait, or were expected to. */
@@ -183,7 +215,7 @@ measure_growth(struct provider_queue *queue, uint64_t timeout_ns, struct instant
         instant_between(queue->round_began, now) < timeout_ns / ROUND_DIVISOR) {
         return;
     }
-    round->behind = queue->sent - queue->front;
+    round->behind = count_behind(queue);
     bool grew = round->least_delay_ns > queue->last_round.least_delay_ns &&
                 round->behind > queue->last_round.behind;
     queue->growing_rounds = grew ? queue->growing_rounds + 1 : 0;
@@ -219,15 +251,73 @@ move_front(struct provider_queue *queue, const struct provider_call *call, struc
     uint64_t length = provider_queue_length(queue, call->timeout_ns, now);
     uint64_t newer = queue->sent - call->number;
     uint64_t overtaken = length - min_u64(length, newer);
-    queue->jumpers += ANSWER_SCALE;
-    if (queue->jumpers * JUMPERS_DIVISOR < overtaken * ANSWER_SCALE) {
+    queue->overtakers += ANSWER_SCALE;
+    if (queue->overtakers * OVERTAKERS_DIVISOR < overtaken * ANSWER_SCALE) {
         return false;
     }
-    queue->jumpers = (queue->jumpers - ANSWER_SCALE) * newer / (queue->sent - queue->front);
+    queue->overtakers = (queue->overtakers - ANSWER_SCALE) * newer / (queue->sent - queue->front);
     queue->front = call->number;
+    queue->front_jumpers = call->jumpers;
     queue->front_at = now;
     queue->front_delay_ns = instant_between(call->sent_at, now);
     return true;
+}
+
+/* true: the call is a jumper. */
+static bool
+count_jumper(struct provider_queue *queue, const struct provider_call *call,
+    enum provider_answer answer, uint64_t delay_ns)
+{
+    uint64_t results = queue->jumpers.results - queue->front_jumpers.results;
+    bool is_result = answer == PROVIDER_ANSWER_TIMELY;
+    if (call->number <= queue->front || delay_ns >= queue->usual_delay_ns / JUMPER_DELAY_DIVISOR ||
+        (is_result ? results > (queue->sent - queue->front) / 3 + 2
+                   : answer != PROVIDER_ANSWER_ERROR)) {
+        return false;
+    }
+    queue->jumpers.all++;
+    queue->jumpers.results += is_result;
+    return true;
+}
+
+static void
+forget_if_faster(struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
+{
+    bool is_quick = call->ahead == 0 && delay_ns < queue->base_delay_ns / 4 &&
+                    queue->error_ns < call->timeout_ns / 32;
+    queue->quick_answers = is_quick ? queue->quick_answers + 1 : 0;
+    if (queue->quick_answers == QUICK_ANSWERS) {
+        forget_measurements(queue);
+    }
+}
+
+/*
+ * A function that has become slower than its timeout looks like a queue at first. It is none if the calls stay as late behind a
+ * quarter of the calls. A limit would then only fall further, and refuse calls after the function has recovered.
+ */
+static void
+forget_if_merely_slow(
+    struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
+{
+    struct provider_sample *deepest = &queue->deepest_late;
+    if (call->ahead > deepest->ahead) {
+        *deepest = (struct provider_sample){ call->ahead, delay_ns };
+    } else if (call->ahead < deepest->ahead / 4 && delay_ns >= deepest->delay_ns / 8 * 7) {
+        forget_measurements(queue);
+    }
+}
+
+static void
+measure_base_delay(
+    struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
+{
+    if (queue->base_delay_ns == 0 ||
+        (delay_ns < queue->base_delay_ns && queue->quick_answers == 0)) {
+        queue->base_delay_ns = max_u64(delay_ns, 1);
+    } else if (call->ahead == 0 && delay_ns > queue->base_delay_ns) {
+        uint64_t divisor = delay_ns > call->timeout_ns ? 1 : BASE_RISE_DIVISOR;
+        queue->base_delay_ns += (delay_ns - queue->base_delay_ns) / divisor;
+    }
 }
 
 void
@@ -237,25 +327,30 @@ provider_queue_note_answer(struct provider_queue *queue, const struct provider_c
     uint64_t delay_ns = instant_between(call->sent_at, now);
     /* With one worker, the call started when the one before it ended. With several, it started up to a run time earlier. */
     uint64_t started_after_ns = instant_between(call->sent_at, queue->answered_at);
+    if (answer == PROVIDER_ANSWER_TIMELY) {
+        queue->deepest_late.ahead = 0;
+        forget_if_faster(queue, call, delay_ns);
+    } else if (answer == PROVIDER_ANSWER_LATE && call->number > queue->front) {
+        forget_if_merely_slow(queue, call, delay_ns);
+    }
+    if (count_jumper(queue, call, answer, delay_ns)) {
+        return;
+    }
     bool is_front = move_front(queue, call, now);
     if (answer == PROVIDER_ANSWER_SKIPPED) {
         return;
     }
     age_counts(queue, call->timeout_ns, now);
-    queue->timely += answer == PROVIDER_ANSWER_TIMELY;
+    queue->unanswered = 0;
+    queue->usual_delay_ns = (3 * queue->usual_delay_ns + delay_ns) / 4;
+    queue->timely += answer != PROVIDER_ANSWER_LATE;
     queue->wasted += answer == PROVIDER_ANSWER_LATE && expired_in_queue(queue, call, now);
     measure_throughput(queue, call, now);
     if (!is_front) {
         return;
     }
-    if (call->was_alone && delay_ns < queue->base_delay_ns / 4 &&
-        queue->error_ns < call->timeout_ns / 32 && answer == PROVIDER_ANSWER_TIMELY) {
-        forget_measurements(queue); /* the provider has become faster */
-    }
     probe_throughput(queue, call, delay_ns);
-    if (call->was_alone || delay_ns < queue->base_delay_ns || queue->base_delay_ns == 0) {
-        queue->base_delay_ns = max_u64(delay_ns, 1);
-    }
+    measure_base_delay(queue, call, delay_ns);
     queue->runs_expired |=
         answer == PROVIDER_ANSWER_LATE &&
         started_after_ns > call->timeout_ns + queue->base_delay_ns + call->timeout_ns / 16;

@@ -5,7 +5,10 @@
  * Nobody knows how many calls a worker or an MPREG server runs at once, and a delay alone does not tell a slow function from a queue.
  * The order of the answers does. The front is the newest call that has been answered: older calls have started. Only the calls
  * behind the front can be waiting, and its delay is about the shortest that any call has now. A function without a queue keeps that
- * delay, however many calls are open and however long some of them take. A few calls that jump the queue do not move the front.
+ * delay, however many calls are open and however long some of them take.
+ *
+ * A jumper is a call that is answered much sooner than the others, as from a cache or by a check of its arguments. Jumpers are left
+ * out of all measurements, unless over a third of the calls succeed this way: refusing calls would then lose more than it saves.
  *
  * Answers that come after their deadline count too. They show that the provider works for nothing.
  */
@@ -20,6 +23,17 @@ struct provider_round {
     uint64_t behind; /* calls behind the front, at the round's end */
 };
 
+struct provider_sample {
+    uint64_t ahead;
+    uint64_t delay_ns;
+};
+
+/* Running totals. */
+struct provider_jumpers {
+    uint32_t all;
+    uint32_t results;
+};
+
 /* Zero is the initial state. */
 struct provider_queue {
     uint32_t open; /* calls for which somebody waits */
@@ -28,10 +42,17 @@ struct provider_queue {
     uint64_t front; /* the number of that call */
     struct instant front_at;
     uint64_t front_delay_ns;
-    uint64_t jumpers;       /* answered calls behind the front, in sixteenths */
+    uint64_t overtakers;    /* answered calls behind the front that are no jumpers, in sixteenths */
     uint64_t base_delay_ns; /* of a call that does not wait */
     uint64_t error_ns;      /* the mean error of predicted delays */
     bool runs_expired;      /* the provider has started a call after its deadline */
+
+    uint64_t usual_delay_ns; /* a moving average, without jumpers */
+    struct provider_jumpers jumpers;
+    struct provider_jumpers front_jumpers; /* when the front was sent */
+    uint32_t quick_answers;                /* in a row, of calls that were alone */
+    struct provider_sample
+        deepest_late; /* the late call with the most calls ahead, since the last timely answer */
 
     /* Throughput while calls wait. Both sums decay. */
     struct instant answered_at;
@@ -49,6 +70,7 @@ struct provider_queue {
     uint32_t timely;
     uint32_t wasted; /* calls that waited until they expired, while other calls waited */
     struct instant halved_at;
+    uint32_t unanswered; /* calls that have expired since the last answer */
 };
 
 struct provider_call {
@@ -56,7 +78,8 @@ struct provider_call {
     uint64_t timeout_ns;
     uint64_t predicted_ns;
     struct instant sent_at;
-    bool was_alone; /* no call was waiting before it */
+    struct provider_jumpers jumpers; /* when it was sent */
+    uint64_t ahead;                  /* calls that were waiting before it; 0: it was alone */
 };
 
 /* The calls that a new one would wait for. */
@@ -71,6 +94,13 @@ uint64_t provider_queue_predict(
 bool provider_queue_is_growing(const struct provider_queue *queue);
 bool provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_ns);
 
+/*
+ * Evidence of a queue at a provider that stops expired calls: it starts each call too late to finish it, so it answers none. Only a
+ * function that needs a large part of its timeout gets there without other evidence.
+ */
+bool provider_queue_has_stalled(
+    const struct provider_queue *queue, uint64_t timeout_ns, struct instant now);
+
 /* A provider that has been idle for one and a half timeouts may have changed, and is measured anew. */
 void provider_queue_forget_if_idle(
     struct provider_queue *queue, uint64_t timeout_ns, struct instant now);
@@ -82,6 +112,7 @@ void provider_queue_close(struct provider_queue *queue);
 
 enum provider_answer {
     PROVIDER_ANSWER_TIMELY = 0,
+    PROVIDER_ANSWER_ERROR,   /* in time */
     PROVIDER_ANSWER_LATE,    /* a result for a call that was given up */
     PROVIDER_ANSWER_SKIPPED, /* an error for such a call, which probably has not run */
 };

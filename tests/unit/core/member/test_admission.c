@@ -41,6 +41,7 @@ struct open_call {
     uint32_t deadline_ms;
     uint32_t done_ms;
     bool is_skipped;
+    bool fails;
     bool has_ended; /* at the provider too */
 };
 
@@ -56,6 +57,8 @@ static struct world {
     uint32_t refused;
     uint32_t straggler_every; /* such a call outlasts its deadline; 0: none does */
     uint32_t jumper_every;    /* such a call is answered at once, ahead of the queue */
+    bool jumpers_fail;
+    bool stops_expired; /* the provider stops a call at its deadline */
 } world;
 
 static void
@@ -85,9 +88,9 @@ step(uint32_t duration_ms)
         }
         if (!call->has_ended && world.now_ms >= call->done_ms) {
             call->has_ended = true;
-            world.answered += in_time;
+            world.answered += in_time && !call->fails;
             if (in_time) {
-                admission_note_answer(&call->pass, now);
+                admission_note_answer(&call->pass, !call->fails, now);
             } else if (!call->is_skipped) {
                 admission_note_late_answer(&world.admission, i, true, now);
             }
@@ -122,11 +125,13 @@ offer_call(const struct load *load)
     if (world.straggler_every > 0 && world.count % world.straggler_every == 0) {
         work_ms = load->time_ms / 6 * 7;
     }
-    if (world.jumper_every > 0 && world.count % world.jumper_every == 0) {
+    bool jumps = world.jumper_every > 0 && world.count % world.jumper_every == 0;
+    if (jumps) {
         start_ms = world.now_ms;
         work_ms = 0;
     } else if (!is_skipped) {
-        *first = start_ms + work_ms;
+        is_skipped = world.stops_expired && start_ms + work_ms > deadline_ms;
+        *first = is_skipped ? deadline_ms : start_ms + work_ms;
     }
     CHECK(world.count < CALLS_MAX);
     world.calls[world.count++] = (struct open_call){
@@ -134,6 +139,7 @@ offer_call(const struct load *load)
         .deadline_ms = deadline_ms,
         .done_ms = start_ms + work_ms,
         .is_skipped = is_skipped,
+        .fails = jumps && world.jumpers_fail,
     };
 }
 
@@ -208,7 +214,12 @@ static const struct history {
         { { "", THREADS_MAX, 100, 0, 20, 2000, 10000, false, false },
             { "", THREADS_MAX, 3000, 0, 20, 2000, 60000, false, false },
             { "", THREADS_MAX, 1000, 0, 20, 2000, 60000, false, false } },
-        8000 },
+        0 },
+    { "a function of a third of its timeout hangs, and recovers",
+        { { "", THREADS_MAX, 700, 0, 20, 2000, 10000, false, false },
+            { "", THREADS_MAX, 1000000, 0, 20, 2000, 20000, false, false },
+            { "", THREADS_MAX, 700, 0, 20, 2000, 10000, false, false } },
+        4000 },
     { "an overloaded provider gets more threads",
         { { "", 1, 50, 0, 10, 2000, 30000, false, true },
             { "", 8, 50, 0, 10, 2000, 30000, false, false } },
@@ -271,6 +282,30 @@ START_TEST(calls_that_jump_the_queue_do_not_hide_it)
 }
 END_TEST
 
+/* Every tenth or fifth call is answered at once: 0 and 1 with a result, 2 and 3 with an error; 4: every second, with an error. */
+START_TEST(frequent_jumpers_do_not_hide_the_queue)
+{
+    const struct load load = { "", 1, 50, 0, 12, 2000, 60000, false, true };
+    world.jumper_every = _i == 4 ? 2 : 10U >> (_i % 2);
+    world.jumpers_fail = _i >= 2;
+    apply_load(&load);
+    uint32_t jumpers = world.jumpers_fail ? 0 : world.count / world.jumper_every;
+    ck_assert_uint_ge(world.answered - jumpers, 1200 * 9 / 10);
+}
+END_TEST
+
+START_TEST(slow_provider_that_stops_expired_calls_keeps_answering)
+{
+    static const uint32_t work_ms[] = { 650, 900, 1200 };
+    /* Above half the timeout no call can wait, so the provider is idle between two calls. */
+    static const uint32_t percent_of_capacity[] = { 75, 75, 50 };
+    const struct load load = { "", 1, work_ms[_i], 0, work_ms[_i] / 4, 2000, 200000, true, true };
+    world.stops_expired = true;
+    apply_load(&load);
+    ck_assert_uint_ge(world.answered, load.lasts_ms / load.work_ms * percent_of_capacity[_i] / 100);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -283,6 +318,8 @@ main(void)
         tcase, only_a_queue_that_would_outlast_the_call_refuses_it, 0, (int)COUNT_OF(loads));
     tcase_add_loop_test(tcase, slow_function_with_stragglers_takes_ten_times_the_calls, 0, 2);
     tcase_add_loop_test(tcase, calls_that_jump_the_queue_do_not_hide_it, 0, 3);
+    tcase_add_loop_test(tcase, frequent_jumpers_do_not_hide_the_queue, 0, 5);
+    tcase_add_loop_test(tcase, slow_provider_that_stops_expired_calls_keeps_answering, 0, 3);
     tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
     suite_add_tcase(suite, tcase);
 
