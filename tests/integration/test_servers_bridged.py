@@ -83,12 +83,12 @@ class BridgedServers(ServerFederations):
         self.make_authority()
         functions = [*(f"job.{job}" for job in JOBS), "report", "twin"]
         self.us = Server(self, "us", "us", [*functions, "model data-us"])
-        self.eu = Server(self, "eu", "eu", [*functions, "model data-eu", "job.replicated", "payroll"])
+        self.eu = Server(self, "eu", "eu", [*functions, "model data-eu", "job.replicated", "job.failback", "payroll"])
         self.replica = Server(self, "replica", "eu", ["job.replicated", "job.elsewhere"], [self.eu.url])
         self.us_bridge, self.eu_bridge = self.bridge_pair(1, [self.us], [self.eu, self.replica], RULES)
 
     def await_whole(self):
-        self.us.await_offers(self.us_bridge, *(f"eu.{job}" for job in (*JOBS, "replicated", "elsewhere")))
+        self.us.await_offers(self.us_bridge, *(f"eu.{job}" for job in (*JOBS, "replicated", "elsewhere", "failback")))
         self.eu.await_offers(self.eu_bridge, *(f"us.{job}" for job in JOBS))
         self.eu_bridge.await_connected([self.eu, self.replica])
 
@@ -156,6 +156,16 @@ class BridgedServersTest(SharedTest):
     def test_a_local_function_hides_an_equal_import(self):
         us = self.world.us
         self.assertEqual((us.call("twin"), us.providers("twin")), ("us", {us.url}))
+
+    def test_a_cached_route_reaches_an_import_that_a_returned_provider_hides(self):
+        us, bridge = self.world.us, self.world.us_bridge
+        self.assertEqual(us.call("eu.failback"), "eu")
+        local = mpreg.FakeServer("us", free_port(), {"eu.failback": ((), lambda: "local")})
+        self.addCleanup(local.close)
+        local.dial(us.url)
+        local.dial(bridge.url)
+        await_that("the import is hidden", lambda: us.providers("eu.failback") == {local.url})
+        self.assertIn(us.call("eu.failback"), ("eu", "local"))
 
     def test_replicas_share_the_calls(self):
         self.assertEqual(sorted(self.world.us.call("eu.replicated") for _ in range(20)), ["eu"] * 10 + ["replica"] * 10)

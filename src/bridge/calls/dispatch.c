@@ -19,6 +19,7 @@ struct search {
     const struct call *call;
     const struct rib_export *exported; /* of a call from a link */
     const struct rib_import *except;   /* or NULL */
+    bool includes_hidden;              /* imports that a local function hides */
     enum hop_rank rank;                /* of nodes: only those as good as this */
 };
 
@@ -109,6 +110,7 @@ search_offer(struct search *search, const struct rib_offer *offer, struct hop *b
     const struct rib_route_query query = {
         .turn = rib_has_choice(offer) && search->except == NULL ? take_turn(bridge, offer) : 0,
         .origin = search->call->request->message.target,
+        .includes_hidden = search->includes_hidden,
         .owner = search,
         .rank = rank_import,
     };
@@ -138,6 +140,19 @@ query_of(const struct call *call)
     return query;
 }
 
+static void
+search_fitting_offers(struct search *search, const struct rib_offer *except, struct hop *best)
+{
+    const struct catalog_query query = query_of(search->call);
+    const struct rib_offer *offer = NULL;
+    while ((offer = rib_next_fitting_offer(
+                search->bridge->rib, &query, search->includes_hidden, offer)) != NULL) {
+        if (offer != except) {
+            search_offer(search, offer, best);
+        }
+    }
+}
+
 /* The offer that the call names comes first. Other versions and resources that fit it count if they have a better way. */
 static void
 search_links(struct search *search, struct hop *best)
@@ -148,18 +163,18 @@ search_links(struct search *search, struct hop *best)
         return;
     }
     const struct rib_offer *first = call->request->offer;
+    search->includes_hidden = call->request->message.target.size > 0;
     if (first != NULL) {
         search_offer(search, first, best);
     }
     if (best->rank != HOP_HEALTHY) {
-        const struct catalog_query query = query_of(call);
-        const struct rib_offer *offer = NULL;
-        while ((offer = rib_next_fitting_offer(
-                    search->bridge->rib, &query, call->request->message.target, offer)) != NULL) {
-            if (offer != first) {
-                search_offer(search, offer, best);
-            }
-        }
+        search_fitting_offers(search, first, best);
+    }
+    /* A server's cached route still leads here after a local provider has returned, and the server tries no other. */
+    if (best->import == NULL && !search->includes_hidden &&
+        member_has_servers(search->bridge->member)) {
+        search->includes_hidden = true;
+        search_fitting_offers(search, NULL, best);
     }
 }
 

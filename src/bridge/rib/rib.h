@@ -482,6 +482,7 @@ void rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_sta
 struct rib_route_query {
     uint64_t turn;      /* links that are as good as each other take turns */
     struct span origin; /* only functions of this federation, whatever `overlap` hides; or empty */
+    bool includes_hidden; /* without an origin too, `overlap` hides nothing */
     void *owner;
     /* Counts before rib_decide.h; lower is better. NULL: all are 0. */
     uint32_t (*rank)(void *owner, const struct rib_import *import);
@@ -501,11 +502,11 @@ bool rib_export_leads_to(
 /* The import by which this link itself brings the name into our cluster; NULL: it does not. */
 const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t link);
 /*
- * The offers that fit the query's name, id, version and resources; start with `after` NULL, and NULL ends. Without an `origin`,
- * only those that are made or RIB_WITHDRAWN.
+ * The offers that fit the query's name, id, version and resources; start with `after` NULL, and NULL ends. Without
+ * `includes_hidden`, only those that are made or RIB_WITHDRAWN.
  */
 const struct rib_offer *rib_next_fitting_offer(const struct rib *rib,
-    const struct catalog_query *query, struct span origin, const struct rib_offer *after);
+    const struct catalog_query *query, bool includes_hidden, const struct rib_offer *after);
 /* Whether some import of the offer passes the test. */
 bool rib_has_route(const struct rib_offer *offer,
     bool (*passes)(void *owner, const struct rib_import *import), void *owner);

@@ -50,7 +50,7 @@ find_best(const struct rib *rib, const struct rib_offer *offer, const struct rib
     while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
         bool wanted = query != NULL && query->origin.size > 0
                           ? span_equal(query->origin, kept_attributes(&import->in)->origin)
-                          : rib_may_offer(rib, import);
+                          : (query != NULL && query->includes_hidden) || rib_may_offer(rib, import);
         uint32_t ranked = wanted ? rank_for(query, import) : RIB_ROUTE_EXCLUDED;
         if (ranked == RIB_ROUTE_EXCLUDED || ranked > *lowest) {
             continue;
@@ -118,13 +118,14 @@ const struct rib_import *
 rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query,
     uint32_t *rank)
 {
-    if (query->origin.size == 0 && offer->made != NULL && !rib_has_choice(offer)) {
+    bool is_usual = query->origin.size == 0 && !query->includes_hidden;
+    if (is_usual && offer->made != NULL && !rib_has_choice(offer)) {
         *rank = rank_for(query, offer->made);
         return *rank == RIB_ROUTE_EXCLUDED ? NULL : offer->made;
     }
     const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
     const struct rib_way_out *way =
-        rib->idle_at == rib->changes && query->origin.size == 0 ? way_out(rib, offer) : NULL;
+        rib->idle_at == rib->changes && is_usual ? way_out(rib, offer) : NULL;
     uint32_t count = 0;
     for (uint32_t i = 0; way != NULL && i < way->count; i++) {
         best[count] = way->best[i];
@@ -198,8 +199,8 @@ rib_has_route(const struct rib_offer *offer,
 }
 
 const struct rib_offer *
-rib_next_fitting_offer(const struct rib *rib, const struct catalog_query *query, struct span origin,
-    const struct rib_offer *after)
+rib_next_fitting_offer(const struct rib *rib, const struct catalog_query *query,
+    bool includes_hidden, const struct rib_offer *after)
 {
     const struct rib_name *known =
         after != NULL ? after->name : rib_name_find(rib, query->function);
@@ -214,7 +215,7 @@ rib_next_fitting_offer(const struct rib *rib, const struct catalog_query *query,
                 span_equal(query->function_id, key.identity.function_id)) &&
             version_satisfies(key.identity.version, &query->constraint) &&
             text_list_includes(&key.resources, &query->resources) &&
-            (origin.size > 0 || offer->state == RIB_OFFER_MADE ||
+            (includes_hidden || offer->state == RIB_OFFER_MADE ||
                 offer->standing == RIB_WITHDRAWN)) {
             return offer;
         }
