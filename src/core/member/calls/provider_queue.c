@@ -27,6 +27,9 @@
 /* A jumper takes less than this part of the usual delay. */
 #define JUMPER_DELAY_DIVISOR 8u
 
+/* The share of quick results is taken over half to all of so many calls. */
+#define RECENT_CALLS_MAX 1024u
+
 /* So many quick answers in a row show that the provider has become faster. */
 #define QUICK_ANSWERS 3u
 
@@ -95,6 +98,8 @@ forget_measurements(struct provider_queue *queue)
         .front_at = queue->front_at,
         .jumpers = queue->jumpers,
         .front_jumpers = queue->front_jumpers,
+        .recent_calls = queue->recent_calls,
+        .recent_quick_results = queue->recent_quick_results,
         .answered_at = queue->answered_at,
         .error_ns = queue->error_ns,
     };
@@ -124,6 +129,10 @@ provider_queue_send(struct provider_queue *queue, uint64_t timeout_ns, struct in
     queue->sent++;
     queue->sent_at = now;
     queue->open++;
+    if (++queue->recent_calls == RECENT_CALLS_MAX) {
+        queue->recent_calls /= 2;
+        queue->recent_quick_results /= 2;
+    }
     return call;
 }
 
@@ -263,16 +272,27 @@ move_front(struct provider_queue *queue, const struct provider_call *call, struc
     return true;
 }
 
+/* Whether over a third of the calls get a quick result: in the long run, or behind the front. */
+static bool
+has_many_quick_results(const struct provider_queue *queue)
+{
+    uint64_t behind = queue->jumpers.results - queue->front_jumpers.results;
+    return queue->recent_quick_results > queue->recent_calls / 3 ||
+           behind > (queue->sent - queue->front) / 3 + 2;
+}
+
 /* true: the call is a jumper. */
 static bool
 count_jumper(struct provider_queue *queue, const struct provider_call *call,
     enum provider_answer answer, uint64_t delay_ns)
 {
-    uint64_t results = queue->jumpers.results - queue->front_jumpers.results;
     bool is_result = answer == PROVIDER_ANSWER_TIMELY;
-    if (call->number <= queue->front || delay_ns >= queue->usual_delay_ns / JUMPER_DELAY_DIVISOR ||
-        (is_result ? results > (queue->sent - queue->front) / 3 + 2
-                   : answer != PROVIDER_ANSWER_ERROR)) {
+    if (delay_ns >= queue->usual_delay_ns / JUMPER_DELAY_DIVISOR ||
+        (!is_result && answer != PROVIDER_ANSWER_ERROR)) {
+        return false;
+    }
+    queue->recent_quick_results += is_result;
+    if (call->number <= queue->front || (is_result && has_many_quick_results(queue))) {
         return false;
     }
     queue->jumpers.all++;

@@ -48,6 +48,8 @@ struct provider_queue {
     bool runs_expired;      /* the provider has started a call after its deadline */
 
     uint64_t usual_delay_ns; /* a moving average, without jumpers */
+    uint32_t recent_calls;
+    uint32_t recent_quick_results; /* of those, whether taken for jumpers or not */
     struct provider_jumpers jumpers;
     struct provider_jumpers front_jumpers; /* when the front was sent */
     uint32_t quick_answers;                /* in a row, of calls that were alone */
