@@ -166,6 +166,16 @@ admission_note_answer(struct admission_pass *pass, bool succeeded, struct instan
     }
 }
 
+void
+admission_note_unsent(struct admission_pass *pass)
+{
+    if (pass->queue != NULL) {
+        provider_queue_close(&pass->queue->provider);
+        provider_queue_note_unsent(&pass->queue->provider, &pass->call);
+        pass->queue = NULL;
+    }
+}
+
 /* The oldest abandoned calls are answered first, so a slot is kept while its answer may still move the front. */
 static bool
 awaits_answer(const struct admission_pass *pass, struct instant now)

@@ -56,6 +56,9 @@ void admission_note_answer(struct admission_pass *pass, bool succeeded, struct i
 void admission_abandon(
     struct admission *admission, struct admission_pass *pass, uint64_t ticket, struct instant now);
 
+/* The call was given up before it reached the provider. This clears the pass too. */
+void admission_note_unsent(struct admission_pass *pass);
+
 /* An answer for which nobody waits. Unknown tickets are ignored. */
 void admission_note_late_answer(
     struct admission *admission, uint64_t ticket, bool succeeded, struct instant now);

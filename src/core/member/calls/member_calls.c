@@ -287,7 +287,9 @@ member_can_be_bypassed(const struct member *member, uint64_t ticket)
 static void
 forget_call(struct member *member, struct waiting_call *call, struct instant now)
 {
-    if (call->pass.queue != NULL) {
+    if (call->unsent) {
+        admission_note_unsent(&call->pass);
+    } else if (call->pass.queue != NULL) {
         admission_abandon(&member->admission, &call->pass, call->ticket.number, now);
     }
     struct peer *peer = member_peer(member, call->conn);

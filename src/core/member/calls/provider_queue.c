@@ -178,6 +178,12 @@ provider_queue_note_abandoned(
                      counts && expired_in_queue(queue, call, now);
 }
 
+void
+provider_queue_note_unsent(struct provider_queue *queue, const struct provider_call *call)
+{
+    queue->jumpers.all += call->number > queue->front;
+}
+
 /* The time between answers shows the provider's limit only while calls wait, or were expected to. */
 static void
 measure_throughput(

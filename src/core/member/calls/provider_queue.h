@@ -123,6 +123,9 @@ enum provider_answer {
 void provider_queue_note_abandoned(
     struct provider_queue *queue, const struct provider_call *call, struct instant now);
 
+/* For a closed call that has never reached the provider. Like a jumper, it takes no place in the queue. */
+void provider_queue_note_unsent(struct provider_queue *queue, const struct provider_call *call);
+
 /* For a closed call. */
 void provider_queue_note_answer(struct provider_queue *queue, const struct provider_call *call,
     enum provider_answer answer, struct instant now);
