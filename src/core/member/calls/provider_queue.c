@@ -124,7 +124,8 @@ provider_queue_send(struct provider_queue *queue, uint64_t timeout_ns, struct in
         .predicted_ns = provider_queue_predict(queue, timeout_ns, now),
         .sent_at = now,
         .jumpers = queue->jumpers,
-        .ahead = provider_queue_length(queue, timeout_ns, now),
+        .ahead = count_behind(queue),
+        .was_alone = provider_queue_length(queue, timeout_ns, now) == 0,
     };
     queue->sent++;
     queue->sent_at = now;
@@ -287,6 +288,14 @@ has_many_quick_results(const struct provider_queue *queue)
            behind > (queue->sent - queue->front) / 3 + 2;
 }
 
+/* Whether older calls behind the front are unanswered. The first calls of a batch are quick too, but in order. */
+static bool
+overtakes(const struct provider_queue *queue, const struct provider_call *call)
+{
+    uint64_t jumped = queue->jumpers.all - queue->front_jumpers.all;
+    return call->number > queue->front + 1 + jumped;
+}
+
 /* true: the call is a jumper. */
 static bool
 count_jumper(struct provider_queue *queue, const struct provider_call *call,
@@ -298,7 +307,7 @@ count_jumper(struct provider_queue *queue, const struct provider_call *call,
         return false;
     }
     queue->recent_quick_results += is_result;
-    if (call->number <= queue->front || (is_result && has_many_quick_results(queue))) {
+    if (!overtakes(queue, call) || (is_result && has_many_quick_results(queue))) {
         return false;
     }
     queue->jumpers.all++;
@@ -309,7 +318,7 @@ count_jumper(struct provider_queue *queue, const struct provider_call *call,
 static void
 forget_if_faster(struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
 {
-    bool is_quick = call->ahead == 0 && delay_ns < queue->base_delay_ns / 4 &&
+    bool is_quick = call->was_alone && delay_ns < queue->base_delay_ns / 4 &&
                     queue->error_ns < call->timeout_ns / 32;
     queue->quick_answers = is_quick ? queue->quick_answers + 1 : 0;
     if (queue->quick_answers == QUICK_ANSWERS) {
@@ -340,8 +349,8 @@ measure_base_delay(
     if (queue->base_delay_ns == 0 ||
         (delay_ns < queue->base_delay_ns && queue->quick_answers == 0)) {
         queue->base_delay_ns = max_u64(delay_ns, 1);
-    } else if (call->ahead == 0 && delay_ns > queue->base_delay_ns) {
-        uint64_t divisor = delay_ns > call->timeout_ns ? 1 : BASE_RISE_DIVISOR;
+    } else if (call->was_alone && delay_ns > queue->base_delay_ns) {
+        uint64_t divisor = delay_ns > call->timeout_ns && call->ahead == 0 ? 1 : BASE_RISE_DIVISOR;
         queue->base_delay_ns += (delay_ns - queue->base_delay_ns) / divisor;
     }
 }

@@ -81,7 +81,8 @@ struct provider_call {
     uint64_t predicted_ns;
     struct instant sent_at;
     struct provider_jumpers jumpers; /* when it was sent */
-    uint64_t ahead;                  /* calls that were waiting before it; 0: it was alone */
+    uint64_t ahead;                  /* calls behind the front then, expired ones included */
+    bool was_alone;                  /* no call was waiting before it */
 };
 
 /* The calls that a new one would wait for. */

@@ -306,6 +306,25 @@ START_TEST(slow_provider_that_stops_expired_calls_keeps_answering)
 }
 END_TEST
 
+/* A server that runs expired calls has a backlog, and a batch then expires in the bridge's pool. */
+START_TEST(calls_that_never_reached_the_provider_are_not_its_queue)
+{
+    apply_load(&(struct load){ "", 1, 50, 0, 12, 2000, 20000, false, true });
+    finish_calls(STEP_MS);
+    const struct instant now = at(world.now_ms);
+    const struct instant deadline = at(world.now_ms + 2000);
+    for (uint32_t i = 0; i < 200; i++) {
+        struct admission_pass pass = admission_enter(&world.admission, 1, deadline, now);
+        if (_i == 0) {
+            admission_note_unsent(&pass);
+        } else {
+            admission_abandon(&world.admission, &pass, CALLS_MAX + i, now);
+        }
+    }
+    ck_assert(admission_allows(&world.admission, 1, deadline, now) == (_i == 0));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -320,6 +339,7 @@ main(void)
     tcase_add_loop_test(tcase, calls_that_jump_the_queue_do_not_hide_it, 0, 3);
     tcase_add_loop_test(tcase, frequent_jumpers_do_not_hide_the_queue, 0, 5);
     tcase_add_loop_test(tcase, slow_provider_that_stops_expired_calls_keeps_answering, 0, 3);
+    tcase_add_loop_test(tcase, calls_that_never_reached_the_provider_are_not_its_queue, 0, 2);
     tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
     suite_add_tcase(suite, tcase);
 
