@@ -88,6 +88,11 @@ class Changes(ChartCase):
         pathlib.Path("before").write_text("files: {secrets.yaml: 'password: hidden'}")
         self.assertNotIn("hidden", sh(self.merged()))
 
+    def test_partners_stay_if_a_variable_or_a_value_names_their_folder(self):
+        for line in ('peers_dir: "${PEERS}"', ""):
+            sh(f"sed -i /^peers_dir:/d us/bridge.yaml; echo '{line}' >>us/bridge.yaml")
+            self.assertLessEqual({"peers/eu.yaml", "peers/eu.d/policy.yaml"}, yaml.safe_load(sh(f"{CHART}/values-from us 2>log"))["files"].keys())
+
     def test_the_text_of_a_removed_partner_is_left_out(self):
         sh(f"echo 'proxy: http://a:hidden@proxy.example:3128' >>us/peers/eu.yaml; {REMOVE}")
         self.assertNotIn("hidden", sh(f"{CHART}/values-from us"))
