@@ -147,7 +147,9 @@ search_fitting_offers(struct search *search, const struct rib_offer *except, str
     const struct rib_offer *offer = NULL;
     while ((offer = rib_next_fitting_offer(
                 search->bridge->rib, &query, search->includes_hidden, offer)) != NULL) {
-        if (offer != except) {
+        /* An offer in conflict, or without room, was never the cluster's. Only a call with a target asks for one. */
+        bool is_refused = offer->state == RIB_OFFER_CONFLICT || offer->state == RIB_OFFER_NO_ROOM;
+        if (offer != except && (!is_refused || search->call->request->message.target.size > 0)) {
             search_offer(search, offer, best);
         }
     }
@@ -171,7 +173,7 @@ search_links(struct search *search, struct hop *best)
         search_fitting_offers(search, first, best);
     }
     /* A server's cached route still leads here after a local provider has returned, and the server tries no other. */
-    if (best->import == NULL && !search->includes_hidden &&
+    if (best->import == NULL && !search->includes_hidden && !call->out.has_tried_link &&
         member_has_servers(search->bridge->member)) {
         search->includes_hidden = true;
         search_fitting_offers(search, NULL, best);

@@ -145,6 +145,8 @@ outbound_return(struct bridge *bridge, struct call *call, uint32_t link)
     tried->open = false;
     outbound_leave(bridge, call, true);
     enter_link(bridge, call, import);
+    call->out.provider_totals =
+        breakers_totals(bridge->breakers, call_link_breaker(call, import->link, import->route_id));
     release_import_rule(call);
     call->out.limit = call_limit_hold(bridge_find_limit(
         bridge, import->link, POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));

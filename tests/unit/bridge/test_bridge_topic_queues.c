@@ -347,6 +347,25 @@ START_TEST(link_closes_after_its_last_call_although_publications_go_on)
 }
 END_TEST
 
+START_TEST(quiet_rule_exports_while_a_closing_link_sends_its_backlog)
+{
+    struct link_frame done = { .type = LINK_FRAME_MARK };
+    done.mark = (struct link_mark){ .features = RIG_TOPIC_FEATURES, .calls_done = true };
+    open_topics(POLICY(ALARM_RULE("") REST_RULE));
+    fill(POLICY_EXPORT);
+    drains[_i]();
+    for (uint32_t link = 0; link < LINK_COUNT; link++) {
+        done.mark.received = rig_link_stats(&rig, US, link).session->sequence_acked;
+        rig_far_send(&rig, far[link], &done);
+    }
+    publish(POLICY_EXPORT, "a.bulk", SPAN("1"));
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
+    uint64_t passed = count_of(POLICY_EXPORT, TOPIC_PASSED);
+    publish(POLICY_EXPORT, "a.alarm", SPAN("1"));
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), passed + 1);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -364,5 +383,6 @@ main(void)
         tcase, publications_flow_while_a_call_keeps_a_draining_link_open, 0, COUNT_OF(drains));
     tcase_add_test(tcase, publications_do_not_extend_the_time_for_calls);
     tcase_add_loop_test(tcase, link_closes_after_its_last_call_although_publications_go_on, 0, 2);
+    tcase_add_loop_test(tcase, quiet_rule_exports_while_a_closing_link_sends_its_backlog, 0, 2);
     return run_suite("bridge_topic_queues", tcase);
 }

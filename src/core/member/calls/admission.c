@@ -167,6 +167,14 @@ admission_note_answer(struct admission_pass *pass, bool succeeded, struct instan
 }
 
 void
+admission_note_forwarded(struct admission_pass *pass)
+{
+    if (pass->queue != NULL) {
+        provider_queue_note_forwarded(&pass->queue->provider, &pass->call);
+    }
+}
+
+void
 admission_note_unsent(struct admission_pass *pass)
 {
     if (pass->queue != NULL) {

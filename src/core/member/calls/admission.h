@@ -56,6 +56,9 @@ void admission_note_answer(struct admission_pass *pass, bool succeeded, struct i
 void admission_abandon(
     struct admission *admission, struct admission_pass *pass, uint64_t ticket, struct instant now);
 
+/* The call has waited in a queue of ours, and goes to the provider now. */
+void admission_note_forwarded(struct admission_pass *pass);
+
 /* The call was given up before it reached the provider. This clears the pass too. */
 void admission_note_unsent(struct admission_pass *pass);
 

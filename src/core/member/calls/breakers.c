@@ -133,6 +133,13 @@ breakers_weight(const struct breakers *breakers, struct breaker_key key, struct 
 }
 
 struct breaker_totals
+breakers_totals(struct breakers *breakers, struct breaker_key key)
+{
+    const struct breaker_history *history = find_history(breakers, key);
+    return history == NULL ? (struct breaker_totals){ .answers = 0 } : history->totals;
+}
+
+struct breaker_totals
 breakers_note_call(struct breakers *breakers, struct breaker_key key, struct instant now)
 {
     size_t at = find(breakers, key);
@@ -140,8 +147,7 @@ breakers_note_call(struct breakers *breakers, struct breaker_key key, struct ins
         !is_open(breakers, &breakers->table[at], now)) {
         breakers->table[at].since = now;
     }
-    const struct breaker_history *history = find_history(breakers, key);
-    return history == NULL ? (struct breaker_totals){ .answers = 0 } : history->totals;
+    return breakers_totals(breakers, key);
 }
 
 static void

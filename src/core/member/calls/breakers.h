@@ -115,7 +115,10 @@ bool breakers_is_open(const struct breakers *breakers, struct breaker_key key, s
 uint32_t breakers_weight(
     const struct breakers *breakers, struct breaker_key key, struct instant now);
 
-/* A call was sent to it. Keep the result for breakers_note_timeout(). */
+/* For breakers_note_timeout(), of a call that begins to wait for the provider. */
+struct breaker_totals breakers_totals(struct breakers *breakers, struct breaker_key key);
+
+/* A call was sent to it. Returns breakers_totals(). */
 struct breaker_totals breakers_note_call(
     struct breakers *breakers, struct breaker_key key, struct instant now);
 

@@ -30,6 +30,10 @@
 /* The share of quick results is taken over half to all of so many calls. */
 #define RECENT_CALLS_MAX 1024u
 
+/* Two thresholds keep a share near one of them from switching the limit on and off, which is worse than either. */
+#define MANY_QUICK_PERCENT 30u
+#define FEW_QUICK_PERCENT  24u
+
 /* So many quick answers in a row show that the provider has become faster. */
 #define QUICK_ANSWERS 3u
 
@@ -47,7 +51,7 @@ static uint64_t
 count_behind(const struct provider_queue *queue)
 {
     uint64_t behind = queue->sent - queue->front;
-    return behind - min_u64(behind, queue->jumpers.all - queue->front_jumpers.all);
+    return behind - min_u64(behind, queue->jumpers - queue->front_jumpers);
 }
 
 uint64_t
@@ -82,7 +86,8 @@ bool
 provider_queue_has_stalled(
     const struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
 {
-    return queue->unanswered >= STALL_CALLS && queue->base_delay_ns >= timeout_ns / 8 &&
+    return queue->unanswered >= STALL_CALLS && queue->unanswered_timeout_ns >= timeout_ns / 2 &&
+           queue->base_delay_ns >= timeout_ns / 8 &&
            instant_between(queue->answered_at, now) > timeout_ns;
 }
 
@@ -99,6 +104,7 @@ forget_measurements(struct provider_queue *queue)
         .jumpers = queue->jumpers,
         .front_jumpers = queue->front_jumpers,
         .recent_calls = queue->recent_calls,
+        .has_many_quick = queue->has_many_quick,
         .recent_quick_results = queue->recent_quick_results,
         .answered_at = queue->answered_at,
         .error_ns = queue->error_ns,
@@ -134,6 +140,8 @@ provider_queue_send(struct provider_queue *queue, uint64_t timeout_ns, struct in
         queue->recent_calls /= 2;
         queue->recent_quick_results /= 2;
     }
+    queue->has_many_quick &=
+        queue->recent_quick_results * 100 >= queue->recent_calls * FEW_QUICK_PERCENT;
     return call;
 }
 
@@ -164,6 +172,17 @@ age_counts(struct provider_queue *queue, uint64_t timeout_ns, struct instant now
     }
 }
 
+/* Calls with a much shorter timeout than the others may expire however well the provider does. */
+static void
+count_unanswered(struct provider_queue *queue, const struct provider_call *call)
+{
+    if (queue->unanswered == 0 || call->timeout_ns / 2 > queue->unanswered_timeout_ns) {
+        queue->unanswered = 0;
+        queue->unanswered_timeout_ns = call->timeout_ns;
+    }
+    queue->unanswered += call->timeout_ns >= queue->unanswered_timeout_ns / 2;
+}
+
 /* A provider that stops cancelled calls sends no late answers. Its queue shows when the calls just behind the front expire. */
 void
 provider_queue_note_abandoned(
@@ -174,15 +193,23 @@ provider_queue_note_abandoned(
                   instant_between(queue->sent_at, now) < call->timeout_ns / 16;
     bool has_expired = instant_between(call->sent_at, now) >= call->timeout_ns / 8 * 7;
     age_counts(queue, call->timeout_ns, now);
-    queue->unanswered += has_expired && call->number > queue->front;
+    if (has_expired && call->number > queue->front) {
+        count_unanswered(queue, call);
+    }
     queue->wasted += has_expired && instant_between(queue->front_at, now) < call->timeout_ns / 4 &&
                      counts && expired_in_queue(queue, call, now);
 }
 
 void
+provider_queue_note_forwarded(const struct provider_queue *queue, struct provider_call *call)
+{
+    call->jumpers = queue->jumpers;
+}
+
+void
 provider_queue_note_unsent(struct provider_queue *queue, const struct provider_call *call)
 {
-    queue->jumpers.all += call->number > queue->front;
+    queue->jumpers += call->number > queue->front;
 }
 
 /* The time between answers shows the provider's limit only while calls wait, or were expected to. */
@@ -279,20 +306,23 @@ move_front(struct provider_queue *queue, const struct provider_call *call, struc
     return true;
 }
 
-/* Whether over a third of the calls get a quick result: in the long run, or behind the front. */
+/* true: so many calls get a quick result that refusing calls would lose more than it saves. */
 static bool
-has_many_quick_results(const struct provider_queue *queue)
+count_quick_result(struct provider_queue *queue)
 {
-    uint64_t behind = queue->jumpers.results - queue->front_jumpers.results;
-    return queue->recent_quick_results > queue->recent_calls / 3 ||
-           behind > (queue->sent - queue->front) / 3 + 2;
+    bool are_many = ++queue->recent_quick_results * 100 > queue->recent_calls * MANY_QUICK_PERCENT;
+    if (are_many && !queue->has_many_quick && queue->recent_calls >= RECENT_CALLS_MAX / 4) {
+        forget_measurements(queue);
+        queue->has_many_quick = true;
+    }
+    return are_many || queue->has_many_quick;
 }
 
 /* Whether older calls behind the front are unanswered. The first calls of a batch are quick too, but in order. */
 static bool
 overtakes(const struct provider_queue *queue, const struct provider_call *call)
 {
-    uint64_t jumped = queue->jumpers.all - queue->front_jumpers.all;
+    uint64_t jumped = queue->jumpers - queue->front_jumpers;
     return call->number > queue->front + 1 + jumped;
 }
 
@@ -306,12 +336,10 @@ count_jumper(struct provider_queue *queue, const struct provider_call *call,
         (!is_result && answer != PROVIDER_ANSWER_ERROR)) {
         return false;
     }
-    queue->recent_quick_results += is_result;
-    if (!overtakes(queue, call) || (is_result && has_many_quick_results(queue))) {
+    if ((is_result && count_quick_result(queue)) || !overtakes(queue, call)) {
         return false;
     }
-    queue->jumpers.all++;
-    queue->jumpers.results += is_result;
+    queue->jumpers++;
     return true;
 }
 

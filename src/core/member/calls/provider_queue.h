@@ -8,7 +8,7 @@
  * delay, however many calls are open and however long some of them take.
  *
  * A jumper is a call that is answered much sooner than the others, as from a cache or by a check of its arguments. Jumpers are left
- * out of all measurements, unless over a third of the calls succeed this way: refusing calls would then lose more than it saves.
+ * out of all measurements, unless over 30 % of the calls succeed this way: refusing calls would then lose more than it saves.
  *
  * Answers that come after their deadline count too. They show that the provider works for nothing.
  */
@@ -28,12 +28,6 @@ struct provider_sample {
     uint64_t delay_ns;
 };
 
-/* Running totals. */
-struct provider_jumpers {
-    uint32_t all;
-    uint32_t results;
-};
-
 /* Zero is the initial state. */
 struct provider_queue {
     uint32_t open; /* calls for which somebody waits */
@@ -50,9 +44,10 @@ struct provider_queue {
     uint64_t usual_delay_ns; /* a moving average, without jumpers */
     uint32_t recent_calls;
     uint32_t recent_quick_results; /* of those, whether taken for jumpers or not */
-    struct provider_jumpers jumpers;
-    struct provider_jumpers front_jumpers; /* when the front was sent */
-    uint32_t quick_answers;                /* in a row, of calls that were alone */
+    bool has_many_quick;           /* so none of them is a jumper */
+    uint32_t jumpers;              /* a running total */
+    uint32_t front_jumpers;        /* when the front was sent */
+    uint32_t quick_answers;        /* in a row, of calls that were alone */
     struct provider_sample
         deepest_late; /* the late call with the most calls ahead, since the last timely answer */
 
@@ -72,7 +67,8 @@ struct provider_queue {
     uint32_t timely;
     uint32_t wasted; /* calls that waited until they expired, while other calls waited */
     struct instant halved_at;
-    uint32_t unanswered; /* calls that have expired since the last answer */
+    uint32_t unanswered;            /* calls that have expired since the last answer */
+    uint64_t unanswered_timeout_ns; /* of those, within a factor of two */
 };
 
 struct provider_call {
@@ -80,9 +76,9 @@ struct provider_call {
     uint64_t timeout_ns;
     uint64_t predicted_ns;
     struct instant sent_at;
-    struct provider_jumpers jumpers; /* when it was sent */
-    uint64_t ahead;                  /* calls behind the front then, expired ones included */
-    bool was_alone;                  /* no call was waiting before it */
+    uint32_t jumpers; /* when it was sent */
+    uint64_t ahead;   /* calls behind the front then, expired ones included */
+    bool was_alone;   /* no call was waiting before it */
 };
 
 /* The calls that a new one would wait for. */
@@ -123,6 +119,9 @@ enum provider_answer {
 /* For a closed call that was not answered. */
 void provider_queue_note_abandoned(
     struct provider_queue *queue, const struct provider_call *call, struct instant now);
+
+/* The call reaches the provider only now. Those that were given up or answered meanwhile were older, and are not behind it. */
+void provider_queue_note_forwarded(const struct provider_queue *queue, struct provider_call *call);
 
 /* For a closed call that has never reached the provider. Like a jumper, it takes no place in the queue. */
 void provider_queue_note_unsent(struct provider_queue *queue, const struct provider_call *call);

@@ -223,6 +223,7 @@ dispatch(struct member *member, struct server_pool *pool)
             return;
         }
         queued->call->unsent = false;
+        admission_note_forwarded(&queued->call->pass);
         calls_move_deadline(&member->calls, queued->call, queued->deadline);
         actions_send(
             member->actions, take_connection(member, queued->share, queued->call), message);

@@ -325,6 +325,45 @@ START_TEST(calls_that_never_reached_the_provider_are_not_its_queue)
 }
 END_TEST
 
+/* 100 calls wait in the bridge's pool. The first half expires there, and then the next one is answered. */
+START_TEST(calls_that_expired_before_the_front_do_not_shorten_its_queue)
+{
+    struct admission_pass passes[100];
+    for (size_t i = 0; i < COUNT_OF(passes); i++) {
+        passes[i] = admission_enter(&world.admission, 1, at(3000), at(1000));
+    }
+    const struct provider_queue *provider = &passes[0].queue->provider;
+    for (size_t i = 0; i < 50; i++) {
+        admission_note_unsent(&passes[i]);
+    }
+    admission_note_forwarded(&passes[50]);
+    admission_note_answer(&passes[50], true, at(2100));
+    ck_assert_uint_eq(provider_queue_length(provider, 2000 * MS_NS, at(2100)), 49);
+}
+END_TEST
+
+START_TEST(hasty_caller_does_not_make_a_slow_function_look_stalled)
+{
+    world.stops_expired = true;
+    apply_load(&(struct load){ "", THREADS_MAX, 9000, 0, 9000, 30000, 90000, true, false });
+    apply_load(&(struct load){ "", THREADS_MAX, 9000, 0, 1000, 2000, 3000, true, false });
+    pass_time(33000);
+    apply_load(&(struct load){ "", THREADS_MAX, 9000, 0, 1, 30000, 60, true, false });
+    ck_assert_uint_eq(world.refused, 0);
+}
+END_TEST
+
+/* Every fourth or third call hits a cache. The others come at twice or four times the capacity, which is 1,000 calls. */
+START_TEST(cache_hits_are_weighed_against_the_queue)
+{
+    const struct load load = { "", 1, 120, 0, _i == 0 ? 45 : 20, 2000, 120000, false, true };
+    world.jumper_every = _i == 0 ? 4 : 3;
+    apply_load(&load);
+    uint32_t hits = load.lasts_ms / load.every_ms / world.jumper_every;
+    ck_assert_uint_ge(world.answered, _i == 0 ? 1333 * 9 / 10 : hits * 9 / 10);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -340,6 +379,9 @@ main(void)
     tcase_add_loop_test(tcase, frequent_jumpers_do_not_hide_the_queue, 0, 5);
     tcase_add_loop_test(tcase, slow_provider_that_stops_expired_calls_keeps_answering, 0, 3);
     tcase_add_loop_test(tcase, calls_that_never_reached_the_provider_are_not_its_queue, 0, 2);
+    tcase_add_test(tcase, calls_that_expired_before_the_front_do_not_shorten_its_queue);
+    tcase_add_test(tcase, hasty_caller_does_not_make_a_slow_function_look_stalled);
+    tcase_add_loop_test(tcase, cache_hits_are_weighed_against_the_queue, 0, 2);
     tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
     suite_add_tcase(suite, tcase);
 
