@@ -93,6 +93,12 @@ class Changes(ChartCase):
             sh(f"sed -i /^peers_dir:/d us/bridge.yaml; echo '{line}' >>us/bridge.yaml")
             self.assertLessEqual({"peers/eu.yaml", "peers/eu.d/policy.yaml"}, yaml.safe_load(sh(f"{CHART}/values-from us 2>log"))["files"].keys())
 
+    def test_partners_in_a_folder_that_nothing_names_stop_the_values(self):
+        sh("sed -i /^peers_dir:/d us/bridge.yaml; mv us/peers us/partners")
+        done = attempt(f"{CHART}/values-from us")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("add peers_dir: partners", done.stdout)
+
     def test_the_text_of_a_removed_partner_is_left_out(self):
         sh(f"echo 'proxy: http://a:hidden@proxy.example:3128' >>us/peers/eu.yaml; {REMOVE}")
         self.assertNotIn("hidden", sh(f"{CHART}/values-from us"))
