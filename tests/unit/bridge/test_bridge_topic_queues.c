@@ -352,8 +352,12 @@ START_TEST(quiet_rule_exports_while_a_closing_link_sends_its_backlog)
     struct link_frame done = { .type = LINK_FRAME_MARK };
     done.mark = (struct link_mark){ .features = RIG_TOPIC_FEATURES, .calls_done = true };
     open_topics(POLICY(ALARM_RULE("") REST_RULE));
-    fill(POLICY_EXPORT);
+    const struct link_reply reply = { .call_id = begin_slow_call(), .body = SPAN("1") };
     drains[_i]();
+    pass(SEC_NS);
+    fill(POLICY_EXPORT);
+    rig_far_send(
+        &rig, far[TO_EU], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = reply });
     for (uint32_t link = 0; link < LINK_COUNT; link++) {
         done.mark.received = rig_link_stats(&rig, US, link).session->sequence_acked;
         rig_far_send(&rig, far[link], &done);
