@@ -144,6 +144,20 @@ is_gone(const struct bridge *bridge)
     return gone;
 }
 
+/* Whether the cluster has a reason to wait for the next process. */
+static bool
+expects_calls(const struct bridge *bridge)
+{
+    const struct rib_counts *counts = rib_counts(bridge->rib);
+    /* A server's cached route may lead to an import that a local function hides. */
+    bool has_cached_routes =
+        counts->offers > 0 && bridge->siblings.offers == 0 && member_has_servers(bridge->member);
+    /* Until the tables have arrived, the cluster has the offers of the previous process. */
+    return counts->offers_made > 0 || has_cached_routes || !bridge->hold.has_tables ||
+           items_next_of_node(member_items(bridge->member), bridge->config.member.url, NULL) !=
+               NULL;
+}
+
 void
 stopping_step(struct bridge *bridge)
 {
@@ -151,11 +165,7 @@ stopping_step(struct bridge *bridge)
     if (stop->phase == STOP_WITHDRAWING &&
         instant_reached(
             rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, bridge->now.mono)) {
-        /* Until the tables have arrived, the cluster has the offers of the previous process. */
-        bool keeps_offers = rib_counts(bridge->rib)->offers_made > 0 || !bridge->hold.has_tables ||
-                            items_next_of_node(member_items(bridge->member),
-                                bridge->config.member.url, NULL) != NULL;
-        member_announce_stop(bridge->member, keeps_offers ? stop->grace_ns : 0);
+        member_announce_stop(bridge->member, expects_calls(bridge) ? stop->grace_ns : 0);
         enter(bridge, STOP_CONFIRMING, instant_after(bridge->now.mono, CONFIRM_NS));
     }
     if (stop->phase == STOP_CONFIRMING &&

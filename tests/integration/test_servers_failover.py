@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import mpreg
 from servers import REFERENCE, ROUTE_SECONDS, Server, ServerFederations
-from world import NotYet, await_that
+from world import NotYet, await_that, free_port
 
 RULES = """\
 export: {rules: [{id: jobs, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept}]}
@@ -188,6 +188,15 @@ class OnlyBridgeTest(BetweenServers):
         self.assertEqual(near.stop(), 0)
         self.assert_call_waits_for_start(near)
         await_that("the child ends", lambda: not near.children_left())
+
+    def test_a_cached_route_to_a_hidden_import_waits_for_the_only_near_bridge(self):
+        near, _ = self.begin(1)
+        local = mpreg.FakeServer("us", free_port(), {"eu.same": ((), lambda _: "local")})
+        self.addCleanup(local.close)
+        for member in (self.world.us, near):
+            local.dial(member.url)
+        await_that("the import is hidden", lambda: self.world.us.providers("eu.same") == {local.url})
+        self.restart(near, "up")
 
     def test_a_bridge_that_stops_before_it_has_tables_passes_the_connection_on(self):
         near, far = self.begin(1)

@@ -314,6 +314,25 @@ START_TEST(provider_that_rarely_succeeds_loses_its_calls)
 }
 END_TEST
 
+/* Two bridges of one partner lead to the same broken function. 0: it has never succeeded; 1: it has. */
+START_TEST(links_that_raise_together_do_not_excuse_each_other)
+{
+    static struct breakers breakers;
+    const struct breaker_key keys[] = { { .route_id = 1 }, { .route_id = 1, .link = 1 } };
+    struct instant now = { SEC_NS };
+    breakers = (struct breakers){ .config = BREAKERS_DEFAULT, .hash_key = { 1, 2 } };
+    for (int i = 0; i < 2 * _i; i++) {
+        breakers_note_success(&breakers, keys[i], now);
+    }
+    for (size_t i = 0; i < 40; i++) {
+        now.ns += 500 * MS_NS;
+        breakers_note_error(&breakers, keys[i % 2], SPAN("RuntimeError"), now);
+    }
+    ck_assert(breakers_is_open(&breakers, keys[0], now));
+    ck_assert(breakers_is_open(&breakers, keys[1], now));
+}
+END_TEST
+
 START_TEST(end_of_a_long_batch_opens_no_breaker)
 {
     static struct breakers breakers = { .hash_key = { 1, 2 } };
@@ -409,6 +428,7 @@ main(void)
     tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
     tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);
     tcase_add_loop_test(tcase, failing_node_is_avoided_unless_it_is_the_last, 0, 2);
+    tcase_add_loop_test(tcase, links_that_raise_together_do_not_excuse_each_other, 0, 2);
     tcase_add_test(tcase, end_of_a_long_batch_opens_no_breaker);
     tcase_add_test(tcase, full_table_keeps_the_latest_failures);
     tcase_add_test(tcase, after_the_reserve_one_call_in_ten_is_repeated);

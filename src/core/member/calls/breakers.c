@@ -281,7 +281,9 @@ error_counts(const struct breakers *breakers, const struct breaker *breaker, str
     if (breaker->other_succeeded) {
         return true; /* 2 */
     }
-    if (has_failing_peer(breakers, breaker) || span_is(type, "TypeError") ||
+    /* Links that fail together may lead to the same provider, through two bridges of one partner. */
+    bool is_member = breaker->key.node != 0;
+    if ((is_member && has_failing_peer(breakers, breaker)) || span_is(type, "TypeError") ||
         span_is(type, "ValueError")) {
         return false; /* 3 */
     }

@@ -21,7 +21,7 @@
  *
  *   1. With credit, it does not count while the run of errors is at most three times the longest recent run that a success has ended.
  *   2. Beyond that, it counts if another provider has succeeded since this one's last error.
- *   3. Otherwise it does not count if another provider is failing too, or if its type blames the arguments.
+ *   3. Otherwise it does not count if another member of the cluster is failing too, or if its type blames the arguments.
  *   4. Otherwise it counts if the provider has no credit, or once the run has lasted for open_ns.
  *
  * A provider that raises an error and then succeeds shows that some calls are bad, which clears the errors of the others.

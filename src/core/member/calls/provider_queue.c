@@ -40,6 +40,10 @@
 /* One slow call says little about the next, so the base delay rises by this part of the difference, unless that call was late. */
 #define BASE_RISE_DIVISOR 4u
 
+/* So many stragglers end a limit, if they are more than one for four timely answers. One that was alone counts twice. */
+#define STRAGGLERS_MIN     4u
+#define STRAGGLERS_DIVISOR 4u
+
 /* A provider has stalled once so many calls have expired without any answer. */
 #define STALL_CALLS 3u
 
@@ -78,7 +82,8 @@ provider_queue_is_growing(const struct provider_queue *queue)
 bool
 provider_queue_wastes_work(const struct provider_queue *queue, uint64_t timeout_ns)
 {
-    return (queue->wasted >= WASTED_MIN && queue->wasted > queue->timely / WASTED_DIVISOR) ||
+    return (queue->wasted >= WASTED_MIN && queue->wasted * ANSWER_SCALE > 2 * queue->stragglers &&
+               queue->wasted > queue->timely / WASTED_DIVISOR) ||
            (queue->runs_expired && queue->front_delay_ns > timeout_ns);
 }
 
@@ -86,9 +91,10 @@ bool
 provider_queue_has_stalled(
     const struct provider_queue *queue, uint64_t timeout_ns, struct instant now)
 {
-    return queue->unanswered >= STALL_CALLS && queue->unanswered_timeout_ns >= timeout_ns / 2 &&
+    return queue->unanswered >= STALL_CALLS && queue->stragglers < ANSWER_SCALE / 4 &&
+           queue->unanswered_timeout_ns >= timeout_ns / 2 &&
            queue->base_delay_ns >= timeout_ns / 8 &&
-           instant_between(queue->answered_at, now) > timeout_ns;
+           instant_between(queue->progress_at, now) > timeout_ns;
 }
 
 /* The error stays: durations that vary widely keep doing so. */
@@ -107,7 +113,10 @@ forget_measurements(struct provider_queue *queue)
         .has_many_quick = queue->has_many_quick,
         .recent_quick_results = queue->recent_quick_results,
         .answered_at = queue->answered_at,
+        .progress_at = queue->progress_at,
         .error_ns = queue->error_ns,
+        .stragglers = queue->stragglers,
+        .halved_at = queue->halved_at,
     };
 }
 
@@ -151,15 +160,28 @@ provider_queue_close(struct provider_queue *queue)
     queue->open--;
 }
 
+/* Whether a call fits its timeout only if it hardly waits. Its delay then cannot double, which other evidence of a queue needs. */
+static bool
+is_slow(const struct provider_queue *queue, uint64_t timeout_ns)
+{
+    return queue->base_delay_ns >= timeout_ns / 2 && queue->base_delay_ns <= timeout_ns;
+}
+
+/* Whether the front has passed the call by more than the reordering of a few workers. */
+static bool
+was_overtaken(const struct provider_queue *queue, const struct provider_call *call)
+{
+    return queue->front - min_u64(queue->front, call->number) > (queue->sent - queue->front) / 4;
+}
+
 /* Whether a call that has expired did so in a queue, and newer calls wait in it. Otherwise it was merely slow. */
 static bool
 expired_in_queue(
     const struct provider_queue *queue, const struct provider_call *call, struct instant now)
 {
-    uint64_t overtaken_by = queue->front - min_u64(queue->front, call->number);
     return queue->open > 0 && instant_between(queue->sent_at, now) < call->timeout_ns / 4 * 3 &&
            queue->front_delay_ns >= max_u64(call->timeout_ns / 2, 2 * queue->base_delay_ns) &&
-           overtaken_by <= (queue->sent - queue->front) / 4;
+           !was_overtaken(queue, call);
 }
 
 static void
@@ -169,6 +191,7 @@ age_counts(struct provider_queue *queue, uint64_t timeout_ns, struct instant now
         queue->halved_at = now;
         queue->timely /= 2;
         queue->wasted /= 2;
+        queue->stragglers = queue->stragglers / 4 * 3;
     }
 }
 
@@ -183,6 +206,34 @@ count_unanswered(struct provider_queue *queue, const struct provider_call *call)
     queue->unanswered += call->timeout_ns >= queue->unanswered_timeout_ns / 2;
 }
 
+/* For a call that has expired. true: it is a straggler. */
+static bool
+count_straggler(struct provider_queue *queue, const struct provider_call *call)
+{
+    bool is_overtaken = was_overtaken(queue, call) && queue->front_delay_ns < call->timeout_ns;
+    bool was_alone = call->ahead == 0 || (call->was_alone && !queue->runs_expired);
+    if (!is_overtaken && !was_alone) {
+        return false;
+    }
+    queue->stragglers += is_overtaken ? ANSWER_SCALE : 2 * ANSWER_SCALE;
+    if (queue->stragglers >= STRAGGLERS_MIN * ANSWER_SCALE &&
+        queue->stragglers * STRAGGLERS_DIVISOR > queue->timely * ANSWER_SCALE) {
+        forget_measurements(queue);
+    }
+    return true;
+}
+
+/* A slow function gives few answers once the limit is too high. Each call that expires against the prediction lowers it by a ninth. */
+static void
+lower_throughput(struct provider_queue *queue, const struct provider_call *call)
+{
+    if (is_slow(queue, call->timeout_ns) && call->predicted_ns > 0 &&
+        call->predicted_ns <= call->timeout_ns) {
+        queue->busy_ns += queue->busy_ns / 8;
+        queue->per_call_ns += queue->per_call_ns / 8;
+    }
+}
+
 /* A provider that stops cancelled calls sends no late answers. Its queue shows when the calls just behind the front expire. */
 void
 provider_queue_note_abandoned(
@@ -193,8 +244,9 @@ provider_queue_note_abandoned(
                   instant_between(queue->sent_at, now) < call->timeout_ns / 16;
     bool has_expired = instant_between(call->sent_at, now) >= call->timeout_ns / 8 * 7;
     age_counts(queue, call->timeout_ns, now);
-    if (has_expired && call->number > queue->front) {
+    if (has_expired && !count_straggler(queue, call) && call->number > queue->front) {
         count_unanswered(queue, call);
+        lower_throughput(queue, call);
     }
     queue->wasted += has_expired && instant_between(queue->front_at, now) < call->timeout_ns / 4 &&
                      counts && expired_in_queue(queue, call, now);
@@ -404,7 +456,10 @@ provider_queue_note_answer(struct provider_queue *queue, const struct provider_c
         return;
     }
     age_counts(queue, call->timeout_ns, now);
-    queue->unanswered = 0;
+    if (answer != PROVIDER_ANSWER_LATE || !is_slow(queue, call->timeout_ns)) {
+        queue->unanswered = 0;
+        queue->progress_at = now;
+    }
     queue->usual_delay_ns = (3 * queue->usual_delay_ns + delay_ns) / 4;
     queue->timely += answer != PROVIDER_ANSWER_LATE;
     queue->wasted += answer == PROVIDER_ANSWER_LATE && expired_in_queue(queue, call, now);

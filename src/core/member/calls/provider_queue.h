@@ -10,6 +10,9 @@
  * A jumper is a call that is answered much sooner than the others, as from a cache or by a check of its arguments. Jumpers are left
  * out of all measurements, unless over 30 % of the calls succeed this way: refusing calls would then lose more than it saves.
  *
+ * A straggler is a call that expires without a queue: newer calls were answered in time, or it was alone. Stragglers weigh against the
+ * evidence of a queue, and many of them end a limit.
+ *
  * Answers that come after their deadline count too. They show that the provider works for nothing.
  */
 #ifndef CORE_MEMBER_PROVIDER_QUEUE_H
@@ -65,9 +68,11 @@ struct provider_queue {
 
     /* Answers of about the last two timeouts. */
     uint32_t timely;
-    uint32_t wasted; /* calls that waited until they expired, while other calls waited */
+    uint32_t wasted;     /* calls that waited until they expired, while other calls waited */
+    uint32_t stragglers; /* in sixteenths; they fade more slowly */
     struct instant halved_at;
-    uint32_t unanswered;            /* calls that have expired since the last answer */
+    struct instant progress_at;     /* the last answer; of a slow function, the last timely one */
+    uint32_t unanswered;            /* calls that have expired since */
     uint64_t unanswered_timeout_ns; /* of those, within a factor of two */
 };
 

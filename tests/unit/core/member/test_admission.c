@@ -364,6 +364,27 @@ START_TEST(cache_hits_are_weighed_against_the_queue)
 }
 END_TEST
 
+/* Half of the calls outlast the timeout. _i is the seed. */
+START_TEST(function_without_a_queue_is_not_locked_out_by_its_stragglers)
+{
+    const struct load load = { "", THREADS_MAX, 1000, 4000, 167, 3000, 180000, true, false };
+    world.prng.state = (uint64_t)_i;
+    world.stops_expired = true;
+    apply_load(&load);
+    ck_assert_uint_le(world.refused, world.count / 100);
+}
+END_TEST
+
+/* Six threads, and a function of four fifths of its timeout. 0: the worker stops expired calls; 1: it only skips them. */
+START_TEST(very_slow_function_keeps_answering)
+{
+    const struct load load = { "", 6, 2400, 0, 200, 3000, 300000, true, true };
+    world.stops_expired = _i == 0;
+    apply_load(&load);
+    ck_assert_uint_ge(world.answered, 750 * 2 / 5);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -382,6 +403,8 @@ main(void)
     tcase_add_test(tcase, calls_that_expired_before_the_front_do_not_shorten_its_queue);
     tcase_add_test(tcase, hasty_caller_does_not_make_a_slow_function_look_stalled);
     tcase_add_loop_test(tcase, cache_hits_are_weighed_against_the_queue, 0, 2);
+    tcase_add_loop_test(tcase, function_without_a_queue_is_not_locked_out_by_its_stragglers, 0, 12);
+    tcase_add_loop_test(tcase, very_slow_function_keeps_answering, 0, 2);
     tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
     suite_add_tcase(suite, tcase);
 
