@@ -223,14 +223,14 @@ count_straggler(struct provider_queue *queue, const struct provider_call *call)
     return true;
 }
 
-/* A slow function gives few answers once the limit is too high. Each call that expires against the prediction lowers it by a ninth. */
+/* A slow function gives few answers once the limit is too high. Each call that expires against the prediction lowers it a little. */
 static void
 lower_throughput(struct provider_queue *queue, const struct provider_call *call)
 {
     if (is_slow(queue, call->timeout_ns) && call->predicted_ns > 0 &&
         call->predicted_ns <= call->timeout_ns) {
-        queue->busy_ns += queue->busy_ns / 8;
-        queue->per_call_ns += queue->per_call_ns / 8;
+        queue->busy_ns += queue->busy_ns / 16;
+        queue->per_call_ns += queue->per_call_ns / 16;
     }
 }
 
@@ -321,7 +321,7 @@ measure_growth(struct provider_queue *queue, uint64_t timeout_ns, struct instant
 
 /*
  * Refused calls measure nothing, so the throughput could stay too low for ever. Each call that hardly waits, although a long delay
- * was predicted, raises it by an eighth.
+ * was predicted, raises it by an eighth. The step is smaller for a slow function, since one call too many expires there.
  */
 static void
 probe_throughput(struct provider_queue *queue, const struct provider_call *call, uint64_t delay_ns)
@@ -331,8 +331,9 @@ probe_throughput(struct provider_queue *queue, const struct provider_call *call,
     bool was_quick = wait_ns < call->predicted_ns / 16 ||
                      delay_ns + 4 * queue->error_ns < call->predicted_ns / 4 * 3;
     if (queue->wasted == 0 && was_near_limit && was_quick) {
-        queue->busy_ns -= queue->busy_ns / 9;
-        queue->per_call_ns -= queue->per_call_ns / 9;
+        uint64_t divisor = is_slow(queue, call->timeout_ns) ? 32 : 9;
+        queue->busy_ns -= queue->busy_ns / divisor;
+        queue->per_call_ns -= queue->per_call_ns / divisor;
     }
 }
 
