@@ -94,7 +94,7 @@ class Changes(ChartCase):
             self.assertLessEqual({"peers/eu.yaml", "peers/eu.d/policy.yaml"}, yaml.safe_load(sh(f"{CHART}/values-from us 2>log"))["files"].keys())
 
     def test_partners_in_a_folder_that_nothing_names_stop_the_values(self):
-        sh("sed -i /^peers_dir:/d us/bridge.yaml; mv us/peers us/partners")
+        sh("sed -i /^peers_dir:/d us/bridge.yaml; mv us/peers us/partners; mkdir us/peers")
         done = attempt(f"{CHART}/values-from us")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("add peers_dir: partners", done.stdout)

@@ -147,7 +147,7 @@ search_fitting_offers(struct search *search, const struct rib_offer *except, str
     const struct rib_offer *offer = NULL;
     while ((offer = rib_next_fitting_offer(
                 search->bridge->rib, &query, search->includes_hidden, offer)) != NULL) {
-        /* An offer in conflict, or without room, was never the cluster's. Only a call with a target asks for one. */
+        /* The cluster never saw an offer that is in conflict or found no room, so only a call with a target may take one. */
         bool is_refused = offer->state == RIB_OFFER_CONFLICT || offer->state == RIB_OFFER_NO_ROOM;
         if (offer != except && (!is_refused || search->call->request->message.target.size > 0)) {
             search_offer(search, offer, best);

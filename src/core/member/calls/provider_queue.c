@@ -40,9 +40,12 @@
 /* One slow call says little about the next, so the base delay rises by this part of the difference, unless that call was late. */
 #define BASE_RISE_DIVISOR 4u
 
-/* So many stragglers end a limit, if they are more than one for four timely answers. One that was alone counts twice. */
+/*
+ * So many stragglers end a limit, if their count is over half that of timely answers. It fades more slowly, so that is about one call
+ * in five. A straggler that was alone counts twice.
+ */
 #define STRAGGLERS_MIN     4u
-#define STRAGGLERS_DIVISOR 4u
+#define STRAGGLERS_DIVISOR 2u
 
 /* A provider has stalled once so many calls have expired without any answer. */
 #define STALL_CALLS 3u
@@ -206,29 +209,35 @@ count_unanswered(struct provider_queue *queue, const struct provider_call *call)
     queue->unanswered += call->timeout_ns >= queue->unanswered_timeout_ns / 2;
 }
 
-/* For a call that has expired. true: it is a straggler. */
+/* For a call that has expired. true: it is a straggler. A call whose timeout never had a chance is none. */
 static bool
 count_straggler(struct provider_queue *queue, const struct provider_call *call)
 {
     bool is_overtaken = was_overtaken(queue, call) && queue->front_delay_ns < call->timeout_ns;
     bool was_alone = call->ahead == 0 || (call->was_alone && !queue->runs_expired);
-    if (!is_overtaken && !was_alone) {
+    if ((!is_overtaken && !was_alone) || call->timeout_ns < queue->base_delay_ns / 2) {
         return false;
     }
     queue->stragglers += is_overtaken ? ANSWER_SCALE : 2 * ANSWER_SCALE;
     if (queue->stragglers >= STRAGGLERS_MIN * ANSWER_SCALE &&
         queue->stragglers * STRAGGLERS_DIVISOR > queue->timely * ANSWER_SCALE) {
+        uint32_t timely = queue->timely;
         forget_measurements(queue);
+        queue->timely = timely;
     }
     return true;
 }
 
-/* A slow function gives few answers once the limit is too high. Each call that expires against the prediction lowers it a little. */
+/*
+ * A slow function gives few answers once the limit is too high. Each call that expires against the prediction lowers it a little,
+ * until that call would have been refused.
+ */
 static void
 lower_throughput(struct provider_queue *queue, const struct provider_call *call)
 {
     if (is_slow(queue, call->timeout_ns) && call->predicted_ns > 0 &&
-        call->predicted_ns <= call->timeout_ns) {
+        call->predicted_ns <= call->timeout_ns &&
+        queue->per_call_ns <= call->timeout_ns / (call->ahead + 1)) {
         queue->busy_ns += queue->busy_ns / 16;
         queue->per_call_ns += queue->per_call_ns / 16;
     }
@@ -331,7 +340,7 @@ probe_throughput(struct provider_queue *queue, const struct provider_call *call,
     bool was_quick = wait_ns < call->predicted_ns / 16 ||
                      delay_ns + 4 * queue->error_ns < call->predicted_ns / 4 * 3;
     if (queue->wasted == 0 && was_near_limit && was_quick) {
-        uint64_t divisor = is_slow(queue, call->timeout_ns) ? 32 : 9;
+        uint64_t divisor = is_slow(queue, call->timeout_ns) && !call->was_alone ? 32 : 9;
         queue->busy_ns -= queue->busy_ns / divisor;
         queue->per_call_ns -= queue->per_call_ns / divisor;
     }

@@ -8,7 +8,8 @@
  * delay, however many calls are open and however long some of them take.
  *
  * A jumper is a call that is answered much sooner than the others, as from a cache or by a check of its arguments. Jumpers are left
- * out of all measurements, unless over 30 % of the calls succeed this way: refusing calls would then lose more than it saves.
+ * out of all measurements, unless over 30 % of the calls succeed this way: refusing calls would then lose more than it saves. That
+ * ends a limit, and lasts until the share is below 24 %.
  *
  * A straggler is a call that expires without a queue: newer calls were answered in time, or it was alone. Stragglers weigh against the
  * evidence of a queue, and many of them end a limit.
@@ -125,7 +126,7 @@ enum provider_answer {
 void provider_queue_note_abandoned(
     struct provider_queue *queue, const struct provider_call *call, struct instant now);
 
-/* The call reaches the provider only now. Those that were given up or answered meanwhile were older, and are not behind it. */
+/* The call reaches the provider only now. Calls that were given up meanwhile are taken for older ones, and so not behind it. */
 void provider_queue_note_forwarded(const struct provider_queue *queue, struct provider_call *call);
 
 /* For a closed call that has never reached the provider. Like a jumper, it takes no place in the queue. */

@@ -57,6 +57,7 @@ static struct world {
     uint32_t refused;
     uint32_t straggler_every; /* such a call outlasts its deadline; 0: none does */
     uint32_t jumper_every;    /* such a call is answered at once, ahead of the queue */
+    uint32_t hanger_every;    /* such a call is never answered, and takes no thread */
     bool jumpers_fail;
     bool stops_expired; /* the provider stops a call at its deadline */
 } world;
@@ -129,6 +130,9 @@ offer_call(const struct load *load)
     if (jumps) {
         start_ms = world.now_ms;
         work_ms = 0;
+    } else if (world.hanger_every > 0 && prng_below(&world.prng, world.hanger_every) == 0) {
+        start_ms = deadline_ms + 1;
+        is_skipped = true;
     } else if (!is_skipped) {
         is_skipped = world.stops_expired && start_ms + work_ms > deadline_ms;
         *first = is_skipped ? deadline_ms : start_ms + work_ms;
@@ -385,6 +389,42 @@ START_TEST(very_slow_function_keeps_answering)
 }
 END_TEST
 
+START_TEST(slow_function_is_admitted_again_after_a_hang)
+{
+    struct load load = { "", THREADS_MAX, 1200, 0, 10, 2000, 20000, true, false };
+    world.stops_expired = true;
+    apply_load(&load);
+    apply_load(&(struct load){ "", THREADS_MAX, 2500, 0, 10, 2000, 6000, true, false });
+    load.lasts_ms = 6000;
+    apply_load(&load);
+    ck_assert_uint_eq(apply_load(&load), 0);
+}
+END_TEST
+
+START_TEST(a_few_stragglers_end_no_limit)
+{
+    world.hanger_every = 10;
+    apply_load(&(struct load){ "", 1, 20, 0, 10, 2000, 120000, true, true });
+    ck_assert_uint_ge(world.answered, 6000 * 9 / 10);
+}
+END_TEST
+
+START_TEST(hasty_caller_ends_no_limit_for_the_others)
+{
+    world.stops_expired = true;
+    for (uint32_t ms = 0; ms < 300000; ms += 50) {
+        if (ms % 250 == 0) {
+            offer_call(&(struct load){ "", 1, 1200, 0, 0, 100, 0, true, true });
+        }
+        if (ms % (ms < 20000 ? 4000 : 600) == 0) {
+            offer_call(&(struct load){ "", 1, 1200, 0, 0, 3000, 0, true, true });
+        }
+        pass_time(50);
+    }
+    ck_assert_uint_ge(world.answered, 238 * 85 / 100);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -405,6 +445,9 @@ main(void)
     tcase_add_loop_test(tcase, cache_hits_are_weighed_against_the_queue, 0, 2);
     tcase_add_loop_test(tcase, function_without_a_queue_is_not_locked_out_by_its_stragglers, 0, 12);
     tcase_add_loop_test(tcase, very_slow_function_keeps_answering, 0, 2);
+    tcase_add_test(tcase, slow_function_is_admitted_again_after_a_hang);
+    tcase_add_test(tcase, a_few_stragglers_end_no_limit);
+    tcase_add_test(tcase, hasty_caller_ends_no_limit_for_the_others);
     tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
     suite_add_tcase(suite, tcase);
 
