@@ -797,8 +797,8 @@ make_policy(void)
 static void
 open_world(void)
 {
-    static const size_t memory_max[] = { (size_t)64 * 1024 * 1024, (size_t)816 * 1024,
-        (size_t)576 * 1024, (size_t)496 * 1024 };
+    static const size_t memory_max[] = { (size_t)64 * 1024 * 1024, (size_t)860 * 1024,
+        (size_t)620 * 1024, (size_t)540 * 1024 };
     rig_open(&rig);
     uint8_t choice = cursor_u8(&input);
     rig.memory_max = memory_max[choice % COUNT_OF(memory_max)];
