@@ -321,8 +321,9 @@ START_TEST(links_that_raise_together_do_not_excuse_each_other)
     const struct breaker_key keys[] = { { .route_id = 1 }, { .route_id = 1, .link = 1 } };
     struct instant now = { SEC_NS };
     breakers = (struct breakers){ .config = BREAKERS_DEFAULT, .hash_key = { 1, 2 } };
-    for (int i = 0; i < 2 * _i; i++) {
-        breakers_note_success(&breakers, keys[i], now);
+    if (_i == 1) {
+        breakers_note_success(&breakers, keys[0], now);
+        breakers_note_success(&breakers, keys[1], now);
     }
     for (size_t i = 0; i < 40; i++) {
         now.ns += 500 * MS_NS;
