@@ -161,6 +161,8 @@ class Federations:
     def tools(self):
         for command in documented("docs/tasks/kubernetes.md", "Check", "helm|kubectl exec us-0 -- mpregctl links"):
             sh(command)
+        # us has looked for the partner's names before they existed, and the cluster's DNS caches that answer.
+        until("doctor finds the partner's names", lambda: ctl("us-0", "doctor"), 60)
         # The sandbox has no NTP.
         faults = [check for check in ctl("us-0", "doctor")["checks"] if check["state"] in ("failed", "warning") and check["group"] != "clocks"]
         assert not faults, faults
