@@ -13,6 +13,7 @@ from world import SetupError
 
 ROUTE_CACHE_SECONDS = 30
 WATCH_SECONDS = ROUTE_CACHE_SECONDS + 6  # some failures begin or end only when a cached route expires
+SERVICE_REFRESH_SECONDS = 90
 RETURN_SECONDS = 4  # clients of a restarted server return after this time
 OUTAGE_MARGIN_SECONDS = 10
 CALL_SECONDS = 5
@@ -130,7 +131,9 @@ class Restart(History):
         async with traffic.flowing():
             pass
         self.observe_cost("history.last_call_fails", "origin" not in traffic.last_result)
-        self.observe_cost("history.service_is_missing", not await self.is_listed(self.consumer, self.service()))
+        # A server's snapshot has no services, so in one cluster a restarted server waits for their next refresh.
+        is_listed = await poll(lambda: self.is_listed(self.consumer, self.service()), seconds=SERVICE_REFRESH_SECONDS)
+        self.observe_cost("history.service_is_missing", not is_listed)
 
 
 class Scale(History):
