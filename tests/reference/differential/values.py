@@ -115,7 +115,7 @@ SUBSCRIPTION = {
 
 # DnsRegisterRequest, which checks little more than the types.
 SERVICE = {
-    "name": {**TEXT, "dotted": "db.main", "underscore": "_db", "63-bytes": "x" * 60},
+    "name": {**TEXT, "dotted": "db.main", "underscore": "_db", "63-bytes": "x" * 59},
     "namespace": {"deep": ".a.b.c", "capitals": ".Prod", "cyrillic": ".заказ", "over-512-bytes": "." + "x" * 600},
     "protocol": {"udp": "udp", "grpc": "grpc", "wss": "wss", "capitals": "TCP", "slash": "http/2", "empty": ""},
     "port": {"zero": 0, "highest": 65535, "text": "8080", "over-16-bits": 70000},
