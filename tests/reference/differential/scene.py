@@ -45,7 +45,8 @@ class Scene:
     def record(self, label, where, item, **observation):
         options = {key: value for key, value in self.plan.items() if isinstance(value, str | int) and key not in ("name", "provider", "consumer")}
         provider = {f"provider.{field}": choice for field, choice in self.world.program["servers"][self.provider].items()}
-        traits = values.traits({**item, **options, **provider, "bridges": self.world.program["bridges"]})
+        bridges = {key: self.world.program[key] for key in ("bridges", "bridge_urls_first")}
+        traits = values.traits({**item, **options, **provider, **bridges})
         self.observations[f"{label} {self.name}{where}"] = {"label": label, "traits": traits, **observation}
 
     def observe(self, label, value, where="", item=None):
