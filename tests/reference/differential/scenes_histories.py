@@ -37,6 +37,7 @@ class Traffic:
                 await asyncio.sleep(1)
                 if "origin" not in self.last_result:
                     self.failed_seconds += time.monotonic() - began
+                    print(time.strftime("%T", time.gmtime()), self.last_result, flush=True)
 
     async def publish_steadily(self, direction, publisher, subscriber):
         topic, arrived = f"{self.scene.name}.{direction}", set()
