@@ -164,6 +164,23 @@ describe_node(const struct member_node *node)
                           : json_null());
 }
 
+json_t *
+admin_list_skipped(const struct member *member, const char *list)
+{
+    json_t *entries = json_array();
+    LIST_EACH (const struct skipped_entry, entry, &member_skipped(member)->entries, link) {
+        const struct delta_skipped *is = &entry->is;
+        if (list == NULL || strcmp(is->list, list) == 0) {
+            (void)json_array_append_new(
+                entries, json_pack("{s:s,s:o,s:o,s:o,s:s,s:s}", "list", is->list, "name",
+                             admin_text(is->name), "version", admin_text_or_null(is->version),
+                             "node", admin_text(is->node.node_id), "key", is->fault.key, "fault",
+                             message_result_name(is->fault.result)));
+        }
+    }
+    return entries;
+}
+
 /* Seeds that are no nodes yet. */
 static json_t *
 list_missing_seeds(const struct member *member)
@@ -189,7 +206,7 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
     while (member_next_node(member, &cursor, now, &node)) {
         (void)json_array_append_new(nodes, describe_node(&node));
     }
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
         admin_text(config->cluster_id), "url", admin_text(config->url), "functions_known",
         admin_u64(catalog_count(member_catalog(member))), "calls_in_flight",
         admin_u64(stats->calls_in_flight), "connections",
@@ -197,7 +214,7 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
         "isolation_rejects",
         admin_counts(stats->isolation, ISOLATION_REASON_COUNT, isolation_reason_at),
         "malformed_messages", admin_u64(stats->malformed), "nodes", nodes, "missing_seeds",
-        list_missing_seeds(member));
+        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL));
 }
 
 /* ---- Query arguments ---- */

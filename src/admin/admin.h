@@ -163,6 +163,9 @@ json_t *admin_identity(const struct admin *admin, struct now now);
 /* What both programs show of being a member: connections, nodes, refusals. */
 json_t *admin_cluster(struct member *member, const struct member_stats *stats, struct now now);
 
+/* The advertisements that cannot be read, of one list of a delta, such as "functions"; NULL: of all. */
+json_t *admin_list_skipped(const struct member *member, const char *list);
+
 json_t *admin_memory(size_t used, size_t peak);
 
 uint64_t admin_sum(const uint64_t *counts, uint32_t count);

@@ -9,8 +9,8 @@ bridge_stats(const struct bridge *bridge)
     const struct member_stats member = member_stats(bridge->member);
     return (struct bridge_stats){
         .member = member,
-        .functions_dropped =
-            rib_counts(bridge->rib)->dropped + member.rejects[PRUNE_LIMIT_EXCEEDED],
+        .functions_dropped = rib_counts(bridge->rib)->dropped +
+                             member.rejects[PRUNE_LIMIT_EXCEEDED] - member.too_large,
         .functions_known = catalog_count(catalog),
         .functions_offered = rib_counts(bridge->rib)->offers_made,
         .nodes_known = catalog_node_count(catalog),

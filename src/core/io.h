@@ -107,10 +107,11 @@ struct event {
     uint32_t worker;     /* EVENT_WORKER_…: index of the worker in the configuration */
     struct span address; /* the far end's network address, for logs */
     struct link_identity identity;
-    bool for_good;           /* EVENT_STOP: no restart follows */
-    bool can_hand_over;      /* EVENT_STOP */
-    bool success;            /* EVENT_RESULT */
-    bool stalled;            /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
+    bool discarded;     /* EVENT_MESSAGE without bytes: the message was above action.receive_max */
+    bool for_good;      /* EVENT_STOP: no restart follows */
+    bool can_hand_over; /* EVENT_STOP */
+    bool success;       /* EVENT_RESULT */
+    bool stalled;       /* EVENT_REFUSED on PORT_LINK: TCP connected, but the handshake hung */
     uint64_t retry_after_ns; /* EVENT_REFUSED: the far side asks for this pause; 0: for none */
 };
 
@@ -122,7 +123,7 @@ enum action_kind {
     ACTION_DIAL,    /* ticket, port, address, timeout_ns */
     ACTION_EXECUTE, /* ticket, worker, function, args, kwargs, traceparent: run an exec function; answered by EVENT_RESULT */
     ACTION_HAND_OVER, /* conn, note, parts: messages to be received again, timeout_ns: to wait for the next process */
-    ACTION_RESUME,   /* conn, receive_max: read a connection that was handed over */
+    ACTION_RESUME, /* conn, receive_max: read a connection that was handed over, or only set its limit */
     ACTION_FINISHED, /* after EVENT_STOP: nothing is left to do */
 };
 
@@ -150,7 +151,7 @@ struct action {
     struct span kwargs;                /* a JSON object */
     struct span traceparent;           /* ACTION_EXECUTE: of the call; or empty */
     const struct execution *execution; /* ACTION_EXECUTE */
-    /* ACTION_SEND on PORT_CLUSTER: from now on the connection accepts messages this large; 0: unchanged */
+    /* ACTION_SEND on PORT_CLUSTER: from now on the connection accepts messages this large, and discards larger ones; 0: unchanged */
     uint32_t receive_max;
 };
 

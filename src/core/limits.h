@@ -23,7 +23,7 @@
 #define LIST_COUNT_MAX 64u
 
 /*
- * Texts of one list in a cluster's messages: tags, resources, patterns. The reference has no limit, and people name each of
+ * Texts of one list in a cluster's messages: tags, resources, targets. The reference has no limit, and people name each of
  * their data sets as a resource.
  */
 #define CLUSTER_LIST_COUNT_MAX 1024u
@@ -55,6 +55,12 @@
 
 /* The JSON of one of them. A service's metadata are words, not files. */
 #define ITEM_SIZE_MAX ((size_t)64 * 1024)
+
+/* A subscription of another member is larger: applications subscribe to each of their symbols or devices in one call. */
+#define SUBSCRIPTION_SIZE_MAX MESSAGE_SIZE_MAX
+
+/* Unreadable advertisements that are listed for operators. */
+#define SKIPPED_MAX 256u
 
 /* Published messages that a node keeps for later subscribers. One subscriber gets them at once, without being congested. */
 #define BACKLOG_COUNT_MAX 10000u

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two reference servers, joined by bridges or by the reference's own federation.
 
-    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|calls|memory|join|replicas|restart [--functions N] [--minutes M]
+    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|cpu|calls|memory|join|replicas|restart [--functions N] [--minutes M] [--rounds R]
 """
 import argparse
 import concurrent.futures
@@ -95,6 +95,11 @@ class Server:
         print(f"  {function} failed after {time.monotonic() - began:.1f} s: {str(result)[-500:]}", file=sys.stderr)
         return float("inf")
 
+    def cpu_seconds(self):
+        """User and system time of all threads."""
+        tasks = pathlib.Path(f"/proc/{self.popen.pid}/task").iterdir()
+        return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
+
     def megabytes(self):
         with open(f"/proc/{self.popen.pid}/status", encoding="ascii") as status:
             return int(re.search(r"VmRSS:\s*(\d+)", status.read())[1]) // 1000
@@ -127,6 +132,7 @@ def federation(native, count=0):
         eu.await_knows("eu.add")
         us = Server(world, "us", "eu", [eu.url] * native, native, 0)
         us.await_knows("us.add")
+        us.partner = eu
         if not native:
             us.bridge = start_bridges(world, us, eu)
         us.await_knows(f"eu.f{count - 1}" if count else "eu.nest")
@@ -152,6 +158,26 @@ def rates(_):
     for index, name in enumerate(("bridged", "native")):
         latency, rate = (statistics.median(each[index][column] for each in rounds) for column in (0, 1))
         print(f"{name}: one caller {latency * 1000:.2f} ms, 8 callers {rate:.0f} calls/s")
+
+
+def cpu_per_call(us, pool, callers):
+    """Microseconds of CPU time in the calling and in the called server."""
+    servers = us, us.partner
+    before = [server.cpu_seconds() for server in servers]
+    count = sum(map(len, pool.map(latencies, [us] * callers, [1] * callers)))
+    return [(server.cpu_seconds() - began) / count * 1e6 for server, began in zip(servers, before)]
+
+
+def cpu(options):
+    """The ratio is taken within each pair of rounds, which follow each other."""
+    with federation(False) as bridged, federation(True) as native, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        for callers in 8, 1:
+            rounds = [[cpu_per_call(us, pool, callers) for us in (bridged, native)] for _ in range(options.rounds)]
+            for index, name in enumerate(("bridged", "native")):
+                calling, called = (statistics.median(each[index][column] for each in rounds) for column in (0, 1))
+                print(f"{callers} callers, {name}: {calling:.0f} µs a call in the calling server, {called:.0f} µs in the called one")
+            low, median, high = statistics.quantiles((sum(ours) / sum(theirs) for ours, theirs in rounds), n=4)
+            print(f"{callers} callers, ratio: {median:.2f}, quartiles {low:.2f} and {high:.2f}")
 
 
 def calls(_):
@@ -243,13 +269,14 @@ def replicas(_):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs")
-    parser.add_argument("what", choices=("rates", "calls", "memory", "join", "replicas", "restart"))
+    parser.add_argument("what", choices=("rates", "cpu", "calls", "memory", "join", "replicas", "restart"))
     parser.add_argument("--functions", type=int, default=1000)
     parser.add_argument("--minutes", type=int, default=12)
+    parser.add_argument("--rounds", type=int, default=30)
     options = parser.parse_args()
     os.environ["INTEGRATION_PROGRAMS"] = os.path.abspath(options.programs)
     sys.stdout.reconfigure(line_buffering=True)
-    {"rates": rates, "calls": calls, "memory": memory, "join": join, "replicas": replicas, "restart": restart}[options.what](options)
+    {"rates": rates, "cpu": cpu, "calls": calls, "memory": memory, "join": join, "replicas": replicas, "restart": restart}[options.what](options)
 
 
 if __name__ == "__main__":

@@ -187,6 +187,8 @@ perform(struct world *world)
     for (uint32_t i = 0; i < world->actions.count; i++) {
         const struct action *action = &world->actions.list[i];
         switch (action->kind) {
+        case ACTION_RESUME:
+            break;
         case ACTION_SEND:
             check_sent(world, action);
             break;
@@ -203,7 +205,6 @@ perform(struct world *world)
             break;
         case ACTION_PAUSE:
         case ACTION_HAND_OVER:
-        case ACTION_RESUME:
         case ACTION_EXECUTE:
         case ACTION_FINISHED:
             /* A member does no such thing. */

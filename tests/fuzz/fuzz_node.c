@@ -138,6 +138,8 @@ note_actions(void)
     for (uint32_t i = 0; i < rig.count; i++) {
         const struct rig_action *action = &rig.actions[i];
         switch (action->kind) {
+        case ACTION_RESUME:
+            break;
         case ACTION_SEND:
             note_sent(action);
             break;
@@ -159,7 +161,6 @@ note_actions(void)
             break;
         case ACTION_PAUSE: /* a node has no links, and hands nothing over */
         case ACTION_HAND_OVER:
-        case ACTION_RESUME:
             CHECK(action->kind == ACTION_SEND);
             break;
         case ACTION_CLOSE:

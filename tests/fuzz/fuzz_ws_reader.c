@@ -41,6 +41,8 @@ note(struct buf *story, struct ws_reader *reader, enum ws_reading reading, struc
     case WS_READING_PONG:
         CHECK(payload.size <= WS_FRAME_CONTROL_MAX);
         return true;
+    case WS_READING_DISCARDED:
+        return true;
     case WS_READING_TOO_LARGE:
     case WS_READING_BAD_TEXT:
     case WS_READING_NO_MEMORY:

@@ -21,8 +21,9 @@ sim_handover_perform(struct sim_world *world, struct sim_host *host, struct sim_
     }
     host->handover_due = true;
     if (action->kind == ACTION_RESUME) {
-        CHECK(stream->handover == SIM_HANDOVER_PAUSED);
-        stream->handover = SIM_HANDOVER_RESUMING;
+        if (stream->handover == SIM_HANDOVER_PAUSED) {
+            stream->handover = SIM_HANDOVER_RESUMING;
+        }
         stream->pipes[1].receive_max = action->receive_max;
         return;
     }

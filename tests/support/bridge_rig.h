@@ -310,6 +310,8 @@ rig_act(struct rig *rig, uint32_t from, const struct action *action)
     bool known = action->conn.v != 0 && conn < rig->conn_count &&
                  rig->conns[conn].bridges[end] == from && !rig->conns[conn].closing;
     switch (action->kind) {
+    case ACTION_RESUME:
+        break;
     case ACTION_SEND:
         if (known && action->part_count > 0) {
             rig->conns[conn].tell_drained |= action->tell_drained;
@@ -338,7 +340,6 @@ rig_act(struct rig *rig, uint32_t from, const struct action *action)
         break;
     case ACTION_EXECUTE:
     case ACTION_HAND_OVER: /* the rig does not offer it */
-    case ACTION_RESUME:
         CHECK(action->kind == ACTION_SEND);
         break;
     }

@@ -370,6 +370,9 @@ admin_bridge_serve_functions(void *self, const struct admin_call *call)
         question.stream = state->stream;
         *state = question;
         state->search = admin_stream_copy(&state->stream, question.search);
-        admin_stream_begin_list(&state->stream, json_object(), "functions");
+        admin_stream_begin_list(&state->stream,
+            json_pack("{s:o}", "skipped",
+                admin_list_skipped(bridge_member(question.admin->bridge), DELTA_FUNCTIONS)),
+            "functions");
     }
 }

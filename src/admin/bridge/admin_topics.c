@@ -65,12 +65,20 @@ describe_recent(const struct admin_link *link, enum policy_direction direction, 
 }
 
 static bool
+end_list(struct admin_link_stream *links, enum item_kind kind)
+{
+    const struct admin_bridge *admin = links->stream.admin;
+    json_t *skipped = admin_list_skipped(bridge_member(admin->bridge), item_kind_key(kind));
+    return admin_stream_end_list(&links->stream, json_pack("{s:o}", "skipped", skipped));
+}
+
+static bool
 list_topics(void *state)
 {
     struct admin_link_stream *links = state;
     const struct admin_bridge *admin = links->stream.admin;
     if (!admin_bridge_seek_link(admin, &links->link)) {
-        return admin_stream_end_list(&links->stream, json_object());
+        return end_list(links, ITEM_TOPIC);
     }
     const struct admin_link link = admin_link_read(admin, links->link++, links->stream.now);
     if (!admin_topics_is_used(&link) || admin_bridge_is_unused(admin, link.stats.index)) {
@@ -104,7 +112,7 @@ list_services(void *state)
     struct admin_link_stream *links = state;
     const struct admin_bridge *admin = links->stream.admin;
     if (!admin_bridge_seek_link(admin, &links->link)) {
-        return admin_stream_end_list(&links->stream, json_object());
+        return end_list(links, ITEM_SERVICE);
     }
     struct span name = bridge_link_stats(admin->bridge, links->link).name;
     uint32_t index = 0;

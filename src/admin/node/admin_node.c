@@ -211,6 +211,7 @@ list_function(void *state)
 static void
 serve_functions(void *self, const struct admin_call *call)
 {
+    const struct admin_node *admin = self;
     struct question question = { .limit = ADMIN_FUNCTIONS_DEFAULT };
     (void)admin_query(call, "search", &question.search);
     if (!admin_query_choice(call, "side", side_names, COUNT_OF(side_names), question.sides,
@@ -223,7 +224,10 @@ serve_functions(void *self, const struct admin_call *call)
         question.stream = state->stream;
         *state = question;
         state->search = admin_stream_copy(&state->stream, question.search);
-        admin_stream_begin_list(&state->stream, json_object(), "functions");
+        admin_stream_begin_list(&state->stream,
+            json_pack(
+                "{s:o}", "skipped", admin_list_skipped(node_member(admin->node), DELTA_FUNCTIONS)),
+            "functions");
     }
 }
 

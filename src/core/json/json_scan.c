@@ -34,12 +34,14 @@ struct scan {
     struct span text;
     const struct span *opaque;
     size_t opaque_count;
+    const struct json_nested_key *nested; /* or NULL */
     struct json_tape *tape;
     struct level *levels;  /* LEVELS_MAX of them */
     uint32_t depth;        /* containers open */
     uint32_t depth_max;    /* where we are */
     uint32_t opaque_depth; /* depth of the opaque container that we are in; 0: in none */
     bool opaque_next;      /* the next value's key is an opaque one */
+    bool nested_next;      /* and it is the nested one */
     bool opened;           /* a container was opened just now: its first item needs no comma */
     bool skips_opaque;     /* opaque values need not be JSON */
     struct json_error error;
@@ -242,7 +244,7 @@ open_container(struct scan *scan, size_t at, enum json_kind kind)
         return FAILED;
     }
     if (scan->opaque_next) {
-        uint32_t around = scan->depth - 1;
+        uint32_t around = scan->nested_next ? 0 : scan->depth - 1;
         scan->opaque_depth = scan->depth;
         scan->depth_max += around < JSON_AROUND_MAX ? around : JSON_AROUND_MAX;
     }
@@ -360,8 +362,11 @@ scan_key(struct scan *scan, size_t at)
     if (end == FAILED || end_scalar(scan, at, end, JSON_KIND_STRING, escaped) == FAILED) {
         return FAILED;
     }
-    scan->opaque_next = scan->opaque_count > 0 && scan->opaque_depth == 0 &&
-                        is_opaque_key(scan, span_part(scan->text, at, end - at), escaped);
+    struct span key = span_part(scan->text, at, end - at);
+    scan->nested_next = scan->nested != NULL && scan->depth == scan->nested->depth &&
+                        scan->opaque_depth == 0 && json_string_is(key, escaped, scan->nested->key);
+    scan->opaque_next = scan->nested_next || (scan->opaque_count > 0 && scan->opaque_depth == 0 &&
+                                                 is_opaque_key(scan, key, escaped));
     at = skip_space(scan->text, end);
     if (!next_is(scan->text, at, ':')) {
         return fail(scan, JSON_SYNTAX, at);
@@ -446,6 +451,21 @@ json_scan(struct span text, const struct span *opaque, size_t opaque_count, stru
         .tape = tape,
     };
     return run(&scan, doc, error);
+}
+
+enum json_result
+json_scan_nested(struct span text, const struct span *opaque, size_t opaque_count,
+    const struct json_nested_key *nested, struct json_tape *tape, struct json_doc *doc)
+{
+    CHECK(opaque != NULL || opaque_count == 0);
+    struct scan scan = {
+        .text = text,
+        .opaque = opaque,
+        .opaque_count = opaque_count,
+        .nested = nested,
+        .tape = tape,
+    };
+    return run(&scan, doc, NULL);
 }
 
 enum json_result

@@ -97,6 +97,17 @@ void json_tape_destroy(struct json_tape *tape);
 MUST_CHECK enum json_result json_scan(struct span text, const struct span *opaque,
     size_t opaque_count, struct json_tape *tape, struct json_doc *doc, struct json_error *error);
 
+/* A key that is opaque only at one depth. The members of the outermost object have the depth 1. */
+struct json_nested_key {
+    struct span key;
+    uint32_t depth;
+};
+
+/* json_scan() with one such key. JSON_DEPTH_MAX is not counted anew from its value. */
+MUST_CHECK enum json_result json_scan_nested(struct span text, const struct span *opaque,
+    size_t opaque_count, const struct json_nested_key *nested, struct json_tape *tape,
+    struct json_doc *doc);
+
 /*
  * Scan what json_scan() refused once more, without a look into the values under the keys of `opaque`. JSON_OK: only these
  * are at fault. They are JSON_KIND_NULL in *doc, whatever they are; the rest of it tells to whom to complain.

@@ -61,6 +61,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     };
     member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
     seen_init(seen, hash_key);
+    skipped_init(&member->skipped, mem);
     roster_init(&member->roster, mem, hash_key);
     calls_init(&member->calls, mem, hash_key, prng);
     pool_init(&member->backs, mem, sizeof(struct member_back) + BACK_TEXTS_USUAL);
@@ -106,6 +107,7 @@ member_free(struct member *member)
     heap_destroy(&member->item_refreshes);
     calls_destroy(&member->calls);
     roster_destroy(&member->roster);
+    skipped_destroy(&member->skipped);
     catalog_free(member->catalog);
     items_free(member->items);
     json_tape_destroy(&member->tape);
@@ -191,6 +193,7 @@ statuses_due(struct member *member)
     feeds_sweep(member);
     member_watch_silence(member);
     member_sync_roster(member);
+    skipped_expire(&member->skipped, member->now->mono);
     watch_catalog_size(member);
 }
 

@@ -26,6 +26,7 @@
 #include "core/member/calls/breakers.h"
 #include "core/member/catalog/catalog.h"
 #include "core/member/catalog/items.h"
+#include "core/member/gossip/skipped.h"
 #include "core/member/peers/isolation.h"
 #include "core/member/peers/peer.h"
 #include "core/wire/fabric.h"
@@ -445,12 +446,15 @@ struct member_seed {
 bool member_next_missing_seed(
     const struct member *member, size_t *cursor, struct member_seed *seed);
 
+/* The advertisements of others that cannot be read. Borrowed until the next step. */
+const struct skipped *member_skipped(const struct member *member);
+
 struct member_stats {
     uint64_t connections_by_state[PEER_STATE_COUNT]; /* now */
     uint64_t isolation[ISOLATION_REASON_COUNT];      /* breaches only: isolation_is_breach */
     uint64_t outdated_statuses;    /* of instances that had said goodbye; refused */
     uint64_t outdated_own_entries; /* what became of a former life of ours; told anew */
-    uint64_t malformed;            /* messages that closed their connection */
+    uint64_t malformed;            /* messages that could not be read */
     uint64_t messages_received;
     uint64_t server_messages;
     uint64_t other_messages;
@@ -464,6 +468,7 @@ struct member_stats {
     uint64_t pool_waiting;                /* now: calls that wait for one */
     uint64_t pool_refused;                /* calls that got none in time */
     uint64_t rejects[PRUNE_REASON_COUNT]; /* advertisements not let in */
+    uint64_t too_large; /* those of PRUNE_LIMIT_EXCEEDED that more memory would not admit */
 };
 struct member_stats member_stats(const struct member *member);
 

@@ -3,8 +3,9 @@
  * member_receive.c - the road of one message.
  *
  * envelope_scan -> its claim (who says it) -> peer_judge -> one handler. Nothing else reads a message before peer_judge has
- * said what it may do. A message that cannot be read closes its connection, as in the reference, unless it is a call that
- * breaks a limit or brings values that are not JSON: who made it is told, and the connection stays.
+ * said what it may do. A member's message that cannot be read is dropped, and never closes its connection. That of a client
+ * or a stranger closes it, as in the reference, unless it is a call that breaks a limit or brings values that are not JSON. The
+ * caller of an unreadable call gets an error.
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
@@ -88,15 +89,23 @@ read_claim(struct received *received, struct message_scratch *scratch, struct me
     return result;
 }
 
+static bool
+is_member(const struct peer *peer)
+{
+    return peer->state == PEER_UP || peer->state == PEER_BORROWED;
+}
+
 static void
-close_malformed(struct member *member, struct peer *peer, const struct message_fault *fault)
+drop_malformed(struct member *member, struct peer *peer, const struct message_fault *fault)
 {
     member->stats.malformed++;
     LOG_WARN(member->log, "peer.malformed", LOG_SPAN("peer", peer_text_span(&peer->address)),
         LOG_TEXT("state", peer_state_name(peer->state)),
         LOG_TEXT("fault", message_result_name(fault->result)), LOG_TEXT("key", fault->key));
-    member_close(
-        member, peer, CLOSE_BAD_MESSAGE, span_from_text(message_result_name(fault->result)));
+    if (!is_member(peer)) {
+        member_close(
+            member, peer, CLOSE_BAD_MESSAGE, span_from_text(message_result_name(fault->result)));
+    }
 }
 
 static struct peer_circumstances
@@ -190,7 +199,7 @@ ask(struct member *member, struct peer *peer, const struct received *received)
     case MESSAGE_BAD_TYPE:
     case MESSAGE_BAD_VALUE:
     case MESSAGE_DUPLICATE_KEY:
-        close_malformed(member, peer, &fault);
+        drop_malformed(member, peer, &fault);
         break;
     }
 }
@@ -209,10 +218,24 @@ note_answer(struct member *member, struct peer *peer, const struct envelope *env
     }
 }
 
+/* Other connections of members get this limit with the first message that we send there. */
+static void
+accept_large_messages(struct member *member, const struct peer *borrowed)
+{
+    struct action *action = actions_add(member->actions, ACTION_RESUME);
+    if (action != NULL) {
+        action->conn = borrowed->conn;
+        action->receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
+    }
+}
+
 static void
 take_fabric(
     struct member *member, struct peer *peer, const struct fabric *fabric, struct span message)
 {
+    if (!peer->has_sent && peer->state == PEER_BORROWED) {
+        accept_large_messages(member, peer);
+    }
     peer->has_sent = true;
     if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
         !member_defer_call(member, peer, message)) {
@@ -314,13 +337,14 @@ static void
 refuse_message(struct member *member, struct peer *peer, const struct received *received)
 {
     const struct envelope *envelope = &received->envelope;
-    bool calls = peer->state == PEER_UP || peer->state == PEER_BORROWED;
-    if (envelope->kind == ENVELOPE_FABRIC && calls) {
+    if (envelope->kind == ENVELOPE_FABRIC && is_member(peer)) {
         refuse_fabric(member, peer, envelope, &received->fault);
+    } else if (envelope->kind == ENVELOPE_GOSSIP && is_member(peer)) {
+        member_drop_gossip(member, peer, &received->fault);
     } else if (envelope->kind == ENVELOPE_RPC || envelope->kind == ENVELOPE_RESPONSE) {
         handle(member, peer, received);
     } else {
-        close_malformed(member, peer, &received->fault);
+        drop_malformed(member, peer, &received->fault);
     }
 }
 
@@ -349,8 +373,7 @@ receive_call(struct member *member, struct peer *peer, struct span message)
         member->events.asked(member->events.owner, peer->conn, &request);
         return true;
     }
-    bool calls = peer->state == PEER_UP || peer->state == PEER_BORROWED;
-    if (!calls || !quick_fabric(message, member->actions->arena, &fabric)) {
+    if (!is_member(peer) || !quick_fabric(message, member->actions->arena, &fabric)) {
         return false;
     }
     const struct peer_claim claim = claim_of_fabric(&fabric);
@@ -387,14 +410,14 @@ member_receive(struct member *member, const struct event *event)
     if (known) {
         count_message(member, received.envelope.kind);
     }
-    if (oversized && !known && peer->serial) {
-        /* Closing would bring the same snapshot again. Each node's own refresh tells its functions instead. */
-        LOG_WARN(member->log, "peer.gossip_too_large", LOG_SPAN("peer", peer_text_span(&peer->url)),
-            LOG_U64("left_out", 1), LOG_TEXT("key", "payload"));
-        member->stats.rejects[PRUNE_LIMIT_EXCEEDED]++;
+    if (oversized && !known && is_member(peer)) {
+        /* Probably a snapshot. Each node's own refresh brings its functions instead. */
+        member_drop_gossip(
+            member, peer, &(struct message_fault){ .result = MESSAGE_TOO_LARGE, .key = "payload" });
         return false;
     }
-    if (oversized && peer->serial && received.envelope.kind != ENVELOPE_GOSSIP) {
+    if (event->discarded ||
+        (oversized && is_member(peer) && received.envelope.kind != ENVELOPE_GOSSIP)) {
         *fault = (struct message_fault){ .result = MESSAGE_TOO_LARGE, .key = "payload" };
         result = fault->result;
     }

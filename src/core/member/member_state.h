@@ -9,6 +9,7 @@
 #include "core/member/calls/calls.h"
 #include "core/member/calls/server_pool.h"
 #include "core/member/gossip/seen.h"
+#include "core/member/gossip/skipped.h"
 #include "core/member/member.h"
 #include "core/member/peers/roster.h"
 #include "core/wire/delta.h"
@@ -73,6 +74,7 @@ struct member {
     struct pool backs; /* of struct member_back */
     struct calls calls;
     struct seen *seen;
+    struct skipped skipped;
     struct json_tape tape;
     struct buf out; /* composing; what is sent is copied to the step's arena */
 
@@ -272,6 +274,9 @@ bool member_apply_items(struct member *member, const struct peer *peer, const st
 /* member_gossip.c */
 void member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,
     const struct gossip *gossip);
+/* Count and log a gossip message that cannot be read as a whole. */
+void member_drop_gossip(
+    struct member *member, const struct peer *peer, const struct message_fault *fault);
 void member_sync_roster(struct member *member);
 /* All that a node advertised. false: nothing. */
 bool member_drop_node(struct member *member, struct span node_id, enum prune_reason reason);
@@ -285,6 +290,8 @@ bool member_belongs_here(
     struct member *member, const struct peer *peer, const struct node_key *key);
 bool member_said_goodbye(const struct member *member, struct span node_id);
 void member_count_contradiction(struct member *member);
+/* Advertisements that break a cap of limits.h. */
+void member_count_too_large(struct member *member, uint32_t count);
 
 /* member_clock.c */
 

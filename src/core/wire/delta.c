@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/reason.h"
+#include "base/utf8.h"
 #include "core/wire/message_fields.h"
 
 /* One of local, zone, region, global: whatever else a peer writes counts as zone. */
@@ -165,10 +166,10 @@ read_dial_url(const struct message_reader *reader, uint32_t array, struct node_d
     JSON_EACH_ITEM (reader->doc, array, item) {
         struct transport transport;
         enum message_result result = read_transport(reader, item, &transport);
-        if (result != MESSAGE_OK) {
+        if (result != MESSAGE_OK && result != MESSAGE_TOO_LARGE) {
             return result;
         }
-        uint32_t rank = transport_rank(&transport);
+        uint32_t rank = result == MESSAGE_OK ? transport_rank(&transport) : 0;
         if (rank > best_rank) {
             best = transport;
             best_rank = rank;
@@ -191,14 +192,15 @@ read_node(
 {
     struct node_descriptor *node = item;
     uint32_t endpoints = 0;
+    /* A node without a descriptor is not dialed, so lists that are only shown are cut to fit. */
     const struct field fields[] = {
         { FIELD_TEXT("node_id", &node->key.node_id) },
         { FIELD_TEXT("cluster_id", &node->key.cluster_id) },
         { FIELD_TEXT("region", &node->region) },
         { FIELD_TEXT("scope", &node->scope) },
-        { FIELD_TEXTS("tags", &node->tags, CLUSTER_LIST_COUNT_MAX) },
-        { FIELD_TEXTS("resources", &node->resources, CLUSTER_LIST_COUNT_MAX) },
-        { FIELD_TEXTS("capabilities", &node->capabilities, CLUSTER_LIST_COUNT_MAX) },
+        { FIELD_TEXTS("tags", &node->tags, CLUSTER_LIST_COUNT_MAX), FIELD_AS_FITS },
+        { FIELD_TEXTS("resources", &node->resources, CLUSTER_LIST_COUNT_MAX), FIELD_AS_FITS },
+        { FIELD_TEXTS("capabilities", &node->capabilities, CLUSTER_LIST_COUNT_MAX), FIELD_AS_FITS },
         { FIELD_ARRAY("transport_endpoints", &endpoints, CLUSTER_LIST_COUNT_MAX) },
         { FIELD_TIME("advertised_at", &node->advertised_at) },
         { FIELD_TTL("ttl_seconds", &node->ttl_ns) },
@@ -249,10 +251,66 @@ struct section {
     enum message_result (*read)(const struct message_reader *reader, uint32_t value,
         const struct source *source, void *item);
     uint32_t *count;
-    bool skips_silently;              /* an entry that is too large is not counted as left out */
+    const char *list; /* for delta_skipped; NULL: that of the item's kind */
+    bool is_removal;
     uint32_t arrays[ITEM_KIND_COUNT]; /* by kind, or only the first; 0: absent */
     void *items;
 };
+
+/* The start of a string, in whole characters; empty for the token 0 or another kind of value. */
+static struct span
+read_label(const struct message_reader *reader, uint32_t value)
+{
+    if (value == 0 || json_kind_of(reader->doc, value) != JSON_KIND_STRING) {
+        return SPAN_NONE;
+    }
+    struct span text = json_read_text(reader->doc, value, reader->arena);
+    if (text.size > NAME_SIZE_MAX) {
+        text.size = NAME_SIZE_MAX;
+        while (!utf8_valid(text)) {
+            text.size--;
+        }
+    }
+    return text;
+}
+
+/* Read what identifies an unreadable entry. `object` may be any token. */
+static void
+identify(const struct message_reader *reader, uint32_t object, struct delta_skipped *skipped)
+{
+    static const char *const name_keys[] = { "name", "subscription_id", "queue_name", "role" };
+    const struct json_doc *doc = reader->doc;
+    uint32_t identity = json_member(doc, object, SPAN("identity"));
+    uint32_t named = identity != 0 ? identity : object;
+    skipped->node.node_id = read_label(reader, json_member(doc, object, SPAN("node_id")));
+    skipped->node.cluster_id = read_label(reader, json_member(doc, object, SPAN("cluster_id")));
+    skipped->version = read_label(reader, json_member(doc, named, SPAN("version")));
+    for (size_t i = 0; i < COUNT_OF(name_keys) && skipped->name.size == 0; i++) {
+        skipped->name = read_label(reader, json_member(doc, named, span_from_text(name_keys[i])));
+    }
+}
+
+/* Count the entry that has just failed, and list it if there is space. */
+static void
+skip_entry(const struct message_reader *reader, const struct section *section, uint32_t value,
+    enum item_kind kind, struct delta *delta)
+{
+    bool too_large = reader->fault->result == MESSAGE_TOO_LARGE;
+    delta->too_large_count += too_large && !section->is_removal;
+    delta->invalid_count += !too_large;
+    struct delta_skipped *all = delta->skipped != NULL
+                                    ? (struct delta_skipped *)(uintptr_t)delta->skipped
+                                    : arena_take(reader->arena, SKIPPED_MAX * sizeof(*all));
+    delta->skipped = all;
+    if (all == NULL || delta->skipped_count == SKIPPED_MAX) {
+        return;
+    }
+    struct delta_skipped *skipped = &all[delta->skipped_count++];
+    skipped->list = section->list != NULL ? section->list : item_kind_key(kind);
+    skipped->is_removal = section->is_removal;
+    skipped->fault = *reader->fault;
+    identify(reader, value, skipped);
+}
 
 static enum message_result
 read_section(const struct message_reader *reader, struct section *section, struct source source,
@@ -277,14 +335,11 @@ read_section(const struct message_reader *reader, struct section *section, struc
                 ++*section->count;
                 continue;
             }
-            if (result != MESSAGE_TOO_LARGE) {
+            if (result == MESSAGE_NO_MEMORY) {
                 return result;
             }
             memset(item, 0, section->item_size);
-            if (!section->skips_silently) {
-                delta->left_out_count++;
-                delta->left_out_key = reader->fault->key;
-            }
+            skip_entry(reader, section, value, source.kind, delta);
         }
     }
     return MESSAGE_OK;
@@ -296,9 +351,8 @@ read_item_sections(const struct message_reader *reader, uint32_t payload, struct
 {
     struct section items = { "topics", sizeof(struct catalog_item), read_item,
         .count = &delta->item_count };
-    /* What is too large was never let in. */
     struct section removals = { "topic_removals", sizeof(struct item_key), read_item_key,
-        &delta->item_removal_count, .skips_silently = true };
+        &delta->item_removal_count, .is_removal = true };
     struct field fields[2 * ITEM_KIND_COUNT];
     for (enum item_kind kind = ITEM_TOPIC; kind < ITEM_KIND_COUNT; kind++) {
         fields[2 * kind] = (struct field){ FIELD_ARRAY(
@@ -319,13 +373,13 @@ delta_decode(const struct envelope *envelope, const struct gossip *gossip, struc
     struct message_scratch *scratch, struct delta *delta, struct message_fault *fault)
 {
     struct section functions = { "functions", sizeof(struct function_endpoint), read_function,
-        .count = &delta->function_count };
+        .count = &delta->function_count, .list = DELTA_FUNCTIONS };
     struct section removals = { "function_removals", sizeof(struct function_key), read_function_key,
-        .count = &delta->function_removal_count };
+        .count = &delta->function_removal_count, .list = DELTA_FUNCTIONS, .is_removal = true };
     struct section nodes = { "nodes", sizeof(struct node_descriptor), read_node,
-        .count = &delta->node_count };
+        .count = &delta->node_count, .list = "nodes" };
     struct section node_removals = { "node_removals", sizeof(struct node_key), read_node_key,
-        .count = &delta->node_removal_count };
+        .count = &delta->node_removal_count, .list = "nodes", .is_removal = true };
     struct section *sections[] = { &functions, &removals, &nodes, &node_removals };
     const struct text_list *path = &gossip->propagation_path;
     const struct source source = { .received_at = received_at,

@@ -9,6 +9,18 @@
 #include "core/wire/gossip.h"
 #include "core/wire/item.h"
 
+#define DELTA_FUNCTIONS "functions"
+
+/* An entry that cannot be read. Its texts are empty where they cannot be read either, and cut at NAME_SIZE_MAX. */
+struct delta_skipped {
+    const char *list; /* a literal: "functions", "nodes" or an item_kind_key(), also of a removal */
+    bool is_removal;
+    struct node_key node;
+    struct span name;
+    struct span version; /* of a function */
+    struct message_fault fault;
+};
+
 struct delta {
     struct span update_id;
     struct span cluster_id;
@@ -27,13 +39,14 @@ struct delta {
     uint32_t item_count;
     const struct item_key *item_removals;
     uint32_t item_removal_count;
-    uint32_t left_out_count;  /* items that break a cap of limits.h */
-    const char *left_out_key; /* of the last of them: which field */
+    const struct delta_skipped *skipped; /* the first SKIPPED_MAX */
+    uint32_t skipped_count;
+    uint32_t too_large_count; /* skipped advertisements that break a cap of limits.h */
+    uint32_t invalid_count;   /* all other skipped entries, removals too */
 };
 
 /*
- * An item with more or longer texts than we take is left out, and the others count: the cap is ours, not the wire's.
- * One bad item (a version "1.2.3-beta", a missing identity) spoils the whole message, as in the reference; the caller closes.
+ * An entry that cannot be read is skipped, and the others count. The result is a fault only if the lists themselves are wrong.
  * `received_at` stands for absent times. Defaults: scope zone, ttl 30 s.
  */
 MUST_CHECK enum message_result delta_decode(const struct envelope *envelope,

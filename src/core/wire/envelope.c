@@ -44,13 +44,17 @@ static const struct span opaque[] = {
     { (const uint8_t *)"rpc_spec", 8 },
 };
 
+/* The content of a publication between members. The two objects around it have the same key. */
+static const struct json_nested_key publication_payload = { { (const uint8_t *)"payload", 7 }, 3 };
+
 /* Index the document. */
 static enum message_result
 scan(struct span message, struct message_scratch *scratch, struct json_doc *doc,
     struct message_fault *fault)
 {
     enum message_result result = MESSAGE_OK;
-    enum json_result json = json_scan(message, opaque, COUNT_OF(opaque), scratch->tape, doc, NULL);
+    enum json_result json = json_scan_nested(
+        message, opaque, COUNT_OF(opaque), &publication_payload, scratch->tape, doc);
     switch (json) {
     case JSON_OK:
         return MESSAGE_OK;

@@ -91,7 +91,7 @@ item_read_list(const struct catalog_item *item, const char *key, struct message_
     struct json_doc doc;
     struct message_fault fault;
     const struct message_reader reader = { &doc, scratch->arena, &fault };
-    const struct field fields[] = { { FIELD_TEXTS(key, list, CLUSTER_LIST_COUNT_MAX) } };
+    const struct field fields[] = { { FIELD_TEXTS(key, list, UINT32_MAX), FIELD_AS_FITS } };
     *list = (struct text_list){ .count = 0 };
     return json_scan(item->json, NULL, 0, scratch->tape, &doc, NULL) == JSON_OK &&
            message_read(&reader, 0, "topics", fields, COUNT_OF(fields)) == MESSAGE_OK;
@@ -179,7 +179,7 @@ read_topic(const struct message_reader *reader, uint32_t object, struct item_key
     struct text_list patterns = { .count = 0 };
     const struct field fields[] = {
         { FIELD_TEXT("subscription_id", &key->name) },
-        { FIELD_TEXTS("patterns", &patterns, CLUSTER_LIST_COUNT_MAX) },
+        { FIELD_TEXTS("patterns", &patterns, UINT32_MAX), FIELD_AS_FITS },
     };
     return message_read(reader, object, "topics", fields, COUNT_OF(fields));
 }
@@ -222,7 +222,7 @@ item_read(const struct message_reader *reader, enum item_kind kind, uint32_t obj
         return result;
     }
     item->json = json_raw(reader->doc, object);
-    if (item->json.size > ITEM_SIZE_MAX) {
+    if (item->json.size > (kind == ITEM_TOPIC ? SUBSCRIPTION_SIZE_MAX : ITEM_SIZE_MAX)) {
         return message_refuse(reader, MESSAGE_TOO_LARGE, item_kind_key(kind));
     }
     return read_kind(reader, object, &item->key);

@@ -50,7 +50,10 @@ const char *item_kind_removal_key(enum item_kind kind);
 /* Whether two items differ in nothing but advertised_at. */
 bool item_is_refresh(const struct catalog_item *before, const struct catalog_item *after);
 
-/* A list of texts in an item, such as "patterns". It borrows from the item and the arena. false: no memory, or no such list. */
+/*
+ * A list of texts in an item, such as "patterns", without those above NAME_SIZE_MAX. It borrows from the item and the arena.
+ * false: no memory, or no such list.
+ */
 MUST_CHECK bool item_read_list(const struct catalog_item *item, const char *key,
     struct message_scratch *scratch, struct text_list *list);
 

@@ -127,6 +127,17 @@ message_read_text(
     return result == MESSAGE_OK ? result : message_refuse(reader, result, key);
 }
 
+/* In nanoseconds, saturated: clients write milliseconds for seconds, and a ttl of 1e12 for "forever". */
+static int64_t
+read_seconds(const struct json_doc *doc, uint32_t number)
+{
+    int64_t ns = 0;
+    if (json_read_nanoseconds(doc, number, &ns)) {
+        return ns;
+    }
+    return json_raw(doc, number).data[0] == '-' ? -INT64_MAX : INT64_MAX;
+}
+
 static enum message_result
 read_number(const struct json_doc *doc, uint32_t value, const struct field *field)
 {
@@ -135,14 +146,16 @@ read_number(const struct json_doc *doc, uint32_t value, const struct field *fiel
         return MESSAGE_BAD_TYPE;
     }
     if (field->kind == FIELD_KIND_TIME) {
-        return json_read_nanoseconds(doc, value, &field->time->ns) ? MESSAGE_OK : MESSAGE_BAD_VALUE;
+        field->time->ns = read_seconds(doc, value);
+        return MESSAGE_OK;
     }
-    if (field->kind == FIELD_KIND_TTL && json_read_nanoseconds(doc, value, &number)) {
+    if (field->kind == FIELD_KIND_TTL) {
+        number = read_seconds(doc, value);
         *field->ttl_ns = number > 0 ? (uint64_t)number : 0;
         return MESSAGE_OK;
     }
-    if (field->kind == FIELD_KIND_INTEGER && json_read_integer(doc, value, &number) &&
-        number <= FIELD_INTEGER_MAX && number >= -FIELD_INTEGER_MAX) {
+    if (json_read_integer(doc, value, &number) && number <= FIELD_INTEGER_MAX &&
+        number >= -FIELD_INTEGER_MAX) {
         *field->integer = number;
         return MESSAGE_OK;
     }

@@ -30,7 +30,7 @@ enum field_kind {
     FIELD_KIND_PROSE,    /* a string of any size */
     FIELD_KIND_INTEGER,  /* within FIELD_INTEGER_MAX of zero */
     FIELD_KIND_FLAG,
-    FIELD_KIND_TIME,       /* seconds since 1970 */
+    FIELD_KIND_TIME,       /* seconds since 1970; saturates in the year 2262 */
     FIELD_KIND_TTL,        /* seconds; a negative one is over at once: 0 */
     FIELD_KIND_TEXTS,      /* an array of texts */
     FIELD_KIND_RAW,        /* any value as it was written; null is a value here */

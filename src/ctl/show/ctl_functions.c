@@ -83,6 +83,7 @@ print_table(const json_t *answer)
             "... and %" JSON_INTEGER_FORMAT " more; see --link, --side and --limit\n", hidden);
     }
     ctl_table_destroy(&table);
+    ctl_print_skipped(answer);
 }
 
 static int

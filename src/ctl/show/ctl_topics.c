@@ -222,6 +222,7 @@ print_topics(const json_t *answer)
     print_sides(links, "losses", loss_columns, true);
     print_sides(links, "rules", rule_columns, true);
     print_sides(links, "topics", topic_columns, true);
+    ctl_print_skipped(answer);
 }
 
 /* The members of a link with max_bridges have the same records, which are shown once. */
@@ -246,6 +247,7 @@ print_services(const json_t *answer)
     ctl_print_rows(verdicts == NULL ? rows : verdicts,
         verdicts == NULL ? service_columns : verdict_columns, false);
     ctl_print_rows(verdicts == NULL ? NULL : rows, service_columns, true);
+    ctl_print_skipped(answer);
     CTL_EACH (item, ctl_at(answer, "obstacles")) {
         ctl_print_line("%s: %s", ctl_text(item, "link"), ctl_text(item, "reason"));
     }

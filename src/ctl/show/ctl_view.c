@@ -131,6 +131,15 @@ ctl_print_rows(const json_t *rows, const struct ctl_column *columns, bool is_bel
     (is_below ? ctl_table_show_below : ctl_table_show)(&table);
 }
 
+void
+ctl_print_skipped(const json_t *answer)
+{
+    static const struct ctl_column columns[] = { { "BRIDGE", "bridge", 0 },
+        { "SKIPPED", "name", 0 }, { "VERSION", "version", 1 }, { "NODE", "node", 0 },
+        { "KEY", "key", 0 }, { "FAULT", "fault", 0 }, { 0 } };
+    ctl_print_rows(ctl_at(answer, "skipped"), columns, true);
+}
+
 const json_t **
 ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b))
 {

@@ -39,6 +39,9 @@ struct ctl_column {
 /* A table of the objects in `rows`; `is_below` as ctl_table_show_below(). A first column "bridge" is left out if they lack it. */
 void ctl_print_rows(const json_t *rows, const struct ctl_column *columns, bool is_below);
 
+/* Below a table: the member `skipped` of an answer, advertisements that the program cannot read. */
+void ctl_print_skipped(const json_t *answer);
+
 /* The items of an array in the order of qsort()'s `compare`, followed by NULL; for free(). NULL: no memory. */
 const json_t **ctl_sorted(const json_t *list, int (*compare)(const void *a, const void *b));
 

@@ -93,6 +93,13 @@ ws_message(void *owner, struct ws_conn *ws, struct span message)
 }
 
 static void
+ws_discarded(void *owner, struct ws_conn *ws)
+{
+    struct event event = { .kind = EVENT_MESSAGE, .discarded = true };
+    run_conn_event(owner, ws_conn_user(ws), &event);
+}
+
+static void
 ws_congested(void *owner, struct ws_conn *ws, bool congested)
 {
     struct event event = { .kind = congested ? EVENT_CONGESTED : EVENT_DRAINED };
@@ -137,6 +144,7 @@ runtime_open_cluster(
         .on_refused = runtime_dial_refused,
         .on_page_refused = ws_page_refused,
         .on_message = ws_message,
+        .on_discarded = ws_discarded,
         .on_congested = ws_congested,
         .on_detached = runtime_ws_detached,
         .on_closed = ws_closed,

@@ -78,6 +78,8 @@ struct ws_events {
     void (*on_handshake_refused)(void *owner, const char *peer, const char *reason);
     /* One whole message, text or binary; it borrows and dies with the call. */
     void (*on_message)(void *owner, struct ws_conn *conn, struct span message);
+    /* Optional. A message was above the limit of ws_conn_set_message_max(). If this is NULL, it closes the connection. */
+    void (*on_discarded)(void *owner, struct ws_conn *conn);
     /* Optional. The queue rose above congested_above, or sank below half of it. Its largest message is not counted. */
     void (*on_congested)(void *owner, struct ws_conn *conn, bool congested);
     /* After ws_detach(), before on_closed. The owner gets the descriptor, and may take the content of `unread`. */

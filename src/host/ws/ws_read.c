@@ -111,6 +111,9 @@ take_frame(struct ws_conn *conn, struct ws_bytes *bytes)
     case WS_READING_TOO_LARGE:
         refuse_size(conn);
         return true;
+    case WS_READING_DISCARDED:
+        conn->events->on_discarded(conn->events->owner, conn);
+        return true;
     case WS_READING_BAD_TEXT:
         ws_close(conn, WS_CODE_BAD_DATA, "a text message is not UTF-8");
         return true;
@@ -202,6 +205,7 @@ ws_read(struct ws_conn *conn)
 void
 ws_conn_set_message_max(struct ws_conn *conn, size_t size_max)
 {
+    conn->reader.discards_large = conn->events->on_discarded != NULL;
     if (size_max > conn->reader.message_size_max) {
         conn->reader.message_size_max = size_max;
         conn->reader.message.size_max = size_max;

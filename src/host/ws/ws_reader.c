@@ -43,8 +43,8 @@ ws_reader_skip(struct ws_reader *reader)
 uint8_t *
 ws_reader_place(struct ws_reader *reader, size_t *size)
 {
-    if (!reader->in_frame || reader->skips || ws_frame_is_control(&reader->frame) ||
-        reader->left < PLACE_SIZE_MIN) {
+    if (!reader->in_frame || reader->skips || reader->is_discarding ||
+        ws_frame_is_control(&reader->frame) || reader->left < PLACE_SIZE_MIN) {
         return NULL;
     }
     *size = reader->left < *size ? (size_t)reader->left : *size;
@@ -101,7 +101,11 @@ enter(struct ws_reader *reader)
     }
     reader->in_message = true;
     bool fits = frame->size <= reader->message_size_max - reader->message.size;
-    return fits || reader->skips ? WS_READING_MORE : WS_READING_TOO_LARGE;
+    if (!fits && reader->discards_large) {
+        reader->is_discarding = true;
+        forget_message(reader);
+    }
+    return fits || reader->skips || reader->is_discarding ? WS_READING_MORE : WS_READING_TOO_LARGE;
 }
 
 /* Unmask a piece of the frame's payload into `to`, and step over it. */
@@ -153,6 +157,10 @@ finish_message(struct ws_reader *reader, struct span message, struct span *paylo
     if (reader->skips) {
         return WS_READING_MORE;
     }
+    if (reader->is_discarding) {
+        reader->is_discarding = false;
+        return WS_READING_DISCARDED;
+    }
     *payload = message;
     bool good = !reader->is_text || reader->seen < 0x80 || utf8_valid(message);
     return good ? WS_READING_MESSAGE : WS_READING_BAD_TEXT;
@@ -164,7 +172,7 @@ take_data(struct ws_reader *reader, struct ws_bytes *bytes, struct span *payload
     size_t size = reader->left < bytes->size ? (size_t)reader->left : bytes->size;
     bool ends = size == reader->left;
     uint8_t *here = bytes->data;
-    if (reader->skips) {
+    if (reader->skips || reader->is_discarding) {
         step_over(bytes, size);
         reader->left -= size;
     } else if (ends && reader->frame.is_final && reader->message.size == 0) {

@@ -19,6 +19,7 @@ enum ws_reading {
     WS_READING_CLOSE,
     WS_READING_MALFORMED, /* this is no stream of frames, or not of this peer: nothing more can be read */
     WS_READING_TOO_LARGE, /* the message; then ws_reader_skip() */
+    WS_READING_DISCARDED, /* the end of a message that was too large, with `discards_large` */
     WS_READING_BAD_TEXT,  /* the message is a text, but not UTF-8 */
     WS_READING_NO_MEMORY, /* for the message; then ws_reader_skip() */
 };
@@ -33,12 +34,14 @@ struct ws_reader {
     size_t message_size_max;
     bool from_client; /* then frames must be masked, else they must not */
     bool skips;
-    bool in_frame;     /* its head is read */
-    bool in_message;   /* a frame of it was read that was not the last one */
-    bool is_text;      /* the message */
-    bool is_delivered; /* `message` was handed out */
-    uint8_t seen;      /* all bytes of the message, or-ed together */
-    uint8_t head_size; /* of the bytes in `head` */
+    bool discards_large; /* instead of WS_READING_TOO_LARGE */
+    bool is_discarding;  /* the current message */
+    bool in_frame;       /* its head is read */
+    bool in_message;     /* a frame of it was read that was not the last one */
+    bool is_text;        /* the message */
+    bool is_delivered;   /* `message` was handed out */
+    uint8_t seen;        /* all bytes of the message, or-ed together */
+    uint8_t head_size;   /* of the bytes in `head` */
     uint8_t head[WS_FRAME_HEAD_MAX];
     uint8_t control[WS_FRAME_CONTROL_MAX];
     struct ws_frame frame;

@@ -90,6 +90,7 @@ knows_node(const struct member *member, struct span node_id)
 bool
 member_drop_node(struct member *member, struct span node_id, enum prune_reason reason)
 {
+    skipped_remove_node(&member->skipped, node_id);
     bool had_items = items_remove_node(member->items, node_id);
     return catalog_remove_node(member->catalog, node_id, reason, member->now->mono) == CATALOG_OK ||
            had_items;
@@ -273,13 +274,31 @@ apply_nodes(struct member *member, const struct peer *peer, const struct delta *
     return changed;
 }
 
-/* What breaks a cap of ours: `count` entries, or a whole message. */
 static void
-note_left_out(struct member *member, const struct peer *peer, uint32_t count, const char *key)
+note_skipped(struct member *member, const struct peer *peer, const struct delta *delta)
 {
-    member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += count;
-    LOG_WARN(member->log, "peer.gossip_too_large", LOG_SPAN("peer", peer_text_span(&peer->url)),
-        LOG_U64("left_out", count), LOG_TEXT("key", key));
+    member_count_too_large(member, delta->too_large_count);
+    member->stats.rejects[PRUNE_INVALID] += delta->invalid_count;
+    skipped_apply(&member->skipped, delta);
+    for (uint32_t i = 0; i < delta->skipped_count; i++) {
+        struct delta_skipped entry = delta->skipped[i];
+        if (entry.node.node_id.size == 0) {
+            entry.node.node_id = peer_text_span(&peer->url);
+        }
+        if (entry.is_removal) {
+            skipped_remove(&member->skipped, &entry);
+        } else if (entry.node.cluster_id.size == 0 ||
+                   isolation_judge_brought(&member->config.isolation, entry.node.cluster_id,
+                       entry.node.node_id) == ISOLATION_NONE) {
+            skipped_add(&member->skipped, &entry, member->now->mono, member->log);
+        }
+    }
+}
+
+const struct skipped *
+member_skipped(const struct member *member)
+{
+    return &member->skipped;
 }
 
 /* Room for all entries of `delta`. false: no memory. */
@@ -350,17 +369,38 @@ apply_delta(struct member *member, const struct peer *peer, const struct gossip 
     changed |= apply_nodes(member, peer, delta, news);
     changed |= apply_functions(member, peer, delta, news);
     changed |= member_apply_items(member, peer, delta, news);
-    /* Others would believe from us what we did not believe from a foreign peer. */
-    bool tainted = member->stats.isolation[ISOLATION_FOREIGN_ENTRY] != refused &&
-                   !member_speaks_for(member, peer, member->config.cluster_id);
+    /*
+     * Others would believe from us what we did not believe from a foreign peer. And a server closes the connection that brings
+     * it an invalid entry.
+     */
+    bool tainted = (member->stats.isolation[ISOLATION_FOREIGN_ENTRY] != refused &&
+                       !member_speaks_for(member, peer, member->config.cluster_id)) ||
+                   delta->invalid_count > 0;
     if (changed && news != NULL && (tainted || gossip->max_hops == 0)) {
         tell_news(member, peer, news);
     }
     return changed && !tainted;
 }
 
+void
+member_drop_gossip(
+    struct member *member, const struct peer *peer, const struct message_fault *fault)
+{
+    if (fault->result == MESSAGE_TOO_LARGE) {
+        member_count_too_large(member, 1);
+        LOG_WARN(member->log, "peer.gossip_too_large", LOG_SPAN("peer", peer_text_span(&peer->url)),
+            LOG_U64("left_out", 1), LOG_TEXT("key", fault->key));
+        return;
+    }
+    member->stats.malformed++;
+    member->stats
+        .rejects[fault->result == MESSAGE_NO_MEMORY ? PRUNE_LIMIT_EXCEEDED : PRUNE_INVALID]++;
+    LOG_WARN(member->log, "peer.bad_gossip", LOG_SPAN("peer", peer_text_span(&peer->url)),
+        LOG_TEXT("fault", message_result_name(fault->result)), LOG_TEXT("key", fault->key));
+}
+
 static bool
-apply_update(struct member *member, struct peer *peer, const struct envelope *envelope,
+apply_update(struct member *member, const struct peer *peer, const struct envelope *envelope,
     const struct gossip *gossip)
 {
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
@@ -369,22 +409,11 @@ apply_update(struct member *member, struct peer *peer, const struct envelope *en
     /* What has no time was said now, by the clock of who says it. */
     struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
     enum message_result result = delta_decode(envelope, gossip, clock, &scratch, &delta, &fault);
-    if (result == MESSAGE_TOO_LARGE) {
-        /* A cap of ours, not of the wire: closing would cost us every peer that passes it on. */
-        note_left_out(member, peer, 1, fault.key);
-        return false;
-    }
     if (result != MESSAGE_OK) {
-        member->stats.malformed++;
-        member->stats.rejects[PRUNE_INVALID]++;
-        LOG_WARN(member->log, "peer.bad_gossip", LOG_SPAN("peer", peer_text_span(&peer->url)),
-            LOG_TEXT("fault", message_result_name(result)), LOG_TEXT("key", fault.key));
-        member_close(member, peer, CLOSE_BAD_MESSAGE, span_from_text(fault.key));
+        member_drop_gossip(member, peer, &fault);
         return false;
     }
-    if (delta.left_out_count > 0) {
-        note_left_out(member, peer, delta.left_out_count, delta.left_out_key);
-    }
+    note_skipped(member, peer, &delta);
     return apply_delta(member, peer, gossip, &delta);
 }
 

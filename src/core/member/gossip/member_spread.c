@@ -198,7 +198,7 @@ send_composed(struct member *member, struct conn_id conn, const struct delta *wh
 static void
 report_too_large(struct member *member)
 {
-    member->stats.rejects[PRUNE_LIMIT_EXCEEDED]++;
+    member_count_too_large(member, 1);
     LOG_WARN(member->log, "advertisement.too_large", LOG_SPAN("node", member->config.url),
         LOG_U64("bytes", member->out.size));
 }

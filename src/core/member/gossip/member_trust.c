@@ -43,3 +43,10 @@ member_count_contradiction(struct member *member)
         member->stats.isolation[ISOLATION_FORGED_OWN_ENTRY]++;
     }
 }
+
+void
+member_count_too_large(struct member *member, uint32_t count)
+{
+    member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += count;
+    member->stats.too_large += count;
+}

@@ -471,7 +471,7 @@ START_TEST(an_answer_takes_the_way_that_is_left)
     answer(1, true, SPAN("1"));
     ck_assert_uint_eq(rig.sent_count, 0);
     request_from(b_in, B, "c1", REPLY_TO(B));
-    rig_hear(&rig, b_in, "nonsense");
+    rig_status(&rig, b_in, "ws://another:1", RIG_CLUSTER, B);
     rig_forget(&rig);
     answer(2, true, SPAN("1"));
     ck_assert_uint_eq(rig.sent_count, 0);

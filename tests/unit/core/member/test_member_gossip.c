@@ -233,18 +233,59 @@ START_TEST(what_is_not_let_in_is_counted)
 }
 END_TEST
 
-START_TEST(one_bad_item_spoils_the_message_and_closes)
+#define LONG_VERSION_FUNCTION                                                                      \
+    "{\"identity\":{\"name\":\"x\",\"function_id\":\"x\",\"version\":\"1.0.2026122618\"},"         \
+    "\"node_id\":\"" X "\",\"cluster_id\":\"c1\"}"
+
+START_TEST(a_bad_entry_costs_only_itself_and_is_not_passed_on)
 {
+    const struct skipped *skipped = member_skipped(rig.member);
     rig_gossip(&rig, a, A,
-        rig_text(&rig,
-            "\"functions\":[%s,{\"identity\":{\"name\":\"x\",\"function_id\":\"x\",\"version\":"
-            "\"1.2.3-beta\"},\"node_id\":\"" X "\",\"cluster_id\":\"c1\"}]",
+        rig_text(&rig, "\"functions\":[" LONG_VERSION_FUNCTION ",%s]",
             rig_function(&rig, "x.f", X, RIG_CLUSTER, 0)));
-    ck_assert(rig_conn(&rig, a)->closing);
-    ck_assert_uint_eq(rig_conn(&rig, a)->code, 1007);
-    ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 0);
+    ck_assert(!rig_conn(&rig, a)->closing);
+    ck_assert_ptr_nonnull(rig_entry(&rig, "x.f", X));
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_INVALID], 1);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 0);
+    ck_assert_uint_eq(skipped->count, 1);
+    const struct skipped_entry *entry =
+        CONTAINER_OF(skipped->entries.next, struct skipped_entry, link);
+    ck_assert(span_is(entry->is.name, "x") && span_is(entry->is.node.node_id, X));
+    ck_assert_str_eq(entry->is.fault.key, "version");
+}
+END_TEST
+
+START_TEST(a_skipped_entry_is_listed_once_until_it_goes)
+{
+    const struct skipped *skipped = member_skipped(rig.member);
+    rig_gossip(&rig, a, A, "\"functions\":[" LONG_VERSION_FUNCTION "," LONG_VERSION_FUNCTION "]");
+    ck_assert_uint_eq(skipped->count, 1);
+    rig_gossip(&rig, a, A, "\"function_removals\":[" LONG_VERSION_FUNCTION "]");
+    ck_assert_uint_eq(skipped->count, 0);
+    rig_gossip(&rig, a, A, "\"services\":[{\"name\":\"db\",\"node_id\":\"" A "\",\"port\":1e30}]");
+    ck_assert_uint_eq(skipped->count, 1);
+    rig_goodbye(&rig, a, A, RIG_CLUSTER);
+    ck_assert_uint_eq(skipped->count, 0);
+    rig_gossip(&rig, b, B, "\"functions\":[" LONG_VERSION_FUNCTION "]");
+    ck_assert_uint_eq(skipped->count, 1);
+    rig_run(&rig, SKIPPED_LIFETIME_NS + MEMBER_STATUS_NS);
+    ck_assert_uint_eq(skipped->count, 0);
+}
+END_TEST
+
+START_TEST(no_unreadable_message_closes_a_members_connection)
+{
+    static const char *const messages[] = {
+        "nonsense", "[]", "{\"role\":\"rpc\",\"u\":\"u\"}",
+        "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"HELLO\"}}",
+        "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"m\",\"message_type\":\"new\"}}"
+    };
+    for (size_t i = 0; i < COUNT_OF(messages); i++) {
+        rig_hear(&rig, a, "%s", messages[i]);
+    }
+    rig_step(&rig, &(struct event){ .kind = EVENT_MESSAGE, .conn = a, .discarded = true });
+    ck_assert(!rig_conn(&rig, a)->closing);
+    ck_assert_uint_eq(member_stats(rig.member).malformed, COUNT_OF(messages) + 1);
 }
 END_TEST
 
@@ -586,7 +627,9 @@ gossip_suite(void)
     tcase_add_test(claims, gossip_too_large_for_a_connection_is_not_passed_on_there);
     tcase_add_test(claims, entries_of_other_clusters_stay_outside);
     tcase_add_test(claims, what_is_not_let_in_is_counted);
-    tcase_add_test(claims, one_bad_item_spoils_the_message_and_closes);
+    tcase_add_test(claims, a_bad_entry_costs_only_itself_and_is_not_passed_on);
+    tcase_add_test(claims, a_skipped_entry_is_listed_once_until_it_goes);
+    tcase_add_test(claims, no_unreadable_message_closes_a_members_connection);
     tcase_add_test(claims, entries_live_for_what_is_left_of_their_time);
     tcase_add_test(claims, nobody_but_we_changes_what_is_ours);
     tcase_add_test(claims, our_descriptor_is_mended_at_once);

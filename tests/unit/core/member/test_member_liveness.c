@@ -164,7 +164,7 @@ START_TEST(a_closing_connection_stands_for_nobody)
 {
     struct conn_id in = rig_peer_in(&rig, A);
     struct conn_id out = rig_peer_out(&rig, A);
-    rig_hear(&rig, out, "nonsense");
+    rig_status(&rig, out, "ws://another:1", RIG_CLUSTER, A);
     ck_assert(rig_conn(&rig, out)->closing);
     rig_forget(&rig);
     ck_assert_int_eq(rig_offer(&rig, "math.add", NULL), CATALOG_OK);

@@ -205,7 +205,6 @@ static const struct fault_case {
     enum message_result result;
     const char *key;
 } fault_cases[] = {
-    { UPDATE("\"functions\":{}"), MESSAGE_BAD_TYPE, "functions" },
     { UPDATE("\"functions\":[1]"), MESSAGE_NOT_OBJECT, "functions" },
     { UPDATE("\"functions\":[{}]"), MESSAGE_MISSING, "identity" },
     { UPDATE("\"functions\":[{\"identity\":[]}]"), MESSAGE_NOT_OBJECT, "identity" },
@@ -223,8 +222,6 @@ static const struct fault_case {
         MESSAGE_DUPLICATE_KEY, "node_id" },
     { UPDATE("\"functions\":[{" IDENTITY ",\"ttl_seconds\":\"1\"}]"), MESSAGE_BAD_TYPE,
         "ttl_seconds" },
-    { UPDATE("\"functions\":[{" IDENTITY ",\"advertised_at\":1e99}]"), MESSAGE_BAD_VALUE,
-        "advertised_at" },
     { UPDATE("\"functions\":[{" IDENTITY ",\"rpc_summary\":\"s\"}]"), MESSAGE_NOT_OBJECT,
         "rpc_summary" },
     { UPDATE("\"functions\":[{" IDENTITY ",\"rpc_spec\":[]}]"), MESSAGE_NOT_OBJECT, "rpc_spec" },
@@ -237,8 +234,6 @@ static const struct fault_case {
     { UPDATE("\"nodes\":[{\"transport_endpoints\":[{\"port\":\"1\"}]}]"), MESSAGE_BAD_TYPE,
         "port" },
     { UPDATE("\"node_removals\":[[]]"), MESSAGE_NOT_OBJECT, "node_removals" },
-    { UPDATE("\"sent_at\":\"now\""), MESSAGE_BAD_TYPE, "sent_at" },
-    { UPDATE("\"topics\":{}"), MESSAGE_BAD_TYPE, "topics" },
     { UPDATE("\"topics\":[1]"), MESSAGE_NOT_OBJECT, "topics" },
     { UPDATE("\"topics\":[{\"patterns\":[1]}]"), MESSAGE_BAD_TYPE, "patterns" },
     { UPDATE("\"topic_removals\":[1]"), MESSAGE_BAD_TYPE, "topic_removals" },
@@ -248,14 +243,91 @@ static const struct fault_case {
     { UPDATE("\"caches\":[{\"role\":\"king\"}]"), MESSAGE_BAD_VALUE, "role" },
 };
 
-START_TEST(one_bad_item_spoils_the_message)
+START_TEST(a_bad_entry_is_skipped_with_its_fault)
 {
     const struct fault_case *c = &fault_cases[_i];
     struct delta delta;
-    enum message_result result = decode(span_from_text(c->json), &delta);
-    ck_assert_msg(result == c->result, "%s: got %s, want %s", c->json, message_result_name(result),
-        message_result_name(c->result));
+    ck_assert_int_eq(decode(span_from_text(c->json), &delta), MESSAGE_OK);
+    ck_assert_uint_eq(delta.invalid_count, 1);
+    ck_assert_uint_eq(delta.skipped_count, 1);
+    ck_assert_int_eq(delta.skipped[0].fault.result, c->result);
+    ck_assert_str_eq(delta.skipped[0].fault.key, c->key);
+}
+END_TEST
+
+static const struct fault_case message_faults[] = {
+    { UPDATE("\"functions\":{}"), MESSAGE_BAD_TYPE, "functions" },
+    { UPDATE("\"sent_at\":\"now\""), MESSAGE_BAD_TYPE, "sent_at" },
+    { UPDATE("\"topics\":{}"), MESSAGE_BAD_TYPE, "topics" },
+};
+
+START_TEST(a_fault_outside_the_entries_spoils_the_message)
+{
+    const struct fault_case *c = &message_faults[_i];
+    struct delta delta;
+    ck_assert_int_eq(decode(span_from_text(c->json), &delta), c->result);
     ck_assert_str_eq(wire.fault.key, c->key);
+}
+END_TEST
+
+START_TEST(times_beyond_64_bits_saturate)
+{
+    struct delta delta;
+    ck_assert_int_eq(decode(SPAN(UPDATE("\"functions\":[{" IDENTITY
+                                        ",\"advertised_at\":-1e99,\"ttl_seconds\":1e12}]")),
+                         &delta),
+        MESSAGE_OK);
+    ck_assert_uint_eq(delta.function_count, 1);
+    ck_assert_int_eq(delta.functions[0].advertised_at.ns, -INT64_MAX);
+    ck_assert_uint_eq(delta.functions[0].ttl_ns, INT64_MAX);
+}
+END_TEST
+
+/* Decode `head`, then `count` texts, then the end of a list in an entry. */
+static void
+decode_long_list(const char *head, uint32_t count, struct delta *delta)
+{
+    buf_add_text(&wire.out,
+        "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"m\","
+        "\"message_type\":\"catalog_update\",\"sender_id\":\"a\",\"payload\":{");
+    buf_add_text(&wire.out, head);
+    for (uint32_t i = 0; i < count; i++) {
+        buf_add_text(&wire.out, i == 0 ? "\"price.of.something\"" : ",\"price.of.something\"");
+    }
+    buf_add_text(&wire.out, "]}]}}}");
+    ck_assert_int_eq(decode(buf_span(&wire.out), delta), MESSAGE_OK);
+}
+
+START_TEST(a_node_with_too_many_resources_is_still_described)
+{
+    struct delta delta;
+    decode_long_list("\"nodes\":[{\"node_id\":\"n\",\"resources\":[", 5000, &delta);
+    ck_assert_uint_eq(delta.node_count, 1);
+    ck_assert_uint_eq(delta.nodes[0].resources.count, CLUSTER_LIST_COUNT_MAX);
+}
+END_TEST
+
+START_TEST(a_subscription_keeps_all_its_patterns)
+{
+    struct delta delta;
+    struct text_list patterns;
+    decode_long_list("\"topics\":[{\"subscription_id\":\"s\",\"patterns\":[", 5000, &delta);
+    ck_assert_uint_eq(delta.item_count, 1);
+    ck_assert(item_read_list(&delta.items[0], "patterns", &wire.scratch, &patterns));
+    ck_assert_uint_eq(patterns.count, 5000);
+}
+END_TEST
+
+START_TEST(the_content_of_a_publication_needs_one_token)
+{
+    buf_add_text(
+        &wire.out, "{\"role\":\"fabric-message\",\"payload\":{\"payload\":{\"payload\":[0");
+    for (uint32_t i = 0; i < JSON_TOKENS_MAX; i++) {
+        buf_add_text(&wire.out, ",0");
+    }
+    buf_add_text(&wire.out, "]}}}");
+    ck_assert_int_eq(wire_scan(&wire, buf_span(&wire.out)), MESSAGE_OK);
+    ck_assert_uint_eq(wire.envelope.doc.count, 9);
 }
 END_TEST
 
@@ -273,13 +345,13 @@ START_TEST(a_function_with_too_many_tags_is_left_out)
         buf_add_text(&wire.out, "]},{" IDENTITY ",\"scope\":\"region\"}]}}}");
         uint32_t left_out_count = count > CLUSTER_LIST_COUNT_MAX;
         ck_assert_int_eq(decode(buf_span(&wire.out), &delta), MESSAGE_OK);
-        ck_assert_uint_eq(delta.left_out_count, left_out_count);
+        ck_assert_uint_eq(delta.too_large_count, left_out_count);
         ck_assert_uint_eq(delta.function_count, 2 - left_out_count);
         const struct function_endpoint *last = &delta.functions[delta.function_count - 1];
         ck_assert_span(last->scope, "region");
         ck_assert_uint_eq(last->tags.count, 0);
     }
-    ck_assert_str_eq(delta.left_out_key, "tags");
+    ck_assert_str_eq(delta.skipped[0].fault.key, "tags");
 }
 END_TEST
 
@@ -338,7 +410,14 @@ main(void)
     tcase_add_test(tcase, delta_comes_back_as_it_was_written);
     tcase_add_loop_test(tcase, scope_is_one_of_four, 0, (int)COUNT_OF(scope_cases));
     tcase_add_loop_test(tcase, best_websocket_endpoint_is_dialed, 0, (int)COUNT_OF(dial_cases));
-    tcase_add_loop_test(tcase, one_bad_item_spoils_the_message, 0, (int)COUNT_OF(fault_cases));
+    tcase_add_loop_test(
+        tcase, a_bad_entry_is_skipped_with_its_fault, 0, (int)COUNT_OF(fault_cases));
+    tcase_add_loop_test(
+        tcase, a_fault_outside_the_entries_spoils_the_message, 0, (int)COUNT_OF(message_faults));
+    tcase_add_test(tcase, times_beyond_64_bits_saturate);
+    tcase_add_test(tcase, a_node_with_too_many_resources_is_still_described);
+    tcase_add_test(tcase, a_subscription_keeps_all_its_patterns);
+    tcase_add_test(tcase, the_content_of_a_publication_needs_one_token);
     tcase_add_test(tcase, a_function_with_too_many_tags_is_left_out);
     tcase_add_test(tcase, without_memory_nothing_is_half_done);
     tcase_add_test(tcase, ttl_beyond_the_wire_is_written_as_the_largest);

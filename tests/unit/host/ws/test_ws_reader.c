@@ -91,6 +91,8 @@ letter(enum ws_reading reading)
         return 'x';
     case WS_READING_TOO_LARGE:
         return 'l';
+    case WS_READING_DISCARDED:
+        return 'd';
     case WS_READING_BAD_TEXT:
         return 't';
     case WS_READING_MORE:
@@ -118,7 +120,7 @@ tell(struct ws_reader *reader, struct span frames, size_t step, struct buf *told
             buf_add_u8(told, ':');
             buf_add(told, fails ? SPAN_NONE : payload);
             buf_add_u8(told, ' ');
-            if (fails) {
+            if (fails && reading != WS_READING_DISCARDED) {
                 ws_reader_skip(reader);
             }
         }
@@ -143,6 +145,26 @@ START_TEST(frames_are_read_in_any_pieces)
         buf_destroy(&told);
         ck_assert_uint_eq(mem.used, 0);
     }
+}
+END_TEST
+
+START_TEST(a_discarded_message_costs_only_itself)
+{
+    static const char frames[] = "\x82\x15"
+                                 "012345678901234567890\x82\x01x\x02\x14"
+                                 "01234567890123456789\x00\x01y\x89\x01p\x80\x01z\x82\x01w";
+    struct mem mem;
+    struct buf told;
+    struct ws_reader reader;
+    mem_init(&mem, SIZE_MAX);
+    buf_init(&told, &mem, SIZE_MAX);
+    ws_reader_init(&reader, &mem, SIZE_MAX_HERE, false);
+    reader.discards_large = true;
+    tell(&reader, span_from(frames, sizeof(frames) - 1), (size_t)_i, &told);
+    ck_assert_msg(
+        span_is(buf_span(&told), "d: m:x i:p d: m:w "), "%.*s", SPAN_ARGS(buf_span(&told)));
+    ws_reader_destroy(&reader);
+    buf_destroy(&told);
 }
 END_TEST
 
@@ -223,6 +245,7 @@ main(void)
     Suite *suite = suite_create("ws_reader");
     TCase *tcase = tcase_create("frames");
     tcase_add_loop_test(tcase, frames_are_read_in_any_pieces, 0, (int)COUNT_OF(stories));
+    tcase_add_loop_test(tcase, a_discarded_message_costs_only_itself, 1, 64);
     tcase_add_test(tcase, masks_are_taken_off_at_any_offset);
     tcase_add_loop_test(tcase, close_frames_say_a_code_and_a_reason, 0, (int)COUNT_OF(goodbyes));
     tcase_add_test(tcase, no_memory_is_said);
