@@ -152,12 +152,13 @@ isolation_reason_at(uint32_t index)
 }
 
 static json_t *
-describe_node(const struct member_node *node)
+describe_node(const struct member *member, const struct member_node *node)
 {
     bool up = node->dialed_up || node->inbound_up;
-    return json_pack("{s:o,s:o,s:s,s:b,s:b,s:o,s:o,s:o}", "url", admin_text(node->url),
-        "cluster_id", admin_text(node->cluster_id), "state", up ? "up" : "down", "dialed",
-        node->dialed_up, "inbound", node->inbound_up, "status_at",
+    return json_pack("{s:o,s:b,s:o,s:s,s:b,s:b,s:o,s:o,s:o}", "url", admin_text(node->url),
+        "is_bridge", member_is_bridge(member, node->url), "cluster_id",
+        admin_text(node->cluster_id), "state", up ? "up" : "down", "dialed", node->dialed_up,
+        "inbound", node->inbound_up, "status_at",
         node->known_status ? admin_time(node->status_at) : json_null(), "lost_at",
         admin_time_or_null(node->lost_at), "clock_offset_seconds",
         node->known_clock ? json_real((double)node->clock_offset_ns / (double)SEC_NS)
@@ -200,13 +201,14 @@ json_t *
 admin_cluster(struct member *member, const struct member_stats *stats, struct now now)
 {
     const struct member_config *config = member_config_of(member);
+    const struct member_side_effects effects = member_side_effects(member);
     struct member_node node;
     size_t cursor = 0;
     json_t *nodes = json_array();
     while (member_next_node(member, &cursor, now, &node)) {
-        (void)json_array_append_new(nodes, describe_node(&node));
+        (void)json_array_append_new(nodes, describe_node(member, &node));
     }
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
         admin_text(config->cluster_id), "url", admin_text(config->url), "functions_known",
         admin_u64(catalog_count(member_catalog(member))), "calls_in_flight",
         admin_u64(stats->calls_in_flight), "connections",
@@ -214,7 +216,9 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
         "isolation_rejects",
         admin_counts(stats->isolation, ISOLATION_REASON_COUNT, isolation_reason_at),
         "malformed_messages", admin_u64(stats->malformed), "nodes", nodes, "missing_seeds",
-        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL));
+        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL),
+        "consensus_messages", admin_u64(effects.consensus_messages), "federated_cluster",
+        admin_text_or_null(effects.federated_cluster));
 }
 
 /* ---- Query arguments ---- */

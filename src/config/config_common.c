@@ -396,6 +396,7 @@ config_cluster_member(
         .cluster_id = span_from_text(cluster->cluster_id),
         .url = span_from_text(cluster->advertise.text),
         .region = span_from_text(cluster->region),
+        .dials_tls = cluster->tls.yaml != NULL,
         .function_count_max = CATALOG_FUNCTIONS_MAX,
         .call_timeout_ns = NODE_REQUEST_TIMEOUT_NS,
     };

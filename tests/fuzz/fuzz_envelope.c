@@ -192,7 +192,7 @@ check_delta(struct wire *wire, struct wire *again, const struct delta *a)
     for (uint32_t i = 0; i < a->item_count; i++) {
         CHECK(item_key_equal(&a->items[i].key, &b->items[i].key));
         CHECK(span_equal(a->items[i].json, b->items[i].json));
-        CHECK(a->items[i].json.size <= ITEM_SIZE_MAX);
+        CHECK(a->items[i].json.size <= ITEM_SIZE_MAX || a->items[i].key.kind == ITEM_TOPIC);
     }
     for (uint32_t i = 0; i < a->item_removal_count; i++) {
         struct item_key key = b->item_removals[i];

@@ -55,7 +55,7 @@ class Server:
         self.services = serial_services.Services(self)
         self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
                          "dns_list": self.services.query, "catalog_query": self.query_catalog,
-                         "stand_in_dialed": lambda _: sorted(self.dialed)}
+                         "cluster_map": self.cluster_map, "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed)}
 
     def run(self):
         ws.Listener(self.config["port"], self.accept)
@@ -83,13 +83,30 @@ class Server:
     # ---- catalog
 
     def status(self):
-        return mpreg.status(self.url, self.cluster_id, self.instance_id, active_clients=len(self.accepted), metrics={"route_metrics": {}})
+        return mpreg.status(self.url, self.cluster_id, self.instance_id, active_clients=len(self.accepted), metrics={"route_metrics": {}},
+                            advertised_urls=self.config["advertised_urls"] or [self.url])
 
     def descriptor(self):
-        return mpreg.describe_node(self.url, self.cluster_id)
+        """The URLs for clients are listed as internal endpoints too."""
+        descriptor = mpreg.describe_node(self.url, self.cluster_id)
+        for url in self.config["advertised_urls"]:
+            descriptor["transport_endpoints"].append({**mpreg.describe_node(url, "")["transport_endpoints"][0], "protocol": url.split(":")[0]})
+        return descriptor
+
+    def cluster_map(self, _):
+        nodes = [{**node, "advertised_urls": self.statuses.get(node["node_id"], {}).get("advertised_urls") or [node["node_id"]]}
+                 for node in self.nodes.values()]
+        return {"cluster_id": self.cluster_id, "nodes": [{**self.descriptor(), "advertised_urls": self.status()["server"]["advertised_urls"]}, *nodes]}
+
+    def propose(self, _):
+        """The votes needed: 60 % of all members with a descriptor."""
+        needed = max(1, int((len(self.nodes) + 1) * 0.6))
+        for url in {*self.dialed, *self.inbound}:
+            self.post(url, {"role": "consensus-proposal", "u": mpreg.unique(), "cluster_id": self.cluster_id, "required_votes": needed})
+        return needed
 
     def own(self):
-        return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, tags=()), "resources": function["resources"]}
+        return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, (), function["version"]), "resources": function["resources"]}
                 for function in self.config["functions"]]
 
     def endpoints(self):

@@ -20,11 +20,13 @@ import:
     - {id: rest, match: {function: ["FAR.*", model, twin]}, action: accept}
 """
 JOBS = ("where", "same", "fail", "relay", "gate")
+LONG_VERSION = "private.job@1.0.2026122618"
+FRONT_END = "wss://127.0.0.1:1"
 
 
 class OneServer(ServerFederations):
     def _describe(self):
-        self.server = Server(self, "server", "us", ["job.gate", "job.where", "shared"])
+        self.server = Server(self, "server", "us", ["job.gate", "job.where", "shared", LONG_VERSION], advertised_urls=[FRONT_END])
 
     def await_whole(self):
         self.server.await_offers(self.server, "shared")
@@ -52,6 +54,15 @@ class HabitsTest(SharedTest):
             self.assertNotIn(("job.where", ["behind"]), self.world.executed_calls(server))
             self.world.open_gate("gate")
             self.assertEqual([client.next_answer()["u"] for _ in order], order)
+
+    def test_a_version_has_parts_of_any_size(self):
+        items = self.world.server.call("rpc_list", {"function_name": "private.job"})["items"]
+        self.assertIn("1.0.2026122618", [item["identity"]["version"] for item in items])
+
+    def test_a_url_for_clients_is_an_internal_endpoint_too(self):
+        server = self.world.server
+        own, = (node for node in server.call("cluster_map")["nodes"] if node["node_id"] == server.url)
+        self.assertIn(("internal", "wss"), [(each["connection_type"], each["protocol"]) for each in own["transport_endpoints"]])
 
     def test_not_found_is_cached(self):
         self.assertEqual(self.world.server.call("late")["code"], 1001)

@@ -8,6 +8,8 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from mpreg.core.message_queue_manager import create_standard_queue_manager
+from mpreg.datastructures.vector_clock import VectorClock
+from mpreg.fabric.consensus import StateType, StateValue
 from mpreg.server import MPREGServer, MPREGSettings
 
 # Last in the path: that folder has an mpreg.py of its own.
@@ -24,7 +26,7 @@ def implement(name):
 
 
 server = MPREGServer(MPREGSettings(host="127.0.0.1", port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
-                                   monitoring_enabled=False, log_level="ERROR"))
+                                   advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR"))
 
 
 async def offer_queue():
@@ -36,12 +38,20 @@ async def offer_queue():
     exec(page.split("```python\n")[1].split("```")[0], {"queues": queues, "server": server})  # noqa: S102 - our own manual
 
 
+async def propose():
+    """The votes that a new proposal needs."""
+    manager = server.consensus_manager
+    value = StateValue(value=1, vector_clock=VectorClock.empty(), node_id="test", state_type=StateType.SIMPLE_VALUE)
+    return manager.active_proposals[await manager.propose_state_change("key", value)].required_votes
+
+
 async def main():
+    server.register_command("propose", propose, [])
     for function in config["functions"]:
         if function["name"] == "job.enqueue":
             await offer_queue()
         else:
-            server.register_command(function["name"], implement(function["name"]), function["resources"])
+            server.register_command(function["name"], implement(function["name"]), function["resources"], version=function["version"])
     await server.server()
 
 

@@ -188,15 +188,16 @@ static void
 advertise(struct sim_server *server)
 {
     const struct member_config *config = server->config;
-    struct function_endpoint functions[SIM_FUNCTIONS_MAX];
+    struct function_endpoint functions[SIM_FUNCTIONS_MAX + 1];
     const struct node_descriptor node = {
         .key = { config->cluster_id, config->url },
         .scope = SPAN("zone"),
         .capabilities = config->capabilities,
+        .transport_endpoints = SPAN(SIM_FRONT_END),
         .advertised_at = server->now.wall,
         .ttl_ns = MEMBER_TTL_NS,
     };
-    const struct delta delta = {
+    struct delta delta = {
         .update_id = SPAN("refresh"),
         .cluster_id = config->cluster_id,
         .sent_at = server->now.wall,
@@ -216,6 +217,13 @@ advertise(struct sim_server *server)
             .ttl_ns = node.ttl_ns,
         };
     }
+    functions[delta.function_count++] = (struct function_endpoint){
+        .key = { config->cluster_id, config->url,
+            { SPAN("private.job"), SPAN("private.job"), .version_text = SPAN("1.0.2026122618") } },
+        .scope = node.scope,
+        .advertised_at = node.advertised_at,
+        .ttl_ns = node.ttl_ns,
+    };
     sim_catalog_apply(&server->catalog, &delta);
     write_gossip(server, &delta);
     broadcast_output(server, SPAN_NONE);
@@ -289,6 +297,8 @@ read_gossip(struct sim_server *server, const struct envelope *envelope)
     }
     require(delta_decode(
         envelope, &gossip, server->now.wall, &server->scratch, &delta, &server->fault));
+    uint32_t sender = sim_catalog_host(&server->catalog, gossip.sender_id);
+    CHECK(delta.invalid_count == 0 || server->world->hosts[sender].is_server);
     /* The envelope still needs the first tape. */
     struct message_scratch scratch = { .tape = &server->item_tape, .arena = &server->arena };
     bool changed = sim_items_apply(&server->items, &delta, server->config->url, &scratch);

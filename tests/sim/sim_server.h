@@ -13,6 +13,7 @@
  *   - It caches the route of each topic for 30 s, relays the publications of other nodes, and drops no duplicate.
  *   - Each publication holds up its connection for a moment, and for long if a subscriber does not read.
  *   - Its snapshot has no services, and GOODBYE removes none.
+ *   - It has a function whose version we cannot read, and its descriptor names a front end that we cannot dial.
  */
 #ifndef TESTS_SIM_SIM_SERVER_H
 #define TESTS_SIM_SIM_SERVER_H
@@ -22,6 +23,9 @@
 /* The id of a subscription whose client reads one message in SIM_STUCK_NS. */
 #define SIM_STUCK_ID "stuck"
 #define SIM_STUCK_NS (500 * MS_NS)
+
+#define SIM_FRONT_END                                                                              \
+    "[{\"connection_type\":\"internal\",\"protocol\":\"wss\",\"host\":\"front\",\"port\":443}]"
 
 /* It has the functions and seeds of host->node_config. */
 struct sim_server *sim_server_create(struct sim_world *world, const struct sim_host *host);

@@ -87,11 +87,13 @@ put_node(struct sim_catalog *catalog, const struct node_descriptor *node)
         .key = node->key,
         .scope = SPAN("zone"),
         .capabilities = node->capabilities,
+        .transport_endpoints = node->transport_endpoints,
         .advertised_at = node->advertised_at,
         .ttl_ns = node->ttl_ns,
     };
     sim_catalog_keep(catalog, &entry->key.cluster_id);
     sim_catalog_keep(catalog, &entry->key.node_id);
+    sim_catalog_keep(catalog, &entry->transport_endpoints);
     sim_catalog_keep_list(catalog, &entry->capabilities);
     return true;
 }

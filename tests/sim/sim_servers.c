@@ -163,11 +163,27 @@ rejoin(struct sim_scenario *scenario, uint32_t side)
     seed->snapshot_padding = 0;
 }
 
+static void
+reboot(struct sim_scenario *scenario, uint32_t side)
+{
+    struct sim_world *world = &scenario->world;
+    struct sim_host *server = &world->hosts[world->federations[side].nodes[0]];
+    struct sim_request request = request_from(scenario, side);
+    request.from = server;
+    sim_scenario_phase(scenario, "a server is back after a reboot");
+    sim_world_crash(world, server);
+    sim_scenario_wait(scenario, sim_scenario_draw(scenario, 50, 200) * SEC_NS);
+    sim_world_start(world, server);
+    sim_scenario_wait(scenario, 2 * SEC_NS);
+    sim_scenario_call(scenario, &request);
+    sim_scenario_wait(scenario, SIM_ROUTE_CACHE_NS);
+}
+
 void
 sim_servers_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(struct sim_scenario *, uint32_t) = { nest, call_beside_slow,
-        call_together, fill_pool, call_large, choose_by_resource, rejoin };
+        call_together, fill_pool, call_large, choose_by_resource, rejoin, reboot };
     struct sim_world *world = &scenario->world;
     struct sim_host *bridges[2];
     for (uint32_t side = 0; side < 2; side++) {

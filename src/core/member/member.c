@@ -60,6 +60,7 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
         .former_withdrawn = !text_list_has(&config->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE)),
     };
     member->config.hops_max = config->hops_max > 0 ? config->hops_max : MEMBER_HOPS_DEFAULT;
+    member->config.region = member_runs_bridge(member) ? SPAN_NONE : config->region;
     seen_init(seen, hash_key);
     skipped_init(&member->skipped, mem);
     roster_init(&member->roster, mem, hash_key);

@@ -41,8 +41,12 @@
 #define MEMBER_SILENCE_NS (UINT64_C(60) * SEC_NS)
 
 /* Dials: decorrelated jitter between these; the first after a loss comes within the base. */
-#define MEMBER_DIAL_BASE_NS    (UINT64_C(100) * MS_NS)
-#define MEMBER_DIAL_CAP_NS     (UINT64_C(15) * SEC_NS)
+#define MEMBER_DIAL_BASE_NS (UINT64_C(100) * MS_NS)
+#define MEMBER_DIAL_CAP_NS  (UINT64_C(15) * SEC_NS)
+/* For a seed where nobody answers: a server caches "no route" for 30 s if its clients are back before we are. */
+#define MEMBER_DIAL_SEED_CAP_NS (UINT64_C(400) * MS_NS)
+/* A connection that ends sooner was short-lived. After several in a row, the pause before a dial grows up to this. */
+#define MEMBER_DIAL_SHORT_NS   (UINT64_C(2) * SEC_NS)
 #define MEMBER_DIAL_TIMEOUT_NS (UINT64_C(5) * SEC_NS)
 
 /*
@@ -91,6 +95,7 @@ struct member_config {
     uint32_t function_count_max;
     uint32_t hops_max;        /* below PATH_COUNT_MAX; 0: MEMBER_HOPS_DEFAULT */
     uint64_t call_timeout_ns; /* for calls whose caller names none: the reference's 30 s */
+    bool dials_tls;           /* it can dial wss:// */
     bool admits_all_calls;    /* no admission control; the simulator compares it with having none */
 };
 
@@ -471,6 +476,13 @@ struct member_stats {
     uint64_t too_large; /* those of PRUNE_LIMIT_EXCEEDED that more memory would not admit */
 };
 struct member_stats member_stats(const struct member *member);
+
+/* What shows that the cluster uses features of MPREG which any further member disturbs. */
+struct member_side_effects {
+    uint64_t consensus_messages;   /* proposals and votes of members */
+    struct span federated_cluster; /* whose MPREG server we refused last; or empty */
+};
+struct member_side_effects member_side_effects(const struct member *member);
 
 /* At least one peer is up, or there is no seed to wait for. */
 bool member_ready(const struct member *member);

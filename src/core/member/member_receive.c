@@ -291,6 +291,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         note_answer(member, peer, &received->envelope);
         break;
     case PEER_NOTHING:
+        member->consensus_messages += claim->kind == ENVELOPE_CONSENSUS && is_member(peer);
         break;
     case PEER_REFUSED_MESSAGE:
         member->stats.isolation[reason]++;
@@ -299,8 +300,10 @@ handle(struct member *member, struct peer *peer, const struct received *received
     case PEER_REFUSED:
         if (reason == ISOLATION_URL_TAKEN) {
             member_doubt(member, claim->url, MEMBER_DIAL_TIMEOUT_NS);
+        } else if (reason == ISOLATION_FOREIGN_CLUSTER && received->status.serial &&
+                   !peer_text_set(&member->federated_cluster, claim->cluster_id)) {
+            member->federated_cluster.size = 0;
         }
-
         member_refuse(member, peer, reason, &received->claim, received->envelope.u);
         break;
     }

@@ -138,6 +138,8 @@ struct member {
     uint32_t former_count;
     struct conn_id former_teller;
     bool former_withdrawn;
+    uint64_t consensus_messages;
+    struct peer_text federated_cluster;
     struct member_stats stats;
 };
 
@@ -155,6 +157,20 @@ void member_close(struct member *member, struct peer *peer, uint16_t code, struc
 
 /* Make a server send an answer that nobody waits for. */
 void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id);
+
+/* Whether we are a bridge. A bridge relays node descriptors, so that it can be a seed, and no other entry of others. */
+static inline bool
+member_runs_bridge(const struct member *member)
+{
+    return text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
+}
+
+/* Whether our snapshots have the functions and items of this node. */
+static inline bool
+member_may_relay(const struct member *member, struct span node_id)
+{
+    return span_equal(node_id, member->config.url) || !member_runs_bridge(member);
+}
 
 /* Calls events.reached. */
 void member_tell_reached(struct member *member, const struct roster_node *node);

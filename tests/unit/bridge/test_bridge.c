@@ -506,7 +506,9 @@ START_TEST(topics_queues_services_and_caches_stay_in_their_cluster)
     rig_peer_offer(&rig, us_node, (struct rib_facts){ .name = "outside" });
     const struct rig_peer *neighbour = rig_peer_join(&rig, US, "ws://us-other:1");
     rig_pass(&rig, 20 * SEC_NS);
-    ck_assert_uint_ge(heard_of(neighbour->conn, "inside"), 1);
+    ck_assert_ptr_nonnull(items_next_of_node(
+        member_items(bridge_member(rig.bridges[US].bridge)), SPAN("ws://us-node:1"), NULL));
+    ck_assert_uint_eq(heard_of(neighbour->conn, "inside"), 0);
     ck_assert_uint_ge(heard_of(far, "outside"), 1);
     ck_assert_uint_eq(heard_of(far, "inside"), 0);
 }

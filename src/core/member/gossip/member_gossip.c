@@ -236,7 +236,8 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
         roster_became_known(node, member->now->mono);
     }
     /* A seed is dialed where the configuration says, whatever the cluster thinks of it. */
-    bool known = node->seed || peer_text_set(&node->dial_url, descriptor->dial_url);
+    bool known =
+        node->seed || roster_set_endpoint(node, descriptor->dial_url, member->config.dials_tls);
     node->described = known && peer_text_set(&node->cluster_id, descriptor->key.cluster_id);
     node->distant = isolation_judge(&member->config.isolation, descriptor->key.cluster_id,
                         descriptor->key.node_id) != ISOLATION_NONE;
@@ -379,7 +380,9 @@ apply_delta(struct member *member, const struct peer *peer, const struct gossip 
     if (changed && news != NULL && (tainted || gossip->max_hops == 0)) {
         tell_news(member, peer, news);
     }
-    return changed && !tainted;
+    uint32_t other_count = delta->function_count + delta->function_removal_count +
+                           delta->item_count + delta->item_removal_count + delta->skipped_count;
+    return changed && !tainted && (other_count == 0 || !member_runs_bridge(member));
 }
 
 void
@@ -421,7 +424,7 @@ void
 member_gossip(struct member *member, struct peer *peer, const struct envelope *envelope,
     const struct gossip *gossip)
 {
-    bool worth = true;
+    bool worth = !member_runs_bridge(member);
     if (gossip->type == GOSSIP_CATALOG_UPDATE) {
         worth = apply_update(member, peer, envelope, gossip);
     }

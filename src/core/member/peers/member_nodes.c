@@ -162,6 +162,15 @@ member_is_restarting(const struct member *member, struct span node_id)
     return node != NULL && node->restart_grace_ns > 0;
 }
 
+struct member_side_effects
+member_side_effects(const struct member *member)
+{
+    return (struct member_side_effects){
+        .consensus_messages = member->consensus_messages,
+        .federated_cluster = peer_text_span(&member->federated_cluster),
+    };
+}
+
 bool
 member_has_servers(const struct member *member)
 {

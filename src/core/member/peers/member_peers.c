@@ -116,13 +116,13 @@ member_dial_opened(struct member *member, const struct event *event)
     if (peer == NULL) {
         if (node != NULL) {
             node->dial_ticket = 0;
-            roster_back_off(node, member->prng, member->now->mono);
+            roster_back_off(node, true, member->prng, member->now->mono);
             tell_dial_failed(member);
         }
         actions_close(member->actions, event->conn, CLOSE_NORMAL, SPAN("not needed any more"));
         return;
     }
-    peer_init_dialed(peer, event->conn, event->ticket, peer_text_span(&node->dial_url));
+    peer_init_dialed(peer, event->conn, event->ticket, roster_dial_url(node));
     peer->heard_at = member->now->mono;
     member_send_status(member, event->conn);
 }
@@ -163,12 +163,13 @@ static void
 dial_failed(struct member *member, struct roster_node *node, const struct event *event)
 {
     node->dial_ticket = 0;
-    roster_back_off(node, member->prng, member->now->mono);
+    roster_back_off(node, event->kind != EVENT_REFUSED, member->prng, member->now->mono);
     note_failure(member, node, event->reason);
     LOG_DEBUG(member->log, "peer.dial_failed", LOG_SPAN("node", peer_text_span(&node->url)),
         LOG_SPAN("reason", event->reason), LOG_U64("failures", node->failures),
         LOG_MS("again_in_ms", node->pause_ns));
-    if (node->lost && node->restart_grace_ns == 0 && roster_connection(node).v == 0) {
+    bool tried_all = node->failures > (node->may_dial_id ? 1 : 0);
+    if (node->lost && tried_all && node->restart_grace_ns == 0 && roster_connection(node).v == 0) {
         member_node_dead(member, node);
     }
     roster_forget_if_idle(&member->roster, node, member->now->mono);
@@ -205,11 +206,14 @@ own_functions(struct member *member, struct arena *arena, struct span **names,
     return count;
 }
 
-/* Where clients that find us in this peer's cluster map should connect. A bridge serves none, and names the peer itself. */
+/*
+ * Where clients that find us in this peer's cluster map should connect. MPREG's client calls every member there, and a bridge
+ * serves none, so it names the peer itself. The client gives that URL our region too, which is why a bridge has none.
+ */
 static struct span
 client_url(const struct member *member, const struct peer *peer)
 {
-    if (!text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE))) {
+    if (!member_runs_bridge(member)) {
         return member->config.url;
     }
     const struct peer_text *url = peer->url.size > 0 ? &peer->url : &peer->address;
@@ -376,9 +380,12 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
     struct roster_node *target = node_dialing(member, peer->dial_ticket);
     CHECK(target != NULL);
     target->dial_ticket = 0;
-    roster_dial_succeeded(target);
     roster_dial_succeeded(node);
-    if (target != node) {
+    if (target != node && target->may_dial_id) {
+        /* An id that is local to its host, or a front end of several servers: try its other URL. */
+        roster_back_off(target, true, member->prng, member->now->mono);
+    } else if (target != node) {
+        roster_dial_succeeded(target);
         /* A seed by another name: remember who answers there. */
         target->alias = node->url;
         target->dial_at = instant_after(member->now->mono, MEMBER_DIAL_BASE_NS);
@@ -395,6 +402,7 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
         return;
     }
     node->dialed = peer->conn;
+    node->dialed_since = member->now->mono;
     expel_impostors(member, node, peer);
     member_resume_inherited(member, node);
 }
@@ -526,7 +534,7 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     const struct event *event)
 {
     if (conn_equal(node->dialed, peer->conn)) {
-        node->dialed = CONN_NONE;
+        roster_dialed_closed(node, member->now->mono);
     } else if (conn_equal(node->inbound, peer->conn)) {
         node->inbound = other_inbound(member, peer);
     } else {
@@ -543,7 +551,9 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     node->lost_at = member->now->wall;
     node->lost_since = member->now->mono;
     node->restart_until = instant_after(member->now->mono, node->restart_grace_ns);
-    node->dial_at = instant_after(member->now->mono, prng_below(member->prng, MEMBER_DIAL_BASE_NS));
+    uint64_t pause_ns = instant_between(member->now->mono, node->redial_after);
+    node->dial_at =
+        instant_after(member->now->mono, pause_ns + prng_below(member->prng, MEMBER_DIAL_BASE_NS));
     roster_forget_if_idle(&member->roster, node, member->now->mono);
 }
 
@@ -605,7 +615,7 @@ member_dial_due(struct member *member)
         if (!roster_wants_dial(&member->roster, node, member->now->mono)) {
             continue;
         }
-        struct action *dial = member_dial(member, peer_text_span(&node->dial_url));
+        struct action *dial = member_dial(member, roster_dial_url(node));
         if (dial == NULL) {
             return;
         }

@@ -2,6 +2,7 @@
 /* roster.c - nodes as places to dial. */
 #include "core/member/peers/roster.h"
 
+#include "base/ascii.h"
 #include "core/limits.h"
 #include "core/member/member.h"
 
@@ -9,9 +10,6 @@
 #define LOAD_NOT_OK       1000u
 #define LOAD_OLD          500u
 #define LOAD_OLD_AFTER_NS (15 * SEC_NS)
-
-/* About 30 s of them. */
-#define QUICK_DIALS 150u
 
 /* No clock shows such a time, and sums of two of these fit. */
 #define CLOCK_MAX_NS (INT64_MAX / 4)
@@ -156,20 +154,43 @@ roster_dial_deadline(const struct roster *roster, const struct roster_node *node
                                                                      : node->dial_at;
 }
 
-void
-roster_back_off(struct roster_node *node, struct prng *prng, struct instant now)
+struct span
+roster_dial_url(const struct roster_node *node)
 {
-    if (node->quick_dials > 0) {
-        node->quick_dials--;
-        node->pause_ns = 0;
+    return peer_text_span(node->dials_id ? &node->url : &node->dial_url);
+}
+
+/*
+ * A server lists the front ends of its clients as endpoints too. They may need TLS that we lack, or lead to any server, so its
+ * id is dialed first. But who has TLS never falls back from wss:// to ws://.
+ */
+bool
+roster_set_endpoint(struct roster_node *node, struct span endpoint, bool dials_tls)
+{
+    if (span_equal(endpoint, peer_text_span(&node->dial_url))) {
+        return true;
     }
+    if (!peer_text_set(&node->dial_url, endpoint)) {
+        return false;
+    }
+    node->may_dial_id = !span_equal(endpoint, peer_text_span(&node->url)) &&
+                        !(dials_tls && ascii_starts_with_any_case(endpoint, SPAN("wss://")));
+    node->dials_id = node->may_dial_id;
+    return true;
+}
+
+void
+roster_back_off(struct roster_node *node, bool was_answered, struct prng *prng, struct instant now)
+{
+    uint64_t cap_ns = node->seed && !was_answered ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS;
     uint64_t most =
         node->pause_ns < MEMBER_DIAL_BASE_NS ? MEMBER_DIAL_BASE_NS * 3 : node->pause_ns * 3;
     uint64_t pause = MEMBER_DIAL_BASE_NS + prng_below(prng, most - MEMBER_DIAL_BASE_NS);
-    node->pause_ns = pause > MEMBER_DIAL_CAP_NS ? MEMBER_DIAL_CAP_NS : pause;
+    node->pause_ns = pause > cap_ns ? cap_ns : pause;
     node->pause_ns = node->restart_grace_ns > 0 ? MEMBER_DIAL_BASE_NS : node->pause_ns;
     node->dial_at = instant_after(now, node->pause_ns);
     node->failures++;
+    node->dials_id = node->may_dial_id && !node->dials_id;
 }
 
 void
@@ -178,7 +199,20 @@ roster_dial_succeeded(struct roster_node *node)
     node->failures = 0;
     node->pause_ns = 0;
     node->lost = false;
-    node->quick_dials = node->seed && !node->names_us ? QUICK_DIALS : 0;
+}
+
+void
+roster_dialed_closed(struct roster_node *node, struct instant now)
+{
+    bool was_short = instant_between(node->dialed_since, now) < MEMBER_DIAL_SHORT_NS;
+    node->dialed = CONN_NONE;
+    node->short_connections = was_short ? node->short_connections + 1 : 0;
+    /* The first two may be restarts. */
+    uint64_t pause_ns =
+        node->short_connections > 2 ? (node->short_connections - 2) * 4 * MEMBER_DIAL_BASE_NS : 0;
+    node->redial_after =
+        instant_after(now, pause_ns < MEMBER_DIAL_SHORT_NS ? pause_ns : MEMBER_DIAL_SHORT_NS);
+    node->dial_at = node->dial_at.ns > node->redial_after.ns ? node->dial_at : node->redial_after;
 }
 
 void

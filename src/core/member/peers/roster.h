@@ -61,8 +61,10 @@ struct roster_node {
     struct list link;
     struct peer_text url;        /* the node's id; for a seed the URL that was configured */
     struct peer_text dial_url;   /* where to dial */
+    bool dials_id;               /* the next dial goes to `url` instead */
     struct peer_text cluster_id; /* empty until known */
     struct peer_text alias;      /* of a seed: the id of the node that answers there */
+    bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
     bool described;           /* the catalog has its descriptor */
     bool distant;             /* it may be no peer, and is called by way of others */
@@ -83,13 +85,14 @@ struct roster_node {
     struct instant lost_since;
     struct instant departed_until; /* GOODBYE; .ns 0: none */
     struct peer_text departed_instance;
-    uint32_t
-        quick_dials; /* left before the pauses grow: a seed that was up is probably restarting */
-    bool names_us;   /* a seed: one of its addresses is our own */
-    bool surveying;  /* and not all others have been dialed yet */
-    bool surveyed;   /* they have been, at least once */
-    struct peer_text reached; /* a seed: the address that its last dial reached */
-    bool doubted;             /* another instance may have its URL: dial although `dialed` is up */
+    struct instant dialed_since; /* of `dialed` */
+    uint32_t short_connections;  /* of ours in a row: see MEMBER_DIAL_SHORT_NS */
+    struct instant redial_after; /* the pause after the last of them */
+    bool names_us;               /* a seed: one of its addresses is our own */
+    bool surveying;              /* and not all others have been dialed yet */
+    bool surveyed;               /* they have been, at least once */
+    struct peer_text reached;    /* a seed: the address that its last dial reached */
+    bool doubted; /* another instance may have its URL: dial although `dialed` is up */
     struct instant doubt_after;  /* not more often */
     struct instant repair_after; /* the earliest next repair of a stale dial of it */
     uint64_t restart_grace_ns;   /* it has announced a restart; 0: no */
@@ -140,11 +143,21 @@ struct instant roster_dial_deadline(const struct roster *roster, const struct ro
 bool roster_expects(
     const struct roster *roster, const struct roster_node *node, struct instant now);
 
-/* A dial failed, or what it reached was refused: pause with decorrelated jitter. */
-void roster_back_off(struct roster_node *node, struct prng *prng, struct instant now);
+/* The URL of the next dial. */
+struct span roster_dial_url(const struct roster_node *node);
+
+/* Its descriptor names this endpoint. false: it is too long. */
+MUST_CHECK bool roster_set_endpoint(struct roster_node *node, struct span endpoint, bool dials_tls);
+
+/* A dial failed, or what it reached (`was_answered`) was refused: pause with decorrelated jitter. */
+void roster_back_off(
+    struct roster_node *node, bool was_answered, struct prng *prng, struct instant now);
 
 /* It answered: pauses start at the base again. */
 void roster_dial_succeeded(struct roster_node *node);
+
+/* Our connection to it has closed. Each new one costs a server a snapshot, so short-lived ones delay the next dial. */
+void roster_dialed_closed(struct roster_node *node, struct instant now);
 
 /* Somebody has just met it: that earlier dials failed says nothing any more, and it is dialed at once. */
 void roster_became_known(struct roster_node *node, struct instant now);

@@ -22,6 +22,7 @@ static void
 start(void)
 {
     rig_init(&rig);
+    rig.config.dials_tls = true;
     rig_start(&rig);
     a = rig_peer_in(&rig, A);
     b = rig_peer_in(&rig, B);
@@ -270,6 +271,35 @@ START_TEST(a_skipped_entry_is_listed_once_until_it_goes)
     ck_assert_uint_eq(skipped->count, 1);
     rig_run(&rig, SKIPPED_LIFETIME_NS + MEMBER_STATUS_NS);
     ck_assert_uint_eq(skipped->count, 0);
+}
+END_TEST
+
+START_TEST(a_bridge_relays_only_descriptors_and_has_no_region)
+{
+    const struct span capability = SPAN(MEMBER_CAPABILITY_BRIDGE);
+    rig_destroy(&rig);
+    rig_init(&rig);
+    rig.config.capabilities = (struct text_list){ &capability, 1 };
+    rig.config.region = SPAN("west");
+    rig_start(&rig);
+    a = rig_peer_in(&rig, A);
+    b = rig_peer_in(&rig, B);
+    ck_assert_int_eq(rig_offer(&rig, "own.f", NULL), CATALOG_OK);
+    rig_gossip(&rig, a, A,
+        rig_text(&rig,
+            "\"functions\":[%s],\"topics\":[{\"subscription_id\":\"a.s\",\"node_id\":\"" A
+            "\",\"cluster_id\":\"c1\"}]",
+            rig_function(&rig, "a.f", A, RIG_CLUSTER, 0)));
+    rig_gossip(&rig, a, A, rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, X, RIG_CLUSTER, 0)));
+    c = rig_peer_in(&rig, C);
+    rig_run(&rig, MS_NS);
+    ck_assert_ptr_nonnull(rig_entry(&rig, "a.f", A));
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, "\"a.f\""), 0);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, "\"a.s\""), 0);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, "west"), 0);
+    ck_assert_uint_eq(rig_count(&rig, b, X), 1);
+    ck_assert_uint_eq(rig_count(&rig, c, X), 1);
+    ck_assert_ptr_nonnull(rig_last(&rig, c, "\"identity\":{\"name\":\"own.f\""));
 }
 END_TEST
 
@@ -629,6 +659,7 @@ gossip_suite(void)
     tcase_add_test(claims, what_is_not_let_in_is_counted);
     tcase_add_test(claims, a_bad_entry_costs_only_itself_and_is_not_passed_on);
     tcase_add_test(claims, a_skipped_entry_is_listed_once_until_it_goes);
+    tcase_add_test(claims, a_bridge_relays_only_descriptors_and_has_no_region);
     tcase_add_test(claims, no_unreadable_message_closes_a_members_connection);
     tcase_add_test(claims, entries_live_for_what_is_left_of_their_time);
     tcase_add_test(claims, nobody_but_we_changes_what_is_ours);

@@ -176,12 +176,51 @@ START_TEST(a_seed_by_another_name_rests_while_the_node_behind_it_is_up)
 }
 END_TEST
 
+START_TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
+{
+    struct roster_node node = { .seed = true };
+    for (uint32_t i = 0; i < 1000; i++) {
+        roster_back_off(&node, false, &prng, at(0));
+        ck_assert_uint_le(node.dial_at.ns, MEMBER_DIAL_SEED_CAP_NS);
+    }
+}
+END_TEST
+
+START_TEST(short_lived_connections_delay_the_next_dial_until_one_lasts)
+{
+    struct roster_node node = { .seed = true };
+    roster_dialed_closed(&node, at(0));
+    ck_assert_uint_eq(node.dial_at.ns, 0);
+    for (uint32_t i = 0; i < 20; i++) {
+        roster_dialed_closed(&node, at(0));
+    }
+    ck_assert_uint_eq(node.dial_at.ns, MEMBER_DIAL_SHORT_NS);
+    roster_dialed_closed(&node, at(10 * SEC_NS));
+    ck_assert_uint_eq(node.dial_at.ns, 10 * SEC_NS);
+}
+END_TEST
+
+START_TEST(id_and_endpoint_are_dialed_in_turn_but_tls_is_never_given_up)
+{
+    bool dials_tls = _i == 1;
+    struct roster_node node = { .seed = false };
+    set(&node.url, "ws://a:1");
+    ck_assert(roster_set_endpoint(&node, SPAN("wss://front:443"), dials_tls));
+    for (uint32_t i = 0; i < 4; i++) {
+        ck_assert(span_is(
+            roster_dial_url(&node), dials_tls || i % 2 == 1 ? "wss://front:443" : "ws://a:1"));
+        roster_back_off(&node, false, &prng, at(0));
+        ck_assert(roster_set_endpoint(&node, SPAN("wss://front:443"), dials_tls));
+    }
+}
+END_TEST
+
 START_TEST(pauses_grow_up_to_the_cap_and_start_again_after_a_success)
 {
     struct roster_node node = { .seed = true };
     uint64_t most = 0;
     for (uint32_t i = 1; i <= 100; i++) {
-        roster_back_off(&node, &prng, at(1000));
+        roster_back_off(&node, true, &prng, at(1000));
         ck_assert_uint_eq(node.failures, i);
         ck_assert_uint_ge(node.pause_ns, MEMBER_DIAL_BASE_NS);
         ck_assert_uint_le(node.pause_ns, MEMBER_DIAL_CAP_NS);
@@ -193,7 +232,7 @@ START_TEST(pauses_grow_up_to_the_cap_and_start_again_after_a_success)
     roster_dial_succeeded(&node);
     ck_assert(!node.lost);
     ck_assert_uint_eq(node.failures, 0);
-    roster_back_off(&node, &prng, at(0));
+    roster_back_off(&node, true, &prng, at(0));
     ck_assert_uint_lt(node.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
 }
 END_TEST
@@ -227,12 +266,12 @@ START_TEST(who_becomes_known_is_dialed_as_if_for_the_first_time)
 {
     struct roster_node node = { .seed = true };
     for (uint32_t i = 0; i < 20; i++) {
-        roster_back_off(&node, &prng, at(1000));
+        roster_back_off(&node, true, &prng, at(1000));
     }
     roster_became_known(&node, at(1001));
     ck_assert(roster_wants_dial(&roster, &node, at(1001)));
     ck_assert(roster_expects(&roster, &node, at(1001)));
-    roster_back_off(&node, &prng, at(1001));
+    roster_back_off(&node, true, &prng, at(1001));
     ck_assert_uint_lt(node.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
     node.dial_at = at(5);
     roster_became_known(&node, at(1001));
@@ -307,6 +346,9 @@ roster_suite(void)
     tcase_add_test(claims, only_who_has_a_reason_is_remembered);
     tcase_add_test(claims, who_is_dialed_and_when);
     tcase_add_test(claims, a_seed_by_another_name_rests_while_the_node_behind_it_is_up);
+    tcase_add_test(claims, a_seed_where_nobody_answers_is_dialed_often_forever);
+    tcase_add_test(claims, short_lived_connections_delay_the_next_dial_until_one_lasts);
+    tcase_add_loop_test(claims, id_and_endpoint_are_dialed_in_turn_but_tls_is_never_given_up, 0, 2);
     tcase_add_test(claims, pauses_grow_up_to_the_cap_and_start_again_after_a_success);
     tcase_add_test(claims, who_is_expected_to_be_connected_soon);
     tcase_add_test(claims, who_becomes_known_is_dialed_as_if_for_the_first_time);

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A bridge as a member among MPREG servers with unusual content. Stand-ins, or real servers if REFERENCE is set."""
+import contextlib
+import time
+
+import mpreg
+import ws
+from case import SharedTest
+from servers import Server, ServerFederations
+from world import await_that, free_port
+
+RULES = """\
+export:
+  rules: [{id: jobs, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept}]
+import:
+  rules: [{id: all, action: accept}]
+topics:
+  export:
+    rules: [{id: prices, match: {topic: "price.*"}, action: accept}]
+  import:
+    rules: [{id: prices, match: {topic: "price.*"}, action: accept}]
+"""
+
+
+class UnusualServers(ServerFederations):
+    def _describe(self):
+        self.make_authority()
+        self.us = Server(self, "us", "us", [])
+        self.fronted = Server(self, "fronted", "us", [], [self.us.url], advertised_urls=["wss://127.0.0.1:1"])
+        self.eu = Server(self, "eu", "eu", ["job.where", "private.job@1.0.2026122618"])
+        self.us_bridge, self.eu_bridge = self.bridge_pair(1, [self.us], [self.eu], RULES)
+
+    def await_whole(self):
+        self.us.await_offers(self.us_bridge, "eu.where")
+
+
+class UnusualServersTest(SharedTest):
+    make_world = UnusualServers
+
+    def doctor(self, bridge):
+        return self.world.ctl("doctor", "--config", bridge.config_file).stdout
+
+    def test_an_unreadable_function_costs_only_itself_and_is_named(self):
+        world = self.world
+        self.assertEqual(world.us.call("eu.where"), "eu")
+        shown = world.ctl_ok("--admin", world.eu_bridge.admin_url, "functions")
+        self.assertRegex(shown, rf"SKIPPED .*\nprivate.job +1.0.2026122618 +{world.eu.url} +version +bad_value")
+        self.assertIn("cannot read: 1, such as private.job", self.doctor(world.eu_bridge))
+        self.assertEqual(world.eu_bridge.facts("peer.down"), [])
+
+    def test_many_patterns_behind_a_front_end_receive_publications(self):
+        world = self.world
+        with contextlib.closing(ws.connect(world.fronted.url)) as subscriber, contextlib.closing(ws.connect(world.eu.url)) as publisher:
+            subscriber.send({"role": "pubsub-subscribe", "u": "s", "subscription": {
+                "subscription_id": "many", "subscriber": "test", "created_at": time.time(),
+                "patterns": [{"pattern": f"price.of-article-{number}"} for number in range(5000)]}})
+            numbers = iter(range(4999, 0, -1))
+
+            def arrives():
+                """A new topic each time, since servers cache routes. The timestamp is in milliseconds, as JavaScript has it."""
+                publisher.send({"role": "pubsub-publish", "u": "p", "message": {
+                    "topic": f"price.of-article-{next(numbers)}", "payload": 7, "timestamp": time.time() * 1000,
+                    "message_id": mpreg.unique(), "publisher": "test"}})
+                with contextlib.suppress(ws.Silent):
+                    return subscriber.receive(0.2).get("message")
+            self.assertEqual(await_that("a publication", arrives)["payload"], 7)
+
+    def test_the_cluster_map_has_no_region_for_the_bridge(self):
+        def entry():
+            return [node for node in self.world.us.call("cluster_map")["nodes"] if node["node_id"] == self.world.us_bridge.url]
+        self.assertIsNone(await_that("the bridge in the map", entry)[0].get("region"))
+
+    def test_doctor_says_that_the_bridge_counts_in_votes(self):
+        world = self.world
+        self.assertNotIn("takes votes", self.doctor(world.eu_bridge))
+        self.assertEqual(world.eu.call("propose"), 1)
+        await_that("the warning", lambda: "takes votes" in self.doctor(world.eu_bridge))
+
+    def test_doctor_names_a_cluster_whose_federation_may_choose_the_bridge(self):
+        bridge = self.world.us_bridge
+        with contextlib.closing(ws.connect(bridge.url)) as member, contextlib.closing(ws.connect(bridge.url)) as foreign:
+            member.send(mpreg.status(f"ws://127.0.0.2:{free_port()}", "us"))
+            member.receive_until(lambda message: message.get("r") == "STATUS")
+            self.assertNotIn("own federation", self.doctor(bridge))
+            foreign.send(mpreg.status(f"ws://127.0.0.1:{free_port()}", "ap", metrics={"route_metrics": {}}))
+            self.assertEqual(foreign.receive(10)["error"]["code"], 1003)
+            self.assertIn("cluster ap dial this bridge", self.doctor(bridge))
