@@ -427,7 +427,8 @@ snapshot_items(struct member *member, struct peer *peer)
     uint32_t count = 0;
     while (count < GOSSIP_BATCH_COUNT &&
            (item = items_walk_next(member->items, &peer->item_snapshot)) != NULL) {
-        told[count++] = item->is;
+        told[count] = item->is;
+        count += member_may_relay(member, item->is.key.node_id);
     }
     const struct delta delta = { .items = told, .item_count = count };
     member_tell(member, peer->conn, &delta);
@@ -453,7 +454,8 @@ snapshot_piece(struct member *member, struct peer *peer)
         }
         while (count < GOSSIP_BATCH_COUNT &&
                (entry = catalog_walk_next(member->catalog, &peer->snapshot)) != NULL) {
-            endpoints[count++] = catalog_endpoint(entry);
+            endpoints[count] = catalog_endpoint(entry);
+            count += member_may_relay(member, endpoints[count].key.node_id);
         }
         const struct delta delta = { .functions = endpoints, .function_count = count };
         member_tell(member, peer->conn, &delta);
