@@ -52,7 +52,7 @@ class UnusualServersTest(SharedTest):
         world = self.world
         with contextlib.closing(ws.connect(world.fronted.url)) as subscriber, contextlib.closing(ws.connect(world.eu.url)) as publisher:
             subscriber.send({"role": "pubsub-subscribe", "u": "s", "subscription": {
-                "subscription_id": "many", "subscriber": "test", "created_at": time.time(),
+                "subscription_id": "long" * 200, "subscriber": "test", "created_at": time.time(),
                 "patterns": [{"pattern": f"price.of-article-{number}"} for number in range(5000)]}})
             numbers = iter(range(4999, 0, -1))
 

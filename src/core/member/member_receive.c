@@ -335,11 +335,29 @@ refuse_fabric(struct member *member, const struct peer *peer, const struct envel
     member_refuse_fabric(member, peer, &fabric, fault);
 }
 
+/* A server may open a connection for a call. If that call is unreadable, the connection is still the server's. */
+static void
+identify_by_call(struct member *member, struct peer *peer, const struct envelope *envelope)
+{
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
+    struct fabric fabric;
+    enum isolation_reason reason;
+    fabric_salvage(envelope, &scratch, &fabric);
+    const struct peer_claim claim = claim_of_fabric(&fabric);
+    const struct peer_circumstances circumstances = circumstances_of(member, peer, &claim);
+    if (peer_judge(peer, &claim, &circumstances, &reason) != PEER_CALLS) {
+        peer->state = PEER_FRESH; /* it is closed as malformed */
+    }
+}
+
 /* A message that cannot be read as a whole. */
 static void
 refuse_message(struct member *member, struct peer *peer, const struct received *received)
 {
     const struct envelope *envelope = &received->envelope;
+    if (envelope->kind == ENVELOPE_FABRIC && peer->state == PEER_FRESH) {
+        identify_by_call(member, peer, envelope);
+    }
     if (envelope->kind == ENVELOPE_FABRIC && is_member(peer)) {
         refuse_fabric(member, peer, envelope, &received->fault);
     } else if (envelope->kind == ENVELOPE_GOSSIP && is_member(peer)) {

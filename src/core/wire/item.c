@@ -178,7 +178,7 @@ read_topic(const struct message_reader *reader, uint32_t object, struct item_key
 {
     struct text_list patterns = { .count = 0 };
     const struct field fields[] = {
-        { FIELD_TEXT("subscription_id", &key->name) },
+        { FIELD_PROSE("subscription_id", &key->name) },
         { FIELD_TEXTS("patterns", &patterns, UINT32_MAX), FIELD_AS_FITS },
     };
     return message_read(reader, object, "topics", fields, COUNT_OF(fields));
@@ -244,7 +244,9 @@ item_read_key(const struct message_reader *reader, enum item_kind kind, uint32_t
     *key = (struct item_key){ .kind = kind };
     if (kind == ITEM_TOPIC) {
         key->node_id = origin;
-        return message_read_text(reader, value, item_kind_removal_key(kind), &key->name);
+        const struct field id = { FIELD_PROSE(item_kind_removal_key(kind), &key->name),
+            FIELD_REQUIRED };
+        return message_read_field(reader, value, &id);
     }
     enum message_result result =
         message_read(reader, value, item_kind_removal_key(kind), fields, COUNT_OF(fields));

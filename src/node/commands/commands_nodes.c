@@ -269,20 +269,22 @@ commands_list_peers(struct command_filter *filter)
 /* cluster_map */
 
 static void
-write_map_node(struct json_writer *writer, struct span own_url, const struct node_descriptor *node,
-    const struct member_node *met)
+write_map_node(struct json_writer *writer, const struct member_config *own,
+    const struct node_descriptor *node, const struct member_node *met)
 {
+    /* A bridge is listed with our URL, and clients give that URL this region. */
+    bool is_bridge = text_list_has(&node->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
     json_begin_object(writer);
     json_put_string(writer, "node_id", node->key.node_id);
     json_put_string(writer, "cluster_id", node->key.cluster_id);
     message_write_list(writer, "resources", &node->resources);
     message_write_list(writer, "capabilities", &node->capabilities);
-    json_put_nonempty(writer, "region", node->region);
+    json_put_nonempty(writer, "region", is_bridge ? own->region : node->region);
     json_put_string(writer, "scope", node->scope);
     if (node->tags.count > 0) {
         message_write_list(writer, "tags", &node->tags);
     }
-    write_endpoints(writer, node, own_url);
+    write_endpoints(writer, node, own->url);
     json_put_seconds(writer, "advertised_at", node->advertised_at.ns);
     write_load(writer, met);
     json_end_object(writer);
@@ -306,7 +308,7 @@ map_nodes(const struct command_filter *filter, struct command_page *page)
         const struct catalog_node *node = page->sorted.items[i];
         struct span url = node->descriptor.key.node_id;
         bool is_self = span_equal(url, self.url);
-        write_map_node(&writer, member_config_of(call->member)->url, &node->descriptor,
+        write_map_node(&writer, member_config_of(call->member), &node->descriptor,
             is_self ? &self : find_met(&met, url));
     }
     json_end_array(&writer);

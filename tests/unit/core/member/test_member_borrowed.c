@@ -177,6 +177,22 @@ START_TEST(what_is_no_call_or_cannot_be_read_is_left)
 }
 END_TEST
 
+START_TEST(an_unreadable_first_call_is_answered_and_keeps_its_connection)
+{
+    struct conn_id fresh = rig_accept(&rig);
+    rig_hear(&rig, fresh,
+        "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"r2\",\"topic\":\"t\","
+        "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"r2\",\"source_cluster\":\"c1\","
+        "\"routing_path\":[\"" B "\"]},\"payload\":{\"kind\":\"rpc-request\",\"request_id\":\"r2\","
+        "\"command\":\"own.f\",\"version_constraint\":\">=1.0.2026122618\",\"reply_to\":\"" B
+        "\"}}}");
+    ck_assert(!rig_conn(&rig, fresh)->closing);
+    ck_assert_uint_eq(rig_count(&rig, b, "version_constraint: bad_value"), 1);
+    request(fresh);
+    ck_assert_uint_eq(rig.call_count, 2);
+}
+END_TEST
+
 START_TEST(its_gossip_is_believed_and_passed_on)
 {
     gossip(functions("b.f", B));
@@ -330,6 +346,7 @@ borrowed_suite(void)
     tcase_add_checked_fixture(claims, start, stop);
     tcase_add_test(claims, a_call_is_answered_where_hands_were_shaken);
     tcase_add_test(claims, an_answer_may_come_on_it);
+    tcase_add_test(claims, an_unreadable_first_call_is_answered_and_keeps_its_connection);
     tcase_add_test(claims, an_answer_in_another_name_is_refused);
     tcase_add_test(claims, what_is_no_call_or_cannot_be_read_is_left);
     tcase_add_test(claims, its_gossip_is_believed_and_passed_on);
