@@ -16,9 +16,9 @@ import program as programs
 from world import SetupError, World, own_loopback_address
 
 WORLD_SECONDS = 600
-TICK_SECONDS = 0.25
+TICK_SECONDS = 0.5
 START_INTERVAL_SECONDS = 2  # worlds need most of their CPU at the start
-RUNNABLE_BY_CORE_MAX = 2.5
+RUNNABLE_BY_CORE_MAX = 3
 
 
 async def run_step(scene, step):
@@ -72,6 +72,16 @@ def run_world(program, layout, programs_folder, folder):
     pathlib.Path("result.json").write_text(json.dumps(result, indent=1), encoding="utf-8")
 
 
+def count_runnable(groups):
+    """How many processes of these process groups run or wait for a core."""
+    count = 0
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError):
+            if os.getpgid(int(pid)) in groups:
+                count += pathlib.Path(f"/proc/{pid}/stat").read_bytes().rpartition(b") ")[2].startswith(b"R")
+    return count
+
+
 @dataclasses.dataclass
 class Run:
     """One program in its layouts."""
@@ -89,13 +99,12 @@ class Pool:
     def __init__(self, programs_folder, folder, size):
         self.programs_folder, self.folder, self.size = programs_folder, folder, size
         self.worlds = {}  # by pid: the run and the layout
-        self.runnable = 0  # a moving average of the machine's runnable processes
+        self.runnable = 0  # a moving average of the worlds' runnable processes
         self.last_start = 0
 
     def has_capacity(self):
-        """A starved server misses deadlines, which would look like a difference. So start nothing on a busy machine."""
-        runnable = int(pathlib.Path("/proc/loadavg").read_text(encoding="ascii").split()[3].split("/")[0]) - 1
-        self.runnable += (runnable - self.runnable) / 8
+        """A starved server misses deadlines, which would look like a difference. So start nothing while worlds wait for CPU."""
+        self.runnable += (count_runnable(self.worlds) - self.runnable) / 4
         running = {run.name for run, _ in self.worlds.values()}
         is_calm = self.runnable < RUNNABLE_BY_CORE_MAX * os.cpu_count() and time.monotonic() > self.last_start + START_INTERVAL_SECONDS
         return not running or (is_calm and len(running) < self.size)
