@@ -9,6 +9,7 @@ from case import SharedTest
 from servers import Server, ServerFederations
 from world import await_that, free_port
 
+ARTICLE = "article" * 9  # with it, 1,100 patterns take over 64 KiB
 RULES = """\
 export:
   rules: [{id: jobs, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept}]
@@ -53,13 +54,13 @@ class UnusualServersTest(SharedTest):
         with contextlib.closing(ws.connect(world.fronted.url)) as subscriber, contextlib.closing(ws.connect(world.eu.url)) as publisher:
             subscriber.send({"role": "pubsub-subscribe", "u": "s", "subscription": {
                 "subscription_id": "long" * 200, "subscriber": "test", "created_at": time.time(),
-                "patterns": [{"pattern": f"price.of-article-{number}"} for number in range(5000)]}})
-            numbers = iter(range(4999, 0, -1))
+                "patterns": [{"pattern": f"price.{ARTICLE}-{number}"} for number in range(1100)]}})
+            numbers = iter(range(1099, 0, -1))
 
             def arrives():
                 """A new topic each time, since servers cache routes. The timestamp is in milliseconds, as JavaScript has it."""
                 publisher.send({"role": "pubsub-publish", "u": "p", "message": {
-                    "topic": f"price.of-article-{next(numbers)}", "payload": 7, "timestamp": time.time() * 1000,
+                    "topic": f"price.{ARTICLE}-{next(numbers)}", "payload": 7, "timestamp": time.time() * 1000,
                     "message_id": mpreg.unique(), "publisher": "test"}})
                 with contextlib.suppress(ws.Silent):
                     return subscriber.receive(0.2).get("message")
