@@ -213,7 +213,7 @@ class Server:
         if role == "server":
             self.hear_peer(connection, message, dialed)
         elif role == "fabric-gossip":
-            self.believe(message["payload"].get("payload") or {})
+            self.hear_gossip(message)
         elif role == "fabric-message" and message["payload"].get("message_type") == "pubsub":
             sender = dialed or next((url for url, known in [*self.inbound.items()] if known is connection), None)
             self.topics.hear_peer(message["payload"], sender)
@@ -223,6 +223,16 @@ class Server:
             self.hear_client(connection, message)
         elif role in ("pubsub-publish", "pubsub-subscribe", "pubsub-unsubscribe"):
             self.topics.hear_client(connection, message)
+
+    def hear_gossip(self, message):
+        """News of service records that may travel go on to all members, the sender included."""
+        gossip = message["payload"]
+        delta = gossip.get("payload") or {}
+        self.believe(delta)
+        if ((delta.get("services") or delta.get("service_removals")) and gossip.get("hop_count", 0) == 0
+                and gossip.get("ttl", 10) > 0 and gossip.get("max_hops", 5) > 0):
+            for url in {*self.dialed, *self.inbound}:
+                self.post(url, {**message, "payload": {**gossip, "hop_count": 1}})
 
     def hear_peer(self, connection, message, dialed):
         body = message["server"]

@@ -296,6 +296,16 @@ class ServiceHabitsTest(ServersCase):
         peer.announce(service_removals=[{key: record[key] for key in ("cluster_id", "node_id", "namespace", "name", "protocol", "port")}])
         self.await_names(self.a, ["web"])
 
+    def test_a_record_is_relayed_to_all_members_unless_it_may_not_travel(self) -> None:
+        peer = self.add_peer()
+        staying = mpreg.gossip(peer.url, "us", services=[self.record(peer, "stays")])
+        staying["payload"].update(ttl=0, max_hops=0)
+        peer.dialed[self.a.url].send(staying)
+        peer.dialed[self.a.url].send(mpreg.gossip(peer.url, "us", services=[self.record(peer, "travels")]))
+        self.await_names(self.b, ["travels"])
+        self.await_names(self.a, ["stays", "travels"])
+        peer.await_that("its own record", lambda: any(item["name"] == "travels" for item in peer.heard("services")))
+
     def test_goodbye_leaves_the_services(self) -> None:
         peer = self.keep(Peer(self.servers))
         peer.announce(services=[self.record(peer, "db")])

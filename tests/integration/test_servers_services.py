@@ -131,3 +131,21 @@ class ServiceLifeTest(unittest.TestCase):
         _, far = self.begin(rules=RULES[RULES.index("topics:"):])
         self.assertEqual(far.stop(), 0)
         self.assertEqual(len(pubsub.list_services(self.world.eu[0])), 1)
+
+    def test_a_restarted_bridge_withdraws_the_records_that_it_no_longer_imports(self):
+        """It is killed, so the records would stay for 2 minutes. 230 are more than a page of a listing."""
+        for servers in (True, False):
+            with self.subTest(servers=servers):
+                _, far = self.begin(230, servers=servers)
+                far.kill()
+                self.world.write_policies(RULES[:RULES.index("services:")])
+                far.start()
+                self.await_count(0)
+
+    def test_a_record_that_was_unregistered_during_a_restart_goes_and_the_others_stay(self):
+        _, far = self.begin(2)
+        far.kill()
+        pubsub.unregister_service(self.world.us[0], "s0", "shop")
+        far.start()
+        self.await_count(1)
+        self.assertEqual(len(imported(self.world.eu[0], "us-s1")), 1)

@@ -127,8 +127,7 @@ list_services(void *state)
                         admin_text(entry->service), "as", admin_text_or_null(entry->as), "protocol",
                         admin_text(entry->protocol), "port", (json_int_t)entry->port, "targets",
                         admin_text(entry->targets), "rule", admin_text(entry->rule_id), "result",
-                        service_result_name(entry->result), "reason",
-                        service_result_text(entry->result)));
+                        service_result_name(entry->result), "reason", service_entry_text(entry)));
             }
         }
     }

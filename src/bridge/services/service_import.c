@@ -4,8 +4,16 @@
  *
  * A node can advertise one record for each name, protocol and port, so far providers that share them become one record with the
  * targets of those that have the best priority. DNS answers a short name from every namespace, so an import must not have that of a local service.
+ *
+ * Of the partners that bring one name, it stays with the one for which it is advertised. No choice depends on the order of links.
  */
+#include "base/order.h"
+#include "bridge/services/service_link.h"
+#include "bridge/services/service_lists.h"
 #include "bridge/services/service_record.h"
+
+/* An advertisement counts against its link's pace once more for each so many bytes. */
+#define CHANGE_SIZE ((size_t)1024)
 
 /* The size of a catalog item beyond its record: node, cluster and times. */
 #define ITEM_EXTRA_SIZE (3 * NAME_SIZE_MAX)
@@ -17,25 +25,40 @@ struct offer {
     struct offer *next;
     struct span *merged; /* record.targets of several providers, with `room` places; else NULL */
     uint32_t room;
+    bool is_changed;                    /* in this pass */
+    const struct service_pace *charged; /* last, for that */
+};
+
+/* A federation's claim to a name. */
+struct claim {
+    struct span service;
+    struct span origin;
+    bool is_established; /* a bridge of our cluster advertises the name for it */
+    bool merges;
 };
 
 /* A record of a link. Its result is known when all have been added. */
 struct judged {
     struct service_crossing crossing;
     enum service_result result;
-    const struct offer *offer;
+    struct span origin;
+    bool holds_name;
+    struct offer *offer;
     struct judged *next;
 };
 
 struct import {
     struct bridge *bridge;
     struct arena *arena;
-    struct map local_names; /* of struct span */
-    struct map by_service;  /* the first offer of each name */
+    struct map local_names; /* of struct claim, without an origin */
+    struct map established; /* of struct claim, by name and origin */
+    struct map holders;     /* the best struct claim to each name */
     struct map by_key;
     struct offer *offers;
     struct judged *judged;
     struct judged **judged_end;
+    size_t accepted_count;
+    bool lacks_memory; /* for a claim */
 };
 
 static bool
@@ -100,55 +123,221 @@ drop_repeated_targets(struct bridge *bridge, struct offer *offer)
     return whole;
 }
 
+/* ---- Who holds a name ---- */
+
+static bool
+is_same_claim(const void *item, const void *key)
+{
+    const struct claim *a = item;
+    const struct claim *b = key;
+    return span_equal(a->service, b->service) && span_equal(a->origin, b->origin);
+}
+
+static uint64_t
+hash_claim(const struct import *import, const struct claim *claim)
+{
+    const struct hash_key *secret = &import->bridge->hash_key;
+    return hash_fold(secret, hash_bytes(secret, claim->service), claim->origin);
+}
+
+static void
+insert_claim(struct import *import, struct map *map, uint64_t hash, const struct claim *claim)
+{
+    struct claim *copy = arena_take(import->arena, sizeof(*copy));
+    if (copy != NULL) {
+        *copy = *claim;
+    }
+    import->lacks_memory |= copy == NULL || !map_insert(map, hash, copy);
+}
+
+static void
+note_established(struct import *import, const struct service_record *record)
+{
+    const struct claim claim = { .service = record->service, .origin = record->origin };
+    uint64_t hash = hash_claim(import, &claim);
+    if (map_find(&import->established, hash, &claim) == NULL) {
+        insert_claim(import, &import->established, hash, &claim);
+    }
+}
+
+/* The federation's name decides last, so that siblings agree. */
+static bool
+is_better_claim(const struct claim *a, const struct claim *b)
+{
+    if (a->is_established != b->is_established) {
+        return a->is_established;
+    }
+    return a->merges != b->merges ? b->merges : span_compare(a->origin, b->origin) < 0;
+}
+
+static void
+claim_name(struct import *import, struct claim claim)
+{
+    uint64_t hash = hash_bytes(&import->bridge->hash_key, claim.service);
+    struct claim *holder = map_find(&import->holders, hash, &claim.service);
+    claim.is_established =
+        map_find(&import->established, hash_claim(import, &claim), &claim) != NULL;
+    if (holder == NULL) {
+        insert_claim(import, &import->holders, hash, &claim);
+    } else if (is_better_claim(&claim, holder)) {
+        *holder = claim;
+    }
+}
+
+/* NULL: no memory. */
+static const struct service_record *
+read_leftover(struct import *import, struct span json)
+{
+    struct json_doc doc;
+    return json_scan(json, NULL, 0, &import->bridge->tape, &doc, NULL) == JSON_OK
+               ? service_read(&doc, 0, import->arena)
+               : NULL;
+}
+
+/* For member_sweep_services(), and keeps all: a name stays with its holder over our restart. */
+static bool
+claim_leftover(void *owner, struct span json)
+{
+    struct import *import = owner;
+    const struct service_record *record = read_leftover(import, json);
+    if (record != NULL) {
+        note_established(import, record);
+    }
+    if (record != NULL && services_expects_table(import->bridge, record->origin)) {
+        claim_name(import, (struct claim){ .service = record->service, .origin = record->origin });
+    }
+    return true;
+}
+
+/* For member_sweep_services(). */
+static bool
+may_return(void *owner, struct span json)
+{
+    struct import *import = owner;
+    const struct service_record *record = read_leftover(import, json);
+    return record == NULL || services_expects_table(import->bridge, record->origin);
+}
+
+/* As in DNS, the short name is the first label, however the provider has divided the name. */
+static struct span
+short_name(const struct service_record *record)
+{
+    return span_part(record->service, 0, span_find(record->service, '.'));
+}
+
+static void
+note_local(struct import *import, const struct service_record *record)
+{
+    const struct claim claim = { .service = short_name(record) };
+    uint64_t hash = hash_bytes(&import->bridge->hash_key, claim.service);
+    if (record->is_import) {
+        note_established(import, record);
+    } else if (map_find(&import->local_names, hash, &claim.service) == NULL) {
+        insert_claim(import, &import->local_names, hash, &claim);
+    }
+}
+
+/* ---- Offers ---- */
+
+/* The record is accepted by its rule. */
+static enum service_result
+add_claim(struct import *import, const struct judged *judged)
+{
+    const struct service_crossing *crossing = &judged->crossing;
+    const struct span name = short_name(&crossing->out);
+    if (!crossing->merge && map_find(&import->local_names,
+                                hash_bytes(&import->bridge->hash_key, name), &name) != NULL) {
+        return SERVICE_LOCAL_NAME;
+    }
+    claim_name(import, (struct claim){ .service = crossing->out.service,
+                           .origin = judged->origin,
+                           .merges = crossing->merge });
+    import->accepted_count++;
+    return SERVICE_PASSED;
+}
+
+/* Providers come in the order of compare_providers(). */
 static enum service_result
 add_offer(struct import *import, struct judged *judged)
 {
-    const struct service_crossing *crossing = &judged->crossing;
-    const struct hash_key *secret = &import->bridge->hash_key;
-    const struct service_record *record = &crossing->out;
-    struct span origin = import->bridge->link_federations[crossing->link];
-    uint64_t service_hash = hash_bytes(secret, record->service);
-    const struct offer *first = map_find(&import->by_service, service_hash, &record->service);
-    if (!crossing->merge && map_find(&import->local_names, hash_bytes(secret, record->key.name),
-                                &record->key.name) != NULL) {
-        return SERVICE_LOCAL_NAME;
-    }
-    if (!crossing->merge && first != NULL && !span_equal(first->origin, origin)) {
+    const struct service_record *record = &judged->crossing.out;
+    if (!judged->crossing.merge && !judged->holds_name) {
         return SERVICE_OTHER_PARTNER;
     }
-    uint64_t key_hash = item_key_hash(secret, &record->key);
+    uint64_t key_hash = item_key_hash(&import->bridge->hash_key, &record->key);
     struct offer *known = map_find(&import->by_key, key_hash, &record->key);
-    judged->offer = known;
-    if (known != NULL && record->priority >= known->record.priority) {
-        bool fits = record->priority > known->record.priority ||
-                    add_targets(import, known, &record->targets);
-        return fits ? SERVICE_PASSED : SERVICE_NO_ROOM;
+    if (known != NULL && record->priority > known->record.priority) {
+        return SERVICE_STANDBY;
     }
-    struct offer fresh = { .record = *record, .origin = origin };
-    fresh.next = known != NULL ? known->next : import->offers;
+    if (known != NULL) {
+        enum service_caveat caveat = service_compare(record, &known->record);
+        judged->crossing.caveat = caveat == SERVICE_INTACT ? judged->crossing.caveat : caveat;
+        judged->offer = add_targets(import, known, &record->targets) ? known : NULL;
+        return judged->offer != NULL ? SERVICE_PASSED : SERVICE_NO_ROOM;
+    }
+    struct offer fresh = { .record = *record, .origin = judged->origin, .next = import->offers };
     fresh.size = compose(import->bridge, &fresh).size + ITEM_EXTRA_SIZE;
-    struct offer *offer = known != NULL ? known : arena_take(import->arena, sizeof(*offer));
+    struct offer *offer = arena_take(import->arena, sizeof(*offer));
     /* The origin is one more tag. */
     if (offer == NULL || fresh.size > ITEM_SIZE_MAX ||
         record->tags.count == CLUSTER_LIST_COUNT_MAX) {
         return SERVICE_NO_ROOM;
     }
     *offer = fresh;
-    if (known == NULL &&
-        ((first == NULL && !map_insert(&import->by_service, service_hash, offer)) ||
-            !map_insert(&import->by_key, key_hash, offer))) {
+    if (!map_insert(&import->by_key, key_hash, offer)) {
         return SERVICE_NO_ROOM;
     }
-    import->offers = known == NULL ? offer : import->offers;
-    judged->offer = offer;
+    import->offers = judged->offer = offer;
     return SERVICE_PASSED;
+}
+
+/* The first provider of a record gives it its attributes. */
+static int
+compare_providers(const void *first, const void *second)
+{
+    const struct judged *a = first;
+    const struct judged *b = second;
+    if (a->crossing.out.priority != b->crossing.out.priority) {
+        return a->crossing.out.priority < b->crossing.out.priority ? -1 : 1;
+    }
+    if (a->holds_name != b->holds_name) {
+        return a->holds_name ? -1 : 1;
+    }
+    if (a->crossing.out.weight != b->crossing.out.weight) {
+        return a->crossing.out.weight > b->crossing.out.weight ? -1 : 1;
+    }
+    int order = span_compare(a->origin, b->origin);
+    return order != 0 ? order : span_compare(a->crossing.out.json, b->crossing.out.json);
+}
+
+static void
+add_offers(struct import *import)
+{
+    const void **sorted = arena_take(import->arena, import->accepted_count * sizeof(*sorted));
+    size_t count = 0;
+    for (struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
+        const struct span *service = &judged->crossing.out.service;
+        const struct claim *holder =
+            map_find(&import->holders, hash_bytes(&import->bridge->hash_key, *service), service);
+        judged->holds_name = holder != NULL && span_equal(holder->origin, judged->origin);
+        if (judged->result == SERVICE_PASSED && sorted != NULL && holder != NULL) {
+            sorted[count++] = judged;
+        } else if (judged->result == SERVICE_PASSED) {
+            judged->result = SERVICE_NO_ROOM;
+        }
+    }
+    order_sort(sorted, count, compare_providers);
+    for (size_t i = 0; i < count; i++) {
+        struct judged *judged = (struct judged *)(uintptr_t)sorted[i];
+        judged->result = add_offer(import, judged);
+    }
 }
 
 static void
 import_link(struct import *import, uint32_t link)
 {
     struct bridge *bridge = import->bridge;
-    struct link_services *services = &bridge->ports[link].services;
+    struct link_services *services = service_state(bridge, link);
     struct service_side *side = &services->sides[POLICY_IMPORT];
     struct json_doc doc;
     enum json_result scanned =
@@ -168,28 +357,34 @@ import_link(struct import *import, uint32_t link)
         }
         judged->crossing =
             (struct service_crossing){ .link = link, .direction = POLICY_IMPORT, .record = record };
+        judged->origin = service_federation(bridge, link);
         judged->result = service_judge(bridge, &judged->crossing, import->arena);
         judged->result =
-            judged->result == SERVICE_PASSED ? add_offer(import, judged) : judged->result;
+            judged->result == SERVICE_PASSED ? add_claim(import, judged) : judged->result;
         *import->judged_end = judged;
         import->judged_end = &judged->next;
     }
 }
 
+/* Each link pays for the changed advertisements that have its records. */
 static void
 note_results(const struct import *import)
 {
     for (const struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
-        bool is_standby = judged->result == SERVICE_PASSED &&
-                          judged->crossing.out.priority > judged->offer->record.priority;
-        service_note(
-            import->bridge, &judged->crossing, is_standby ? SERVICE_STANDBY : judged->result);
+        struct offer *offer = judged->offer;
+        const struct service_pace *pace = service_pace_of(import->bridge, judged->crossing.link);
+        if (offer != NULL && offer->is_changed && offer->charged != pace) {
+            offer->charged = pace;
+            services_charge_link(import->bridge, judged->crossing.link,
+                1 + (offer->size - ITEM_EXTRA_SIZE) / CHANGE_SIZE);
+        }
+        service_note(import->bridge, &judged->crossing, judged->result);
     }
 }
 
 /* false: there is no room for it now. */
 static bool
-advertise(struct bridge *bridge, const struct offer *offer)
+advertise(struct bridge *bridge, struct offer *offer)
 {
     struct span members = compose(bridge, offer);
     struct item_key key = offer->record.key;
@@ -205,6 +400,7 @@ advertise(struct bridge *bridge, const struct offer *offer)
         return true;
     }
     enum items_result result = member_advertise(bridge->member, ITEM_SERVICE, members, 0);
+    offer->is_changed = result == ITEMS_OK;
     if (result != ITEMS_OK) {
         LOG_WARN(bridge->log, "service.not_advertised", LOG_SPAN("service", offer->record.service),
             LOG_SPAN("federation", offer->origin), LOG_TEXT("reason", items_result_name(result)));
@@ -236,26 +432,25 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
 {
     struct import import = { .bridge = bridge, .arena = arena };
     uint64_t denied = bridge->mem.denied;
-    bool whole = true;
     import.judged_end = &import.judged;
-    map_init_by_text(&import.local_names, &bridge->mem, 0);
-    map_init_by_text(&import.by_service, &bridge->mem, offsetof(struct offer, record.service));
+    map_init_by_text(&import.local_names, &bridge->mem, offsetof(struct claim, service));
+    map_init_by_text(&import.holders, &bridge->mem, offsetof(struct claim, service));
+    map_init(&import.established, &bridge->mem, is_same_claim);
     map_init(&import.by_key, &bridge->mem, has_key);
-    for (const struct service_record *local = locals; local != NULL && whole; local = local->next) {
-        uint64_t hash = hash_bytes(&bridge->hash_key, local->key.name);
-        whole = map_find(&import.local_names, hash, &local->key.name) != NULL ||
-                map_insert(&import.local_names, hash, (void *)(uintptr_t)&local->key.name);
+    for (const struct service_record *local = locals; local != NULL; local = local->next) {
+        note_local(&import, local);
     }
+    member_sweep_services(bridge->member, claim_leftover, &import);
     /* A bridge that stops for good takes its records back while it is still connected. */
-    bool imports = whole && (bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0);
+    bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
     for (uint32_t i = 0; imports && i < bridge->config.link_count; i++) {
-        if (bridge->ports[i].services.heard.size > 0) {
+        if (service_state(bridge, i)->heard.size > 0) {
             import_link(&import, i);
         }
     }
-    note_results(&import);
+    add_offers(&import);
     /* A record that found no memory has not gone. */
-    whole = bridge->mem.denied == denied;
+    bool whole = !import.lacks_memory && bridge->mem.denied == denied;
     if (whole) {
         withdraw_others(&import);
     }
@@ -263,8 +458,13 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
         whole = (offer->merged == NULL || drop_repeated_targets(bridge, offer)) &&
                 advertise(bridge, offer);
     }
+    note_results(&import);
+    if (whole && !service_lists_has_open_page(bridge)) {
+        member_sweep_services(bridge->member, may_return, &import);
+    }
     map_destroy(&import.local_names);
-    map_destroy(&import.by_service);
+    map_destroy(&import.holders);
+    map_destroy(&import.established);
     map_destroy(&import.by_key);
-    return whole;
+    return whole && bridge->mem.denied == denied;
 }

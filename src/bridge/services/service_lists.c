@@ -9,7 +9,7 @@
 
 #define TIMEOUT_NS (3 * SEC_NS)
 #define RETRY_NS   SEC_NS
-/* After that, the server's next refresh brings its records. */
+/* After that, the server's next refresh brings its records, and our leftovers expire. */
 #define FAILURES_MAX 3u
 
 /* The listing of one server. */
@@ -20,6 +20,7 @@ struct ask {
     uint64_t ticket; /* 0: the next question is due at: */
     struct instant due;
     uint32_t failures;
+    bool is_about_us; /* after the server's own records, it is asked for ours */
 };
 
 static void
@@ -37,22 +38,45 @@ service_lists_free(struct bridge *bridge)
     }
 }
 
+bool
+service_lists_has_open_page(const struct bridge *bridge)
+{
+    bool is_open = false;
+    LIST_EACH (const struct ask, ask, &bridge->services.asks, in_asks) {
+        is_open = is_open || (ask->is_about_us && ask->page_token.size > 0);
+    }
+    return is_open;
+}
+
 void
 service_lists_want(struct bridge *bridge, struct span node_id)
 {
-    bool is_wanted = bridge->services.has_rules && member_connected(bridge->member, node_id) &&
+    bool is_wanted = (bridge->services.has_rules || bridge->services.has_predecessor) &&
+                     member_connected(bridge->member, node_id) &&
                      !member_runs_exactly(bridge->member, node_id) &&
                      !member_is_bridge(bridge->member, node_id);
     LIST_EACH (struct ask, ask, &bridge->services.asks, in_asks) {
-        is_wanted = is_wanted && !span_equal(peer_text_span(&ask->node_id), node_id);
+        if (is_wanted && span_equal(peer_text_span(&ask->node_id), node_id)) {
+            is_wanted = ask->is_about_us && bridge->services.has_rules;
+            if (is_wanted) {
+                end_ask(bridge, ask);
+            }
+        }
     }
     struct ask *ask = is_wanted ? mem_take(&bridge->mem, sizeof(*ask)) : NULL;
     if (ask != NULL) {
         bool fits = peer_text_set(&ask->node_id, node_id);
         CHECK(fits);
+        ask->is_about_us = !bridge->services.has_rules;
         list_push(&bridge->services.asks, &ask->in_asks);
         bridge->services.due.ns = 0;
     }
+}
+
+static struct span
+subject_of(const struct bridge *bridge, const struct ask *ask)
+{
+    return ask->is_about_us ? bridge->config.member.url : peer_text_span(&ask->node_id);
 }
 
 static void
@@ -60,13 +84,16 @@ note_failure(struct bridge *bridge, struct ask *ask)
 {
     ask->ticket = 0;
     ask->due = instant_after(bridge->now.mono, RETRY_NS);
-    if (++ask->failures == FAILURES_MAX) {
+    if (++ask->failures < FAILURES_MAX) {
+        return;
+    }
+    if (!ask->is_about_us) {
         LOG_WARN(bridge->log, "services.not_listed",
             LOG_SPAN("node", peer_text_span(&ask->node_id)),
             LOG_TEXT("advice",
                 "the server does not answer dns_list; its records cross with its next refresh"));
-        end_ask(bridge, ask);
     }
+    end_ask(bridge, ask);
 }
 
 static void
@@ -74,7 +101,7 @@ send_question(struct bridge *bridge, struct ask *ask)
 {
     struct json_writer writer = json_write_anew(&bridge->out);
     json_write_part(&writer, SPAN("[{"), false);
-    json_put_string(&writer, "node_id", peer_text_span(&ask->node_id));
+    json_put_string(&writer, "node_id", subject_of(bridge, ask));
     json_put_nonempty(&writer, "page_token", peer_text_span(&ask->page_token));
     json_write_part(&writer, SPAN("}]"), true);
     ask->ticket = TICKET_BIT | ++bridge->services.asked;
@@ -129,8 +156,8 @@ read_page(struct bridge *bridge, struct ask *ask, struct span body)
     JSON_EACH_ITEM (&doc, items, object) {
         struct catalog_item item;
         if (item_read(&reader, ITEM_SERVICE, object, bridge->now.wall, &item) == MESSAGE_OK &&
-            span_equal(item.key.node_id, peer_text_span(&ask->node_id))) {
-            member_learn_item(bridge->member, &item);
+            span_equal(item.key.node_id, subject_of(bridge, ask))) {
+            member_learn_item(bridge->member, peer_text_span(&ask->node_id), &item);
         }
     }
     return peer_text_set(&ask->page_token, next);
@@ -151,8 +178,10 @@ service_lists_answered(
         ask->ticket = 0;
         if (outcome != MEMBER_ANSWERED || !read_page(bridge, ask, body)) {
             note_failure(bridge, ask);
-        } else if (ask->page_token.size == 0) {
+        } else if (ask->page_token.size == 0 && ask->is_about_us) {
             end_ask(bridge, ask);
+        } else if (ask->page_token.size == 0) {
+            ask->is_about_us = true;
         }
     }
     return true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service_lists.h - asking MPREG servers for their service records with dns_list.
+ * service_lists.h - asking MPREG servers with dns_list for their service records, and for those that they list in our name.
  *
  * A server's snapshot has no services, and it repeats them only every 60 to 90 s.
  */
@@ -9,7 +9,8 @@
 
 #include "bridge/bridge_state.h"
 
-/* Ask the node in the next service_lists_step(), if it is a connected server and some link has rules for services. */
+/* Ask the node in the next service_lists_step(), if it is a connected server and some link has rules, or had them
+ * before a restart, as far as we can know. */
 void service_lists_want(struct bridge *bridge, struct span node_id);
 
 /* Send the questions that are due. Returns when the next one is. */
@@ -18,6 +19,9 @@ struct instant service_lists_step(struct bridge *bridge);
 /* false: the ticket is not one of these questions. */
 bool service_lists_answered(
     struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body);
+
+/* A server has sent part of our own records. Pages are counted by offset, so a removal now would hide others. */
+bool service_lists_has_open_page(const struct bridge *bridge);
 
 void service_lists_free(struct bridge *bridge);
 

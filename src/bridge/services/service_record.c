@@ -2,6 +2,7 @@
 /* service_record.c - see service_record.h. */
 #include "bridge/services/service_record.h"
 
+#include "bridge/services/service_link.h"
 #include "core/json/json_put.h"
 #include "core/json/json_skip.h"
 #include "policy/pattern.h"
@@ -35,6 +36,24 @@ const char *
 service_result_text(enum service_result result)
 {
     return results[result].text;
+}
+
+const char *
+service_entry_text(const struct service_entry *entry)
+{
+    switch (entry->caveat) {
+    case SERVICE_INTACT:
+        break;
+    case SERVICE_NOT_IN_DNS:
+        return "passed, but only dns_list finds it: DNS needs lower case, and no dot in the name";
+    case SERVICE_OTHER_WEIGHT:
+        return "passed with another provider's weight: providers with one name, protocol and port "
+               "become one record; give each its own port";
+    case SERVICE_OTHER_ATTRIBUTES:
+        return "passed with another provider's scope, tags, capabilities and metadata: providers "
+               "with one name, protocol and port become one record";
+    }
+    return service_result_text(entry->result);
 }
 
 /* The texts with `separator` between them. .data NULL: no memory. */
@@ -109,6 +128,7 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
         { FIELD_INTEGER("weight", &record->weight) },
     };
     record->key.kind = ITEM_SERVICE;
+    record->json = json_raw(doc, object);
     record->metadata = SPAN("{}");
     enum message_result result = message_read(&reader, object, "service", fields, COUNT_OF(fields));
     const struct span parts[] = { record->key.name, record->key.namespace };
@@ -120,8 +140,10 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
     }
     record->tags.items = kept;
     for (uint32_t i = 0; i < tags.count; i++) {
-        record->is_import =
-            record->is_import || span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN));
+        if (span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN))) {
+            record->is_import = true;
+            record->origin = span_after(tags.items[i], SPAN(ADVERTISEMENT_TAG_ORIGIN).size);
+        }
         if (!span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED))) {
             kept[record->tags.count++] = tags.items[i];
         }
@@ -131,12 +153,55 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
     return record;
 }
 
+static bool
+is_capital(uint8_t byte)
+{
+    return byte >= 'A' && byte <= 'Z';
+}
+
+static bool
+has_capitals(struct span text)
+{
+    bool found = false;
+    for (size_t i = 0; i < text.size && !found; i++) {
+        found = is_capital(text.data[i]);
+    }
+    return found;
+}
+
+/* .data NULL: no memory. */
+static struct span
+lower_case(struct arena *arena, struct span text)
+{
+    uint8_t *copy = arena_take_raw(arena, text.size);
+    for (size_t i = 0; copy != NULL && i < text.size; i++) {
+        copy[i] = is_capital(text.data[i]) ? (uint8_t)(text.data[i] - 'A' + 'a') : text.data[i];
+    }
+    return copy == NULL ? SPAN_NONE : span_from(copy, text.size);
+}
+
+/* The provider's namespace stays if the new name still ends with it. Otherwise the first dot ends the name. */
+static void
+divide_name(struct service_record *out)
+{
+    struct span namespace = out->key.namespace;
+    size_t size = out->service.size;
+    bool keeps = namespace.size > 0 && size > namespace.size + 1 &&
+                 out->service.data[size - namespace.size - 1] == '.' &&
+                 span_equal(span_after(out->service, size - namespace.size), namespace);
+    /* A rename that adds labels before the namespace must stay visible in DNS. */
+    bool has_dotted_name = span_find(out->key.name, '.') < out->key.name.size;
+    size_t dot =
+        keeps && has_dotted_name ? size - namespace.size - 1 : span_find(out->service, '.');
+    out->key.name = span_part(out->service, 0, dot);
+    out->key.namespace = span_after(out->service, dot + (dot < size));
+}
+
 enum service_result
 service_judge(struct bridge *bridge, struct service_crossing *crossing, struct arena *arena)
 {
     struct policy_verdict verdict;
-    enum policy_evaluation evaluation = policy_evaluate_name(
-        policy_section(rib_policy(bridge->rib, crossing->link), POLICY_SERVICES),
+    enum policy_evaluation evaluation = policy_evaluate_name(service_rules(bridge, crossing->link),
         crossing->direction, crossing->record->service, bridge->now.wall, arena, &verdict);
     struct service_record *out = &crossing->out;
     *out = *crossing->record;
@@ -146,11 +211,41 @@ service_judge(struct bridge *bridge, struct service_crossing *crossing, struct a
     if (verdict.action != POLICY_ACCEPT) {
         return evaluation == POLICY_OUT_OF_MEMORY ? SERVICE_NO_ROOM : SERVICE_DENIED;
     }
-    /* As in DNS, the first label is the short name, however the partner has divided the name. */
-    size_t dot = span_find(out->service, '.');
-    out->key.name = span_part(out->service, 0, dot);
-    out->key.namespace = span_after(out->service, dot + (dot < out->service.size));
+    /* DNS finds only lower case. A provider's own capitals stay, or DB.shop would pass a rule that rejects db.shop. */
+    if (has_capitals(out->service) && !has_capitals(crossing->record->service)) {
+        out->service = lower_case(arena, out->service);
+        if (out->service.data == NULL) {
+            return SERVICE_NO_ROOM;
+        }
+    }
+    divide_name(out);
+    bool resolves =
+        !has_capitals(out->service) && span_find(out->key.name, '.') == out->key.name.size;
+    crossing->caveat = resolves ? SERVICE_INTACT : SERVICE_NOT_IN_DNS;
     return out->is_valid && is_valid(out) ? SERVICE_PASSED : SERVICE_INVALID;
+}
+
+static bool
+lists_equal(const struct text_list *a, const struct text_list *b)
+{
+    bool equal = a->count == b->count;
+    for (uint32_t i = 0; i < a->count && equal; i++) {
+        equal = span_equal(a->items[i], b->items[i]);
+    }
+    return equal;
+}
+
+enum service_caveat
+service_compare(const struct service_record *record, const struct service_record *merged)
+{
+    if (record->weight != merged->weight) {
+        return SERVICE_OTHER_WEIGHT;
+    }
+    return span_equal(record->scope, merged->scope) && lists_equal(&record->tags, &merged->tags) &&
+                   lists_equal(&record->capabilities, &merged->capabilities) &&
+                   span_equal(record->metadata, merged->metadata)
+               ? SERVICE_INTACT
+               : SERVICE_OTHER_ATTRIBUTES;
 }
 
 void
@@ -182,7 +277,7 @@ void
 service_note(
     struct bridge *bridge, const struct service_crossing *crossing, enum service_result result)
 {
-    struct service_side *side = &bridge->ports[crossing->link].services.sides[crossing->direction];
+    struct service_side *side = &service_state(bridge, crossing->link)->sides[crossing->direction];
     struct arena *arena = &bridge->services.entries;
     const struct service_record *record = crossing->record;
     struct service_entry *entry =
@@ -196,6 +291,7 @@ service_note(
             .targets = join(arena, &record->targets, SPAN(" ")),
             .rule_id = arena_copy(arena, crossing->rule_id),
             .result = result,
+            .caveat = result == SERVICE_PASSED ? crossing->caveat : SERVICE_INTACT,
         };
         *side->end = entry;
         side->end = &entry->next;

@@ -17,8 +17,10 @@ struct service_record {
     struct span metadata; /* a JSON object */
     int64_t priority;
     int64_t weight;
-    bool is_import; /* it had the origin tag of a bridge */
-    bool is_valid;  /* servers and their DNS can take it */
+    struct span json;   /* as it was read */
+    struct span origin; /* the federation in that tag: */
+    bool is_import;     /* it had the origin tag of a bridge */
+    bool is_valid;      /* servers and their DNS can take it */
 };
 
 /* A record on one link. */
@@ -30,6 +32,7 @@ struct service_crossing {
     struct service_record out; /* renamed */
     struct span rule_id;
     bool merge;
+    enum service_caveat caveat;
 };
 
 /* Read an object of the scanned text. The record borrows from the text and the arena. NULL: no memory. */
@@ -39,6 +42,10 @@ struct service_record *service_read(
 /* SERVICE_PASSED: the record is valid, and the link's policy accepts it. */
 enum service_result service_judge(
     struct bridge *bridge, struct service_crossing *crossing, struct arena *arena);
+
+/* What `record` loses if its targets are advertised in `merged`. */
+enum service_caveat service_compare(
+    const struct service_record *record, const struct service_record *merged);
 
 /* The object for a SERVICES, or with `origin` the members of an advertisement. */
 void service_write(

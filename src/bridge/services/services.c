@@ -3,6 +3,7 @@
 #include "bridge/services/services.h"
 
 #include "base/minmax.h"
+#include "bridge/services/service_link.h"
 #include "bridge/services/service_lists.h"
 #include "bridge/services/service_record.h"
 
@@ -13,6 +14,11 @@
 
 /* The records of a session stay so long in the next one, whose partner may still be asking its servers. */
 #define TABLE_WAIT_NS (5 * SEC_NS)
+
+/* Changes a second that one link may cause at most, after a burst of a whole table. A server reads them before our answers. */
+#define CHANGE_RATE_MAX 200u
+/* However low the policy's rate, a change delays the next table no longer: as for functions, 16 pass each second. */
+#define CHANGE_DELAY_MAX_NS (SEC_NS / 16)
 
 static void
 forget_entries(struct link_services *services)
@@ -41,22 +47,114 @@ services_destroy_bridge(struct bridge *bridge)
 void
 services_init_link(struct bridge *bridge, uint32_t link)
 {
-    struct link_services *services = &bridge->ports[link].services;
+    struct link_services *services = service_state(bridge, link);
     forget_entries(services);
     buf_init(&services->heard, &bridge->mem, LINK_SERVICES_SIZE_MAX);
+    buf_init(&services->waiting, &bridge->mem, LINK_SERVICES_SIZE_MAX);
     services->heard_until = INSTANT_NEVER;
+    services->expected_until = INSTANT_NEVER;
 }
 
 void
 services_destroy_link(struct bridge *bridge, uint32_t link)
 {
-    buf_destroy(&bridge->ports[link].services.heard);
+    buf_destroy(&service_state(bridge, link)->heard);
+    buf_destroy(&service_state(bridge, link)->waiting);
 }
 
 const struct service_side *
 bridge_link_services(const struct bridge *bridge, uint32_t link, enum policy_direction direction)
 {
-    return &bridge->ports[link].services.sides[direction];
+    return &service_state(bridge, link)->sides[direction];
+}
+
+/* ---- Pacing ---- */
+
+/* By import.limits.updates if that is slower than our own limit. A new policy begins with a full bucket. */
+static struct token_bucket *
+change_bucket(struct bridge *bridge, uint32_t link)
+{
+    struct service_pace *pace = service_pace_of(bridge, link);
+    const struct policy_update_limit *limit =
+        &policy_settings(rib_policy(bridge->rib, link))->import_limits.updates;
+    /* One more, since a link without a policy has the number 0. */
+    uint32_t number = rib_policy_number(bridge->rib, link) + 1;
+    if (pace->policy_number == number) {
+        return &pace->changes;
+    }
+    pace->policy_number = number;
+    if (limit->rate > 0 && limit->rate_per_ns / limit->rate >= SEC_NS / CHANGE_RATE_MAX) {
+        token_bucket_init(&pace->changes, limit->rate, limit->rate_per_ns, limit->burst);
+    } else {
+        token_bucket_init(&pace->changes, CHANGE_RATE_MAX, SEC_NS, SERVICES_MAX);
+    }
+    return &pace->changes;
+}
+
+void
+services_charge_link(struct bridge *bridge, uint32_t link, uint64_t count)
+{
+    struct token_bucket *bucket = change_bucket(bridge, link);
+    uint64_t owed_ns = token_bucket_wait_ns(bucket, bridge->now.mono);
+    token_bucket_spend(bucket, count, bridge->now.mono, owed_ns + count * CHANGE_DELAY_MAX_NS);
+}
+
+static void
+empty_table(struct bridge *bridge, struct buf *table)
+{
+    buf_destroy(table);
+    buf_init(table, &bridge->mem, LINK_SERVICES_SIZE_MAX);
+}
+
+/* When the wait for this process's first table from the link ends. */
+static struct instant
+expected_until(const struct bridge *bridge, uint32_t link)
+{
+    const struct policy *rules = service_rules(bridge, link);
+    bool imports = service_port(bridge, link)->wish == LINK_WISH_ON && rules != NULL &&
+                   policy_rule_count(rules, POLICY_IMPORT) > 0;
+    return !imports ? bridge->now.mono
+                    : instant_earlier(service_state(bridge, link)->expected_until,
+                          instant_after(bridge->started_at, bridge->config.restart_grace_ns));
+}
+
+bool
+services_expects_table(const struct bridge *bridge, struct span federation)
+{
+    bool expects = false;
+    for (uint32_t i = 0; i < bridge->config.link_count && !expects; i++) {
+        expects = span_equal(service_federation(bridge, i), federation) &&
+                  !instant_reached(expected_until(bridge, i), bridge->now.mono);
+    }
+    return expects;
+}
+
+/* Drop the link's table if it has expired, or replace it if the pace allows. Returns when to look again. */
+static struct instant
+update_table(struct bridge *bridge, uint32_t link)
+{
+    struct link_services *services = service_state(bridge, link);
+    struct instant now = bridge->now.mono;
+    if (instant_reached(services->heard_until, now)) {
+        empty_table(bridge, &services->heard);
+        empty_table(bridge, &services->waiting);
+        services->has_waiting = false;
+        services->heard_until = INSTANT_NEVER;
+    }
+    uint64_t wait_ns =
+        services->has_waiting ? token_bucket_wait_ns(change_bucket(bridge, link), now) : 0;
+    if (services->has_waiting && wait_ns == 0) {
+        const struct buf replaced = services->heard;
+        services->heard = services->waiting;
+        services->waiting = replaced;
+        empty_table(bridge, &services->waiting);
+        services->has_waiting = false;
+        services->expected_until = now;
+    }
+    struct instant expected = expected_until(bridge, link);
+    struct instant due = instant_reached(expected, now) ? INSTANT_NEVER : expected;
+    due = instant_earlier(due, wait_ns == 0 ? INSTANT_NEVER : instant_after(now, wait_ns));
+    return instant_earlier(due, services->heard_until);
 }
 
 /* ---- Changes ---- */
@@ -64,13 +162,16 @@ bridge_link_services(const struct bridge *bridge, uint32_t link, enum policy_dir
 void
 services_reset_link(struct bridge *bridge, uint32_t link)
 {
-    struct link_port *port = &bridge->ports[link];
+    struct link_port *port = service_port(bridge, link);
     struct instant until = port->wish != LINK_WISH_ON ? bridge->now.mono
                            : link_session_is_greeted(&port->session)
                                ? instant_after(bridge->now.mono, TABLE_WAIT_NS)
                                : port->session.restart_until;
     port->services.heard_until = instant_earlier(port->services.heard_until, until);
     port->services.told_digest = 0;
+    if (link_session_is_greeted(&port->session)) {
+        port->services.expected_until = instant_earlier(port->services.expected_until, until);
+    }
     if (bridge->services.has_rules || port->services.heard.size > 0) {
         bridge->services.due.ns = 0;
     }
@@ -79,14 +180,18 @@ services_reset_link(struct bridge *bridge, uint32_t link)
 bool
 services_hear(struct bridge *bridge, uint32_t link, struct span records)
 {
-    struct link_services *services = &bridge->ports[link].services;
-    buf_reset(&services->heard);
-    buf_add(&services->heard, records);
+    struct link_services *services = service_state(bridge, link);
+    uint64_t wait_ns = token_bucket_wait_ns(change_bucket(bridge, link), bridge->now.mono);
+    buf_reset(&services->waiting);
+    buf_add(&services->waiting, records);
+    services->has_waiting = !services->waiting.overflowed;
     services->heard_until = INSTANT_NEVER;
-    bridge->services.due.ns = 0;
+    service_port(bridge, link)->stats.update_pauses += wait_ns > 0;
+    bridge->services.due =
+        instant_earlier(bridge->services.due, instant_after(bridge->now.mono, wait_ns));
     LOG_INFO(bridge->log, "services.received", LOG_SPAN("link", bridge->links[link].session.name),
         LOG_U64("bytes", records.size));
-    return !services->heard.overflowed;
+    return services->has_waiting;
 }
 
 void
@@ -98,10 +203,14 @@ services_notice_item(struct bridge *bridge, enum item_change change, const struc
     }
 }
 
-static const struct policy *
-section_of(const struct bridge *bridge, uint32_t link)
+static void
+ask_all_servers(struct bridge *bridge)
 {
-    return policy_section(rib_policy(bridge->rib, link), POLICY_SERVICES);
+    size_t cursor = 0;
+    struct member_node node;
+    while (member_next_node(bridge->member, &cursor, bridge->now, &node)) {
+        service_lists_want(bridge, node.url);
+    }
 }
 
 static void
@@ -113,26 +222,23 @@ review(struct bridge *bridge)
     services->needs_review = false;
     services->has_rules = false;
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        services->has_rules = services->has_rules || section_of(bridge, i) != NULL;
-        has_records = has_records || bridge->ports[i].services.heard.size > 0;
+        services->has_rules = services->has_rules || service_rules(bridge, i) != NULL;
+        has_records = has_records || service_state(bridge, i)->heard.size > 0;
     }
     /* A block must not wait for the pause. */
     if (had_rules || services->has_rules || has_records) {
         services->due.ns = 0;
         services->made_at.ns = 0;
     }
-    size_t cursor = 0;
-    struct member_node node;
     services->knows_cluster = services->knows_cluster && (had_rules || !services->has_rules);
-    while (!had_rules && services->has_rules &&
-           member_next_node(bridge->member, &cursor, bridge->now, &node)) {
-        service_lists_want(bridge, node.url);
+    if (!had_rules && services->has_rules) {
+        ask_all_servers(bridge);
     }
 }
 
 /* ---- Making the tables ---- */
 
-/* The records that our cluster provides itself. false: no memory. */
+/* The records of our cluster, also those of its bridges. false: no memory. */
 static bool
 read_locals(struct bridge *bridge, struct arena *arena, struct service_record **end)
 {
@@ -145,8 +251,7 @@ read_locals(struct bridge *bridge, struct arena *arena, struct service_record **
         if (record == NULL) {
             return false;
         }
-        if (!record->is_import &&
-            span_equal(item->is.cluster_id, bridge->config.member.cluster_id)) {
+        if (span_equal(item->is.cluster_id, bridge->config.member.cluster_id)) {
             *end = record;
             end = &record->next;
         }
@@ -159,12 +264,15 @@ static void
 write_exports(
     struct bridge *bridge, uint32_t link, const struct service_record *record, struct buf *table)
 {
-    const uint64_t *counts = bridge->ports[link].services.sides[POLICY_EXPORT].counts;
+    const uint64_t *counts = service_state(bridge, link)->sides[POLICY_EXPORT].counts;
     struct json_writer writer = json_write_into(table);
     struct arena arena;
     arena_init(&arena, &bridge->mem);
     json_begin_array(&writer);
-    for (; record != NULL && section_of(bridge, link) != NULL; record = record->next) {
+    for (; record != NULL && service_rules(bridge, link) != NULL; record = record->next) {
+        if (record->is_import) {
+            continue;
+        }
         struct service_crossing crossing = {
             .link = link, .direction = POLICY_EXPORT, .record = record
         };
@@ -188,7 +296,7 @@ write_exports(
 static bool
 export_to(struct bridge *bridge, uint32_t link, const struct service_record *locals)
 {
-    struct link_port *port = &bridge->ports[link];
+    struct link_port *port = service_port(bridge, link);
     uint64_t denied = bridge->mem.denied;
     struct buf table;
     buf_init(&table, &bridge->mem, LINK_SERVICES_SIZE_MAX);
@@ -196,7 +304,7 @@ export_to(struct bridge *bridge, uint32_t link, const struct service_record *loc
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&table)) | 1;
     bool is_told = !link_session_has_topics(&port->session) ||
                    digest == port->services.told_digest ||
-                   (section_of(bridge, link) == NULL && port->services.told_digest == 0);
+                   (service_rules(bridge, link) == NULL && port->services.told_digest == 0);
     /* A table without the records that found no memory would take them from the partner. */
     if (!is_told && !table.overflowed && bridge->mem.denied == denied) {
         buf_reset(&bridge->out);
@@ -221,16 +329,11 @@ make_tables(struct bridge *bridge)
     bool has_locals = read_locals(bridge, &arena, &locals);
     bool is_done = has_locals;
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        struct link_services *services = &bridge->ports[i].services;
-        forget_entries(services);
-        if (instant_reached(services->heard_until, now.mono)) {
-            buf_destroy(&services->heard);
-            services_init_link(bridge, i);
-        }
-        due = instant_earlier(due, services->heard_until);
-        struct wall change = section_of(bridge, i) == NULL
+        forget_entries(service_state(bridge, i));
+        due = instant_earlier(due, update_table(bridge, i));
+        struct wall change = service_rules(bridge, i) == NULL
                                  ? POLICY_VALID_FOR_EVER
-                                 : policy_period(section_of(bridge, i), now.wall).until;
+                                 : policy_period(service_rules(bridge, i), now.wall).until;
         if (change.ns != POLICY_VALID_FOR_EVER.ns) {
             due = instant_earlier(
                 due, instant_after(now.mono, min_u64(wall_between(now.wall, change), REVIEW_NS)));
@@ -239,6 +342,7 @@ make_tables(struct bridge *bridge)
     }
     is_done = has_locals && service_import_all(bridge, locals, &arena) && is_done;
     arena_destroy(&arena);
+    bridge->services.leftover_count = member_leftover_service_count(bridge->member);
     return is_done ? due : instant_earlier(due, instant_after(now.mono, SEC_NS));
 }
 
@@ -249,6 +353,15 @@ services_step(struct bridge *bridge)
     struct instant now = bridge->now.mono;
     if (services->needs_review) {
         review(bridge);
+    }
+    if (!services->has_predecessor && member_has_predecessor(bridge->member)) {
+        services->has_predecessor = true;
+        if (!services->has_rules) {
+            ask_all_servers(bridge);
+        }
+    }
+    if (member_leftover_service_count(bridge->member) != services->leftover_count) {
+        services->due.ns = 0;
     }
     if (!instant_reached(services_deadline(bridge), now)) {
         return;

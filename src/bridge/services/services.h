@@ -11,6 +11,7 @@
 #ifndef BRIDGE_SERVICES_SERVICES_H
 #define BRIDGE_SERVICES_SERVICES_H
 
+#include "base/token_bucket.h"
 #include "core/member/member.h"
 #include "policy/policy.h"
 
@@ -25,6 +26,14 @@ enum service_result {
 };
 #define SERVICE_RESULT_COUNT (SERVICE_NO_ROOM + 1)
 
+/* What a record loses although it passes. */
+enum service_caveat {
+    SERVICE_INTACT = 0,
+    SERVICE_NOT_IN_DNS,       /* servers' DNS cannot find its name */
+    SERVICE_OTHER_WEIGHT,     /* import: it is merged with a provider of another weight */
+    SERVICE_OTHER_ATTRIBUTES, /* import: or of another scope, other tags, capabilities or metadata */
+};
+
 /* One record on one link. */
 struct service_entry {
     struct service_entry *next;
@@ -35,6 +44,7 @@ struct service_entry {
     struct span targets; /* separated by spaces */
     struct span rule_id;
     enum service_result result;
+    enum service_caveat caveat;
 };
 
 /* One direction of one link. */
@@ -44,22 +54,34 @@ struct service_side {
     uint64_t counts[SERVICE_RESULT_COUNT]; /* now */
 };
 
+/* How fast a link may change what we advertise. */
+struct service_pace {
+    struct token_bucket changes;
+    uint32_t policy_number; /* for which the bucket was made; 0: none yet */
+};
+
 struct link_services {
     struct service_side sides[2]; /* by enum policy_direction */
-    struct buf heard;             /* the records of the partner's last SERVICES */
-    struct instant heard_until;   /* after the end of their session; else INSTANT_NEVER */
-    uint64_t told_digest;         /* of our last SERVICES in this session; 0: none */
+    struct buf heard;             /* the records of the partner's SERVICES that is in effect */
+    struct buf waiting;           /* of a later one, until the pace allows it */
+    bool has_waiting;
+    struct service_pace pace;
+    struct instant expected_until; /* the first table of this process is not expected after that */
+    struct instant heard_until;    /* after the end of their session; else INSTANT_NEVER */
+    uint64_t told_digest;          /* of our last SERVICES in this session; 0: none */
 };
 
 struct bridge_services {
     bool needs_review;
-    bool has_rules;     /* some link has */
-    bool knows_cluster; /* servers have been asked for their records */
-    struct instant due; /* of services_step(); 0: a table has changed */
+    bool has_rules;       /* some link has */
+    bool has_predecessor; /* member_has_predecessor() at the last step */
+    bool knows_cluster;   /* servers have been asked for their records */
+    struct instant due;   /* of services_step(); 0: a table has changed */
     struct instant made_at;
     struct arena entries;
     struct list asks; /* of service_lists.c */
     uint64_t asked;
+    uint32_t leftover_count; /* member_leftover_service_count() after the last sweep */
 };
 
 struct bridge;
@@ -70,6 +92,8 @@ const struct service_side *bridge_link_services(
     const struct bridge *bridge, uint32_t link, enum policy_direction direction);
 const char *service_result_name(uint32_t result);
 const char *service_result_text(enum service_result result);
+/* The text of its result, or of its caveat. */
+const char *service_entry_text(const struct service_entry *entry);
 
 /* ---- For the engine ---- */
 
@@ -98,7 +122,12 @@ services_review(struct bridge_services *services)
 void services_step(struct bridge *bridge);
 struct instant services_deadline(const struct bridge *bridge);
 
-/* For services.c. `locals` are the records of our cluster. false: memory ran out, and some records are as they were. */
+/* For service_import.c. Whether this process is new, and the first table of that federation may yet arrive. */
+bool services_expects_table(const struct bridge *bridge, struct span federation);
+/* The link's table has made us send so many advertisements to the cluster. */
+void services_charge_link(struct bridge *bridge, uint32_t link, uint64_t count);
+
+/* For services.c. `locals` are the records of our cluster, also those of its bridges. false: memory ran out, and some records are as they were. */
 MUST_CHECK bool service_import_all(
     struct bridge *bridge, const struct service_record *locals, struct arena *arena);
 

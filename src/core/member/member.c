@@ -68,16 +68,10 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     pool_init(&member->backs, mem, sizeof(struct member_back) + BACK_TEXTS_USUAL);
     json_tape_init(&member->tape, mem);
     buf_init(&member->out, mem, MEMBER_COMPOSE_MAX);
-    heap_init(&member->refreshes, mem);
-    list_init(&member->untold);
-    list_init(&member->taken_back);
-    heap_init(&member->item_refreshes, mem);
-    list_init(&member->untold_items);
-    list_init(&member->taken_back_items);
+    member_init_offers(member);
     list_init(&member->snapshots);
     list_init(&member->pools);
     list_init(&member->feeds);
-    list_init(&member->former);
     list_init(&member->deferred);
     arena_init(&member->unavailable_memory, mem);
     member->admission.admits_all = config->admits_all_calls;
@@ -99,13 +93,10 @@ member_free(struct member *member)
     }
     mem_give(mem, member->peers, member->peer_room * sizeof(*member->peers));
     member_free_offers(member);
-    member_free_items(member);
     member_free_owed(member);
     member_free_deferred(member);
     pool_destroy(&member->backs);
     arena_destroy(&member->unavailable_memory);
-    heap_destroy(&member->refreshes);
-    heap_destroy(&member->item_refreshes);
     calls_destroy(&member->calls);
     roster_destroy(&member->roster);
     skipped_destroy(&member->skipped);
@@ -224,7 +215,6 @@ tick(struct member *member)
     member->dial_at_known = false;
     /* Also when nobody is told any more: what is offered stays until it is withdrawn. */
     member_refresh_due(member);
-    member_refresh_items(member);
     if (!member->leaving) {
         if (instant_reached(member->describe_at, member->now->mono)) {
             member->describe_at = instant_after(member->now->mono, MEMBER_DESCRIBE_NS);
@@ -318,10 +308,9 @@ member_deadline(const struct member *member, struct now now)
     if (member->stopping) {
         at = instant_earlier(at, member_stop_deadline(member, now));
     }
-    at = instant_earlier(at, heap_deadline(&member->refreshes));
-    at = instant_earlier(at, heap_deadline(&member->item_refreshes));
-    if (!list_empty(&member->untold) || !list_empty(&member->taken_back) ||
-        member_items_untold(member) || member_owes_snapshot(member) || member->feeds_due) {
+    at = instant_earlier(at, heap_deadline(&member->offers[OFFER_FUNCTION].refreshes));
+    at = instant_earlier(at, heap_deadline(&member->offers[OFFER_ITEM].refreshes));
+    if (member_has_unsent_offers(member) || member_owes_snapshot(member) || member->feeds_due) {
         at = now.mono;
     }
     return instant_earlier(at, member->dial_at_known ? member->dial_at : first_dial(member));

@@ -202,7 +202,7 @@ bool member_stop_is_confirmed(const struct member *member);
 /* A reference server is connected; it may use a cached route for 30 s after a withdrawal. */
 bool member_has_servers(const struct member *member);
 
-/* A bridge has made its offers: withdraw those of its previous process that peers still have. */
+/* A bridge has made its offers: withdraw the functions of its previous process that peers still have, now or later. */
 void member_withdraw_former(struct member *member);
 
 /* Retire and say goodbye unless a restart was announced; close all connections, dial no more. */
@@ -226,8 +226,17 @@ MUST_CHECK enum items_result member_advertise(
     struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns);
 /* ITEMS_OK or ITEMS_UNKNOWN. key->node_id is not looked at. */
 enum items_result member_unadvertise(struct member *member, const struct item_key *key);
-/* A connected node has named an item of its own in an answer: take it as if it had come by gossip. */
-void member_learn_item(struct member *member, const struct catalog_item *item);
+/* The connected node `source` has listed an item in an answer. One of its own or of ours counts as if it had come by gossip. */
+void member_learn_item(struct member *member, struct span source, const struct catalog_item *item);
+/*
+ * Leftovers are service records that peers list in a bridge's name although it does not offer them: those of its previous
+ * process, or those whose removal a peer has missed. A sweep withdraws each whose JSON object `keeps` rejects.
+ */
+uint32_t member_leftover_service_count(const struct member *member);
+void member_sweep_services(
+    struct member *member, bool (*keeps)(void *owner, struct span json), void *owner);
+/* A peer has described an earlier process with our URL. */
+bool member_has_predecessor(const struct member *member);
 /* All that is known in the cluster, ours too. Only to be read. */
 struct items *member_items(struct member *member);
 

@@ -8,6 +8,7 @@
 #include "core/limits.h"
 #include "core/member/calls/calls.h"
 #include "core/member/calls/server_pool.h"
+#include "core/member/gossip/member_offers.h"
 #include "core/member/gossip/seen.h"
 #include "core/member/gossip/skipped.h"
 #include "core/member/member.h"
@@ -33,16 +34,6 @@
 
 /* A reference server sends its whole catalog in one message. */
 #define MEMBER_SNAPSHOT_SIZE_MAX (128u * 1024 * 1024)
-
-/* One function that this process offers; the catalog has its advertisement. */
-struct offer {
-    struct identity *identity;
-    struct text_list resources; /* behind the struct */
-    void *context;
-    struct heap_node refresh; /* monotonic */
-    struct list untold;       /* in member->untold, or in member->taken_back once withdrawn */
-    size_t size;
-};
 
 struct member_back {
     struct list link; /* in member->owed */
@@ -83,12 +74,7 @@ struct member {
     uint32_t peer_count;
     uint32_t inbound_count; /* of them, accepted: our load score (cluster-protocol.md 6.2) */
 
-    struct heap refreshes; /* offers by refresh time */
-    struct list untold;    /* offers that changed since the last flush */
-    struct list taken_back;
-    struct heap item_refreshes; /* the same of our items */
-    struct list untold_items;
-    struct list taken_back_items;
+    struct offer_queue offers[OFFER_KIND_COUNT];
     struct list
         snapshots;    /* peers that have not got all of the catalog yet; whose turn it is first */
     struct list owed; /* calls that the engine has not answered yet */
@@ -134,10 +120,8 @@ struct member {
     uint64_t barrier;             /* the number of the newest (barrier.h) */
     struct instant catalog_pending_until;
     struct wall started_wall;
-    struct list former; /* offers of our previous process */
-    uint32_t former_count;
-    struct conn_id former_teller;
     bool former_withdrawn;
+    bool has_predecessor;
     uint64_t consensus_messages;
     struct peer_text federated_cluster;
     struct member_stats stats;
@@ -245,15 +229,29 @@ bool member_is_silent(
     const struct member *member, const struct roster_node *node, struct instant now);
 void member_watch_silence(struct member *member);
 
+static inline bool
+member_has_unsent_offers(const struct member *member)
+{
+    const struct offer_queue *functions = &member->offers[OFFER_FUNCTION];
+    const struct offer_queue *items = &member->offers[OFFER_ITEM];
+    return !list_empty(&functions->unsent) || !list_empty(&functions->withdrawn) ||
+           !list_empty(&items->unsent) || !list_empty(&items->withdrawn);
+}
+
 /* member_offers.c */
+void member_init_offers(struct member *member);
+/* `item` is `members` as member_compose_item() writes it, decoded. */
+MUST_CHECK enum items_result member_offer_item(
+    struct member *member, const struct catalog_item *item, struct span members, uint64_t ttl_ns);
+/* A peer lists an item in our name that we do not offer. */
+void member_note_leftover_item(
+    struct member *member, const struct peer *peer, const struct catalog_item *item);
+void member_refresh_now(struct member *member, struct offer *offer);
+/* Send the removals of all our items at once: servers keep service records after a GOODBYE. */
+void member_withdraw_items(struct member *member);
+/* Servers know nothing of restarts. If we do not return, they lose our functions and service records after `ttl_ns`. */
+void member_shorten_offers(struct member *member, uint64_t ttl_ns);
 void member_refresh_due(struct member *member);
-void member_begin_snapshot(struct member *member, struct peer *peer);
-/* A piece to one of those who can take it. */
-void member_snapshot_due(struct member *member);
-bool member_owes_snapshot(const struct member *member);
-void member_end_snapshot(struct peer *peer);
-/* It reads no more, or again. */
-void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 void member_tell_again(struct member *member, const struct function_key *key);
 /* Our descriptor, our functions and our items. */
 void member_tell_all_again(struct member *member);
@@ -261,6 +259,15 @@ void member_tell_all_again(struct member *member);
 void member_note_former(
     struct member *member, const struct peer *peer, const struct function_endpoint *endpoint);
 void member_free_offers(struct member *member);
+
+/* member_snapshot.c */
+void member_begin_snapshot(struct member *member, struct peer *peer);
+/* A piece to one of those who can take it. */
+void member_snapshot_due(struct member *member);
+bool member_owes_snapshot(const struct member *member);
+void member_end_snapshot(struct peer *peer);
+/* It reads no more, or again. */
+void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 
 /* For member_gossip.c and member_items.c: the entries of one delta that were accepted and new. Their texts borrow from it. */
 struct member_news {
@@ -273,13 +280,9 @@ struct member_news {
 };
 
 /* member_items.c */
-void member_refresh_items(struct member *member);
-bool member_items_untold(const struct member *member);
-/* `heard`: somebody is connected. */
-void member_flush_items(struct member *member, bool heard);
-void member_tell_items_again(struct member *member);
-void member_unadvertise_all(struct member *member);
-void member_free_items(struct member *member);
+/* Our advertisement of an item, in member->out. Of its key only node_id is set. */
+struct catalog_item member_compose_item(
+    struct member *member, struct span members, uint64_t ttl_ns);
 /* true: something changed. */
 bool member_apply_item_removals(
     struct member *member, const struct peer *peer, const struct delta *delta);

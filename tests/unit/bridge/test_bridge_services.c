@@ -160,6 +160,111 @@ START_TEST(services_mix_only_if_the_rule_merges)
 }
 END_TEST
 
+static const char *
+text_of(uint32_t link, uint32_t position)
+{
+    const struct service_entry *entry = bridge_link_services(us(), link, POLICY_IMPORT)->entries;
+    for (uint32_t i = 0; i < position; i++) {
+        entry = entry->next;
+    }
+    return service_entry_text(entry);
+}
+
+START_TEST(name_stays_with_its_holder_whichever_link_is_first)
+{
+    const uint32_t holder = _i == 0 ? TO_EU : TO_AP;
+    const uint32_t other = _i == 0 ? TO_AP : TO_EU;
+    open_world(RULES(""));
+    hear(holder, SPAN("[" PLAIN("db", "held") "]"));
+    hear(other, SPAN("[" PLAIN("db", "new") "]"));
+    ck_assert_uint_eq(count_of(other, POLICY_IMPORT, SERVICE_OTHER_PARTNER), 1);
+    ck_assert_uint_eq(advertised("[\"held\"]"), 1);
+    hear(holder, SPAN("[]"));
+    hear(holder, SPAN("[" PLAIN("db", "held") "]"));
+    ck_assert_uint_eq(advertised("[\"new\"]"), 1);
+    ck_assert_uint_eq(advertised("db"), 1);
+}
+END_TEST
+
+START_TEST(provider_that_loses_an_attribute_is_told_which)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" RECORD("db", "\"weight\":10") "," RECORD("db", "\"weight\":90") "," RECORD(
+                    "db", "\"weight\":90,\"capabilities\":[\"sql\"]") "]"));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 3);
+    ck_assert_uint_eq(
+        advertised("\"capabilities\":[\"sql\"],\"metadata\":{},\"priority\":0,\"weight\":90"), 1);
+    ck_assert_ptr_nonnull(strstr(text_of(TO_EU, 0), "weight"));
+    ck_assert_ptr_nonnull(strstr(text_of(TO_EU, 1), "capabilities"));
+    ck_assert_str_eq(text_of(TO_EU, 2), "passed");
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    const char *record;
+    const char *advertised;
+    bool resolves;
+} names[] = {
+    { "capitals of the rule", "[{\"name\":\"db\",\"namespace\":\"shop\"}]",
+        "\"name\":\"us-db\",\"namespace\":\"shop\"", true },
+    { "capitals of the provider", "[{\"name\":\"DB\",\"namespace\":\"shop\"}]",
+        "\"name\":\"US-DB\",\"namespace\":\"shop\"", false },
+    { "dot in the name", "[{\"name\":\"db.main\",\"namespace\":\"shop\"}]",
+        "\"name\":\"us-db.main\",\"namespace\":\"shop\"", false },
+    { "dot in the namespace", "[{\"name\":\"db\",\"namespace\":\"main.shop\"}]",
+        "\"name\":\"us-db\",\"namespace\":\"main.shop\"", true },
+};
+
+START_TEST(name_resolves_or_its_entry_says_why_not)
+{
+    open_world(
+        "services:\n  import:\n    rules:\n"
+        "    - {id: all, match: {service: '{n**}'}, set: {service: 'US-{n}'}, action: accept}\n");
+    hear(TO_EU, span_from_text(names[_i].record));
+    ck_assert_msg(advertised(names[_i].advertised) == 1, "%s", names[_i].name);
+    ck_assert_msg(
+        (strstr(text_of(TO_EU, 0), "DNS") == NULL) == names[_i].resolves, "%s", names[_i].name);
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    const char *policy;
+    uint32_t count;
+    uint64_t wait_ns; /* after two tables */
+} paces[] = {
+    { "default", RULES(""), SERVICES_MAX, 20 * SEC_NS },
+    { "slower policy",
+        "import: {limits: {updates: {rate: 20/s, burst: 100}}, rules: []}\n" RULES(""), 100,
+        4 * SEC_NS },
+    { "faster policy", "import: {limits: {updates: {rate: 20000/s}}, rules: []}\n" RULES(""),
+        SERVICES_MAX, 20 * SEC_NS },
+};
+
+static void
+hear_weights(uint32_t count, const char *tail)
+{
+    hear(TO_EU, repeat("[", "{\"name\":\"s", tail, count, "]"));
+}
+
+START_TEST(changing_table_waits_for_its_pace_and_delays_no_other_link)
+{
+    uint32_t count = paces[_i].count;
+    open_world(paces[_i].policy);
+    hear_weights(count, ".shop\",\"weight\":1}");
+    hear_weights(count, ".shop\",\"weight\":2}");
+    hear_weights(count, ".shop\",\"weight\":3}");
+    hear_weights(count, ".shop\",\"weight\":4}");
+    hear(TO_AP, SPAN("[" PLAIN("other", "a") "]"));
+    ck_assert_uint_eq(advertised("other"), 1);
+    pass(paces[_i].wait_ns - 2 * SEC_NS);
+    ck_assert_msg(advertised("\"weight\":2") == count, "%s", paces[_i].name);
+    pass(3 * SEC_NS);
+    ck_assert_msg(advertised("\"weight\":4") == count, "%s", paces[_i].name);
+}
+END_TEST
+
 START_TEST(partner_cannot_set_tags_of_bridges)
 {
     open_world(RULES(""));
@@ -350,6 +455,11 @@ main(void)
     tcase_add_test(tcase, each_result_has_a_name_and_a_text);
     tcase_add_test(tcase, export_has_neither_denied_nor_invalid_nor_imported_records);
     tcase_add_test(tcase, services_mix_only_if_the_rule_merges);
+    tcase_add_loop_test(tcase, name_stays_with_its_holder_whichever_link_is_first, 0, 2);
+    tcase_add_test(tcase, provider_that_loses_an_attribute_is_told_which);
+    tcase_add_loop_test(tcase, name_resolves_or_its_entry_says_why_not, 0, COUNT_OF(names));
+    tcase_add_loop_test(
+        tcase, changing_table_waits_for_its_pace_and_delays_no_other_link, 0, COUNT_OF(paces));
     tcase_add_test(tcase, partner_cannot_set_tags_of_bridges);
     tcase_add_test(tcase, records_go_with_the_session_but_not_with_a_connection);
     tcase_add_test(tcase, records_beyond_the_most_have_no_room);

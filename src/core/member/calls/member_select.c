@@ -134,7 +134,7 @@ member_find_offer(const struct member *member, const struct catalog_query *query
     struct catalog_query own = *query;
     own.target_node = member->config.url;
     const struct catalog_entry *entry = member_select(member, &own);
-    const struct offer *offer = entry == NULL ? NULL : entry->context;
+    const struct function_offer *offer = entry == NULL ? NULL : entry->context;
     return offer == NULL ? NULL : offer->context;
 }
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_offers.c - what this process offers: put into the catalog like everybody's, kept fresh, and told
- * to the cluster in small batches (a large one freezes a real server, cluster-protocol.md 4.3).
+ * member_offers.c - the functions and items that this process offers: put into the catalog like everybody's, kept fresh, and
+ * sent to the cluster in small batches (a large one freezes a real server, cluster-protocol.md 4.3).
  *
- * A change marks its offer as untold; the flush at the end of the step sends what is untold to one
- * connection of each node that is up. With nobody up there is nothing to send: whoever comes gets a
- * snapshot.
+ * A change queues its offer; the flush at the end of the step sends the queue to one connection of each node that is up.
+ * With nobody up there is nothing to send: whoever comes gets a snapshot.
  */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "core/json/json_put.h"
 #include "core/member/member_state.h"
 
@@ -18,6 +18,118 @@
  */
 #define LARGE_TABLE_COUNT    200u
 #define LARGE_TABLE_EXTRA_NS (120 * SEC_NS)
+
+/* Of each kind. More would block a server for longer than the restart takes; they keep their lifetime. */
+#define SHORTENED_MAX 2000u
+
+/* All kinds. */
+
+static struct function_offer *
+as_function(struct offer *offer)
+{
+    CHECK(offer->kind == OFFER_FUNCTION);
+    return CONTAINER_OF(offer, struct function_offer, offer);
+}
+
+static struct item_offer *
+as_item(struct offer *offer)
+{
+    CHECK(offer->kind == OFFER_ITEM);
+    return CONTAINER_OF(offer, struct item_offer, offer);
+}
+
+/* NULL: no memory. */
+static struct offer *
+offer_alloc(struct member *member, enum offer_kind kind, size_t size)
+{
+    struct offer *offer = mem_take(member->mem, size);
+    if (offer != NULL) {
+        offer->kind = kind;
+        offer->size = (uint32_t)size;
+        list_init(&offer->queued);
+    }
+    return offer;
+}
+
+static void
+offer_free(struct member *member, struct offer *offer)
+{
+    heap_remove(&member->offers[offer->kind].refreshes, &offer->refresh);
+    list_remove(&offer->queued);
+    if (offer->kind == OFFER_FUNCTION) {
+        identity_release(as_function(offer)->identity);
+    }
+    mem_give(member->mem, offer, offer->size);
+}
+
+void
+member_init_offers(struct member *member)
+{
+    for (size_t kind = 0; kind < OFFER_KIND_COUNT; kind++) {
+        struct offer_queue *queue = &member->offers[kind];
+        heap_init(&queue->refreshes, member->mem);
+        list_init(&queue->unsent);
+        list_init(&queue->withdrawn);
+        list_init(&queue->leftovers);
+    }
+}
+
+void
+member_free_offers(struct member *member)
+{
+    for (size_t kind = 0; kind < OFFER_KIND_COUNT; kind++) {
+        struct offer_queue *queue = &member->offers[kind];
+        for (struct heap_node *node; (node = heap_first(&queue->refreshes)) != NULL;) {
+            offer_free(member, CONTAINER_OF(node, struct offer, refresh));
+        }
+        list_move_all(&queue->withdrawn, &queue->leftovers);
+        LIST_EACH (struct offer, offer, &queue->withdrawn, queued) {
+            offer_free(member, offer);
+        }
+        heap_destroy(&queue->refreshes);
+    }
+}
+
+static void
+queue_advertisement(struct member *member, struct offer *offer)
+{
+    list_move(&member->offers[offer->kind].unsent, &offer->queued);
+}
+
+static void
+queue_removal(struct member *member, struct offer *offer)
+{
+    struct offer_queue *queue = &member->offers[offer->kind];
+    heap_remove(&queue->refreshes, &offer->refresh);
+    list_move(&queue->withdrawn, &offer->queued);
+}
+
+/* The lifetime that an item's owner has chosen, or 0. */
+static uint64_t
+chosen_ttl_ns(struct offer *offer)
+{
+    return offer->kind == OFFER_ITEM ? as_item(offer)->ttl_ns : 0;
+}
+
+/* Spread, so that many offers made at once do not come back at once. false: no memory. */
+static bool
+schedule_refresh(struct member *member, struct offer *offer, struct instant now)
+{
+    uint64_t ttl_ns = chosen_ttl_ns(offer) == 0 ? MEMBER_TTL_NS : chosen_ttl_ns(offer);
+    uint64_t period = max_u64(min_u64(ttl_ns / 3, MEMBER_REFRESH_NS), MEMBER_ITEM_REFRESH_MIN_NS);
+    /* An item's life may be as short as its period. */
+    uint64_t spread = offer->kind == OFFER_ITEM ? period / 4 : period / 2;
+    struct instant at = instant_after(now, period - period / 4 + prng_below(member->prng, spread));
+    return heap_set(&member->offers[offer->kind].refreshes, &offer->refresh, (int64_t)at.ns);
+}
+
+void
+member_refresh_now(struct member *member, struct offer *offer)
+{
+    heap_move(&member->offers[offer->kind].refreshes, &offer->refresh, 0);
+}
+
+/* Functions. */
 
 static struct function_key
 offer_key(const struct member *member, const struct function_identity *identity,
@@ -32,83 +144,54 @@ offer_key(const struct member *member, const struct function_identity *identity,
 }
 
 static struct function_key
-key_of(const struct member *member, const struct offer *offer)
+key_of(const struct member *member, const struct function_offer *function)
 {
-    const struct function_identity identity = identity_view(offer->identity);
-    return offer_key(member, &identity, &offer->resources);
+    const struct function_identity identity = identity_view(function->identity);
+    return offer_key(member, &identity, &function->resources);
+}
+
+static struct function_endpoint
+endpoint_of(const struct member *member, const struct function_offer *function)
+{
+    const struct function_key key = key_of(member, function);
+    const struct catalog_entry *entry = catalog_find(member->catalog, &key);
+    CHECK(entry != NULL);
+    return catalog_endpoint(entry);
 }
 
 static struct offer *
-offer_create(struct member *member, const struct member_offer *from)
+create_function(struct member *member, const struct member_offer *from)
 {
     struct identity *identity = identity_hold(member->mem, &from->identity);
-    size_t size = sizeof(struct offer) + text_list_size(&from->resources);
-    struct offer *offer = identity == NULL ? NULL : mem_take(member->mem, size);
+    size_t text_size = text_list_size(&from->resources);
+    struct offer *offer = identity == NULL ? NULL
+                                           : offer_alloc(member, OFFER_FUNCTION,
+                                                 sizeof(struct function_offer) + text_size);
     if (offer == NULL) {
         identity_release(identity);
         return NULL;
     }
-    struct packer packer = pack_into(offer + 1, size - sizeof(*offer));
+    struct function_offer *function = as_function(offer);
+    struct packer packer = pack_into(function + 1, text_size);
     struct span *resources = pack_spans(&packer, from->resources.count);
-    offer->size = size;
-    offer->context = from->context;
-    offer->identity = identity;
-    offer->resources = text_list_pack(&packer, resources, &from->resources);
+    function->context = from->context;
+    function->identity = identity;
+    function->resources = text_list_pack(&packer, resources, &from->resources);
     pack_done(&packer);
-    list_init(&offer->untold);
     return offer;
 }
 
-static void
-offer_free(struct member *member, struct offer *offer)
-{
-    heap_remove(&member->refreshes, &offer->refresh);
-    list_remove(&offer->untold);
-    identity_release(offer->identity);
-    mem_give(member->mem, offer, offer->size);
-}
-
-void
-member_free_offers(struct member *member)
-{
-    member_withdraw_former(member);
-    const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
-    const struct catalog_entry *entry = NULL;
-    while (self != NULL && (entry = catalog_next_of_node(self, entry)) != NULL) {
-        offer_free(member, entry->context);
-    }
-    LIST_EACH (struct offer, offer, &member->taken_back, untold) {
-        offer_free(member, offer);
-    }
-}
-
-static void
-mark_untold(struct member *member, struct offer *offer)
-{
-    list_move(&member->untold, &offer->untold);
-}
-
-/* Spread over the period, so that many offers made at once do not come back at once. */
-static bool
-schedule_refresh(struct member *member, struct offer *offer, struct instant now)
-{
-    uint64_t quarter = MEMBER_REFRESH_NS / 4;
-    uint64_t delay = MEMBER_REFRESH_NS - quarter + prng_below(member->prng, 2 * quarter);
-    struct instant at = instant_after(now, delay);
-    return heap_set(&member->refreshes, &offer->refresh, (int64_t)at.ns);
-}
-
 static enum catalog_result
-add_offer(struct member *member, const struct member_offer *from,
+add_function(struct member *member, const struct member_offer *from,
     const struct function_endpoint *endpoint)
 {
-    struct offer *offer = offer_create(member, from);
+    struct offer *offer = create_function(member, from);
     if (offer == NULL) {
         return CATALOG_FULL;
     }
     struct function_endpoint sharing = *endpoint;
     const struct catalog_hearing hearing = member_own_hearing(*member->now);
-    sharing.key.identity = identity_view(offer->identity);
+    sharing.key.identity = identity_view(as_function(offer)->identity);
     enum catalog_result result = schedule_refresh(member, offer, member->now->mono)
                                      ? catalog_put(member->catalog, &sharing, &hearing)
                                      : CATALOG_FULL;
@@ -117,7 +200,7 @@ add_offer(struct member *member, const struct member_offer *from,
         return result;
     }
     catalog_set_context(member->catalog, &endpoint->key, offer);
-    mark_untold(member, offer);
+    queue_advertisement(member, offer);
     return CATALOG_OK;
 }
 
@@ -137,15 +220,15 @@ member_offer(struct member *member, const struct member_offer *from)
     catalog_prefetch(member->catalog, &endpoint.key); /* from three places at once */
     const struct catalog_entry *known = catalog_find(member->catalog, &endpoint.key);
     if (known == NULL) {
-        return add_offer(member, from, &endpoint);
+        return add_function(member, from, &endpoint);
     }
     struct offer *offer = known->context;
     endpoint.ttl_ns = known->ttl_ns; /* its next refresh was scheduled for this */
     const struct catalog_hearing hearing = member_own_hearing(*member->now);
     enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
     if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
-        offer->context = from->context;
-        mark_untold(member, offer);
+        as_function(offer)->context = from->context;
+        queue_advertisement(member, offer);
     }
     return result;
 }
@@ -159,30 +242,156 @@ member_withdraw(struct member *member, const struct function_identity *identity,
     if (entry == NULL) {
         return CATALOG_UNKNOWN;
     }
-    struct offer *offer = entry->context;
-    heap_remove(&member->refreshes, &offer->refresh);
-    list_move(&member->taken_back, &offer->untold);
-    offer->context = NULL;
+    as_function(entry->context)->context = NULL;
+    queue_removal(member, entry->context);
     return catalog_remove(member->catalog, &key, reason);
 }
 
-/* One peer's snapshot has them all. */
+static void
+renew_function(struct member *member, const struct function_offer *function, uint64_t ttl_ns)
+{
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
+    struct function_endpoint endpoint = endpoint_of(member, function);
+    endpoint.advertised_at = member_advertising_time(member);
+    endpoint.ttl_ns = ttl_ns;
+    enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
+    CHECK(result == CATALOG_REFRESHED);
+}
+
+/* Items. */
+
+static struct offer *
+create_item(struct member *member, const struct item_key *key, struct span members, uint64_t ttl_ns)
+{
+    size_t text_size = key->name.size + key->namespace.size + key->protocol.size + members.size;
+    struct offer *offer = offer_alloc(member, OFFER_ITEM, sizeof(struct item_offer) + text_size);
+    if (offer == NULL) {
+        return NULL;
+    }
+    struct item_offer *item = as_item(offer);
+    struct packer packer = pack_into(item + 1, text_size);
+    item->key = *key;
+    item->key.node_id = member->config.url;
+    item->key.name = pack_text(&packer, key->name);
+    item->key.namespace = pack_text(&packer, key->namespace);
+    item->key.protocol = pack_text(&packer, key->protocol);
+    item->members = pack_text(&packer, members);
+    item->ttl_ns = ttl_ns;
+    return offer;
+}
+
+/* In our own table it does not expire. */
+static enum items_result
+put_item(struct member *member, struct catalog_item item)
+{
+    const struct catalog_hearing hearing = member_own_hearing(*member->now);
+    item.ttl_ns = UINT64_MAX;
+    return items_put(member->items, &item, &hearing);
+}
+
+enum items_result
+member_offer_item(
+    struct member *member, const struct catalog_item *item, struct span members, uint64_t ttl_ns)
+{
+    struct offer *offer = create_item(member, &item->key, members, ttl_ns);
+    if (offer == NULL) {
+        return ITEMS_FULL;
+    }
+    enum items_result result =
+        schedule_refresh(member, offer, member->now->mono) ? put_item(member, *item) : ITEMS_FULL;
+    if (result != ITEMS_OK) {
+        offer_free(member, offer);
+        return result;
+    }
+    struct item *entry = items_find(member->items, &as_item(offer)->key);
+    if (entry->context != NULL) {
+        offer_free(member, entry->context);
+    }
+    entry->context = offer;
+    queue_advertisement(member, offer);
+    return ITEMS_OK;
+}
+
+enum items_result
+member_unadvertise(struct member *member, const struct item_key *key)
+{
+    struct item_key own_key = *key;
+    own_key.node_id = member->config.url;
+    const struct item *entry = items_find(member->items, &own_key);
+    if (entry == NULL) {
+        return ITEMS_UNKNOWN;
+    }
+    queue_removal(member, entry->context);
+    return items_remove(member->items, &as_item(entry->context)->key);
+}
+
+/* Without memory the old advertisement stays. */
+static void
+renew_item(struct member *member, const struct item_offer *offer, uint64_t ttl_ns)
+{
+    struct catalog_item item = member_compose_item(member, offer->members, ttl_ns);
+    item.key = offer->key;
+    enum items_result result = member->out.overflowed ? ITEMS_FULL : put_item(member, item);
+    CHECK(result == ITEMS_OK || result == ITEMS_FULL);
+}
+
+/* Leftovers. */
+
+/* Only a bridge makes the same offers again after a restart. The list of one peer has them all. */
+static bool
+accepts_leftover(const struct member *member, enum offer_kind kind, const struct peer *peer)
+{
+    const struct offer_queue *queue = &member->offers[kind];
+    uint32_t count_max = kind == OFFER_ITEM ? NODE_ITEMS_MAX : member->config.function_count_max;
+    return member_runs_bridge(member) && queue->leftover_count < count_max &&
+           (queue->leftover_count == 0 || conn_equal(queue->leftover_source, peer->conn));
+}
+
+/* `offer` may be NULL. */
+static void
+add_leftover(struct member *member, const struct peer *peer, struct offer *offer)
+{
+    if (offer != NULL) {
+        struct offer_queue *queue = &member->offers[offer->kind];
+        queue->leftover_source = peer->conn;
+        queue->leftover_count++;
+        list_push(&queue->leftovers, &offer->queued);
+    }
+}
+
+static bool
+is_offered(const struct member *member, struct offer *offer)
+{
+    if (offer->kind == OFFER_ITEM) {
+        return items_find(member->items, &as_item(offer)->key) != NULL;
+    }
+    const struct function_key key = key_of(member, as_function(offer));
+    return catalog_find(member->catalog, &key) != NULL;
+}
+
+static void
+withdraw_leftover(struct member *member, struct offer *offer)
+{
+    member->offers[offer->kind].leftover_count--;
+    if (is_offered(member, offer)) {
+        offer_free(member, offer);
+    } else {
+        queue_removal(member, offer);
+    }
+}
+
 void
 member_note_former(
     struct member *member, const struct peer *peer, const struct function_endpoint *endpoint)
 {
-    if (member->former_withdrawn || endpoint->advertised_at.ns >= member->started_wall.ns ||
-        member->former_count >= member->config.function_count_max ||
-        (member->former_count > 0 && !conn_equal(member->former_teller, peer->conn))) {
-        return;
-    }
     const struct member_offer former = { .identity = endpoint->key.identity,
         .resources = endpoint->key.resources };
-    struct offer *offer = offer_create(member, &former);
-    if (offer != NULL) {
-        member->former_teller = peer->conn;
-        member->former_count++;
-        list_push(&member->former, &offer->untold);
+    if (endpoint->advertised_at.ns < member->started_wall.ns &&
+        accepts_leftover(member, OFFER_FUNCTION, peer)) {
+        add_leftover(member, peer, create_function(member, &former));
+    }
+    if (member->former_withdrawn) {
+        member_withdraw_former(member);
     }
 }
 
@@ -190,15 +399,38 @@ void
 member_withdraw_former(struct member *member)
 {
     member->former_withdrawn = true;
-    LIST_EACH (struct offer, offer, &member->former, untold) {
-        const struct function_key key = key_of(member, offer);
-        if (catalog_find(member->catalog, &key) != NULL) {
-            offer_free(member, offer);
-        } else {
-            list_move(&member->taken_back, &offer->untold);
+    LIST_EACH (struct offer, offer, &member->offers[OFFER_FUNCTION].leftovers, queued) {
+        withdraw_leftover(member, offer);
+    }
+}
+
+void
+member_note_leftover_item(
+    struct member *member, const struct peer *peer, const struct catalog_item *item)
+{
+    if (accepts_leftover(member, OFFER_ITEM, peer)) {
+        add_leftover(member, peer, create_item(member, &item->key, item->json, 0));
+    }
+}
+
+uint32_t
+member_leftover_service_count(const struct member *member)
+{
+    return member->offers[OFFER_ITEM].leftover_count;
+}
+
+void
+member_sweep_services(
+    struct member *member, bool (*keeps)(void *owner, struct span json), void *owner)
+{
+    LIST_EACH (struct offer, offer, &member->offers[OFFER_ITEM].leftovers, queued) {
+        if (is_offered(member, offer) || !keeps(owner, as_item(offer)->members)) {
+            withdraw_leftover(member, offer);
         }
     }
 }
+
+/* Refreshing. */
 
 /* Somebody told the cluster that one of our functions is gone: say that it is not. */
 void
@@ -206,8 +438,7 @@ member_tell_again(struct member *member, const struct function_key *key)
 {
     const struct catalog_entry *entry = catalog_find(member->catalog, key);
     if (entry != NULL) {
-        struct offer *offer = entry->context;
-        heap_move(&member->refreshes, &offer->refresh, 0);
+        member_refresh_now(member, entry->context);
     }
 }
 
@@ -217,53 +448,61 @@ member_tell_all_again(struct member *member)
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     const struct catalog_entry *entry = NULL;
     while (self != NULL && (entry = catalog_next_of_node(self, entry)) != NULL) {
-        struct offer *offer = entry->context;
-        heap_move(&member->refreshes, &offer->refresh, 0);
+        member_refresh_now(member, entry->context);
     }
-    member_tell_items_again(member);
+    const struct item *item = NULL;
+    while ((item = items_next_of_node(member->items, member->config.url, item)) != NULL) {
+        member_refresh_now(member, item->context);
+    }
     member->describe = true;
 }
 
 /*
- * NULL: none. Offers that are due soon fill the batch that `count` others have begun: a real server floods each message, however
- * small. One that was just refreshed is not due soon.
+ * NULL: none. Offers that are due soon fill the batch that `count` others have begun: a real server stores each message, however
+ * small. An item with a short life is due soon even when it is in that batch already.
  */
 static struct offer *
-next_to_refresh(const struct member *member, uint32_t count, struct instant now)
+next_to_refresh(const struct offer_queue *queue, uint32_t count, struct instant now)
 {
     struct instant until =
         instant_after(now, count % GOSSIP_BATCH_COUNT == 0 ? 0 : MEMBER_REFRESH_NS / 2);
-    struct heap_node *due = heap_due(&member->refreshes, until);
-    return due != NULL ? CONTAINER_OF(due, struct offer, refresh) : NULL;
+    struct heap_node *due = heap_due(&queue->refreshes, until);
+    struct offer *offer = due != NULL ? CONTAINER_OF(due, struct offer, refresh) : NULL;
+    bool is_early = due != NULL && due->at > heap_time(now);
+    return is_early && !list_empty(&offer->queued) ? NULL : offer;
+}
+
+static void
+refresh_queue(struct member *member, struct offer_queue *queue)
+{
+    struct instant now = member->now->mono;
+    struct offer *offer;
+    bool large = heap_count(&queue->refreshes) >= LARGE_TABLE_COUNT &&
+                 next_to_refresh(queue, 0, now) != NULL && member_has_servers(member);
+    for (uint32_t count = 0; (offer = next_to_refresh(queue, count, now)) != NULL; count++) {
+        uint64_t chosen_ns = chosen_ttl_ns(offer);
+        uint64_t extra_ns = large && chosen_ns == 0 ? LARGE_TABLE_EXTRA_NS : 0;
+        uint64_t ttl_ns = chosen_ns == 0 ? MEMBER_TTL_NS + extra_ns : chosen_ns;
+        if (offer->kind == OFFER_FUNCTION) {
+            renew_function(member, as_function(offer), ttl_ns);
+        } else {
+            renew_item(member, as_item(offer), ttl_ns);
+        }
+        bool scheduled = schedule_refresh(member, offer, instant_after(now, extra_ns));
+        CHECK(scheduled);
+        queue_advertisement(member, offer);
+    }
 }
 
 void
 member_refresh_due(struct member *member)
 {
-    const struct catalog_hearing hearing = member_own_hearing(*member->now);
-    struct offer *offer;
-    bool large = heap_count(&member->refreshes) >= LARGE_TABLE_COUNT &&
-                 next_to_refresh(member, 0, member->now->mono) != NULL &&
-                 member_has_servers(member);
-    uint64_t extra_ns = large ? LARGE_TABLE_EXTRA_NS : 0;
-    for (uint32_t count = 0; (offer = next_to_refresh(member, count, member->now->mono)) != NULL;
-         count++) {
-        struct function_key key = key_of(member, offer);
-        const struct catalog_entry *entry = catalog_find(member->catalog, &key);
-        CHECK(entry != NULL);
-        struct function_endpoint endpoint = catalog_endpoint(entry);
-        endpoint.advertised_at = member_advertising_time(member);
-        endpoint.ttl_ns = MEMBER_TTL_NS + extra_ns;
-        enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
-        CHECK(result == CATALOG_REFRESHED);
-        bool scheduled =
-            schedule_refresh(member, offer, instant_after(member->now->mono, extra_ns));
-        CHECK(scheduled);
-        mark_untold(member, offer);
+    for (size_t kind = 0; kind < OFFER_KIND_COUNT; kind++) {
+        refresh_queue(member, &member->offers[kind]);
     }
 }
 
-/* Telling. */
+/* Sending. */
 
 static bool
 anybody_up(const struct member *member)
@@ -329,226 +568,116 @@ flush_descriptor(struct member *member)
     member->describe = false;
 }
 
-static void
-flush_taken_back(struct member *member, bool heard)
+/* The offers of one message. Items in it are of one kind, since that decides whether it is relayed. */
+struct batch {
+    struct offer *offers[GOSSIP_BATCH_COUNT];
+    uint32_t count;
+};
+
+/* Remove the next batch from a list that is not empty. */
+static struct batch
+pop_batch(struct list *list)
 {
-    struct function_key keys[GOSSIP_BATCH_COUNT];
-    uint32_t count = 0;
-    LIST_EACH (const struct offer, offer, &member->taken_back, untold) {
-        if (count == GOSSIP_BATCH_COUNT) {
+    struct batch batch = { .count = 0 };
+    struct offer *first = LIST_FIRST(struct offer, list, queued);
+    LIST_EACH (struct offer, offer, list, queued) {
+        if (batch.count == GOSSIP_BATCH_COUNT ||
+            (offer->kind == OFFER_ITEM && as_item(offer)->key.kind != as_item(first)->key.kind)) {
             break;
         }
-        keys[count++] = key_of(member, offer);
+        batch.offers[batch.count++] = offer;
+        list_remove(&offer->queued);
     }
-    if (heard) {
-        const struct delta delta = { .function_removals = keys, .function_removal_count = count };
-        member_tell(member, CONN_NONE, &delta);
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        offer_free(member, CONTAINER_OF(member->taken_back.next, struct offer, untold));
-    }
+    return batch;
 }
 
 static void
-flush_untold(struct member *member)
+send_removals(struct member *member, const struct batch *batch)
 {
-    struct function_endpoint endpoints[GOSSIP_BATCH_COUNT];
-    uint32_t count = 0;
-    LIST_EACH (struct offer, offer, &member->untold, untold) {
-        if (count == GOSSIP_BATCH_COUNT) {
-            break;
+    struct function_key functions[GOSSIP_BATCH_COUNT];
+    struct item_key items[GOSSIP_BATCH_COUNT];
+    struct delta delta = { .function_removals = functions, .item_removals = items };
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct offer *offer = batch->offers[i];
+        if (offer->kind == OFFER_FUNCTION) {
+            functions[delta.function_removal_count++] = key_of(member, as_function(offer));
+        } else {
+            items[delta.item_removal_count++] = as_item(offer)->key;
         }
-        struct function_key key = key_of(member, offer);
-        const struct catalog_entry *entry = catalog_find(member->catalog, &key);
-        CHECK(entry != NULL);
-        endpoints[count++] = catalog_endpoint(entry);
-        list_remove(&offer->untold);
     }
-    const struct delta delta = { .functions = endpoints, .function_count = count };
     member_tell(member, CONN_NONE, &delta);
+}
+
+/* To all peers; with `short_ttl_ns` > 0 only to servers, and with that lifetime. */
+static void
+send_advertisements(struct member *member, const struct batch *batch, uint64_t short_ttl_ns)
+{
+    struct function_endpoint functions[GOSSIP_BATCH_COUNT];
+    struct catalog_item items[GOSSIP_BATCH_COUNT];
+    struct delta delta = { .functions = functions, .items = items };
+    for (uint32_t i = 0; i < batch->count; i++) {
+        struct offer *offer = batch->offers[i];
+        if (offer->kind == OFFER_ITEM) {
+            if (short_ttl_ns > 0) {
+                renew_item(member, as_item(offer), short_ttl_ns);
+            }
+            items[delta.item_count++] = items_find(member->items, &as_item(offer)->key)->is;
+            continue;
+        }
+        struct function_endpoint *endpoint = &functions[delta.function_count++];
+        *endpoint = endpoint_of(member, as_function(offer));
+        if (short_ttl_ns > 0) {
+            endpoint->advertised_at = member_advertising_time(member);
+            endpoint->ttl_ns = short_ttl_ns;
+        }
+    }
+    if (short_ttl_ns == 0) {
+        member_tell(member, CONN_NONE, &delta);
+        return;
+    }
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        const struct peer *peer = member_peer(member, member_connection(member, node));
+        if (peer != NULL && peer->serial) {
+            member_tell(member, peer->conn, &delta);
+        }
+    }
+}
+
+/* Removals go first: a later offer may have the same key. */
+static void
+flush_queue(struct member *member, struct offer_queue *queue, uint32_t batches_max)
+{
+    bool has_peers = anybody_up(member);
+    uint32_t batches = 0;
+    while (!list_empty(&queue->withdrawn) && batches++ < batches_max) {
+        const struct batch batch = pop_batch(&queue->withdrawn);
+        if (has_peers) {
+            send_removals(member, &batch);
+        }
+        for (uint32_t i = 0; i < batch.count; i++) {
+            offer_free(member, batch.offers[i]);
+        }
+    }
+    if (!has_peers) {
+        list_clear(&queue->unsent);
+    }
+    while (!list_empty(&queue->unsent) && batches++ < batches_max) {
+        const struct batch batch = pop_batch(&queue->unsent);
+        send_advertisements(member, &batch, 0);
+    }
 }
 
 void
 member_flush(struct member *member)
 {
-    if (member->leaving) {
+    if (member->leaving || (!member->describe && !member_has_unsent_offers(member))) {
         return;
     }
-    bool quiet = !member->describe && list_empty(&member->untold) &&
-                 list_empty(&member->taken_back) && !member_items_untold(member);
-    if (quiet) {
-        return;
-    }
-    bool heard = anybody_up(member);
     if (member->describe) {
         flush_descriptor(member);
     }
-    member_flush_items(member, heard);
-    uint32_t batches = 0;
-    while (!list_empty(&member->taken_back) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        flush_taken_back(member, heard);
-    }
-    if (!heard) {
-        list_clear(&member->untold);
-    }
-    while (!list_empty(&member->untold) && batches++ < MEMBER_FLUSH_BATCHES_MAX) {
-        flush_untold(member);
-    }
-}
-
-/*
- * The whole catalog for one who has just come: nodes, functions, then items, not to be passed on. In pieces, since calls wait
- * while we compose; what changes meanwhile is told as it changes.
- */
-
-static void
-snapshot_nodes(struct member *member, struct conn_id conn)
-{
-    struct node_descriptor nodes[GOSSIP_BATCH_COUNT];
-    size_t cursor = 0;
-    const struct catalog_node *node = catalog_next_node(member->catalog, &cursor);
-    while (node != NULL) {
-        uint32_t count = 0;
-        for (; node != NULL && count < GOSSIP_BATCH_COUNT;
-             node = catalog_next_node(member->catalog, &cursor)) {
-            nodes[count++] = node->descriptor;
-        }
-        const struct delta delta = { .nodes = nodes, .node_count = count };
-        member_tell(member, conn, &delta);
-    }
-}
-
-/* The next batch of what else there is. */
-static void
-snapshot_items(struct member *member, struct peer *peer)
-{
-    struct catalog_item told[GOSSIP_BATCH_COUNT];
-    const struct item *item;
-    uint32_t count = 0;
-    while (count < GOSSIP_BATCH_COUNT &&
-           (item = items_walk_next(member->items, &peer->item_snapshot)) != NULL) {
-        told[count] = item->is;
-        count += member_may_relay(member, item->is.key.node_id);
-    }
-    const struct delta delta = { .items = told, .item_count = count };
-    member_tell(member, peer->conn, &delta);
-}
-
-static bool
-in_snapshot(const struct peer *peer)
-{
-    return peer->snapshot.at != NULL || peer->item_snapshot.at != NULL;
-}
-
-/* Of functions, then items, as many as one step may send. */
-static void
-snapshot_piece(struct member *member, struct peer *peer)
-{
-    struct function_endpoint endpoints[GOSSIP_BATCH_COUNT];
-    const struct catalog_entry *entry = NULL;
-    for (uint32_t batch = 0; batch < MEMBER_FLUSH_BATCHES_MAX && in_snapshot(peer); batch++) {
-        uint32_t count = 0;
-        if (peer->snapshot.at == NULL) {
-            snapshot_items(member, peer);
-            continue;
-        }
-        while (count < GOSSIP_BATCH_COUNT &&
-               (entry = catalog_walk_next(member->catalog, &peer->snapshot)) != NULL) {
-            endpoints[count] = catalog_endpoint(entry);
-            count += member_may_relay(member, endpoints[count].key.node_id);
-        }
-        const struct delta delta = { .functions = endpoints, .function_count = count };
-        member_tell(member, peer->conn, &delta);
-    }
-    /* Behind the others. */
-    list_remove(&peer->in_snapshots);
-    if (in_snapshot(peer) || peer->behind) {
-        list_push(&member->snapshots, &peer->in_snapshots);
-    }
-}
-
-/* Not before the one that is under way is over: one that began anew each time might never come to what is oldest. */
-static void
-begin_pieces(struct member *member, struct peer *peer)
-{
-    if (!in_snapshot(peer)) {
-        catalog_walk_begin(member->catalog, &peer->snapshot);
-        items_walk_begin(member->items, &peer->item_snapshot);
-        peer->behind = false;
-    }
-}
-
-/* Real servers tell no news. On meeting another cluster we advertise everything again, as gossip that they pass on. */
-static void
-member_news_introduce(struct member *member, const struct peer *met)
-{
-    if (span_equal(peer_text_span(&met->cluster_id), member->config.cluster_id)) {
-        return;
-    }
-    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        const struct peer *peer = member->peers[slot];
-        if (peer_is_up(peer) && peer != met &&
-            span_equal(peer_text_span(&peer->cluster_id), peer_text_span(&met->cluster_id))) {
-            return;
-        }
-    }
-    member_tell_all_again(member);
-}
-
-void
-member_begin_snapshot(struct member *member, struct peer *peer)
-{
-    member_news_introduce(member, peer);
-    snapshot_nodes(member, peer->conn);
-    begin_pieces(member, peer);
-    snapshot_piece(member, peer);
-}
-
-/* NULL: nobody can take more now. */
-static struct peer *
-next_snapshot(const struct member *member)
-{
-    LIST_EACH (struct peer, peer, &member->snapshots, in_snapshots) {
-        if (!peer->congested) {
-            return peer;
-        }
-    }
-    return NULL;
-}
-
-void
-member_snapshot_due(struct member *member)
-{
-    struct peer *peer = next_snapshot(member);
-    if (peer_is_up(peer)) {
-        begin_pieces(member, peer);
-        snapshot_piece(member, peer);
-    } else if (peer != NULL) {
-        member_end_snapshot(peer);
-    }
-}
-
-bool
-member_owes_snapshot(const struct member *member)
-{
-    return next_snapshot(member) != NULL;
-}
-
-void
-member_note_congestion(struct member *member, struct peer *peer, bool congested)
-{
-    peer->congested = congested;
-    if (peer->behind && !in_snapshot(peer)) {
-        list_move(&member->snapshots, &peer->in_snapshots);
-    }
-}
-
-void
-member_end_snapshot(struct peer *peer)
-{
-    catalog_walk_end(&peer->snapshot);
-    items_walk_end(&peer->item_snapshot);
-    list_remove(&peer->in_snapshots);
+    flush_queue(member, &member->offers[OFFER_ITEM], MEMBER_FLUSH_BATCHES_MAX);
+    flush_queue(member, &member->offers[OFFER_FUNCTION], MEMBER_FLUSH_BATCHES_MAX);
 }
 
 /* Leaving. */
@@ -559,10 +688,57 @@ member_retire(struct member *member)
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     while (self != NULL && !list_empty(&self->functions)) {
         const struct catalog_entry *entry = catalog_next_of_node(self, NULL);
-        const struct offer *offer = entry->context;
-        const struct function_identity identity = identity_view(offer->identity);
-        member_withdraw(member, &identity, &offer->resources, PRUNE_OPERATOR);
+        const struct function_offer *function = as_function(entry->context);
+        const struct function_identity identity = identity_view(function->identity);
+        member_withdraw(member, &identity, &function->resources, PRUNE_OPERATOR);
         self = catalog_find_node(member->catalog, member->config.url);
     }
     member_flush(member);
+}
+
+void
+member_withdraw_items(struct member *member)
+{
+    struct offer_queue *queue = &member->offers[OFFER_ITEM];
+    const struct item *item;
+    LIST_EACH (struct offer, offer, &queue->leftovers, queued) {
+        withdraw_leftover(member, offer);
+    }
+    while ((item = items_next_of_node(member->items, member->config.url, NULL)) != NULL) {
+        enum items_result result = member_unadvertise(member, &as_item(item->context)->key);
+        CHECK(result == ITEMS_OK);
+    }
+    flush_queue(member, queue, UINT32_MAX);
+}
+
+static void
+send_shortened(struct member *member, struct list *offers, uint64_t ttl_ns)
+{
+    for (uint32_t sent = 0; !list_empty(offers) && sent < SHORTENED_MAX;) {
+        const struct batch batch = pop_batch(offers);
+        send_advertisements(member, &batch, ttl_ns);
+        sent += batch.count;
+    }
+    list_clear(offers);
+}
+
+void
+member_shorten_offers(struct member *member, uint64_t ttl_ns)
+{
+    const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
+    const struct catalog_entry *entry = NULL;
+    const struct item *item = NULL;
+    struct list offers;
+    list_init(&offers);
+    while (self != NULL && (entry = catalog_next_of_node(self, entry)) != NULL) {
+        list_move(&offers, &as_function(entry->context)->offer.queued);
+    }
+    send_shortened(member, &offers, ttl_ns);
+    while ((item = items_next_of_node(member->items, member->config.url, item)) != NULL) {
+        struct offer *offer = item->context;
+        if (item->is.key.kind == ITEM_SERVICE && chosen_ttl_ns(offer) == 0) {
+            list_move(&offers, &offer->queued);
+        }
+    }
+    send_shortened(member, &offers, ttl_ns);
 }

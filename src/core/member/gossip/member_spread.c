@@ -225,16 +225,34 @@ audience_of(const struct member *member, struct conn_id conn)
     return audience;
 }
 
+/*
+ * Whether receivers may relay a message for everybody. Servers keep every message, and flood each that may travel, in any order:
+ * a busy one brings back what was removed meanwhile. Their snapshots can give a newcomer a function that has just been withdrawn,
+ * so such removals travel. A bridge's service records never do: it corrects each member that connects.
+ */
+static bool
+may_travel(const struct member *member, const struct delta *whole, struct audience audience)
+{
+    bool has_items = whole->item_count + whole->item_removal_count > 0;
+    if (!audience.has_server || (whole->function_count == 0 && !has_items)) {
+        return true;
+    }
+    bool has_services =
+        (whole->item_count > 0 && whole->items[0].key.kind == ITEM_SERVICE) ||
+        (whole->item_removal_count > 0 && whole->item_removals[0].kind == ITEM_SERVICE);
+    return has_services && member_runs_bridge(member)
+               ? member->config.isolation.mode != ISOLATION_STRICT
+               : !audience.is_whole_cluster;
+}
+
 /* In as many messages as it takes for every connection to take them. */
 void
 member_tell(struct member *member, struct conn_id conn, const struct delta *whole)
 {
     uint32_t count = delta_count(whole);
     uint32_t part_count = 0;
-    /* Servers keep every message that they receive, and flood each that may travel. */
     const struct audience audience = audience_of(member, conn);
-    bool travels = conn.v == 0 &&
-                   !(whole->function_count > 0 && audience.has_server && audience.is_whole_cluster);
+    bool travels = conn.v == 0 && may_travel(member, whole, audience);
     for (uint32_t start = 0; start < count; start += part_count) {
         bool fits = false;
         part_count = (count - start) * 2;

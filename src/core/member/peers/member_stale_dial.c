@@ -101,7 +101,8 @@ evict(struct member *member, struct peer *peer)
 static bool
 has_offers(const struct member *member)
 {
-    return member->former_withdrawn || heap_first(&member->refreshes) != NULL;
+    return member->former_withdrawn ||
+           heap_first(&member->offers[OFFER_FUNCTION].refreshes) != NULL;
 }
 
 static void

@@ -16,13 +16,10 @@
 /* Added to a grace: for the old process to finish its calls, or for the new one to get its tables. */
 #define DRAIN_NS (5 * SEC_NS)
 
-/* More would block a server for longer than the restart takes. They keep their lifetime. */
-#define SHORTENED_MAX 2000u
-
 void
 member_stop_due(struct member *member)
 {
-    bool tells = member->stopping && list_empty(&member->taken_back);
+    bool tells = member->stopping && list_empty(&member->offers[OFFER_FUNCTION].withdrawn);
     const struct fabric_headers notice = {
         .correlation_id = SPAN("stop"),
         .timeout_ms = (uint32_t)(member->restart_grace_ns / MS_NS),
@@ -163,35 +160,10 @@ member_stop_deadline(const struct member *member, struct now now)
     return instant_reached(at, member->before.mono) ? INSTANT_NEVER : at;
 }
 
-/* Servers know nothing of restarts. If we do not return, they lose our offers when the grace ends. */
-static void
-shorten_offers(struct member *member)
-{
-    const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
-    const struct catalog_entry *entry = self == NULL ? NULL : catalog_next_of_node(self, NULL);
-    struct function_endpoint batch[GOSSIP_BATCH_COUNT];
-    for (uint32_t told = 0; entry != NULL && told < SHORTENED_MAX; told += GOSSIP_BATCH_COUNT) {
-        struct delta delta = { .functions = batch };
-        for (; entry != NULL && delta.function_count < GOSSIP_BATCH_COUNT;
-             entry = catalog_next_of_node(self, entry)) {
-            struct function_endpoint *endpoint = &batch[delta.function_count++];
-            *endpoint = catalog_endpoint(entry);
-            endpoint->advertised_at = member_advertising_time(member);
-            endpoint->ttl_ns = member->restart_grace_ns + DRAIN_NS;
-        }
-        LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-            const struct peer *peer = member_peer(member, member_connection(member, node));
-            if (peer != NULL && peer->serial) {
-                member_tell(member, peer->conn, &delta);
-            }
-        }
-    }
-}
-
 static void
 say_goodbye(struct member *member)
 {
-    member_unadvertise_all(member);
+    member_withdraw_items(member);
     member_retire(member);
     struct node_key self = {
         .cluster_id = member->config.cluster_id,
@@ -230,7 +202,7 @@ void
 member_leave(struct member *member)
 {
     if (member->restart_grace_ns > 0) {
-        shorten_offers(member);
+        member_shorten_offers(member, member->restart_grace_ns + DRAIN_NS);
     } else {
         say_goodbye(member);
     }

@@ -192,6 +192,23 @@ START_TEST(ours_are_kept_fresh_and_mended)
 }
 END_TEST
 
+START_TEST(ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye)
+{
+    const uint32_t batches = 7; /* more than a step sends */
+    for (uint32_t i = 0; i < batches * GOSSIP_BATCH_COUNT; i++) {
+        ck_assert_int_eq(subscribe(rig_text(&rig, "own%03u.", i)), ITEMS_OK);
+    }
+    run(10 * SEC_NS);
+    rig_forget(&rig);
+    run(MEMBER_REFRESH_NS);
+    ck_assert_uint_eq(rig_count(&rig, b, "\"topics\":[{"), batches);
+    rig_begin(&rig);
+    member_leave(rig.member);
+    rig_perform(&rig);
+    ck_assert_uint_eq(rig_count(&rig, b, "\"topic_removals\":[\"own"), batches);
+}
+END_TEST
+
 START_TEST(nobody_says_more_than_it_may)
 {
     static const struct {
@@ -354,6 +371,7 @@ main(void)
     tcase_add_loop_test(tcase, each_kind_comes_and_goes, 0, (int)COUNT_OF(kind_cases));
     tcase_add_test(tcase, who_comes_hears_of_all_of_them);
     tcase_add_test(tcase, ours_are_kept_fresh_and_mended);
+    tcase_add_test(tcase, ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye);
     tcase_add_test(tcase, nobody_says_more_than_it_may);
     tcase_add_test(tcase, they_go_with_their_node_and_their_time);
     tcase_add_test(tcase, bad_items_of_our_own_change_nothing);
