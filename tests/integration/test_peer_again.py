@@ -72,6 +72,15 @@ class PeersAgain(PeerCase):
         refused = self.world.ctl("peer", "invite", "ap", "--config", us.config_file, "--export-topic", "orders.#")
         self.assertEqual((refused.returncode, "write **" in refused.stderr), (64, True))
 
+    def test_replies_are_allowed_only_by_their_option(self):
+        us, eu = self.sides()
+        policy = self.file("us-peers/eu.d/policy.yaml")
+        for options, is_allowed in (([], False), (["--replies"], True)):
+            self.exchange(us, eu, ["--export-topic", "orders.**", *options])
+            answer = json.loads(self.world.ctl_ok("policy", "explain", "-o", "json", str(policy), "export", "topic=orders.new"))
+            self.assertEqual(answer["advertisement"]["replies"], is_allowed)
+            self.part(us, eu)
+
     def test_topic_rules_follow_the_options_unless_they_were_edited(self):
         us, eu = self.sides()
         policy = "us-peers/eu.d/policy.yaml"

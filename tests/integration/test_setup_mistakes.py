@@ -52,6 +52,7 @@ class PeerMistakes(SetupCase):
         self.assertIn("Exports to us: nothing\nImports from us: functions math.* as us.math.*\nImports from us: services *.shop as us-*.shop\n", guest)
         self.assertIn("Exports to eu: functions math.*\nExports to eu: topics news.**\nExports to eu: all functions imported from ap\n"
                       "Imports from eu: nothing\n", host)
+        self.assertEqual(["do not pass in transit" in text for text in (guest, host)], [False, True])
         self.assertEqual(eu.json("peer accept ../invitation --files-only")["shared"][0],
                          {"direction": "import", "kind": "functions", "pattern": "math.*", "as": "us.math.*"})
         eu.append("peers/us.d/policy.yaml", "# edited\n")

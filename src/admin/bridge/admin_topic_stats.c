@@ -134,6 +134,11 @@ admin_services_describe(const struct admin_link *link)
         has_services = has_services || json_object_size(counts) > 0;
         (void)json_object_set_new(json, admin_bridge_direction(direction), counts);
     }
+    const struct policy *rules = admin_section_of(link, POLICY_SERVICES);
+    (void)json_object_set_new(json, "has_rules",
+        json_pack("{s:b,s:b}", "export",
+            rules != NULL && policy_rule_count(rules, POLICY_EXPORT) > 0, "import",
+            rules != NULL && policy_rule_count(rules, POLICY_IMPORT) > 0));
     if (!has_services) {
         json_decref(json);
     }

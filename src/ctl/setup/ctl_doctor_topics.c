@@ -17,6 +17,10 @@ void
 doctor_look_at_topics(struct doctor *doctor)
 {
     doctor_begin(doctor, "topics");
+    if (ctl_topics_look_like_transit(doctor->links, true) ||
+        ctl_topics_look_like_transit(doctor->links, false)) {
+        doctor_find(doctor, DOCTOR_OK, NULL, "%s", CTL_NO_TRANSIT_TEXT);
+    }
     CTL_EACH (link, doctor->links) {
         const char *name = ctl_text(link, "name");
         json_int_t held = ctl_integer(link, "services.import.local_name") +

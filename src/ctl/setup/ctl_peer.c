@@ -34,6 +34,7 @@ enum option_code {
     OPTION_IMPORT_TOPIC,
     OPTION_OUT,
     OPTION_PREFIX,
+    OPTION_REPLIES,
     OPTION_SEED,
     OPTION_SIBLING,
     OPTION_TRANSIT,
@@ -123,6 +124,9 @@ take_option(void *owner, const struct options *line, int code)
         return take_term(peer, line, "import-service");
     case OPTION_PREFIX:
         return take_term(peer, line, "prefix");
+    case OPTION_REPLIES:
+        (void)json_object_set_new(peer->terms, "replies", json_true());
+        break;
     case OPTION_TRANSIT:
         return check_name(line) == APP_OK ? take_term(peer, line, "transit") : APP_USAGE;
     case OPTION_WAIT:
@@ -244,6 +248,8 @@ ctl_peer_run(struct ctl *ctl)
         "functions to take from the partner; repeatable (none)" }, \
     { OPTION_EXPORT_TOPIC, "export-topic", "PATTERN", COMMAND_TEXT, NULL, \
         "topics that the partner may subscribe to; repeatable (none)" }, \
+    { OPTION_REPLIES, "replies", NULL, COMMAND_TEXT, NULL, \
+        "let the partner's subscribers reply to the exported topics" }, \
     { OPTION_IMPORT_TOPIC, "import-topic", "PATTERN", COMMAND_TEXT, NULL, \
         "topics to take from the partner; repeatable (none)" }, \
     { OPTION_EXPORT_SERVICE, "export-service", "PATTERN", COMMAND_TEXT, NULL, \

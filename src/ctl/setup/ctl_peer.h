@@ -133,6 +133,9 @@ void peering_terms_print(const struct peering *peer, const char *name);
 
 /* Warn of an option that is probably a mistake. */
 void peering_terms_warn(const struct peering *peer);
+/* Whether the rules of this section and direction get `replies: true`. */
+bool peering_terms_allow_replies(
+    const struct peering *peer, enum policy_subject subject, const char *direction);
 
 /* ---- ctl_peer_files.c ---- */
 

@@ -180,6 +180,9 @@ add_rules(struct peering *peer, enum policy_subject subject, const char *directi
         } else {
             add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
         }
+        if (peering_terms_allow_replies(peer, subject, direction)) {
+            add_indented(out, subject, "      replies: true\n");
+        }
         add_indented(out, subject, "      action: accept\n");
     }
     for (size_t i = 0; i < json_array_size(origins); i++) {

@@ -22,7 +22,7 @@ peering_has_text(const json_t *array, const char *text)
 bool
 peering_terms_are_empty(const json_t *terms)
 {
-    size_t count = json_object_get(terms, "prefix") != NULL;
+    size_t count = json_object_get(terms, "prefix") != NULL || ctl_flag(terms, "replies");
     for (size_t i = 0; i < COUNT_OF(list_keys); i++) {
         count += json_array_size(json_object_get(terms, list_keys[i]));
     }
@@ -41,6 +41,9 @@ add_terms(json_t *terms, const json_t *more)
                 (void)json_array_append_new(patterns, json_deep_copy(pattern));
             }
         }
+    }
+    if (ctl_flag(more, "replies")) {
+        (void)json_object_set_new(terms, "replies", json_true());
     }
     if (json_object_get(terms, "prefix") == NULL) {
         (void)json_object_set(terms, "prefix", json_object_get(more, "prefix"));
@@ -78,6 +81,14 @@ peering_terms_prefix(const struct peering *peer, enum policy_subject subject, co
     return prefix;
 }
 
+bool
+peering_terms_allow_replies(
+    const struct peering *peer, enum policy_subject subject, const char *direction)
+{
+    return subject == POLICY_TOPICS && strcmp(direction, "export") == 0 &&
+           ctl_flag(peer->terms, "replies");
+}
+
 /* ---- Showing ---- */
 
 static void
@@ -90,6 +101,10 @@ add_shared(const struct peering *peer, const char *direction, json_t *shared)
             (void)json_array_append_new(shared,
                 json_pack("{s:s,s:s,s:s,s:s+}", "direction", direction, "kind",
                     policy_subject_name(subject), "pattern", pattern, "as", prefix.text, pattern));
+            if (peering_terms_allow_replies(peer, subject, direction)) {
+                (void)json_object_set_new(
+                    json_array_get(shared, json_array_size(shared) - 1), "replies", json_true());
+            }
         }
     }
 }
@@ -122,9 +137,10 @@ print_direction(const json_t *shared, const char *direction, const char *heading
                 "%s %s: all functions imported from %s", heading, name, ctl_text(item, "origin"));
         } else {
             bool is_renamed = !ctl_is(item, "as", ctl_text(item, "pattern"));
-            ctl_print_line("%s %s: %s %s%s%s", heading, name, ctl_text(item, "kind"),
+            ctl_print_line("%s %s: %s %s%s%s%s", heading, name, ctl_text(item, "kind"),
                 ctl_text(item, "pattern"), is_renamed ? " as " : "",
-                is_renamed ? ctl_text(item, "as") : "");
+                is_renamed ? ctl_text(item, "as") : "",
+                ctl_flag(item, "replies") ? ", with replies" : "");
         }
     }
     if (count == 0) {
@@ -138,6 +154,10 @@ peering_terms_print(const struct peering *peer, const char *name)
     json_t *shared = peering_terms_list(peer);
     print_direction(shared, "export", "Exports to", name);
     print_direction(shared, "import", "Imports from", name);
+    if (json_array_size(json_object_get(peer->terms, "transit")) > 0) {
+        ctl_print_line(
+            "--transit covers only functions: topics and services do not pass in transit");
+    }
     json_decref(shared);
 }
 

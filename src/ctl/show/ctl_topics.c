@@ -81,6 +81,22 @@ is_shown(const json_t *links, size_t index, size_t direction)
     return true;
 }
 
+bool
+ctl_topics_look_like_transit(const json_t *links, bool of_topics)
+{
+    const char *imports = of_topics ? "topics.import.accepts" : "services.has_rules.import";
+    const char *exports = of_topics ? "topics.export.accepts" : "services.has_rules.export";
+    CTL_EACH (source, links) {
+        CTL_EACH (target, ctl_flag(source, imports) ? links : NULL) {
+            if (ctl_flag(target, exports) &&
+                !ctl_is(target, "federation", ctl_text(source, "federation"))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* ---- Verdicts on one name ---- */
 
 /* Why a name does not cross a link of /v1/links; empty if it does. */
@@ -207,6 +223,14 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
 }
 
 static void
+print_note(const json_t *answer)
+{
+    if (ctl_at(answer, "note") != NULL) {
+        ctl_print_line("%s", ctl_text(answer, "note"));
+    }
+}
+
+static void
 print_topics(const json_t *answer)
 {
     const json_t *links = ctl_at(answer, "links");
@@ -222,6 +246,7 @@ print_topics(const json_t *answer)
     print_sides(links, "losses", loss_columns, true);
     print_sides(links, "rules", rule_columns, true);
     print_sides(links, "topics", topic_columns, true);
+    print_note(answer);
     ctl_print_skipped(answer);
 }
 
@@ -251,6 +276,7 @@ print_services(const json_t *answer)
     CTL_EACH (item, ctl_at(answer, "obstacles")) {
         ctl_print_line("%s: %s", ctl_text(item, "link"), ctl_text(item, "reason"));
     }
+    print_note(answer);
     json_decref(seen);
     json_decref(rows);
 }
@@ -292,13 +318,18 @@ show(struct ctl *ctl, void *owner)
     json_t *all = ctl_get(ctl, "/v1/links", NULL);
     json_t *links = ctl_at(all, "links");
     int code = APP_FAILED;
+    bool is_hub = ctl_topics_look_like_transit(links, of_topics);
     select_link(links, "name", question->link);
     if (all != NULL && question->link != NULL && json_array_size(links) == 0) {
         (void)ctl_fail(
             ctl, "there is no link %s; see mpregctl links", value_quote(question->link).text);
     } else if (all != NULL) {
-        code = ctl_present(ctl, ask(ctl, question, links, of_topics),
-            of_topics ? "links" : "services", of_topics ? print_topics : print_services);
+        json_t *answer = ask(ctl, question, links, of_topics);
+        if (is_hub) {
+            (void)json_object_set_new(answer, "note", json_string(CTL_NO_TRANSIT_TEXT));
+        }
+        code = ctl_present(ctl, answer, of_topics ? "links" : "services",
+            of_topics ? print_topics : print_services);
     }
     json_decref(all);
     return code;
