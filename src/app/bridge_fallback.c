@@ -128,18 +128,16 @@ save_snapshot(struct bridge_fallback *fallback, const struct config_bridge *conf
 
 /* ---- Deferred policies ---- */
 
-/* A link that is up has received its partner's table. Of a link with max_bridges, one place is enough. */
+/* A link that is up has received its partner's table. */
 static bool
 has_table(const struct admin_bridge *admin, struct span name)
 {
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (span_equal(link_name_of_member(link.name), name) &&
-            (link.state == LINK_UP || link.disabled)) {
-            return true;
-        }
+    uint32_t index;
+    if (!bridge_find_session(admin->bridge, name, &index)) {
+        return false;
     }
-    return false;
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
+    return link.state == LINK_UP || link.disabled;
 }
 
 /* false: *missing names what the guard waits for. */

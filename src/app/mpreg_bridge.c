@@ -63,8 +63,8 @@ describe(void *owner, struct reason *line)
     uint32_t up = 0;
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        count += !link.spare;
-        up += !link.spare && link.state == LINK_UP;
+        count++;
+        up += link.state == LINK_UP;
     }
     reason_set(line, "%u of %u links up, %" PRIu64 " functions imported", up, count,
         bridge_stats(admin->bridge).functions_offered);
@@ -92,10 +92,10 @@ read_certificates(const struct config_bridge *config, struct tls_context **tls)
 }
 
 static bool
-may_hold(void *owner, const char *member, const char *bridge)
+may_hold(void *owner, const char *session, const char *bridge)
 {
     const struct admin_bridge *admin = owner;
-    return bridge_group_may_hold(admin->bridge, span_from_text(member), span_from_text(bridge));
+    return bridge_may_keep_dial(admin->bridge, span_from_text(session), span_from_text(bridge));
 }
 
 static bool
@@ -123,8 +123,7 @@ on_certificates_renewed(
     struct admin_bridge *admin = owner;
     admin->tls = tls;
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        if (!tls_context_same_own(
-                tls, before, link_name_of_member(bridge_link_stats(admin->bridge, i).name))) {
+        if (!tls_context_same_own(tls, before, bridge_link_stats(admin->bridge, i).name)) {
             bridge_move_link(admin->bridge, i);
         }
     }
@@ -135,7 +134,7 @@ on_peer_expired(void *owner, const char *link)
 {
     struct admin_bridge *admin = owner;
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        if (span_is(link_name_of_member(bridge_link_stats(admin->bridge, i).name), link)) {
+        if (span_is(bridge_link_stats(admin->bridge, i).name, link)) {
             bridge_note_expiry(admin->bridge, i);
         }
     }

@@ -3,8 +3,8 @@
  * bridge.c - the engine: which room an event is for, and the order of a step.
  *
  * A step: the event's room acts, and what a new policy leaves to judge is done for a while; then the cluster is shown what
- * the RIB has chosen (cluster_port_settle), held calls go on (hold_step), the links are told what
- * changed (link_port_flush), then the cluster (member_flush). So whatever came in goes out in the same step; but what
+ * the RIB has chosen (cluster_port_settle), held calls go on (hold_step), the sessions are told what
+ * changed (session_flush), then the cluster (member_flush). So whatever came in goes out in the same step; but what
  * a link brought to the cluster with the next tick, which is due at once. A step that only passes a call on
  * ends with that.
  */
@@ -12,10 +12,8 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/hold.h"
-#include "bridge/calls/probe_calls.h"
-#include "bridge/looking.h"
+#include "bridge/partner/link_sessions.h"
 #include "bridge/ports/cluster_port.h"
-#include "bridge/ports/link_port.h"
 #include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
 #include "bridge/reconfigure.h"
@@ -30,7 +28,7 @@
 /* Only an operator can help whoever no link is configured for, and each handshake costs us more than it. */
 #define NOT_WANTED_PAUSE_NS (30 * SEC_NS)
 
-/* Links may come later (reconfigure.h), and events point into ports: there is room for all from the beginning. */
+/* Links may come later (reconfigure.h), and sessions point to them: there is room for all from the beginning. */
 static void *
 take(struct bridge *bridge, size_t size)
 {
@@ -44,38 +42,33 @@ give(struct bridge *bridge, void *table, size_t size)
         &bridge->mem, table, table == NULL ? 0 : (bridge->config.link_room + (size_t)1) * size);
 }
 
+/* false: no memory. */
 static bool
-create_links(struct bridge *bridge)
+create_links(struct bridge *bridge, const struct bridge_link_config *configs)
 {
-    struct bridge_config *config = &bridge->config;
-    bridge->policies = take(bridge, sizeof(struct policy *));
+    bridge->links = take(bridge, sizeof(struct link));
+    bridge->link_names = take(bridge, sizeof(struct span));
     bridge->link_federations = take(bridge, sizeof(struct span));
-    bridge->links = take(bridge, sizeof(struct bridge_link_config));
-    bridge->ports = take(bridge, sizeof(struct link_port));
-    bridge->looking.touched = take(bridge, sizeof(uint32_t));
     bridge->topics.exporting = take(bridge, sizeof(uint32_t));
-    if (bridge->topics.exporting == NULL || bridge->policies == NULL ||
-        bridge->link_federations == NULL || bridge->links == NULL || bridge->ports == NULL ||
-        bridge->looking.touched == NULL) {
-        return false;
+    bool is_complete = bridge->links != NULL && bridge->link_names != NULL &&
+                       bridge->link_federations != NULL && bridge->topics.exporting != NULL;
+    for (uint32_t i = 0; is_complete && i < bridge->config.link_count; i++) {
+        is_complete = link_sessions_init(bridge, i, &configs[i]);
     }
-    for (uint32_t i = 0; i < config->link_count; i++) {
-        bridge->links[i] = config->links[i];
-        bridge->policies[i] = config->links[i].policy;
-        bridge->link_federations[i] = config->links[i].session.federation;
-        link_port_init(bridge, i);
-    }
-    config->links = bridge->links;
-    return true;
+    return is_complete;
 }
 
 static bool
-create_tables(struct bridge *bridge)
+create_tables(struct bridge *bridge, const struct bridge_link_config *links)
 {
     const struct bridge_config *config = &bridge->config;
     uint32_t count = config->link_count;
-    if (!create_links(bridge)) {
+    struct policy *policies[RIB_LINKS_MAX];
+    if (!create_links(bridge, links)) {
         return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        policies[i] = links[i].policy;
     }
     struct rib_config rib = {
         .mem = &bridge->mem,
@@ -84,7 +77,8 @@ create_tables(struct bridge *bridge)
         .federation = config->federation,
         .link_count = count,
         .link_room = config->link_room,
-        .policies = bridge->policies,
+        .policies = policies,
+        .link_names = bridge->link_names,
         .link_federations = bridge->link_federations,
         .damping = config->function_damping,
         .hold_down_ns = config->hold_down_ns,
@@ -106,8 +100,7 @@ create_tables(struct bridge *bridge)
     rib_use_catalog(bridge->rib, member_catalog(bridge->member));
     bool whole = true;
     for (uint32_t i = 0; i < count; i++) {
-        rib_share_limits(bridge->rib, i, bridge_group_leader(bridge, i));
-        whole = whole && call_limits_replace(&bridge->ports[i].limits, bridge->policies[i],
+        whole = whole && call_limits_replace(&bridge->links[i].call_limits, policies[i],
                              rib_policy_number(bridge->rib, i));
     }
     return whole;
@@ -126,6 +119,7 @@ bridge_create(
         return NULL;
     }
     bridge->config = *config;
+    bridge->config.links = NULL;
     if (config->link_room < config->link_count) {
         bridge->config.link_room = config->link_count;
     }
@@ -140,7 +134,7 @@ bridge_create(
     arena_init(&bridge->arena, &bridge->mem);
     json_tape_init(&bridge->tape, &bridge->mem);
     buf_init(&bridge->out, &bridge->mem, BRIDGE_COMPOSE_MAX);
-    heap_init(&bridge->looking.due, &bridge->mem);
+    work_scheduler_init(bridge);
     call_table_init(&bridge->calls, &bridge->mem, hash_key);
     bridge->calls.link_count = config->link_count;
     list_init(&bridge->hold.cursor);
@@ -150,7 +144,7 @@ bridge_create(
     fifo_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     bridge_events_init(bridge);
-    if (!create_tables(bridge) || !reload_init(bridge)) {
+    if (!create_tables(bridge, config->links) || !reload_init(bridge)) {
         bridge_free(bridge);
         return NULL;
     }
@@ -177,19 +171,15 @@ bridge_free(struct bridge *bridge)
     repeats_destroy(&bridge->repeats);
     fifo_destroy(&bridge->traces);
     bridge_events_destroy(bridge);
-    for (uint32_t i = 0; bridge->ports != NULL && i < count; i++) {
-        if (bridge->ports[i].session.log != NULL) {
-            link_port_destroy(bridge, i);
-        }
+    for (uint32_t i = 0; bridge->links != NULL && i < count; i++) {
+        link_sessions_destroy(bridge, &bridge->links[i]);
     }
     topics_destroy_bridge(bridge);
     services_destroy_bridge(bridge);
-    heap_destroy(&bridge->looking.due);
+    work_scheduler_destroy(bridge);
     give(bridge, bridge->topics.exporting, sizeof(uint32_t));
-    give(bridge, bridge->looking.touched, sizeof(uint32_t));
-    give(bridge, bridge->ports, sizeof(struct link_port));
-    give(bridge, bridge->links, sizeof(struct bridge_link_config));
-    give(bridge, bridge->policies, sizeof(struct policy *));
+    give(bridge, bridge->links, sizeof(struct link));
+    give(bridge, bridge->link_names, sizeof(struct span));
     give(bridge, bridge->link_federations, sizeof(struct span));
     buf_destroy(&bridge->out);
     json_tape_destroy(&bridge->tape);
@@ -199,62 +189,38 @@ bridge_free(struct bridge *bridge)
     mem_give(&mem, bridge, sizeof(*bridge));
 }
 
-/* Which link an event is for. */
+/* Which session an event is for. */
 
-/*
- * The member of a group for a bridge that dials in: the one that has this bridge or had it last, else a free one.
- * false: all members have other bridges.
- */
-static bool
-find_member(const struct bridge *bridge, const struct link_identity *identity, uint32_t *link)
+/* The session that has the event's connection or dial, or NULL. */
+static struct session *
+find_owner(struct bridge *bridge, const struct event *event)
 {
-    uint32_t group = bridge->links[*link].group;
-    int best = 0;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        const struct link_session *session = &bridge->ports[i].session;
-        bool suspended = link_session_is_suspended(session);
-        bool idle = session->conn.v == 0;
-        bool known = span_equal(session->last_bridge, identity->bridge);
-        bool awaited = !instant_reached(session->restart_until, bridge->now.mono);
-        bool has = (known && (!idle || awaited)) ||
-                   link_session_is_suspended_with(session, identity->bridge);
-        int rank = has ? 4 : known ? 3 : idle ? 2 - suspended : 0;
-        if (bridge->links[i].group == group && rank > best) {
-            best = rank;
-            *link = i;
+    uint16_t *guess = &bridge->session_of_conn[event->conn.v % BRIDGE_GUESSES];
+    struct session *guessed = bridge_session(bridge, *guess);
+    if (guessed != NULL && link_session_owns(&guessed->protocol, event)) {
+        return guessed;
+    }
+    BRIDGE_EACH_SESSION (bridge, session) {
+        if (link_session_owns(&session->protocol, event)) {
+            *guess = (uint16_t)session->id;
+            return session;
         }
     }
-    return best > 0;
+    return NULL;
 }
 
-static bool
-find_link(struct bridge *bridge, const struct event *event, uint32_t *link)
+/* The session for a bridge that has dialed in, or NULL. The configuration has at most one link that fits it. */
+static struct session *
+accept_bridge(struct bridge *bridge, const struct link_identity *identity)
 {
-    uint16_t *guess = &bridge->link_of_conn[event->conn.v % BRIDGE_GUESSES];
-    if (*guess < bridge->config.link_count &&
-        link_session_owns(&bridge->ports[*guess].session, event)) {
-        *link = *guess;
-        return true;
-    }
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (link_session_owns(&bridge->ports[i].session, event)) {
-            *link = i;
-            *guess = (uint16_t)i;
-            return true;
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct link_session_config *config = &link->config.session;
+        if (!link_is_removed(link) && span_equal(config->federation, identity->federation) &&
+            (config->bridge.size == 0 || span_equal(config->bridge, identity->bridge))) {
+            return link_sessions_accept(bridge, link, identity->bridge);
         }
     }
-    if (event->kind != EVENT_ACCEPTED) {
-        return false;
-    }
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        const struct link_session_config *config = &bridge->config.links[i].session;
-        if (span_equal(config->federation, event->identity.federation) &&
-            (config->bridge.size == 0 || span_equal(config->bridge, event->identity.bridge))) {
-            *link = i;
-            return bridge->links[i].group == 0 || find_member(bridge, &event->identity, link);
-        }
-    }
-    return false;
+    return NULL;
 }
 
 static void
@@ -262,10 +228,10 @@ refuse_link(struct bridge *bridge, const struct event *event)
 {
     const char *text = "no link is configured for your federation";
     const char *advice = "no link is configured for this federation; add one or tell its owner";
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (bridge_link_is_there(bridge, i) &&
-            span_equal(bridge->links[i].session.federation, event->identity.federation)) {
-            text = advice = bridge->links[i].group != 0
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (!link_is_removed(link) &&
+            span_equal(link_federation(link), event->identity.federation)) {
+            text = advice = link->config.max_bridges > 1
                                 ? "the link is full: all places of max_bridges are taken"
                                 : "the link to this federation is for another bridge";
         }
@@ -286,27 +252,37 @@ refuse_link(struct bridge *bridge, const struct event *event)
 }
 
 static void
+step_session(struct bridge *bridge, struct session *session, const struct event *event)
+{
+    work_scheduler_mark(bridge, session);
+    session_step(bridge, session, event);
+    if (!bridge->scheduler.has_call || work_entry_is_due(&session->work, bridge->now.mono)) {
+        table_limits_poll(bridge, session->link);
+    }
+}
+
+static void
 step_link(struct bridge *bridge, const struct event *event)
 {
-    uint32_t link;
-    bool found = find_link(bridge, event, &link);
+    struct session *session = event->kind == EVENT_ACCEPTED
+                                  ? accept_bridge(bridge, &event->identity)
+                                  : find_owner(bridge, event);
     /*
-     * While a dial was under way, its session may have given it up, or its bridge may have dialed in to another member.
-     * Where our dial should survive such a crossing, the transport has refused the other one (link_group.c).
+     * While a dial was under way, its session may have given it up, or its bridge may have dialed in to another session.
+     * Where our dial should survive such a crossing, the transport has refused the other one (link_claim.c).
      */
-    bool unneeded = event->kind == EVENT_OPENED &&
-                    (!found || !bridge_group_may_hold(bridge, bridge->links[link].session.name,
-                                   event->identity.bridge));
+    bool unneeded =
+        event->kind == EVENT_OPENED &&
+        (session == NULL || !link_sessions_may_keep_dial(bridge, session, event->identity.bridge));
     if (unneeded) {
         actions_close(&bridge->actions, event->conn, CLOSE_NO_LINK, SPAN("not needed any more"));
     }
-    if (found) {
-        /* A refusal without a reason tells the member that it found no bridge that the group lacks. */
-        const struct event spare = {
-            .kind = EVENT_REFUSED, .port = PORT_LINK, .ticket = event->ticket
-        };
-        bridge_touch(bridge, link);
-        link_port_step(bridge, link, unneeded ? &spare : event);
+    if (session != NULL && unneeded) {
+        /* A refusal without a reason says that the dial found no further bridge. */
+        step_session(bridge, session,
+            &(struct event){ .kind = EVENT_REFUSED, .port = PORT_LINK, .ticket = event->ticket });
+    } else if (session != NULL) {
+        step_session(bridge, session, event);
     } else if (event->kind == EVENT_ACCEPTED) {
         refuse_link(bridge, event);
     }
@@ -319,23 +295,9 @@ start(struct bridge *bridge, const struct event *event)
 {
     bridge->started_at = bridge->now.mono;
     member_step(bridge->member, event);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        link_session_start(&bridge->ports[i].session, bridge->now, &bridge->actions);
-        probe_calls_start(bridge, i);
-    }
-}
-
-/* The first free member of a group dials, so that a partner's only bridge is at "eu" and not at "eu~4". */
-static void
-pass_dial_forward(struct bridge *bridge, uint32_t link)
-{
-    for (uint32_t i = bridge_group_leader(bridge, link); i < link; i++) {
-        if (bridge->links[i].group == bridge->links[link].group &&
-            link_session_pass_dial(
-                &bridge->ports[link].session, &bridge->ports[i].session, bridge->now.mono)) {
-            bridge_touch(bridge, i);
-            return;
-        }
+    BRIDGE_EACH_SESSION (bridge, session) {
+        link_admin_apply(bridge, session);
+        probes_start(bridge, session);
     }
 }
 
@@ -343,12 +305,14 @@ static void
 tick(struct bridge *bridge, const struct event *event)
 {
     member_step(bridge->member, event);
-    looking_touch_due(bridge, event);
-    for (uint32_t i = 0; i < bridge->looking.touched_count; i++) {
-        pass_dial_forward(bridge, bridge->looking.touched[i]);
+    work_scheduler_mark_due(bridge, event);
+    EACH_DIRTY_SESSION (bridge, session) {
+        link_sessions_pass_dial(bridge, session);
     }
-    for (uint32_t i = 0; i < bridge->looking.touched_count && !bridge->left; i++) {
-        link_port_step(bridge, bridge->looking.touched[i], event);
+    EACH_DIRTY_SESSION (bridge, session) {
+        if (!bridge->left) {
+            step_session(bridge, session, event);
+        }
     }
 }
 
@@ -388,13 +352,46 @@ dispatch(struct bridge *bridge, const struct event *event)
     }
 }
 
+static void
+poll_session(struct bridge *bridge, struct session *session)
+{
+    link_admin_poll(bridge, session);
+    session_poll(bridge, session);
+    link_sessions_poll(bridge, session->link);
+}
+
 /* However the session came to its state in this step. */
 static void
-note_state(struct bridge *bridge, uint32_t link)
+note_state(struct bridge *bridge, struct session *session)
 {
-    struct link_session *session = &bridge->ports[link].session;
-    link_health_note_state(
-        &session->stats.health, link_session_shown_state(session) == LINK_UP, bridge->now.mono);
+    bool link_is_up = false;
+    LINK_EACH_SESSION (session->link, each) {
+        link_is_up = link_is_up || link_session_shown_state(&each->protocol) == LINK_UP;
+    }
+    link_health_note_state(&session->link->health, link_is_up, bridge->now.mono);
+    link_health_note_state(&session->protocol.stats.health,
+        link_session_shown_state(&session->protocol) == LINK_UP, bridge->now.mono);
+    bridge_events_watch(bridge, session);
+}
+
+/* The timers of a link count for each of its sessions. */
+static struct instant
+deadline_of(const struct bridge *bridge, const struct session *session)
+{
+    struct instant at = session_deadline(bridge, session);
+    at = instant_earlier(at, link_admin_deadline(bridge, session));
+    at = instant_earlier(at, table_limits_deadline(bridge, session->link));
+    return instant_earlier(at, link_sessions_deadline(session->link));
+}
+
+struct instant
+bridge_links_due(const struct bridge *bridge)
+{
+    struct instant at = INSTANT_NEVER;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        at = instant_earlier(at, deadline_of(bridge, session));
+    }
+    return bridge->left ? INSTANT_NEVER : at;
 }
 
 /* More of the same table may be at hand: the tick before the next wait tells the cluster all of it in few messages. */
@@ -424,20 +421,22 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     actions_begin(&bridge->actions, &bridge->arena);
     bridge->actions.lost = lost;
     bridge->now = now;
-    looking_begin(bridge);
+    work_scheduler_begin_step(bridge);
     rib_set_time(bridge->rib, now);
     tidy_up(bridge);
     dispatch(bridge, event);
-    if (looking_is_done(bridge, event)) {
+    if (work_scheduler_only_forwarded(bridge, event)) {
         return &bridge->actions;
     }
     siblings_expire(bridge, now.mono);
-    if (looking_is_at_all(bridge, event)) {
-        bridge->looking.at_all = true;
+    if (work_scheduler_is_full_pass(bridge, event)) {
+        work_scheduler_request_full_pass(&bridge->scheduler);
         reconfigure_step(bridge);
+        BRIDGE_EACH_LINK (bridge, link) {
+            link_commands_run(bridge, link);
+        }
     }
-    looking_look(bridge, event, link_command_step);
-    looking_look(bridge, event, link_port_watch);
+    work_scheduler_visit(bridge, event, poll_session);
     /* Such a step visits every link, so a hub does more judgements in it. */
     rib_work(bridge->rib, bridge->config.judgements_a_step * (1 + bridge->config.link_count / 16));
     reload_step(bridge);
@@ -447,12 +446,11 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
     hold_step(bridge);
-    looking_look(bridge, event, link_port_flush);
-    looking_look(bridge, event, link_report_tell);
+    work_scheduler_visit(bridge, event, session_flush);
+    work_scheduler_visit(bridge, event, reporting_flush);
     /* A session that failed meanwhile has taken its imports along. */
     cluster_port_settle(bridge);
-    looking_look(bridge, event, note_state);
-    looking_look(bridge, event, bridge_events_watch);
+    work_scheduler_visit(bridge, event, note_state);
     bridge_events_step(bridge);
     if (!tells_later(event)) {
         member_flush(bridge->member);
@@ -460,7 +458,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     if (bridge->stop.phase != STOP_NONE) {
         stopping_step(bridge);
     }
-    looking_end(bridge, event);
+    work_scheduler_end_step(bridge, event, deadline_of);
     return &bridge->actions;
 }
 
@@ -488,5 +486,6 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);
     at = instant_earlier(at, hold_deadline(bridge));
-    return instant_earlier(at, looking_deadline(bridge, now));
+    at = bridge->scheduler.is_unordered ? instant_earlier(at, bridge_links_due(bridge)) : at;
+    return instant_earlier(at, work_scheduler_deadline(&bridge->scheduler, now));
 }

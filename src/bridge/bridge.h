@@ -4,9 +4,12 @@
  * federations on the other, and policy between them.
  *
  * Pure: one event in, actions out (core/io.h). The path of an advertisement: core/member ->
- * core/catalog -> cluster_port -> rib (export policy) -> link_port -> link_codec; and back:
- * link_port -> rib (import policy, decision) -> cluster_port -> core/member. The path of a call:
- * core/member or link_port -> calls/inbound -> calls/dispatch -> calls/outbound; its answer: calls/retry -> calls/finish.
+ * core/catalog -> cluster_port -> rib (export policy) -> session/table_sender -> link_codec; and back:
+ * session/table_receiver -> rib (import policy, decision) -> cluster_port -> core/member. The path of a call:
+ * core/member or a session -> calls/inbound -> calls/dispatch -> calls/outbound; its answer: calls/retry -> calls/finish.
+ *
+ * A link is the relation with a partner, and has a session for each of the partner's bridges. A parameter `link` is an index,
+ * and `session` an id of core/session_id.h.
  *
  * The bridge serves no clients: whoever sends role rpc to it is told to ask a node of its cluster.
  */
@@ -44,8 +47,7 @@ struct bridge_link_config {
     struct policy *policy; /* gets a holder; NULL: nothing passes */
     const struct probe_config *probes;
     uint32_t probe_count; /* <= PROBES_MAX */
-    uint32_t
-        group; /* links that stand for one configured link: the index of the first, plus 1; else 0 */
+    uint32_t max_bridges; /* <= LINK_SESSIONS_MAX; 0: 1 */
 };
 
 /* All texts live as long as the bridge. */
@@ -86,8 +88,8 @@ MUST_CHECK bool bridge_start_with_policies(
 /* The actions live until the next step. */
 const struct actions *bridge_step(struct bridge *bridge, const struct event *event, struct now now);
 struct instant bridge_deadline(const struct bridge *bridge, struct now now);
-/* For tests: when a link has something to do, if each is asked. bridge_deadline() is never later. */
-struct instant bridge_links_due(const struct bridge *bridge, struct now now);
+/* For tests: when a session has something to do, if each is asked. bridge_deadline() is never later. */
+struct instant bridge_links_due(const struct bridge *bridge);
 
 /* Upper bounds of the call time histogram's buckets, in microseconds; one more bucket is open. */
 #define BRIDGE_CALL_BUCKETS                                                                        \
@@ -117,9 +119,31 @@ enum bridge_link_view {
     BRIDGE_LINK_DRAINED,   /* or after its calls had ended */
 };
 
-/* One link as every view of it shows it (docs/internals/architecture.md: state does not lie). Borrowed. */
+/* Each session has its own, and those of a link are their sums. All members are uint64_t, or consist of them. */
+struct link_counters {
+    uint64_t announced; /* advertisements sent */
+    uint64_t withdrawn;
+    uint64_t retried;         /* calls that went over another session instead */
+    uint64_t handed_over;     /* calls that went to a sibling bridge instead */
+    uint64_t calls_cancelled; /* by their caller, in either direction */
+    uint64_t breakers_opened; /* of functions that are called over it, in either direction */
+    uint64_t calls_held;      /* calls of the far side that waited for a node or the next link */
+    uint64_t heard_announced; /* advertisements received */
+    uint64_t heard_withdrawn;
+    uint64_t refreshed; /* times that everything was announced because the far side asked for it */
+    uint64_t resyncs;   /* times that we asked */
+    uint64_t update_pauses; /* how often it was not read for a while: import.limits.updates */
+    struct bridge_call_stats to_link;   /* calls of our cluster over this link */
+    struct bridge_call_stats from_link; /* calls of the far side into our cluster */
+};
+
+/*
+ * A link or one of its sessions, as every view shows it (docs/internals/architecture.md: state does not lie). Borrowed.
+ * A link has the state of its best session, and the counts of all.
+ */
 struct bridge_link_stats {
-    uint32_t index; /* of the link */
+    uint32_t index;      /* of the link */
+    uint32_t session_id; /* whose state this is */
     struct span name;
     struct span federation;
     struct span far_bridge;      /* empty until greeted */
@@ -127,13 +151,14 @@ struct bridge_link_stats {
     enum link_state state;
     bool has_topics; /* the session can carry topics and services */
     bool dials;      /* we dial; else the far side does */
-    bool spare;      /* a member of a group that is down, and that nobody needs to be told of */
-    uint32_t group;  /* as in its configuration */
-    bool group_down; /* this is the first link of a group, and no member has a connection */
-    bool moves;      /* the session waits for a new connection, as after a renewal */
+    bool is_vacant;  /* a session without a bridge, whose absence is no outage of the link */
+    uint32_t max_bridges;
+    uint32_t bridges_up;
+    bool moves; /* the session waits for a new connection, as after a renewal */
     const struct link_session_stats *session;
-    uint64_t exported;      /* announced or about to be */
-    uint64_t export_denied; /* functions of our cluster that policy keeps in */
+    const struct link_health *availability; /* a link is up while any session is */
+    uint64_t exported;                      /* announced or about to be */
+    uint64_t export_denied;                 /* functions of our cluster that policy keeps in */
     uint64_t import_accepted;
     uint64_t import_rejected;
     uint64_t import_blocked; /* of those, the ones beyond import.limits */
@@ -144,20 +169,9 @@ struct bridge_link_stats {
     bool held; /* ended because of that limit, for a while or until the policy changes */
     const uint64_t *prunes;  /* by enum prune_reason */
     const uint64_t *rejects; /* by enum prune_reason */
-    uint64_t announced;      /* advertisements sent */
-    uint64_t withdrawn;
-    uint64_t retried;         /* calls that went over another link instead */
-    uint64_t handed_over;     /* calls that went to a sibling bridge instead */
-    uint64_t calls_cancelled; /* by their caller, in either direction */
-    uint64_t breakers_opened; /* of functions that are called over it, in either direction */
-    uint64_t calls_held;      /* calls of the far side that waited for a node or the next link */
-    uint64_t heard_announced; /* advertisements received */
-    uint64_t heard_withdrawn;
-    uint64_t refreshed; /* times that everything was announced because the far side asked for it */
-    uint64_t resyncs;   /* times that we asked */
-    uint64_t stale;     /* imports that nobody vouches for now */
-    uint64_t stale_for_ns; /* they go after so long; 0: nothing is stale */
-    bool suspended;        /* without a connection; the session may go on over another one, for: */
+    uint64_t stale;          /* imports that nobody vouches for now */
+    uint64_t stale_for_ns;   /* they go after so long; 0: nothing is stale */
+    bool suspended; /* without a connection; the session may go on over another one, for: */
     uint64_t suspended_for_ns;
     uint32_t penalty; /* of its flaps, decayed */
     bool damped;      /* what comes over it is the last choice, for: */
@@ -166,10 +180,8 @@ struct bridge_link_stats {
     const struct probe_config *probe_configs;
     const struct probe *probes; /* one for each of these */
     uint32_t probe_count;
-    bool doubted;           /* what comes over it is the last choice: a probe fails */
-    uint64_t update_pauses; /* how often it was not read for a while: import.limits.updates */
-    struct bridge_call_stats to_link;   /* calls of our cluster over this link */
-    struct bridge_call_stats from_link; /* calls of the far side into our cluster */
+    bool doubted; /* what comes over it is the last choice: a probe fails */
+    struct link_counters counters;
 };
 
 struct bridge_stats {
@@ -194,15 +206,22 @@ uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */
 bool bridge_link_is_there(const struct bridge *bridge, uint32_t link);
 struct bridge_link_stats bridge_link_stats(const struct bridge *bridge, uint32_t link);
-/* The first link of a group stands for all its members: whether `named` is `link`, or stands for it. */
-bool bridge_link_stands_for(const struct bridge *bridge, uint32_t named, uint32_t link);
-/* The first of those links that has a connection; else `named`. */
-uint32_t bridge_link_in_use(const struct bridge *bridge, uint32_t named);
-/* Whether a member of a group may take this far bridge: false if another member has it, or waits for it. */
-bool bridge_group_may_hold(
-    const struct bridge *bridge, struct span member_name, struct span far_bridge);
-/* Circuit breakers of the link that are open now. */
-uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t link);
+struct bridge_link_stats bridge_session_stats(const struct bridge *bridge, uint32_t session);
+
+/* Events and commands may name a session that its link has not made, or not in this process. */
+bool bridge_has_session(const struct bridge *bridge, uint32_t session);
+/* The next session of the same link that is in use, or SESSION_NONE. The first one has the link's index as its id. */
+uint32_t bridge_next_session(const struct bridge *bridge, uint32_t session);
+/* By a name such as "eu" or "eu~2". false: there is no such link, or the number is above its max_bridges. */
+bool bridge_find_session(const struct bridge *bridge, struct span name, uint32_t *session);
+/* `buffer` holds the text, unless it is the link's own name. */
+struct span bridge_session_name(
+    const struct bridge *bridge, uint32_t session, struct session_name *buffer);
+
+/* Whether the session with this name may keep its dial to a bridge: no other session has that bridge, or waits for it. */
+bool bridge_may_keep_dial(const struct bridge *bridge, struct span session, struct span remote);
+/* Circuit breakers that are open now. Those of our nodes count for a link's first session. */
+uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t session);
 enum bridge_link_view bridge_link_view(const struct bridge_link_stats *stats);
 const char *bridge_link_view_name(enum bridge_link_view view);
 
@@ -234,6 +253,9 @@ enum link_verb_result {
 /* Between two steps. It is remembered until the bridge ends, no longer. */
 MUST_CHECK enum link_verb_result bridge_link_command(
     struct bridge *bridge, uint32_t link, enum link_verb verb);
+/* The same for one session. */
+MUST_CHECK enum link_verb_result bridge_session_command(
+    struct bridge *bridge, uint32_t session, enum link_verb verb);
 const char *link_verb_name(enum link_verb verb);
 
 /* The link goes over to a new connection, made with the certificates as they are now. Nothing is lost. Between two steps. */
@@ -255,10 +277,10 @@ const struct call_limit *bridge_call_limit(const struct bridge *bridge, uint32_t
  * next step.
  */
 const struct link_report *bridge_link_told(
-    const struct bridge *bridge, uint32_t link, uint64_t *ago_ns);
+    const struct bridge *bridge, uint32_t session, uint64_t *ago_ns);
 
-/* Our callers miss the import with this name on the link. If we reject it, reports name it to the far bridge. Between two steps. */
-void bridge_report_missed(struct bridge *bridge, uint32_t link, struct span name);
+/* Our callers miss the import with this name in the session. If we reject it, reports name it to the far bridge. Between two steps. */
+void bridge_report_missed(struct bridge *bridge, uint32_t session, struct span name);
 const struct rib *bridge_rib(const struct bridge *bridge);
 struct member *bridge_member(struct bridge *bridge);
 

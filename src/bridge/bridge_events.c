@@ -31,7 +31,7 @@ note(struct bridge *bridge, const struct bridge_event *event, struct wall now)
     struct fifo *events = &bridge->events.kept[event->kind];
     uint64_t number = rib_take_event_number(bridge->rib);
     size_t size = event->text.size + event->function.size + event->rule.size + event->hop.size;
-    uint32_t owner = event->link == BRIDGE_EVENT_NO_LINK ? 0 : event->link + 1;
+    uint32_t owner = event->session == SESSION_NONE ? 0 : session_id_link(event->session) + 1;
     if (events->count == BRIDGE_EVENTS_MAX) {
         fifo_pop(events, owner);
     }
@@ -67,7 +67,7 @@ bridge_note_reload(struct bridge *bridge, const char *outcome, struct span autho
 {
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_RELOAD,
-        .link = BRIDGE_EVENT_NO_LINK,
+        .session = SESSION_NONE,
         .reason = outcome,
         .text = author,
     };
@@ -104,7 +104,7 @@ tell_more_calls(struct bridge *bridge)
     }
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_CALL,
-        .link = BRIDGE_EVENT_NO_LINK,
+        .session = SESSION_NONE,
         .reason = "more",
         .more = events->calls_more,
     };
@@ -125,10 +125,10 @@ note_failed_call(struct bridge *bridge, const struct call_record *call)
         events->calls_until = instant_after(bridge->now.mono, SEC_NS);
     }
     bool first_of_link = false;
-    if (call->link != BRIDGE_EVENT_NO_LINK) {
-        struct link_port *port = &bridge->ports[call->link];
-        first_of_link = port->failure_told_until.ns != events->calls_until.ns;
-        port->failure_told_until = events->calls_until;
+    if (call->session != SESSION_NONE) {
+        struct link *link = bridge_session(bridge, call->session)->link;
+        first_of_link = link->failure_logged_until.ns != events->calls_until.ns;
+        link->failure_logged_until = events->calls_until;
     }
     if (events->calls_told >= BRIDGE_CALL_EVENTS_A_SECOND && !first_of_link) {
         events->calls_more++;
@@ -137,7 +137,7 @@ note_failed_call(struct bridge *bridge, const struct call_record *call)
     events->calls_told++;
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_CALL,
-        .link = call->link,
+        .session = call->session,
         .reason = call_code_name(error->code),
         .text = error->text,
         .direction = call->direction,
@@ -170,10 +170,10 @@ bridge_record_call(struct bridge *bridge, const struct call_record *call)
     if (call->error != NULL) {
         note_failed_call(bridge, call);
     }
-    if (call->link == BRIDGE_EVENT_NO_LINK) {
+    if (call->session == SESSION_NONE) {
         return;
     }
-    struct bridge_link_stats *link = &bridge->ports[call->link].stats;
+    struct link_counters *link = &bridge_session(bridge, call->session)->counters;
     struct bridge_call_stats *stats =
         call->direction == POLICY_EXPORT ? &link->from_link : &link->to_link;
     uint64_t took_ns = instant_between(call->started_at, bridge->now.mono);
@@ -186,53 +186,53 @@ bridge_record_call(struct bridge *bridge, const struct call_record *call)
 
 /* A session that begins or drains is what it was before. */
 static enum bridge_event_link
-state_of(const struct link_port *port)
+state_of(const struct session *session)
 {
-    const struct link_session *session = &port->session;
-    switch (link_session_shown_state(session)) {
+    const struct link_session *protocol = &session->protocol;
+    switch (link_session_shown_state(protocol)) {
     case LINK_UP:
         return BRIDGE_EVENT_LINK_UP;
     case LINK_GREETING:
     case LINK_SYNCING:
     case LINK_DRAINING:
-        return port->told;
+        return session->events.state;
     case LINK_DOWN:
         break;
     }
-    if (link_session_is_suspended(session)) {
+    if (link_session_is_suspended(protocol)) {
         return BRIDGE_EVENT_LINK_SUSPENDED;
     }
     /* At the start nobody has tried yet. */
-    bool is_new = port->told == BRIDGE_EVENT_LINK_NEW && session->stats.last_reason[0] == '\0';
+    bool is_new =
+        session->events.state == BRIDGE_EVENT_LINK_NEW && protocol->stats.last_reason[0] == '\0';
     return is_new ? BRIDGE_EVENT_LINK_NEW : BRIDGE_EVENT_LINK_DOWN;
 }
 
 static void
-watch_link(struct bridge *bridge, uint32_t link)
+watch_link(struct bridge *bridge, struct session *session)
 {
     static const char *const names[] = { "new", "up", "suspended", "down" };
-    struct link_port *port = &bridge->ports[link];
-    const struct link_session *session = &port->session;
-    enum bridge_event_link state = state_of(port);
-    if (state == port->told) {
+    const struct link_session *protocol = &session->protocol;
+    enum bridge_event_link state = state_of(session);
+    if (state == session->events.state) {
         return;
     }
-    bool had_session = port->told != BRIDGE_EVENT_LINK_NEW;
+    bool had_session = session->events.state != BRIDGE_EVENT_LINK_NEW;
     bool is_up = state == BRIDGE_EVENT_LINK_UP;
-    port->told = state;
-    /* An unused place of max_bridges is not a link that went down. */
-    if (!had_session && !is_up && bridge_link_stats(bridge, link).spare) {
+    session->events.state = state;
+    /* A session that never had a bridge is not a link that went down. */
+    if (!had_session && !is_up && session_is_vacant(session)) {
         return;
     }
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_LINK,
-        .link = link,
+        .session = session->id,
         .reason = names[state],
-        .text = is_up ? session->far.bridge : span_from_text(session->stats.last_reason),
-        .will = is_up                      ? BRIDGE_WILL_NOBODY
-                : session->stopping        ? BRIDGE_WILL_HERE
-                : session->stats.ended_far ? BRIDGE_WILL_FAR
-                                           : BRIDGE_WILL_NOBODY,
+        .text = is_up ? protocol->far.bridge : span_from_text(protocol->stats.last_reason),
+        .will = is_up                       ? BRIDGE_WILL_NOBODY
+                : protocol->stopping        ? BRIDGE_WILL_HERE
+                : protocol->stats.ended_far ? BRIDGE_WILL_FAR
+                                            : BRIDGE_WILL_NOBODY,
     };
     note(bridge, &event, bridge->now.wall);
 }
@@ -240,18 +240,18 @@ watch_link(struct bridge *bridge, uint32_t link)
 /* ---- Clocks ---- */
 
 static void
-note_clock(struct bridge *bridge, uint32_t link, const char *reason, int64_t offset_ns)
+note_clock(struct bridge *bridge, uint32_t session, const char *reason, int64_t offset_ns)
 {
     struct reason text;
     int64_t ms = (offset_ns < 0 ? -offset_ns : offset_ns) / (int64_t)MS_NS;
-    bool is_far = link != BRIDGE_EVENT_NO_LINK;
+    bool is_far = session != SESSION_NONE;
     reason_set(&text, "%s %lld.%03lld s %s",
         is_far ? "the partner's clock is" : "the clock was set", (long long)ms / 1000,
         (long long)ms % 1000,
         is_far ? (offset_ns < 0 ? "behind" : "ahead") : (offset_ns < 0 ? "back" : "forward"));
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_CLOCK,
-        .link = link,
+        .session = session,
         .reason = reason,
         .text = span_from_text(text.text),
     };
@@ -268,28 +268,28 @@ watch_own_clock(struct bridge *bridge)
     events->clock_is_known = true;
     events->clock_ns = clock_ns;
     if (step_ns > CLOCK_STEP_MIN_NS || step_ns < -CLOCK_STEP_MIN_NS) {
-        note_clock(bridge, BRIDGE_EVENT_NO_LINK, "set", step_ns);
+        note_clock(bridge, SESSION_NONE, "set", step_ns);
     }
 }
 
 static void
-watch_far_clock(struct bridge *bridge, uint32_t link)
+watch_far_clock(struct bridge *bridge, struct session *session)
 {
-    struct link_port *port = &bridge->ports[link];
-    const struct link_health *health = &port->session.stats.health;
+    const struct link_health *health = &session->protocol.stats.health;
     int64_t offset_ns = 0;
-    if (health->clock_warned == port->clock_told || !link_health_clock_offset(health, &offset_ns)) {
+    if (health->clock_warned == session->events.clock_differs ||
+        !link_health_clock_offset(health, &offset_ns)) {
         return;
     }
-    port->clock_told = health->clock_warned;
-    note_clock(bridge, link, health->clock_warned ? "offset" : "agrees", offset_ns);
+    session->events.clock_differs = health->clock_warned;
+    note_clock(bridge, session->id, health->clock_warned ? "offset" : "agrees", offset_ns);
 }
 
 void
-bridge_events_watch(struct bridge *bridge, uint32_t link)
+bridge_events_watch(struct bridge *bridge, struct session *session)
 {
-    watch_link(bridge, link);
-    watch_far_clock(bridge, link);
+    watch_link(bridge, session);
+    watch_far_clock(bridge, session);
 }
 
 void

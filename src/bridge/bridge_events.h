@@ -11,14 +11,13 @@
 #include "base/fifo.h"
 #include "base/instant.h"
 #include "bridge/calls/call_error.h"
+#include "core/session_id.h"
 #include "policy/policy.h"
 
 #define BRIDGE_EVENTS_MAX 1000u
 
 /* Failed calls in a second that get an event each, besides the first of each link. The rest are only counted. */
 #define BRIDGE_CALL_EVENTS_A_SECOND 10u
-
-#define BRIDGE_EVENT_NO_LINK UINT32_MAX
 
 enum bridge_event_kind {
     BRIDGE_EVENT_LINK = 0, /* it is up, suspended or down */
@@ -40,7 +39,7 @@ struct bridge_event {
     uint64_t number; /* of all kinds together, those of functions too */
     struct wall at;
     enum bridge_event_kind kind;
-    uint32_t link; /* or BRIDGE_EVENT_NO_LINK */
+    uint32_t session; /* or SESSION_NONE */
     const char
         *reason; /* a literal: "down", "rate_limited", "applied", "offset"; of more calls "more" */
     struct span text; /* the same for people; may be empty */
@@ -63,6 +62,12 @@ enum bridge_event_link {
     BRIDGE_EVENT_LINK_DOWN,
 };
 
+/* What the last events have said of a session. */
+struct session_events {
+    enum bridge_event_link state;
+    bool clock_differs;
+};
+
 struct bridge_events {
     struct fifo kept[BRIDGE_EVENT_KIND_COUNT];
     struct instant calls_until; /* the second of failed calls that is being counted */
@@ -73,6 +78,7 @@ struct bridge_events {
 };
 
 struct bridge;
+struct session;
 
 /* From the newest to the oldest; NULL: there is none. */
 const struct bridge_event *bridge_newest_event(
@@ -95,7 +101,7 @@ void bridge_events_destroy(struct bridge *bridge);
 
 /* One call that has ended. */
 struct call_record {
-    uint32_t link;                   /* or BRIDGE_EVENT_NO_LINK */
+    uint32_t session;                /* or SESSION_NONE */
     enum policy_direction direction; /* POLICY_EXPORT: the far side called */
     struct span function;            /* the name in our cluster; may be empty */
     struct instant started_at;
@@ -123,7 +129,7 @@ uint32_t bridge_call_bucket(uint64_t took_ns);
 void bridge_record_call(struct bridge *bridge, const struct call_record *call);
 
 /* Once a step: what links and clocks have come to, and failed calls that are not told one by one. */
-void bridge_events_watch(struct bridge *bridge, uint32_t link);
+void bridge_events_watch(struct bridge *bridge, struct session *session);
 void bridge_events_step(struct bridge *bridge);
 struct instant bridge_events_deadline(const struct bridge *bridge);
 

@@ -1,46 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* bridge_state.c - what the files of the engine share: ports, composing, and the errors of limits. */
+/* bridge_state.c - what the files of the engine share: composing, and the errors of limits. */
 #include "bridge/bridge_state.h"
 
-void
-bridge_port_join_group(struct bridge *bridge, uint32_t link)
-{
-    struct link_port *leader = &bridge->ports[bridge_group_leader(bridge, link)];
-    bridge->ports[link].session.shared_paid_until =
-        bridge->links[link].group == 0 ? NULL : &leader->group_paid_until;
-}
-
-void
-bridge_touch(struct bridge *bridge, uint32_t link)
-{
-    if (!bridge->ports[link].touched) {
-        bridge->ports[link].touched = true;
-        bridge->looking.touched[bridge->looking.touched_count++] = link;
-    }
-}
-
-void
-bridge_note_sent(struct bridge *bridge, uint32_t link)
-{
-    struct link_port *port = &bridge->ports[link];
-    struct instant at = link_session_send_deadline(&port->session);
-    bridge_touch(bridge, link);
-    if (at.ns < (uint64_t)port->due.at &&
-        !heap_set(&bridge->looking.due, &port->due, (int64_t)at.ns)) {
-        bridge->looking.unordered = true;
-    }
-}
-
 bool
-bridge_send_table(struct bridge *bridge, uint32_t link)
+bridge_send_table(struct bridge *bridge, struct session *session)
 {
-    struct link_session *session = &bridge->ports[link].session;
-    if (bridge->out.overflowed || !link_session_wants_table(session)) {
+    if (bridge->out.overflowed || !link_session_wants_table(&session->protocol)) {
         return false;
     }
-    bool sent =
-        link_session_send_table(session, buf_span(&bridge->out), 0, bridge->now, &bridge->actions);
-    bridge_note_sent(bridge, link);
+    bool sent = link_session_send_table(
+        &session->protocol, buf_span(&bridge->out), 0, bridge->now, &bridge->actions);
+    work_scheduler_mark_sent(bridge, session);
     return sent;
 }
 
@@ -102,24 +72,6 @@ bridge_timeout_error(struct bridge *bridge, struct call_limit *limit, uint64_t r
 {
     call_limit_count_timeout(limit);
     return bridge_limit_error(bridge, limit, CALL_LIMIT_TIMEOUT, rule_timeout_ns);
-}
-
-enum call_limit_result
-bridge_admit(struct bridge *bridge, uint32_t link, struct call_rule rule, size_t size,
-    struct call_limit **limit)
-{
-    struct call_limits *limits = &bridge->ports[bridge_group_leader(bridge, link)].limits;
-    /* Each link counts its policies by itself. */
-    rule.generation += limits->generation - bridge->ports[link].limits.generation;
-    return call_limits_admit(limits, &rule, size, bridge->now.mono, limit);
-}
-
-struct call_limit *
-bridge_find_limit(
-    struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span rule_id)
-{
-    return call_limits_find(
-        &bridge->ports[bridge_group_leader(bridge, link)].limits, direction, rule_id);
 }
 
 uint64_t

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* bridge_stats.c - what operators see of the bridge and its links. */
+#include "base/minmax.h"
 #include "bridge/bridge_state.h"
 
 struct bridge_stats
@@ -42,8 +43,7 @@ bridge_link_count(const struct bridge *bridge)
 bool
 bridge_link_is_there(const struct bridge *bridge, uint32_t link)
 {
-    CHECK(link < bridge->config.link_count);
-    return bridge->ports[link].wish != LINK_WISH_GONE;
+    return !link_is_removed(bridge_link(bridge, link));
 }
 
 /* From the last step on; 0: never. */
@@ -53,85 +53,147 @@ until(const struct bridge *bridge, struct instant at)
     return at.ns == INSTANT_NEVER.ns ? 0 : instant_between(bridge->now.mono, at);
 }
 
+/* ---- Sessions by id and name ---- */
+
 bool
-bridge_link_stands_for(const struct bridge *bridge, uint32_t named, uint32_t link)
+bridge_has_session(const struct bridge *bridge, uint32_t session)
 {
-    return named == link ||
-           (link < bridge->config.link_count && bridge_group_leader(bridge, link) == named);
+    return session_id_link(session) < bridge->config.link_count &&
+           session_id_number(session) <
+               bridge_link(bridge, session_id_link(session))->session_count;
 }
 
 uint32_t
-bridge_link_in_use(const struct bridge *bridge, uint32_t named)
+bridge_next_session(const struct bridge *bridge, uint32_t session)
 {
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (bridge_link_stands_for(bridge, named, i) &&
-            link_session_is_greeted(&bridge->ports[i].session)) {
-            return i;
-        }
+    const struct session *next =
+        bridge_has_session(bridge, session) ? bridge_session(bridge, session)->next : NULL;
+    while (next != NULL && !session_is_in_use(next)) {
+        next = next->next;
     }
-    return named;
+    return next == NULL ? SESSION_NONE : next->id;
 }
 
-/* A group that is down altogether is reported once, by its first link. */
-static bool
-is_spare(const struct bridge *bridge, uint32_t link)
+bool
+bridge_find_session(const struct bridge *bridge, struct span name, uint32_t *session)
 {
-    uint32_t group = bridge->links[link].group;
-    if (group == 0 || link_session_is_greeted(&bridge->ports[link].session)) {
+    const struct span wanted = session_name_link(name);
+    uint32_t number = session_name_number(name);
+    const struct link *found = NULL;
+    BRIDGE_EACH_LINK (bridge, link) {
+        /* For one step after a reload, a link and its replacement may have the same name. */
+        if (!link_is_removed(link) && span_equal(link_name(link), wanted) &&
+            (found == NULL || found->change == LINK_GOES)) {
+            found = link;
+        }
+    }
+    if (found == NULL || number >= max_u64(found->config.max_bridges, 1)) {
         return false;
     }
-    return link != group - 1 || bridge_link_in_use(bridge, link) != link;
+    *session = session_id(found->index, number);
+    return true;
+}
+
+struct span
+bridge_session_name(const struct bridge *bridge, uint32_t session, struct session_name *buffer)
+{
+    return session_name_format(
+        buffer, link_name(bridge_link(bridge, session_id_link(session))), session);
+}
+
+/* ---- Links and sessions ---- */
+
+static void
+set_counts(struct bridge_link_stats *stats, const struct rib_link_counts *counts)
+{
+    stats->import_accepted = counts->imports_accepted;
+    stats->import_rejected = counts->imports_rejected;
+    stats->prunes = counts->prunes;
+    stats->rejects = counts->rejects;
+    stats->import_damped = counts->imports_damped;
+    stats->import_blocked = counts->table_blocked[POLICY_LIMIT_FUNCTIONS];
+    stats->table_bytes = counts->table[POLICY_LIMIT_BYTES];
+}
+
+/* All but the counts of imports and the counters. */
+static struct bridge_link_stats
+describe_state(const struct bridge *bridge, const struct session *session)
+{
+    const struct link *link = session->link;
+    const struct link_session *protocol = &session->protocol;
+    const struct damping *damping = &session->reachability.damping;
+    const struct instant diverged_since = session->receiver.diverged_since;
+    bool is_moving = link_session_is_moving(protocol);
+    bool is_damped = rib_session_is_damped(bridge->rib, session->id);
+    return (struct bridge_link_stats){
+        .index = link->index,
+        .session_id = session->id,
+        .name = session_name(session),
+        .federation = link_federation(link),
+        .far_bridge = is_moving ? protocol->last_bridge : protocol->far.bridge,
+        .last_far_bridge = protocol->last_bridge,
+        .state = link_session_shown_state(protocol),
+        .has_topics = link_session_has_topics(protocol),
+        .dials = protocol->config.address_count > 0,
+        .max_bridges = (uint32_t)max_u64(link->config.max_bridges, 1),
+        .bridges_up = link_session_shown_state(protocol) == LINK_UP,
+        .moves = link_session_is_greeted(protocol) && protocol->move_at.ns != INSTANT_NEVER.ns,
+        .session = &protocol->stats,
+        .availability = &protocol->stats.health,
+        .exported = rib_link_counts(bridge->rib, link->index)->exports,
+        .export_denied = rib_link_counts(bridge->rib, link->index)->denied,
+        .disabled = session->admin == LINK_ADMIN_DISABLED,
+        .drained = session->admin == LINK_ADMIN_DRAINED,
+        .held = link->table_limits.is_held && link_admin_is_open(session->admin),
+        .stale = rib_stale_count(bridge->rib, session->id),
+        .stale_for_ns = until(bridge, session->receiver.stale_until),
+        .suspended = link_session_is_suspended(protocol) && !is_moving,
+        .suspended_for_ns = until(bridge, protocol->suspension.until),
+        .penalty = damping_penalty(damping, &bridge->config.link_damping, bridge->now.mono),
+        .damped = is_damped,
+        .damped_for_ns = is_damped ? until(bridge, damping_reuse_at(damping)) : 0,
+        .diverged_ns = diverged_since.ns == INSTANT_NEVER.ns
+                           ? 0
+                           : instant_between(diverged_since, bridge->now.mono),
+        .probe_configs = link->config.probes,
+        .probes = session->probes.list,
+        .probe_count = link->config.probe_count,
+        .doubted = rib_session_is_doubted(bridge->rib, session->id),
+    };
 }
 
 struct bridge_link_stats
-bridge_link_stats(const struct bridge *bridge, uint32_t link)
+bridge_session_stats(const struct bridge *bridge, uint32_t id)
 {
-    CHECK(link < bridge->config.link_count);
-    const struct link_port *port = &bridge->ports[link];
-    const struct rib_link_counts *counts = rib_link_counts(bridge->rib, link);
-    struct bridge_link_stats stats = port->stats;
-    stats.index = link;
-    stats.group = bridge->links[link].group;
-    stats.spare = is_spare(bridge, link);
-    stats.group_down =
-        bridge->links[link].group != 0 && !stats.spare && !link_session_is_greeted(&port->session);
-    stats.name = port->session.config.name;
-    stats.federation = port->session.config.federation;
-    stats.last_far_bridge = port->session.last_bridge;
-    stats.far_bridge =
-        link_session_is_moving(&port->session) ? stats.last_far_bridge : port->session.far.bridge;
-    stats.state = link_session_shown_state(&port->session);
-    stats.dials = port->session.config.address_count > 0;
-    stats.moves =
-        link_session_is_greeted(&port->session) && port->session.move_at.ns != INSTANT_NEVER.ns;
-    stats.has_topics = link_session_has_topics(&port->session);
-    stats.session = &port->session.stats;
-    stats.exported = counts->exports;
-    stats.export_denied = counts->denied;
-    stats.import_accepted = counts->imports_accepted;
-    stats.import_rejected = counts->imports_rejected;
-    stats.prunes = counts->prunes;
-    stats.rejects = counts->rejects;
-    stats.import_damped = counts->imports_damped;
-    stats.import_blocked = counts->table_blocked[POLICY_LIMIT_FUNCTIONS];
-    stats.table_bytes = counts->table[POLICY_LIMIT_BYTES];
-    stats.disabled = port->wish == LINK_WISH_OFF;
-    stats.drained = port->wish == LINK_WISH_DRAINED;
-    stats.held = port->held;
-    stats.stale = rib_stale_count(bridge->rib, link);
-    stats.stale_for_ns = until(bridge, port->stale_until);
-    stats.suspended =
-        link_session_is_suspended(&port->session) && !link_session_is_moving(&port->session);
-    stats.suspended_for_ns = until(bridge, port->session.suspension.until);
-    stats.penalty = damping_penalty(&port->damping, &bridge->config.link_damping, bridge->now.mono);
-    stats.damped = rib_link_is_damped(bridge->rib, link);
-    stats.damped_for_ns = stats.damped ? until(bridge, damping_reuse_at(&port->damping)) : 0;
-    stats.probe_configs = bridge->config.links[link].probes;
-    stats.probes = port->probes;
-    stats.probe_count = bridge->config.links[link].probe_count;
-    stats.doubted = rib_link_is_doubted(bridge->rib, link);
-    if (port->diverged_since.ns != INSTANT_NEVER.ns) {
-        stats.diverged_ns = instant_between(port->diverged_since, bridge->now.mono);
+    CHECK(bridge_has_session(bridge, id));
+    const struct session *session = bridge_session(bridge, id);
+    struct bridge_link_stats stats = describe_state(bridge, session);
+    set_counts(&stats, rib_session_counts(bridge->rib, id));
+    stats.counters = session->counters;
+    stats.is_vacant = session_is_vacant(session);
+    /* While the whole link is down, its first session stands for it. */
+    if (!stats.is_vacant && !link_session_is_greeted(&session->protocol)) {
+        stats.availability = &session->link->health;
+    }
+    return stats;
+}
+
+struct bridge_link_stats
+bridge_link_stats(const struct bridge *bridge, uint32_t index)
+{
+    const struct link *link = bridge_link(bridge, index);
+    struct bridge_link_stats stats = describe_state(bridge, link_best_session(link));
+    set_counts(&stats, rib_link_counts(bridge->rib, index));
+    stats.name = link_name(link);
+    stats.availability = &link->health;
+    stats.counters = link_sum_counters(link);
+    stats.bridges_up = 0;
+    stats.stale = 0;
+    LINK_EACH_SESSION (link, session) {
+        stats.stale += rib_stale_count(bridge->rib, session->id);
+        stats.stale_for_ns =
+            max_u64(stats.stale_for_ns, until(bridge, session->receiver.stale_until));
+        stats.bridges_up += link_session_shown_state(&session->protocol) == LINK_UP;
     }
     return stats;
 }
@@ -175,8 +237,7 @@ const struct call_limit *
 bridge_call_limit(const struct bridge *bridge, uint32_t link, enum policy_direction direction,
     struct span rule_id)
 {
-    CHECK(link < bridge->config.link_count);
-    return call_limits_find(&bridge->ports[link].limits, direction, rule_id);
+    return call_limits_find(&bridge_link(bridge, link)->call_limits, direction, rule_id);
 }
 
 const struct rib *
@@ -191,16 +252,18 @@ bridge_member(struct bridge *bridge)
     return bridge->member;
 }
 
-/* Whether each link passes the test; of a group, one member is enough. */
+/* Whether each link has a session that passes the test, or none that the operator wants. */
 static bool
-all_links(const struct bridge *bridge, bool (*passes)(const struct link_port *port))
+all_links(const struct bridge *bridge, bool (*passes)(const struct session *session))
 {
-    bool passed[RIB_LINKS_MAX] = { false };
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        passed[bridge_group_leader(bridge, i)] |= passes(&bridge->ports[i]);
-    }
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (!passed[bridge_group_leader(bridge, i)]) {
+    BRIDGE_EACH_LINK (bridge, link) {
+        bool is_wanted = false;
+        bool has_passed = false;
+        LINK_EACH_SESSION (link, session) {
+            is_wanted = is_wanted || link_admin_is_open(session->admin);
+            has_passed = has_passed || passes(session);
+        }
+        if (is_wanted && !has_passed) {
             return false;
         }
     }
@@ -208,25 +271,23 @@ all_links(const struct bridge *bridge, bool (*passes)(const struct link_port *po
 }
 
 static bool
-is_up_or_unwanted(const struct link_port *port)
+is_up(const struct session *session)
 {
-    const struct link_session *session = &port->session;
-    return (link_session_shown_state(session) == LINK_UP && session->stats.stalls == 0) ||
-           port->wish == LINK_WISH_OFF || port->wish == LINK_WISH_DRAINED ||
-           port->wish == LINK_WISH_GONE;
+    return link_session_shown_state(&session->protocol) == LINK_UP &&
+           session->protocol.stats.stalls == 0;
 }
 
 static bool
-was_tried(const struct link_port *port)
+was_tried(const struct session *session)
 {
-    return is_up_or_unwanted(port) || port->told != BRIDGE_EVENT_LINK_NEW;
+    return is_up(session) || session->events.state != BRIDGE_EVENT_LINK_NEW;
 }
 
 bool
 bridge_ready(const struct bridge *bridge)
 {
     return member_ready(bridge->member) && bridge->stop.phase == STOP_NONE &&
-           all_links(bridge, is_up_or_unwanted);
+           all_links(bridge, is_up);
 }
 
 bool
@@ -238,28 +299,7 @@ bridge_has_tried(const struct bridge *bridge)
 }
 
 uint32_t
-bridge_open_breakers(const struct bridge *bridge, uint32_t link)
+bridge_open_breakers(const struct bridge *bridge, uint32_t session)
 {
-    return breakers_count_open(bridge->breakers, link, bridge->now.mono);
-}
-
-bool
-bridge_group_may_hold(const struct bridge *bridge, struct span member_name, struct span far_bridge)
-{
-    uint32_t count = bridge->config.link_count;
-    uint32_t member = 0;
-    while (member < count && !span_equal(bridge->links[member].session.name, member_name)) {
-        member++;
-    }
-    uint32_t group = member < count ? bridge->links[member].group : 0;
-    for (uint32_t i = 0; i < count && group != 0; i++) {
-        const struct link_session *session = &bridge->ports[i].session;
-        bool holds = session->conn.v != 0 || session->restart_until.ns > bridge->now.mono.ns;
-        if (i != member && bridge->links[i].group == group &&
-            (link_session_is_suspended_with(session, far_bridge) ||
-                (holds && span_equal(session->last_bridge, far_bridge)))) {
-            return false;
-        }
-    }
-    return true;
+    return breakers_count_open(bridge->breakers, session, bridge->now.mono);
 }

@@ -3,8 +3,7 @@
 #include "bridge/reconfigure.h"
 
 #include "bridge/bridge_state.h"
-#include "bridge/calls/probe_calls.h"
-#include "bridge/ports/link_port.h"
+#include "bridge/partner/link_sessions.h"
 #include "bridge/ports/siblings.h"
 
 static bool
@@ -14,78 +13,63 @@ has_name(const struct bridge_config *config, uint32_t link)
 }
 
 bool
-bridge_index_is_free(const struct bridge *bridge, uint32_t link)
+bridge_index_is_free(const struct bridge *bridge, uint32_t index)
 {
-    if (link >= bridge->config.link_count) {
+    if (index >= bridge->config.link_count) {
         return true;
     }
-    const struct link_port *port = &bridge->ports[link];
-    return port->wish == LINK_WISH_GONE && port->change == LINK_STAYS &&
-           port->stats.to_link.in_flight + port->stats.from_link.in_flight == 0 &&
-           rib_link_is_empty(bridge->rib, link);
+    const struct link *link = bridge_link(bridge, index);
+    if (!link_is_removed(link) || link->change != LINK_STAYS) {
+        return false;
+    }
+    const struct link_counters counters = link_sum_counters(link);
+    return counters.to_link.in_flight + counters.from_link.in_flight == 0 &&
+           rib_link_is_empty(bridge->rib, index);
 }
 
 /* ---- Links that come ---- */
+
+/* The link is removed: forget the texts of its configuration, and retire its tables. */
+static void
+leave_index(struct bridge *bridge, struct link *link)
+{
+    link->change = LINK_STAYS;
+    link->config = (struct bridge_link_config){ .policy = NULL };
+    bridge->link_names[link->index] = SPAN_NONE;
+    bridge->link_federations[link->index] = SPAN_NONE;
+    for (uint32_t i = 0; i < LINK_SESSIONS_MAX && link->sessions[i] != NULL; i++) {
+        link_session_rename(&link->sessions[i]->protocol);
+    }
+    rib_retire_link(bridge->rib, link->index);
+    bridge_note_policy(bridge);
+}
 
 /* An index more, which is free. false: no memory. */
 static bool
 add_index(struct bridge *bridge, const struct bridge_config *config)
 {
-    uint32_t link = bridge->config.link_count;
-    CHECK(has_name(config, link));
-    if (!rib_add_link(bridge->rib)) {
+    uint32_t index = bridge->config.link_count;
+    struct link *link = &bridge->links[index];
+    CHECK(has_name(config, index));
+    if (!link_sessions_init(bridge, index, &config->links[index]) || !rib_add_link(bridge->rib)) {
+        link_sessions_destroy(bridge, link);
         return false;
     }
-    bridge->links[link] = config->links[link];
-    link_port_init(bridge, link);
-    bridge->ports[link].wish = LINK_WISH_GONE;
+    link_admin_remove_unstarted(link);
     bridge->config.link_count++;
     bridge->calls.link_count++;
+    leave_index(bridge, link);
     return true;
 }
 
-static bool
-comes(const struct bridge *bridge, const struct bridge_config *config, uint32_t link)
-{
-    return has_name(config, link) && bridge->ports[link].wish == LINK_WISH_GONE;
-}
-
-/* What the new link judges by. Its session is nobody's yet. false: no memory. */
-static bool
-take_policy(struct bridge *bridge, uint32_t link, struct policy *policy)
-{
-    bridge_note_policy(bridge);
-    return rib_replace_policy(bridge->rib, link, policy) &&
-           call_limits_replace(
-               &bridge->ports[link].limits, policy, rib_policy_number(bridge->rib, link));
-}
-
+/* The index has had a link, so this needs no memory. */
 static void
-renew(struct bridge *bridge, uint32_t link, const struct bridge_link_config *config)
+renew(struct bridge *bridge, struct link *link, const struct bridge_link_config *config)
 {
-    link_port_destroy(bridge, link);
-    rib_renew_link(bridge->rib, link);
-    siblings_forget_link(bridge, link);
-    bridge->links[link] = *config;
-    bridge->link_federations[link] = config->session.federation;
-    link_port_init(bridge, link);
-    bridge->ports[link].change = LINK_COMES;
-    probe_calls_start(bridge, link);
-}
-
-/* It has no session, and nobody knows its name any more. */
-static void
-leave_index(struct bridge *bridge, uint32_t link)
-{
-    struct link_port *port = &bridge->ports[link];
-    port->wish = LINK_WISH_GONE;
-    port->change = LINK_STAYS;
-    port->verb_count = 0;
-    bridge->links[link] = (struct bridge_link_config){ .policy = NULL };
-    bridge->link_federations[link] = SPAN_NONE;
-    link_session_rename(&port->session);
-    rib_retire_link(bridge->rib, link);
-    bridge_note_policy(bridge);
+    rib_renew_link(bridge->rib, link->index);
+    siblings_forget_link(bridge, link->index);
+    CHECK(link_sessions_init(bridge, link->index, config));
+    link->change = LINK_COMES;
 }
 
 /* false: no memory, and whoever came goes again. */
@@ -96,16 +80,17 @@ add_links(struct bridge *bridge, const struct bridge_config *config)
     while (whole && bridge->config.link_count < config->link_count) {
         whole = add_index(bridge, config);
     }
-    for (uint32_t i = 0; whole && i < config->link_count; i++) {
-        if (comes(bridge, config, i)) {
-            CHECK(bridge_index_is_free(bridge, i));
-            renew(bridge, i, &config->links[i]);
-            whole = take_policy(bridge, i, config->links[i].policy);
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (whole && has_name(config, link->index) && link_is_removed(link)) {
+            CHECK(bridge_index_is_free(bridge, link->index));
+            renew(bridge, link, &config->links[link->index]);
+            whole = link_replace_policy(bridge, link, link->config.policy);
         }
     }
-    for (uint32_t i = 0; !whole && i < bridge->config.link_count; i++) {
-        if (bridge->ports[i].change == LINK_COMES) {
-            leave_index(bridge, i);
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (!whole && link->change == LINK_COMES) {
+            link_admin_remove_unstarted(link);
+            leave_index(bridge, link);
         }
     }
     return whole;
@@ -114,35 +99,37 @@ add_links(struct bridge *bridge, const struct bridge_config *config)
 /* ---- Links that stay ---- */
 
 static void
-change_link(struct bridge *bridge, uint32_t link, const struct bridge_link_config *config)
+change_link(struct bridge *bridge, struct link *link, const struct bridge_link_config *config)
 {
-    struct link_port *port = &bridge->ports[link];
-    CHECK(span_equal(bridge->links[link].session.name, config->session.name));
-    link_session_reconfigure(&port->session, &config->session);
-    probe_calls_reconfigure(bridge, link, config);
-    bridge->links[link] = *config;
-    bridge_port_join_group(bridge, link);
-    bridge->link_federations[link] = config->session.federation;
+    CHECK(span_equal(link_name(link), config->session.name));
+    CHECK(config->max_bridges <= LINK_SESSIONS_MAX);
+    for (uint32_t i = 0; i < LINK_SESSIONS_MAX && link->sessions[i] != NULL; i++) {
+        session_reconfigure(bridge, link->sessions[i], config);
+    }
+    link->config = *config;
+    bridge->link_names[link->index] = link_name(link);
+    bridge->link_federations[link->index] = link_federation(link);
 }
 
 /* A link that gets another far bridge moves to another index. It stays disabled or drained there, and keeps its availability and call counters. */
 static void
-pass_on_admin_state(struct bridge *bridge, uint32_t link)
+pass_on_state(struct bridge *bridge, const struct link *old)
 {
-    const struct link_session_config *old = &bridge->links[link].session;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        const struct link_session_config *fresh = &bridge->links[i].session;
-        if (bridge->ports[i].change == LINK_COMES && span_equal(fresh->name, old->name) &&
-            span_equal(fresh->federation, old->federation)) {
-            bridge->ports[i].wish = bridge->ports[link].wish;
-            bridge->ports[i].session.stats.health = bridge->ports[link].session.stats.health;
-            bridge->ports[i].clock_told = bridge->ports[link].clock_told;
-            /* Open calls end on the old link. */
-            struct bridge_link_stats *stats = &bridge->ports[i].stats;
-            stats->to_link = bridge->ports[link].stats.to_link;
-            stats->from_link = bridge->ports[link].stats.from_link;
-            stats->to_link.in_flight = stats->from_link.in_flight = 0;
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (link->change != LINK_COMES || !span_equal(link_name(link), link_name(old)) ||
+            !span_equal(link_federation(link), link_federation(old))) {
+            continue;
         }
+        const struct link_counters sums = link_sum_counters(old);
+        struct session *session = link->sessions[0];
+        link_admin_copy(link, old);
+        link->health = old->health;
+        session->protocol.stats.health = old->sessions[0]->protocol.stats.health;
+        session->events.clock_differs = old->sessions[0]->events.clock_differs;
+        /* Open calls end on the old link. */
+        session->counters.to_link = sums.to_link;
+        session->counters.from_link = sums.from_link;
+        session->counters.to_link.in_flight = session->counters.from_link.in_flight = 0;
     }
 }
 
@@ -154,8 +141,10 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     struct bridge_config *own = &bridge->config;
     bool same = damping_config_equal(&own->link_damping, &config->link_damping);
     own->link_damping = config->link_damping;
-    for (uint32_t i = 0; !same && i < own->link_count; i++) {
-        link_damping_forget(bridge, i);
+    BRIDGE_EACH_SESSION (bridge, session) {
+        if (!same) {
+            reachability_clear_flaps(bridge, session);
+        }
     }
     own->function_damping = config->function_damping;
     own->hold_down_ns = config->hold_down_ns;
@@ -178,20 +167,16 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
         return false;
     }
     change_settings(bridge, config);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        struct link_port *port = &bridge->ports[i];
-        if (port->wish == LINK_WISH_GONE || port->change == LINK_COMES) {
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (link_is_removed(link) || link->change == LINK_COMES) {
             continue;
         }
-        if (has_name(config, i)) {
-            change_link(bridge, i, &config->links[i]);
+        if (has_name(config, link->index)) {
+            change_link(bridge, link, &config->links[link->index]);
         } else {
-            port->change = LINK_GOES;
-            pass_on_admin_state(bridge, i);
+            link->change = LINK_GOES;
+            pass_on_state(bridge, link);
         }
-    }
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        rib_share_limits(bridge->rib, i, bridge_group_leader(bridge, i));
     }
     bridge->reconfigured = true;
     return true;
@@ -199,35 +184,13 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
 
 /* ---- In a step ---- */
 
-static void
-begin_link(struct bridge *bridge, uint32_t link)
-{
-    LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", bridge->links[link].session.name));
-    link_session_start(&bridge->ports[link].session, bridge->now, &bridge->actions);
-    /* Neither a new member nor a new index may reopen a link that the operator has closed. */
-    enum link_wish of_group = bridge->ports[bridge_group_leader(bridge, link)].wish;
-    if (of_group != LINK_WISH_ON) {
-        link_command_take_away(bridge, link, SPAN("disabled by its operator"));
-        bridge->ports[link].wish = of_group == LINK_WISH_OFF ? LINK_WISH_OFF : LINK_WISH_DRAINED;
-    }
-}
-
-/* As an operator would disable it. Its policy goes too, and so does what it let out, bit by bit. */
-static void
-end_link(struct bridge *bridge, uint32_t link)
-{
-    LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", bridge->links[link].session.name));
-    link_command_take_away(bridge, link, SPAN("removed by its operator"));
-    leave_index(bridge, link);
-}
-
 /* While it takes the place of another one, it cannot go yet. */
 static void
-drop_policy(struct bridge *bridge, uint32_t link)
+drop_policy(struct bridge *bridge, struct link *link)
 {
-    bool is_free = rib_policy(bridge->rib, link) == NULL || rib_replacing(bridge->rib, link);
-    if (!is_free && !take_policy(bridge, link, NULL)) {
-        LOG_WARN(bridge->log, "link.policy_stays", LOG_U64("index", link),
+    bool is_free = link_policy(bridge, link) == NULL || rib_replacing(bridge->rib, link->index);
+    if (!is_free && !link_replace_policy(bridge, link, NULL)) {
+        LOG_WARN(bridge->log, "link.policy_stays", LOG_U64("index", link->index),
             LOG_TEXT("reason", "no memory; it is tried again"));
     }
 }
@@ -235,23 +198,30 @@ drop_policy(struct bridge *bridge, uint32_t link)
 void
 reconfigure_step(struct bridge *bridge)
 {
+    bool was_reconfigured = bridge->reconfigured && !bridge->stopping;
     bridge->reconfigured = false;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        struct link_port *port = &bridge->ports[i];
-        enum link_change change = bridge->stopping ? LINK_STAYS : port->change;
-        port->change = LINK_STAYS;
+    BRIDGE_EACH_LINK (bridge, link) {
+        enum link_change change = bridge->stopping ? LINK_STAYS : link->change;
+        link->change = LINK_STAYS;
         switch (change) {
         case LINK_STAYS:
+            if (was_reconfigured && !link_is_removed(link)) {
+                link_admin_follow_capacity(bridge, link);
+            }
             break;
         case LINK_COMES:
-            begin_link(bridge, i);
+            LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", link_name(link)));
+            link_admin_apply(bridge, link->sessions[0]);
             break;
         case LINK_GOES:
-            end_link(bridge, i);
+            /* Its policy goes too, and so do its exports, bit by bit. */
+            LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", link_name(link)));
+            link_admin_remove(bridge, link);
+            leave_index(bridge, link);
             break;
         }
-        if (port->wish == LINK_WISH_GONE) {
-            drop_policy(bridge, i);
+        if (link_is_removed(link)) {
+            drop_policy(bridge, link);
         }
     }
 }

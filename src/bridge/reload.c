@@ -3,7 +3,6 @@
 #include "bridge/reload.h"
 
 #include "bridge/bridge_state.h"
-#include "bridge/ports/link_port.h"
 
 /* Going back needs a little memory; where there is none, it is tried again so much later. */
 #define RETRY_NS (1 * SEC_NS)
@@ -136,8 +135,9 @@ compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subjec
     arena_init(&scratch, &bridge->mem);
     for (; comparer.direction <= POLICY_IMPORT; comparer.direction++) {
         const struct topic_seen *seen = NULL;
-        const struct service_entry *entry =
-            bridge_link_services(bridge, link, comparer.direction)->entries;
+        const struct service_entry *entry = bridge_link_services(
+            bridge, link_best_session(bridge_link(bridge, link))->id, comparer.direction)
+                                                ->entries;
         while (subject == POLICY_TOPICS &&
                (seen = bridge_next_topic(bridge, link, comparer.direction, seen)) != NULL) {
             compare_name(reload, &comparer, counted, seen->topic);
@@ -247,13 +247,11 @@ replace_all(struct bridge *bridge, struct policy *const *policies)
         if (policies[i] == rib_policy(bridge->rib, i)) {
             continue;
         }
-        bridge_note_policy(bridge);
-        if (!rib_replace_policy(bridge->rib, i, policies[i]) ||
-            !call_limits_replace(
-                &bridge->ports[i].limits, policies[i], rib_policy_number(bridge->rib, i))) {
+        struct link *link = bridge_link(bridge, i);
+        if (!link_replace_policy(bridge, link, policies[i])) {
             return false;
         }
-        link_port_policy_changed(bridge, i);
+        table_limits_reset(&link->table_limits);
     }
     return true;
 }
@@ -409,7 +407,7 @@ bridge_reload_is_possible(const struct bridge *bridge)
 {
     bool idle = !bridge->reconfigured && !is_under_way(&bridge->reload) && !any_replacing(bridge);
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        bool gone = bridge->ports[i].wish == LINK_WISH_GONE;
+        bool gone = link_is_removed(bridge_link(bridge, i));
         idle = idle && (!gone || rib_policy(bridge->rib, i) == NULL);
     }
     return idle;

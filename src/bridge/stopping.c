@@ -5,7 +5,6 @@
 #include "bridge/calls/hold.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/retry.h"
-#include "bridge/ports/link_port.h"
 
 /* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
 #define CONFIRM_NS SEC_NS
@@ -17,7 +16,7 @@ enter(struct bridge *bridge, enum stop_phase phase, struct instant until)
 {
     bridge->stop.phase = phase;
     bridge->stop.phase_ends = until;
-    bridge->looking.at_all = true;
+    work_scheduler_request_full_pass(&bridge->scheduler);
     topics_wake(&bridge->topics);
 }
 
@@ -27,12 +26,12 @@ drain_links(struct bridge *bridge)
     bridge->stopping = true;
     hold_wake(bridge);
     enter(bridge, STOP_DRAINING, bridge->stop.calls_end);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
+    BRIDGE_EACH_SESSION (bridge, session) {
         if (bridge->stop.at_once) {
-            link_hear_forget(bridge, i, PRUNE_OPERATOR);
+            table_receiver_clear(bridge, session, PRUNE_OPERATOR);
         }
-        link_session_announce_restart(&bridge->ports[i].session, bridge->stop.grace_ns);
-        link_session_drain(&bridge->ports[i].session, &bridge->actions);
+        link_session_announce_restart(&session->protocol, bridge->stop.grace_ns);
+        link_session_drain(&session->protocol, &bridge->actions);
     }
 }
 
@@ -68,8 +67,8 @@ stopping_begin(struct bridge *bridge, bool for_good)
     if (waits) {
         rib_mark_leaving(bridge->rib);
     }
-    for (uint32_t i = 0; i < config->link_count; i++) {
-        rib_review_link(bridge->rib, i);
+    BRIDGE_EACH_SESSION (bridge, session) {
+        rib_review_session(bridge->rib, session->id);
     }
 }
 
@@ -77,10 +76,10 @@ stopping_begin(struct bridge *bridge, bool for_good)
 static bool
 has_transfers(const struct bridge *bridge, bool moving)
 {
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        const struct link_session *session = &bridge->ports[i].session;
-        if (link_session_is_greeted(session) && link_session_has_transfers(session) &&
-            !(moving && link_calls_is_silent(bridge, i))) {
+    BRIDGE_EACH_SESSION (bridge, session) {
+        if (link_session_is_greeted(&session->protocol) &&
+            link_session_has_transfers(&session->protocol) &&
+            !(moving && link_calls_is_silent(bridge, session))) {
             return true;
         }
     }
@@ -92,11 +91,10 @@ static bool
 flush_publications(struct bridge *bridge)
 {
     bool is_flushed = true;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        struct link_session *session = &bridge->ports[i].session;
-        link_session_close_publications(session, bridge->now.mono);
-        is_flushed =
-            is_flushed && (!link_session_is_greeted(session) || link_session_is_flushed(session));
+    BRIDGE_EACH_SESSION (bridge, session) {
+        link_session_close_publications(&session->protocol, bridge->now.mono);
+        is_flushed = is_flushed && (!link_session_is_greeted(&session->protocol) ||
+                                       link_session_is_flushed(&session->protocol));
     }
     return is_flushed;
 }
@@ -126,9 +124,9 @@ leave(struct bridge *bridge)
 {
     bridge->left = true;
     enter(bridge, STOP_LEAVING, instant_after(bridge->now.mono, FAREWELL_NS));
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        retry_session_ended(bridge, i);
-        link_session_stop(&bridge->ports[i].session, LINK_ERROR_SHUTDOWN,
+    BRIDGE_EACH_SESSION (bridge, session) {
+        retry_session_ended(bridge, session);
+        link_session_stop(&session->protocol, LINK_ERROR_SHUTDOWN,
             SPAN("the bridge is shutting down"), &bridge->actions);
     }
     member_leave(bridge->member);
@@ -138,8 +136,8 @@ static bool
 is_gone(const struct bridge *bridge)
 {
     bool gone = member_gone(bridge->member);
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        gone = gone && bridge->ports[i].session.conn.v == 0;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        gone = gone && session->protocol.conn.v == 0;
     }
     return gone;
 }

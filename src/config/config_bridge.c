@@ -368,7 +368,7 @@ describe_bridge(const struct loader *loader, struct policy_set_bridge *bridge)
     bridge->federation = config->bridge.federation;
     if (!config_bridge_align(config, NULL, NULL)) {
         YAML_FAIL(loader->errors, config->yaml,
-            "there are more than %u links, with those of peers_dir and max_bridges", RIB_LINKS_MAX);
+            "there are more than %u links, with those of peers_dir", RIB_LINKS_MAX);
     }
 }
 

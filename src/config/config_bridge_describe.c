@@ -39,8 +39,8 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
         CHECK(value_read_size(config->resume_buffer, &resume_size) == VALUE_OK);
     }
     *link = (struct bridge_link_config){
-        .policy = policies[from->indexes[0]],
-        .group = from->bridge_max > 1 ? from->indexes[0] + 1 : 0,
+        .policy = policies[from->index],
+        .max_bridges = from->bridge_max,
         .probes = config_probes_describe(from->probes, from->probe_count, config->doc),
         .probe_count = (uint32_t)from->probe_count,
         .session = { .name = span_from_text(from->name),
@@ -133,14 +133,8 @@ config_bridge_engine(
     engine->member.isolation = (struct isolation_rules){ .mode = ISOLATION_STRICT,
         .cluster_id = engine->member.cluster_id };
     for (size_t i = 0; i < config->link_count; i++) {
-        const uint32_t *indexes = config->links[i].indexes;
-        if (!describe_link(config, i, boot, &links[indexes[0]])) {
+        if (!describe_link(config, i, boot, &links[config->links[i].index])) {
             return false;
-        }
-        for (uint32_t member = 1; member < config->links[i].bridge_max; member++) {
-            links[indexes[member]] = links[indexes[0]];
-            links[indexes[member]].session.name =
-                span_from_text(config->policy_bridge.links[indexes[member]].name);
         }
     }
     return true;

@@ -273,7 +273,7 @@ static const struct yaml_key link_keys[] = {
         .check = config_check_federation),
     YAML_TEXT(struct config_link, bridge, "bridge", .check = config_check_name),
     YAML_NUMBER(struct config_link, bridge_max, "max_bridges", .fallback = "1", .min = 1,
-        .max = CONFIG_LINK_BRIDGES_MAX, .omit_absent = true),
+        .max = LINK_SESSIONS_MAX, .omit_absent = true),
     YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
         .max = LINK_ADDRESSES_MAX),
     YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true),
@@ -422,7 +422,7 @@ config_link_options(const struct config_link *link, struct link_options *options
             strcmp(link->congestion_control, "system") == 0 ? "" : link->congestion_control,
         .mss = link->connect_count == 0 || link->accept ? link->mss : 0,
         .expects_dials = link->accept,
-        .is_group = link->bridge_max > 1,
+        .takes_many = link->bridge_max > 1,
         .addresses = addresses,
         .address_count = link->connect_count,
     };

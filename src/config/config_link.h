@@ -7,8 +7,6 @@
 #include "config/yaml/yaml_read.h"
 #include "host/link/link.h"
 
-#define CONFIG_LINK_BRIDGES_MAX 16u
-
 enum config_compression {
     CONFIG_COMPRESSION_AUTO = 0,
     CONFIG_COMPRESSION_OFF,
@@ -55,8 +53,7 @@ struct config_link {
     uint64_t frame_size_max;
     uint32_t bridge_max;
     const char *policy; /* a file; the loader adds it to `policies` */
-    uint32_t indexes
-        [CONFIG_LINK_BRIDGES_MAX]; /* made by the loader: the engine's, of each member; config_bridge_align() */
+    uint32_t index;     /* the engine's; made by config_bridge_align() */
 };
 
 extern const struct yaml_shape config_link_shape;

@@ -53,7 +53,7 @@ policy_diff_compare(
     for (size_t i = 0; done && i < after->bridge->link_count; i++) {
         const struct policy_set_link *link = &after->bridge->links[i];
         struct policy_file *old = NULL;
-        if (link->group != NULL || policy_set_agrees(before, after, i)) {
+        if (policy_set_agrees(before, after, i)) {
             continue;
         }
         (void)policy_set_find(before, after->bridge, i, &old);

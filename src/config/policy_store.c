@@ -497,7 +497,7 @@ follow_changed_files(
     for (size_t i = 0; i < version.set.bridge->link_count; i++) {
         bool is_same = policy_set_agrees(&version.set, &store->versions[0].set, i);
         differs = differs || !is_same;
-        if (!is_same && stored->was_applied[i] && version.set.bridge->links[i].group == NULL) {
+        if (!is_same && stored->was_applied[i]) {
             warn_of_dropped(store, i, "its policy files changed");
         }
     }

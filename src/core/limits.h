@@ -108,6 +108,9 @@
 /* Links of one bridge. Each may have functions, events and a history of its own. */
 #define RIB_LINKS_MAX 1024u
 
+/* Sessions of one link: the largest max_bridges. */
+#define LINK_SESSIONS_MAX 16u
+
 /* Links that one call is tried over, one after the other. */
 #define CALL_LINKS_MAX 15u
 

@@ -201,9 +201,9 @@ check_limits(const struct bridge *bridge)
     struct bridge_link_stats link = bridge_link_stats(bridge, 0);
     const struct call_limit *out = bridge_call_limit(bridge, 0, POLICY_EXPORT, SPAN("public"));
     const struct call_limit *in = bridge_call_limit(bridge, 0, POLICY_IMPORT, SPAN("in"));
-    CHECK(out->in_flight == link.from_link.in_flight);
+    CHECK(out->in_flight == link.counters.from_link.in_flight);
     CHECK(out->in_flight <= out->limits.in_flight);
-    CHECK(in->in_flight == link.to_link.in_flight);
+    CHECK(in->in_flight == link.counters.to_link.in_flight);
     CHECK(in->in_flight <= in->limits.in_flight);
 }
 
@@ -364,8 +364,8 @@ check_everything(void)
     for (uint32_t i = 0; i < LINKS; i++) {
         check_frames(i);
         struct bridge_link_stats stats = bridge_link_stats(bridge, i);
-        CHECK(stats.to_link.in_flight < EVENTS_MAX);
-        CHECK(stats.from_link.in_flight < EVENTS_MAX);
+        CHECK(stats.counters.to_link.in_flight < EVENTS_MAX);
+        CHECK(stats.counters.from_link.in_flight < EVENTS_MAX);
     }
     for (uint32_t i = 0; i < PEERS; i++) {
         check_publications(peers[i]->conn);

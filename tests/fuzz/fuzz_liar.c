@@ -151,8 +151,8 @@ static void
 note_state(uint32_t step)
 {
     struct bridge_link_stats link = bridge_link_stats(rig.bridges[0].bridge, LIAR);
-    uint32_t state = (uint32_t)(link.to_link.in_flight > 0) |
-                     (uint32_t)(link.from_link.in_flight > 0) << 1 |
+    uint32_t state = (uint32_t)(link.counters.to_link.in_flight > 0) |
+                     (uint32_t)(link.counters.from_link.in_flight > 0) << 1 |
                      (uint32_t)(link.session->traffic.queued_bytes > 0) << 2 |
                      (uint32_t)(link.state != LINK_UP) << 3 | (uint32_t)(world.held_count > 0) << 4;
     states[step][state] = 1;

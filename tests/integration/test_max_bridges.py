@@ -8,6 +8,10 @@ def held(bridge):
     return sorted(link["far_bridge"] for link in bridge.get_json("/v1/links")["links"] if link["state"] == "up")
 
 
+def partners(bridge):
+    return bridge.get_json("/v1/links?view=partners")["links"]
+
+
 class MaxBridges(PartnersCase):
     def setUp(self):
         super().setUp()
@@ -30,7 +34,7 @@ class MaxBridges(PartnersCase):
         third.start().await_link("us")
         await_that("the new member has the policy", lambda: "shared-rule" in self.world.ctl("--admin", hub.admin_url, "explain", "math.add", "--export", "eu~3").stdout)
         opened = self.world.write("open.yaml", "{policy: p, links: eu, export: {rules: [{id: all, action: accept}]}}")
-        self.assertIn("names count once for each place of a link (max_bridges)\nappear 3,", self.world.ctl(
+        self.assertIn("appear 1,", self.world.ctl(
             "--admin", hub.admin_url, "--token-file", self.world.path("token"), "policy", "diff", opened).stdout)
         self.assert_undisturbed(hub, "eu~2")
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.path("token"), "link", "disable", "eu")
@@ -82,10 +86,10 @@ class MaxBridges(PartnersCase):
         await_that("all three", lambda: held(hub) == list(ports))
 
         def total(key):
-            return sum(link["session"][key] for link in hub.get_json("/v1/links")["links"])
+            return sum(link["session"][key] for link in partners(hub))
 
         dials, sessions = total("dials"), total("count")
-        await_that("spare members look again", lambda: total("dials") > dials + 8)
+        await_that("the link searches for further bridges", lambda: total("dials") > dials + 8)
         self.ca["us"].issue("us-1")
         self.reload(hub)
         await_that("each session moves", lambda: total("resumes") >= 3 and held(hub) == list(ports))
@@ -109,3 +113,25 @@ class MaxBridges(PartnersCase):
             await_that(f"the functions of {name}", lambda: sum(map(sum, counts())) == 2)
             self.assertEqual(counts(), [(1, 1) if name == "eu-3" else (2, 0)])
         self.assertEqual([link["table"]["counted"]["functions"] for link in hub.get_json("/v1/links")["links"]], [3, 3, 3])
+        self.assertEqual([(link["functions"]["imported"], link["functions"]["rejected"]) for link in partners(hub)], [(2, 1)])
+
+    def test_a_partner_has_one_row_with_its_bridges_beneath(self):
+        self.world.write("hub.yaml", "{policy: p, links: eu, import: {rules: [{id: only-rule, action: accept}]}}")
+        hub = self.hub(self.link("eu", max_bridges=4, policy="hub.yaml"))
+        first = self.partner("eu-1")
+        hub.await_link("eu")
+        self.partner("eu-2")
+        hub.await_link("eu~2")
+
+        def ctl(*words):
+            return self.world.ctl_ok("--admin", hub.admin_url, *words)
+
+        self.assertEqual([link["name"] for link in hub.get_json("/v1/links")["links"]], ["eu", "eu~2"])
+        self.assertRegex(ctl("links"), r"\neu .* up .*\n- eu .* up .*\n- eu~2 .* up .*\n$")
+        self.assertEqual(ctl("policy", "stats").count("only-rule"), 1)
+        self.assertEqual(hub.metric("mpreg_partner_bridges", link="eu"), 2)
+        first.stop()
+        await_that("one bridge is left", lambda: [it["far_bridge"] for it in partners(hub)[0]["bridges"]] == ["eu-2"])
+        self.assertEqual((partners(hub)[0]["name"], partners(hub)[0]["state"]), ("eu", "up"))
+        self.assertEqual(hub.metric("mpreg_partner_up", link="eu"), 1)
+        self.assertNotIn("eu~2", ctl("links"))

@@ -227,13 +227,13 @@ class PeersAgain(PeerCase):
         self.bridge("eu-2", None, peers_dir="eu-peers")
         await_that("both bridges are linked", lambda: [link["state"] for link in us.get_json("/v1/links")["links"]].count("up") == 2)
 
-    def test_a_nearly_full_bridge_gets_a_link_for_one_bridge(self):
-        links = [self.link(f"ap{number}", federation=f"ap{number}", max_bridges=16 if number else 15) for number in range(64)]
+    def test_a_bridge_takes_1024_links_whatever_their_max_bridges(self):
+        links = [self.link(f"ap{number}", federation=f"ap{number}", max_bridges=16) for number in range(1023)]
         us = self.bridge("us-1", links, starts=False, peers_dir="us-peers", link_listen=f"127.0.0.1:{self.port}")
         us.federation = "us"
         self.exchange(us, self.side("eu", starts=False))
-        self.assertIn("max_bridges: 1\n", self.file("us-peers/eu.yaml").read_text())
+        self.assertIn("max_bridges: 4\n", self.file("us-peers/eu.yaml").read_text())
         invitation = self.send(self.side("ap", starts=False), "invite", "us")
         for verb in (("invite", "ap"), ("accept", invitation["file"])):
-            self.assertRegex(self.send(us, *verb, code=1)["error"], "is full.*lower max_bridges")
+            self.assertRegex(self.send(us, *verb, code=1)["error"], "is full: it has 1024 links")
         self.assertFalse(self.file("us-peers/ap.d").exists())

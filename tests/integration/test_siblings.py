@@ -212,7 +212,7 @@ class GroupTest(SiblingsCase):
     def test_a_block_covers_all_members_of_a_group(self):
         eu = self.world.eu
         self.ctl(0, "link", "disable", "us~2", "--all", bridge=eu)
-        self.assertEqual([link["state"] for link in eu.get_json("/v1/links")["links"]], ["disabled"] * 3)
+        self.assertEqual([link["state"] for link in eu.get_json("/v1/links")["links"]], ["disabled"] * 2)
 
 
 class OutageTest(SiblingsCase):

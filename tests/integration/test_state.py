@@ -76,7 +76,7 @@ class StateKeptTest(StateTest):
         configure(4)
         self.ctl("reload")
         self.assert_blocked()
-        await_that("all deny two functions", lambda: [link["functions"]["denied"] for link in members()] == [2] * 4)
+        await_that("the link denies two functions", lambda: [link["functions"]["denied"] for link in members()] == [2])
         self.assertEqual({link["state"] for link in members()}, {"disabled"})
 
     def test_an_applied_policy_stays_until_an_operator_reloads_policies(self):

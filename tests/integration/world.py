@@ -279,7 +279,10 @@ class Member(Process):
 
 class Bridge(Member):
     def link(self, name):
-        return next(link for link in self.get_json("/v1/links")["links"] if link["name"] == name)
+        for link in self.get_json("/v1/links")["links"]:
+            if link["name"] == name:
+                return link
+        raise NotYet(f"there is no link or session {name}")
 
     def await_link(self, name, state="up"):
         def probe():

@@ -251,7 +251,7 @@ static bool
 is_eligible(struct rib_world *world, const struct rib_import *import)
 {
     const struct advertisement out = rib_import_out(import);
-    switch (policy_settings(world->rig.policies[import->link])->overlap) {
+    switch (policy_settings(world->rig.policies[import->session])->overlap) {
     case POLICY_OVERLAP_PREFER_LOCAL:
         return !is_covered(world, &out);
     case POLICY_OVERLAP_FAILOVER:

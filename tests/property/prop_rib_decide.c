@@ -24,7 +24,8 @@ draw_imports(struct prng *prng, struct rib_rank imports[IMPORTS])
 {
     for (uint32_t i = 0; i < IMPORTS; i++) {
         imports[i] = (struct rib_rank){
-            .link = (uint32_t)prng_below(prng, 3),
+            .link = span_part(SPAN("apap"), 0, (size_t)prng_below(prng, 3)),
+            .session_number = (uint32_t)prng_below(prng, 2),
             .route_id = prng_chance(prng, 500) ? i : UINT64_MAX - i,
             .preference = draw_number(prng),
             .freshness = (enum rib_freshness)prng_below(prng, 3),

@@ -95,7 +95,7 @@ check_limit(struct sim_world *world, const struct sim_host *host, uint32_t link,
     const struct sim_policy_use *use = &host->uses[link][host->use_count[link] - 1];
     struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
     const struct bridge_call_stats *calls =
-        direction == POLICY_EXPORT ? &stats.from_link : &stats.to_link;
+        direction == POLICY_EXPORT ? &stats.counters.from_link : &stats.counters.to_link;
     bool limited = sim_limits_are_there(&use->rules.call_limits[direction]);
     uint64_t since = world->now_ns < CALL_NS ? 0 : world->now_ns - CALL_NS;
     uint64_t max = in_flight_max(host, link, direction, since);

@@ -26,9 +26,9 @@ find_better_way(const struct sim_host *host, const struct rib_import *import)
 {
     const struct rib *rib = bridge_rib(host->bridge);
     LIST_EACH (const struct rib_import, other, &import->offer->candidates, in_offer) {
-        bool fresh = !rib_link_is_damped(rib, other->link) &&
-                     !rib_link_is_doubted(rib, other->link) && !rib_import_in(other).doubted &&
-                     !rib_import_is_lost(rib, other);
+        bool fresh = !rib_session_is_damped(rib, other->session) &&
+                     !rib_session_is_doubted(rib, other->session) &&
+                     !rib_import_in(other).doubted && !rib_import_is_lost(rib, other);
         if (fresh &&
             kept_attributes(&other->out)->preference >= kept_attributes(&import->out)->preference) {
             return other;
@@ -41,14 +41,16 @@ static void
 judge_choice(struct sim_world *world, const struct sim_host *host, const struct rib_import *import)
 {
     /* Beside nodes of the cluster each link's policy has its own say. */
-    const struct sim_policy_use *use = &host->uses[import->link][host->use_count[import->link] - 1];
+    const struct sim_policy_use *use =
+        &host->uses[import->session][host->use_count[import->session] - 1];
     bool serves = import->state == RIB_IMPORT_CANDIDATE && import->offer->made == import &&
                   use->rules.overlap == POLICY_OVERLAP_PREFER_LOCAL;
     const struct rib_import *better = serves ? find_better_way(host, import) : NULL;
     if (better != NULL && sim_world_is_idle(world, host)) {
         sim_world_fail(world,
             "%s: %.*s comes over link %u, by a way that is damped or doubted, and not over %u",
-            host->name, SPAN_ARGS(identity_name(import->out.identity)), import->link, better->link);
+            host->name, SPAN_ARGS(identity_name(import->out.identity)), import->session,
+            better->session);
     }
 }
 

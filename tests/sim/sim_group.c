@@ -5,7 +5,8 @@
 static bool
 is_grouped(const struct sim_world *world, const struct sim_dial *dial)
 {
-    return dial->port == PORT_LINK && world->hosts[dial->host].links[dial->member].group != 0;
+    return dial->port == PORT_LINK &&
+           world->hosts[dial->host].links[session_id_link(dial->member)].max_bridges > 1;
 }
 
 bool
@@ -13,13 +14,13 @@ sim_group_begin(const struct sim_host *host, struct sim_dial *dial, const struct
 {
     for (uint32_t i = 0; action->port == PORT_LINK && i < host->bridge_config.link_count; i++) {
         const struct link_session_config *session = &host->links[i].session;
-        if (span_equal(session->name, action->link)) {
-            dial->member = i;
+        if (span_equal(session->name, session_name_link(action->link))) {
+            dial->member = session_id(i, session_name_number(action->link));
             while (dial->address_first < session->address_count &&
                    !span_equal(session->addresses[dial->address_first], action->address)) {
                 dial->address_first++;
             }
-            return host->links[i].group != 0;
+            return host->links[i].max_bridges > 1;
         }
     }
     return false;
@@ -57,7 +58,7 @@ bool
 sim_group_aim_next(const struct sim_world *world, struct sim_dial *dial)
 {
     const struct link_session_config *session =
-        &world->hosts[dial->host].links[dial->member].session;
+        &world->hosts[dial->host].links[session_id_link(dial->member)].session;
     while (is_grouped(world, dial) && dial->addresses_tried < session->address_count) {
         uint32_t index = (dial->address_first + dial->addresses_tried++) % session->address_count;
         dial->target = sim_world_find_listener(world, PORT_LINK, session->addresses[index]);
@@ -72,8 +73,9 @@ bool
 sim_group_admits(const struct sim_world *world, const struct sim_dial *dial)
 {
     const struct sim_host *host = &world->hosts[dial->host];
+    struct session_name name;
     return !is_grouped(world, dial) ||
-           (fits_streams(world, dial) &&
-               bridge_group_may_hold(host->bridge, host->links[dial->member].session.name,
-                   span_from_text(world->hosts[dial->target].name)));
+           (fits_streams(world, dial) && bridge_may_keep_dial(host->bridge,
+                                             bridge_session_name(host->bridge, dial->member, &name),
+                                             span_from_text(world->hosts[dial->target].name)));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim_group.h - what the host does for a link with max_bridges (src/host/link/link_group.c): a member's dial tries all
+ * sim_group.h - what the host does for a link with max_bridges (src/host/link/link_claim.c): a member's dial tries all
  * addresses in turn, and skips the bridges that other members have.
  */
 #ifndef TESTS_SIM_SIM_GROUP_H

@@ -295,7 +295,7 @@ leaves_room(const struct sim_host *host, const struct rib_import *import)
         connected = connected || (!own && member_connected(member, endpoint.key.node_id));
     }
     const struct sim_rules *rules =
-        &host->uses[import->link][host->use_count[import->link] - 1].rules;
+        &host->uses[import->session][host->use_count[import->session] - 1].rules;
     switch (rules->overlap) {
     case POLICY_OVERLAP_PREFER_LOCAL:
         return !provided;
@@ -343,7 +343,7 @@ static bool
 is_covered(const struct sim_host *host, const struct rib_import *import)
 {
     struct member *member = bridge_member(host->bridge);
-    enum link_state state = bridge_link_stats(host->bridge, import->link).state;
+    enum link_state state = bridge_link_stats(host->bridge, import->session).state;
     const struct catalog_entry *entry = NULL;
     if ((state == LINK_UP || state == LINK_SYNCING) &&
         !rib_import_is_lost(bridge_rib(host->bridge), import)) {

@@ -48,7 +48,7 @@ account_of(const struct sim_host *host, uint32_t link)
     struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
     return (struct sim_link_account){
         .sessions = stats.session->sessions,
-        .announced = stats.announced,
+        .announced = stats.counters.announced,
         .distance = link_health_rtt_band(&stats.session->health),
     };
 }

@@ -26,7 +26,7 @@ calls_under_way(const struct sim_world *world)
         const struct sim_host *host = &world->hosts[i];
         for (uint32_t link = 0; link < host->bridge_config.link_count; link++) {
             struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
-            count += stats.from_link.in_flight + stats.to_link.in_flight;
+            count += stats.counters.from_link.in_flight + stats.counters.to_link.in_flight;
         }
     }
     return count;
@@ -55,7 +55,7 @@ check_is_idle(struct sim_world *world)
         const struct sim_host *host = &world->hosts[i];
         for (uint32_t link = 0; link < host->bridge_config.link_count; link++) {
             struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
-            if (stats.from_link.in_flight + stats.to_link.in_flight > 0) {
+            if (stats.counters.from_link.in_flight + stats.counters.to_link.in_flight > 0) {
                 sim_world_fail(world, "%s: link %.*s has calls under way that nobody waits for",
                     host->name, SPAN_ARGS(stats.name));
             }
@@ -123,8 +123,9 @@ is_doubted_there(const struct sim_host *far, const struct rib_export *exported)
     const struct rib *rib = bridge_rib(far->bridge);
     const struct rib_import *import = rib_export_import(exported);
     return import != NULL &&
-           (rib_link_is_damped(rib, import->link) || rib_link_is_doubted(rib, import->link) ||
-               rib_link_is_unreachable(rib, import->link) || rib_import_in(import).doubted);
+           (rib_session_is_damped(rib, import->session) ||
+               rib_session_is_doubted(rib, import->session) ||
+               rib_session_is_unreachable(rib, import->session) || rib_import_in(import).doubted);
 }
 
 /* A route that a link has brought, and that does not say of itself what is so. */

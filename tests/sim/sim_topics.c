@@ -106,13 +106,23 @@ expect_gap(struct episode *episode, uint64_t limit_ns)
 }
 
 static bool
+has_bridge(const struct sim_host *own, uint32_t link, const char *far)
+{
+    bool found = false;
+    for (uint32_t id = link; id != SESSION_NONE; id = bridge_next_session(own->bridge, id)) {
+        found |= span_is(bridge_session_stats(own->bridge, id).far_bridge, far);
+    }
+    return found;
+}
+
+static bool
 carries_from(const struct sim_host *own, const struct sim_host *far)
 {
     bool carries = false;
     for (uint32_t link = 0; link < own->bridge_config.link_count; link++) {
-        const struct carrier *carrier = bridge_link_topics(own->bridge, link)->carrier;
-        carries |= carrier != NULL && carrier->link == link &&
-                   span_is(bridge_link_stats(own->bridge, link).far_bridge, far->name);
+        uint32_t session = bridge_carrying_session(own->bridge, link);
+        carries |= session != SESSION_NONE &&
+                   span_is(bridge_session_stats(own->bridge, session).far_bridge, far->name);
     }
     return carries;
 }
@@ -324,11 +334,11 @@ drain_link(struct episode *episode)
     struct sim_host *bridge = &episode->world->hosts[stream->ends[end].host];
     const char *far = episode->world->hosts[stream->ends[1 - end].host].name;
     uint32_t link = 0;
-    while (!span_is(bridge_link_stats(bridge->bridge, link).far_bridge, far)) {
+    while (!has_bridge(bridge, link, far)) {
         link++;
     }
-    /* The command is for all links of a group. */
-    if (bridge->links[link].group != 0 && !has_other_way(episode, stream, bridge)) {
+    /* The command is for all sessions of the link. */
+    if (bridge->links[link].max_bridges > 1 && !has_other_way(episode, stream, bridge)) {
         return;
     }
     begin(episode, "the carrying link is drained");

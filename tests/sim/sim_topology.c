@@ -40,10 +40,7 @@ name_federation(struct sim_topology *topology, uint32_t index)
     snprintf(topology->names[index][SIM_SERVICE_READ], SIM_TEXT_MAX, "%s.read", name);
     snprintf(topology->names[index][SIM_SERVICE_MODEL], SIM_TEXT_MAX, "model");
     snprintf(topology->names[index][SIM_SERVICE_SHARED], SIM_TEXT_MAX, "shared");
-    for (uint32_t i = 0; i <= SIM_BRIDGES_MAX; i++) {
-        snprintf(
-            topology->member_names[index][i], SIM_TEXT_MAX, i == 0 ? "%s" : "%s~%u", name, i + 1);
-    }
+    snprintf(topology->link_names[index], SIM_TEXT_MAX, "%s", name);
 }
 
 static void
@@ -176,14 +173,14 @@ add_link(struct sim_topology *topology, struct sim_host *bridge, const struct si
     return session;
 }
 
-/* A link to any bridge of `far`, or that member of a group. */
+/* A link to any bridge of `far`. */
 static void
-add_open_link(struct sim_topology *topology, struct sim_host *bridge, uint32_t far, uint32_t member)
+add_open_link(struct sim_topology *topology, struct sim_host *bridge, uint32_t far)
 {
     uint32_t count = topology->world->federations[far].bridge_count;
     struct link_session_config *session = add_link(topology, bridge, bridge_of(topology, far, 0));
     struct span *addresses = new_addresses(topology, session, session->address_count * count);
-    session->name = span_from_text(topology->member_names[far][member]);
+    session->name = span_from_text(topology->link_names[far]);
     session->bridge = SPAN_NONE;
     for (uint32_t i = 0; i < count; i++) {
         topology->linked[bridge->index] |= SIM_BIT(bridge_of(topology, far, i)->index);
@@ -202,12 +199,10 @@ add_links(struct sim_topology *topology, uint32_t own, uint32_t number, uint32_t
     uint32_t pairs = (uint32_t)min_u64(far_count, topology->world->federations[own].bridge_count);
     uint32_t first = bridge->bridge_config.link_count;
     if (border->style == SIM_STYLE_ADDRESSES && border->dials) {
-        add_open_link(topology, bridge, far, 0);
+        add_open_link(topology, bridge, far);
     } else if (border->style == SIM_STYLE_GROUP) {
-        for (uint32_t member = 0; member < max_u64(2, far_count); member++) {
-            add_open_link(topology, bridge, far, member);
-            bridge->links[first + member].group = first + 1;
-        }
+        add_open_link(topology, bridge, far);
+        bridge->links[first].max_bridges = (uint32_t)max_u64(2, far_count);
     } else if (border->style != SIM_STYLE_NONE) {
         for (uint32_t i = 0; i < far_count; i++) {
             if (border->style != SIM_STYLE_PAIRS || i % pairs == number % pairs) {
@@ -385,32 +380,20 @@ sim_topology_reload(struct sim_topology *topology, struct sim_host *bridge, stru
 {
     enum sim_style style = topology->borders[bridge->federation][far->federation].style;
     uint32_t first = first_link_to(bridge, far);
-    uint32_t members = 0;
+    uint32_t members = bridge->links[first].max_bridges;
     const char *key = "max_bridges";
-    for (uint32_t i = 0; i < bridge->bridge_config.link_count; i++) {
-        members += bridge->links[i].group == first + 1;
-    }
     if ((style == SIM_STYLE_PAIRS || style == SIM_STYLE_MESH) && one_in(topology, 2)) {
         bool dials = bridge->links[first].session.address_count > 0;
         reverse_link(topology, dials ? bridge : far, dials ? far : bridge);
         apply(topology, far);
         key = "connect and accept";
     } else if (members > 0 && members <= SIM_BRIDGES_MAX && one_in(topology, 4)) {
-        add_open_link(topology, bridge, far->federation, members);
-        bridge->links[bridge->bridge_config.link_count - 1].group = first + 1;
+        bridge->links[first].max_bridges++;
     } else {
         key = change_key(topology, &bridge->links[first].session);
     }
     if (prng_chance(&topology->extra_prng, 400)) {
         change_probes(topology, &bridge->links[first], far->federation);
-    }
-    /* The members of a group differ only in their names. */
-    for (uint32_t i = 0; i < bridge->bridge_config.link_count; i++) {
-        struct span name = bridge->links[i].session.name;
-        if (bridge->links[i].group == first + 1) {
-            bridge->links[i] = bridge->links[first];
-            bridge->links[i].session.name = name;
-        }
     }
     apply(topology, bridge);
     if (prng_chance(&topology->extra_prng, 400) && bridge_reload_is_possible(bridge->bridge)) {

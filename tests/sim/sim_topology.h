@@ -52,7 +52,7 @@ struct sim_topology {
     struct sim_border borders[SIM_TOPOLOGY_FEDERATIONS][SIM_TOPOLOGY_FEDERATIONS];
     uint64_t linked[SIM_TOPOLOGY_HOSTS]; /* the far bridges that each bridge may connect with */
     char names[SIM_TOPOLOGY_FEDERATIONS][SIM_SERVICE_COUNT][SIM_TEXT_MAX];
-    char member_names[SIM_TOPOLOGY_FEDERATIONS][SIM_BRIDGES_MAX + 1][SIM_TEXT_MAX];
+    char link_names[SIM_TOPOLOGY_FEDERATIONS][SIM_TEXT_MAX];
     struct probe_config probes[SIM_TOPOLOGY_FEDERATIONS];
     struct span addresses[SIM_TOPOLOGY_ADDRESSES];
     uint32_t address_count;

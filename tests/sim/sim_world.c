@@ -132,7 +132,7 @@ deadline_of(struct sim_world *world, struct sim_host *host, struct now now)
     }
     struct instant due = bridge_deadline(host->bridge, now);
     /* No link is forgotten, whichever of them the last step has looked at. */
-    CHECK(due.ns <= now.mono.ns || due.ns <= bridge_links_due(host->bridge, now).ns);
+    CHECK(due.ns <= now.mono.ns || due.ns <= bridge_links_due(host->bridge).ns);
     return due;
 }
 

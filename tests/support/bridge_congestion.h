@@ -32,7 +32,8 @@ congest_node_for(uint32_t far)
         }
     }
     rig.conns[far].inbox_count = 0;
-    rig.bridges[US].bridge->ports[0].stats.from_link = (struct bridge_call_stats){ .in_flight = 0 };
+    rig.bridges[US].bridge->links[0].sessions[0]->counters.from_link =
+        (struct bridge_call_stats){ .in_flight = 0 };
     return (uint32_t)call.call.call_id - 100;
 }
 

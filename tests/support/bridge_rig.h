@@ -117,7 +117,7 @@ struct rig {
     uint64_t call_timeout_ns;
     uint32_t
         far_frame_size_max; /* what far bridges made of frames say that they take; 0: nothing of it */
-    bool grouped;           /* the links of a bridge stand for one link with max_bridges */
+    uint32_t max_bridges;   /* of each link */
     const char *const *far_bridges;    /* the names that the links of a bridge expect; or NULL */
     const struct probe_config *probes; /* of the first link of a bridge */
     uint32_t probe_count;
@@ -491,7 +491,7 @@ rig_add_bridge(
         it->links[i] = (struct bridge_link_config){
             .session = rig_session_config(it, i, &links[i]),
             .policy = links[i].policy,
-            .group = rig->grouped,
+            .max_bridges = rig->max_bridges,
             .probes = rig->probes,
             .probe_count = i == 0 ? rig->probe_count : 0,
         };

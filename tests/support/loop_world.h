@@ -158,6 +158,7 @@ loop_open_bridge(struct loop_world *world, struct loop_bridge *bridge)
         .federation = loop_federations[bridge->federation],
         .link_count = bridge->link_count,
         .policies = policies,
+        .link_names = bridge->federations,
         .link_federations = bridge->federations,
     };
     bridge->rib = rib_create(&config);
@@ -269,7 +270,7 @@ static inline void
 loop_doubt(struct loop_world *world, uint32_t bridge, uint32_t link, bool doubted)
 {
     world->bridges[bridge].links[link].doubted = doubted;
-    rib_doubt_link(world->bridges[bridge].rib, link, doubted);
+    rib_doubt_session(world->bridges[bridge].rib, link, doubted);
 }
 
 /* It was down for too long. */
@@ -337,7 +338,7 @@ loop_carry(struct loop_world *world, struct loop_bridge *bridge, uint32_t link)
     }
     world->changes_left--;
     uint64_t digest = loop_digest(exported);
-    rib_export_take(bridge->rib, exported);
+    rib_export_take(bridge->rib, link, exported);
     if (rib_export_withdrawn(exported)) {
         rib_unlearn(far, wire->link, exported->route_id, PRUNE_WITHDRAWN);
     } else {
@@ -350,7 +351,7 @@ loop_carry(struct loop_world *world, struct loop_bridge *bridge, uint32_t link)
         const struct rib_import *import = rib_learn(far, wire->link, &route);
         CHECK(import != NULL);
     }
-    rib_export_done(bridge->rib, exported, digest);
+    rib_export_done(bridge->rib, link, exported, digest);
     return true;
 }
 

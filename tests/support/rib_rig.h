@@ -79,6 +79,7 @@ static inline void
 rib_rig_open(struct rib_rig *rig, uint32_t link_count)
 {
     static const struct span federations[] = { T("eu"), T("ap"), T("af"), T("eu") };
+    static const struct span names[] = { T("l0"), T("l1"), T("l2"), T("l3") };
     for (uint32_t i = 0; i < RIB_RIG_LINKS_MAX; i++) {
         rig->policies[i] = rig->owned[i];
         rig->federations[i] = federations[i];
@@ -89,6 +90,7 @@ rib_rig_open(struct rib_rig *rig, uint32_t link_count)
         .federation = SPAN("us"),
         .link_count = link_count,
         .policies = rig->policies,
+        .link_names = names,
         .link_federations = rig->federations,
         .damping = rig->damping,
         .hold_down_ns = rig->hold_down_ns,
@@ -216,7 +218,8 @@ static inline struct link_route
 rib_rig_route(const struct rib_rig *rig, uint32_t link, struct rib_route route)
 {
     bool has_path = route.path.items != NULL;
-    const struct text_list own_path = { .items = &rig->federations[link], .count = 1 };
+    const struct text_list own_path = { .items = &rig->federations[session_id_link(link)],
+        .count = 1 };
     return (struct link_route){
         .route_id = route.route_id,
         .advertisement = {
@@ -224,7 +227,7 @@ rib_rig_route(const struct rib_rig *rig, uint32_t link, struct rib_route route)
             .tags = route.tags,
             .resources = route.resources,
             .scope = SPAN("zone"),
-            .origin = route.origin.size == 0 ? rig->federations[link] : route.origin,
+            .origin = route.origin.size == 0 ? rig->federations[session_id_link(link)] : route.origin,
             .path = has_path ? route.path : own_path,
             .hops_left = route.hops_left == 0 ? ADVERTISEMENT_HOPS_DEFAULT : route.hops_left,
             .cost = route.cost,
@@ -265,8 +268,8 @@ rib_rig_flush(struct rib_rig *rig, uint32_t link)
                 .withdrawn = rib_export_withdrawn(exported),
             };
         }
-        rib_export_take(rig->rib, exported);
-        rib_export_done(rig->rib, exported, 0);
+        rib_export_take(rig->rib, link, exported);
+        rib_export_done(rig->rib, link, exported, 0);
     }
 }
 

@@ -209,8 +209,8 @@ rib_world_flush(struct rib_world *world, uint32_t link, uint32_t most)
         *told_at = withdrawn ? *told_at : world->mono;
         world->far[link][place] = !withdrawn;
         world->far_tags[link][place] = rib_export_out(exported).tags.count;
-        rib_export_take(world->rig.rib, exported);
-        rib_export_done(world->rig.rib, exported, place + 1);
+        rib_export_take(world->rig.rib, link, exported);
+        rib_export_done(world->rig.rib, link, exported, place + 1);
     }
 }
 

@@ -55,17 +55,12 @@ judge_state(const struct round *round, const struct bridge_link_stats *link)
     }
 }
 
-/* A link with max_bridges is judged by its best place, since the others may have been unused. */
 static void
 judge_availability(const struct round *round, const struct bridge_link_stats *link)
 {
-    const struct span name = link_name_of_member(link->name);
+    const struct span name = link->name;
     uint32_t up_ppm = admin_state_availability_ppm(
         round->admin, link, round->rule->window_value, round->now.mono);
-    if (up_ppm < round->rule->limit_value) {
-        up_ppm = admin_state_best_availability_ppm(
-            round->admin, link, round->rule->window_value, round->now.mono);
-    }
     if (up_ppm < round->rule->limit_value) {
         tell(round, name, (int64_t)up_ppm * 1000, (int64_t)round->rule->limit_value * 1000,
             "Link %.*s was up for %u.%02u%% of the last %s, less than %s", SPAN_ARGS(name),
@@ -78,7 +73,7 @@ static void
 judge_table(const struct round *round, const struct bridge_link_stats *link)
 {
     if (link->diverged_ns != 0) {
-        tell(round, link->name, (int64_t)link->diverged_ns, 0,
+        tell(round, session_name_link(link->name), (int64_t)link->diverged_ns, 0,
             "The functions of link %.*s differ from the partner's table", SPAN_ARGS(link->name));
     }
 }
@@ -138,10 +133,24 @@ judge_links(const struct round *round,
 {
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, i);
-        if (!link.disabled && !link.drained && !link.spare &&
-            is_listed(
-                round->rule->links, round->rule->link_count, link_name_of_member(link.name))) {
+        if (!link.disabled && !link.drained &&
+            is_listed(round->rule->links, round->rule->link_count, link.name)) {
             judge(round, &link);
+        }
+    }
+}
+
+/* The same for what concerns one bridge of a partner. */
+static void
+judge_sessions(const struct round *round,
+    void (*judge)(const struct round *round, const struct bridge_link_stats *session))
+{
+    ADMIN_EACH_SESSION (round->admin, id) {
+        const struct bridge_link_stats session = bridge_session_stats(round->admin->bridge, id);
+        if (!session.disabled && !session.drained && !session.is_vacant &&
+            is_listed(
+                round->rule->links, round->rule->link_count, session_name_link(session.name))) {
+            judge(round, &session);
         }
     }
 }
@@ -298,7 +307,7 @@ has_far_chain(const struct admin_source *source, struct span name)
 static void
 keep_alerts(const struct round *round, const struct bridge_link_stats *link)
 {
-    const struct span name = link_name_of_member(link->name);
+    const struct span name = link->name;
     struct reason part;
     struct reason subject;
     struct alert *alert = NULL;
@@ -322,8 +331,8 @@ keep_alerts(const struct round *round, const struct bridge_link_stats *link)
 static void
 judge_clones(struct admin_bridge *admin, struct now now)
 {
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+    ADMIN_EACH_SESSION (admin, id) {
+        const struct bridge_link_stats link = bridge_session_stats(admin->bridge, id);
         struct reason why;
         if (!instant_reached(link.session->clone_until, now.mono)) {
             reason_set(&why, "%.*s, %s bridge of link %.*s; give each its own name and certificate",
@@ -351,7 +360,7 @@ judge_move(const struct round *round, const struct bridge_link_stats *link)
         reason_add(&message, "; the last refused handshake, perhaps of another link: %s", refusal);
     }
     const struct alert_fault fault = { .rule = SPAN("reconnect-failing"),
-        .subject = link_name_of_member(link->name),
+        .subject = session_name_link(link->name),
         .condition = "connection",
         .severity = "error",
         .for_ns = 60 * SEC_NS,
@@ -417,7 +426,7 @@ judge(const struct round *round)
         judge_links(round, judge_availability);
         return;
     case CONDITION_DIVERGENCE:
-        judge_links(round, judge_table);
+        judge_sessions(round, judge_table);
         return;
     case CONDITION_CERTIFICATE:
         judge_certificates(round);
@@ -454,7 +463,7 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
         const struct round all_links = {
             .admin = admin, .rule = &(struct config_alert){ 0 }, .now = now
         };
-        judge_links(&all_links, judge_move);
+        judge_sessions(&all_links, judge_move);
         judge_links(&all_links, keep_alerts);
         if (alerts->judge_state != NULL) {
             alerts->judge_state(admin, now);

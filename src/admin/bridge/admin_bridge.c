@@ -12,24 +12,49 @@ admin_bridge_seek_link(const struct admin_bridge *admin, uint32_t *link)
     return *link < count;
 }
 
-bool
-admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t link)
+uint32_t
+admin_bridge_each_session(const struct admin_bridge *admin, uint32_t *cursor)
 {
-    const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
-    return stats.spare && !stats.suspended && stats.import_accepted == 0;
+    uint32_t next = *cursor == 0 ? SESSION_NONE : bridge_next_session(admin->bridge, *cursor - 1);
+    if (next == SESSION_NONE) {
+        next = *cursor == 0 ? 0 : session_id_link(*cursor - 1) + 1;
+        if (!admin_bridge_seek_link(admin, &next)) {
+            return SESSION_NONE;
+        }
+    }
+    *cursor = next + 1;
+    return next;
+}
+
+bool
+admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t session)
+{
+    const struct bridge_link_stats stats = bridge_session_stats(admin->bridge, session);
+    return stats.is_vacant && !stats.suspended && stats.import_accepted == 0;
+}
+
+json_t *
+admin_bridge_session_name(const struct admin_bridge *admin, uint32_t session)
+{
+    struct session_name name;
+    return admin_text(bridge_session_name(admin->bridge, session, &name));
+}
+
+uint32_t
+admin_bridge_named_session(const struct admin_bridge *admin, uint32_t named)
+{
+    return session_id_number(named) > 0 && bridge_has_session(admin->bridge, named)
+               ? named
+               : bridge_link_stats(admin->bridge, session_id_link(named)).session_id;
 }
 
 bool
 admin_bridge_find_link(const struct admin_bridge *admin, const struct admin_call *call,
     struct span name, uint32_t *link)
 {
-    for (*link = 0; admin_bridge_seek_link(admin, link); (*link)++) {
-        if (span_equal(bridge_link_stats(admin->bridge, *link).name, name)) {
-            return true;
-        }
-    }
-    return admin_reply_error(
-        call->response, 404, "there is no link of this name; see mpregctl links or /v1/links");
+    return bridge_find_session(admin->bridge, name, link) ||
+           admin_reply_error(call->response, 404,
+               "there is no link of this name; see mpregctl links or /v1/links");
 }
 
 bool

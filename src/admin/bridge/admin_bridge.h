@@ -46,18 +46,49 @@ void admin_bridge_serve(
 struct admin_link_stream {
     struct admin_stream stream;
     uint32_t link;
-    uint32_t item; /* within that link */
+    uint32_t item;           /* within that link */
+    uint32_t session_cursor; /* for admin_bridge_each_session() */
 };
 
 /* Advance *link to the first existing link at or after it. false: there is none. */
 bool admin_bridge_seek_link(const struct admin_bridge *admin, uint32_t *link);
 
-/* A place of max_bridges that has no far bridge, and nothing left of one. */
-bool admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t link);
+/* The sessions that are in use, link by link. *cursor starts as 0. Returns an id, or SESSION_NONE at the end. */
+uint32_t admin_bridge_each_session(const struct admin_bridge *admin, uint32_t *cursor);
+#define ADMIN_EACH_SESSION(admin_, id_)                                                            \
+    for (uint32_t id_##_cursor = 0, id_;                                                           \
+         ((id_) = admin_bridge_each_session(admin_, &id_##_cursor)) != SESSION_NONE;)
+
+/* All sessions that a link has made, also those that are not in use. So their sums never fall. */
+static inline uint32_t
+admin_bridge_session_after(const struct admin_bridge *admin, uint32_t id)
+{
+    uint32_t next = session_id(session_id_link(id), session_id_number(id) + 1);
+    return bridge_has_session(admin->bridge, next) ? next : SESSION_NONE;
+}
+#define ADMIN_EACH_SESSION_OF(admin_, link_, id_)                                                  \
+    for (uint32_t id_ = (link_); (id_) != SESSION_NONE;                                            \
+         (id_) = admin_bridge_session_after(admin_, id_))
+
+/* A session that has no bridge, and nothing left of one. */
+bool admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t session);
+
+/* A session's name as JSON. */
+json_t *admin_bridge_session_name(const struct admin_bridge *admin, uint32_t session);
+
+/* The session that a name stands for: "eu~2" itself if the link has made it, else the link's best one. */
+uint32_t admin_bridge_named_session(const struct admin_bridge *admin, uint32_t named);
 
 #define ADMIN_ANY_LINK UINT32_MAX
 
-/* What a query may name: the link, or ADMIN_ANY_LINK when it names none. false: answered with 404. */
+/* Whether a filter of admin_bridge_query_link() includes the session. The name of a link stands for all its sessions. */
+static inline bool
+admin_bridge_includes(uint32_t named, uint32_t session)
+{
+    return named == ADMIN_ANY_LINK || named == session || named == session_id_link(session);
+}
+
+/* What a query names, as admin_bridge_find_link(); or ADMIN_ANY_LINK when it names none. false: answered with 404. */
 MUST_CHECK bool admin_bridge_query_link(
     const struct admin_bridge *admin, const struct admin_call *call, uint32_t *link);
 
@@ -70,7 +101,7 @@ const char *admin_bridge_direction(enum policy_direction direction);
 void admin_bridge_describe_choice(
     const struct admin_bridge *admin, const struct rib_import *import, json_t *json);
 
-/* false: there is no link of this name: answered with 404. */
+/* The id for "eu" or "eu~2"; the link may not have made that session. false: there is no such link: answered with 404. */
 MUST_CHECK bool admin_bridge_find_link(const struct admin_bridge *admin,
     const struct admin_call *call, struct span name, uint32_t *link);
 

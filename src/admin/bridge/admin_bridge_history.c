@@ -98,31 +98,34 @@ static void
 note_link(struct admin_bridge *admin, uint32_t index, struct instant now)
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
-    const struct link_health *health = &link.session->health;
     uint64_t values[COLUMN_COUNT] = {
-        [COLUMN_UP] = link_health_up_ns(health, now) / MS_NS,
+        [COLUMN_UP] = link_health_up_ns(link.availability, now) / MS_NS,
         [COLUMN_STATE] = bridge_link_view(&link),
-        [COLUMN_BREAKS] = link.session->flaps,
         [COLUMN_DAMPED] = link.damped,
         [COLUMN_DOUBTED] = link.doubted,
-        [COLUMN_ROUND_TRIP] = health->rtt_sum_ns / US_NS,
-        [COLUMN_ROUND_TRIPS] = health->rtt_count,
-        [COLUMN_TO_OK] = link.to_link.by_result[CALL_RESULT_OK],
-        [COLUMN_TO_FAILED] = link.to_link.by_result[CALL_RESULT_FAILED],
-        [COLUMN_TO_LOST] = admin_bridge_refused(&link.to_link),
-        [COLUMN_FROM_OK] = link.from_link.by_result[CALL_RESULT_OK],
-        [COLUMN_FROM_FAILED] = link.from_link.by_result[CALL_RESULT_FAILED],
-        [COLUMN_FROM_LOST] = admin_bridge_refused(&link.from_link),
+        [COLUMN_TO_OK] = link.counters.to_link.by_result[CALL_RESULT_OK],
+        [COLUMN_TO_FAILED] = link.counters.to_link.by_result[CALL_RESULT_FAILED],
+        [COLUMN_TO_LOST] = admin_bridge_refused(&link.counters.to_link),
+        [COLUMN_FROM_OK] = link.counters.from_link.by_result[CALL_RESULT_OK],
+        [COLUMN_FROM_FAILED] = link.counters.from_link.by_result[CALL_RESULT_FAILED],
+        [COLUMN_FROM_LOST] = admin_bridge_refused(&link.counters.from_link),
         [COLUMN_EXPORTED] = link.exported,
         [COLUMN_DENIED] = link.export_denied,
         [COLUMN_IMPORTED] = link.import_accepted,
         [COLUMN_REJECTED] = link.import_rejected,
         [COLUMN_STALE] = link.stale,
         [COLUMN_REJECTS] = admin_sum(link.rejects, PRUNE_REASON_COUNT),
-        [COLUMN_CALL_TIME] = (link.to_link.sum_ns + link.from_link.sum_ns) / MS_NS,
-        [COLUMN_SENT] = link.session->traffic.bytes_sent / 1024,
-        [COLUMN_RECEIVED] = link.session->traffic.bytes_received / 1024,
+        [COLUMN_CALL_TIME] =
+            (link.counters.to_link.sum_ns + link.counters.from_link.sum_ns) / MS_NS,
     };
+    ADMIN_EACH_SESSION_OF (admin, index, id) {
+        const struct link_session_stats *session = bridge_session_stats(admin->bridge, id).session;
+        values[COLUMN_BREAKS] += session->flaps;
+        values[COLUMN_ROUND_TRIP] += session->health.rtt_sum_ns / US_NS;
+        values[COLUMN_ROUND_TRIPS] += session->health.rtt_count;
+        values[COLUMN_SENT] += session->traffic.bytes_sent / 1024;
+        values[COLUMN_RECEIVED] += session->traffic.bytes_received / 1024;
+    }
     memcpy(&values[COLUMN_PRUNES], link.prunes, PRUNE_REASON_COUNT * sizeof(*values));
     admin_history_note(
         &admin->history, &admin->history.links[index], &link_columns, link.name, values, now);
@@ -216,7 +219,7 @@ list_link(void *state)
         return admin_stream_end_list(&listing->stream, json_object());
     }
     uint32_t link = listing->link++;
-    if ((listing->only == ADMIN_ANY_LINK || listing->only == link) &&
+    if ((listing->only == ADMIN_ANY_LINK || session_id_link(listing->only) == link) &&
         listing->seen++ >= listing->offset) {
         writer->buf = listing->stream.json.buf;
         json_begin_object(writer);

@@ -46,7 +46,7 @@ struct scrape {
     uint32_t expiry; /* the next admin_expiry_metric */
     struct admin_usage_scrape usage;
     size_t row;
-    uint32_t link;
+    uint32_t cursor; /* of admin_bridge_each_session() */
 };
 
 /* One row of the table for one link: the samples of a metric must stand together. */
@@ -64,19 +64,25 @@ step(void *state)
     if (admin_state_add_usage_metrics(metrics.out, admin, &scrape->usage)) {
         return true;
     }
-    if (scrape->link == 0 && stat->help != NULL) {
+    if (scrape->cursor == 0 && stat->help != NULL) {
         (stat->is_histogram ? admin_metrics_histograms : admin_metrics_family)(
             &metrics, stat->metric, stat->help);
     }
-    if (scrape->link == 0 && stat->add_cluster != NULL) {
+    if (scrape->cursor == 0 && stat->add_cluster != NULL) {
         stat->add_cluster(&metrics, admin->bridge);
     }
-    if (stat->metric == NULL || !admin_bridge_seek_link(admin, &scrape->link)) {
-        scrape->link = 0;
+    uint32_t id =
+        stat->metric == NULL ? SESSION_NONE : admin_bridge_each_session(admin, &scrape->cursor);
+    if (id == SESSION_NONE) {
+        scrape->cursor = 0;
         return ++scrape->row < admin_link_stat_count;
     }
-    const struct admin_link link = admin_link_read(admin, scrape->link++, scrape->stream.now);
-    admin_link_add_samples(&metrics, stat, &link);
+    if (!stat->of_link || session_id_number(id) == 0) {
+        const struct admin_link link = stat->of_link
+                                           ? admin_link_read(admin, id, scrape->stream.now)
+                                           : admin_session_read(admin, id, scrape->stream.now);
+        admin_link_add_samples(&metrics, stat, &link);
+    }
     return true;
 }
 

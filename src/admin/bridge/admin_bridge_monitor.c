@@ -56,10 +56,10 @@ describe_link(
         .round_trip_ms = session->rtt_ns == 0 ? (struct monitor_number){ .known = false }
                                               : monitor_ms(session->rtt_ns),
         .heard_at = heard_at(link, now),
-        .calls = admin_sum(link->to_link.by_result, CALL_RESULT_COUNT) +
-                 admin_sum(link->from_link.by_result, CALL_RESULT_COUNT),
-        .calls_failed =
-            admin_bridge_refused(&link->to_link) + admin_bridge_refused(&link->from_link),
+        .calls = admin_sum(link->counters.to_link.by_result, CALL_RESULT_COUNT) +
+                 admin_sum(link->counters.from_link.by_result, CALL_RESULT_COUNT),
+        .calls_failed = admin_bridge_refused(&link->counters.to_link) +
+                        admin_bridge_refused(&link->counters.from_link),
     };
 }
 
@@ -71,9 +71,9 @@ add_links(const struct admin_bridge *admin, struct monitor_view *view)
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         view->connections[view->connection_count++] = describe_link(admin, &link, view->now);
-        add_calls(&view->calls, &link.to_link);
-        add_calls(&view->calls, &link.from_link);
-        view->breakers_opened += link.breakers_opened;
+        add_calls(&view->calls, &link.counters.to_link);
+        add_calls(&view->calls, &link.counters.from_link);
+        view->breakers_opened += link.counters.breakers_opened;
         view->caller_count += link.state == LINK_UP;
         view->configuration.policies_active += rib_policy(bridge_rib(admin->bridge), i) != NULL;
         count++;
@@ -168,13 +168,13 @@ add_import(const struct search *search, const struct rib_import *import)
     if (out.path.count == 0 || !span_equal(out.path.items[0], search->destination)) {
         return true;
     }
-    struct way *way = find_way(search->ways, routes->count, import->link, &out.path);
+    struct way *way = find_way(search->ways, routes->count, rib_import_link(import), &out.path);
     if (way == NULL && routes->count == MONITOR_ROUTES_MAX) {
         return true;
     }
     if (way == NULL) {
         way = &search->ways[routes->count];
-        *way = (struct way){ import->link, out.path, &routes->list[routes->count] };
+        *way = (struct way){ rib_import_link(import), out.path, &routes->list[routes->count] };
         routes->count++;
         if (!begin_route(search->admin, way, &out, search->arena)) {
             return false;
@@ -226,11 +226,11 @@ list_routes(
     *routes = (struct monitor_routes){ .list = arena_take(
                                            arena, MONITOR_ROUTES_MAX * sizeof(*routes->list)) };
     done = done && routes->list != NULL;
-    for (uint32_t i = 0; done && i < bridge_link_count(admin->bridge); i++) {
+    ADMIN_EACH_SESSION (admin, id) {
         const struct rib_import *import;
         size_t cursor = 0;
         while (done && seen < IMPORTS_SEEN_MAX &&
-               (import = rib_each_import(bridge_rib(admin->bridge), i, &cursor)) != NULL) {
+               (import = rib_each_import(bridge_rib(admin->bridge), id, &cursor)) != NULL) {
             seen++;
             done = add_import(&search, import);
         }

@@ -17,7 +17,7 @@ readiness(const struct admin_bridge *admin)
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason reason;
         bool stalls = link.state == LINK_UP && link.session->stalls > 0;
-        if ((link.state == LINK_UP && !stalls) || link.disabled || link.drained || link.spare) {
+        if ((link.state == LINK_UP && !stalls) || link.disabled || link.drained) {
             continue;
         }
         reason_set(&reason, "link '%.*s' is %s", SPAN_ARGS(link.name),
@@ -82,7 +82,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     uint64_t count = 0;
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        count += bridge_link_is_there(admin->bridge, i) && (!link.spare || link.suspended);
+        count += bridge_link_is_there(admin->bridge, i);
         up += link.state == LINK_UP;
         suspended += bridge_link_view(&link) == BRIDGE_LINK_SUSPENDED;
         stale += link.stale;
@@ -133,8 +133,29 @@ list_link(void *state)
     return true;
 }
 
+static bool
+list_session(void *state)
+{
+    struct admin_link_stream *links = state;
+    const struct admin_bridge *admin = links->stream.admin;
+    uint32_t id = admin_bridge_each_session(admin, &links->session_cursor);
+    if (id == SESSION_NONE) {
+        return admin_stream_end_list(&links->stream, json_object());
+    }
+    const struct admin_link session = admin_session_read(admin, id, links->stream.now);
+    admin_stream_add(&links->stream, admin_link_describe(&session));
+    return true;
+}
+
 void
 admin_bridge_serve_links(void *self, const struct admin_call *call)
 {
-    admin_stream_list(self, call, sizeof(struct admin_link_stream), list_link, "links");
+    struct span view = SPAN("sessions");
+    (void)admin_query(call, "view", &view);
+    if (!span_is(view, "partners") && !span_is(view, "sessions")) {
+        admin_reply_error(call->response, 400, "view must be partners or sessions");
+        return;
+    }
+    admin_stream_list(self, call, sizeof(struct admin_link_stream),
+        span_is(view, "partners") ? list_link : list_session, "links");
 }

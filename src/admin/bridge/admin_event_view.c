@@ -7,7 +7,7 @@ const char *const admin_event_kinds[] = { "rejected", "pruned", "link", "call", 
 static struct admin_event
 view_function(const struct bridge *bridge, const struct rib_event *event)
 {
-    while (event != NULL && (!bridge_link_is_there(bridge, event->link) ||
+    while (event != NULL && (!bridge_link_is_there(bridge, session_id_link(event->session)) ||
                                 !rib_event_is_current(bridge_rib(bridge), event))) {
         event = rib_older_event(event);
     }
@@ -18,7 +18,7 @@ view_function(const struct bridge *bridge, const struct rib_event *event)
         .function = event,
         .is = { .number = event->number,
             .at = event->at,
-            .link = event->link,
+            .session = event->session,
             .reason = prune_reason_name(event->reason),
             .text = event->rule_reason,
             .direction = event->direction,
@@ -30,8 +30,8 @@ view_function(const struct bridge *bridge, const struct rib_event *event)
 static struct admin_event
 view_other(const struct bridge *bridge, const struct bridge_event *event)
 {
-    while (event != NULL && event->link != BRIDGE_EVENT_NO_LINK &&
-           !bridge_link_is_there(bridge, event->link)) {
+    while (event != NULL && event->session != SESSION_NONE &&
+           !bridge_link_is_there(bridge, session_id_link(event->session))) {
         event = bridge_older_event(event);
     }
     return event == NULL

@@ -17,8 +17,6 @@ struct question {
     uint64_t after;       /* only those with a higher number */
     uint64_t last;        /* the newest event at the time of the request */
     uint64_t limit;
-    bool unused
-        [RIB_LINKS_MAX]; /* places of max_bridges, whose exports only repeat those of their link */
 };
 
 static const char *
@@ -45,9 +43,8 @@ describe(const struct admin_bridge *admin, const struct admin_event *view)
     json_t *json = json_pack("{s:o,s:o,s:s,s:o,s:s?,s:s,s:o,s:o,s:o,s:o}", "number",
         admin_u64(event->number), "at", admin_time(event->at), "kind",
         admin_event_kinds[view->kind], "link",
-        event->link == BRIDGE_EVENT_NO_LINK
-            ? json_null()
-            : admin_text(bridge_link_stats(admin->bridge, event->link).name),
+        event->session == SESSION_NONE ? json_null()
+                                       : admin_bridge_session_name(admin, event->session),
         "direction", is_call || function != NULL ? admin_bridge_direction(event->direction) : NULL,
         "reason", event->reason, "function", admin_text_or_null(event->function), "rule",
         admin_text_or_null(event->rule), "text", admin_text_or_null(event->text), "age_seconds",
@@ -73,13 +70,9 @@ is_wanted(const struct question *question, const struct admin_event *view)
 {
     const struct bridge_event *event = &view->is;
     bool of_function = view->function != NULL;
-    bool is_repeated =
-        of_function && event->direction == POLICY_EXPORT && question->unused[event->link];
-    bool is_of_link = question->link == ADMIN_ANY_LINK
-                          ? !is_repeated
-                          : question->link == event->link ||
-                                (!is_repeated && bridge_link_stands_for(question->admin->bridge,
-                                                     question->link, event->link));
+    bool is_of_link =
+        question->link == ADMIN_ANY_LINK ||
+        (event->session != SESSION_NONE && admin_bridge_includes(question->link, event->session));
     return event->number <= question->last && is_of_link &&
            (question->function.size == 0 || span_equal(event->function, question->function) ||
                (of_function && span_equal(view->function->renamed_to, question->function))) &&
@@ -128,7 +121,8 @@ static uint64_t
 fold_key(const struct admin_event *event)
 {
     static const struct hash_key key = { 0 };
-    return hash_fold(&key, (uint64_t)event->is.link << 32 | event->kind << 1 | event->is.direction,
+    return hash_fold(&key,
+        (uint64_t)event->is.session << 32 | event->kind << 1 | event->is.direction,
         span_from_text(event->is.reason));
 }
 
@@ -219,9 +213,6 @@ admin_bridge_serve_events(void *self, const struct admin_call *call)
         return;
     }
     (void)admin_query(call, "function", &question.function);
-    for (uint32_t i = 0; admin_bridge_seek_link(question.admin, &i); i++) {
-        question.unused[i] = admin_bridge_is_unused(question.admin, i);
-    }
     question.last = rib_last_event(bridge_rib(question.admin->bridge));
     struct question *state =
         admin_stream_create(self, call, sizeof(*state), fold == 1 ? step_folded : step);

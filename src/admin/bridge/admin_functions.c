@@ -28,9 +28,9 @@ static_assert(COUNT_OF(side_names) == SIDE_COUNT, "each side has a name");
 enum table {
     TABLE_EXPORTS = 0,
     TABLE_DENIED,
-    TABLE_IMPORTS, /* the rejected ones too */
+    TABLE_IMPORTS, /* the rejected ones too; one table for each session, by its number */
 };
-#define TABLE_COUNT (TABLE_IMPORTS + 1)
+#define TABLE_COUNT (TABLE_IMPORTS + LINK_SESSIONS_MAX)
 
 struct place {
     uint32_t link;
@@ -85,10 +85,10 @@ static json_t *
 describe_identity(const struct question *question, uint32_t link, enum side side,
     const struct function_identity *identity)
 {
-    struct span name = bridge_link_stats(question->admin->bridge, link).name;
-    return json_pack("{s:o,s:s,s:o,s:o,s:o}", "link", admin_text(name), "side", side_names[side],
-        "name", admin_text(identity->name), "function_id", admin_text(identity->function_id),
-        "version", admin_text(identity->version_text));
+    return json_pack("{s:o,s:s,s:o,s:o,s:o}", "link",
+        admin_bridge_session_name(question->admin, link), "side", side_names[side], "name",
+        admin_text(identity->name), "function_id", admin_text(identity->function_id), "version",
+        admin_text(identity->version_text));
 }
 
 static void
@@ -117,6 +117,8 @@ list_exports(struct question *question, uint32_t link)
 {
     const struct rib *rib = bridge_rib(question->admin->bridge);
     const struct rib_export *exported;
+    uint32_t announcer = admin_bridge_named_session(
+        question->admin, question->link == ADMIN_ANY_LINK ? link : question->link);
     while (goes_on(question) &&
            (exported = rib_each_export(rib, link, &question->place.cursor)) != NULL) {
         const struct advertisement out = rib_export_out(exported);
@@ -133,7 +135,7 @@ list_exports(struct question *question, uint32_t link)
             json, "source_name", admin_text(rib_export_source_name(exported)));
         (void)json_object_set_new(json, "rule", admin_text(rib_export_rule_id(rib, exported)));
         (void)json_object_set_new(
-            json, "announced", json_boolean(rib_export_announced(rib, exported)));
+            json, "announced", json_boolean(rib_export_announced(rib, announcer, exported)));
         admin_stream_add(&question->stream, json);
     }
 }
@@ -189,7 +191,7 @@ admin_bridge_describe_choice(
         uint32_t step =
             wins ? rib_offer_decided_by(rib, import->offer) : rib_import_beaten_by(rib, import);
         by = wins || step > 0 ? json_string(rib_decision_name(step)) : json_null();
-        link = admin_text(bridge_link_stats(admin->bridge, chosen->link).name);
+        link = admin_bridge_session_name(admin, chosen->session);
     }
     (void)json_object_set_new(json, "offer", json_string(offer_state(import)));
     (void)json_object_set_new(json, "stale", json_boolean(rib_import_is_stale(rib, import)));
@@ -220,7 +222,7 @@ list_import(struct question *question, const struct rib_import *import)
         !wants(question, shown.identity.name, identity_name(import->in.identity))) {
         return;
     }
-    json_t *json = describe_identity(question, import->link, side, &shown.identity);
+    json_t *json = describe_identity(question, import->session, side, &shown.identity);
     describe_advertisement(json, &shown);
     if (rejected) {
         describe_refusal(
@@ -236,19 +238,29 @@ list_import(struct question *question, const struct rib_import *import)
     admin_stream_add(&question->stream, json);
 }
 
+/* Whether the question includes the imports of this session. */
+static bool
+asks_session(const struct question *question, uint32_t session)
+{
+    return bridge_has_session(question->admin->bridge, session) &&
+           admin_bridge_includes(question->link, session);
+}
+
 static void
 list_table(struct question *question, const struct place *place)
 {
     const bool *sides = question->sides;
+    uint32_t session = session_id(place->link, place->table - TABLE_IMPORTS);
     if (place->table == TABLE_EXPORTS && sides[SIDE_EXPORTED]) {
         list_exports(question, place->link);
     } else if (place->table == TABLE_DENIED && sides[SIDE_DENIED]) {
         list_denied(question, place->link);
-    } else if (place->table == TABLE_IMPORTS && (sides[SIDE_IMPORTED] || sides[SIDE_REJECTED])) {
+    } else if (place->table >= TABLE_IMPORTS && asks_session(question, session) &&
+               (sides[SIDE_IMPORTED] || sides[SIDE_REJECTED])) {
         const struct rib *rib = bridge_rib(question->admin->bridge);
         const struct rib_import *import;
         while (goes_on(question) &&
-               (import = rib_each_import(rib, place->link, &question->place.cursor)) != NULL) {
+               (import = rib_each_import(rib, session, &question->place.cursor)) != NULL) {
             list_import(question, import);
         }
     }
@@ -257,13 +269,7 @@ list_table(struct question *question, const struct place *place)
 static bool
 is_asked(const struct question *question, uint32_t link)
 {
-    const struct bridge *bridge = question->admin->bridge;
-    bool is_used = !admin_bridge_is_unused(question->admin, link);
-    if (question->link == ADMIN_ANY_LINK) {
-        return is_used;
-    }
-    return is_used ? bridge_link_stands_for(bridge, question->link, link)
-                   : link == bridge_link_in_use(bridge, question->link);
+    return question->link == ADMIN_ANY_LINK || session_id_link(question->link) == link;
 }
 
 static uint64_t
@@ -271,13 +277,15 @@ count_all(const struct question *question)
 {
     const bool *sides = question->sides;
     uint64_t total = 0;
-    for (uint32_t i = 0; admin_bridge_seek_link(question->admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(question->admin->bridge, i);
-        if (is_asked(question, i)) {
-            total += sides[SIDE_EXPORTED] * link.exported +
-                     sides[SIDE_DENIED] * link.export_denied +
-                     sides[SIDE_IMPORTED] * link.import_accepted +
-                     sides[SIDE_REJECTED] * link.import_rejected;
+    ADMIN_EACH_SESSION (question->admin, id) {
+        const struct bridge_link_stats session = bridge_session_stats(question->admin->bridge, id);
+        if (session_id_number(id) == 0 && is_asked(question, id)) {
+            total += sides[SIDE_EXPORTED] * session.exported +
+                     sides[SIDE_DENIED] * session.export_denied;
+        }
+        if (asks_session(question, id)) {
+            total += sides[SIDE_IMPORTED] * session.import_accepted +
+                     sides[SIDE_REJECTED] * session.import_rejected;
         }
     }
     return total > question->total ? total : question->total;
@@ -306,7 +314,11 @@ step(void *state)
             question->is_paged ? json_pack("{s:o}", "next", describe_place(question))
                                : json_pack("{s:o}", "total", admin_u64(total)));
     }
-    if (place->table >= TABLE_COUNT || !is_asked(question, place->link) ||
+    bool has_table =
+        place->table <= TABLE_IMPORTS ||
+        (place->table < TABLE_COUNT &&
+            bridge_has_session(bridge, session_id(place->link, place->table - TABLE_IMPORTS)));
+    if (!has_table || !is_asked(question, place->link) ||
         !bridge_link_is_there(bridge, place->link)) {
         *place = (struct place){ .link = place->link + 1 };
         return true;

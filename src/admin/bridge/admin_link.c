@@ -4,8 +4,24 @@
 #include "host/link/link_remedy.h"
 
 static int64_t
+sum_sessions(const struct admin_link_stat *stat, const struct admin_link *link)
+{
+    uint64_t sum = 0;
+    ADMIN_EACH_PART (link, id) {
+        const void *session = bridge_session_stats(link->admin->bridge, id).session;
+        uint64_t value;
+        memcpy(&value, (const uint8_t *)session + stat->offset, sizeof(value));
+        sum += value;
+    }
+    return (int64_t)sum;
+}
+
+static int64_t
 read_value(const struct admin_link_stat *stat, const struct admin_link *link)
 {
+    if (stat->in_session && link->is_sum) {
+        return sum_sessions(stat, link);
+    }
     const uint8_t *base = stat->in_session ? (const void *)link->stats.session : (const void *)link;
     int64_t value = base[stat->offset];
     if (stat->type != ADMIN_STAT_FLAG) {
@@ -78,8 +94,22 @@ set_path(json_t *object, const char *path, json_t *value)
     (void)json_object_set_new(object, path, value);
 }
 
-json_t *
-admin_link_describe(const struct admin_link *link)
+/* Why the link's last dial for a further bridge has failed, or NULL. */
+static const char *
+search_error(const struct admin_link *link)
+{
+    ADMIN_EACH_SESSION_OF (link->admin, link->stats.index, id) {
+        const struct bridge_link_stats session = bridge_session_stats(link->admin->bridge, id);
+        const char *reason = session.session->last_reason;
+        if (session.is_vacant && span_starts_with(span_from_text(reason), SPAN("cannot connect"))) {
+            return reason;
+        }
+    }
+    return NULL;
+}
+
+static json_t *
+describe_row(const struct admin_link *link)
 {
     const struct bridge_link_stats *stats = &link->stats;
     const struct link_session_stats *session = stats->session;
@@ -98,12 +128,40 @@ admin_link_describe(const struct admin_link *link)
             ? json_null()
             : json_string(link_error_code_name(session->last_error)));
     set_path(json, "session.last_reason", admin_string_or_null(session->last_reason));
-    bool is_fault = stats->state != LINK_UP && !stats->spare && !stats->disabled && !stats->drained;
+    bool is_fault =
+        stats->state != LINK_UP && !stats->is_vacant && !stats->disabled && !stats->drained;
     set_path(json, "session.remedy",
         admin_string_or_null(session->stalls > 0 ? LINK_STALL_ADVICE
                              : is_fault          ? link_remedy(session->last_reason)
                                                  : NULL));
+    set_path(json, "link", admin_text(session_name_link(stats->name)));
+    set_path(json, "max_bridges", admin_u64(stats->max_bridges));
+    set_path(json, "search_error", admin_string_or_null(search_error(link)));
     set_path(json, "health.rtt_band",
         json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
+    return json;
+}
+
+json_t *
+admin_link_describe(const struct admin_link *link)
+{
+    json_t *json = describe_row(link);
+    if (!link->is_sum) {
+        return json;
+    }
+    json_t *bridges = json_array();
+    ADMIN_EACH_PART (link, id) {
+        const struct admin_link session = admin_session_read(link->admin, id, link->now);
+        bool is_closed_alone = (session.stats.disabled && !link->stats.disabled) ||
+                               (session.stats.drained && !link->stats.drained);
+        bool has_bridge = session.stats.state != LINK_DOWN || session.stats.suspended;
+        if (has_bridge || (is_closed_alone && session.stats.last_far_bridge.size > 0)) {
+            json_t *row = describe_row(&session);
+            set_path(row, "far_bridge", admin_text_or_null(session.stats.last_far_bridge));
+            set_path(row, "spare", json_false());
+            (void)json_array_append_new(bridges, row);
+        }
+    }
+    set_path(json, "bridges", bridges);
     return json;
 }

@@ -8,10 +8,9 @@ known_if(bool is_known, uint64_t value)
     return is_known ? (int64_t)value : ADMIN_STAT_UNKNOWN;
 }
 
-struct admin_link
-admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now)
+static struct admin_link
+derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct now now)
 {
-    const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
     const struct link_session_stats *session = stats.session;
     int64_t offset_ns = 0;
     bool has_clock = link_health_clock_offset(&session->health, &offset_ns);
@@ -23,7 +22,8 @@ admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now)
         .is_up = stats.state == LINK_UP,
         .state = bridge_link_view(&stats),
         .penalty = stats.penalty,
-        .in_flight = stats.to_link.in_flight + stats.from_link.in_flight,
+        .bridges_up = stats.bridges_up,
+        .in_flight = stats.counters.to_link.in_flight + stats.counters.from_link.in_flight,
         .uptime_ns = known_if(greeted, instant_between(session->up_since, now.mono)),
         .silence_ns =
             known_if(session->heard_at.ns != 0, instant_between(session->heard_at, now.mono)),
@@ -36,4 +36,18 @@ admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now)
         .queue_delay_ns = (int64_t)session->traffic.queue_delay_ns,
         .clock_offset_ns = has_clock ? offset_ns : ADMIN_STAT_UNKNOWN,
     };
+}
+
+struct admin_link
+admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now)
+{
+    struct admin_link read = derive(admin, bridge_link_stats(admin->bridge, link), now);
+    read.is_sum = true;
+    return read;
+}
+
+struct admin_link
+admin_session_read(const struct admin_bridge *admin, uint32_t session, struct now now)
+{
+    return derive(admin, bridge_session_stats(admin->bridge, session), now);
 }

@@ -95,7 +95,7 @@ describe_imports(const struct admin_bridge *admin, uint32_t link)
     struct link_report report;
     json_t *json = NULL;
     const struct rib *rib = bridge_rib(admin->bridge);
-    const struct policy *policy = rib_policy(rib, link);
+    const struct policy *policy = rib_policy(rib, session_id_link(link));
     mem_init(&mem, PAGE_MEMORY_MAX);
     arena_init(&arena, &mem);
     if (rib_report(rib, link, true, &arena, &report)) {
@@ -122,8 +122,8 @@ admin_link_serve(void *self, const struct admin_call *call)
             call->response, 404, "the only page of a link is /v1/links/NAME/agreement");
         return;
     }
-    link = bridge_link_in_use(admin->bridge, link);
-    struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
+    link = admin_bridge_named_session(admin, link);
+    struct bridge_link_stats stats = bridge_session_stats(admin->bridge, link);
     admin_reply_json(call->response,
         json_pack("{s:o,s:o,s:s,s:o,s:o}", "link", admin_text(stats.name), "far_bridge",
             admin_text_or_null(stats.far_bridge), "state",
@@ -137,13 +137,15 @@ static void
 reply_taken(const struct admin_bridge *admin, const struct admin_call *call, uint32_t link,
     enum link_verb verb)
 {
-    struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
-    struct bridge_link_stats in_use =
-        bridge_link_stats(admin->bridge, bridge_link_in_use(admin->bridge, link));
+    const struct bridge_link_stats before =
+        bridge_session_stats(admin->bridge, admin_bridge_named_session(admin, link));
     call->response->status = 202;
-    admin_reply_json(call->response,
-        json_pack("{s:o,s:s,s:s}", "link", admin_text(stats.name), "verb", link_verb_name(verb),
-            "state_before", bridge_link_view_name(bridge_link_view(&in_use))));
+    admin_reply_json(
+        call->response, json_pack("{s:o,s:s,s:s}", "link", admin_bridge_session_name(admin, link),
+                            "verb", link_verb_name(verb), "state_before",
+                            bridge_link_view_name(bridge_has_session(admin->bridge, link)
+                                                      ? bridge_link_view(&before)
+                                                      : BRIDGE_LINK_DOWN)));
 }
 
 void
@@ -165,7 +167,8 @@ admin_link_change(void *self, const struct admin_call *call)
             "forget");
         return;
     }
-    switch (bridge_link_command(admin->bridge, link, verb)) {
+    switch (session_id_number(link) == 0 ? bridge_link_command(admin->bridge, link, verb)
+                                         : bridge_session_command(admin->bridge, link, verb)) {
     case LINK_VERB_TAKEN:
         reply_taken(admin, call, link, verb);
         break;

@@ -210,16 +210,18 @@ static json_t *
 describe_results(const struct admin_link *link)
 {
     return json_pack("{s:{s:o},s:{s:o}}", "to_link", "results",
-        admin_counts(link->stats.to_link.by_result, CALL_RESULT_COUNT, call_result_name),
+        admin_counts(link->stats.counters.to_link.by_result, CALL_RESULT_COUNT, call_result_name),
         "from_link", "results",
-        admin_counts(link->stats.from_link.by_result, CALL_RESULT_COUNT, call_result_name));
+        admin_counts(
+            link->stats.counters.from_link.by_result, CALL_RESULT_COUNT, call_result_name));
 }
 
 static void
 add_results(struct admin_metrics *metrics, const struct admin_link *link)
 {
     for (int in = 0; in <= 1; in++) {
-        const struct bridge_call_stats *calls = in ? &link->stats.from_link : &link->stats.to_link;
+        const struct bridge_call_stats *calls =
+            in ? &link->stats.counters.from_link : &link->stats.counters.to_link;
         for (uint32_t i = 0; i < CALL_RESULT_COUNT; i++) {
             if (calls->by_result[i] > 0 || i == CALL_RESULT_OK) {
                 admin_metrics_sample(metrics,
@@ -238,7 +240,8 @@ add_call_times(struct admin_metrics *metrics, const struct admin_link *link)
     static const uint32_t bounds_us[] = BRIDGE_CALL_BUCKETS;
     static_assert(COUNT_OF(bounds_us) == BRIDGE_CALL_BUCKET_COUNT, "one bound a bucket");
     for (int in = 0; in <= 1; in++) {
-        const struct bridge_call_stats *calls = in ? &link->stats.from_link : &link->stats.to_link;
+        const struct bridge_call_stats *calls =
+            in ? &link->stats.counters.from_link : &link->stats.counters.to_link;
         admin_metrics_histogram(metrics,
             ADMIN_LABELS(
                 { "port", link->stats.name }, { "direction", in ? SPAN("in") : SPAN("out") }),
@@ -251,7 +254,7 @@ static void
 add_open_breakers(struct admin_metrics *metrics, const struct admin_link *link)
 {
     admin_metrics_sample(metrics, ADMIN_LABELS({ "port", link->stats.name }),
-        bridge_open_breakers(link->admin->bridge, link->stats.index));
+        bridge_open_breakers(link->admin->bridge, link->stats.session_id));
 }
 
 static json_t *
@@ -278,6 +281,17 @@ describe_counted(const struct admin_link *link)
 #define PORT(label_, value_) .by_port = true, .label = (label_), .label_value = (value_)
 
 const struct admin_link_stat admin_link_stats[] = {
+    /* Partners */
+    { NULL, "mpreg_partner_up", "1 while any bridge of the partner is up.", FLAG(is_up),
+        .of_link = true },
+    { NULL, "mpreg_partner_state", "mpreg_link_state of the partner's best session.", COUNT(state),
+        .of_link = true },
+    { NULL, "mpreg_partner_bridges", "Bridges of the partner that are up.", COUNT(bridges_up),
+        .of_link = true },
+    { NULL, "mpreg_partner_availability_ratio",
+        "Share of the window in which any bridge of the partner was up, 0 to 1.", .label = "window",
+        .add_samples = add_availability, .of_link = true },
+
     /* Sessions */
     { NULL, "mpreg_link_up", "1 when the partner's table is complete.", FLAG(is_up) },
     { NULL, "mpreg_link_state",
@@ -285,7 +299,8 @@ const struct admin_link_stat admin_link_stats[] = {
         "drained.",
         COUNT(state) },
     { "spare", "mpreg_link_spare",
-        "1 for an unused place of a link with max_bridges; it may be down.", FLAG(stats.spare) },
+        "1 for a session of a link with max_bridges whose bridge has left; it may be down.",
+        FLAG(stats.is_vacant) },
     { "dials", FLAG(stats.dials) },
     { "session.count", "mpreg_link_sessions_total", "Sessions begun.", SESSION(sessions) },
     { "session.resumes", "mpreg_link_resumes_total", "Connections on which a session continued.",
@@ -389,51 +404,51 @@ const struct admin_link_stat admin_link_stats[] = {
         "For how long the imported table has differed from the partner's; 0: it does not.",
         SECONDS(diverged_ns), .zero_if_unknown = true },
     { "table.resyncs", "mpreg_link_resyncs_total",
-        "How often this side requested the whole table again.", COUNT(stats.resyncs) },
+        "How often this side requested the whole table again.", COUNT(stats.counters.resyncs) },
     { "table.refreshed", "mpreg_link_refreshes_total",
-        "How often the partner requested the whole table again.", COUNT(stats.refreshed) },
+        "How often the partner requested the whole table again.", COUNT(stats.counters.refreshed) },
     { "announcements.sent", "mpreg_announcements_total", "Announcements over links.",
-        COUNT(stats.announced), PORT("direction", "out") },
-    { "announcements.received", "mpreg_announcements_total", COUNT(stats.heard_announced),
+        COUNT(stats.counters.announced), PORT("direction", "out") },
+    { "announcements.received", "mpreg_announcements_total", COUNT(stats.counters.heard_announced),
         PORT("direction", "in") },
     { "announcements.withdrawn", "mpreg_withdrawals_total", "Withdrawals over links.",
-        COUNT(stats.withdrawn), PORT("direction", "out") },
-    { "announcements.received_withdrawn", "mpreg_withdrawals_total", COUNT(stats.heard_withdrawn),
-        PORT("direction", "in") },
+        COUNT(stats.counters.withdrawn), PORT("direction", "out") },
+    { "announcements.received_withdrawn", "mpreg_withdrawals_total",
+        COUNT(stats.counters.heard_withdrawn), PORT("direction", "in") },
     { "announcements.pauses", "mpreg_link_update_pauses_total",
         "How often the link was not read for a while because of import.limits.updates.",
-        COUNT(stats.update_pauses) },
+        COUNT(stats.counters.update_pauses) },
     { "prunes", "mpreg_prunes_total", "Advertisements removed, by reason.", PORT("reason", NULL),
         REASONS(stats.prunes), .add_cluster = add_cluster_prunes },
     { "rejects", "mpreg_rejects_total", "Advertisements never let in, by reason.",
         PORT("reason", NULL), REASONS(stats.rejects), .add_cluster = add_cluster_rejects },
     { NULL, "mpreg_policy_hits_total",
         "Functions that a rule decided on since its policy came into use.",
-        PORT("policy, direction, rule", NULL), .add_samples = add_hits },
+        PORT("policy, direction, rule", NULL), .add_samples = add_hits, .of_link = true },
 
     /* Calls */
     { "calls", "mpreg_calls_total", "Ended calls over links, by result.",
         PORT("direction, result", NULL), .describe = describe_results, .add_samples = add_results },
     { NULL, "mpreg_call_seconds", "Duration of calls over links.", PORT("direction", NULL),
         .is_histogram = true, .add_samples = add_call_times },
-    { "calls.to_link.in_flight", COUNT(stats.to_link.in_flight) },
-    { "calls.from_link.in_flight", COUNT(stats.from_link.in_flight) },
+    { "calls.to_link.in_flight", COUNT(stats.counters.to_link.in_flight) },
+    { "calls.from_link.in_flight", COUNT(stats.counters.from_link.in_flight) },
     { NULL, "mpreg_calls_in_flight",
         "Open calls of both directions, also those that wait for a connection.", COUNT(in_flight),
         .by_port = true },
     { NULL, "mpreg_calls_held_total",
         "Calls of the partner that waited for their node or the next link.",
-        COUNT(stats.calls_held), .by_port = true },
+        COUNT(stats.counters.calls_held), .by_port = true },
     { NULL, "mpreg_calls_retried_total", "Calls that left this link for another one.",
-        COUNT(stats.retried), .by_port = true },
+        COUNT(stats.counters.retried), .by_port = true },
     { NULL, "mpreg_calls_handed_over_total", "Calls handed to another bridge of the cluster.",
-        COUNT(stats.handed_over), .by_port = true },
+        COUNT(stats.counters.handed_over), .by_port = true },
     { NULL, "mpreg_link_calls_cancelled_total", "Calls whose caller gave up.",
-        COUNT(stats.calls_cancelled) },
+        COUNT(stats.counters.calls_cancelled) },
     { NULL, "mpreg_breakers_open", "Circuit breakers that are open, for calls in either direction.",
         .by_port = true, .add_samples = add_open_breakers },
     { NULL, "mpreg_breakers_opened_total", "Circuit breakers that were closed and have opened.",
-        COUNT(stats.breakers_opened), .by_port = true },
+        COUNT(stats.counters.breakers_opened), .by_port = true },
 
     /* Topics and services */
     { "topics", "mpreg_publications_total", "Publications that a link has judged, by result.",

@@ -14,14 +14,16 @@
 /* Of a duration: null in JSON, and no sample. */
 #define ADMIN_STAT_UNKNOWN INT64_MIN
 
-/* One link at one moment: the engine's numbers, and those derived from them. */
+/* One link, or one session, at one moment: the engine's numbers, and those derived from them. */
 struct admin_link {
     const struct admin_bridge *admin;
     struct now now;
     struct bridge_link_stats stats;
+    bool is_sum; /* of all sessions of the link */
     bool is_up;
     uint64_t state;
     uint64_t penalty;
+    uint64_t bridges_up;
     uint64_t in_flight;
     int64_t uptime_ns;
     int64_t silence_ns;
@@ -36,6 +38,14 @@ struct admin_link {
 };
 
 struct admin_link admin_link_read(const struct admin_bridge *admin, uint32_t link, struct now now);
+struct admin_link admin_session_read(
+    const struct admin_bridge *admin, uint32_t session, struct now now);
+
+/* The sessions that a struct admin_link covers. */
+#define ADMIN_EACH_PART(link_, id_)                                                                \
+    for (uint32_t id_ = (link_)->is_sum ? (link_)->stats.index : (link_)->stats.session_id;        \
+         (id_) != SESSION_NONE;                                                                    \
+         (id_) = (link_)->is_sum ? admin_bridge_session_after((link_)->admin, id_) : SESSION_NONE)
 
 enum admin_stat_type {
     ADMIN_STAT_CUSTOM = 0, /* `describe` and `add_samples` read the value */
@@ -52,10 +62,11 @@ struct admin_link_stat {
     bool by_port;            /* the label with the link's name is `port`, not `link` */
     const char *label;       /* further labels, as documented */
     const char *label_value; /* of a single, fixed one */
+    bool of_link;            /* one sample for the whole link; otherwise one for each session */
     bool is_histogram;
     bool zero_if_unknown; /* the sample is 0 instead of absent */
     enum admin_stat_type type;
-    bool in_session; /* `offset` is into link_session_stats, not admin_link */
+    bool in_session; /* `offset` is into link_session_stats, not admin_link. A link has the sum */
     size_t offset;
     json_t *(*describe)(const struct admin_link *link);
     void (*add_samples)(struct admin_metrics *metrics, const struct admin_link *link);
@@ -69,7 +80,7 @@ extern const size_t admin_link_stat_count;
 void admin_link_add_samples(struct admin_metrics *metrics, const struct admin_link_stat *stat,
     const struct admin_link *link);
 
-/* An item of /v1/links. */
+/* An item of /v1/links. That of a whole link has its sessions in `bridges`. */
 json_t *admin_link_describe(const struct admin_link *link);
 
 #endif

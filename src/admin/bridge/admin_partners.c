@@ -21,8 +21,7 @@ describe_partners(const struct admin_bridge *admin)
         const struct policy_set_link *link = &set->bridge->links[i];
         size_t index = link->name == NULL || admin->tls == NULL
                            ? SIZE_MAX
-                           : tls_context_find_link(
-                                 admin->tls, link_name_of_member(span_from_text(link->name)));
+                           : tls_context_find_link(admin->tls, span_from_text(link->name));
         if (index == SIZE_MAX) {
             continue; /* a reload is replacing the link */
         }
@@ -34,19 +33,16 @@ describe_partners(const struct admin_bridge *admin)
         if (!bridge_link_stats(admin->bridge, i).disabled) {
             (void)json_object_set_new(partner, "blocked", json_false());
         }
-        if (link->group == NULL) {
-            struct reason hash;
-            add_to_set(partner, "links", link->name);
-            reason_set(
-                &hash, "%016" PRIx64, set->of_link[i] == NULL ? 0 : set->of_link[i]->rules_hash);
-            add_to_set(partner, "policy", hash.text);
-            const char *identity = tls_context_settings(admin->tls)->links[index].identity;
-            reason_set(&hash, "%016" PRIx64 " %s",
-                hash_bytes(&(struct hash_key){ 0 },
-                    tls_context_trust_digest(admin->tls, span_from_text(link->name))),
-                identity == NULL ? "any" : identity);
-            add_to_set(partner, "trust", hash.text);
-        }
+        struct reason hash;
+        add_to_set(partner, "links", link->name);
+        reason_set(&hash, "%016" PRIx64, set->of_link[i] == NULL ? 0 : set->of_link[i]->rules_hash);
+        add_to_set(partner, "policy", hash.text);
+        const char *identity = tls_context_settings(admin->tls)->links[index].identity;
+        reason_set(&hash, "%016" PRIx64 " %s",
+            hash_bytes(&(struct hash_key){ 0 },
+                tls_context_trust_digest(admin->tls, span_from_text(link->name))),
+            identity == NULL ? "any" : identity);
+        add_to_set(partner, "trust", hash.text);
     }
     return partners;
 }

@@ -208,7 +208,7 @@ list_difference(void *state)
             comparison.counts[i] += section.counts[i];
         }
     }
-    if (at->item == 0 && (!comparison.is_there || admin_bridge_is_unused(admin, at->link))) {
+    if (at->item == 0 && !comparison.is_there) {
         at->link++;
     } else if (at->item == 0) {
         admin_stream_begin_list(&at->stream,
@@ -260,7 +260,7 @@ use_of(const struct admin_link *link, enum policy_subject subject, enum policy_d
         use = rib_rule_use(bridge_rib(bridge), link->stats.index, direction, rule);
     } else if (subject == POLICY_SERVICES) {
         for (const struct service_entry *entry =
-                 bridge_link_services(bridge, link->stats.index, direction)->entries;
+                 bridge_link_services(bridge, link->stats.session_id, direction)->entries;
              entry != NULL; entry = entry->next) {
             use.hits += span_equal(entry->rule_id, id);
         }

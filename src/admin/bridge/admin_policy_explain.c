@@ -57,7 +57,7 @@ explain_exports(struct question *question)
     const struct rib *rib = bridge_rib(question->admin->bridge);
     struct rib_service_view view;
     uint64_t cursor = 0;
-    while (rib_each_service(rib, question->link, &cursor, &view)) {
+    while (rib_each_service(rib, session_id_link(question->link), &cursor, &view)) {
         bool named =
             span_equal(view.facts.identity.name, question->function) ||
             (view.exported != NULL &&
@@ -124,7 +124,7 @@ read_question(struct question *question, const struct admin_call *call)
         return admin_reply_error(
             call->response, 400, "link is missing; add link=NAME; see mpregctl links or /v1/links");
     }
-    question->link = bridge_link_in_use(question->admin->bridge, question->link);
+    question->link = admin_bridge_named_session(question->admin, question->link);
     return true;
 }
 
@@ -137,7 +137,7 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
         return;
     }
     const struct policy_file *file =
-        policy_store_in_use(admin->policies)->set.of_link[question.link];
+        policy_store_in_use(admin->policies)->set.of_link[session_id_link(question.link)];
     struct mem policy_mem;
     struct policy_yaml *whole = file == NULL ? NULL : policy_file_open(file, &policy_mem);
     if (file != NULL && whole == NULL) {
@@ -171,7 +171,7 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     }
     admin_reply_json(call->response,
         json_pack("{s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
-            admin_text(question.function), "link",
-            admin_text(bridge_link_stats(admin->bridge, question.link).name), "direction",
-            admin_bridge_direction(question.direction), "explanations", question.list));
+            admin_text(question.function), "link", admin_bridge_session_name(admin, question.link),
+            "direction", admin_bridge_direction(question.direction), "explanations",
+            question.list));
 }

@@ -8,6 +8,46 @@
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)
 
+/* ---- The sessions of a link ---- */
+
+bool
+admin_topics_is_carrying(const struct admin_link *link)
+{
+    uint32_t id = bridge_carrying_session(link->admin->bridge, link->stats.index);
+    return id != SESSION_NONE &&
+           (link->is_sum ? session_id_link(id) == link->stats.index : id == link->stats.session_id);
+}
+
+const struct session_topics *
+admin_session_topics(const struct admin_link *link, enum policy_direction direction)
+{
+    const struct bridge *bridge = link->admin->bridge;
+    ADMIN_EACH_PART (link, id) {
+        const struct session_topics *topics = bridge_session_topics(bridge, id);
+        if (direction == POLICY_IMPORT
+                ? id == bridge_carrying_session(bridge, link->stats.index)
+                : topics->heard.term != 0 && bridge_session_stats(bridge, id).state == LINK_UP) {
+            return topics;
+        }
+    }
+    return bridge_session_topics(bridge, link->stats.session_id);
+}
+
+struct topic_counters
+admin_topic_counters(const struct admin_link *link, enum policy_direction direction)
+{
+    struct topic_counters sums = { .bytes = 0 };
+    ADMIN_EACH_PART (link, id) {
+        const struct topic_counters *part =
+            &bridge_session_topics(link->admin->bridge, id)->counters[direction];
+        sums.bytes += part->bytes;
+        for (size_t i = 0; i < TOPIC_RESULT_COUNT; i++) {
+            sums.results[i] += part->results[i];
+        }
+    }
+    return sums;
+}
+
 /* ---- Obstacles ---- */
 
 /* `remedy` is NULL for a state that is normal, or that is reported elsewhere. */
@@ -30,10 +70,10 @@ admin_link_obstacle(const struct admin_link *link)
 
 /* The link carries. */
 static json_t *
-export_obstacle(const struct link_topics *topics)
+export_obstacle(const struct link_topics *topics, const struct session_topics *session)
 {
     const struct topic_side *side = &topics->sides[POLICY_EXPORT];
-    const struct text_list *wanted = &topics->heard.patterns;
+    const struct text_list *wanted = &session->heard.patterns;
     for (uint32_t i = 0; i < side->rule_count; i++) {
         const struct text_list *made = &side->rules[i].resulting;
         for (uint32_t k = 0; k < made->count * wanted->count; k++) {
@@ -51,9 +91,9 @@ export_obstacle(const struct link_topics *topics)
 
 /* Likewise. */
 static json_t *
-import_obstacle(const struct link_topics *topics)
+import_obstacle(const struct link_topics *topics, const struct session_topics *session)
 {
-    if (topics->feed.queued_size > STALLED_SIZE) {
+    if (session->feed.queued_size > STALLED_SIZE) {
         return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
             "look for a subscriber that does not read; the log names its server "
             "(feed.interrupted)");
@@ -71,37 +111,38 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
 {
     const struct link_topics *topics = admin_topics_of(link);
     const struct carrier *carrier = topics->carrier;
+    const struct session_topics *session = admin_session_topics(link, direction);
+    uint32_t carrying = bridge_carrying_session(link->admin->bridge, link->stats.index);
     bool is_export = direction == POLICY_EXPORT;
-    bool has_carrier =
-        carrier != NULL && (carrier->link != TOPICS_NO_LINK || carrier->sibling.size > 0);
+    bool has_carrier = carrier != NULL && (carrying != SESSION_NONE || carrier->sibling.size > 0);
     if (!topics->sides[direction].accepts) {
         return obstacle("no_rules", "no rule accepts topics", NULL);
     }
     if (!link->is_up || !link->stats.has_topics) {
         return admin_link_obstacle(link);
     }
-    if (!is_export && has_carrier && carrier->link != link->stats.index) {
+    if (!is_export && has_carrier && !admin_topics_is_carrying(link)) {
         struct reason reason;
-        bool is_here = carrier->link != TOPICS_NO_LINK;
+        bool is_here = carrying != SESSION_NONE;
         struct span other =
-            is_here ? bridge_link_stats(link->admin->bridge, carrier->link).name : carrier->sibling;
+            is_here ? bridge_session_stats(link->admin->bridge, carrying).name : carrier->sibling;
         reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
         return obstacle("not_carrier", reason.text, NULL);
     }
-    if (!(is_export ? topics->heard.imports : topics->heard.exports)) {
+    if (!(is_export ? session->heard.imports : session->heard.exports)) {
         return obstacle("partner_has_no_rules",
             is_export ? "the partner imports no topics" : "the partner exports no topics",
             "ask the partner to check the section topics of the policy, and that the bridge is "
             "ready");
     }
-    if (is_export && topics->heard.term == 0) {
+    if (is_export && session->heard.term == 0) {
         return obstacle("not_carrier", "the partner does not carry over this link", NULL);
     }
     if (!is_export && !has_carrier) {
         return obstacle("no_carrier", "no bridge carries the partner's topics",
             "mpregctl status --all shows whether the bridges have joined the cluster");
     }
-    return is_export ? export_obstacle(topics) : import_obstacle(topics);
+    return is_export ? export_obstacle(topics, session) : import_obstacle(topics, session);
 }
 
 /* ---- When counters grew ---- */
@@ -111,8 +152,8 @@ admin_topics_key(const struct admin_link *link, enum policy_direction direction,
     struct span name)
 {
     struct reason key;
-    reason_set(&key, "%.*s %d %s %.*s", SPAN_ARGS(link->stats.name), (int)direction, kind,
-        SPAN_ARGS(name));
+    reason_set(&key, "%.*s %d %s %.*s", SPAN_ARGS(session_name_link(link->stats.name)),
+        (int)direction, kind, SPAN_ARGS(name));
     return key;
 }
 
@@ -155,10 +196,20 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
         [TOPIC_NO_MEMORY] = "raise memory_max",
     };
+    /* Losses are the partner's, and are listed once: with the link, or with the session that stands for it. */
+    struct admin_link whole = *link;
+    whole.is_sum = true;
+    uint32_t shown = admin_topics_is_carrying(&whole)
+                         ? bridge_carrying_session(link->admin->bridge, link->stats.index)
+                         : bridge_link_stats(link->admin->bridge, link->stats.index).session_id;
+    if (!link->is_sum && link->stats.session_id != shown) {
+        return json_array();
+    }
+    const struct topic_counters counters = admin_topic_counters(&whole, direction);
     json_t *list = json_array();
     for (enum topic_result i = TOPIC_RATE_LIMITED; i < TOPIC_RESULT_COUNT; i++) {
         const char *name = topic_result_name(i);
-        uint64_t count = bridge_topic_count(link->admin->bridge, link->stats.index, direction, i);
+        uint64_t count = counters.results[i];
         if (count > 0 && age_of(link, admin_topics_key(link, direction, name, SPAN("")), count,
                              notes) < LOSS_NS) {
             (void)json_array_append_new(
@@ -207,7 +258,9 @@ admin_topics_notice(struct admin_bridge *admin, struct now now)
 {
     json_t *notes = json_object();
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        struct admin_link link = { .admin = admin, .stats.index = i };
+        struct admin_link link = {
+            .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true
+        };
         if (admin_topics_is_used(&link)) {
             link = admin_link_read(admin, i, now);
             note_link(admin, &link, notes);

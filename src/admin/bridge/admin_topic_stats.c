@@ -2,13 +2,6 @@
 /* admin_topic_stats.c - topics and services in the statistics of a link. */
 #include "admin/bridge/admin_topics.h"
 
-static bool
-is_carrying(const struct admin_link *link)
-{
-    return admin_topics_of(link)->carrier != NULL &&
-           admin_topics_of(link)->carrier->link == link->stats.index;
-}
-
 /* ---- Metrics ---- */
 
 /* `result` NULL: the sample has no such label. */
@@ -30,7 +23,7 @@ admin_topics_add_results(struct admin_metrics *metrics, const struct admin_link 
     EACH_DIRECTION (direction) {
         for (enum topic_result i = 0; admin_topics_is_used(link) && i < TOPIC_RESULT_COUNT; i++) {
             add_sample(metrics, link, direction, topic_result_name(i),
-                bridge_topic_count(link->admin->bridge, link->stats.index, direction, i));
+                admin_topic_counters(link, direction).results[i]);
         }
     }
 }
@@ -40,8 +33,7 @@ admin_topics_add_bytes(struct admin_metrics *metrics, const struct admin_link *l
 {
     EACH_DIRECTION (direction) {
         if (admin_topics_is_used(link)) {
-            add_sample(
-                metrics, link, direction, NULL, admin_topics_of(link)->sides[direction].bytes);
+            add_sample(metrics, link, direction, NULL, admin_topic_counters(link, direction).bytes);
         }
     }
 }
@@ -52,7 +44,7 @@ admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_link *
     EACH_DIRECTION (direction) {
         if (admin_topics_is_used(link)) {
             add_sample(metrics, link, direction, NULL,
-                bridge_topics_queued(link->admin->bridge, link->stats.index, direction));
+                bridge_topics_queued(link->admin->bridge, link->stats.session_id, direction));
         }
     }
 }
@@ -63,7 +55,7 @@ admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link
     if (admin_topics_of(link)->carrier != NULL) {
         admin_metrics_sample(metrics,
             ADMIN_LABELS({ "link", link->stats.name }, { "federation", link->stats.federation }),
-            is_carrying(link));
+            admin_topics_is_carrying(link));
     }
 }
 
@@ -72,7 +64,7 @@ admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link
 {
     EACH_DIRECTION (direction) {
         const uint64_t *counts =
-            bridge_link_services(link->admin->bridge, link->stats.index, direction)->counts;
+            bridge_link_services(link->admin->bridge, link->stats.session_id, direction)->counts;
         for (enum service_result i = 0; i < SERVICE_RESULT_COUNT; i++) {
             if (counts[i] > 0 ||
                 (i == SERVICE_PASSED && admin_section_of(link, POLICY_SERVICES) != NULL)) {
@@ -89,18 +81,20 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
 {
     const struct bridge *bridge = link->admin->bridge;
     const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-    uint64_t counts[TOPIC_RESULT_COUNT];
+    const struct topic_counters counters = admin_topic_counters(link, direction);
+    uint64_t queued = 0;
     uint64_t lost = 0;
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
-        counts[i] = bridge_topic_count(bridge, link->stats.index, direction, i);
-        lost += i >= TOPIC_RATE_LIMITED ? counts[i] : 0;
+        lost += i >= TOPIC_RATE_LIMITED ? counters.results[i] : 0;
+    }
+    ADMIN_EACH_PART (link, id) {
+        queued += bridge_topics_queued(bridge, id, direction);
     }
     return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side->accepts, "obstacle",
         admin_topics_obstacle(link, direction), "losses",
         admin_topics_losses(link, direction, NULL), "results",
-        admin_counts(counts, TOPIC_RESULT_COUNT, topic_result_name), "lost", admin_u64(lost),
-        "bytes", admin_u64(side->bytes), "queued_bytes",
-        admin_u64(bridge_topics_queued(bridge, link->stats.index, direction)));
+        admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
+        admin_u64(lost), "bytes", admin_u64(counters.bytes), "queued_bytes", admin_u64(queued));
 }
 
 json_t *
@@ -111,14 +105,15 @@ admin_topics_describe(const struct admin_link *link)
     if (!admin_topics_is_used(link)) {
         return json_null();
     }
-    bool is_here = carrier != NULL && carrier->link != TOPICS_NO_LINK;
+    const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
+    bool is_here = carrier != NULL && carrier->session != NULL;
     struct span url = is_here           ? member_config_of(bridge_member(link->admin->bridge))->url
                       : carrier != NULL ? carrier->sibling
                                         : SPAN_NONE;
-    return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:o},s:o,s:o}", "carrying", is_carrying(link),
-        "carrier", admin_text_or_null(url), "partner", "supports", link->stats.has_topics,
-        "exports", topics->heard.exports, "imports", topics->heard.imports, "carrying",
-        topics->heard.term != 0, "wants", admin_texts(&topics->heard.patterns), "export",
+    return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:o},s:o,s:o}", "carrying",
+        admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner", "supports",
+        link->stats.has_topics, "exports", heard->exports, "imports", heard->imports, "carrying",
+        heard->term != 0, "wants", admin_texts(&heard->patterns), "export",
         describe_side(link, POLICY_EXPORT), "import", describe_side(link, POLICY_IMPORT));
 }
 
@@ -129,7 +124,7 @@ admin_services_describe(const struct admin_link *link)
     bool has_services = admin_section_of(link, POLICY_SERVICES) != NULL;
     EACH_DIRECTION (direction) {
         json_t *counts = admin_counts(
-            bridge_link_services(link->admin->bridge, link->stats.index, direction)->counts,
+            bridge_link_services(link->admin->bridge, link->stats.session_id, direction)->counts,
             SERVICE_RESULT_COUNT, service_result_name);
         has_services = has_services || json_object_size(counts) > 0;
         (void)json_object_set_new(json, admin_bridge_direction(direction), counts);

@@ -77,11 +77,12 @@ list_topics(void *state)
 {
     struct admin_link_stream *links = state;
     const struct admin_bridge *admin = links->stream.admin;
-    if (!admin_bridge_seek_link(admin, &links->link)) {
+    uint32_t id = admin_bridge_each_session(admin, &links->session_cursor);
+    if (id == SESSION_NONE) {
         return end_list(links, ITEM_TOPIC);
     }
-    const struct admin_link link = admin_link_read(admin, links->link++, links->stream.now);
-    if (!admin_topics_is_used(&link) || admin_bridge_is_unused(admin, link.stats.index)) {
+    const struct admin_link link = admin_session_read(admin, id, links->stream.now);
+    if (!admin_topics_is_used(&link) || admin_bridge_is_unused(admin, id)) {
         return true;
     }
     json_t *json = json_pack("{s:o,s:o,s:s}", "name", admin_text(link.stats.name), "federation",
@@ -111,14 +112,17 @@ list_services(void *state)
 {
     struct admin_link_stream *links = state;
     const struct admin_bridge *admin = links->stream.admin;
-    if (!admin_bridge_seek_link(admin, &links->link)) {
+    uint32_t cursor = links->session_cursor;
+    uint32_t id = admin_bridge_each_session(admin, &cursor);
+    if (id == SESSION_NONE) {
         return end_list(links, ITEM_SERVICE);
     }
-    struct span name = bridge_link_stats(admin->bridge, links->link).name;
+    const struct bridge_link_stats link = bridge_session_stats(admin->bridge, id);
+    const struct span name = link.name;
     uint32_t index = 0;
     EACH_DIRECTION (direction) {
         const struct service_entry *entry =
-            bridge_link_services(admin->bridge, links->link, direction)->entries;
+            bridge_link_services(admin->bridge, id, direction)->entries;
         for (; entry != NULL && index < links->item + SERVICES_A_STEP; entry = entry->next) {
             if (index++ >= links->item) {
                 admin_stream_add(&links->stream,
@@ -133,7 +137,7 @@ list_services(void *state)
     }
     bool has_more = index == links->item + SERVICES_A_STEP;
     links->item = has_more ? index : 0;
-    links->link += !has_more;
+    links->session_cursor = has_more ? links->session_cursor : cursor;
     return true;
 }
 

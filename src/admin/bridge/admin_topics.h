@@ -15,6 +15,12 @@ admin_topics_of(const struct admin_link *link)
     return bridge_link_topics(link->admin->bridge, link->stats.index);
 }
 
+/* Of a whole link: those of the session that carries in this direction, else of its best one. */
+const struct session_topics *admin_session_topics(
+    const struct admin_link *link, enum policy_direction direction);
+struct topic_counters admin_topic_counters(
+    const struct admin_link *link, enum policy_direction direction);
+
 static inline const struct policy *
 admin_section_of(const struct admin_link *link, enum policy_subject subject)
 {
@@ -26,8 +32,8 @@ static inline bool
 admin_topics_is_used(const struct admin_link *link)
 {
     const struct link_topics *topics = admin_topics_of(link);
-    return admin_section_of(link, POLICY_TOPICS) != NULL || topics->heard.exports ||
-           topics->heard.imports ||
+    const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
+    return admin_section_of(link, POLICY_TOPICS) != NULL || heard->exports || heard->imports ||
            topics->sides[POLICY_EXPORT].seen.count + topics->sides[POLICY_IMPORT].seen.count > 0;
 }
 
@@ -35,6 +41,9 @@ void admin_topics_serve(void *self, const struct admin_call *call);
 void admin_services_serve(void *self, const struct admin_call *call);
 
 /* admin_topic_stats.c */
+
+/* Whether the link, or the session, imports the publications of its federation. */
+bool admin_topics_is_carrying(const struct admin_link *link);
 
 /* Null, and no samples, for a link that has neither rules nor traffic of that kind. */
 json_t *admin_topics_describe(const struct admin_link *link);

@@ -28,12 +28,12 @@ admin_bridge_serve_traces(void *self, const struct admin_call *call)
     for (const struct call_trace *trace = fifo_newest(bridge_traces(admin->bridge)); trace != NULL;
          trace = fifo_older(trace)) {
         if ((all || span_equal(trace->id, id)) &&
-            bridge_link_is_there(admin->bridge, trace->link)) {
+            bridge_link_is_there(admin->bridge, session_id_link(trace->session))) {
             (void)json_array_append_new(
                 list, json_pack("{s:o,s:o,s:o,s:o,s:s,s:o}", "id", admin_text(trace->id), "at",
                           admin_time(trace->at), "function", admin_text(trace->function), "link",
-                          admin_text(bridge_link_stats(admin->bridge, trace->link).name), "result",
-                          trace->result, "hops", describe_hops(trace->hops)));
+                          admin_bridge_session_name(admin, trace->session), "result", trace->result,
+                          "hops", describe_hops(trace->hops)));
         }
     }
     admin_reply_json(call->response, json_pack("{s:o}", "traces", list));

@@ -8,7 +8,7 @@ import { badge } from "./parts.js";
 
 /** Paths of imports and of links. A federation is alive if a path to it begins with a link that is up. */
 async function federations() {
-  const [{ federation, paths }, { links }] = await Promise.all([get("/v1/paths"), get("/v1/links")]);
+  const [{ federation, paths }, { links }] = await Promise.all([get("/v1/paths"), get("/v1/links", { view: "partners" })]);
   const up = new Set(links.filter((/** @type {any} */ link) => link.state === "up").map((/** @type {any} */ link) => link.federation));
   /** @type {string[][]} */
   const all = [...paths, ...links.map((/** @type {any} */ link) => [link.federation])];

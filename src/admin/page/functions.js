@@ -42,7 +42,7 @@ export async function load([link]) {
   if (found.asked !== question()) {
     await more();
   }
-  return { links: (await get("/v1/links")).links };
+  return { links: (await get("/v1/links", { view: "partners" })).links };
 }
 
 /** @param {any} one */

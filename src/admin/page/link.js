@@ -12,10 +12,10 @@ let range = "";
 /** @param {string[]} names */
 export async function load([name = ""]) {
   const [links, past, agreement, events] = await Promise.all([
-    get("/v1/links"), history(range, name), get(`/v1/links/${encodeURIComponent(name)}/agreement`),
+    get("/v1/links", { view: "partners" }), history(range, name), get(`/v1/links/${encodeURIComponent(name)}/agreement`),
     get("/v1/events", { link: name, limit: 20, fold: 1 }),
   ]);
-  const link = links.links.find((/** @type {any} */ one) => one.name === name);
+  const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
   return { link, past, agreement, events: events.events };
 }
 

@@ -44,7 +44,7 @@ export async function history(range, link = "") {
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
   const [federation, past, events, certificates, alerts, usage] = await Promise.all([
-    gather("/v1/links"), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
+    gather("/v1/links", { view: "partners" }), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
     gather("/v1/usage/recent", { details: 0 }),
   ]);
   return { links: itemsOf(federation.bridges, "links").filter((link) => !link.spare), federation,
@@ -129,7 +129,8 @@ function linkRow(link, past) {
   const up = percent(link.health.availability["24h"]);
   const { exported, denied, imported, rejected } = link.functions;
   return row(link.name, [
-    [linkTo(link.name), h("small", {}, `${link.federation}${link.far_bridge === null ? "" : `, ${link.far_bridge}`}`)],
+    [linkTo(link.name), h("small", {}, [link.federation, ...link.bridges.map((/** @type {any} */ one) =>
+      one.state === link.state ? one.far_bridge : `${one.far_bridge} (${one.state})`)].join(", "))],
     badge(link.state),
     [strip(past, series, `${link.name} was up for ${up} of the ${spanOf(past)}`), h("small", {}, up)],
     duration(link.health.rtt_smoothed_seconds),

@@ -25,7 +25,7 @@ log_applied(const struct admin_state *state)
     const struct policy_store *store = state->admin->policies;
     const struct policy_set_bridge *bridge = policy_store_files(store)->bridge;
     for (size_t i = 0; i < bridge->link_count; i++) {
-        if (bridge->links[i].group != NULL || !policy_store_is_applied(store, i)) {
+        if (!policy_store_is_applied(store, i)) {
             continue;
         }
         LOG_WARN(state->log, "policy.applied_kept", LOG_TEXT("link", bridge->links[i].name),

@@ -41,13 +41,9 @@ bool admin_state_add_usage_metrics(
     struct buf *out, const struct admin_bridge *admin, struct admin_usage_scrape *scrape);
 
 /*
- * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count. A group that is
- * down has the value of its best member, since its first link may have been unused.
+ * link_health_availability_ppm(), including what earlier processes stored. Time without a process does not count.
  */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
-    const struct bridge_link_stats *link, enum link_window window, struct instant now);
-/* The availability of the best member of the link's group, whether the group is up or down. */
-uint32_t admin_state_best_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
 
 /* `self` is a struct admin_bridge. */

@@ -98,6 +98,9 @@ int64_t stored_number(const json_t *object, const char *key);
 
 /* While restoring: the index of the link with a stored name. false: it is not configured. */
 MUST_CHECK bool stored_link(const struct admin_state *state, struct span name, uint32_t *link);
+/* The same for a name such as "eu~2". The link may not have made that session. */
+MUST_CHECK bool stored_session(
+    const struct admin_state *state, struct span name, uint32_t *session);
 
 /* Add a statement with the parameters (name, JSON). Takes `json`. */
 void stored_put(

@@ -244,7 +244,7 @@ admin_state_serve_policy(void *self, const struct admin_call *call)
     uint32_t count = 0;
     uint32_t only = 0;
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        if (set->bridge->links[i].group == NULL && (link == ADMIN_ANY_LINK || link == i)) {
+        if (link == ADMIN_ANY_LINK || session_id_link(link) == i) {
             only = i;
             count++;
         }

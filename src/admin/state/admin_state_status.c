@@ -14,7 +14,7 @@ list_applied(const struct policy_store *store)
     const struct policy_set_bridge *bridge = policy_store_files(store)->bridge;
     json_t *links = json_array();
     for (uint32_t i = 0; i < bridge->link_count; i++) {
-        if (policy_store_is_applied(store, i) && bridge->links[i].group == NULL) {
+        if (policy_store_is_applied(store, i)) {
             (void)json_array_append_new(links, json_string(bridge->links[i].name));
         }
     }

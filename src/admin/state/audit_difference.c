@@ -103,7 +103,7 @@ audit_difference_of_policies(
     struct policy_file *old = NULL;
     for (size_t i = 0; i < after->bridge->link_count; i++) {
         const char *name = after->bridge->links[i].name;
-        if (after->bridge->links[i].group != NULL || policy_set_agrees(before, after, i)) {
+        if (policy_set_agrees(before, after, i)) {
             continue;
         }
         const struct policy_file *shown_old = old;

@@ -20,26 +20,19 @@
 #define FAILING_PERCENT 5u
 #define FAILING_FOR_NS  (300 * SEC_NS)
 
-/* A link that is down or disabled explains the loss by itself. An unused place of max_bridges counts as up if another place is. */
+/* A link that is down or disabled explains the loss by itself. */
 static bool
-link_carries(const struct admin_bridge *admin, const struct usage_row *row)
+link_carries(const struct admin_bridge *admin, uint32_t link)
 {
-    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, row->last_link);
-    bool is_up = link.state == LINK_UP;
-    for (uint32_t i = 0; link.spare && !is_up && admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats other = bridge_link_stats(admin->bridge, i);
-        is_up = other.state == LINK_UP &&
-                span_equal(link_name_of_member(other.name), link_name_of_member(link.name));
-    }
-    return is_up && !link.disabled && !link.drained;
+    return bridge_link_stats(admin->bridge, link).state == LINK_UP;
 }
 
 /* The far bridge names the rejected functions that its callers miss, unless its import policy has `report: none`. */
 static bool
-is_rejected_there(const struct bridge *bridge, const struct usage_row *row)
+is_rejected_there(const struct bridge *bridge, uint32_t session, const struct usage_row *row)
 {
     uint64_t ago_ns = 0;
-    const struct link_report *report = bridge_link_told(bridge, row->last_link, &ago_ns);
+    const struct link_report *report = bridge_link_told(bridge, session, &ago_ns);
     bool found = false;
     for (uint32_t i = 0; report != NULL && i < report->route_count && !found; i++) {
         found = report->routes[i].route_id == row->route_id;
@@ -54,10 +47,10 @@ is_lost(struct admin_state *state, struct usage_row *row)
     struct bridge *bridge = state->admin->bridge;
     bool is_withdrawn = usage_is_withdrawn(&state->usage, row);
     if (row->direction == POLICY_EXPORT) {
-        return is_withdrawn || is_rejected_there(bridge, row);
+        return is_withdrawn || is_rejected_there(bridge, usage_session(&state->usage, row), row);
     }
     const struct rib_import *import =
-        rib_route_over(bridge_rib(bridge), row->key.function, row->last_link);
+        rib_route_over(bridge_rib(bridge), row->key.function, usage_session(&state->usage, row));
     return import == NULL
                ? catalog_named(member_catalog(bridge_member(bridge)), row->key.function) == NULL
                : import->offer->chosen == import &&
@@ -67,13 +60,13 @@ is_lost(struct admin_state *state, struct usage_row *row)
 
 /* The search takes time in a large table, so it is repeated only when the link's rejections have changed. */
 static void
-tell_far_side(struct bridge *bridge, struct usage_row *row)
+tell_far_side(struct bridge *bridge, uint32_t session, struct usage_row *row)
 {
     const struct rib *rib = bridge_rib(bridge);
     if (row->direction == POLICY_IMPORT && row->is_withdrawn &&
-        row->reported != rib_report_version(rib, row->last_link)) {
-        bridge_report_missed(bridge, row->last_link, row->key.link_function);
-        row->reported = rib_report_version(rib, row->last_link);
+        row->reported != rib_report_version(rib, session)) {
+        bridge_report_missed(bridge, session, row->key.link_function);
+        row->reported = rib_report_version(rib, session);
     }
 }
 
@@ -82,8 +75,9 @@ find_event(const struct rib *rib, const struct usage_row *row, enum rib_event_ki
 {
     struct span name = row->direction == POLICY_EXPORT ? row->key.function : row->key.link_function;
     const struct rib_event *event = rib_newest_event(rib, kind);
-    while (event != NULL && (event->link != row->last_link || event->direction != row->direction ||
-                                !span_equal(event->function, name))) {
+    while (event != NULL &&
+           (session_id_link(event->session) != session_id_link(row->last_session) ||
+               event->direction != row->direction || !span_equal(event->function, name))) {
         event = rib_older_event(event);
     }
     return event;
@@ -127,7 +121,7 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
 {
     struct reason subject;
     struct reason message;
-    reason_set(&subject, "%.*s", SPAN_ARGS(link_name_of_member(row->key.link)));
+    reason_set(&subject, "%.*s", SPAN_ARGS(session_name_link(row->key.link)));
     reason_set(&message, "More than %u functions of link %s that were in use are gone", NAMED_MAX,
         subject.text);
     if (is_named) {
@@ -162,7 +156,7 @@ raise_failing(struct admin_state *state, const struct usage_row *row, struct now
     if (bad < FAILING_COUNT || bad * 100 <= sums.calls * FAILING_PERCENT) {
         return false;
     }
-    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(row->key.link),
+    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(session_name_link(row->key.link)),
         admin_bridge_direction(row->direction), SPAN_ARGS(name));
     reason_set(&message,
         "%.*s: of %" PRIu64 " recent calls%s%.*s, %" PRIu64 " failed and %" PRIu64
@@ -189,21 +183,22 @@ lost_functions_judge(struct admin_state *state, struct now now)
         if (row->level == USAGE_FUNCTION && failing_counts[row->link] < NAMED_MAX) {
             failing_counts[row->link] += raise_failing(state, row, now);
         }
+        uint32_t link = session_id_link(row->last_session);
         if (row->level != USAGE_ROUTE || !row->key.is_routed ||
-            !bridge_link_is_there(bridge, row->last_link) || counts[row->last_link] > NAMED_MAX ||
+            !bridge_link_is_there(bridge, link) || counts[link] > NAMED_MAX ||
             !is_lost(state, row) || !usage_has_link(&state->usage, row)) {
             continue;
         }
-        if (!link_carries(state->admin, row)) {
-            counts[row->last_link] = NAMED_MAX + 1; /* skips the link's other rows */
+        if (!link_carries(state->admin, link)) {
+            counts[link] = NAMED_MAX + 1; /* skips the link's other rows */
             continue;
         }
         /* A function has a row for each of its rules and versions, but one alert. */
         if (row->parent->alerted_at.ns != now.mono.ns) {
             row->parent->alerted_at = now.mono;
-            raise_alert(state, row, counts[row->last_link]++ < NAMED_MAX, now);
+            raise_alert(state, row, counts[link]++ < NAMED_MAX, now);
         }
-        tell_far_side(bridge, row);
+        tell_far_side(bridge, usage_session(&state->usage, row), row);
     }
 }
 
@@ -224,7 +219,8 @@ restore_row(void *owner, const struct state_value *columns)
         .started_at = { state->usage.saved.mono.ns - (uint64_t)columns[2].number * MS_NS },
     };
     if (function != NULL && link_function != NULL && facts != NULL && function < link_function &&
-        admin_get_span(json, "link_function").size > 0 && stored_link(state, link, &first.link)) {
+        admin_get_span(json, "link_function").size > 0 &&
+        stored_session(state, link, &first.session)) {
         const struct usage_key key = { .text = text,
             .names_size = (size_t)(facts - text.data),
             .function_size = (size_t)(link_function - text.data),

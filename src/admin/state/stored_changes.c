@@ -27,13 +27,33 @@ stored_hold_removed_links(struct admin_state *state, const struct policy_set *ne
     for (uint32_t i = 0; admin_bridge_seek_link(state->admin, &i); i++) {
         const struct policy_set_link *link = &bridge->links[i];
         struct policy_file *file = NULL;
-        if (link->name != NULL && link->group == NULL && !policy_set_find(next, bridge, i, &file) &&
-            (bridge_link_stats(state->admin->bridge, i).disabled ||
+        if (link->name != NULL && !policy_set_find(next, bridge, i, &file) &&
+            (bridge_session_stats(state->admin->bridge, i).disabled ||
                 policy_store_is_applied(state->admin->policies, i))) {
             (void)stored_add_link(state->absent_links, link->name, link->federation);
             warn_of_absent_link(state, link->name);
         }
     }
+}
+
+/* Sessions that are disabled by their own name, such as "eu~2". false: no memory. */
+static bool
+list_disabled_sessions(const struct admin_state *state, uint32_t link, json_t *links)
+{
+    const struct bridge *bridge = state->admin->bridge;
+    const char *federation =
+        policy_store_files(state->admin->policies)->bridge->links[link].federation;
+    bool is_complete = true;
+    for (uint32_t number = 1;
+         number < LINK_SESSIONS_MAX && bridge_has_session(bridge, session_id(link, number));
+         number++) {
+        struct session_name name;
+        (void)bridge_session_name(bridge, session_id(link, number), &name);
+        is_complete =
+            is_complete && (!bridge_session_stats(bridge, session_id(link, number)).disabled ||
+                               stored_add_link(links, name.text, federation));
+    }
+    return is_complete;
 }
 
 /* Absent links that have returned are disabled. NULL: no memory. */
@@ -57,8 +77,9 @@ list_disabled(struct admin_state *state)
                 (void)json_object_del(state->absent_links, link->name);
             }
         }
-        if (bridge_link_stats(bridge, i).disabled &&
-            !stored_add_link(links, link->name, link->federation)) {
+        if (bridge_session_stats(bridge, i).disabled
+                ? !stored_add_link(links, link->name, link->federation)
+                : !list_disabled_sessions(state, i, links)) {
             json_decref(links);
             return NULL;
         }
@@ -105,6 +126,26 @@ restore_firing(struct admin_state *state, const json_t *alerts, struct now now)
     }
 }
 
+/* A session of a link that is absent or disabled follows that link. */
+static void
+disable_session(struct admin_state *state, const char *name, const json_t *disabled)
+{
+    const json_t *federations = json_object_get(disabled, name);
+    const struct span link = session_name_link(span_from_text(name));
+    struct bridge *bridge = state->admin->bridge;
+    uint32_t id;
+    if (json_object_getn(disabled, (const char *)link.data, link.size) != NULL ||
+        !bridge_find_session(bridge, span_from_text(name), &id)) {
+        return;
+    }
+    const struct span federation = bridge_link_stats(bridge, session_id_link(id)).federation;
+    bool is_same =
+        json_is_true(federations) ||
+        json_object_getn(federations, (const char *)federation.data, federation.size) != NULL;
+    /* The queue has room for one command for each session. */
+    CHECK(!is_same || bridge_session_command(bridge, id, LINK_VERB_DISABLE) == LINK_VERB_TAKEN);
+}
+
 void
 stored_changes_restore(struct admin_state *state, const json_t *settings, struct now now)
 {
@@ -117,10 +158,10 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
     state->disabled_links = list_disabled(state);
     json_object_foreach_safe(state->absent_links, next, name, value)
     {
-        if (span_is(link_name_of_member(span_from_text(name)), name)) {
+        if (span_is(session_name_link(span_from_text(name)), name)) {
             warn_of_absent_link(state, name);
         } else {
-            /* Further members of a group follow their link when it returns. */
+            disable_session(state, name, json_object_get(settings, "disabled_links"));
             (void)json_object_del(state->absent_links, name);
         }
     }

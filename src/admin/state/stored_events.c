@@ -22,8 +22,9 @@ write_event(struct buf *text, const struct bridge *bridge, const struct admin_ev
     buf_reset(text);
     json_begin_object(&json);
     json_put_text(&json, "reason", event->reason);
-    if (event->link != BRIDGE_EVENT_NO_LINK) {
-        json_put_nonempty(&json, "link", bridge_link_stats(bridge, event->link).name);
+    if (event->session != SESSION_NONE) {
+        struct session_name name;
+        json_put_nonempty(&json, "link", bridge_session_name(bridge, event->session, &name));
     }
     add_number(&json, "import", event->direction == POLICY_IMPORT);
     json_put_nonempty(&json, "function", event->function);
@@ -88,7 +89,7 @@ restore_function_event(struct bridge *bridge, enum rib_event_kind kind,
     struct rib_event event = {
         .at = common->at,
         .kind = kind,
-        .link = common->link,
+        .session = common->session,
         .direction = common->direction,
         .function = common->function,
         .rule_id = common->rule,
@@ -98,7 +99,7 @@ restore_function_event(struct bridge *bridge, enum rib_event_kind kind,
     };
     for (uint32_t reason = 0; reason < PRUNE_REASON_COUNT; reason++) {
         event.reason = (enum prune_reason)reason;
-        if (event.link != BRIDGE_EVENT_NO_LINK &&
+        if (event.session != SESSION_NONE &&
             strcmp(common->reason, prune_reason_name(event.reason)) == 0) {
             bridge_restore_function_event(bridge, &event);
         }
@@ -122,7 +123,7 @@ restore_event(void *owner, const struct state_value *columns)
     json_t *json = admin_parse(columns[2].bytes);
     struct bridge_event event = {
         .at = stored_wall(columns[1].number),
-        .link = BRIDGE_EVENT_NO_LINK,
+        .session = SESSION_NONE,
         .reason = keep_reason(state, admin_get_text(json, "reason")),
         .text = admin_get_span(json, "text"),
         .will = (enum bridge_event_will)stored_number(json, "by"),
@@ -135,7 +136,8 @@ restore_event(void *owner, const struct state_value *columns)
         .more = (uint64_t)stored_number(json, "more"),
     };
     struct span link = admin_get_span(json, "link");
-    bool is_wanted = json != NULL && (link.size == 0 || stored_link(state, link, &event.link));
+    bool is_wanted =
+        json != NULL && (link.size == 0 || stored_session(state, link, &event.session));
     uint32_t kind = 0;
     while (kind < ADMIN_EVENT_KIND_COUNT && !span_is(columns[0].bytes, admin_event_kinds[kind])) {
         kind++;

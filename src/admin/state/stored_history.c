@@ -6,6 +6,7 @@
  * empty link name.
  */
 #include "admin/state/admin_state_parts.h"
+#include "base/minmax.h"
 
 #define CELLS_MAX     64u
 #define CELL_SIZE_MAX 5u
@@ -82,6 +83,27 @@ stored_history_save(struct admin_state *state, struct state_batch *batch)
     }
 }
 
+/* 0.4.0 stored a slot for each bridge of a partner, "eu~2" beside "eu". Counters add up, and other columns are those of the bridge that was up longest. */
+static void
+merge_slot(const struct admin_subject *subject, enum history_range range, uint64_t slot,
+    uint32_t cells[CELLS_MAX])
+{
+    uint32_t known_ms = 0;
+    const uint32_t *known = history_at(subject->history, range, slot, &known_ms);
+    if (known == NULL) {
+        return;
+    }
+    bool is_better = cells[1 + COLUMN_UP] > known[COLUMN_UP];
+    cells[0] = (uint32_t)max_u64(cells[0], known_ms);
+    for (uint32_t i = 0; i < subject->columns->count; i++) {
+        enum history_kind kind = subject->columns->list[i].kind;
+        cells[i + 1] = (uint32_t)(kind == HISTORY_GROWTH || kind == HISTORY_SUM
+                                      ? min_u64((uint64_t)cells[i + 1] + known[i], UINT32_MAX)
+                                  : is_better ? cells[i + 1]
+                                              : known[i]);
+    }
+}
+
 static void
 restore_slot(void *owner, const struct state_value *columns)
 {
@@ -89,7 +111,8 @@ restore_slot(void *owner, const struct state_value *columns)
     struct admin_history *history = &state->admin->history;
     uint32_t cells[CELLS_MAX] = { 0 };
     uint32_t link = 0;
-    if (columns[2].bytes.size > 0 && !stored_link(state, columns[2].bytes, &link)) {
+    if (columns[2].bytes.size > 0 &&
+        !stored_link(state, session_name_link(columns[2].bytes), &link)) {
         return;
     }
     struct admin_subject *subject =
@@ -101,8 +124,9 @@ restore_slot(void *owner, const struct state_value *columns)
     for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {
         uint64_t step_ms = history_step_ns(range) / MS_NS;
         if (step_ms == (uint64_t)columns[0].number) {
-            history_restore(subject->history, range, (uint64_t)columns[1].number / step_ms,
-                cells[0], &cells[1]);
+            uint64_t slot = (uint64_t)columns[1].number / step_ms;
+            merge_slot(subject, range, slot, cells);
+            history_restore(subject->history, range, slot, cells[0], &cells[1]);
             subject->is_restored = true;
         }
     }
@@ -117,13 +141,15 @@ stored_history_restore(struct admin_state *state, struct now now)
     state->saved_history = state->admin->history.due;
 }
 
-static uint32_t
-own_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
+uint32_t
+admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
     enum link_window window, struct instant now)
 {
     const struct admin_subject *subject = &admin->history.links[link->index];
-    const struct link_health *health = &link->session->health;
-    if (!subject->is_restored || !span_is(link->name, subject->name) ||
+    const struct link_health *health = link->availability;
+    /* The history is that of the whole link. */
+    bool is_whole = link->max_bridges == 1 || health != &link->session->health;
+    if (!subject->is_restored || !is_whole || !span_is(link->name, subject->name) ||
         instant_between(admin->admin.started.mono, now) >= link_window_ns(window)) {
         return link_health_availability_ppm(health, window, now);
     }
@@ -143,28 +169,4 @@ own_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_
     }
     return known_ms == 0 ? 0
                          : (uint32_t)((up_ms < known_ms ? up_ms : known_ms) * 1000000 / known_ms);
-}
-
-uint32_t
-admin_state_best_availability_ppm(const struct admin_bridge *admin,
-    const struct bridge_link_stats *link, enum link_window window, struct instant now)
-{
-    uint32_t best = own_availability_ppm(admin, link, window, now);
-    for (uint32_t i = 0; link->group != 0 && i < bridge_link_count(admin->bridge); i++) {
-        if (bridge_link_stands_for(admin->bridge, link->group - 1, i) &&
-            bridge_link_is_there(admin->bridge, i)) {
-            const struct bridge_link_stats member = bridge_link_stats(admin->bridge, i);
-            uint32_t ppm = own_availability_ppm(admin, &member, window, now);
-            best = ppm > best ? ppm : best;
-        }
-    }
-    return best;
-}
-
-uint32_t
-admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
-    enum link_window window, struct instant now)
-{
-    return link->group_down ? admin_state_best_availability_ppm(admin, link, window, now)
-                            : own_availability_ppm(admin, link, window, now);
 }

@@ -11,6 +11,16 @@ stored_number(const json_t *object, const char *key)
 }
 
 bool
+stored_session(const struct admin_state *state, struct span name, uint32_t *session)
+{
+    uint32_t link = 0;
+    uint32_t number = session_name_number(name);
+    bool found = number != SESSION_NONE && stored_link(state, session_name_link(name), &link);
+    *session = found ? session_id(link, number) : SESSION_NONE;
+    return found;
+}
+
+bool
 stored_link(const struct admin_state *state, struct span name, uint32_t *link)
 {
     const json_t *index = json_object_getn(state->link_indexes, (const char *)name.data, name.size);

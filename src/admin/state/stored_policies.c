@@ -44,7 +44,7 @@ describe_links(const struct policy_set *set)
         struct policy_file *file = set->of_link[i];
         const char *link = set->bridge->links[i].name;
         const char *name = file == NULL ? "" : yaml_doc_name(file->loaded->doc);
-        if (link != NULL && set->bridge->links[i].group == NULL &&
+        if (link != NULL &&
             json_object_set_new(links, link,
                 json_pack("{s:s,s:s,s:o}", "federation", set->bridge->links[i].federation, "digest",
                     policy_digest(file), "file", admin_string(name))) != 0) {
@@ -184,9 +184,7 @@ find_file(struct restoring *restoring, const json_t *version, size_t link)
     const char *digest = admin_get_text(entry, "digest");
     struct policy_file *file = restoring->configured->of_link[link];
     if (entry == NULL || find_entry(restoring, restoring->links, link) == NULL) {
-        if (restoring->configured->bridge->links[link].group == NULL) {
-            restoring->state->saved_version = 0; /* all versions are stored again, with the link */
-        }
+        restoring->state->saved_version = 0; /* all versions are stored again, with the link */
         return file;
     }
     if (strcmp(policy_digest(file), digest) == 0) {
@@ -267,8 +265,7 @@ read_versions(struct restoring *restoring, const json_t *settings)
         const char *digest = admin_get_text(entry, "digest");
         stored->files_changed[i] =
             entry == NULL || strcmp(digest, policy_digest(restoring->configured->of_link[i])) != 0;
-        stored->has_new_policy |= entry == NULL && restoring->configured->of_link[i] != NULL &&
-                                  restoring->configured->bridge->links[i].group == NULL;
+        stored->has_new_policy |= entry == NULL && restoring->configured->of_link[i] != NULL;
         stored->was_applied[i] =
             strcmp(digest, policy_digest(stored->versions[0].set.of_link[i])) != 0;
     }

@@ -182,10 +182,12 @@ route_row_of(
     struct usage *usage, const struct call_record *call, const struct usage_key *key, bool is_named)
 {
     const size_t text_sizes[] = { key->text.size, key->function_size, key->link_size };
-    struct usage_row like = { .link = (uint32_t)min_u64(call->link, RIB_LINKS_MAX),
+    struct usage_row like = {
+        .link = call->session == SESSION_NONE ? RIB_LINKS_MAX : session_id_link(call->session),
         .direction = call->direction,
         .since_ns = call->started_at.ns,
-        .key = *key };
+        .key = *key
+    };
     struct usage_row *row =
         map_find(&usage->rows, hash_bytes(&usage->hash_key, key->text), &key->text);
     if (row != NULL || key->text.size == 0 ||
@@ -220,7 +222,7 @@ look_up_row(struct usage *usage, const struct call_record *call, struct usage_ro
         row = route_row_of(usage, call, &key, false);
     }
     for (struct usage_row *at = row; at != NULL; at = at->parent) {
-        at->last_link = call->link;
+        at->last_session = call->session;
         at->route_id = call->route_id;
         at->checked_changes = UINT64_MAX;
     }
@@ -251,11 +253,11 @@ route_of(struct usage *usage, const struct usage_route *wanted)
 static struct usage_row *
 find_row(struct usage *usage, const struct call_record *call)
 {
-    if (call->route_id == 0 || call->link == BRIDGE_EVENT_NO_LINK) {
+    if (call->route_id == 0 || call->session == SESSION_NONE) {
         return look_up_row(usage, call, NULL);
     }
     struct usage_route wanted = { .route_id = call->route_id,
-        .way = (uint64_t)call->link * 2 + call->direction };
+        .way = (uint64_t)call->session * 2 + call->direction };
     if (usage->last_route == NULL || !is_same_route(usage->last_route, &wanted)) {
         usage->last_route = route_of(usage, &wanted);
     }
@@ -336,7 +338,7 @@ usage_restore(struct usage *usage, const struct call_record *first, const struct
 {
     for (struct usage_row *row = route_row_of(usage, first, key, true); row != NULL;
          row = row->parent) {
-        row->last_link = first->link;
+        row->last_session = first->session;
         row->idle_periods = (uint32_t)(idle_ns / USAGE_PERIOD_NS);
         row->total.calls += calls;
         row->saved = row->period_start[0] = row->period_start[1] = row->total;
@@ -360,17 +362,32 @@ bool
 usage_has_link(const struct usage *usage, const struct usage_row *row)
 {
     const struct bridge *bridge = usage->admin->bridge;
-    return row->last_link != BRIDGE_EVENT_NO_LINK && bridge_link_is_there(bridge, row->last_link) &&
-           span_equal(bridge_link_stats(bridge, row->last_link).name, row->key.link);
+    struct session_name name;
+    return row->last_session != SESSION_NONE &&
+           bridge_link_is_there(bridge, session_id_link(row->last_session)) &&
+           span_equal(bridge_session_name(bridge, row->last_session, &name), row->key.link);
+}
+
+uint32_t
+usage_session(const struct usage *usage, const struct usage_row *row)
+{
+    const struct bridge *bridge = usage->admin->bridge;
+    const struct bridge_link_stats link =
+        bridge_link_stats(bridge, session_id_link(row->last_session));
+    bool is_up = link.session_id == row->last_session ||
+                 (bridge_has_session(bridge, row->last_session) &&
+                     bridge_session_stats(bridge, row->last_session).state == LINK_UP);
+    return is_up ? row->last_session : link.session_id;
 }
 
 /* An export gets another route when the bridge or its node restarts. false: the link does not export the function. */
 static bool
-follow_export(const struct rib *rib, struct usage_row *row)
+follow_export(const struct rib *rib, uint32_t session, struct usage_row *row)
 {
-    const struct rib_export *exported = rib_find_export(rib, row->last_link, row->route_id);
+    const struct rib_export *exported = rib_find_export(rib, session, row->route_id);
     if (exported == NULL) {
-        exported = rib_export_named(rib, row->last_link, row->key.function, row->key.link_function);
+        exported = rib_export_named(
+            rib, session_id_link(session), row->key.function, row->key.link_function);
     }
     row->route_id = exported == NULL ? row->route_id : exported->route_id;
     return exported != NULL;
@@ -381,10 +398,11 @@ usage_is_withdrawn(const struct usage *usage, struct usage_row *row)
 {
     const struct rib *rib = usage->rib;
     if (row->checked_changes != rib_changes(rib)) {
+        uint32_t session = usage_session(usage, row);
         row->checked_changes = rib_changes(rib);
         row->is_withdrawn = row->direction == POLICY_EXPORT
-                                ? !follow_export(rib, row)
-                                : rib_route_over(rib, row->key.function, row->last_link) == NULL;
+                                ? !follow_export(rib, session, row)
+                                : rib_route_over(rib, row->key.function, session) == NULL;
     }
     return row->is_withdrawn;
 }
@@ -455,7 +473,7 @@ save_topics(const struct usage *usage, struct state_batch *batch, const struct a
         }
         if (memcmp(now, old, sizeof(old)) != 0) {
             STATE_ADD(batch, STATE_ADD_TOPIC_USAGE, STATE_NUMBER(usage->hour * USAGE_HOUR_MS),
-                STATE_SPAN(link_name_of_member(link->stats.name)), STATE_SPAN(link->stats.name),
+                STATE_SPAN(link->stats.name), STATE_SPAN(link->stats.name),
                 STATE_TEXT(admin_bridge_direction(direction)), STATE_SPAN(side->rules[i].id),
                 STATE_NUMBER(now[0] - old[0]), STATE_NUMBER(now[1] - old[1]),
                 STATE_NUMBER(now[2] - old[2]));

@@ -22,7 +22,7 @@ struct usage_key {
         names_size; /* of the start of `text`: the opening brace and the members before "facts" */
     size_t function_size; /* likewise, up to and with "function" */
     size_t link_size;     /* likewise, before "function" */
-    struct span link;     /* in a group, the name of the member */
+    struct span link;     /* the name of the session */
     struct span function;
     struct span link_function;
     bool is_routed; /* false: the route is gone, and only the call's own name is known */
@@ -65,8 +65,8 @@ struct usage_series {
 struct usage_row {
     struct list in_all;
     uint64_t hash;
-    uint32_t link;      /* whose share it takes; RIB_LINKS_MAX: none */
-    uint32_t last_link; /* of the last call; a reload may move a link */
+    uint32_t link;         /* whose share it takes; RIB_LINKS_MAX: none */
+    uint32_t last_session; /* of the last call; a reload may move a link */
     enum policy_direction direction;
     enum usage_level level;
     uint32_t child_count;
@@ -145,5 +145,8 @@ bool usage_has_link(const struct usage *usage, const struct usage_row *row);
 bool usage_is_withdrawn(const struct usage *usage, struct usage_row *row);
 
 struct usage_sums usage_recent(const struct usage_row *row);
+
+/* The session that the row's calls would take now: the last one while it is up, else the link's best one. */
+uint32_t usage_session(const struct usage *usage, const struct usage_row *row);
 
 #endif

@@ -23,10 +23,12 @@ struct route {
 static struct route
 find_route(const struct rib *rib, const struct call_record *call, struct advertisement *facts)
 {
-    const struct rib_export *exported =
-        call->direction == POLICY_EXPORT ? rib_find_export(rib, call->link, call->route_id) : NULL;
-    const struct rib_import *import =
-        call->direction == POLICY_IMPORT ? rib_find_import(rib, call->link, call->route_id) : NULL;
+    const struct rib_export *exported = call->direction == POLICY_EXPORT
+                                            ? rib_find_export(rib, call->session, call->route_id)
+                                            : NULL;
+    const struct rib_import *import = call->direction == POLICY_IMPORT
+                                          ? rib_find_import(rib, call->session, call->route_id)
+                                          : NULL;
     if (exported != NULL) {
         return (struct route){ rib_export_source_name(exported),
             rib_export_out(exported).identity.name, rib_export_rule_id(rib, exported),
@@ -71,14 +73,17 @@ usage_key_write(struct buf *out, const struct admin_bridge *admin, const struct 
     struct route route = { .function = is_named ? call->function : SPAN_NONE };
     struct bridge_link_stats link = { .name = SPAN_NONE };
     struct json_writer json = json_write_into(out);
-    if (call->link != BRIDGE_EVENT_NO_LINK) {
-        link = bridge_link_stats(admin->bridge, call->link);
+    if (call->session != SESSION_NONE) {
+        /* A call without a caller may outlive its link, whose index another one has by now. */
+        link = bridge_session_stats(admin->bridge, bridge_has_session(admin->bridge, call->session)
+                                                       ? call->session
+                                                       : session_id_link(call->session));
         route = is_named ? find_route(bridge_rib(admin->bridge), call, facts) : route;
     }
     buf_reset(out);
     json_begin_object(&json);
-    json_put_optional(&json, "link", link_name_of_member(link.name));
-    if (link_name_of_member(link.name).size < link.name.size) {
+    json_put_optional(&json, "link", session_name_link(link.name));
+    if (session_name_link(link.name).size < link.name.size) {
         json_put_string(&json, "member", link.name);
     }
     json_put_optional(&json, "federation", link.federation);

@@ -155,8 +155,7 @@ admin_state_add_usage_metrics(
     if (row == NULL) {
         *scrape = (struct admin_usage_scrape){ .family = scrape->family + 1 };
     } else if (usage_has_own_series(row) && row->series->sums.calls > 0 &&
-               (row->last_link == BRIDGE_EVENT_NO_LINK ||
-                   usage_has_link(&admin->state->usage, row))) {
+               (row->last_session == SESSION_NONE || usage_has_link(&admin->state->usage, row))) {
         add_series(&metrics, row, scrape->family == 1);
     }
     return true;

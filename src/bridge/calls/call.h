@@ -15,7 +15,9 @@
 #include "bridge/rib/rib.h"
 #include "core/member/member.h"
 
-#define CALL_NO_LINK UINT32_MAX
+/* The account of calls for which no link is known, and the mark of a call that is not charged yet. */
+#define CALL_ACCOUNT_UNKNOWN RIB_LINKS_MAX
+#define CALL_ACCOUNT_NONE    UINT32_MAX
 
 /* Nodes or siblings that one call is offered to. */
 #define CALL_NODES_MAX 4u
@@ -35,13 +37,14 @@ enum call_state {
     CALL_JOINED, /* a duplicate, which gets the answer of the call that came first */
 };
 
-/* An earlier attempt over a link. */
+/* An earlier attempt over a session. */
 struct call_tried {
     uint64_t route_id;
-    uint32_t link;
-    uint32_t session; /* link_session_stats.sessions; a later session may be tried again */
-    bool open;        /* the call has left the link, whose session may still answer */
-    bool may_hold;    /* a hub refused it since we had another way, and would hold it otherwise */
+    uint32_t session;
+    uint32_t
+        generation; /* link_session_stats.sessions; after a new greeting the session may be tried again */
+    bool open;     /* the call has left the session, which may still answer */
+    bool may_hold; /* a hub refused it since we had another way, and would hold it otherwise */
 };
 
 /* Everything that sending the call takes. */
@@ -71,8 +74,8 @@ struct call_copy {
 /* The side of the origin. */
 struct call_inbound {
     struct member_back *back; /* CLUSTER */
-    uint32_t probe;           /* PROBE: its number on the link */
-    uint32_t link;            /* LINK, PROBE */
+    uint32_t probe;           /* PROBE: probes_begin() */
+    uint32_t session;         /* LINK, PROBE */
     /* LINK: */
     uint64_t call_id;
     uint64_t route_id;
@@ -91,8 +94,8 @@ struct call_inbound {
 /* The current attempt, or the last one. */
 struct call_outbound {
     enum call_state hop; /* CALL_AT_…; CALL_IDLE: there was no attempt */
-    uint32_t link;       /* that has the call or is awaited for it; or CALL_NO_LINK */
-    uint32_t session;    /* as in struct call_tried */
+    uint32_t session;    /* that has the call or is awaited for it; or SESSION_NONE */
+    uint32_t generation; /* as in struct call_tried */
     uint64_t route_id;
     struct identity *served_as; /* the function as the next hop knows it; held, or NULL */
     struct call_limit *limit;   /* of the import rule; held, or NULL */
@@ -100,7 +103,7 @@ struct call_outbound {
     struct instant sent_at;
     struct breaker_totals provider_totals; /* when it was sent */
     bool has_tried_link;                   /* this attempt, or an earlier one, went over a link */
-    bool counted;                          /* in the in_flight of `link` */
+    bool counted;                          /* in the in_flight of `session` */
     bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
     bool has_other_way;   /* the hub was told that the call has another way */
     bool sibling_expects; /* a sibling of the last round expects a way */
@@ -113,7 +116,8 @@ struct call {
     struct ticket ticket; /* also its call_id on links, and its ticket in the member */
     enum call_origin origin;
     enum call_state state;
-    uint32_t account; /* the link that is charged for it, or CALL_NO_LINK */
+    uint32_t
+        account; /* the link that is charged for it, CALL_ACCOUNT_UNKNOWN or CALL_ACCOUNT_NONE */
     struct instant started_at;
     struct instant deadline;
     struct heap_node timer; /* AT_LINK: the deadline. HELD: the end of the wait */
@@ -136,6 +140,19 @@ struct call {
     struct span function; /* CLUSTER, PROBE: the name in our cluster; it follows the struct */
 };
 
+static inline bool
+call_route_is_idempotent(const struct rib_import *import)
+{
+    return text_list_has(&kept_attributes(&import->out)->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
+/* How often a call by this import may be repeated although it may have run. */
+static inline uint32_t
+call_route_repeats(const struct rib_import *import)
+{
+    return import->retries > 0 ? import->retries : call_route_is_idempotent(import);
+}
+
 /* Borrow the request for this step, and keep what the call's record needs of it. */
 static inline void
 call_take_request(struct call *call, const struct call_request *request)
@@ -157,14 +174,15 @@ call_note_callers_time(struct call *call, uint64_t usual_ns)
     call->in.time_class = breakers_time_class(time_ns < usual_ns ? time_ns : usual_ns);
 }
 
-/* The circuit breaker that applies to this call for a route of a link. */
+/* The circuit breaker that applies to this call for a route of a session. */
 static inline struct breaker_key
-call_link_breaker(const struct call *call, uint32_t link, uint64_t route_id)
+call_link_breaker(const struct call *call, uint32_t session, uint64_t route_id)
 {
-    uint16_t caller = call->origin == CALL_FROM_LINK ? (uint16_t)(call->in.link + 1) : 0;
+    uint16_t caller =
+        call->origin == CALL_FROM_LINK ? (uint16_t)(session_id_link(call->in.session) + 1) : 0;
     return (struct breaker_key){
         .route_id = route_id,
-        .link = link,
+        .link = session,
         .group = { .link = caller, .time_class = call->in.time_class },
     };
 }
@@ -175,7 +193,7 @@ call_node_breaker(const struct call *call, uint32_t node)
 {
     return (struct breaker_key){
         .route_id = call->in.route_id,
-        .link = call->in.link,
+        .link = session_id_link(call->in.session),
         .node = node,
         .group.time_class = call->in.time_class,
     };

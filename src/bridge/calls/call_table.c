@@ -53,7 +53,8 @@ call_table_add(
     struct packer packer = pack_into(call + 1, function.size);
     memset(call, 0, sizeof(*call));
     call->origin = origin;
-    call->account = call->out.link = CALL_NO_LINK;
+    call->account = CALL_ACCOUNT_NONE;
+    call->out.session = SESSION_NONE;
     call->started_at = now;
     call->function = pack_text(&packer, function);
     list_init(&call->queue);
@@ -79,7 +80,7 @@ call_table_remove(struct call_table *table, struct call *call)
         table->accounts[call->account].copied -= call->copy->size;
         list_push(&table->spent, &call->copy->in_spent);
     }
-    if (call->account != CALL_NO_LINK) {
+    if (call->account != CALL_ACCOUNT_NONE) {
         table->accounts[call->account].calls--;
         table->charged--;
     }
@@ -97,15 +98,16 @@ call_table_remove(struct call_table *table, struct call *call)
 }
 
 bool
-call_table_charge(struct call_table *table, struct call *call, uint32_t link)
+call_table_charge(struct call_table *table, struct call *call, uint32_t session)
 {
+    uint32_t link = session == SESSION_NONE ? CALL_ACCOUNT_UNKNOWN : session_id_link(session);
     const struct share_pool slots = { CALLS_IN_FLIGHT_MAX, table->charged, table->link_count };
-    if (call->account == CALL_NO_LINK && share_allows(slots, table->accounts[link].calls, 1)) {
+    if (call->account == CALL_ACCOUNT_NONE && share_allows(slots, table->accounts[link].calls, 1)) {
         call->account = link;
         table->accounts[link].calls++;
         table->charged++;
     }
-    return call->account != CALL_NO_LINK;
+    return call->account != CALL_ACCOUNT_NONE;
 }
 
 bool
@@ -171,30 +173,31 @@ call_table_find(const struct call_table *table, uint64_t ticket)
 }
 
 static uint64_t
-inbound_number(const struct call_table *table, uint32_t link, uint64_t call_id)
+inbound_number(const struct call_table *table, uint32_t session, uint64_t call_id)
 {
     const struct hash_key *key = &table->hash_key;
-    uint64_t hash = hash_number(key, (call_id / ID_RUN) ^ hash_number(key, link));
+    uint64_t hash = hash_number(key, (call_id / ID_RUN) ^ hash_number(key, session));
     return (hash * ID_RUN + call_id % ID_RUN) | UINT64_C(1) << 63;
 }
 
 void
-call_table_address(struct call_table *table, struct call *call, uint32_t link, uint64_t call_id)
+call_table_address(struct call_table *table, struct call *call, uint32_t session, uint64_t call_id)
 {
-    uint64_t number = inbound_number(table, link, call_id);
+    uint64_t number = inbound_number(table, session, call_id);
     unindex(table, &call->in.by_id);
     unindex(table, tickets_find(&table->by_id, number)); /* a later session uses ids again */
-    call->in.link = link;
+    call->in.session = session;
     call->in.call_id = call_id;
     tickets_add(&table->by_id, &call->in.by_id, number);
 }
 
 struct call *
-call_table_find_inbound(const struct call_table *table, uint32_t link, uint64_t call_id)
+call_table_find_inbound(const struct call_table *table, uint32_t session, uint64_t call_id)
 {
-    const struct ticket *found = tickets_find(&table->by_id, inbound_number(table, link, call_id));
+    const struct ticket *found =
+        tickets_find(&table->by_id, inbound_number(table, session, call_id));
     struct call *call = found == NULL ? NULL : CONTAINER_OF(found, struct call, in.by_id);
-    bool fits = call != NULL && call->in.link == link && call->in.call_id == call_id;
+    bool fits = call != NULL && call->in.session == session && call->in.call_id == call_id;
     return fits && !call->in.orphaned ? call : NULL;
 }
 
@@ -212,13 +215,13 @@ call_table_due(const struct call_table *table, struct instant now)
 }
 
 void
-call_table_gather(struct call_table *table, uint32_t link, struct list *gathered)
+call_table_gather(struct call_table *table, uint32_t session, struct list *gathered)
 {
     list_init(gathered);
     for (struct ticket *at = NULL; (at = tickets_next(&table->by_ticket, at)) != NULL;) {
         struct call *call = call_of(at);
-        if ((call->origin == CALL_FROM_LINK && call->in.link == link) ||
-            (call->state == CALL_AT_LINK && call->out.link == link)) {
+        if ((call->origin == CALL_FROM_LINK && call->in.session == session) ||
+            (call->state == CALL_AT_LINK && call->out.session == session)) {
             list_push(gathered, &call->gathered);
         }
     }

@@ -21,14 +21,14 @@ struct call_table {
     struct hash_key hash_key;
     struct pool pool;
     struct tickets by_ticket;
-    struct tickets by_id; /* calls from links, by a hash of link and call_id */
+    struct tickets by_id; /* calls from links, by a hash of session and call_id */
     struct heap timers;
     struct list held;  /* the oldest first */
     struct list spent; /* copies that the actions of this step may point to */
     uint64_t last_ticket;
     uint32_t charged;    /* calls that have an account */
     uint32_t link_count; /* parties of the shares; set by the owner */
-    struct call_account accounts[RIB_LINKS_MAX];
+    struct call_account accounts[CALL_ACCOUNT_UNKNOWN + 1];
 };
 
 void call_table_init(struct call_table *table, struct mem *mem, struct hash_key hash_key);
@@ -40,8 +40,8 @@ MUST_CHECK struct call *call_table_add(
 /* Free the call, and release what it holds of limits and identities. */
 void call_table_remove(struct call_table *table, struct call *call);
 
-/* Charge the call to `link`, unless it has an account. false: the link has used its share of CALLS_IN_FLIGHT_MAX. */
-MUST_CHECK bool call_table_charge(struct call_table *table, struct call *call, uint32_t link);
+/* Charge the call to the link of `session`, which may be SESSION_NONE, unless it has an account. false: the link has used its share of CALLS_IN_FLIGHT_MAX. */
+MUST_CHECK bool call_table_charge(struct call_table *table, struct call *call, uint32_t session);
 
 /* Copy the request of a call that has an account, unless it has a copy. false: the link has used its share of the memory. */
 bool call_table_copy(struct call_table *table, struct call *call);
@@ -50,12 +50,12 @@ void call_table_free_spent(struct call_table *table);
 
 struct call *call_table_find(const struct call_table *table, uint64_t ticket);
 
-/* From now on the far side of `link` knows the call by `call_id`. */
+/* From now on the far side of `session` knows the call by `call_id`. */
 void call_table_address(
-    struct call_table *table, struct call *call, uint32_t link, uint64_t call_id);
+    struct call_table *table, struct call *call, uint32_t session, uint64_t call_id);
 /* NULL: there is no such call, or it is orphaned. */
 struct call *call_table_find_inbound(
-    const struct call_table *table, uint32_t link, uint64_t call_id);
+    const struct call_table *table, uint32_t session, uint64_t call_id);
 
 /* false: no memory, which happens only to a call without a timer. */
 MUST_CHECK bool call_table_set_timer(
@@ -63,8 +63,8 @@ MUST_CHECK bool call_table_set_timer(
 /* The call with the earliest timer, if that has run out. */
 struct call *call_table_due(const struct call_table *table, struct instant now);
 
-/* Link into `gathered` all calls that came over the link or are on it. The caller unlinks or removes each. */
-void call_table_gather(struct call_table *table, uint32_t link, struct list *gathered);
+/* Link into `gathered` all calls that came over the session or are on it. The caller unlinks or removes each. */
+void call_table_gather(struct call_table *table, uint32_t session, struct list *gathered);
 
 static inline size_t
 call_table_count(const struct call_table *table)

@@ -5,7 +5,6 @@
 #include "base/minmax.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
-#include "bridge/calls/probe_results.h"
 #include "bridge/link/link_codec.h"
 #include "bridge/ports/siblings.h"
 #include "core/wire/function_rename.h"
@@ -48,9 +47,9 @@ record_outbound(
         return;
     }
     struct call_record record = record_of(call, result);
-    uint32_t link = call->out.link == CALL_NO_LINK ? siblings_last_link(bridge, call->function)
-                                                   : call->out.link;
-    record.link = link == CALL_NO_LINK ? BRIDGE_EVENT_NO_LINK : link;
+    record.session = call->out.session == SESSION_NONE
+                         ? siblings_last_session(bridge, call->function)
+                         : call->out.session;
     record.direction = POLICY_IMPORT;
     record.far_us = call->far_us;
     record.route_id = call->out.route_id;
@@ -67,11 +66,11 @@ record_inbound(
     const struct identity *function = call->out.served_as;
     if (call->out.hop != CALL_AT_NODE) {
         const struct rib_export *exported =
-            rib_find_export(bridge->rib, call->in.link, call->in.route_id);
+            rib_find_export(bridge->rib, call->in.session, call->in.route_id);
         function = exported == NULL ? NULL : exported->source;
     }
     struct call_record record = record_of(call, result);
-    record.link = call->in.link;
+    record.session = call->in.session;
     record.direction = POLICY_EXPORT;
     record.route_id = call->in.route_id;
     record.function = function == NULL ? SPAN_NONE : identity_name(function);
@@ -113,7 +112,7 @@ hops_for_reply(struct bridge *bridge, const struct call *call, struct span furth
         return SPAN_NONE;
     }
     const struct rib_export *exported =
-        rib_find_export(bridge->rib, call->in.link, call->in.route_id);
+        rib_find_export(bridge->rib, call->in.session, call->in.route_id);
     compose_hops(bridge, call,
         exported == NULL ? SPAN_NONE : rib_export_rule_id(bridge->rib, exported), further);
     return arena_copy(&bridge->arena, bridge_composed(bridge));
@@ -136,24 +135,25 @@ hops_of_error(struct bridge *bridge, const struct call *call, const struct call_
 static void
 note_trace(struct bridge *bridge, const struct call *call, uint32_t result, struct span hops)
 {
-    if (!call->sampled || call->out.link == CALL_NO_LINK || call->out.hop == CALL_AT_SIBLING) {
+    if (!call->sampled || call->out.session == SESSION_NONE || call->out.hop == CALL_AT_SIBLING) {
         return;
     }
     const struct rib_import *import =
-        rib_find_import(bridge->rib, call->out.link, call->out.route_id);
+        rib_find_import(bridge->rib, call->out.session, call->out.route_id);
     compose_hops(
         bridge, call, import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import), hops);
     size_t size = trace_id_of(call).size + call->function.size + bridge->out.size;
     if (bridge->traces.count == TRACES_MAX) {
-        fifo_pop(&bridge->traces, call->out.link);
+        fifo_pop(&bridge->traces, session_id_link(call->out.session));
     }
-    struct call_trace *trace = fifo_push(&bridge->traces, call->out.link, sizeof(*trace) + size);
+    struct call_trace *trace =
+        fifo_push(&bridge->traces, session_id_link(call->out.session), sizeof(*trace) + size);
     if (trace == NULL) {
         return;
     }
     struct packer packer = pack_into(trace + 1, size);
     *trace = (struct call_trace){
-        .at = bridge->now.wall, .link = call->out.link, .result = call_result_name(result)
+        .at = bridge->now.wall, .session = call->out.session, .result = call_result_name(result)
     };
     trace->id = pack_text(&packer, trace_id_of(call));
     trace->function = pack_text(&packer, call->function);
@@ -168,7 +168,7 @@ send_reply(struct bridge *bridge, const struct call *call, struct link_reply rep
 {
     reply.call_id = call->in.call_id;
     if (!call->in.orphaned) {
-        link_calls_reply(bridge, call->in.link, &reply);
+        link_calls_reply(bridge, bridge_session(bridge, call->in.session), &reply);
     }
 }
 
@@ -216,7 +216,8 @@ answer_error(struct bridge *bridge, const struct call *call, const struct call_e
         reply_error(bridge, call, error);
         break;
     case CALL_FROM_PROBE:
-        probe_results_failed(bridge, call, error);
+        probes_end(bridge, bridge_session(bridge, call->in.session), call->in.probe,
+            probes_result_of(error), error->text);
         break;
     }
 }
@@ -229,7 +230,7 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
     call->result_size = (uint32_t)reply.body.size;
     if (call_limit_check_result(call->in.limit, reply.body.size) != CALL_LIMIT_OK) {
         error = bridge_limit_error(bridge, call->in.limit, CALL_LIMIT_RESULT, reply.body.size);
-    } else if (reply.body.size > link_calls_body_max(bridge, call->in.link)) {
+    } else if (reply.body.size > link_calls_body_max(bridge_session(bridge, call->in.session))) {
         error = bridge_call_error(
             bridge, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the partner's bridge takes");
     } else {
@@ -254,12 +255,14 @@ remove_call(struct bridge *bridge, struct call *call)
 {
     struct call_tried *tried;
     while (
-        call->may_have_run && (tried = outbound_find_tried(bridge, call, CALL_NO_LINK)) != NULL) {
+        call->may_have_run && (tried = next_hop_find_tried(bridge, call, SESSION_NONE)) != NULL) {
         tried->open = false;
-        (void)link_calls_cancel(bridge, tried->link, call->ticket.number);
+        (void)link_calls_cancel(
+            bridge, bridge_session(bridge, tried->session), call->ticket.number);
     }
     if (call->origin == CALL_FROM_LINK) {
-        bridge->ports[call->in.link].stats.from_link.in_flight -= !call->in.orphaned;
+        bridge_session(bridge, call->in.session)->counters.from_link.in_flight -=
+            !call->in.orphaned;
     }
     if (call->in.repeat != NULL) {
         repeats_forget(&bridge->repeats, call->in.repeat);
@@ -313,7 +316,9 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
         reply_to_all(bridge, call, result);
         break;
     case CALL_FROM_PROBE:
-        probe_results_answered(bridge, call, ok);
+        probes_end(bridge, bridge_session(bridge, call->in.session), call->in.probe,
+            ok ? PROBE_OK : PROBE_FAILED,
+            ok ? SPAN_NONE : SPAN("the function answered with an error"));
         break;
     }
     record_outbound(bridge, call, counted, NULL);
@@ -357,7 +362,7 @@ void
 finish_refuse(struct bridge *bridge, struct call *call, const struct call_error *error)
 {
     call->started_at = bridge->now.mono;
-    call->out.link = CALL_NO_LINK;
+    call->out.session = SESSION_NONE;
     answer_error(bridge, call, error);
     record_outbound(bridge, call, call_result_index(error->code), error);
 }

@@ -18,8 +18,14 @@ awaits_tables(const struct bridge *bridge)
     if (instant_between(bridge->started_at, bridge->now.mono) >= bridge->config.restart_grace_ns) {
         return false;
     }
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        if (bridge->ports[i].wish == LINK_WISH_ON && !bridge->ports[i].session.far_synced) {
+    BRIDGE_EACH_LINK (bridge, link) {
+        bool is_enabled = false;
+        bool is_synced = false;
+        LINK_EACH_SESSION (link, session) {
+            is_enabled = is_enabled || session_is_enabled(session);
+            is_synced = is_synced || session->protocol.far_synced;
+        }
+        if (is_enabled && !is_synced) {
             return true;
         }
     }
@@ -60,7 +66,7 @@ hold_step(struct bridge *bridge)
     struct list *held = &bridge->calls.held;
     if (!hold->has_tables && !awaits_tables(bridge)) {
         hold->has_tables = hold->woken = true;
-        bridge->looking.at_all = true; /* links may end their sync now */
+        work_scheduler_request_full_pass(&bridge->scheduler); /* links may end their sync now */
         member_withdraw_former(bridge->member);
     }
     if (list_empty(held)) {

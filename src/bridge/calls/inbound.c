@@ -22,7 +22,7 @@ is_addressed_to_us(const struct bridge *bridge, const struct fabric_request *req
 static bool
 was_offered_idempotent(const struct rib_offer *offer, struct span target)
 {
-    return offer != NULL && offer->made != NULL && outbound_is_idempotent(offer->made) &&
+    return offer != NULL && offer->made != NULL && call_route_is_idempotent(offer->made) &&
            (target.size == 0 || span_equal(target, kept_attributes(&offer->made->in)->origin));
 }
 
@@ -36,7 +36,7 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
         member_describe_offers(bridge->member, incoming, back);
         return;
     }
-    bridge->looking.is_call = true;
+    work_scheduler_note_call(&bridge->scheduler);
     struct span target = asked->headers.target_federation;
     bool from_sibling = (bridge->siblings.offers > 0 || target.size > 0) &&
                         member_is_bridge(bridge->member, incoming->from_url);
@@ -89,8 +89,8 @@ inbound_cancelled(void *owner, uint64_t ticket)
 {
     struct bridge *bridge = owner;
     struct call *call = call_table_find(&bridge->calls, ticket);
-    if (call->state != CALL_AT_SIBLING && call->out.link != CALL_NO_LINK) {
-        bridge->ports[call->out.link].stats.calls_cancelled++;
+    if (call->state != CALL_AT_SIBLING && call->out.session != SESSION_NONE) {
+        bridge_session(bridge, call->out.session)->counters.calls_cancelled++;
     }
     finish_unanswered(bridge, call, CALL_TIMED_OUT);
 }
@@ -98,12 +98,12 @@ inbound_cancelled(void *owner, uint64_t ticket)
 /* From a link. */
 
 static void
-refuse(struct bridge *bridge, uint32_t link, const struct call_request *request,
+refuse(struct bridge *bridge, struct session *session, const struct call_request *request,
     struct call_error error)
 {
     struct call refused = {
         .origin = CALL_FROM_LINK,
-        .in = { .link = link,
+        .in = { .session = session->id,
             .call_id = request->message.call_id,
             .route_id = request->message.route_id },
     };
@@ -114,19 +114,20 @@ refuse(struct bridge *bridge, uint32_t link, const struct call_request *request,
 }
 
 void
-inbound_refuse_unread(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
+inbound_refuse_unread(
+    struct bridge *bridge, struct session *session, const struct link_reply *reply)
 {
     struct call_error error = bridge_call_error(bridge, call_code_from_wire(reply->code), "");
     error.text = reply->body;
-    refuse(bridge, link, &(struct call_request){ .message.call_id = reply->call_id }, error);
+    refuse(bridge, session, &(struct call_request){ .message.call_id = reply->call_id }, error);
 }
 
 static bool
-may_enter(struct bridge *bridge, uint32_t link, const struct call_request *request,
+may_enter(struct bridge *bridge, struct session *session, const struct call_request *request,
     struct call_error *error)
 {
     const struct link_call *message = &request->message;
-    if (!link_calls_can_reply(bridge, link, message, request->exported, error)) {
+    if (!link_calls_can_reply(bridge, session, message, request->exported, error)) {
         return false;
     }
     if (request->exported == NULL) {
@@ -136,7 +137,7 @@ may_enter(struct bridge *bridge, uint32_t link, const struct call_request *reque
         *error = bridge_call_error(
             bridge, CALL_LOOP, "the call already passed this federation, or has no hop left");
     } else if (!span_equal(
-                   message->path.items[message->path.count - 1], bridge->link_federations[link])) {
+                   message->path.items[message->path.count - 1], link_federation(session->link))) {
         /* Dispatch relies on the path to keep a call in transit from returning to its caller's federation. */
         *error = bridge_call_error(
             bridge, CALL_INVALID, "the call's path does not end with the federation that sent it");
@@ -162,7 +163,8 @@ is_exported_idempotent(const struct rib_export *exported)
 
 /* NULL: the far side was told why not. A duplicate costs no execution, so it needs no room in its rule; the other limits hold. */
 static struct call *
-admit(struct bridge *bridge, const struct call_request *request, bool is_duplicate)
+admit(struct bridge *bridge, struct session *session, const struct call_request *request,
+    bool is_duplicate)
 {
     const struct rib_export *exported = request->exported;
     const struct link_call *message = &request->message;
@@ -173,20 +175,21 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     };
     size_t size = message->args.size + message->kwargs.size;
     struct call_limit *limit;
-    enum call_limit_result result = bridge_admit(bridge, exported->link, rule, size, &limit);
+    enum call_limit_result result =
+        call_limits_admit(&session->link->call_limits, &rule, size, bridge->now.mono, &limit);
     if (result != CALL_LIMIT_OK && (!is_duplicate || result == CALL_LIMIT_ARGS)) {
-        refuse(bridge, exported->link, request, bridge_limit_error(bridge, limit, result, size));
+        refuse(bridge, session, request, bridge_limit_error(bridge, limit, result, size));
         return NULL;
     }
     limit = result == CALL_LIMIT_OK ? limit : call_limit_hold(limit);
     struct instant now = bridge->now.mono;
     struct call *call = call_table_add(&bridge->calls, CALL_FROM_LINK, SPAN_NONE, now);
-    if (call == NULL || !call_table_charge(&bridge->calls, call, exported->link)) {
+    if (call == NULL || !call_table_charge(&bridge->calls, call, session->id)) {
         if (call != NULL) {
             call_table_remove(&bridge->calls, call);
         }
         call_limit_release(limit);
-        refuse(bridge, exported->link, request,
+        refuse(bridge, session, request,
             bridge_call_error(
                 bridge, CALL_OVERLOADED, "the partner's bridge has too many calls under way"));
         return NULL;
@@ -194,7 +197,7 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     const struct advertisement *out = kept_attributes(&exported->out);
     uint64_t time_ns = min_u64(message->timeout_ms * MS_NS, bridge_call_time(bridge, limit));
     call_take_request(call, request);
-    call_table_address(&bridge->calls, call, exported->link, message->call_id);
+    call_table_address(&bridge->calls, call, session->id, message->call_id);
     call->in.route_id = message->route_id;
     call->in.exported_as = identity_retain(exported->out.identity);
     call->in.limit = limit;
@@ -203,7 +206,7 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
     call_note_callers_time(call, bridge->config.call_timeout_ns);
     call->uncompressed = message->uncompressed || out->uncompressed;
     call->idempotent = message->id.size > 0 && is_exported_idempotent(exported);
-    bridge->ports[exported->link].stats.from_link.in_flight++;
+    session->counters.from_link.in_flight++;
     if (bridge->stopping) {
         /* A session that connects during a stop brings calls before its DRAIN arrives. They get the usual time to finish. */
         struct bridge_stop *stop = &bridge->stop;
@@ -217,7 +220,7 @@ admit(struct bridge *bridge, const struct call_request *request, bool is_duplica
 static void
 adopt(struct bridge *bridge, struct call *first, struct call *duplicate)
 {
-    bridge->ports[first->in.link].stats.from_link.in_flight -= !first->in.orphaned;
+    bridge_session(bridge, first->in.session)->counters.from_link.in_flight -= !first->in.orphaned;
     call_limit_release(first->in.limit);
     first->in.limit = duplicate->in.limit;
     duplicate->in.limit = NULL;
@@ -225,7 +228,7 @@ adopt(struct bridge *bridge, struct call *first, struct call *duplicate)
     first->in.route_id = duplicate->in.route_id;
     first->in.orphaned = false;
     first->uncompressed = first->uncompressed || duplicate->uncompressed;
-    call_table_address(&bridge->calls, first, duplicate->in.link, duplicate->in.call_id);
+    call_table_address(&bridge->calls, first, duplicate->in.session, duplicate->in.call_id);
     /* If the duplicate was gathered with the calls of its link, the first call takes its place there. */
     list_remove(&first->gathered);
     if (!list_empty(&duplicate->gathered)) {
@@ -273,16 +276,16 @@ call_id_key(const struct bridge *bridge, const struct rib_export *exported, stru
 }
 
 void
-inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *message)
+inbound_from_link(struct bridge *bridge, struct session *session, const struct link_call *message)
 {
     const struct call_request request = {
         .message = *message,
-        .exported = rib_find_export(bridge->rib, link, message->route_id),
+        .exported = rib_find_export(bridge->rib, session->id, message->route_id),
     };
     struct call_error error;
-    bridge->looking.is_call = true;
-    if (!may_enter(bridge, link, &request, &error)) {
-        refuse(bridge, link, &request, error);
+    work_scheduler_note_call(&bridge->scheduler);
+    if (!may_enter(bridge, session, &request, &error)) {
+        refuse(bridge, session, &request, error);
         return;
     }
     uint8_t room[LINK_CALL_ID_SIZE];
@@ -290,12 +293,13 @@ inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *
                           ? SPAN_NONE
                           : call_id_key(bridge, request.exported, message->id, room);
     const struct repeat *repeat = key.size == 0 ? NULL : repeats_find(&bridge->repeats, key);
-    struct call *call = admit(bridge, &request, repeat != NULL);
+    struct call *call = admit(bridge, session, &request, repeat != NULL);
     if (call != NULL && repeat != NULL) {
         join(bridge, call, repeat);
     } else if (call != NULL) {
         if (key.size > 0) {
-            call->in.repeat = repeats_begin(&bridge->repeats, link, key, call->ticket.number);
+            call->in.repeat =
+                repeats_begin(&bridge->repeats, session->link->index, key, call->ticket.number);
         }
         dispatch_call(bridge, call);
     }
@@ -308,7 +312,8 @@ lose_caller(struct bridge *bridge, struct call *call, bool outlives, enum call_c
     if (!list_empty(&call->joined)) {
         adopt(bridge, call, CONTAINER_OF(call->joined.next, struct call, queue));
     } else if (outlives) {
-        bridge->ports[call->in.link].stats.from_link.in_flight -= !call->in.orphaned;
+        bridge_session(bridge, call->in.session)->counters.from_link.in_flight -=
+            !call->in.orphaned;
         call->in.orphaned = true;
     } else {
         finish_unanswered(bridge, call, code);
@@ -316,11 +321,11 @@ lose_caller(struct bridge *bridge, struct call *call, bool outlives, enum call_c
 }
 
 void
-inbound_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id)
+inbound_cancel(struct bridge *bridge, struct session *session, uint64_t call_id)
 {
-    struct call *call = call_table_find_inbound(&bridge->calls, link, call_id);
+    struct call *call = call_table_find_inbound(&bridge->calls, session->id, call_id);
     if (call != NULL) {
-        bridge->ports[link].stats.calls_cancelled++;
+        session->counters.calls_cancelled++;
         lose_caller(bridge, call, call->state == CALL_AT_NODE && call->out.runs_on, CALL_TIMED_OUT);
     }
 }

@@ -11,11 +11,13 @@ void inbound_from_cluster(
 void inbound_cancelled(void *owner, uint64_t ticket);
 
 /* A CALL frame. The export rule admits it, or the far side hears why not. */
-void inbound_from_link(struct bridge *bridge, uint32_t link, const struct link_call *message);
+void inbound_from_link(
+    struct bridge *bridge, struct session *session, const struct link_call *message);
 /* A CALL frame that could not be read; `reply` has its call_id and the error. */
-void inbound_refuse_unread(struct bridge *bridge, uint32_t link, const struct link_reply *reply);
+void inbound_refuse_unread(
+    struct bridge *bridge, struct session *session, const struct link_reply *reply);
 /* A CANCEL frame. */
-void inbound_cancel(struct bridge *bridge, uint32_t link, uint64_t call_id);
+void inbound_cancel(struct bridge *bridge, struct session *session, uint64_t call_id);
 /* The session that the call came over has ended. */
 void inbound_caller_lost(struct bridge *bridge, struct call *call);
 

@@ -17,30 +17,24 @@ refuse(const struct bridge *bridge, enum call_code code, const char *text, struc
     return false;
 }
 
-bool
-outbound_is_idempotent(const struct rib_import *import)
-{
-    return text_list_has(&kept_attributes(&import->out)->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
-}
-
-uint32_t
-outbound_repeats(const struct rib_import *import)
-{
-    return import->retries > 0 ? import->retries : outbound_is_idempotent(import);
-}
-
-/* A link's calls in flight are those on it and those held for it. CALL_NO_LINK: the call is neither. */
+/* A session's calls in flight are those on it and those held for it. SESSION_NONE: the call is neither. */
 static void
-count_on_link(struct bridge *bridge, struct call *call, uint32_t link)
+count_on_session(struct bridge *bridge, struct call *call, uint32_t session)
 {
     if (call->out.counted) {
-        bridge->ports[call->out.link].stats.to_link.in_flight--;
+        bridge_session(bridge, call->out.session)->counters.to_link.in_flight--;
     }
-    call->out.counted = link != CALL_NO_LINK;
+    call->out.counted = session != SESSION_NONE;
     if (call->out.counted) {
-        call->out.link = link;
-        bridge->ports[link].stats.to_link.in_flight++;
+        call->out.session = session;
+        bridge_session(bridge, session)->counters.to_link.in_flight++;
     }
+}
+
+static struct call_limits *
+limits_of(const struct bridge *bridge, const struct rib_import *import)
+{
+    return &bridge_link(bridge, rib_import_link(import))->call_limits;
 }
 
 static void
@@ -57,11 +51,11 @@ void
 outbound_leave(struct bridge *bridge, struct call *call, bool cancel)
 {
     uint64_t ticket = call->ticket.number;
-    count_on_link(bridge, call, CALL_NO_LINK);
+    count_on_session(bridge, call, SESSION_NONE);
     switch (call->state) {
     case CALL_AT_LINK:
         if (cancel) {
-            (void)link_calls_cancel(bridge, call->out.link, ticket);
+            (void)link_calls_cancel(bridge, bridge_session(bridge, call->out.session), ticket);
         }
         break;
     case CALL_AT_NODE:
@@ -87,7 +81,8 @@ enter(struct bridge *bridge, struct call *call, enum call_state state)
     if (call->state != CALL_IDLE) {
         outbound_leave(bridge, call,
             call->state == CALL_AT_LINK &&
-                link_calls_is_unsent(bridge, call->out.link, call->ticket.number));
+                link_calls_is_unsent(
+                    bridge_session(bridge, call->out.session), call->ticket.number));
     }
     call->state = state;
     if (state != CALL_HELD) {
@@ -108,35 +103,21 @@ static void
 enter_link(struct bridge *bridge, struct call *call, const struct rib_import *import)
 {
     enter(bridge, call, CALL_AT_LINK);
-    count_on_link(bridge, call, import->link);
+    count_on_session(bridge, call, import->session);
     call->out.route_id = import->route_id;
-    call->out.session = (uint32_t)bridge->ports[import->link].session.stats.sessions;
+    call->out.generation =
+        (uint32_t)bridge_session(bridge, import->session)->protocol.stats.sessions;
     if (call->origin == CALL_FROM_LINK) {
         note_served_as(call, import->in.identity);
     }
 }
 
-struct call_tried *
-outbound_find_tried(const struct bridge *bridge, const struct call *call, uint32_t link)
-{
-    for (uint32_t i = call->copy == NULL ? 0 : call->copy->tried_count; i > 0; i--) {
-        struct call_tried *tried = &call->copy->tried[i - 1];
-        const struct link_session *session = &bridge->ports[tried->link].session;
-        if ((link == CALL_NO_LINK ? tried->open : tried->link == link) &&
-            tried->session == (uint32_t)session->stats.sessions &&
-            (link_session_is_greeted(session) || link_session_is_suspended(session))) {
-            return tried;
-        }
-    }
-    return NULL;
-}
-
 bool
-outbound_return(struct bridge *bridge, struct call *call, uint32_t link)
+outbound_return(struct bridge *bridge, struct call *call, uint32_t session)
 {
-    struct call_tried *tried = outbound_find_tried(bridge, call, link);
+    struct call_tried *tried = next_hop_find_tried(bridge, call, session);
     const struct rib_import *import =
-        tried != NULL && tried->open ? rib_find_import(bridge->rib, tried->link, tried->route_id)
+        tried != NULL && tried->open ? rib_find_import(bridge->rib, tried->session, tried->route_id)
                                      : NULL;
     if (import == NULL || import->state != RIB_IMPORT_CANDIDATE ||
         !call_table_set_timer(&bridge->calls, call, call->deadline)) {
@@ -145,11 +126,11 @@ outbound_return(struct bridge *bridge, struct call *call, uint32_t link)
     tried->open = false;
     outbound_leave(bridge, call, true);
     enter_link(bridge, call, import);
-    call->out.provider_totals =
-        breakers_totals(bridge->breakers, call_link_breaker(call, import->link, import->route_id));
+    call->out.provider_totals = breakers_totals(
+        bridge->breakers, call_link_breaker(call, import->session, import->route_id));
     release_import_rule(call);
-    call->out.limit = call_limit_hold(bridge_find_limit(
-        bridge, import->link, POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));
+    call->out.limit = call_limit_hold(call_limits_find(
+        limits_of(bridge, import), POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));
     return true;
 }
 
@@ -185,11 +166,12 @@ admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
         .generation = import->policy_number,
     };
     struct call_limit *limit = call->out.limit;
-    if (limit != NULL && limit == bridge_find_limit(bridge, import->link, POLICY_IMPORT, rule.id)) {
+    if (limit != NULL &&
+        limit == call_limits_find(limits_of(bridge, import), POLICY_IMPORT, rule.id)) {
         return true;
     }
-    enum call_limit_result result =
-        bridge_admit(bridge, import->link, rule, call->args_size, &limit);
+    enum call_limit_result result = call_limits_admit(
+        limits_of(bridge, import), &rule, call->args_size, bridge->now.mono, &limit);
     if (result != CALL_LIMIT_OK) {
         *error = bridge_limit_error(bridge, limit, result, call->args_size);
         return false;
@@ -206,7 +188,7 @@ admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
 static bool
 reserve(struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
 {
-    if (!call_table_charge(&bridge->calls, call, hop->link == CALL_NO_LINK ? 0 : hop->link)) {
+    if (!call_table_charge(&bridge->calls, call, hop->session)) {
         return refuse(bridge, CALL_OVERLOADED, "too many calls are under way", error);
     }
     if (hop->import != NULL && !admit(bridge, call, hop->import, error)) {
@@ -235,24 +217,25 @@ outbound_hold(
         enter(bridge, call, CALL_HELD);
         list_push(&bridge->calls.held, &call->queue);
         if (call->origin == CALL_FROM_LINK) {
-            bridge->ports[call->in.link].stats.calls_held++;
+            bridge_session(bridge, call->in.session)->counters.calls_held++;
         }
     }
     if (hop->import != NULL) {
         call->out.route_id = hop->import->route_id;
-    } else if (hop->link != call->out.link) {
+    } else if (hop->session != call->out.session) {
         release_import_rule(call);
     }
-    count_on_link(bridge, call, hop->link);
+    count_on_session(bridge, call, hop->session);
     return true;
 }
 
 /* Links. */
 
 static uint8_t
-freedom_on(const struct bridge *bridge, uint32_t link, uint8_t at_most)
+freedom_on(const struct bridge *bridge, uint32_t session, uint8_t at_most)
 {
-    return (uint8_t)min_u64(policy_settings(rib_policy(bridge->rib, link))->route_freedom, at_most);
+    return (uint8_t)min_u64(
+        policy_settings(rib_policy(bridge->rib, session_id_link(session)))->route_freedom, at_most);
 }
 
 /*
@@ -277,12 +260,12 @@ call_id_of_request(struct bridge *bridge, const struct call_request *request)
  * no secret, since our siblings must derive the same id. An empty `id` stays empty.
  */
 static struct span
-call_id_in_transit(struct bridge *bridge, uint32_t link, struct span id)
+call_id_in_transit(struct bridge *bridge, uint32_t session, struct span id)
 {
     uint8_t *onward = id.size == 0 ? NULL : arena_take(&bridge->arena, LINK_CALL_ID_SIZE);
     buf_reset(&bridge->out);
     buf_add(&bridge->out, id);
-    buf_add(&bridge->out, bridge->link_federations[link]);
+    buf_add(&bridge->out, bridge->link_federations[session_id_link(session)]);
     if (onward == NULL || bridge->out.overflowed) {
         return SPAN_NONE;
     }
@@ -306,14 +289,14 @@ address_onward(struct bridge *bridge, const struct call *call, const struct rib_
         message->hops_left =
             (uint8_t)min_u64((uint64_t)in->path.count - 1 + in->hops_left, UINT8_MAX);
         message->path = (struct text_list){ .items = &bridge->config.federation, .count = 1 };
-        if (call->request->request_id.size > 0 && outbound_repeats(import) > 0) {
+        if (call->request->request_id.size > 0 && call_route_repeats(import) > 0) {
             message->id = call_id_of_request(bridge, call->request);
         }
         return true;
     }
     const struct text_list *path = &call->request->message.path;
     if (message->hops_left < 2 || path->count >= PATH_COUNT_MAX ||
-        text_list_has(path, bridge->link_federations[import->link])) {
+        text_list_has(path, bridge->link_federations[rib_import_link(import)])) {
         return refuse(bridge, CALL_LOOP,
             "the call already passed that federation, or has no hop left", error);
     }
@@ -322,7 +305,7 @@ address_onward(struct bridge *bridge, const struct call *call, const struct rib_
         return refuse(bridge, CALL_OVERLOADED, "no memory for the call's path", error);
     }
     message->hops_left--;
-    message->id = call_id_in_transit(bridge, call->in.link, message->id);
+    message->id = call_id_in_transit(bridge, call->in.session, message->id);
     return true;
 }
 
@@ -341,23 +324,22 @@ send_over_link(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
 {
     const struct rib_import *import = hop->import;
-    struct link_port *port = &bridge->ports[import->link];
+    struct session *session = bridge_session(bridge, import->session);
     struct link_call message = call->request->message;
     /* The first rule sets the deadline. A later one must not replace it for an attempt that comes to nothing. */
     bool is_first = call->out.hop == CALL_IDLE;
     if (!address_onward(bridge, call, import, &message, error) ||
-        (hop->rank >= HOP_FULL &&
-            !link_calls_accepts(bridge, import->link, call->args_size, error)) ||
+        (hop->rank >= HOP_FULL && !link_calls_accepts(bridge, session, call->args_size, error)) ||
         (is_first && !reserve(bridge, call, hop, error)) ||
-        !link_calls_in_time(bridge, import->link, call->args_size, call->deadline, error) ||
+        !link_calls_in_time(bridge, session, call->args_size, call->deadline, error) ||
         (!is_first && !reserve(bridge, call, hop, error))) {
         return false;
     }
     if (!call->may_have_run) {
-        call->repeats_left = (uint8_t)outbound_repeats(import);
+        call->repeats_left = (uint8_t)call_route_repeats(import);
     }
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
-        retry_budget_note_call(&port->retry_budget);
+        retry_budget_note_call(&session->link->retry_budget);
     }
     enter_link(bridge, call, import);
     call->uncompressed = call->uncompressed || kept_attributes(&import->out)->uncompressed;
@@ -368,8 +350,8 @@ send_over_link(
     message.uncompressed = call->uncompressed;
     message.has_other_way = call->out.has_other_way = copied && hop->has_other_way;
     if (kept_attributes(&import->in)->path.count > 1) {
-        message.freedom = freedom_on(bridge, import->link,
-            call->origin == CALL_FROM_LINK ? freedom_on(bridge, call->in.link, message.freedom)
+        message.freedom = freedom_on(bridge, import->session,
+            call->origin == CALL_FROM_LINK ? freedom_on(bridge, call->in.session, message.freedom)
                                            : ROUTE_ANY_ORIGIN);
     } else {
         message.freedom = ROUTE_AS_ANNOUNCED;
@@ -378,11 +360,10 @@ send_over_link(
     message.timeout_ms =
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
     call->out.provider_totals = breakers_note_call(bridge->breakers,
-        call_link_breaker(call, import->link, import->route_id), bridge->now.mono);
-    link_calls_send(bridge, import->link, &message);
+        call_link_breaker(call, import->session, import->route_id), bridge->now.mono);
+    link_calls_send(bridge, session, &message);
     /* A call in the link's queue has not left, and outlives the session. */
-    if (call->origin != CALL_FROM_PROBE &&
-        link_calls_is_unsent(bridge, import->link, message.call_id)) {
+    if (call->origin != CALL_FROM_PROBE && link_calls_is_unsent(session, message.call_id)) {
         (void)call_table_copy(&bridge->calls, call);
     }
     return true;
@@ -458,8 +439,8 @@ send_to_node(
         /* Exactly this version: the node may serve others under the same name that policy keeps in. */
         .version_constraint = bridge_exact_version(bridge, key.identity.version),
         .resources = key.resources,
-        .federation = bridge->link_federations[call->in.link],
-        .share = call->in.link + 1,
+        .federation = bridge->link_federations[session_id_link(call->in.session)],
+        .share = session_id_link(call->in.session) + 1,
     };
     if (out.version_constraint.size == 0) {
         return refuse(bridge, CALL_OVERLOADED, "the partner's bridge is out of memory", error);
@@ -482,8 +463,7 @@ static bool
 send_to_sibling(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error)
 {
-    uint32_t account = hop->link == CALL_NO_LINK ? 0 : hop->link;
-    if (!call_table_charge(&bridge->calls, call, account) ||
+    if (!call_table_charge(&bridge->calls, call, hop->session) ||
         !call_table_copy(&bridge->calls, call)) {
         return refuse(bridge, CALL_OVERLOADED, "too many calls are under way", error);
     }
@@ -493,13 +473,15 @@ send_to_sibling(
         .version_constraint = call->request->version_constraint,
         .resources = call->request->resources,
         .target_federation = call->request->message.target,
-        .share = account + 1,
+        .share = hop->session == SESSION_NONE ? 0 : session_id_link(hop->session) + 1,
     };
     if (!call_member(bridge, call, hop, &out, error)) {
         return false;
     }
-    call->out.link = hop->link;
-    bridge->ports[account].stats.handed_over++;
+    call->out.session = hop->session;
+    if (hop->session != SESSION_NONE) {
+        bridge_session(bridge, hop->session)->counters.handed_over++;
+    }
     return true;
 }
 

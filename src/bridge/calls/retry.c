@@ -26,31 +26,32 @@ key_of(const struct call *call)
 {
     return call->out.hop == CALL_AT_NODE
                ? call_node_breaker(call, call->out.nodes[call->out.node_count - 1])
-               : call_link_breaker(call, call->out.link, call->out.route_id);
+               : call_link_breaker(call, call->out.session, call->out.route_id);
 }
 
 static void
 log_change(struct bridge *bridge, const struct call *call, bool opened)
 {
     const struct breaker_key key = key_of(call);
-    struct span link = bridge->links[key.link].session.name;
+    struct session *session =
+        bridge_session(bridge, key.node == 0 ? call->out.session : call->in.session);
     const struct rib_import *import =
         key.node == 0 ? rib_find_import(bridge->rib, key.link, key.route_id) : NULL;
     const struct identity *served_as = import != NULL ? import->in.identity : call->out.served_as;
     struct span function = served_as == NULL ? call->function : identity_name(served_as);
-    struct span provider = key.node == 0 ? bridge->ports[key.link].session.far.bridge : SPAN_NONE;
+    struct span provider = key.node == 0 ? session->protocol.far.bridge : SPAN_NONE;
     const struct catalog_entry *entry = NULL;
     while (key.node != 0 &&
            (entry = catalog_next_named(member_catalog(bridge->member), function, entry)) != NULL) {
         provider = entry->node->number == key.node ? entry->node->descriptor.key.node_id : provider;
     }
     if (opened) {
-        bridge->ports[key.link].stats.breakers_opened++;
-        LOG_WARN(bridge->log, "breaker.opened", LOG_SPAN("link", link),
+        session->counters.breakers_opened++;
+        LOG_WARN(bridge->log, "breaker.opened", LOG_SPAN("link", session_name(session)),
             LOG_SPAN("function", function), LOG_SPAN("provider", provider),
             LOG_U64("failures", bridge->breakers->config.failures));
     } else {
-        LOG_INFO(bridge->log, "breaker.closed", LOG_SPAN("link", link),
+        LOG_INFO(bridge->log, "breaker.closed", LOG_SPAN("link", session_name(session)),
             LOG_SPAN("function", function), LOG_SPAN("provider", provider));
     }
 }
@@ -65,7 +66,7 @@ providers_note_result(
         return;
     }
     /* Links take turns. The skipped turn keeps a caller that alternates good and bad arguments from hitting one of them. */
-    bridge->turn += !ok;
+    bridge->round_robin.counter += !ok;
     if (ok ? breakers_note_success(bridge->breakers, key_of(call), bridge->now.mono)
            : breakers_note_error(bridge->breakers, key_of(call),
                  fabric_error_type(result->body, &bridge->tape), bridge->now.mono)) {
@@ -119,31 +120,32 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         (repeats && call->repeats_left == 0)) {
         return false;
     }
-    struct link_port *port = call->out.hop == CALL_AT_LINK ? &bridge->ports[call->out.link] : NULL;
+    struct session *session =
+        call->out.hop == CALL_AT_LINK ? bridge_session(bridge, call->out.session) : NULL;
     const uint32_t tried_before = copy->tried_count;
     const bool ran_before = call->may_have_run;
-    if (port != NULL && attempt != ATTEMPT_UNSENT) {
-        copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id, call->out.link,
-            call->out.session, .open = repeats && call->state == CALL_AT_LINK,
+    if (session != NULL && attempt != ATTEMPT_UNSENT) {
+        copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id,
+            call->out.session, call->out.generation, .open = repeats && call->state == CALL_AT_LINK,
             .may_hold = !repeats && call->out.has_other_way };
     }
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
     struct call_error refusal;
     bool same = call->state == CALL_AT_LINK && hop.kind == CALL_AT_LINK &&
-                hop.link == call->out.link && hop.rank != HOP_EXPECTED;
+                hop.session == call->out.session && hop.rank != HOP_EXPECTED;
     if (hop.rank > worst || same) {
         /* No other hop is good enough. The call keeps its attempt, or the caller ends it. */
-    } else if (repeats && port != NULL && !retry_budget_allows(&port->retry_budget)) {
+    } else if (repeats && session != NULL && !retry_budget_allows(&session->link->retry_budget)) {
         *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");
     } else if (dispatch_to(bridge, call, &hop, &refusal)) {
         call->repeats_left -= repeats;
-        if (port != NULL && repeats) {
-            retry_budget_note_repeat(&port->retry_budget);
+        if (session != NULL && repeats) {
+            retry_budget_note_repeat(&session->link->retry_budget);
         }
-        if (port != NULL && call->state == CALL_AT_LINK) {
-            port->stats.retried++;
+        if (session != NULL && call->state == CALL_AT_LINK) {
+            session->counters.retried++;
         }
         return true;
     }
@@ -159,7 +161,7 @@ retry_or_fail(struct bridge *bridge, struct call *call, struct call_error error)
     outbound_leave(bridge, call, false);
     if (!try_again(bridge, call, error.not_run ? ATTEMPT_NOT_RUN : ATTEMPT_MAY_HAVE_RUN,
             HOP_UNREACHABLE, &error) &&
-        !outbound_return(bridge, call, CALL_NO_LINK)) {
+        !outbound_return(bridge, call, SESSION_NONE)) {
         finish_with_error(bridge, call, &error);
     }
 }
@@ -174,7 +176,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
         .code = call_code_from_wire(reply->code),
         .side = CALL_FAR,
         .text = span_part(reply->body, 0, min_u64(reply->body.size, FAR_TEXT_MAX)),
-        .hop = bridge->ports[call->out.link].session.far.bridge,
+        .hop = bridge_session(bridge, call->out.session)->protocol.far.bridge,
         .rule = reply->rule,
         .hops = reply->hops,
     };
@@ -227,23 +229,25 @@ take_result(struct bridge *bridge, struct call *call, const struct link_reply *r
 }
 
 void
-retry_take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply)
+retry_take_reply(struct bridge *bridge, struct session *session, const struct link_reply *reply)
 {
     struct call *call = call_table_find(&bridge->calls, reply->call_id);
     if (call == NULL) {
         return;
     }
-    if (call->state != CALL_AT_LINK || call->out.link != link) {
+    if (call->state != CALL_AT_LINK || call->out.session != session->id) {
         /* A link that the call has left may be faster than the repeat. Its result counts, by its own import rule. */
-        struct call_tried *tried = outbound_find_tried(bridge, call, link);
+        struct call_tried *tried = next_hop_find_tried(bridge, call, session->id);
         if (tried != NULL && reply->status == LINK_REPLY_ERROR) {
             tried->open = false;
         }
-        if (!outbound_return(bridge, call, link)) {
+        if (!outbound_return(bridge, call, session->id)) {
             return;
         }
     }
-    bridge->looking.is_call = call->origin != CALL_FROM_PROBE;
+    if (call->origin != CALL_FROM_PROBE) {
+        work_scheduler_note_call(&bridge->scheduler);
+    }
     if (reply->status == LINK_REPLY_ERROR) {
         take_error(bridge, call, reply);
     } else {
@@ -271,20 +275,19 @@ is_unreachable(const struct rib_import *import)
 }
 
 static void
-leave_link(struct bridge *bridge, uint32_t link, bool only_unreachable)
+leave_link(struct bridge *bridge, struct session *session, bool only_unreachable)
 {
     struct list gathered;
     struct call_error unused;
     rib_pass_on(bridge->rib);
-    call_table_gather(&bridge->calls, link, &gathered);
+    call_table_gather(&bridge->calls, session->id, &gathered);
     for (struct call *call; (call = pop(&gathered)) != NULL;) {
-        if (call->state != CALL_AT_LINK || call->out.link != link ||
+        if (call->state != CALL_AT_LINK || call->out.session != session->id ||
             (only_unreachable &&
-                !is_unreachable(rib_find_import(bridge->rib, link, call->out.route_id)))) {
+                !is_unreachable(rib_find_import(bridge->rib, session->id, call->out.route_id)))) {
             continue;
         }
-        const struct link_message *queued =
-            link_calls_find_queued(bridge, link, call->ticket.number);
+        const struct link_message *queued = link_calls_find_queued(session, call->ticket.number);
         /* Only a call of which nothing has left is held; for others, waiting would throw away what a resume keeps. */
         (void)try_again(bridge, call, queued != NULL ? ATTEMPT_UNSENT : ATTEMPT_MAY_HAVE_RUN,
             queued != NULL && !queued->started ? HOP_EXPECTED : HOP_FAILING, &unused);
@@ -292,15 +295,15 @@ leave_link(struct bridge *bridge, uint32_t link, bool only_unreachable)
 }
 
 void
-retry_link_interrupted(struct bridge *bridge, uint32_t link)
+retry_link_interrupted(struct bridge *bridge, struct session *session)
 {
-    leave_link(bridge, link, false);
+    leave_link(bridge, session, false);
 }
 
 void
-retry_routes_unreachable(struct bridge *bridge, uint32_t link)
+retry_routes_unreachable(struct bridge *bridge, struct session *session)
 {
-    leave_link(bridge, link, true);
+    leave_link(bridge, session, true);
 }
 
 static void
@@ -314,26 +317,26 @@ lose_attempt(struct bridge *bridge, struct call *call, bool unsent)
 }
 
 void
-retry_session_ended(struct bridge *bridge, uint32_t link)
+retry_session_ended(struct bridge *bridge, struct session *session)
 {
-    struct buf *unsent = &bridge->ports[link].session.unsent_calls;
+    struct buf *unsent = &session->protocol.unsent_calls;
     struct list gathered;
     rib_pass_on(bridge->rib);
-    call_table_gather(&bridge->calls, link, &gathered);
+    call_table_gather(&bridge->calls, session->id, &gathered);
     for (struct cursor ids = cursor_over(buf_span(unsent)); ids.rest.size > 0;) {
         struct call *call = call_table_find(&bridge->calls, cursor_u64(&ids));
-        if (call != NULL && call->state == CALL_AT_LINK && call->out.link == link) {
+        if (call != NULL && call->state == CALL_AT_LINK && call->out.session == session->id) {
             list_remove(&call->gathered);
             lose_attempt(bridge, call, true);
         }
     }
     buf_destroy(unsent);
     for (struct call *call; (call = pop(&gathered)) != NULL;) {
-        if (call->origin == CALL_FROM_LINK && call->in.link == link) {
+        if (call->origin == CALL_FROM_LINK && call->in.session == session->id) {
             inbound_caller_lost(bridge, call);
         } else {
             /* When this bridge leaves, the session still has its queue. */
-            bool queued = link_calls_is_unsent(bridge, link, call->ticket.number);
+            bool queued = link_calls_is_unsent(session, call->ticket.number);
             outbound_leave(bridge, call, queued);
             lose_attempt(bridge, call, queued);
         }
@@ -352,7 +355,7 @@ why_expired(const struct call *call)
         return "the sibling bridge that took the call did not answer; it may have been executed";
     case CALL_HELD:
         return call->may_have_run ? "no route returned in time; the call may have been executed"
-               : call->origin == CALL_FROM_LINK && call->out.link == CALL_NO_LINK
+               : call->origin == CALL_FROM_LINK && call->out.session == SESSION_NONE
                    ? "the node that serves it was not connected to the partner's bridge in time"
                    : "no route returned in time; the call did not run";
     case CALL_AT_LINK:
@@ -374,7 +377,8 @@ retry_expire(struct bridge *bridge, struct call *call)
     }
     if (call->state == CALL_AT_NODE ||
         (call->state == CALL_AT_LINK &&
-            !link_calls_is_unsent(bridge, call->out.link, call->ticket.number))) {
+            !link_calls_is_unsent(
+                bridge_session(bridge, call->out.session), call->ticket.number))) {
         providers_note_error(bridge, call, CALL_DEADLINE_EXCEEDED);
     }
     finish_with_error(bridge, call, &error);
@@ -416,7 +420,7 @@ retry_take_answer(
         .status = outcome == MEMBER_ANSWERED ? LINK_REPLY_OK : LINK_REPLY_FAILED,
         .body = body,
     };
-    bridge->looking.is_call = true;
+    work_scheduler_note_call(&bridge->scheduler);
     switch (outcome) {
     case MEMBER_ANSWERED:
     case MEMBER_FAILED:

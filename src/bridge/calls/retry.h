@@ -3,7 +3,7 @@
  * retry.h - the end of an attempt: the call ends with it, or is tried again.
  *
  * A call that certainly did not run always takes another hop. One that may have run does so only as often as its function allows
- * (outbound_repeats()), and after a link within its retry budget. The outcome also moves the provider's circuit breaker.
+ * (call_route_repeats()), and after a link within its retry budget. The outcome also moves the provider's circuit breaker.
  */
 #ifndef BRIDGE_CALLS_RETRY_H
 #define BRIDGE_CALLS_RETRY_H
@@ -11,18 +11,19 @@
 #include "bridge/bridge_state.h"
 
 /* A REPLY frame. */
-void retry_take_reply(struct bridge *bridge, uint32_t link, const struct link_reply *reply);
+void retry_take_reply(
+    struct bridge *bridge, struct session *session, const struct link_reply *reply);
 /* For member_events.answered and .extended: a node or a sibling has the call. */
 void retry_take_answer(
     struct bridge *bridge, uint64_t ticket, enum member_outcome outcome, struct span body);
 void retry_take_extension(void *owner, uint64_t ticket, struct instant deadline);
 
-/* The link is cut or silent, and its session may go on. Calls that may take another hop do not wait for that. */
-void retry_link_interrupted(struct bridge *bridge, uint32_t link);
+/* The session is cut or silent, and may go on. Calls that may take another hop do not wait for that. */
+void retry_link_interrupted(struct bridge *bridge, struct session *session);
 /* The same for the routes that the far bridge has marked as unreachable. */
-void retry_routes_unreachable(struct bridge *bridge, uint32_t link);
-/* The link's session has ended, for calls in both directions. */
-void retry_session_ended(struct bridge *bridge, uint32_t link);
+void retry_routes_unreachable(struct bridge *bridge, struct session *session);
+/* The session has ended, for calls in both directions. */
+void retry_session_ended(struct bridge *bridge, struct session *session);
 
 /* The deadline of the call has come. */
 void retry_expire(struct bridge *bridge, struct call *call);

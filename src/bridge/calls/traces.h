@@ -12,7 +12,7 @@
 struct call_trace {
     struct span id; /* of the trace */
     struct wall at; /* when it ended */
-    uint32_t link;
+    uint32_t session;
     const char *result; /* a literal: call_result_name() */
     struct span function;
     struct span hops; /* encoded struct link_hop; ours first */

@@ -17,7 +17,7 @@ static void
 receive_opened(struct link_session *session, const struct link_turn *turn)
 {
     session->dial_ticket = 0;
-    session->spare = false;
+    session->found_no_bridge = false;
     link_session_admit(session, turn);
 }
 
@@ -31,8 +31,8 @@ receive_refused(struct link_session *session, const struct link_turn *turn)
     session->dial_ticket = 0;
     session->suspension.dials_left = 0; /* this may have been the session's bridge */
     session->retry_asked_ns = turn->event->retry_after_ns;
-    session->spare = turn->event->reason.size == 0;
-    if (session->spare) {
+    session->found_no_bridge = turn->event->reason.size == 0;
+    if (session->found_no_bridge) {
         if (!session->stopping) {
             link_session_recall_end(session);
         }

@@ -22,7 +22,7 @@
  * for good when the window is over, the far side comes back without it, or one of the two said that it stops.
  *
  * The session checks and keeps the connection; what is announced and called is the business of
- * link_port, which gets each accepted frame as a delivery.
+ * session.c, which gets each accepted frame as a delivery.
  */
 #ifndef BRIDGE_LINK_LINK_SESSION_H
 #define BRIDGE_LINK_LINK_SESSION_H
@@ -301,7 +301,7 @@ struct link_session {
     bool far_synced;            /* its END_OF_SYNC was seen in this session */
     struct conn_id conn;        /* CONN_NONE in DOWN */
     uint64_t dial_ticket;       /* of the dial under way; 0: none */
-    bool spare;                 /* the last dial found no bridge that the link's group lacks */
+    bool found_no_bridge;       /* the last dial reached only bridges that other sessions have */
     uint32_t address_dialed;    /* index of the last dial's address */
     uint32_t address_next;
     uint32_t address_held;      /* of the last connection that we dialed and kept */
@@ -333,12 +333,12 @@ struct link_session {
     struct link_topic_owner topic_owner; /* set by the bridge */
     struct buf
         unsent_calls; /* u64 ids of the calls that were still queued when the session ended */
-    struct instant *shared_paid_until; /* of a group of links with one `bandwidth`; NULL: none */
+    struct instant *shared_paid_until; /* of the sessions that share one `bandwidth`; NULL: none */
     struct link_assembly assembly;
     struct link_traffic_sample traffic_sample;
-    uint32_t link_count;   /* links that share the memory; set by link_port */
+    uint32_t link_count;   /* sessions that share the memory; set by session.c */
     bool limits_updates;   /* the import policy does, so large batches are not offered; likewise */
-    uint64_t stale_routes; /* what HELLO says; set by link_port */
+    uint64_t stale_routes; /* what HELLO says; set by session.c */
     bool has_table;        /* likewise, what PING says: */
     struct link_table table;
     struct link_hello far; /* bridge is copied into far_bridge, from the certificate on */
@@ -384,7 +384,7 @@ void link_session_note_refusal(struct link_session *session, struct span reason)
 /*
  * An event of a connection or dial that is this session's (link_session_owns), or an ACCEPTED
  * connection whose certificate names this link's federation. TICK at link_session_deadline().
- * The delivery is what link_port must act on.
+ * The delivery is what session.c must act on.
  */
 void link_session_step(struct link_session *session, const struct event *event, struct now now,
     struct actions *actions, struct link_delivery *delivery);
@@ -522,7 +522,7 @@ void link_session_drain(struct link_session *session, struct actions *actions);
 void link_session_stop(struct link_session *session, enum link_error_code error, struct span reason,
     struct actions *actions);
 
-/* End the session because of something link_port found; a new one follows unless stopped. */
+/* End the session because of something session.c found; a new one follows unless stopped. */
 void link_session_fail(struct link_session *session, enum link_error_code error, struct span reason,
     struct now now, struct actions *actions, struct link_delivery *delivery);
 

@@ -30,7 +30,7 @@ link_session_dial(struct link_session *session, struct instant now, struct actio
     session->retry_at = INSTANT_NEVER;
     session->dial_is_outdated = false;
     session->stats.dials++;
-    if (session->spare) {
+    if (session->found_no_bridge) {
         return;
     }
     LOG_INFO(session->log, "link.connecting", LOG_SPAN("link", config->name),

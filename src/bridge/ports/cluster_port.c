@@ -42,7 +42,7 @@ static void
 note_learnt(struct bridge *bridge)
 {
     bridge->learnt_at = bridge->now.mono;
-    bridge->looking.at_all = true;
+    work_scheduler_request_full_pass(&bridge->scheduler);
 }
 
 static void

@@ -9,7 +9,7 @@ struct lost_name {
     struct list in_order;
     struct identity *identity;
     struct instant until;
-    uint32_t link;
+    uint32_t session;
     uint32_t policy_number; /* of the link; a later policy might refuse the name */
     bool is_covered;        /* an outage took the name, and a sibling offered it */
 };
@@ -87,7 +87,7 @@ static bool
 route_works(void *owner, const struct rib_import *import)
 {
     const struct bridge *bridge = owner;
-    return bridge_port_carries(&bridge->ports[import->link]) &&
+    return session_carries(bridge_session(bridge, import->session)) &&
            !rib_import_is_lost(bridge->rib, import);
 }
 
@@ -112,7 +112,7 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     case COVER_FRESH:
         break;
     }
-    bool waited = rib_link_is_unreachable(bridge->rib, offer->chosen->link);
+    bool waited = rib_session_is_unreachable(bridge->rib, offer->chosen->session);
     return waited || offer->standing == RIB_WITHDRAWN ? RIB_WITHDRAWN : RIB_OFFERED_STALE;
 }
 
@@ -136,10 +136,9 @@ forget_lost(struct bridge *bridge, struct lost_name *lost)
 static bool
 is_still_lost(const struct bridge *bridge, const struct lost_name *lost)
 {
-    const struct link_port *port = &bridge->ports[lost->link];
     return lost->is_covered && !instant_reached(lost->until, bridge->now.mono) &&
-           lost->policy_number == rib_policy_number(bridge->rib, lost->link) &&
-           !bridge_port_is_blocked(port);
+           lost->policy_number == rib_policy_number(bridge->rib, session_id_link(lost->session)) &&
+           !session_is_blocked(bridge_session(bridge, lost->session));
 }
 
 void
@@ -155,8 +154,8 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     }
     /* When two links lose the same name, the link that has been down longer is less likely to return. */
     bool keeps_link = lost != NULL && is_still_lost(bridge, lost) &&
-                      bridge->ports[lost->link].session.state != LINK_UP;
-    uint32_t link = keeps_link ? lost->link : offer->last_link;
+                      bridge_session(bridge, lost->session)->protocol.state != LINK_UP;
+    uint32_t session = keeps_link ? lost->session : offer->last_session;
     if (lost != NULL) {
         forget_lost(bridge, lost);
     }
@@ -166,9 +165,9 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
     }
     lost->identity = identity_retain(offer->key.identity);
     lost->until = instant_after(bridge->now.mono, SIBLINGS_CACHE_NS);
-    lost->link = link;
+    lost->session = session;
     lost->is_covered = is_covered;
-    lost->policy_number = rib_policy_number(bridge->rib, lost->link);
+    lost->policy_number = rib_policy_number(bridge->rib, session_id_link(lost->session));
     list_push(&bridge->siblings.lost_in_order, &lost->in_order);
     if (!map_insert(&bridge->siblings.lost, hash_bytes(&bridge->hash_key, name), lost)) {
         forget_lost(bridge, lost);
@@ -176,29 +175,30 @@ siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer)
 }
 
 bool
-siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link)
+siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *session)
 {
     const struct lost_name *lost = find_lost(bridge, name);
     if (lost == NULL || !is_still_lost(bridge, lost)) {
         return false;
     }
-    *link = lost->link;
+    *session = lost->session;
     return true;
 }
 
 uint32_t
-siblings_last_link(const struct bridge *bridge, struct span name)
+siblings_last_session(const struct bridge *bridge, struct span name)
 {
     const struct lost_name *lost = find_lost(bridge, name);
-    return lost == NULL || bridge->ports[lost->link].wish == LINK_WISH_GONE ? CALL_NO_LINK
-                                                                            : lost->link;
+    return lost == NULL || link_is_removed(bridge_session(bridge, lost->session)->link)
+               ? SESSION_NONE
+               : lost->session;
 }
 
 void
 siblings_forget_link(struct bridge *bridge, uint32_t link)
 {
     LIST_EACH (struct lost_name, lost, &bridge->siblings.lost_in_order, in_order) {
-        if (lost->link == link) {
+        if (session_id_link(lost->session) == link) {
             forget_lost(bridge, lost);
         }
     }

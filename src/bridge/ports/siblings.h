@@ -2,7 +2,7 @@
 /*
  * siblings.h - the other bridges of our cluster, which cover for routes that this one has lost (docs/concepts/availability.md).
  *
- * An offer without a working route is first marked stale, and withdrawn LINK_PORT_OUTAGE_NS later if a sibling offers it
+ * An offer without a working route is first marked stale, and withdrawn REACHABILITY_OUTAGE_NS later if a sibling offers it
  * unmarked. The delay lets siblings that lose their routes together see each other's marks, so they do not all withdraw.
  */
 #ifndef BRIDGE_PORTS_SIBLINGS_H
@@ -25,10 +25,10 @@ enum rib_standing siblings_standing(void *owner, const struct rib_offer *offer);
 
 /* The offer has lost its last route. If an outage is the cause, late calls for its name may still be handed over. */
 void siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer);
-/* Whether siblings_note_lost() has recently kept this name for a hand-over; *link is the link that brought it. */
-bool siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *link);
-/* The link that last offered a name that was lost recently, for whatever cause; or CALL_NO_LINK. */
-uint32_t siblings_last_link(const struct bridge *bridge, struct span name);
+/* Whether siblings_note_lost() has recently kept this name for a hand-over; *session is the one that brought it. */
+bool siblings_was_lost(const struct bridge *bridge, struct span name, uint32_t *session);
+/* The session that last offered a name that was lost recently, for whatever cause; or SESSION_NONE. */
+uint32_t siblings_last_session(const struct bridge *bridge, struct span name);
 /* The index is about to serve another link. */
 void siblings_forget_link(struct bridge *bridge, uint32_t link);
 /* Forget the names whose time is over by then. */

@@ -51,31 +51,82 @@ offer_same(const void *item, const void *key)
     return rib_kept_is_one(&((const struct rib_offer *)item)->key, key);
 }
 
-/* Everything of a link that does not depend on its policy. */
-static void
+/* NULL: no memory. */
+static struct rib_session *
+create_session(struct rib *rib, uint32_t id)
+{
+    struct mem *mem = rib->config.mem;
+    struct rib_session *session = mem_take(mem, sizeof(*session));
+    if (session == NULL) {
+        return NULL;
+    }
+    session->id = id;
+    map_init_by_number(&session->imports, mem, offsetof(struct rib_import, route_id));
+    list_init(&session->announcing.changes);
+    list_init(&session->announcing.withdrawals);
+    heap_init(&session->announcing.paced, mem);
+    session->announcing.session = 1; /* of which no export is yet */
+    session->announcing.epoch = 1;
+    list_init(&session->hearing.imports);
+    session->hearing.expire_at = INSTANT_NEVER;
+    list_init(&session->reporting.rejected);
+    list_init(&session->blocked);
+    map_init_by_number(&session->flaps, mem, offsetof(struct rib_flaps, route_id));
+    list_init(&session->gone);
+    return session;
+}
+
+bool
+rib_add_session(struct rib *rib, uint32_t link)
+{
+    struct rib_link *owner = &rib->links[link];
+    uint32_t number = owner->session_count;
+    CHECK(number < LINK_SESSIONS_MAX);
+    if (owner->sessions[number] == NULL) {
+        owner->sessions[number] = create_session(rib, session_id(link, number));
+    }
+    if (owner->sessions[number] == NULL) {
+        return false;
+    }
+    owner->session_count++;
+    if (number > 0) {
+        rib_end_announcing(rib, session_id(link, number));
+    }
+    return true;
+}
+
+/* Everything of a link that does not depend on its policy. false: no memory. */
+static bool
 init_link(struct rib *rib, uint32_t index)
 {
     struct mem *mem = rib->config.mem;
     struct rib_link *link = &rib->links[index];
     map_init(&link->exports, mem, export_same);
     map_init_by_number(&link->routes, mem, offsetof(struct rib_export, route_id));
-    map_init_by_number(&link->imports, mem, offsetof(struct rib_import, route_id));
-    list_init(&link->announcing.exports);
-    list_init(&link->announcing.changes);
-    list_init(&link->announcing.withdrawals);
-    heap_init(&link->announcing.paced, mem);
-    link->announcing.session = 1; /* of which no export is yet */
-    link->announcing.epoch = 1;
-    list_init(&link->hearing.imports);
-    link->hearing.expire_at = INSTANT_NEVER;
-    list_init(&link->reporting.rejected);
+    list_init(&link->in_order);
     list_init(&link->waiting);
-    list_init(&link->blocked);
-    link->next_sharing = index;
-    map_init_by_number(&link->flaps, mem, offsetof(struct rib_flaps, route_id));
-    list_init(&link->gone);
     rib_policies_init_link(rib, index);
     rib_slots_init(rib, index);
+    return rib_add_session(rib, index);
+}
+
+/* Its imports and exports are freed. */
+static void
+destroy_link(struct rib *rib, uint32_t index)
+{
+    struct rib_link *link = &rib->links[index];
+    for (uint32_t i = 0; i < LINK_SESSIONS_MAX && link->sessions[i] != NULL; i++) {
+        struct rib_session *session = link->sessions[i];
+        rib_damping_clear(rib, session);
+        rib_report_destroy(rib, session);
+        heap_destroy(&session->announcing.paced);
+        map_destroy(&session->flaps);
+        map_destroy(&session->imports);
+        mem_give(rib->config.mem, session, sizeof(*session));
+    }
+    rib_slots_destroy(rib, index);
+    map_destroy(&link->exports);
+    map_destroy(&link->routes);
 }
 
 struct rib *
@@ -106,10 +157,11 @@ rib_create(const struct rib_config *config)
     list_init(&rib->offers_waiting);
     list_init(&rib->transit_changes);
     heap_init(&rib->flaps_due, mem);
+    bool is_complete = true;
     for (uint32_t i = 0; i < config->link_count; i++) {
-        init_link(rib, i);
+        is_complete = init_link(rib, i) && is_complete;
     }
-    if (!rib_policies_init(rib)) {
+    if (!is_complete || !rib_policies_init(rib)) {
         rib_free(rib);
         return NULL;
     }
@@ -128,10 +180,9 @@ rib_add_link(struct rib *rib)
     rib->changes++;
     uint32_t link = rib->config.link_count;
     CHECK(link < rib->config.link_room);
-    init_link(rib, link);
     rib->links[link].retired = true;
-    if (!rib_slots_reserve(rib, link)) {
-        rib_slots_destroy(rib, link);
+    if (!init_link(rib, link) || !rib_slots_reserve(rib, link)) {
+        destroy_link(rib, link);
         rib->links[link] = (struct rib_link){ .policy = NULL };
         return false;
     }
@@ -145,9 +196,18 @@ rib_retire_link(struct rib *rib, uint32_t link)
     rib->changes++;
     rib_retire_announcing(rib, link);
     rib->links[link].retired = true;
-    rib->links[link].damped = false;
-    rib->links[link].doubted = false;
-    rib->links[link].unreachable = false;
+    RIB_EACH_SESSION (rib, link, session) {
+        session->damped = false;
+        session->doubted = false;
+        session->unreachable = false;
+    }
+}
+
+static void
+clear_events(struct rib_link_counts *counts)
+{
+    memset(counts->prunes, 0, sizeof(counts->prunes));
+    memset(counts->rejects, 0, sizeof(counts->rejects));
 }
 
 void
@@ -155,13 +215,16 @@ rib_renew_link(struct rib *rib, uint32_t link)
 {
     rib->changes++;
     CHECK(rib_link_is_empty(rib, link));
-    rib_limit_stop_sharing(rib, link);
+    RIB_EACH_SESSION (rib, link, session) {
+        session->bridge_size = 0;
+        clear_events(&session->counts);
+        rib_damping_clear(rib, session);
+    }
+    rib->links[link].session_count = 1;
     rib->links[link].retired = false;
     rib->links[link].first_event = rib->last_event + 1;
-    rib->links[link].bridge_size = 0;
     rib->links[link].distance = 0;
-    memset(rib->links[link].counts.prunes, 0, sizeof(rib->links[link].counts.prunes));
-    memset(rib->links[link].counts.rejects, 0, sizeof(rib->links[link].counts.rejects));
+    clear_events(&rib->links[link].counts);
 }
 
 bool
@@ -169,7 +232,7 @@ rib_link_is_empty(const struct rib *rib, uint32_t link)
 {
     const struct rib_link *port = &rib->links[link];
     return port->policy == NULL && port->old == NULL && port->left == 0 &&
-           port->routes.count == 0 && port->imports.count == 0;
+           port->routes.count == 0 && port->counts.table[POLICY_LIMIT_FUNCTIONS] == 0;
 }
 
 void
@@ -182,19 +245,14 @@ rib_free(struct rib *rib)
     rib_free_exports(rib);
     rib_free_offers(rib);
     rib_free_imports(rib);
-    rib_damping_destroy(rib);
     size_t cursor = 0;
     for (struct rib_name *name; (name = map_next(&rib->names, &cursor)) != NULL;) {
         rib_name_free(rib, name);
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        rib_report_destroy(rib, i);
-        rib_slots_destroy(rib, i);
-        heap_destroy(&rib->links[i].announcing.paced);
-        map_destroy(&rib->links[i].exports);
-        map_destroy(&rib->links[i].routes);
-        map_destroy(&rib->links[i].imports);
+        destroy_link(rib, i);
     }
+    heap_destroy(&rib->flaps_due);
     rib_numbers_destroy(rib);
     map_destroy(&rib->services);
     map_destroy(&rib->names);

@@ -22,8 +22,10 @@
  * Never imported: what has our own federation in its path, or no hop left, or would take the name of
  * such a command; and what would not fit in the cluster with the tag of its origin.
  *
- * Changes wait in two queues until the ports take them: rib_next_export (a link port) and
- * rib_next_offer (the cluster port).
+ * Policy, limits and exports belong to a link. Each session of the link has its own imports, and its own record of what it has
+ * announced. A parameter `link` is an index, and `session` an id of core/session_id.h.
+ *
+ * Changes wait in two queues: rib_next_export() for each session, and rib_next_offer() for the cluster.
  */
 #ifndef BRIDGE_RIB_RIB_H
 #define BRIDGE_RIB_RIB_H
@@ -39,6 +41,7 @@
 #include "core/limits.h"
 #include "core/member/catalog/catalog.h"
 #include "core/member/prune.h"
+#include "core/session_id.h"
 #include "policy/policy.h"
 
 struct rib;
@@ -57,6 +60,18 @@ struct rib;
     "withheld: its node could run a denied function of the same name instead; give that one "      \
     "another name or node, or use mpreg-node 0.3.0 or later"
 
+/* Private: the state of one export in one session. */
+struct rib_announcement {
+    struct rib_announcement *next; /* of the same export, in another session */
+    struct rib_export *exported;
+    uint64_t digest;        /* of what was sent last */
+    struct instant sent_at; /* likewise, also in an earlier life of the export; 0: never */
+    struct heap_node due;   /* in rib_announcing.paced */
+    struct list change;     /* in rib_announcing.changes or .withdrawals */
+    uint32_t epoch;         /* in which it was sent last */
+    uint16_t session;
+};
+
 /* One advertisement that goes out over one link. Open for reading. */
 struct rib_export {
     uint64_t route_id;
@@ -65,15 +80,12 @@ struct rib_export {
     uint32_t rule;           /* of the export policy: rib_export_rule_id() */
     uint32_t policy_number;  /* of the policy that `rule` belongs to: rib_policy_number() */
     struct instant since;    /* it may be announced */
-    uint64_t digest;         /* private: of what was announced last */
-    uint32_t epoch;          /* private: of the announcing that it was announced in last */
     uint16_t link;
-    bool merge;             /* it may stand for other functions too: rib_export_sources() */
-    struct instant told_at; /* private: likewise, also of its last life; 0: never */
-    struct heap_node due;   /* private: in rib_announcing.paced */
-    struct list slots;      /* of the services behind it */
-    struct list change;
+    bool merge;        /* it may stand for other functions too: rib_export_sources() */
+    struct list slots; /* of the services behind it */
     struct list in_link;
+    /* Most links have one session, so the first record needs no allocation. */
+    struct rib_announcement announcement;
 };
 
 enum rib_import_state {
@@ -81,7 +93,7 @@ enum rib_import_state {
     RIB_IMPORT_CANDIDATE,    /* for its offer */
 };
 
-/* One advertisement that came in over one link. Open for reading. */
+/* One advertisement that came in over one session. Open for reading. */
 struct rib_import {
     uint64_t route_id;
     struct kept in;       /* as it came: rib_import_in() */
@@ -96,7 +108,7 @@ struct rib_import {
     uint32_t judged;          /* private */
     uint32_t compared;        /* private */
     uint32_t in_size; /* POLICY_LIMIT_BYTES: of this and of `in`, as if nothing of it were shared */
-    uint16_t link;
+    uint16_t session;
     uint16_t weight; /* CANDIDATE: its share of calls among equally good links */
     uint8_t
         retries;  /* CANDIDATE: how often a call may go again although it may have been executed */
@@ -107,9 +119,15 @@ struct rib_import {
     struct span rule_reason; /* REJECTED by a rule: its text for people, or empty */
     struct rib_offer *offer;
     struct list
-        in_offer; /* or, REJECTED, in the link's list of those, or of those that are blocked */
-    struct list in_link;
+        in_offer; /* or, REJECTED, in the session's list of those, or of those that are blocked */
+    struct list in_session;
 };
+
+static inline uint32_t
+rib_import_link(const struct rib_import *import)
+{
+    return session_id_link(import->session);
+}
 
 enum rib_offer_state {
     RIB_OFFER_NONE = 0, /* not in the cluster */
@@ -132,8 +150,8 @@ struct rib_offer {
     struct rib_import *made;   /* what is offered in the cluster now */
     enum rib_offer_state state;
     bool fallback;       /* `made` is offered as a fallback: rib_offer_is_fallback() */
-    bool lost_to_outage; /* its last import went with its link, last_link, or with one behind it */
-    uint16_t last_link;
+    bool lost_to_outage; /* its last import went with last_session, or with a link behind it */
+    uint16_t last_session;
     uint8_t standing;            /* enum rib_standing */
     uint8_t made_standing;       /* private */
     uint32_t decided;            /* private; rib.decision of then */
@@ -167,8 +185,9 @@ struct rib_config {
     struct policy *const
         *policies; /* one a link, of which each gets a holder; NULL: nothing passes */
     const struct span *link_federations; /* the far side of each link */
-    struct damping_config damping;       /* of functions that flap, by link and route */
-    uint64_t advertisement_interval_ns;  /* no export is announced again sooner; 0: at once */
+    const struct span *link_names;
+    struct damping_config damping;      /* of functions that flap, by session and route */
+    uint64_t advertisement_interval_ns; /* no export is announced again sooner; 0: at once */
     uint64_t hold_down_ns; /* what was withdrawn is not offered again for so long; 0: at once */
     /* Whether a node of the cluster that serves this name can be called right now; for overlap: failover. */
     void *owner;
@@ -190,11 +209,14 @@ void rib_use_catalog(struct rib *rib, const struct catalog *catalog);
  */
 MUST_CHECK bool rib_add_link(struct rib *rib);
 
+/* One more session for the link, with the next number. A link begins with one. false: no memory. */
+MUST_CHECK bool rib_add_session(struct rib *rib, uint32_t link);
+
 /* There is no such link any more; its imports went, and its policy is to be replaced by NULL. */
 void rib_retire_link(struct rib *rib, uint32_t link);
 /* Nothing is left of what a retired link brought or was told. */
 bool rib_link_is_empty(const struct rib *rib, uint32_t link);
-/* It is another link from now on, with counters and events of its own, and without a policy. */
+/* It is another link from now on, with one session, counters and events of its own, and without a policy. */
 void rib_renew_link(struct rib *rib, uint32_t link);
 
 /* Other settings; functions that were held back by damping or hold_down are not any more. */
@@ -313,7 +335,7 @@ struct rib_event {
     uint64_t number; /* of all kinds together, from 1 on */
     struct wall at;
     enum rib_event_kind kind;
-    uint32_t link;
+    uint32_t session; /* an export concerns the whole link, and has the id of its first session */
     enum policy_direction direction;
     enum prune_reason reason;
     struct span function; /* as it was called before policy */
@@ -329,15 +351,15 @@ const struct rib_event *rib_older_event(const struct rib_event *event);
 /* false: it is of a link that is gone, whose index another one has now. */
 bool rib_event_is_current(const struct rib *rib, const struct rib_event *event);
 /*
- * What was made of all that a link announced: how much is accepted and rejected now, and by which rules; with `names` also
+ * What was made of all that a session announced: how much is accepted and rejected now, and by which rules; with `names` also
  * which routes, the first of them. Its lists are in `arena`, its texts live until the next change. false: no memory.
  */
-MUST_CHECK bool rib_report(const struct rib *rib, uint32_t link, bool names, struct arena *arena,
+MUST_CHECK bool rib_report(const struct rib *rib, uint32_t session, bool names, struct arena *arena,
     struct link_report *report);
-/* Name the rejected import with this name on the link in each report, until it is accepted or gone. true: the report changes. */
-bool rib_report_missed(struct rib *rib, uint32_t link, struct span name);
+/* Name the rejected import with this name in each report of the session, until it is accepted or gone. true: the report changes. */
+bool rib_report_missed(struct rib *rib, uint32_t session, struct span name);
 /* Another number when the report may be another. */
-uint64_t rib_report_version(const struct rib *rib, uint32_t link);
+uint64_t rib_report_version(const struct rib *rib, uint32_t session);
 
 /* Keep an event of an earlier process, with its time. Counts and logs nothing. */
 void rib_restore_event(struct rib *rib, const struct rib_event *event);
@@ -346,17 +368,11 @@ uint64_t rib_last_event(const struct rib *rib);
 /* The number of an event of another kind, which is kept elsewhere. */
 uint64_t rib_take_event_number(struct rib *rib);
 
-/* The imports that count against this limit: those of the link, and of the links that share its limits. */
+/* The link's imports that count against this limit. A function that several sessions bring counts once. */
 uint64_t rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind);
 
 /* More came over the link than its policy foresees (struct policy_import_limits); what comes of it is the port's. */
 bool rib_over_limit(const struct rib *rib, uint32_t link, enum policy_limit_kind kind);
-
-/*
- * From now on, until its index is renewed, the table limits count the imports of `link` and `other` together. A function that
- * both bring counts once, and both are as near as the nearer one. No effect if `link` has imports or shares its limits already.
- */
-void rib_share_limits(struct rib *rib, uint32_t link, uint32_t other);
 
 /* A node that serves this name can be called from now on, or cannot any more. */
 void rib_reconsider(struct rib *rib, struct span name);
@@ -372,22 +388,23 @@ void rib_remove_provider(struct rib *rib, const struct function_endpoint *endpoi
 bool rib_has_denied_twin(const struct rib *rib, uint32_t link, const struct catalog_entry *entry);
 
 /* A hint that the route is about to be learnt. */
-void rib_prefetch(const struct rib *rib, uint32_t link, uint64_t route_id);
+void rib_prefetch(const struct rib *rib, uint32_t session, uint64_t route_id);
 
 /*
- * A route came over a link, or came again with other contents. Returns the import, or NULL when there was
+ * A route came over a session, or came again with other contents. Returns the import, or NULL when there was
  * no memory to keep it (counted as PRUNE_LIMIT_EXCEEDED).
  */
-const struct rib_import *rib_learn(struct rib *rib, uint32_t link, const struct link_route *route);
+const struct rib_import *rib_learn(
+    struct rib *rib, uint32_t session, const struct link_route *route);
 
 /* It is gone, for `reason`. false: it was not known. */
-bool rib_unlearn(struct rib *rib, uint32_t link, uint64_t route_id, enum prune_reason reason);
+bool rib_unlearn(struct rib *rib, uint32_t session, uint64_t route_id, enum prune_reason reason);
 
 /*
- * What is known of a link is fresh, or stale: kept although nobody vouches for it right now, and less preferred
+ * What is known of a session is fresh, or stale: kept although nobody vouches for it right now, and less preferred
  * (docs/adr/0020-a-session-outlives-its-connection.md: a restart neither flushes nor freezes).
  *
- *   rib_mark_down     the link is down: all of it is stale
+ *   rib_mark_down     it has no connection: all of it is stale
  *   rib_mark_resumed  it is as before
  *   rib_mark_session  a new session begins: what was known is stale until it is announced again
  *   rib_mark_refresh  everything is announced again; nothing is stale meanwhile
@@ -397,44 +414,44 @@ bool rib_unlearn(struct rib *rib, uint32_t link, uint64_t route_id, enum prune_r
  *
  * What goes, goes bit by bit in rib_work(), and choices among several links follow there, too.
  */
-void rib_mark_down(struct rib *rib, uint32_t link);
-void rib_mark_resumed(struct rib *rib, uint32_t link);
-void rib_mark_session(struct rib *rib, uint32_t link);
-void rib_mark_refresh(struct rib *rib, uint32_t link);
-void rib_sweep(struct rib *rib, uint32_t link, enum prune_reason reason);
-void rib_unlearn_all(struct rib *rib, uint32_t link, enum prune_reason reason);
-void rib_expire(struct rib *rib, uint32_t link);
-struct instant rib_expiry_deadline(const struct rib *rib, uint32_t link);
+void rib_mark_down(struct rib *rib, uint32_t session);
+void rib_mark_resumed(struct rib *rib, uint32_t session);
+void rib_mark_session(struct rib *rib, uint32_t session);
+void rib_mark_refresh(struct rib *rib, uint32_t session);
+void rib_sweep(struct rib *rib, uint32_t session, enum prune_reason reason);
+void rib_unlearn_all(struct rib *rib, uint32_t session, enum prune_reason reason);
+void rib_expire(struct rib *rib, uint32_t session);
+struct instant rib_expiry_deadline(const struct rib *rib, uint32_t session);
 bool rib_import_is_stale(const struct rib *rib, const struct rib_import *import);
-uint64_t rib_stale_count(const struct rib *rib, uint32_t link);
-uint64_t rib_import_count(const struct rib *rib, uint32_t link);
-bool rib_is_down(const struct rib *rib, uint32_t link);
+uint64_t rib_stale_count(const struct rib *rib, uint32_t session);
+uint64_t rib_import_count(const struct rib *rib, uint32_t session);
+bool rib_is_down(const struct rib *rib, uint32_t session);
 /* What goes is not all gone. */
-bool rib_is_sweeping(const struct rib *rib, uint32_t link);
+bool rib_is_sweeping(const struct rib *rib, uint32_t session);
 
-/* What the far side of a link has announced, as far as it is known here. */
-struct link_table rib_heard_table(const struct rib *rib, uint32_t link);
+/* What the remote bridge has announced, as far as it is known here. */
+struct link_table rib_heard_table(const struct rib *rib, uint32_t session);
 
-/* Of the far side, for the decision: the bridge that is or was there, and how far away it is (0: nearest). */
-void rib_describe_link(struct rib *rib, uint32_t link, struct span bridge, uint32_t distance);
+/* For the decision: the session's remote bridge, and its distance (0: nearest). A link is as near as its nearest session. */
+void rib_describe_session(struct rib *rib, uint32_t session, struct span bridge, uint32_t distance);
 
 /* Reconsider the offers of all its imports, bit by bit. */
-void rib_review_link(struct rib *rib, uint32_t link);
+void rib_review_session(struct rib *rib, uint32_t session);
 /* Pass routes on as doubted from their next review, so that partners find other ways before this bridge stops. */
 void rib_mark_leaving(struct rib *rib);
 
-/* The link flaps: what comes over it is less preferred than what is fresh, for as long as that is said of it. */
-void rib_damp_link(struct rib *rib, uint32_t link, bool damped);
-bool rib_link_is_damped(const struct rib *rib, uint32_t link);
+/* The session flaps: what comes over it is less preferred than what is fresh, for as long as that is said of it. */
+void rib_damp_session(struct rib *rib, uint32_t session, bool damped);
+bool rib_session_is_damped(const struct rib *rib, uint32_t session);
 /* Likewise, because its probes fail. */
-void rib_doubt_link(struct rib *rib, uint32_t link, bool doubted);
-bool rib_link_is_doubted(const struct rib *rib, uint32_t link);
-/* The link has not worked for a while. What is passed on of it says so. */
-void rib_mark_unreachable(struct rib *rib, uint32_t link, bool unreachable);
-bool rib_link_is_unreachable(const struct rib *rib, uint32_t link);
-/* Whether the import is stale, or its link or an earlier link of its path is unreachable. */
+void rib_doubt_session(struct rib *rib, uint32_t session, bool doubted);
+bool rib_session_is_doubted(const struct rib *rib, uint32_t session);
+/* The session has not worked for a while. What is passed on of it says so. */
+void rib_mark_unreachable(struct rib *rib, uint32_t session, bool unreachable);
+bool rib_session_is_unreachable(const struct rib *rib, uint32_t session);
+/* Whether the import is stale, or its session or an earlier link of its path is unreachable. */
 bool rib_import_is_lost(const struct rib *rib, const struct rib_import *import);
-/* Its link is damped or doubted, or one that it came over before: whoever passed it on said so. */
+/* Its session is damped or doubted, or a link that it came over before: whoever passed it on said so. */
 bool rib_import_is_doubted(const struct rib *rib, const struct rib_import *import);
 
 /* Which step of rib_decide.h has made the chosen import the best of several; 0: there was only one. */
@@ -447,27 +464,31 @@ uint32_t rib_offer_candidate_count(const struct rib_offer *offer);
 uint32_t rib_import_beaten_by(const struct rib *rib, const struct rib_import *import);
 
 /*
- * The next export of `link` to announce (rib_export.slots not empty) or to withdraw (empty), NULL when
+ * The next export for the session to announce (rib_export.slots not empty) or to withdraw (empty), NULL when
  * there is none. Withdrawals come first. The caller takes it, sends it, and says rib_export_done() with the digest of
  * what was sent (0 for a withdrawal, which is forgotten then).
  */
-struct rib_export *rib_next_export(struct rib *rib, uint32_t link);
-void rib_export_take(struct rib *rib, struct rib_export *exported);
-void rib_export_done(struct rib *rib, struct rib_export *exported, uint64_t digest);
+struct rib_export *rib_next_export(struct rib *rib, uint32_t session);
+void rib_export_take(struct rib *rib, uint32_t session, struct rib_export *exported);
+void rib_export_done(
+    struct rib *rib, uint32_t session, struct rib_export *exported, uint64_t digest);
+/* A change was lost for lack of memory, so the session must end. */
+bool rib_announcing_has_failed(const struct rib *rib, uint32_t session);
 /* When an export that was announced a moment ago may be announced again. */
-struct instant rib_announcing_deadline(const struct rib *rib, uint32_t link);
+struct instant rib_announcing_deadline(const struct rib *rib, uint32_t session);
 bool rib_export_withdrawn(const struct rib_export *exported);
 /* It was told in this session. */
-bool rib_export_announced(const struct rib *rib, const struct rib_export *exported);
+bool rib_export_announced(
+    const struct rib *rib, uint32_t session, const struct rib_export *exported);
 
 /* A session begins: everything is to be announced. Or it ended: nothing is announced any more. */
-void rib_begin_announcing(struct rib *rib, uint32_t link);
-void rib_end_announcing(struct rib *rib, uint32_t link);
+void rib_begin_announcing(struct rib *rib, uint32_t session);
+void rib_end_announcing(struct rib *rib, uint32_t session);
 /* Within a session everything is to be announced once more. */
-void rib_announce_again(struct rib *rib, uint32_t link);
+void rib_announce_again(struct rib *rib, uint32_t session);
 
 /* What was announced in this session and stands. */
-struct link_table rib_announced_table(const struct rib *rib, uint32_t link);
+struct link_table rib_announced_table(const struct rib *rib, uint32_t session);
 
 /*
  * The next offer whose chosen import is not what was made in the cluster. The cluster port acts and
@@ -499,8 +520,8 @@ bool rib_export_accepts(struct rib *rib, const struct rib_export *exported,
 /* rib_export_includes() for a call. The RIB is told when this entry changes or goes. */
 bool rib_export_leads_to(
     struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry);
-/* The import by which this link itself brings the name into our cluster; NULL: it does not. */
-const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t link);
+/* The import by which this session itself brings the name into our cluster; NULL: it does not. */
+const struct rib_import *rib_route_over(const struct rib *rib, struct span name, uint32_t session);
 /*
  * The offers that fit the query's name, id, version and resources; start with `after` NULL, and NULL ends. Without
  * `includes_hidden`, only those that are made or RIB_WITHDRAWN.
@@ -522,10 +543,11 @@ void rib_pass_on(struct rib *rib);
 void rib_retry_offers(struct rib *rib);
 
 /* The export that a far bridge calls, or NULL: withdrawn or never announced. */
-const struct rib_export *rib_find_export(const struct rib *rib, uint32_t link, uint64_t route_id);
+const struct rib_export *rib_find_export(
+    const struct rib *rib, uint32_t session, uint64_t route_id);
 
-/* NULL: the link has not announced it, or it is gone. */
-struct rib_import *rib_find_import(const struct rib *rib, uint32_t link, uint64_t route_id);
+/* NULL: the session has not announced it, or it is gone. */
+struct rib_import *rib_find_import(const struct rib *rib, uint32_t session, uint64_t route_id);
 
 /*
  * The names of the functions of our cluster behind an export, at most RIB_SOURCES_MAX; one unless rules merge.
@@ -553,7 +575,7 @@ bool rib_export_includes(const struct rib *rib, const struct rib_export *exporte
 
 /* Iterate: *cursor starts as 0, NULL at the end. The RIB may change between two calls. */
 const struct rib_export *rib_each_export(const struct rib *rib, uint32_t link, uint64_t *cursor);
-const struct rib_import *rib_each_import(const struct rib *rib, uint32_t link, uint64_t *cursor);
+const struct rib_import *rib_each_import(const struct rib *rib, uint32_t session, uint64_t *cursor);
 
 /* What the advertisements of all links and the cluster have but for their names, each combination once. */
 const struct advertisement *rib_each_attributes(const struct rib *rib, size_t *cursor);
@@ -592,7 +614,10 @@ struct rib_link_counts {
     uint64_t prunes[PRUNE_REASON_COUNT];
     uint64_t rejects[PRUNE_REASON_COUNT];
 };
+/* A function that several sessions bring counts once as accepted, rejected or damped. The other counts are sums. */
 const struct rib_link_counts *rib_link_counts(const struct rib *rib, uint32_t link);
+/* The session's part. `exports` and `denied` are 0; rejected and pruned exports count for the link's first session. */
+const struct rib_link_counts *rib_session_counts(const struct rib *rib, uint32_t session);
 
 /* Counts whatever may give some link something to do: while it is the same, none has more than before. */
 uint64_t rib_changes(const struct rib *rib);

@@ -3,9 +3,9 @@
  * rib_damping.c - functions that come and go over a link: which of them are held back, and until when
  * (docs/adr/0021-damping.md).
  *
- * What is remembered is kept by link and route id, apart from the import, since it must outlive it; a route id is the
+ * What is remembered is kept by session and route id, apart from the import, since it must outlive it; a route id is the
  * same when the function comes back (rib_export.c). A record goes when it says nothing any more; those of functions
- * that are not there are at most FLAPS_GONE_MAX a link.
+ * that are not there are at most FLAPS_GONE_MAX a session.
  */
 #include "bridge/rib/rib_state.h"
 #include "core/limits.h"
@@ -17,9 +17,10 @@ is_on(const struct rib *rib)
 }
 
 static struct rib_flaps *
-find_flaps(const struct rib *rib, uint32_t link, uint64_t route_id)
+find_flaps(const struct rib *rib, uint32_t session, uint64_t route_id)
 {
-    return is_on(rib) ? map_find(&rib->links[link].flaps, rib_hash_number(rib, route_id), &route_id)
+    return is_on(rib) ? map_find(&rib_session_at(rib, session)->flaps,
+                            rib_hash_number(rib, route_id), &route_id)
                       : NULL;
 }
 
@@ -34,15 +35,15 @@ held_until(const struct rib_flaps *flaps)
 static void
 leave_gone(struct rib *rib, struct rib_flaps *flaps)
 {
-    struct rib_link *port = &rib->links[flaps->link];
-    port->gone_count -= !list_empty(&flaps->in_gone);
+    struct rib_session *tables = rib_session_at(rib, flaps->session);
+    tables->gone_count -= !list_empty(&flaps->in_gone);
     list_remove(&flaps->in_gone);
 }
 
 static void
 forget(struct rib *rib, struct rib_flaps *flaps)
 {
-    struct map *map = &rib->links[flaps->link].flaps;
+    struct map *map = &rib_session_at(rib, flaps->session)->flaps;
     map_remove(map, rib_hash_number(rib, flaps->route_id), &flaps->route_id);
     heap_remove(&rib->flaps_due, &flaps->due);
     leave_gone(rib, flaps);
@@ -51,9 +52,9 @@ forget(struct rib *rib, struct rib_flaps *flaps)
 
 /* NULL: no memory, and then nothing is held against the function. */
 static struct rib_flaps *
-ensure_flaps(struct rib *rib, uint32_t link, uint64_t route_id)
+ensure_flaps(struct rib *rib, uint32_t session, uint64_t route_id)
 {
-    struct rib_flaps *flaps = find_flaps(rib, link, route_id);
+    struct rib_flaps *flaps = find_flaps(rib, session, route_id);
     if (flaps != NULL || !is_on(rib)) {
         return flaps;
     }
@@ -61,11 +62,12 @@ ensure_flaps(struct rib *rib, uint32_t link, uint64_t route_id)
     if (flaps == NULL) {
         return NULL;
     }
-    flaps->link = link;
+    flaps->session = session;
     flaps->route_id = route_id;
     list_init(&flaps->in_gone);
     bool due = heap_set(&rib->flaps_due, &flaps->due, (int64_t)rib->mono.ns);
-    if (!due || !map_insert(&rib->links[link].flaps, rib_hash_number(rib, route_id), flaps)) {
+    if (!due ||
+        !map_insert(&rib_session_at(rib, session)->flaps, rib_hash_number(rib, route_id), flaps)) {
         heap_remove(&rib->flaps_due, &flaps->due);
         mem_give(rib->config.mem, flaps, sizeof(*flaps));
         return NULL;
@@ -101,7 +103,7 @@ void
 rib_note_withdrawal(struct rib *rib, const struct rib_import *import)
 {
     struct rib_flaps *flaps =
-        is_wanted(import) ? ensure_flaps(rib, import->link, import->route_id) : NULL;
+        is_wanted(import) ? ensure_flaps(rib, import->session, import->route_id) : NULL;
     if (flaps != NULL) {
         damping_flap(&flaps->damping, &rib->config.damping, DAMPING_FLAP, rib->mono);
         flaps->held_until = instant_after(rib->mono, rib->config.hold_down_ns);
@@ -119,7 +121,7 @@ rib_note_change(struct rib *rib, const struct rib_import *known, const struct ad
     before.unreachable = next->unreachable;
     bool changed = damping_is_on(&rib->config.damping) && is_wanted(known) &&
                    !rib_advertisement_equal(&before, next);
-    struct rib_flaps *flaps = changed ? ensure_flaps(rib, known->link, known->route_id) : NULL;
+    struct rib_flaps *flaps = changed ? ensure_flaps(rib, known->session, known->route_id) : NULL;
     if (flaps != NULL) {
         damping_flap(&flaps->damping, &rib->config.damping, DAMPING_CHANGE, rib->mono);
         set_due(rib, flaps);
@@ -129,7 +131,7 @@ rib_note_change(struct rib *rib, const struct rib_import *known, const struct ad
 void
 rib_note_arrival(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_flaps *flaps = find_flaps(rib, import->link, import->route_id);
+    struct rib_flaps *flaps = find_flaps(rib, import->session, import->route_id);
     if (flaps != NULL) {
         leave_gone(rib, flaps);
     }
@@ -138,23 +140,23 @@ rib_note_arrival(struct rib *rib, const struct rib_import *import)
 void
 rib_note_departure(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_link *port = &rib->links[import->link];
-    struct rib_flaps *flaps = find_flaps(rib, import->link, import->route_id);
+    struct rib_session *tables = rib_session_at(rib, import->session);
+    struct rib_flaps *flaps = find_flaps(rib, import->session, import->route_id);
     if (flaps == NULL) {
         return;
     }
     leave_gone(rib, flaps);
-    list_push(&port->gone, &flaps->in_gone);
-    port->gone_count++;
-    if (port->gone_count > FLAPS_GONE_MAX) {
-        forget(rib, CONTAINER_OF(port->gone.next, struct rib_flaps, in_gone));
+    list_push(&tables->gone, &flaps->in_gone);
+    tables->gone_count++;
+    if (tables->gone_count > FLAPS_GONE_MAX) {
+        forget(rib, CONTAINER_OF(tables->gone.next, struct rib_flaps, in_gone));
     }
 }
 
 bool
-rib_holds_back(const struct rib *rib, uint32_t link, uint64_t route_id, struct span *text)
+rib_holds_back(const struct rib *rib, uint32_t session, uint64_t route_id, struct span *text)
 {
-    const struct rib_flaps *flaps = find_flaps(rib, link, route_id);
+    const struct rib_flaps *flaps = find_flaps(rib, session, route_id);
     if (flaps == NULL || instant_reached(held_until(flaps), rib->mono)) {
         return false;
     }
@@ -169,7 +171,7 @@ rib_holds_back(const struct rib *rib, uint32_t link, uint64_t route_id, struct s
 struct instant
 rib_damped_until(const struct rib *rib, const struct rib_import *import)
 {
-    const struct rib_flaps *flaps = find_flaps(rib, import->link, import->route_id);
+    const struct rib_flaps *flaps = find_flaps(rib, import->session, import->route_id);
     return flaps == NULL ? rib->mono : held_until(flaps);
 }
 
@@ -194,7 +196,7 @@ rib_damping_due(const struct rib *rib, struct rib_import **import)
     }
     struct rib_flaps *flaps = CONTAINER_OF(heap_first(&rib->flaps_due), struct rib_flaps, due);
     if (instant_reached(held_until(flaps), rib->mono)) {
-        struct rib_import *held = rib_find_import(rib, flaps->link, flaps->route_id);
+        struct rib_import *held = rib_find_import(rib, flaps->session, flaps->route_id);
         bool waits =
             held != NULL && held->state == RIB_IMPORT_REJECTED && held->reason == PRUNE_DAMPED;
         *import = waits ? held : NULL;
@@ -215,15 +217,13 @@ rib_damping_settle(struct rib *rib, struct rib_flaps *flaps)
 
 /* Every record is due, and says nothing: rib_work() judges what it held back, and forgets it. */
 static void
-let_all_go(struct rib *rib)
+let_all_go(struct rib *rib, const struct rib_session *session)
 {
-    for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        size_t cursor = 0;
-        for (struct rib_flaps *flaps; (flaps = map_next(&rib->links[i].flaps, &cursor)) != NULL;) {
-            flaps->damping = (struct damping){ .scaled = 0 };
-            flaps->held_until = (struct instant){ .ns = 0 };
-            heap_move(&rib->flaps_due, &flaps->due, 0);
-        }
+    size_t cursor = 0;
+    for (struct rib_flaps *flaps; (flaps = map_next(&session->flaps, &cursor)) != NULL;) {
+        flaps->damping = (struct damping){ .scaled = 0 };
+        flaps->held_until = (struct instant){ .ns = 0 };
+        heap_move(&rib->flaps_due, &flaps->due, 0);
     }
 }
 
@@ -232,9 +232,12 @@ rib_reconfigure(struct rib *rib, const struct damping_config *damping, uint64_t 
     uint64_t advertisement_interval_ns)
 {
     rib->changes++;
-    if (!damping_config_equal(&rib->config.damping, damping) ||
-        rib->config.hold_down_ns != hold_down_ns) {
-        let_all_go(rib);
+    bool is_same = damping_config_equal(&rib->config.damping, damping) &&
+                   rib->config.hold_down_ns == hold_down_ns;
+    for (uint32_t link = 0; !is_same && link < rib->config.link_count; link++) {
+        RIB_EACH_SESSION (rib, link, session) {
+            let_all_go(rib, session);
+        }
     }
     rib->config.damping = *damping;
     rib->config.hold_down_ns = hold_down_ns;
@@ -242,15 +245,15 @@ rib_reconfigure(struct rib *rib, const struct damping_config *damping, uint64_t 
 }
 
 void
-rib_damping_destroy(struct rib *rib)
+rib_damping_clear(struct rib *rib, struct rib_session *session)
 {
-    for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        struct map *map = &rib->links[i].flaps;
-        size_t cursor = 0;
-        for (struct rib_flaps *flaps; (flaps = map_next(map, &cursor)) != NULL;) {
-            mem_give(rib->config.mem, flaps, sizeof(*flaps));
-        }
-        map_destroy(map);
+    size_t cursor = 0;
+    for (struct rib_flaps *flaps; (flaps = map_next(&session->flaps, &cursor)) != NULL;) {
+        heap_remove(&rib->flaps_due, &flaps->due);
+        mem_give(rib->config.mem, flaps, sizeof(*flaps));
     }
-    heap_destroy(&rib->flaps_due);
+    map_destroy(&session->flaps);
+    map_init_by_number(&session->flaps, rib->config.mem, offsetof(struct rib_flaps, route_id));
+    list_init(&session->gone);
+    session->gone_count = 0;
 }

@@ -7,7 +7,7 @@
 struct rib_rank
 rib_rank_of(const struct rib *rib, const struct rib_import *import)
 {
-    const struct rib_link *port = &rib->links[import->link];
+    const struct rib_session *session = rib_session_at(rib, import->session);
     const struct advertisement *out = kept_attributes(&import->out);
     return (struct rib_rank){
         .preference = out->preference,
@@ -16,9 +16,10 @@ rib_rank_of(const struct rib *rib, const struct rib_import *import)
                                                           : RIB_FRESH,
         .hops = out->path.count,
         .cost = out->cost,
-        .distance = port->distance,
-        .bridge = span_from(port->bridge, port->bridge_size),
-        .link = import->link,
+        .distance = rib_link_of(rib, import->session)->distance,
+        .bridge = span_from(session->bridge, session->bridge_size),
+        .link = rib->config.link_names[rib_import_link(import)],
+        .session_number = session_id_number(import->session),
         .route_id = import->route_id,
     };
 }
@@ -49,7 +50,8 @@ decide_step(uint32_t step, const struct rib_rank *a, const struct rib_rank *b)
     case 6:
         return span_compare(a->bridge, b->bridge);
     case 7:
-        return compare(a->link, b->link);
+        return span_equal(a->link, b->link) ? compare(a->session_number, b->session_number)
+                                            : span_compare(a->link, b->link);
     default:
         return compare(a->route_id, b->route_id);
     }

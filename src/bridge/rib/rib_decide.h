@@ -6,9 +6,9 @@
  *   2  freshness    what is fresh before what came over a damped or doubted link somewhere on its way, and that before what is stale
  *   3  hops         the shorter path
  *   4  cost         the lower one
- *   5  round_trip   the nearer far side, in coarse bands (rib_describe_link)
+ *   5  round_trip   the nearer far side, in coarse bands (rib_describe_session)
  *   6  bridge       the name of the far side's bridge that orders lower, bytewise
- *   7  link         the link that the configuration names first
+ *   7  link         the name of the link that orders lower, then the lower session number
  *   8  route        the lower route id: a tie beyond this is impossible
  *
  * Federations that pass on to each other what they chose come to rest, since whatever is passed on ranks lower than it did
@@ -36,7 +36,8 @@ struct rib_rank {
     uint32_t cost;
     uint32_t distance;
     struct span bridge;
-    uint32_t link;
+    struct span link;
+    uint32_t session_number;
     uint64_t route_id;
 };
 

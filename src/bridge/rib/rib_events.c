@@ -9,13 +9,14 @@ static void
 keep(struct rib *rib, const struct rib_event *event)
 {
     struct fifo *events = &rib->events[event->kind];
+    uint32_t link = session_id_link(event->session);
     size_t text_size = event->function.size + event->rule_id.size + event->rule_reason.size +
                        event->renamed_to.size;
     /* The oldest first, so that a full account has room for the newest. */
     if (events->count == RIB_EVENTS_MAX) {
-        fifo_pop(events, event->link);
+        fifo_pop(events, link);
     }
-    struct rib_event *kept = fifo_push(events, event->link, sizeof(*kept) + text_size);
+    struct rib_event *kept = fifo_push(events, link, sizeof(*kept) + text_size);
     if (kept == NULL) {
         return;
     }
@@ -34,19 +35,25 @@ log_event(const struct rib *rib, const struct rib_event *event)
     bool pruned = event->kind == RIB_EVENT_PRUNED;
     bool exported = event->direction == POLICY_EXPORT;
     LOG_DEBUG(rib->config.log, pruned ? "function.pruned" : "function.rejected",
-        LOG_SPAN("federation", rib->config.link_federations[event->link]),
+        LOG_SPAN("federation", rib->config.link_federations[session_id_link(event->session)]),
         LOG_TEXT("direction", exported ? "export" : "import"),
         LOG_SPAN("function", event->function), LOG_TEXT("reason", prune_reason_name(event->reason)),
         LOG_SPAN("rule", event->rule_id), LOG_SPAN("text", event->rule_reason),
         LOG_SPAN("renamed_to", event->renamed_to));
 }
 
+static void
+count_event(struct rib_link_counts *counts, const struct rib_event *event)
+{
+    (event->kind == RIB_EVENT_PRUNED ? counts->prunes : counts->rejects)[event->reason]++;
+}
+
 void
 rib_note_event(struct rib *rib, const struct rib_event *event)
 {
     struct rib_event told = *event;
-    struct rib_link_counts *counts = &rib->links[told.link].counts;
-    (told.kind == RIB_EVENT_PRUNED ? counts->prunes : counts->rejects)[told.reason]++;
+    count_event(&rib_link_of(rib, event->session)->counts, event);
+    count_event(&rib_session_at(rib, event->session)->counts, event);
     told.number = rib_take_event_number(rib);
     told.at = rib->now;
     keep(rib, &told);
@@ -70,7 +77,7 @@ rib_older_event(const struct rib_event *event)
 bool
 rib_event_is_current(const struct rib *rib, const struct rib_event *event)
 {
-    return event->number >= rib->links[event->link].first_event;
+    return event->number >= rib_link_of(rib, event->session)->first_event;
 }
 
 uint64_t
@@ -91,7 +98,7 @@ rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_rea
 {
     const struct rib_event event = {
         .kind = RIB_EVENT_PRUNED,
-        .link = import->link,
+        .session = import->session,
         .direction = POLICY_IMPORT,
         .reason = reason,
         .function = identity_name(import->in.identity),

@@ -3,33 +3,13 @@
  * rib_export.c - from the cluster to the links: providers make services, export policy makes exports.
  *
  * A service has a slot on each link that accepts it (rib_slots.c). An export whose last
- * slot left is withdrawn at the next turn of its link port, and then freed; its name is free at once, for
+ * slot left is withdrawn by each session at its next flush, and then freed; its name is free at once, for
  * those who wait for it.
  */
 #include "bridge/rib/rib_state.h"
 #include "core/wire/function_rename.h"
 
 /* Exports. */
-
-static void
-queue_change(struct rib *rib, struct rib_export *exported)
-{
-    list_remove(&exported->change);
-    if (!rib_pace_delays(rib, exported)) {
-        list_push(&rib->links[exported->link].announcing.changes, &exported->change);
-    }
-}
-
-/* It does not stand any more: no walk comes to it. */
-static void
-leave_walk(struct rib *rib, struct rib_export *exported)
-{
-    struct rib_announcing *announcing = &rib->links[exported->link].announcing;
-    if (announcing->next == &exported->in_link) {
-        announcing->next = exported->in_link.next;
-    }
-    list_remove(&exported->in_link);
-}
 
 /* Any export of this name: they all stand for one function. `hash` is the name's. */
 static const struct rib_export *
@@ -71,15 +51,6 @@ note_rule(const struct rib *rib, struct rib_export *exported, const struct polic
     exported->policy_number = rib_policy_number(rib, exported->link);
 }
 
-/* In no table any more. */
-static void
-export_destroy(struct rib *rib, struct rib_export *exported)
-{
-    kept_drop(&rib->kept, &exported->out);
-    identity_release(exported->source);
-    mem_give(rib->config.mem, exported, sizeof(*exported));
-}
-
 /* Keep what is announced. The descriptions in its spec get the exported name. */
 static bool
 keep_renamed(struct rib *rib, struct kept *kept, const struct advertisement *out,
@@ -107,7 +78,7 @@ export_create(struct rib *rib, uint32_t link, uint64_t route_id,
     const struct function_identity source = identity_view(service->facts.identity);
     exported->source = identity_hold(rib->config.mem, &source);
     if (exported->source == NULL || !keep_renamed(rib, &exported->out, &verdict->out, service)) {
-        export_destroy(rib, exported);
+        rib_export_destroy(rib, exported);
         return NULL;
     }
     exported->link = (uint16_t)link;
@@ -115,26 +86,9 @@ export_create(struct rib *rib, uint32_t link, uint64_t route_id,
     exported->since = rib->mono;
     note_rule(rib, exported, verdict);
     list_init(&exported->slots);
-    list_init(&exported->change);
+    rib_announce_init(exported);
     list_init(&exported->in_link);
     return exported;
-}
-
-/* In no table any more. */
-static void
-export_forget(struct rib *rib, struct rib_export *exported)
-{
-    list_remove(&exported->change);
-    rib_pace_leave(rib, exported);
-    export_destroy(rib, exported);
-}
-
-void
-rib_export_free(struct rib *rib, struct rib_export *exported)
-{
-    struct rib_link *port = &rib->links[exported->link];
-    map_remove(&port->routes, rib_hash_number(rib, exported->route_id), &exported->route_id);
-    export_forget(rib, exported);
 }
 
 /* Its number leads to `exported` from now on; `old`, to which it did, is freed. */
@@ -145,11 +99,7 @@ take_route(struct rib *rib, struct rib_export *old, struct rib_export *exported)
     const void *replaced =
         map_replace(&rib->links[exported->link].routes, hash, &exported->route_id, exported);
     CHECK(replaced == old);
-    /* The far side knows the route as `old` was told, also before its withdrawal was announced, or a moment after that. */
-    exported->epoch = old->epoch;
-    exported->digest = old->digest;
-    exported->told_at = old->told_at;
-    export_forget(rib, old);
+    rib_announce_replace(rib, old, exported);
 }
 
 /* In the place of `gone`, which is freed; NULL: of none. false: no memory, nothing changed. */
@@ -169,7 +119,7 @@ export_index(struct rib *rib, struct rib_export *exported, struct rib_export *go
         map_remove(&port->exports, hash, &key);
         return false;
     }
-    list_push(&port->announcing.exports, &exported->in_link);
+    list_push(&port->in_order, &exported->in_link);
     rib->links[exported->link].counts.exports++;
     return true;
 }
@@ -184,8 +134,8 @@ export_replace(struct rib *rib, struct rib_export *old, struct rib_export *expor
     uint64_t hash = rib_hash_name(rib, out.identity.name);
     const void *replaced = map_replace(&port->exports, hash, &key, exported);
     CHECK(replaced == old);
-    leave_walk(rib, old);
-    list_push(&port->announcing.exports, &exported->in_link);
+    rib_announce_unlink(rib, old);
+    list_push(&port->in_order, &exported->in_link);
     take_route(rib, old, exported);
 }
 
@@ -240,7 +190,7 @@ export_add(struct rib *rib, uint32_t link, const struct policy_verdict *verdict,
         return NULL;
     }
     if (!export_index(rib, exported, gone)) {
-        export_destroy(rib, exported);
+        rib_export_destroy(rib, exported);
         return NULL;
     }
     return exported;
@@ -269,7 +219,7 @@ export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verd
         list_move(&exported->slots, &slot->in_export);
     }
     export_replace(rib, old, exported);
-    queue_change(rib, exported);
+    rib_announce_change(rib, exported);
 }
 
 /* Slots. */
@@ -287,7 +237,7 @@ deny(struct rib *rib, const struct rib_service *service, uint32_t link,
 {
     const struct rib_event event = {
         .kind = RIB_EVENT_REJECTED,
-        .link = link,
+        .session = session_id(link, 0),
         .direction = POLICY_EXPORT,
         .reason = reason,
         .function = identity_name(service->facts.identity),
@@ -380,7 +330,7 @@ settle_slot(
         return;
     }
     if (list_empty(&exported->slots)) {
-        queue_change(rib, exported);
+        rib_announce_change(rib, exported);
     }
     join_export(rib, exported, slot, verdict);
 }
@@ -417,7 +367,7 @@ place_service(
         shared->reason = rib_judge(rib, link, POLICY_EXPORT, &facts, &shared->verdict);
         shared->policy = verdict->action == POLICY_ACCEPT ? NULL : port->policy;
     }
-    rib_count_verdict(rib, link, POLICY_EXPORT, &facts, verdict);
+    rib_count_export_verdict(rib, link, &facts, verdict);
     if (verdict->action != POLICY_ACCEPT) {
         deny(rib, service, link, verdict, shared->reason);
         return;
@@ -492,11 +442,11 @@ withdraw(
     uint64_t name = rib_hash_name(rib, out.identity.name);
     const void *removed = map_remove(&rib->links[link].exports, name, &key);
     CHECK(removed == exported);
-    leave_walk(rib, exported);
+    rib_announce_unlink(rib, exported);
     rib->links[link].counts.exports--;
     const struct rib_event event = {
         .kind = RIB_EVENT_PRUNED,
-        .link = link,
+        .session = session_id(link, 0),
         .direction = POLICY_EXPORT,
         .reason = reason,
         .function = rib_export_source_name(exported),
@@ -506,13 +456,7 @@ withdraw(
     };
     rib_note_event(rib, &event);
     bool name_is_free = find_holder(rib, link, &out, name) == NULL;
-    list_remove(&exported->change);
-    if (rib_export_announced(rib, exported)) {
-        rib_pace_leave(rib, exported);
-        list_push(&rib->links[link].announcing.withdrawals, &exported->change);
-    } else if (!rib_pace_delays(rib, exported)) {
-        rib_export_free(rib, exported);
-    }
+    rib_announce_withdrawal(rib, exported);
     if (name_is_free) {
         serve_waiting(rib, link, name);
     }
@@ -533,7 +477,7 @@ hand_over(struct rib *rib, struct rib_export *exported, struct list *lost)
         const struct advertisement facts = kept_view(&heir->service->facts);
         (void)rib_judge(rib, link, POLICY_EXPORT, &facts, &verdict);
         if (keeps_export(rib, exported, &verdict, heir->service)) {
-            rib_count_verdict(rib, link, POLICY_EXPORT, &facts, &verdict);
+            rib_count_export_verdict(rib, link, &facts, &verdict);
             heir->rule_id = verdict.rule_id;
             export_rewrite(rib, exported, &verdict);
             rib_service_judged(rib, link, heir->service);
@@ -608,7 +552,7 @@ share_reject(struct rib *rib, const struct rib_service *service, uint32_t link,
             !rib_flag_get(port, RIB_DENIED, service) || rib_slot_find(rib, next, service) != NULL) {
             break;
         }
-        rib_count_verdict(rib, next, POLICY_EXPORT, &facts, verdict);
+        rib_count_export_verdict(rib, next, &facts, verdict);
         rib_service_judged(rib, next, service);
     }
     return next - link - 1;
@@ -631,7 +575,7 @@ rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link)
         place_again(rib, service, link);
         return 1;
     }
-    rib_count_verdict(rib, link, POLICY_EXPORT, &facts, &verdict);
+    rib_count_export_verdict(rib, link, &facts, &verdict);
     if (exported != NULL) {
         slot->rule_id = verdict.rule_id;
         if (exported->slots.next == &slot->in_export) {
@@ -732,11 +676,11 @@ rib_service_release(struct rib *rib, struct rib_service *service)
 /* What is known of them. */
 
 const struct rib_export *
-rib_find_export(const struct rib *rib, uint32_t link, uint64_t route_id)
+rib_find_export(const struct rib *rib, uint32_t session, uint64_t route_id)
 {
-    const struct rib_export *exported = find_route(rib, link, route_id);
-    bool callable =
-        exported != NULL && rib_export_announced(rib, exported) && !rib_export_withdrawn(exported);
+    const struct rib_export *exported = find_route(rib, session_id_link(session), route_id);
+    bool callable = exported != NULL && rib_export_announced(rib, session, exported) &&
+                    !rib_export_withdrawn(exported);
     return callable ? exported : NULL;
 }
 
@@ -799,7 +743,7 @@ rib_free_exports(struct rib *rib)
         cursor = 0;
         for (struct rib_export *exported;
              (exported = map_next(&rib->links[link].routes, &cursor)) != NULL;) {
-            export_destroy(rib, exported);
+            rib_export_destroy(rib, exported);
         }
     }
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * rib_hear.c - how fresh what a link tells us is, and what goes when the link does.
+ * rib_hear.c - how fresh the imports of a session are, and what goes when the session does.
  *
- * Marking is O(1): an import has the epoch in which it was told last, and the link says what that means. What follows
+ * Marking is O(1): an import has the epoch in which it was told last, and the session says what that means. What follows
  * from a mark is done by rib_work.c.
  */
 #include "bridge/rib/rib_state.h"
@@ -10,40 +10,40 @@
 bool
 rib_import_is_stale(const struct rib *rib, const struct rib_import *import)
 {
-    const struct rib_hearing *hearing = &rib->links[import->link].hearing;
+    const struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
     return hearing->down || (hearing->syncing && import->epoch != hearing->epoch);
 }
 
 uint64_t
-rib_stale_count(const struct rib *rib, uint32_t link)
+rib_stale_count(const struct rib *rib, uint32_t session)
 {
-    const struct rib_hearing *hearing = &rib->links[link].hearing;
-    uint64_t all = rib->links[link].imports.count;
+    const struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
+    uint64_t all = rib_session_at(rib, session)->imports.count;
     return hearing->down ? all : hearing->syncing ? all - hearing->confirmed : 0;
 }
 
 uint64_t
-rib_import_count(const struct rib *rib, uint32_t link)
+rib_import_count(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].imports.count;
+    return rib_session_at(rib, session)->imports.count;
 }
 
 bool
-rib_is_down(const struct rib *rib, uint32_t link)
+rib_is_down(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].hearing.down;
+    return rib_session_at(rib, session)->hearing.down;
 }
 
 bool
-rib_is_sweeping(const struct rib *rib, uint32_t link)
+rib_is_sweeping(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].hearing.walks[RIB_SWEEPS] != NULL;
+    return rib_session_at(rib, session)->hearing.walks[RIB_SWEEPS] != NULL;
 }
 
 struct link_table
-rib_heard_table(const struct rib *rib, uint32_t link)
+rib_heard_table(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].hearing.table;
+    return rib_session_at(rib, session)->hearing.table;
 }
 
 static void
@@ -75,10 +75,10 @@ start_sweeping(struct rib_hearing *hearing, enum prune_reason reason)
 }
 
 void
-rib_mark_down(struct rib *rib, uint32_t link)
+rib_mark_down(struct rib *rib, uint32_t session)
 {
     rib->changes++;
-    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
     if (!hearing->down) {
         start_walk(hearing, RIB_CHOOSES);
         hearing->walks[RIB_EXPIRES] = NULL;
@@ -89,10 +89,10 @@ rib_mark_down(struct rib *rib, uint32_t link)
 }
 
 void
-rib_mark_resumed(struct rib *rib, uint32_t link)
+rib_mark_resumed(struct rib *rib, uint32_t session)
 {
     rib->changes++;
-    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
     start_walk(hearing, RIB_CHOOSES);
     hearing->down = false;
     if (!hearing->syncing) {
@@ -101,54 +101,54 @@ rib_mark_resumed(struct rib *rib, uint32_t link)
 }
 
 void
-rib_mark_session(struct rib *rib, uint32_t link)
+rib_mark_session(struct rib *rib, uint32_t session)
 {
     rib->changes++;
-    struct rib_hearing *hearing = &rib->links[link].hearing;
-    rib_mark_down(rib, link);
+    struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
+    rib_mark_down(rib, session);
     hearing->down = false;
     hearing->syncing = true;
     start_epoch(hearing);
 }
 
 void
-rib_mark_refresh(struct rib *rib, uint32_t link)
+rib_mark_refresh(struct rib *rib, uint32_t session)
 {
     rib->changes++;
-    start_epoch(&rib->links[link].hearing);
+    start_epoch(&rib_session_at(rib, session)->hearing);
 }
 
 void
-rib_sweep(struct rib *rib, uint32_t link, enum prune_reason reason)
+rib_sweep(struct rib *rib, uint32_t session, enum prune_reason reason)
 {
     rib->changes++;
-    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
     start_sweeping(hearing, reason);
     hearing->syncing = false;
     stop_expiring(hearing);
 }
 
 void
-rib_unlearn_all(struct rib *rib, uint32_t link, enum prune_reason reason)
+rib_unlearn_all(struct rib *rib, uint32_t session, enum prune_reason reason)
 {
     rib->changes++;
-    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
     start_epoch(hearing);
     start_sweeping(hearing, reason);
     stop_expiring(hearing);
 }
 
 struct instant
-rib_expiry_deadline(const struct rib *rib, uint32_t link)
+rib_expiry_deadline(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].hearing.expire_at;
+    return rib_session_at(rib, session)->hearing.expire_at;
 }
 
 void
-rib_expire(struct rib *rib, uint32_t link)
+rib_expire(struct rib *rib, uint32_t session)
 {
     rib->changes++;
-    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
     hearing->expire_at = INSTANT_NEVER;
     hearing->stale_ns = instant_between(hearing->stale_since, rib->mono);
     hearing->shortest_lifetime_ns = UINT64_MAX;
@@ -157,107 +157,106 @@ rib_expire(struct rib *rib, uint32_t link)
 
 /* Bridges of one link whose round trips lie on both sides of a band's border must not lose their share for that. */
 static void
-share_distance(struct rib *rib, uint32_t link)
+update_distance(struct rib *rib, const struct rib_session *described)
 {
-    uint32_t least = rib->links[link].own_distance;
-    for (uint32_t i = rib->links[link].next_sharing; i != link; i = rib->links[i].next_sharing) {
-        const struct rib_link *other = &rib->links[i];
+    uint32_t link = session_id_link(described->id);
+    uint32_t least = described->own_distance;
+    RIB_EACH_SESSION (rib, link, other) {
         if (other->bridge_size > 0 && !other->hearing.down && other->own_distance < least) {
             least = other->own_distance;
         }
     }
-    uint32_t i = link;
-    do {
-        if (rib->links[i].distance != least) {
-            rib->links[i].distance = least;
-            rib_review_link(rib, i);
-        }
-        i = rib->links[i].next_sharing;
-    } while (i != link);
-}
-
-void
-rib_describe_link(struct rib *rib, uint32_t link, struct span bridge, uint32_t distance)
-{
-    struct rib_link *port = &rib->links[link];
-    CHECK(bridge.size <= sizeof(port->bridge));
-    if (!span_equal(bridge, span_from(port->bridge, port->bridge_size))) {
-        memcpy(port->bridge, bridge.data, bridge.size);
-        port->bridge_size = bridge.size;
-        rib_review_link(rib, link);
+    if (rib->links[link].distance == least) {
+        return;
     }
-    port->own_distance = distance;
-    share_distance(rib, link);
+    rib->links[link].distance = least;
+    RIB_EACH_SESSION (rib, link, session) {
+        rib_review_session(rib, session->id);
+    }
 }
 
 void
-rib_review_link(struct rib *rib, uint32_t link)
+rib_describe_session(struct rib *rib, uint32_t session, struct span bridge, uint32_t distance)
+{
+    struct rib_session *tables = rib_session_at(rib, session);
+    CHECK(bridge.size <= sizeof(tables->bridge));
+    if (!span_equal(bridge, span_from(tables->bridge, tables->bridge_size))) {
+        memcpy(tables->bridge, bridge.data, bridge.size);
+        tables->bridge_size = bridge.size;
+        rib_review_session(rib, session);
+    }
+    tables->own_distance = distance;
+    update_distance(rib, tables);
+}
+
+void
+rib_review_session(struct rib *rib, uint32_t session)
 {
     rib->changes++;
-    start_walk(&rib->links[link].hearing, RIB_CHOOSES);
+    start_walk(&rib_session_at(rib, session)->hearing, RIB_CHOOSES);
 }
 
 /* It is another choice than before. */
 static void
-set_mark(struct rib_link *port, bool *mark, bool is_set)
+set_mark(struct rib_session *tables, bool *mark, bool is_set)
 {
     if (*mark != is_set) {
         *mark = is_set;
-        start_walk(&port->hearing, RIB_CHOOSES);
+        start_walk(&tables->hearing, RIB_CHOOSES);
     }
 }
 
 void
-rib_damp_link(struct rib *rib, uint32_t link, bool damped)
+rib_damp_session(struct rib *rib, uint32_t session, bool damped)
 {
     rib->changes++;
-    set_mark(&rib->links[link], &rib->links[link].damped, damped);
+    set_mark(rib_session_at(rib, session), &rib_session_at(rib, session)->damped, damped);
 }
 
 bool
-rib_link_is_damped(const struct rib *rib, uint32_t link)
+rib_session_is_damped(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].damped;
+    return rib_session_at(rib, session)->damped;
 }
 
 void
-rib_doubt_link(struct rib *rib, uint32_t link, bool doubted)
+rib_doubt_session(struct rib *rib, uint32_t session, bool doubted)
 {
     rib->changes++;
-    set_mark(&rib->links[link], &rib->links[link].doubted, doubted);
+    set_mark(rib_session_at(rib, session), &rib_session_at(rib, session)->doubted, doubted);
 }
 
 bool
-rib_link_is_doubted(const struct rib *rib, uint32_t link)
+rib_session_is_doubted(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].doubted;
+    return rib_session_at(rib, session)->doubted;
 }
 
 void
-rib_mark_unreachable(struct rib *rib, uint32_t link, bool unreachable)
+rib_mark_unreachable(struct rib *rib, uint32_t session, bool unreachable)
 {
-    rib->changes += rib->links[link].unreachable != unreachable;
-    set_mark(&rib->links[link], &rib->links[link].unreachable, unreachable);
+    rib->changes += rib_session_at(rib, session)->unreachable != unreachable;
+    set_mark(rib_session_at(rib, session), &rib_session_at(rib, session)->unreachable, unreachable);
 }
 
 bool
-rib_link_is_unreachable(const struct rib *rib, uint32_t link)
+rib_session_is_unreachable(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].unreachable;
+    return rib_session_at(rib, session)->unreachable;
 }
 
 bool
 rib_import_is_lost(const struct rib *rib, const struct rib_import *import)
 {
-    return rib_import_is_stale(rib, import) || rib->links[import->link].unreachable ||
+    return rib_import_is_stale(rib, import) || rib_session_at(rib, import->session)->unreachable ||
            kept_attributes(&import->in)->unreachable;
 }
 
 bool
 rib_import_is_doubted(const struct rib *rib, const struct rib_import *import)
 {
-    const struct rib_link *port = &rib->links[import->link];
-    return port->damped || port->doubted || kept_attributes(&import->in)->doubted;
+    const struct rib_session *tables = rib_session_at(rib, import->session);
+    return tables->damped || tables->doubted || kept_attributes(&import->in)->doubted;
 }
 
 uint64_t
@@ -270,7 +269,7 @@ rib_import_lifetime_ns(const struct rib_import *import)
 void
 rib_note_lifetime(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_hearing *hearing = &rib->links[import->link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
     if (rib_import_is_stale(rib, import)) {
         struct instant due = instant_after(hearing->stale_since, rib_import_lifetime_ns(import));
         hearing->expire_at = instant_earlier(hearing->expire_at, due);

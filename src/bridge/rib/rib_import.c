@@ -4,12 +4,12 @@
 #include "core/limits.h"
 #include "core/wire/built_in.h"
 
-/* It is in the table of its link. */
+/* It is in the table of its session. */
 static void
 import_enter(struct rib *rib, struct rib_import *import)
 {
-    struct rib_hearing *hearing = &rib->links[import->link].hearing;
-    list_push(&hearing->imports, &import->in_link);
+    struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
+    list_push(&hearing->imports, &import->in_session);
     rib_limit_note_table(rib, import, true);
     link_table_add(&hearing->table, import->digest);
     hearing->confirmed += import->epoch == hearing->epoch;
@@ -18,13 +18,13 @@ import_enter(struct rib *rib, struct rib_import *import)
 static void
 import_leave(struct rib *rib, struct rib_import *import)
 {
-    struct rib_hearing *hearing = &rib->links[import->link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
     for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
-        if (hearing->walks[walk] == &import->in_link) {
-            hearing->walks[walk] = import->in_link.next;
+        if (hearing->walks[walk] == &import->in_session) {
+            hearing->walks[walk] = import->in_session.next;
         }
     }
-    list_remove(&import->in_link);
+    list_remove(&import->in_session);
     rib_limit_note_table(rib, import, false);
     link_table_remove(&hearing->table, import->digest);
     hearing->confirmed -= import->epoch == hearing->epoch;
@@ -98,15 +98,16 @@ rib_import_is_for_rules(const struct rib *rib, const struct rib_import *import)
 {
     enum prune_reason reason;
     const struct advertisement in = rib_import_in(import);
-    return !import->blocked && !is_refused_anyway(rib, import->link, &in, &reason) &&
-           !is_too_long(rib, import->link, &in);
+    return !import->blocked && !is_refused_anyway(rib, rib_import_link(import), &in, &reason) &&
+           !is_too_long(rib, rib_import_link(import), &in);
 }
 
 static enum prune_reason
-judge(
-    struct rib *rib, uint32_t link, const struct link_route *route, struct policy_verdict *verdict)
+judge(struct rib *rib, uint32_t session, const struct link_route *route,
+    struct policy_verdict *verdict)
 {
     const struct advertisement *in = &route->advertisement;
+    uint32_t link = session_id_link(session);
     enum prune_reason reason;
     *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
     if (is_refused_anyway(rib, link, in, &reason)) {
@@ -118,12 +119,12 @@ judge(
         return PRUNE_LIMIT_EXCEEDED;
     }
     reason = rib_judge(rib, link, POLICY_IMPORT, in, verdict);
-    rib_count_verdict(rib, link, POLICY_IMPORT, in, verdict);
+    rib_count_import_verdict(rib, session, route, verdict);
     if (verdict->action == POLICY_ACCEPT) {
         reason = judge_accepted(verdict);
     }
     if (verdict->action == POLICY_ACCEPT &&
-        rib_holds_back(rib, link, route->route_id, &verdict->reason)) {
+        rib_holds_back(rib, session, route->route_id, &verdict->reason)) {
         verdict->action = POLICY_REJECT;
         return PRUNE_DAMPED;
     }
@@ -138,12 +139,12 @@ note_verdict(const struct rib *rib, struct rib_import *import, const struct poli
     import->weight = (uint16_t)verdict->weight;
     import->asked = verdict->rule_id.size > 0;
     import->rule_reason = verdict->reason;
-    import->policy_number = rib_policy_number(rib, import->link);
+    import->policy_number = rib_policy_number(rib, rib_import_link(import));
 }
 
 /* In no table yet. */
 static struct rib_import *
-import_create(struct rib *rib, uint32_t link, const struct link_route *route,
+import_create(struct rib *rib, uint32_t session, const struct link_route *route,
     const struct policy_verdict *verdict)
 {
     struct rib_import *import = mem_take(rib->config.mem, sizeof(*import));
@@ -159,14 +160,14 @@ import_create(struct rib *rib, uint32_t link, const struct link_route *route,
         return NULL;
     }
     import->in_size = rib_limit_size(&route->advertisement);
-    import->link = (uint16_t)link;
+    import->session = (uint16_t)session;
     import->route_id = route->route_id;
     import->digest = route->digest;
-    import->epoch = rib->links[link].hearing.epoch;
+    import->epoch = rib_session_at(rib, session)->hearing.epoch;
     import->since = rib->mono;
     note_verdict(rib, import, verdict);
     list_init(&import->in_offer);
-    list_init(&import->in_link);
+    list_init(&import->in_session);
     return import;
 }
 
@@ -175,7 +176,7 @@ reject(struct rib *rib, struct rib_import *import, enum prune_reason reason)
 {
     const struct rib_event event = {
         .kind = RIB_EVENT_REJECTED,
-        .link = import->link,
+        .session = import->session,
         .direction = POLICY_IMPORT,
         .reason = reason,
         .function = identity_name(import->in.identity),
@@ -184,8 +185,7 @@ reject(struct rib *rib, struct rib_import *import, enum prune_reason reason)
     };
     import->state = RIB_IMPORT_REJECTED;
     import->reason = reason;
-    rib->links[import->link].counts.imports_rejected++;
-    rib->links[import->link].counts.imports_damped += reason == PRUNE_DAMPED;
+    rib_limit_note_state(rib, import, true);
     rib_report_rejected(rib, import);
     rib_note_event(rib, &event);
 }
@@ -196,14 +196,14 @@ become_candidate(struct rib *rib, struct rib_import *import)
     const struct advertisement out = rib_import_out(import);
     struct rib_offer *offer = rib_offer_ensure(rib, &out);
     if (offer == NULL) {
-        rib_note_dropped(rib, import->link, out.identity.name);
+        rib_note_dropped(rib, rib_import_link(import), out.identity.name);
         reject(rib, import, PRUNE_LIMIT_EXCEEDED);
         return;
     }
     import->state = RIB_IMPORT_CANDIDATE;
     import->offer = offer;
-    rib->links[import->link].counts.imports_accepted++;
-    rib->links[import->link].reporting.changes++;
+    rib_limit_note_state(rib, import, true);
+    rib_session_at(rib, import->session)->reporting.changes++;
     rib_offer_add(rib, offer, import);
 }
 
@@ -219,10 +219,9 @@ unblock(struct rib *rib, struct rib_import *import)
 static void
 retire(struct rib *rib, struct rib_import *import)
 {
+    rib_limit_note_state(rib, import, false);
     switch (import->state) {
     case RIB_IMPORT_REJECTED:
-        rib->links[import->link].counts.imports_rejected--;
-        rib->links[import->link].counts.imports_damped -= import->reason == PRUNE_DAMPED;
         rib_report_gone(rib, import);
         if (import->blocked) {
             unblock(rib, import);
@@ -232,9 +231,8 @@ retire(struct rib *rib, struct rib_import *import)
         break;
     }
     struct rib_offer *offer = import->offer;
-    offer->last_link = import->link;
-    rib->links[import->link].counts.imports_accepted--;
-    rib->links[import->link].reporting.changes++;
+    offer->last_session = import->session;
+    rib_session_at(rib, import->session)->reporting.changes++;
     list_remove(&import->in_offer);
     if (offer->made == import) {
         /* The cluster still sees it; only the port can change that. */
@@ -247,14 +245,14 @@ retire(struct rib *rib, struct rib_import *import)
     }
 }
 
-/* Remove the import from its link and from the offers, and free it. */
+/* Remove the import from its session and from the offers, and free it. */
 static void
 forget_import(struct rib *rib, struct rib_import *import)
 {
     uint64_t hash = rib_hash_number(rib, import->route_id);
     retire(rib, import);
     rib_mark_judged(rib, import);
-    map_remove(&rib->links[import->link].imports, hash, &import->route_id);
+    map_remove(&rib_session_at(rib, import->session)->imports, hash, &import->route_id);
     rib_note_departure(rib, import);
     import_leave(rib, import);
     import_destroy(rib, import);
@@ -279,7 +277,7 @@ block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 {
     import->blocked = true;
     import->rule_reason = rib_limit_text(kind);
-    list_push(&rib->links[import->link].blocked, &import->in_offer);
+    list_push(&rib_session_at(rib, import->session)->blocked, &import->in_offer);
     rib_limit_note_blocked(rib, import);
     reject(rib, import, PRUNE_LIMIT_EXCEEDED);
 }
@@ -293,25 +291,25 @@ replace_import(struct rib *rib, struct rib_import *known, struct rib_import *imp
     if (known->state == RIB_IMPORT_CANDIDATE) {
         import->since = known->since;
     }
-    struct rib_hearing *hearing = &rib->links[import->link].hearing;
-    struct list *before = known->in_link.prev;
+    struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
+    struct list *before = known->in_session.prev;
     bool is_next[RIB_HEARING_WALK_COUNT];
     for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
-        is_next[walk] = hearing->walks[walk] == &known->in_link;
+        is_next[walk] = hearing->walks[walk] == &known->in_session;
     }
     retire(rib, known);
     uint64_t hash = rib_hash_number(rib, import->route_id);
-    const void *replaced =
-        map_replace(&rib->links[import->link].imports, hash, &import->route_id, import);
+    const void *replaced = map_replace(
+        &rib_session_at(rib, import->session)->imports, hash, &import->route_id, import);
     CHECK(replaced == known);
     import_leave(rib, known);
     import_destroy(rib, known);
     import_enter(rib, import);
     /* In the same place, so that no walk misses it. */
-    list_remove(&import->in_link);
-    list_push(before->next, &import->in_link);
+    list_remove(&import->in_session);
+    list_push(before->next, &import->in_session);
     for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
-        hearing->walks[walk] = is_next[walk] ? &import->in_link : hearing->walks[walk];
+        hearing->walks[walk] = is_next[walk] ? &import->in_session : hearing->walks[walk];
     }
 }
 
@@ -328,30 +326,28 @@ route_of(const struct rib_import *import)
 bool
 rib_admit_blocked(struct rib *rib, uint32_t link)
 {
-    uint32_t i = link;
-    do {
-        const struct list *blocked = &rib->links[i].blocked;
-        if (!list_empty(blocked)) {
-            struct rib_import *oldest = CONTAINER_OF(blocked->next, struct rib_import, in_offer);
-            const struct link_route route = route_of(oldest);
-            enum policy_limit_kind kind;
-            if (rib_limit_has_room(rib, i, &route, NULL, &kind)) {
-                rib_rejudge_import(rib, oldest);
-                return true;
-            }
+    RIB_EACH_SESSION (rib, link, session) {
+        struct rib_import *oldest = LIST_FIRST(struct rib_import, &session->blocked, in_offer);
+        if (oldest == NULL) {
+            continue;
         }
-        i = rib->links[i].next_sharing;
-    } while (i != link);
+        const struct link_route route = route_of(oldest);
+        enum policy_limit_kind kind;
+        if (rib_limit_has_room(rib, session->id, &route, NULL, &kind)) {
+            rib_rejudge_import(rib, oldest);
+            return true;
+        }
+    }
     return false;
 }
 
 /* Unless a sweep will do it at its end, in pieces. */
 static void
-serve_blocked(struct rib *rib, uint32_t link)
+serve_blocked(struct rib *rib, uint32_t session)
 {
-    bool more = !rib->links[link].hearing.admits_blocked;
+    bool more = !rib_session_at(rib, session)->hearing.admits_blocked;
     while (more) {
-        more = rib_admit_blocked(rib, link);
+        more = rib_admit_blocked(rib, session_id_link(session));
     }
 }
 
@@ -369,7 +365,7 @@ rib_choose_again(struct rib *rib, struct rib_import *import)
 static void
 confirm(struct rib *rib, struct rib_import *import)
 {
-    struct rib_hearing *hearing = &rib->links[import->link].hearing;
+    struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
     if (import->epoch != hearing->epoch) {
         import->epoch = hearing->epoch;
         hearing->confirmed++;
@@ -380,28 +376,29 @@ confirm(struct rib *rib, struct rib_import *import)
 
 /* It is new, or says something else than what is known by its route. */
 static const struct rib_import *
-learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib_import *known)
+learn(struct rib *rib, uint32_t session, const struct link_route *route, struct rib_import *known)
 {
     struct policy_verdict verdict = { .rule = POLICY_NO_RULE };
     enum prune_reason reason = PRUNE_LIMIT_EXCEEDED;
     enum policy_limit_kind kind;
-    bool fits = rib_limit_has_room(rib, link, route, known, &kind);
+    bool fits = rib_limit_has_room(rib, session, route, known, &kind);
     if (fits) {
-        reason = judge(rib, link, route, &verdict);
+        reason = judge(rib, session, route, &verdict);
     }
     uint32_t size = rib_limit_size(&route->advertisement);
-    bool has_memory =
-        (known != NULL && size <= known->in_size) || rib_limit_has_memory(rib, link, size);
-    struct rib_import *import = has_memory ? import_create(rib, link, route, &verdict) : NULL;
+    bool has_memory = (known != NULL && size <= known->in_size) ||
+                      rib_limit_has_memory(rib, session_id_link(session), size);
+    struct rib_import *import = has_memory ? import_create(rib, session, route, &verdict) : NULL;
     if (known != NULL && (import == NULL || verdict.action != POLICY_ACCEPT)) {
         rib_note_pruned(rib, known, import == NULL ? PRUNE_LIMIT_EXCEEDED : reason);
     }
     if (import != NULL && known != NULL) {
         replace_import(rib, known, import);
     } else if (import != NULL) {
-        import->judged = rib->links[link].stamp;
-        import->compared = rib->links[link].candidate.stamp;
-        if (map_insert(&rib->links[link].imports, rib_hash_number(rib, import->route_id), import)) {
+        import->judged = rib_link_of(rib, session)->stamp;
+        import->compared = rib_link_of(rib, session)->candidate.stamp;
+        if (map_insert(&rib_session_at(rib, session)->imports,
+                rib_hash_number(rib, import->route_id), import)) {
             import_enter(rib, import);
             rib_note_arrival(rib, import);
         } else {
@@ -415,12 +412,12 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     if (import == NULL) {
         const struct rib_event event = {
             .kind = RIB_EVENT_REJECTED,
-            .link = link,
+            .session = session,
             .direction = POLICY_IMPORT,
             .reason = PRUNE_LIMIT_EXCEEDED,
             .function = route->advertisement.identity.name,
         };
-        rib_note_dropped(rib, link, event.function);
+        rib_note_dropped(rib, session_id_link(session), event.function);
         rib_note_event(rib, &event);
         return NULL;
     }
@@ -432,22 +429,22 @@ learn(struct rib *rib, uint32_t link, const struct link_route *route, struct rib
     rib_mark_judged(rib, import);
     if (known != NULL) {
         /* What it is now may take less. It is not among those that this lets in. */
-        serve_blocked(rib, link);
+        serve_blocked(rib, session);
     }
     return import;
 }
 
 void
-rib_prefetch(const struct rib *rib, uint32_t link, uint64_t route_id)
+rib_prefetch(const struct rib *rib, uint32_t session, uint64_t route_id)
 {
-    map_prefetch(&rib->links[link].imports, rib_hash_number(rib, route_id));
+    map_prefetch(&rib_session_at(rib, session)->imports, rib_hash_number(rib, route_id));
 }
 
 const struct rib_import *
-rib_learn(struct rib *rib, uint32_t link, const struct link_route *route)
+rib_learn(struct rib *rib, uint32_t session, const struct link_route *route)
 {
     rib->changes++;
-    struct rib_import *known = rib_find_import(rib, link, route->route_id);
+    struct rib_import *known = rib_find_import(rib, session, route->route_id);
     if (known != NULL && known->digest == route->digest &&
         rib_kept_equal(&known->in, &route->advertisement)) {
         confirm(rib, known);
@@ -462,7 +459,7 @@ rib_learn(struct rib *rib, uint32_t link, const struct link_route *route)
         /* What policy makes of it shares what it leaves as it is. */
         kept_route.advertisement = kept_view(&told);
     }
-    const struct rib_import *import = learn(rib, link, &kept_route, known);
+    const struct rib_import *import = learn(rib, session, &kept_route, known);
     kept_drop(&rib->kept, &told);
     return import;
 }
@@ -490,14 +487,15 @@ block_known(struct rib *rib, struct rib_import *import, enum policy_limit_kind k
     block(rib, import, kind);
 }
 
-/* A function takes up room until each link that shares the limits has blocked it. */
+/* A function counts against the limit until each session of the link has blocked it. */
 static void
 block_twins(
-    struct rib *rib, uint32_t link, const struct link_route *route, enum policy_limit_kind kind)
+    struct rib *rib, uint32_t session, const struct link_route *route, enum policy_limit_kind kind)
 {
-    for (uint32_t i = rib->links[link].next_sharing; i != link; i = rib->links[i].next_sharing) {
-        struct rib_import *twin = rib_limit_twin(rib, i, route->route_id, &route->advertisement);
-        if (twin != NULL && !twin->blocked) {
+    RIB_EACH_SESSION (rib, session_id_link(session), other) {
+        struct rib_import *twin =
+            rib_limit_twin(rib, other, route->route_id, &route->advertisement);
+        if (other->id != session && twin != NULL && !twin->blocked) {
             block_known(rib, twin, kind);
         }
     }
@@ -506,20 +504,20 @@ block_twins(
 void
 rib_rejudge_import(struct rib *rib, struct rib_import *import)
 {
-    uint32_t link = import->link;
+    uint32_t session = import->session;
     const struct link_route route = route_of(import);
     struct policy_verdict verdict;
     enum policy_limit_kind kind;
-    if (import->blocked ? !rib_limit_has_room(rib, link, &route, NULL, &kind)
-                        : rib_limit_is_exceeded(rib, link, &kind)) {
+    if (import->blocked ? !rib_limit_has_room(rib, session, &route, NULL, &kind)
+                        : rib_limit_is_exceeded(rib, session_id_link(session), &kind)) {
         if (!import->blocked) {
-            block_twins(rib, link, &route, kind);
+            block_twins(rib, session, &route, kind);
         }
         block_known(rib, import, kind);
         rib_mark_judged(rib, import);
         return;
     }
-    enum prune_reason reason = judge(rib, link, &route, &verdict);
+    enum prune_reason reason = judge(rib, session, &route, &verdict);
     if (verdict_stays(rib, import, &verdict, reason)) {
         note_verdict(rib, import, &verdict);
         rib_mark_judged(rib, import);
@@ -534,14 +532,14 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
     if (verdict.action != POLICY_ACCEPT) {
         rib_note_pruned(rib, import, reason);
     }
-    struct rib_import *again = import_create(rib, link, &route, &verdict);
+    struct rib_import *again = import_create(rib, session, &route, &verdict);
     if (again != NULL) {
         again->epoch = import->epoch; /* nobody has announced it */
         replace_import(rib, import, again);
         settle_import(rib, again, &verdict, reason);
     } else {
         again = import;
-        rib_note_dropped(rib, link, identity_name(import->in.identity));
+        rib_note_dropped(rib, session_id_link(session), identity_name(import->in.identity));
         if (verdict.action == POLICY_ACCEPT) {
             rib_note_pruned(rib, import, PRUNE_LIMIT_EXCEEDED);
         }
@@ -570,15 +568,15 @@ rib_drop_import(struct rib *rib, struct rib_import *import, enum prune_reason re
 }
 
 bool
-rib_unlearn(struct rib *rib, uint32_t link, uint64_t route_id, enum prune_reason reason)
+rib_unlearn(struct rib *rib, uint32_t session, uint64_t route_id, enum prune_reason reason)
 {
     rib->changes++;
-    struct rib_import *import = rib_find_import(rib, link, route_id);
+    struct rib_import *import = rib_find_import(rib, session, route_id);
     if (import == NULL) {
         return false;
     }
     rib_drop_import(rib, import, reason);
-    serve_blocked(rib, link);
+    serve_blocked(rib, session);
     return true;
 }
 
@@ -586,10 +584,12 @@ void
 rib_free_imports(struct rib *rib)
 {
     for (uint32_t link = 0; link < rib->config.link_count; link++) {
-        size_t cursor = 0;
-        for (struct rib_import *import;
-             (import = map_next(&rib->links[link].imports, &cursor)) != NULL;) {
-            import_destroy(rib, import);
+        RIB_EACH_SESSION (rib, link, session) {
+            size_t cursor = 0;
+            for (struct rib_import *import;
+                 (import = map_next(&session->imports, &cursor)) != NULL;) {
+                import_destroy(rib, import);
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rib_limits.c - how much a link brings, and how much of that its policy lets in (policy_import_limits). */
+#include "base/minmax.h"
 #include "base/share.h"
 #include "bridge/rib/rib_state.h"
 
@@ -25,72 +26,53 @@ rib_limit_size(const struct advertisement *in)
     return (uint32_t)(sizeof(struct rib_import) + advertisement_size(in));
 }
 
-void
-rib_share_limits(struct rib *rib, uint32_t link, uint32_t other)
-{
-    struct rib_link *joining = &rib->links[link];
-    if (link != other && joining->next_sharing == link && joining->imports.count == 0) {
-        joining->next_sharing = rib->links[other].next_sharing;
-        rib->links[other].next_sharing = link;
-    }
-}
-
-void
-rib_limit_stop_sharing(struct rib *rib, uint32_t link)
-{
-    struct rib_link *leaving = &rib->links[link];
-    struct rib_link *before = leaving;
-    while (before->next_sharing != link) {
-        before = &rib->links[before->next_sharing];
-    }
-    before->next_sharing = leaving->next_sharing;
-    leaving->next_sharing = link;
-    for (uint32_t kind = 0; kind < POLICY_LIMIT_KIND_COUNT && before != leaving; kind++) {
-        before->brought[kind] += leaving->brought[kind];
-        before->admitted[kind] += leaving->admitted[kind];
-        leaving->brought[kind] = leaving->admitted[kind] = 0;
-    }
-}
-
 /* All bridges give a function the same route id, but a faulty one may give that id to another function. */
 struct rib_import *
-rib_limit_twin(
-    const struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *in)
+rib_limit_twin(const struct rib *rib, const struct rib_session *other, uint64_t route_id,
+    const struct advertisement *in)
 {
-    struct rib_import *twin = rib_find_import(rib, link, route_id);
+    struct rib_import *twin = rib_find_import(rib, other->id, route_id);
     return twin != NULL && rib_kept_is_one(&twin->in, in) ? twin : NULL;
 }
 
-/* The size of a function's largest twin on the other links of a ring, among all and among those not blocked; 0: none. */
-struct twin_sizes {
-    uint32_t brought;
-    uint32_t admitted;
+/* A function's twins are its imports in the other sessions of the link. */
+struct twins {
+    uint32_t brought;  /* the size of the largest one; 0: there is none */
+    uint32_t admitted; /* likewise, among those that are not blocked */
+    bool is_accepted;  /* at least one of them is */
+    bool is_rejected;
+    bool is_damped;
 };
 
-static struct twin_sizes
-twin_sizes(const struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *in)
+static struct twins
+find_twins(
+    const struct rib *rib, uint32_t session, uint64_t route_id, const struct advertisement *in)
 {
-    struct twin_sizes sizes = { .brought = 0 };
-    for (uint32_t i = rib->links[link].next_sharing; i != link; i = rib->links[i].next_sharing) {
-        const struct rib_import *twin = rib_limit_twin(rib, i, route_id, in);
-        if (twin != NULL && twin->in_size > sizes.brought) {
-            sizes.brought = twin->in_size;
+    struct twins twins = { .brought = 0 };
+    RIB_EACH_SESSION (rib, session_id_link(session), other) {
+        const struct rib_import *twin =
+            other->id == session ? NULL : rib_limit_twin(rib, other, route_id, in);
+        if (twin == NULL) {
+            continue;
         }
-        if (twin != NULL && !twin->blocked && twin->in_size > sizes.admitted) {
-            sizes.admitted = twin->in_size;
-        }
+        bool is_rejected = twin->state == RIB_IMPORT_REJECTED;
+        twins.brought = (uint32_t)max_u64(twins.brought, twin->in_size);
+        twins.admitted = (uint32_t)max_u64(twins.admitted, twin->blocked ? 0 : twin->in_size);
+        twins.is_accepted = twins.is_accepted || !is_rejected;
+        twins.is_rejected = twins.is_rejected || is_rejected;
+        twins.is_damped = twins.is_damped || (is_rejected && twin->reason == PRUNE_DAMPED);
     }
-    return sizes;
+    return twins;
 }
 
-static struct twin_sizes
-twin_sizes_of(const struct rib *rib, const struct rib_import *import)
+static struct twins
+twins_of(const struct rib *rib, const struct rib_import *import)
 {
-    if (rib->links[import->link].next_sharing == import->link) {
-        return (struct twin_sizes){ .brought = 0 };
+    if (rib_link_of(rib, import->session)->session_count == 1) {
+        return (struct twins){ .brought = 0 };
     }
     const struct advertisement in = rib_import_in(import);
-    return twin_sizes(rib, import->link, import->route_id, &in);
+    return find_twins(rib, import->session, import->route_id, &in);
 }
 
 /* A function counts with its largest twin, so an import adds only what it has beyond that. */
@@ -113,19 +95,45 @@ count(uint64_t counts[POLICY_LIMIT_KIND_COUNT], uint32_t size, uint32_t twin_siz
 void
 rib_limit_note_table(struct rib *rib, const struct rib_import *import, bool enters)
 {
-    struct rib_link *port = &rib->links[import->link];
-    const struct twin_sizes twins = twin_sizes_of(rib, import);
-    count(port->counts.table, import->in_size, 0, enters);
-    count(port->brought, import->in_size, twins.brought, enters);
-    count(port->admitted, import->in_size, twins.admitted, enters);
+    struct rib_link *link = rib_link_of(rib, import->session);
+    const struct twins twins = twins_of(rib, import);
+    count(rib_session_at(rib, import->session)->counts.table, import->in_size, 0, enters);
+    count(link->counts.table, import->in_size, 0, enters);
+    count(link->brought, import->in_size, twins.brought, enters);
+    count(link->admitted, import->in_size, twins.admitted, enters);
 }
 
 void
 rib_limit_note_blocked(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_link *port = &rib->links[import->link];
-    count(port->counts.table_blocked, import->in_size, 0, import->blocked);
-    count(port->admitted, import->in_size, twin_sizes_of(rib, import).admitted, !import->blocked);
+    struct rib_link *link = rib_link_of(rib, import->session);
+    struct rib_session *session = rib_session_at(rib, import->session);
+    count(session->counts.table_blocked, import->in_size, 0, import->blocked);
+    count(link->counts.table_blocked, import->in_size, 0, import->blocked);
+    count(link->admitted, import->in_size, twins_of(rib, import).admitted, !import->blocked);
+}
+
+/* `step` is 1 or -1, modulo 2^64. */
+static void
+count_state(struct rib_link_counts *counts, const struct rib_import *import,
+    const struct twins *twins, uint64_t step)
+{
+    if (import->state == RIB_IMPORT_CANDIDATE) {
+        counts->imports_accepted += twins->is_accepted ? 0 : step;
+        return;
+    }
+    counts->imports_rejected += twins->is_rejected ? 0 : step;
+    counts->imports_damped += import->reason == PRUNE_DAMPED && !twins->is_damped ? step : 0;
+}
+
+void
+rib_limit_note_state(struct rib *rib, const struct rib_import *import, bool enters)
+{
+    static const struct twins none = { .brought = 0 };
+    const struct twins twins = twins_of(rib, import);
+    uint64_t step = enters ? 1 : UINT64_MAX;
+    count_state(&rib_session_at(rib, import->session)->counts, import, &none, step);
+    count_state(&rib_link_of(rib, import->session)->counts, import, &twins, step);
 }
 
 /* How much may come before the link's policy blocks; UINT64_MAX: it does not. */
@@ -137,33 +145,20 @@ blocks_above(const struct rib_link *port, enum policy_limit_kind kind)
     return limit->max == 0 || limit->action != POLICY_LIMIT_BLOCK ? UINT64_MAX : limit->max;
 }
 
-/* The cost of the imports of all links that share the limits of `link`; with `admitted`, only of those not blocked. */
-static uint64_t
-total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind, bool admitted)
-{
-    uint64_t sum = 0;
-    uint32_t i = link;
-    do {
-        sum += admitted ? rib->links[i].admitted[kind] : rib->links[i].brought[kind];
-        i = rib->links[i].next_sharing;
-    } while (i != link);
-    return sum;
-}
-
 bool
-rib_limit_has_room(const struct rib *rib, uint32_t link, const struct link_route *route,
+rib_limit_has_room(const struct rib *rib, uint32_t session, const struct link_route *route,
     const struct rib_import *known, enum policy_limit_kind *kind)
 {
+    const struct rib_link *link = rib_link_of(rib, session);
     uint32_t size = rib_limit_size(&route->advertisement);
-    uint32_t twin_size = twin_sizes(rib, link, route->route_id, &route->advertisement).admitted;
+    uint32_t twin_size = find_twins(rib, session, route->route_id, &route->advertisement).admitted;
     for (uint32_t i = 0; i < POLICY_LIMIT_KIND_COUNT; i++) {
         *kind = (enum policy_limit_kind)i;
-        uint64_t admitted = total(rib, link, *kind, true);
+        uint64_t admitted = link->admitted[*kind];
         if (known != NULL && !known->blocked) {
-            admitted -= cost_beyond(known->in_size, twin_sizes_of(rib, known).admitted, *kind);
+            admitted -= cost_beyond(known->in_size, twins_of(rib, known).admitted, *kind);
         }
-        if (admitted + cost_beyond(size, twin_size, *kind) >
-            blocks_above(&rib->links[link], *kind)) {
+        if (admitted + cost_beyond(size, twin_size, *kind) > blocks_above(link, *kind)) {
             return false;
         }
     }
@@ -176,7 +171,7 @@ rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_ki
 {
     for (uint32_t i = 0; i < POLICY_LIMIT_KIND_COUNT; i++) {
         *kind = (enum policy_limit_kind)i;
-        if (total(rib, link, *kind, true) > blocks_above(&rib->links[link], *kind)) {
+        if (rib->links[link].admitted[*kind] > blocks_above(&rib->links[link], *kind)) {
             return true;
         }
     }
@@ -186,7 +181,7 @@ rib_limit_is_exceeded(const struct rib *rib, uint32_t link, enum policy_limit_ki
 uint64_t
 rib_limit_total(const struct rib *rib, uint32_t link, enum policy_limit_kind kind)
 {
-    return total(rib, link, kind, false);
+    return rib->links[link].brought[kind];
 }
 
 bool

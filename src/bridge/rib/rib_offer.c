@@ -67,7 +67,7 @@ defers_to_local(const struct rib *rib, const struct rib_import *import, const st
     if (name->providers == 0) {
         return false;
     }
-    switch (policy_settings(rib->links[import->link].policy)->overlap) {
+    switch (policy_settings(rib_link_of(rib, import->session)->policy)->overlap) {
     case POLICY_OVERLAP_PREFER_LOCAL:
         return true;
     case POLICY_OVERLAP_FAILOVER:

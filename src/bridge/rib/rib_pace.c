@@ -3,7 +3,7 @@
  * rib_pace.c - no route is announced twice within advertisement_interval: what changes meanwhile waits, and only what it
  * is in the end is told. Withdrawals never wait (docs/adr/0021-damping.md).
  *
- * An export remembers when it was told. What waits is in a heap by the time at which it may be told: changes come in any
+ * An export remembers when each session told it. What waits is in a heap by the time at which it may be told: changes come in any
  * order. An export whose withdrawal was sent stays until then, too, so that a function that comes and goes is not told
  * more often than one that changes; it is known by having no slots.
  *
@@ -13,37 +13,37 @@
 #include "bridge/rib/rib_state.h"
 
 static struct instant
-may_be_told_at(const struct rib *rib, const struct rib_export *exported)
+may_be_told_at(const struct rib *rib, const struct rib_announcement *announcement)
 {
-    return instant_after(exported->told_at, rib->config.advertisement_interval_ns);
+    return instant_after(announcement->sent_at, rib->config.advertisement_interval_ns);
 }
 
 /* Whether it was told less than the interval ago. */
 static bool
-is_early(const struct rib *rib, const struct rib_export *exported)
+is_early(const struct rib *rib, const struct rib_announcement *announcement)
 {
-    return rib->config.advertisement_interval_ns > 0 && exported->told_at.ns > 0 &&
-           !rib->links[exported->link].retired &&
-           !instant_reached(may_be_told_at(rib, exported), rib->mono);
+    return rib->config.advertisement_interval_ns > 0 && announcement->sent_at.ns > 0 &&
+           !rib_link_of(rib, announcement->session)->retired &&
+           !instant_reached(may_be_told_at(rib, announcement), rib->mono);
 }
 
 bool
-rib_pace_delays(struct rib *rib, struct rib_export *exported)
+rib_pace_delays(struct rib *rib, struct rib_announcement *announcement)
 {
-    struct heap *paced = &rib->links[exported->link].announcing.paced;
+    struct heap *paced = &rib_session_at(rib, announcement->session)->announcing.paced;
     /* Without memory it goes at once. */
-    return is_early(rib, exported) &&
-           heap_set(paced, &exported->due, (int64_t)may_be_told_at(rib, exported).ns);
+    return is_early(rib, announcement) &&
+           heap_set(paced, &announcement->due, (int64_t)may_be_told_at(rib, announcement).ns);
 }
 
 void
-rib_pace_leave(struct rib *rib, struct rib_export *exported)
+rib_pace_leave(struct rib *rib, struct rib_announcement *announcement)
 {
-    heap_remove(&rib->links[exported->link].announcing.paced, &exported->due);
+    heap_remove(&rib_session_at(rib, announcement->session)->announcing.paced, &announcement->due);
 }
 
 struct instant
-rib_announcing_deadline(const struct rib *rib, uint32_t link)
+rib_announcing_deadline(const struct rib *rib, uint32_t session)
 {
-    return heap_deadline(&rib->links[link].announcing.paced);
+    return heap_deadline(&rib_session_at(rib, session)->announcing.paced);
 }

@@ -91,7 +91,7 @@ rib_policies_destroy(struct rib *rib)
 static uint64_t
 count_known(const struct rib *rib, const struct rib_link *port)
 {
-    return (uint64_t)rib->services.count + port->imports.count;
+    return (uint64_t)rib->services.count + port->counts.table[POLICY_LIMIT_FUNCTIONS];
 }
 
 /* Once everything is judged again. */
@@ -169,6 +169,7 @@ rib_policy_since(const struct rib *rib, uint32_t link)
 struct policy *
 rib_policy(const struct rib *rib, uint32_t link)
 {
+    CHECK(link < rib->config.link_count);
     return rib->links[link].policy;
 }
 
@@ -408,31 +409,81 @@ rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     return reason;
 }
 
-void
-rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *verdict)
+static void
+count_hit(struct rib *rib, struct rib_link *link, enum policy_direction direction, uint32_t rule)
 {
-    struct rib_link *port = &rib->links[link];
-    struct rib_rule_use *use = find_use(port, direction, verdict->rule);
+    struct rib_rule_use *use = find_use(link, direction, rule);
     if (use != NULL) {
         use->hits++;
         use->last_hit = rib->now;
     }
-    if (is_comparing(&port->candidate)) {
-        rib_count_difference(&port->candidate.counted, &port->candidate.arena, verdict,
-            find_difference(rib, port, direction, facts, verdict));
+}
+
+static void
+compare_verdict(struct rib *rib, struct rib_link *link, enum policy_direction direction,
+    const struct advertisement *facts, const struct policy_verdict *verdict)
+{
+    if (is_comparing(&link->candidate)) {
+        rib_count_difference(&link->candidate.counted, &link->candidate.arena, verdict,
+            find_difference(rib, link, direction, facts, verdict));
+    }
+}
+
+void
+rib_count_export_verdict(struct rib *rib, uint32_t link, const struct advertisement *facts,
+    const struct policy_verdict *verdict)
+{
+    count_hit(rib, &rib->links[link], POLICY_EXPORT, verdict->rule);
+    compare_verdict(rib, &rib->links[link], POLICY_EXPORT, facts, verdict);
+}
+
+/* What has been done already for the same announcement in another session of the link. */
+struct duplicate {
+    bool is_evaluated;
+    bool is_compared;
+};
+
+static struct duplicate
+find_duplicate(const struct rib *rib, uint32_t session, uint64_t route_id, uint64_t digest)
+{
+    const struct rib_link *link = rib_link_of(rib, session);
+    struct duplicate found = { .is_evaluated = false };
+    RIB_EACH_SESSION (rib, session_id_link(session), other) {
+        const struct rib_import *same =
+            other->id == session ? NULL : rib_find_import(rib, other->id, route_id);
+        if (same != NULL && same->digest == digest && !same->blocked) {
+            found.is_evaluated = found.is_evaluated || same->judged == link->stamp;
+            found.is_compared = found.is_compared || same->compared == link->candidate.stamp;
+        }
+    }
+    return found;
+}
+
+void
+rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_route *route,
+    const struct policy_verdict *verdict)
+{
+    struct rib_link *link = rib_link_of(rib, session);
+    const struct duplicate duplicate = find_duplicate(rib, session, route->route_id, route->digest);
+    if (!duplicate.is_evaluated) {
+        count_hit(rib, link, POLICY_IMPORT, verdict->rule);
+    }
+    if (!duplicate.is_compared) {
+        compare_verdict(rib, link, POLICY_IMPORT, &route->advertisement, verdict);
     }
 }
 
 void
 rib_compare_import(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_link *port = &rib->links[import->link];
+    if (find_duplicate(rib, import->session, import->route_id, import->digest).is_compared) {
+        return;
+    }
+    struct rib_link *link = rib_link_of(rib, import->session);
     const struct advertisement in = rib_import_in(import);
     struct policy_verdict today;
-    (void)evaluate_now(rib, port->policy, POLICY_IMPORT, &in, &today);
-    rib_count_difference(&port->candidate.counted, &port->candidate.arena, &today,
-        find_difference(rib, port, POLICY_IMPORT, &in, &today));
+    (void)evaluate_now(rib, link->policy, POLICY_IMPORT, &in, &today);
+    compare_verdict(rib, link, POLICY_IMPORT, &in, &today);
 }
 
 void
@@ -512,7 +563,7 @@ mark(uint64_t *left, uint32_t stamp, uint32_t *item)
 void
 rib_mark_compared(struct rib *rib, struct rib_import *import)
 {
-    struct rib_candidate *candidate = &rib->links[import->link].candidate;
+    struct rib_candidate *candidate = &rib_link_of(rib, import->session)->candidate;
     if (is_comparing(candidate)) {
         mark(&candidate->left, candidate->stamp, &import->compared);
     }
@@ -521,7 +572,7 @@ rib_mark_compared(struct rib *rib, struct rib_import *import)
 void
 rib_mark_judged(struct rib *rib, struct rib_import *import)
 {
-    struct rib_link *port = &rib->links[import->link];
+    struct rib_link *port = rib_link_of(rib, import->session);
     mark(&port->left, port->stamp, &import->judged);
     rib_mark_compared(rib, import);
     release_old_policy(port);

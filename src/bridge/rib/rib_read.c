@@ -9,12 +9,6 @@ rib_export_out(const struct rib_export *exported)
 }
 
 bool
-rib_export_announced(const struct rib *rib, const struct rib_export *exported)
-{
-    return exported->epoch >= rib->links[exported->link].announcing.session;
-}
-
-bool
 rib_export_withdrawn(const struct rib_export *exported)
 {
     return list_empty(&exported->slots);
@@ -61,8 +55,8 @@ rib_export_rule_id(const struct rib *rib, const struct rib_export *exported)
 struct span
 rib_import_rule_id(const struct rib *rib, const struct rib_import *import)
 {
-    return import->asked ? rule_id_of(&rib->links[import->link], POLICY_IMPORT, import->rule,
-                               import->policy_number)
+    return import->asked ? rule_id_of(rib_link_of(rib, import->session), POLICY_IMPORT,
+                               import->rule, import->policy_number)
                          : SPAN_NONE;
 }
 
@@ -87,19 +81,27 @@ rib_counts(const struct rib *rib)
 const struct rib_link_counts *
 rib_link_counts(const struct rib *rib, uint32_t link)
 {
+    CHECK(link < rib->config.link_count);
     return &rib->links[link].counts;
 }
 
-struct rib_import *
-rib_find_import(const struct rib *rib, uint32_t link, uint64_t route_id)
+const struct rib_link_counts *
+rib_session_counts(const struct rib *rib, uint32_t session)
 {
-    return map_find(&rib->links[link].imports, rib_hash_number(rib, route_id), &route_id);
+    return &rib_session_at(rib, session)->counts;
+}
+
+struct rib_import *
+rib_find_import(const struct rib *rib, uint32_t session, uint64_t route_id)
+{
+    return map_find(
+        &rib_session_at(rib, session)->imports, rib_hash_number(rib, route_id), &route_id);
 }
 
 const struct rib_import *
-rib_each_import(const struct rib *rib, uint32_t link, uint64_t *cursor)
+rib_each_import(const struct rib *rib, uint32_t session, uint64_t *cursor)
 {
-    return map_scan(&rib->links[link].imports, cursor);
+    return map_scan(&rib_session_at(rib, session)->imports, cursor);
 }
 
 struct text_list

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * rib_report.c - why imports of a link are rejected now: counted by reason and rule as they come and go.
+ * rib_report.c - why imports of a session are rejected now: counted by reason and rule as they come and go.
  *
  * An import remembers where it is counted, so that neither costs more with a large table. What no counter is free for is
  * in the total only. Texts are copies: rules live as long as their policy, counters longer.
@@ -31,7 +31,7 @@ drop_rule(struct rib *rib, struct rib_rejection *counter)
 static uint8_t
 find_counter(struct rib *rib, const struct rib_import *import)
 {
-    struct rib_reporting *reporting = &rib->links[import->link].reporting;
+    struct rib_reporting *reporting = &rib_session_at(rib, import->session)->reporting;
     const struct span rule = rib_import_rule_id(rib, import);
     uint8_t unused = NOT_COUNTED;
     for (uint8_t i = 0; i < LINK_REPORT_RULES_MAX; i++) {
@@ -52,7 +52,7 @@ find_counter(struct rib *rib, const struct rib_import *import)
 void
 rib_report_rejected(struct rib *rib, struct rib_import *import)
 {
-    struct rib_reporting *reporting = &rib->links[import->link].reporting;
+    struct rib_reporting *reporting = &rib_session_at(rib, import->session)->reporting;
     import->counter = find_counter(rib, import);
     import->is_missed = false;
     reporting->changes++;
@@ -67,7 +67,7 @@ rib_report_rejected(struct rib *rib, struct rib_import *import)
 void
 rib_report_gone(struct rib *rib, struct rib_import *import)
 {
-    struct rib_reporting *reporting = &rib->links[import->link].reporting;
+    struct rib_reporting *reporting = &rib_session_at(rib, import->session)->reporting;
     reporting->changes++;
     if (!import->blocked) {
         list_remove(&import->in_offer);
@@ -84,9 +84,9 @@ rib_report_gone(struct rib *rib, struct rib_import *import)
 }
 
 bool
-rib_report_missed(struct rib *rib, uint32_t link, struct span name)
+rib_report_missed(struct rib *rib, uint32_t session, struct span name)
 {
-    struct rib_reporting *reporting = &rib->links[link].reporting;
+    struct rib_reporting *reporting = &rib_session_at(rib, session)->reporting;
     const uint64_t changes = reporting->changes;
     LIST_EACH (struct rib_import, import, &reporting->rejected, in_offer) {
         if (!import->is_missed && span_equal(identity_name(import->in.identity), name)) {
@@ -101,17 +101,17 @@ rib_report_missed(struct rib *rib, uint32_t link, struct span name)
 }
 
 void
-rib_report_destroy(struct rib *rib, uint32_t link)
+rib_report_destroy(struct rib *rib, struct rib_session *session)
 {
     for (uint32_t i = 0; i < LINK_REPORT_RULES_MAX; i++) {
-        drop_rule(rib, &rib->links[link].reporting.counters[i]);
+        drop_rule(rib, &session->reporting.counters[i]);
     }
 }
 
 uint64_t
-rib_report_version(const struct rib *rib, uint32_t link)
+rib_report_version(const struct rib *rib, uint32_t session)
 {
-    return rib->links[link].reporting.changes;
+    return rib_session_at(rib, session)->reporting.changes;
 }
 
 static void
@@ -152,10 +152,10 @@ fill_routes(const struct rib_reporting *reporting, struct link_report_route *rou
 }
 
 bool
-rib_report(const struct rib *rib, uint32_t link, bool names, struct arena *arena,
+rib_report(const struct rib *rib, uint32_t session, bool names, struct arena *arena,
     struct link_report *report)
 {
-    const struct rib_reporting *reporting = &rib->links[link].reporting;
+    const struct rib_reporting *reporting = &rib_session_at(rib, session)->reporting;
     uint8_t indexes[LINK_REPORT_RULES_MAX] = { 0 };
     struct link_report_rule *rules =
         arena_take(arena, LINK_REPORT_RULES_MAX * sizeof(struct link_report_rule));
@@ -165,8 +165,8 @@ rib_report(const struct rib *rib, uint32_t link, bool names, struct arena *arena
         return false;
     }
     *report = (struct link_report){
-        .accepted = rib->links[link].counts.imports_accepted,
-        .rejected = rib->links[link].counts.imports_rejected,
+        .accepted = rib_session_at(rib, session)->counts.imports_accepted,
+        .rejected = rib_session_at(rib, session)->counts.imports_rejected,
     };
     fill_rules(reporting, rules, indexes, report);
     fill_routes(reporting, routes, indexes, names, report);

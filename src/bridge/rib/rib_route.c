@@ -164,7 +164,7 @@ rib_export_leads_to(
 }
 
 const struct rib_import *
-rib_route_over(const struct rib *rib, struct span name, uint32_t link)
+rib_route_over(const struct rib *rib, struct span name, uint32_t session)
 {
     const struct rib_name *known = rib_name_find(rib, name);
     if (known == NULL) {
@@ -175,7 +175,7 @@ rib_route_over(const struct rib *rib, struct span name, uint32_t link)
         const struct list *at = NULL;
         uint32_t looked_at = 0;
         while ((import = next_candidate(offer, &at, &looked_at)) != NULL) {
-            if (import->link == link) {
+            if (import->session == session) {
                 return import;
             }
         }

@@ -8,8 +8,8 @@
  *   rib_provider.c nodes of the cluster that come and go      rib_work.c    sweeping, judging and comparing, in pieces
  *   rib_import.c   from the links to the cluster: candidates  rib_route.c   over which link a call goes
  *   rib_offer.c    the choice among them, for the cluster     rib_decide.c  which of two is better
- *   rib_transit.c  from one link to the others                rib_announce.c what links are told
- *   rib_export.c   from the cluster to the links              rib_pace.c    not too often
+ *   rib_transit.c  from one link to the others                rib_export.c  from the cluster to the links
+ *   rib_announce.c what sessions are told                     rib_pace.c    not too often
  *   rib_damping.c  imports that come and go                   rib_limits.c  how much a link may bring
  *   rib_report.c   why imports are rejected, in numbers       rib_policy.c  who judges, and the candidate policy
  *   rib_events.c   the last rejects and prunes                rib_hear.c    how fresh imports are
@@ -34,8 +34,7 @@ struct rib_name {
     struct rib_service *services; /* of our own nodes, linked by next_of_name */
 };
 
-static_assert(RIB_LINKS_MAX <= UINT16_MAX + 1u, "a table's entries count them in two bytes");
-static_assert(POLICY_RETRIES_MAX <= UINT8_MAX, "so do imports their retries");
+static_assert(POLICY_RETRIES_MAX <= UINT8_MAX, "an import stores its retries in one byte");
 
 /* A service that one link's policy accepts. Rejected services have no slot (rib_slots.c). */
 struct rib_slot {
@@ -91,24 +90,24 @@ struct rib_candidate {
 
 /* Where one of the two walks over the tables stands. Tables change meanwhile, so it may have to come round again. */
 struct rib_walk {
-    bool in_imports; /* else in the services */
+    uint32_t table; /* 0: the services; n: the imports of the session with the number n - 1 */
     size_t cursor;
 };
 
-/* What one link was told. Epochs only grow; an export has the one in which it was told last. */
+/* What one session was told. Epochs only grow; an export has the one in which it was told last. */
 struct rib_announcing {
-    struct list exports;     /* all that stand, in the order they came */
-    struct list changes;     /* of them, those to be told of */
-    struct list withdrawals; /* no more among them */
+    struct list changes;     /* of struct rib_announcement */
+    struct list withdrawals; /* likewise */
     struct heap paced;       /* changes that wait until they may be told, see rib_pace.c */
     struct list *
-        next; /* of `exports`: from here on a walk tells whatever is of an older epoch; NULL: no walk */
+        next; /* of rib_link.in_order: from here on a walk tells whatever is of an older epoch; NULL: no walk */
     uint32_t session; /* the epoch that this session began with: older ones were not told in it */
     uint32_t epoch;
+    bool has_failed; /* rib_announcing_has_failed() */
     struct link_table table;
 };
 
-/* What is done over all imports of a link, in pieces. */
+/* What is done over all imports of a session, in pieces. */
 enum rib_hearing_walk {
     RIB_SWEEPS = 0, /* drops what is older than drop_before */
     RIB_EXPIRES,    /* drops what has been stale for its lifetime */
@@ -116,7 +115,7 @@ enum rib_hearing_walk {
 };
 #define RIB_HEARING_WALK_COUNT 3
 
-/* What one link tells us. An import has the epoch in which it was told last. */
+/* What one session tells us. An import has the epoch in which it was told last. */
 struct rib_hearing {
     struct list imports;                        /* all, in the order they came */
     struct list *walks[RIB_HEARING_WALK_COUNT]; /* of `imports`: the next one; NULL: no walk */
@@ -134,10 +133,10 @@ struct rib_hearing {
     struct link_table table;
 };
 
-/* How often one function came and went over a link. Only while there is something to remember. */
+/* How often one function came and went over a session. Only while there is something to remember. */
 struct rib_flaps {
     struct heap_node due; /* in rib.flaps_due: when it says less than now */
-    uint32_t link;
+    uint32_t session;
     uint64_t route_id;
     struct damping damping;
     struct instant held_until; /* by hold_down */
@@ -157,7 +156,30 @@ struct rib_reporting {
     uint64_t changes;     /* also of those that are accepted */
 };
 
+/* The tables of one remote bridge. */
+struct rib_session {
+    uint32_t id;
+    struct map imports; /* by route_id */
+    struct rib_hearing hearing;
+    struct rib_announcing announcing;
+    uint32_t own_distance; /* as described */
+    bool damped;
+    bool doubted;
+    bool unreachable;
+    struct list blocked; /* imports beyond what struct policy_import_limits lets in */
+    struct map flaps;    /* by route_id */
+    struct list gone; /* flaps of functions that are not there, from the one that went first on */
+    uint32_t gone_count;
+    size_t bridge_size;
+    char bridge[LINK_BRIDGE_NAME_MAX];
+    struct rib_link_counts counts;
+    struct rib_reporting reporting;
+};
+
 struct rib_link {
+    /* Those from session_count on are NULL, or empty: an earlier link had them, and calls may still hold their ids. */
+    struct rib_session *sessions[LINK_SESSIONS_MAX];
+    uint32_t session_count;
     struct rib_link_counts counts;
     struct policy *policy; /* in use; NULL: nothing passes */
     struct policy *old;    /* what judged some of the `left`; NULL when there is none */
@@ -171,28 +193,13 @@ struct rib_link {
     struct rib_walk judging;
     struct rib_walk comparing;
     struct list waiting; /* slots whose exported name is taken */
-    struct list blocked; /* imports beyond what struct policy_import_limits lets in */
-    /* A ring of the links that share their table limits; mostly this one alone. */
-    uint32_t next_sharing;
-    /* This link's part of the ring's imports: of all, and of those not blocked. Only the sums over the ring have a meaning. */
+    /* The cost of the imports, with each function once: of all, and of those not blocked. */
     uint64_t brought[POLICY_LIMIT_KIND_COUNT];
     uint64_t admitted[POLICY_LIMIT_KIND_COUNT];
-    struct rib_announcing announcing;
-    struct rib_hearing hearing;
-    struct rib_reporting reporting;
-    struct map exports; /* by rib_export_key */
-    struct map routes;  /* the same, and those that are withdrawn but not told so, by route_id */
-    struct map imports; /* by route_id */
-    struct map flaps;   /* likewise */
-    struct list gone;   /* flaps of functions that are not there, from the one that went first on */
-    uint32_t gone_count;
-    size_t bridge_size; /* of the far side */
-    char bridge[LINK_BRIDGE_NAME_MAX];
-    uint32_t own_distance; /* as described */
-    uint32_t distance;     /* the least among the links that share their limits */
-    bool damped;
-    bool doubted;
-    bool unreachable;
+    struct map exports;   /* by rib_export_key */
+    struct map routes;    /* the same, and withdrawn ones that a session still needs, by route_id */
+    struct list in_order; /* the exports that are not withdrawn, the oldest first */
+    uint32_t distance;    /* the least among the sessions */
     bool retired;         /* no link: nobody asks what it would get */
     uint64_t first_event; /* older ones are of another link, which had this index */
     struct map slots;     /* by service */
@@ -258,6 +265,31 @@ struct rib {
     struct rib_way_in ways_in[RIB_WAYS];
 };
 
+static inline struct rib_link *
+rib_link_of(const struct rib *rib, uint32_t session)
+{
+    return &rib->links[session_id_link(session)];
+}
+
+static inline struct rib_session *
+rib_session_at(const struct rib *rib, uint32_t session)
+{
+    return rib_link_of(rib, session)->sessions[session_id_number(session)];
+}
+
+/* The session after this one in its link, or NULL. */
+static inline struct rib_session *
+rib_session_next(const struct rib *rib, const struct rib_session *session)
+{
+    const struct rib_link *link = rib_link_of(rib, session->id);
+    uint32_t number = session_id_number(session->id) + 1;
+    return number < link->session_count ? link->sessions[number] : NULL;
+}
+
+#define RIB_EACH_SESSION(rib_, link_, session_)                                                    \
+    for (struct rib_session *session_ = (rib_)->links[link_].sessions[0]; (session_) != NULL;      \
+         (session_) = rib_session_next(rib_, session_))
+
 /* rib_name.c */
 struct rib_name *rib_name_ensure(struct rib *rib, const struct function_identity *identity);
 struct rib_name *rib_name_find(const struct rib *rib, struct span name);
@@ -287,9 +319,12 @@ void rib_policies_destroy(struct rib *rib);
 /* Judge `facts` by the policy in use. The verdict lives until the next one. Returns why, of a reject. */
 enum prune_reason rib_judge(struct rib *rib, uint32_t link, enum policy_direction direction,
     const struct advertisement *facts, struct policy_verdict *verdict);
-/* This verdict stands: count who decided, and compare with what the candidate says. */
-void rib_count_verdict(struct rib *rib, uint32_t link, enum policy_direction direction,
-    const struct advertisement *facts, const struct policy_verdict *verdict);
+/* This verdict on a service stands: count who decided, and compare with what the candidate says. */
+void rib_count_export_verdict(struct rib *rib, uint32_t link, const struct advertisement *facts,
+    const struct policy_verdict *verdict);
+/* The same for a route of a session. A route that several sessions of a link announce alike counts once. */
+void rib_count_import_verdict(struct rib *rib, uint32_t session, const struct link_route *route,
+    const struct policy_verdict *verdict);
 /* Compare only: nothing is counted as a hit. */
 void rib_compare_import(struct rib *rib, const struct rib_import *import);
 /* An import was only compared; or it was judged, or goes. */
@@ -309,17 +344,17 @@ void rib_note_dropped(struct rib *rib, uint32_t link, struct span function);
 void rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason);
 
 /* rib_limits.c */
-/* The import has entered the table of its link, or leaves it. It is not blocked then. */
+/* The import has entered the table of its session, or leaves it. It is not blocked then. */
 void rib_limit_note_table(struct rib *rib, const struct rib_import *import, bool enters);
 /* import->blocked has changed. */
 void rib_limit_note_blocked(struct rib *rib, const struct rib_import *import);
-/* The import of `link` with this route and for the same function as `in`; or NULL. */
-struct rib_import *rib_limit_twin(
-    const struct rib *rib, uint32_t link, uint64_t route_id, const struct advertisement *in);
-/* The link has no imports. */
-void rib_limit_stop_sharing(struct rib *rib, uint32_t link);
+/* The import has reached its state, or leaves it. */
+void rib_limit_note_state(struct rib *rib, const struct rib_import *import, bool enters);
+/* The import of `other` that has this route and is for the same function as `in`; or NULL. */
+struct rib_import *rib_limit_twin(const struct rib *rib, const struct rib_session *other,
+    uint64_t route_id, const struct advertisement *in);
 /* Whether limits let this route in, in the place of `known` (or NULL); if not, *kind is the first that does not. */
-bool rib_limit_has_room(const struct rib *rib, uint32_t link, const struct link_route *route,
+bool rib_limit_has_room(const struct rib *rib, uint32_t session, const struct link_route *route,
     const struct rib_import *known, enum policy_limit_kind *kind);
 /* The bytes that an import of this advertisement counts against limits. The size of a frame fits in 32 bits. */
 uint32_t rib_limit_size(const struct advertisement *in);
@@ -367,15 +402,27 @@ bool rib_twins_withhold(const struct rib *rib, uint32_t link, const struct rib_s
  * that verdict. Returns for how many links it was judged.
  */
 uint32_t rib_rejudge_service(struct rib *rib, struct rib_service *service, uint32_t link);
-/* rib_announce.c. The link has gone: what waits is not told, and what was withdrawn is not kept. */
+
+/* rib_announce.c. The announcement that is part of a new export. */
+void rib_announce_init(struct rib_export *exported);
+/* The export is new or has changed: queue it for each session of its link. */
+void rib_announce_change(struct rib *rib, struct rib_export *exported);
+/* The export has lost its last slot. It is freed once no session needs it, perhaps at once. */
+void rib_announce_withdrawal(struct rib *rib, struct rib_export *exported);
+/* The export leaves rib_link.in_order. */
+void rib_announce_unlink(struct rib *rib, struct rib_export *exported);
+/* `exported` takes over the route of `old`, which is freed. */
+void rib_announce_replace(struct rib *rib, struct rib_export *old, struct rib_export *exported);
+/* Free an export that is in no table or queue. */
+void rib_export_destroy(struct rib *rib, struct rib_export *exported);
+/* The link has gone: what waits is not told, and what was withdrawn is not kept. */
 void rib_retire_announcing(struct rib *rib, uint32_t link);
-/* rib_export.c. After its name was given up: the route id goes too. */
-void rib_export_free(struct rib *rib, struct rib_export *exported);
+
 /* rib_pace.c: it was told a moment ago, and waits from now on. false: it does not. */
-bool rib_pace_delays(struct rib *rib, struct rib_export *exported);
-void rib_pace_leave(struct rib *rib, struct rib_export *exported);
+bool rib_pace_delays(struct rib *rib, struct rib_announcement *announcement);
+void rib_pace_leave(struct rib *rib, struct rib_announcement *announcement);
 /* rib_report.c: an import is rejected, for its reason and by its rule; it is not any more. */
-void rib_report_destroy(struct rib *rib, uint32_t link);
+void rib_report_destroy(struct rib *rib, struct rib_session *session);
 void rib_report_rejected(struct rib *rib, struct rib_import *import);
 void rib_report_gone(struct rib *rib, struct rib_import *import);
 
@@ -398,13 +445,14 @@ void rib_note_change(
 void rib_note_arrival(struct rib *rib, const struct rib_import *import);
 void rib_note_departure(struct rib *rib, const struct rib_import *import);
 /* It may not be offered now, and *text says why. */
-bool rib_holds_back(const struct rib *rib, uint32_t link, uint64_t route_id, struct span *text);
+bool rib_holds_back(const struct rib *rib, uint32_t session, uint64_t route_id, struct span *text);
 /* The next record that is due, or NULL; *import is what need not be held back any longer, or NULL. */
 struct rib_flaps *rib_damping_due(const struct rib *rib, struct rib_import **import);
 /* That was dealt with: the record is forgotten, or due later. */
 void rib_damping_settle(struct rib *rib, struct rib_flaps *flaps);
 bool rib_damping_has_work(const struct rib *rib);
-void rib_damping_destroy(struct rib *rib);
+/* Forget all flaps of the session. */
+void rib_damping_clear(struct rib *rib, struct rib_session *session);
 
 /* rib_hear.c */
 uint64_t rib_import_lifetime_ns(const struct rib_import *import);

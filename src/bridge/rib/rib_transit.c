@@ -43,7 +43,7 @@ facts_of(struct rib *rib, const struct rib_import *import)
         function_rename_json(facts.spec, SPAN("doc"), &far, &facts.identity, &rib->transit_scratch);
     facts.origin = in->origin;
     facts.hops_left = in->hops_left - 1;
-    facts.unreachable = in->unreachable || rib->links[import->link].unreachable;
+    facts.unreachable = in->unreachable || rib_session_at(rib, import->session)->unreachable;
     facts.doubted = rib->is_leaving || facts.unreachable || rib_import_is_doubted(rib, import);
     facts.preference = ADVERTISEMENT_PREFERENCE_DEFAULT;
     return facts;

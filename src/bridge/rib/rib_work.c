@@ -2,7 +2,7 @@
 /* rib_work.c - what has to be done for whole tables, in pieces between which the bridge serves others. */
 #include "bridge/rib/rib_state.h"
 
-/* ---- After a mark (rib_hear.c): imports are dropped, and choices made again, in walks over the link's imports ----
+/* ---- After a mark (rib_hear.c): imports are dropped, and choices made again, in walks over a session's imports ----
  *
  * A walk over lifetimes drops what has been stale for its own, and finds out when the next one is due. However many
  * lifetimes there are, there is one walk a second at most.
@@ -20,7 +20,7 @@ walk_on(struct rib_hearing *hearing, enum rib_hearing_walk walk)
         return NULL;
     }
     hearing->walks[walk] = at->next;
-    return CONTAINER_OF(at, struct rib_import, in_link);
+    return CONTAINER_OF(at, struct rib_import, in_session);
 }
 
 static void
@@ -50,9 +50,10 @@ end_expiring(const struct rib *rib, struct rib_hearing *hearing)
 
 /* Go on with the walks of rib_hearing, over at most `budget` imports. Returns over how many. */
 static uint32_t
-walk_imports(struct rib *rib, uint32_t link, uint32_t budget)
+walk_imports(struct rib *rib, struct rib_session *session, uint32_t budget)
 {
-    struct rib_hearing *hearing = &rib->links[link].hearing;
+    struct rib_hearing *hearing = &session->hearing;
+    uint32_t link = session_id_link(session->id);
     struct rib_import *import;
     uint32_t done = 0;
     while (done < budget && (import = walk_on(hearing, RIB_SWEEPS)) != NULL) {
@@ -70,8 +71,8 @@ walk_imports(struct rib *rib, uint32_t link, uint32_t budget)
         end_expiring(rib, hearing);
     }
     /* Not sooner: most of them are about to be dropped too, and each would be offered to the cluster and withdrawn. */
-    hearing->admits_blocked |= done > 0 && (!list_empty(&rib->links[link].blocked) ||
-                                               rib->links[link].next_sharing != link);
+    hearing->admits_blocked |=
+        done > 0 && rib->links[link].counts.table_blocked[POLICY_LIMIT_FUNCTIONS] > 0;
     for (; done < budget && hearing->admits_blocked; done++) {
         hearing->admits_blocked = rib_admit_blocked(rib, link);
     }
@@ -83,19 +84,21 @@ walk_imports(struct rib *rib, uint32_t link, uint32_t budget)
 }
 
 static bool
-has_walks(const struct rib_hearing *hearing)
+has_walks(const struct rib *rib, uint32_t link)
 {
-    for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
-        if (hearing->walks[walk] != NULL) {
-            return true;
+    bool found = false;
+    RIB_EACH_SESSION (rib, link, session) {
+        for (uint32_t walk = 0; walk < RIB_HEARING_WALK_COUNT; walk++) {
+            found = found || session->hearing.walks[walk] != NULL;
         }
+        found = found || session->hearing.admits_blocked;
     }
-    return hearing->admits_blocked;
+    return found;
 }
 
 /* ---- Judging and comparing again ----
  *
- * A walk goes over the services and then over the link's imports, and does what it finds with an old stamp. Entries
+ * A walk goes over the services and then over the imports of each session, and does what it finds with an old stamp. Entries
  * move in a map when others come and go between two pieces, so a walk comes round until nothing is left: what is
  * left is counted, not guessed from where the walk stands.
  */
@@ -121,7 +124,7 @@ visit_service(struct rib *rib, uint32_t link, struct rib_service *service, bool 
 static uint32_t
 visit_import(struct rib *rib, struct rib_import *import, bool compares)
 {
-    const struct rib_link *port = &rib->links[import->link];
+    const struct rib_link *port = rib_link_of(rib, import->session);
     if (compares ? import->compared == port->candidate.stamp : import->judged == port->stamp) {
         return 0;
     }
@@ -147,10 +150,12 @@ walk_tables(struct rib *rib, uint32_t link, bool compares, uint32_t budget)
     uint64_t visits_left = (uint64_t)budget * VISITS_PER_JUDGEMENT;
     uint32_t done = 0;
     for (; done < budget && visits_left > 0 && *left > 0; visits_left--) {
-        void *entry = map_next(walk->in_imports ? &port->imports : &rib->services, &walk->cursor);
+        void *entry =
+            map_next(walk->table == 0 ? &rib->services : &port->sessions[walk->table - 1]->imports,
+                &walk->cursor);
         if (entry == NULL) {
-            *walk = (struct rib_walk){ .in_imports = !walk->in_imports };
-        } else if (walk->in_imports) {
+            *walk = (struct rib_walk){ .table = (walk->table + 1) % (port->session_count + 1) };
+        } else if (walk->table > 0) {
             done += visit_import(rib, entry, compares);
         } else {
             done += visit_service(rib, link, entry, compares);
@@ -167,7 +172,7 @@ rib_has_work(const struct rib *rib)
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
         const struct rib_link *port = &rib->links[i];
-        if (port->left > 0 || port->candidate.left > 0 || has_walks(&port->hearing)) {
+        if (port->left > 0 || port->candidate.left > 0 || has_walks(rib, i)) {
             return true;
         }
     }
@@ -200,7 +205,9 @@ rib_work(struct rib *rib, uint32_t budget)
         return rib_damping_has_work(rib);
     }
     for (uint32_t i = 0; i < rib->config.link_count; i++) {
-        budget -= walk_imports(rib, i, budget);
+        RIB_EACH_SESSION (rib, i, session) {
+            budget -= walk_imports(rib, session, budget);
+        }
         budget -= walk_tables(rib, i, false, budget);
         budget -= walk_tables(rib, i, true, budget);
     }

@@ -10,6 +10,7 @@
 #include "base/order.h"
 #include "bridge/services/service_link.h"
 #include "bridge/services/service_lists.h"
+#include "bridge/services/service_pace.h"
 #include "bridge/services/service_record.h"
 
 /* An advertisement counts against its link's pace once more for each so many bytes. */
@@ -203,7 +204,7 @@ claim_leftover(void *owner, struct span json)
     if (record != NULL) {
         note_established(import, record);
     }
-    if (record != NULL && services_expects_table(import->bridge, record->origin)) {
+    if (record != NULL && service_pace_expects_table(import->bridge, record->origin)) {
         claim_name(import, (struct claim){ .service = record->service, .origin = record->origin });
     }
     return true;
@@ -215,7 +216,7 @@ may_return(void *owner, struct span json)
 {
     struct import *import = owner;
     const struct service_record *record = read_leftover(import, json);
-    return record == NULL || services_expects_table(import->bridge, record->origin);
+    return record == NULL || service_pace_expects_table(import->bridge, record->origin);
 }
 
 /* As in DNS, the short name is the first label, however the provider has divided the name. */
@@ -334,10 +335,10 @@ add_offers(struct import *import)
 }
 
 static void
-import_link(struct import *import, uint32_t link)
+import_link(struct import *import, uint32_t session)
 {
     struct bridge *bridge = import->bridge;
-    struct link_services *services = service_state(bridge, link);
+    struct link_services *services = service_state(bridge, session);
     struct service_side *side = &services->sides[POLICY_IMPORT];
     struct json_doc doc;
     enum json_result scanned =
@@ -355,9 +356,10 @@ import_link(struct import *import, uint32_t link)
             side->counts[SERVICE_NO_ROOM]++;
             continue;
         }
-        judged->crossing =
-            (struct service_crossing){ .link = link, .direction = POLICY_IMPORT, .record = record };
-        judged->origin = service_federation(bridge, link);
+        judged->crossing = (struct service_crossing){
+            .session = session, .direction = POLICY_IMPORT, .record = record
+        };
+        judged->origin = service_federation(bridge, session);
         judged->result = service_judge(bridge, &judged->crossing, import->arena);
         judged->result =
             judged->result == SERVICE_PASSED ? add_claim(import, judged) : judged->result;
@@ -372,10 +374,10 @@ note_results(const struct import *import)
 {
     for (const struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
         struct offer *offer = judged->offer;
-        const struct service_pace *pace = service_pace_of(import->bridge, judged->crossing.link);
+        const struct service_pace *pace = service_pace_of(import->bridge, judged->crossing.session);
         if (offer != NULL && offer->is_changed && offer->charged != pace) {
             offer->charged = pace;
-            services_charge_link(import->bridge, judged->crossing.link,
+            service_pace_charge(import->bridge, judged->crossing.session,
                 1 + (offer->size - ITEM_EXTRA_SIZE) / CHANGE_SIZE);
         }
         service_note(import->bridge, &judged->crossing, judged->result);
@@ -443,9 +445,9 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     member_sweep_services(bridge->member, claim_leftover, &import);
     /* A bridge that stops for good takes its records back while it is still connected. */
     bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
-    for (uint32_t i = 0; imports && i < bridge->config.link_count; i++) {
-        if (service_state(bridge, i)->heard.size > 0) {
-            import_link(&import, i);
+    BRIDGE_EACH_SESSION (bridge, session) {
+        if (imports && service_state(bridge, session->id)->heard.size > 0) {
+            import_link(&import, session->id);
         }
     }
     add_offers(&import);

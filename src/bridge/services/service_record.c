@@ -201,8 +201,9 @@ enum service_result
 service_judge(struct bridge *bridge, struct service_crossing *crossing, struct arena *arena)
 {
     struct policy_verdict verdict;
-    enum policy_evaluation evaluation = policy_evaluate_name(service_rules(bridge, crossing->link),
-        crossing->direction, crossing->record->service, bridge->now.wall, arena, &verdict);
+    enum policy_evaluation evaluation =
+        policy_evaluate_name(service_rules(bridge, crossing->session), crossing->direction,
+            crossing->record->service, bridge->now.wall, arena, &verdict);
     struct service_record *out = &crossing->out;
     *out = *crossing->record;
     out->service = verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN_NONE;
@@ -277,7 +278,8 @@ void
 service_note(
     struct bridge *bridge, const struct service_crossing *crossing, enum service_result result)
 {
-    struct service_side *side = &service_state(bridge, crossing->link)->sides[crossing->direction];
+    struct service_side *side =
+        &service_state(bridge, crossing->session)->sides[crossing->direction];
     struct arena *arena = &bridge->services.entries;
     const struct service_record *record = crossing->record;
     struct service_entry *entry =

@@ -25,7 +25,7 @@ struct service_record {
 
 /* A record on one link. */
 struct service_crossing {
-    uint32_t link;
+    uint32_t session;
     enum policy_direction direction;
     const struct service_record *record;
     /* Set by service_judge(): */

@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "bridge/services/service_link.h"
 #include "bridge/services/service_lists.h"
+#include "bridge/services/service_pace.h"
 #include "bridge/services/service_record.h"
 
 /* Tables are made at most so often, however often a record or a partner changes. */
@@ -14,11 +15,6 @@
 
 /* The records of a session stay so long in the next one, whose partner may still be asking its servers. */
 #define TABLE_WAIT_NS (5 * SEC_NS)
-
-/* Changes a second that one link may cause at most, after a burst of a whole table. A server reads them before our answers. */
-#define CHANGE_RATE_MAX 200u
-/* However low the policy's rate, a change delays the next table no longer: as for functions, 16 pass each second. */
-#define CHANGE_DELAY_MAX_NS (SEC_NS / 16)
 
 static void
 forget_entries(struct link_services *services)
@@ -45,9 +41,9 @@ services_destroy_bridge(struct bridge *bridge)
 }
 
 void
-services_init_link(struct bridge *bridge, uint32_t link)
+services_init_link(struct bridge *bridge, uint32_t session)
 {
-    struct link_services *services = service_state(bridge, link);
+    struct link_services *services = service_state(bridge, session);
     forget_entries(services);
     buf_init(&services->heard, &bridge->mem, LINK_SERVICES_SIZE_MAX);
     buf_init(&services->waiting, &bridge->mem, LINK_SERVICES_SIZE_MAX);
@@ -56,48 +52,19 @@ services_init_link(struct bridge *bridge, uint32_t link)
 }
 
 void
-services_destroy_link(struct bridge *bridge, uint32_t link)
+services_destroy_link(struct bridge *bridge, uint32_t session)
 {
-    buf_destroy(&service_state(bridge, link)->heard);
-    buf_destroy(&service_state(bridge, link)->waiting);
+    buf_destroy(&service_state(bridge, session)->heard);
+    buf_destroy(&service_state(bridge, session)->waiting);
 }
 
 const struct service_side *
-bridge_link_services(const struct bridge *bridge, uint32_t link, enum policy_direction direction)
+bridge_link_services(const struct bridge *bridge, uint32_t session, enum policy_direction direction)
 {
-    return &service_state(bridge, link)->sides[direction];
+    return &service_state(bridge, session)->sides[direction];
 }
 
 /* ---- Pacing ---- */
-
-/* By import.limits.updates if that is slower than our own limit. A new policy begins with a full bucket. */
-static struct token_bucket *
-change_bucket(struct bridge *bridge, uint32_t link)
-{
-    struct service_pace *pace = service_pace_of(bridge, link);
-    const struct policy_update_limit *limit =
-        &policy_settings(rib_policy(bridge->rib, link))->import_limits.updates;
-    /* One more, since a link without a policy has the number 0. */
-    uint32_t number = rib_policy_number(bridge->rib, link) + 1;
-    if (pace->policy_number == number) {
-        return &pace->changes;
-    }
-    pace->policy_number = number;
-    if (limit->rate > 0 && limit->rate_per_ns / limit->rate >= SEC_NS / CHANGE_RATE_MAX) {
-        token_bucket_init(&pace->changes, limit->rate, limit->rate_per_ns, limit->burst);
-    } else {
-        token_bucket_init(&pace->changes, CHANGE_RATE_MAX, SEC_NS, SERVICES_MAX);
-    }
-    return &pace->changes;
-}
-
-void
-services_charge_link(struct bridge *bridge, uint32_t link, uint64_t count)
-{
-    struct token_bucket *bucket = change_bucket(bridge, link);
-    uint64_t owed_ns = token_bucket_wait_ns(bucket, bridge->now.mono);
-    token_bucket_spend(bucket, count, bridge->now.mono, owed_ns + count * CHANGE_DELAY_MAX_NS);
-}
 
 static void
 empty_table(struct bridge *bridge, struct buf *table)
@@ -106,34 +73,11 @@ empty_table(struct bridge *bridge, struct buf *table)
     buf_init(table, &bridge->mem, LINK_SERVICES_SIZE_MAX);
 }
 
-/* When the wait for this process's first table from the link ends. */
-static struct instant
-expected_until(const struct bridge *bridge, uint32_t link)
-{
-    const struct policy *rules = service_rules(bridge, link);
-    bool imports = service_port(bridge, link)->wish == LINK_WISH_ON && rules != NULL &&
-                   policy_rule_count(rules, POLICY_IMPORT) > 0;
-    return !imports ? bridge->now.mono
-                    : instant_earlier(service_state(bridge, link)->expected_until,
-                          instant_after(bridge->started_at, bridge->config.restart_grace_ns));
-}
-
-bool
-services_expects_table(const struct bridge *bridge, struct span federation)
-{
-    bool expects = false;
-    for (uint32_t i = 0; i < bridge->config.link_count && !expects; i++) {
-        expects = span_equal(service_federation(bridge, i), federation) &&
-                  !instant_reached(expected_until(bridge, i), bridge->now.mono);
-    }
-    return expects;
-}
-
 /* Drop the link's table if it has expired, or replace it if the pace allows. Returns when to look again. */
 static struct instant
-update_table(struct bridge *bridge, uint32_t link)
+update_table(struct bridge *bridge, uint32_t session)
 {
-    struct link_services *services = service_state(bridge, link);
+    struct link_services *services = service_state(bridge, session);
     struct instant now = bridge->now.mono;
     if (instant_reached(services->heard_until, now)) {
         empty_table(bridge, &services->heard);
@@ -142,7 +86,7 @@ update_table(struct bridge *bridge, uint32_t link)
         services->heard_until = INSTANT_NEVER;
     }
     uint64_t wait_ns =
-        services->has_waiting ? token_bucket_wait_ns(change_bucket(bridge, link), now) : 0;
+        services->has_waiting ? token_bucket_wait_ns(service_pace_bucket(bridge, session), now) : 0;
     if (services->has_waiting && wait_ns == 0) {
         const struct buf replaced = services->heard;
         services->heard = services->waiting;
@@ -151,7 +95,8 @@ update_table(struct bridge *bridge, uint32_t link)
         services->has_waiting = false;
         services->expected_until = now;
     }
-    struct instant expected = expected_until(bridge, link);
+    struct instant expected =
+        service_pace_expected_until(bridge, bridge_session(bridge, session)->link);
     struct instant due = instant_reached(expected, now) ? INSTANT_NEVER : expected;
     due = instant_earlier(due, wait_ns == 0 ? INSTANT_NEVER : instant_after(now, wait_ns));
     return instant_earlier(due, services->heard_until);
@@ -160,36 +105,37 @@ update_table(struct bridge *bridge, uint32_t link)
 /* ---- Changes ---- */
 
 void
-services_reset_link(struct bridge *bridge, uint32_t link)
+services_reset_link(struct bridge *bridge, uint32_t id)
 {
-    struct link_port *port = service_port(bridge, link);
-    struct instant until = port->wish != LINK_WISH_ON ? bridge->now.mono
-                           : link_session_is_greeted(&port->session)
+    struct session *session = bridge_session(bridge, id);
+    struct instant until = !session_is_enabled(session) ? bridge->now.mono
+                           : link_session_is_greeted(&session->protocol)
                                ? instant_after(bridge->now.mono, TABLE_WAIT_NS)
-                               : port->session.restart_until;
-    port->services.heard_until = instant_earlier(port->services.heard_until, until);
-    port->services.told_digest = 0;
-    if (link_session_is_greeted(&port->session)) {
-        port->services.expected_until = instant_earlier(port->services.expected_until, until);
+                               : session->protocol.restart_until;
+    session->services.heard_until = instant_earlier(session->services.heard_until, until);
+    session->services.told_digest = 0;
+    if (link_session_is_greeted(&session->protocol)) {
+        session->services.expected_until = instant_earlier(session->services.expected_until, until);
     }
-    if (bridge->services.has_rules || port->services.heard.size > 0) {
+    if (bridge->services.has_rules || session->services.heard.size > 0) {
         bridge->services.due.ns = 0;
     }
 }
 
 bool
-services_hear(struct bridge *bridge, uint32_t link, struct span records)
+services_hear(struct bridge *bridge, uint32_t session, struct span records)
 {
-    struct link_services *services = service_state(bridge, link);
-    uint64_t wait_ns = token_bucket_wait_ns(change_bucket(bridge, link), bridge->now.mono);
+    struct link_services *services = service_state(bridge, session);
+    uint64_t wait_ns = token_bucket_wait_ns(service_pace_bucket(bridge, session), bridge->now.mono);
     buf_reset(&services->waiting);
     buf_add(&services->waiting, records);
     services->has_waiting = !services->waiting.overflowed;
     services->heard_until = INSTANT_NEVER;
-    service_port(bridge, link)->stats.update_pauses += wait_ns > 0;
+    bridge_session(bridge, session)->counters.update_pauses += wait_ns > 0;
     bridge->services.due =
         instant_earlier(bridge->services.due, instant_after(bridge->now.mono, wait_ns));
-    LOG_INFO(bridge->log, "services.received", LOG_SPAN("link", bridge->links[link].session.name),
+    LOG_INFO(bridge->log, "services.received",
+        LOG_SPAN("link", session_name(bridge_session(bridge, session))),
         LOG_U64("bytes", records.size));
     return services->has_waiting;
 }
@@ -221,9 +167,9 @@ review(struct bridge *bridge)
     bool has_records = false;
     services->needs_review = false;
     services->has_rules = false;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        services->has_rules = services->has_rules || service_rules(bridge, i) != NULL;
-        has_records = has_records || service_state(bridge, i)->heard.size > 0;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        services->has_rules = services->has_rules || service_rules(bridge, session->id) != NULL;
+        has_records = has_records || service_state(bridge, session->id)->heard.size > 0;
     }
     /* A block must not wait for the pause. */
     if (had_rules || services->has_rules || has_records) {
@@ -262,19 +208,19 @@ read_locals(struct bridge *bridge, struct arena *arena, struct service_record **
 /* Write the records that pass as a JSON array. */
 static void
 write_exports(
-    struct bridge *bridge, uint32_t link, const struct service_record *record, struct buf *table)
+    struct bridge *bridge, uint32_t session, const struct service_record *record, struct buf *table)
 {
-    const uint64_t *counts = service_state(bridge, link)->sides[POLICY_EXPORT].counts;
+    const uint64_t *counts = service_state(bridge, session)->sides[POLICY_EXPORT].counts;
     struct json_writer writer = json_write_into(table);
     struct arena arena;
     arena_init(&arena, &bridge->mem);
     json_begin_array(&writer);
-    for (; record != NULL && service_rules(bridge, link) != NULL; record = record->next) {
+    for (; record != NULL && service_rules(bridge, session) != NULL; record = record->next) {
         if (record->is_import) {
             continue;
         }
         struct service_crossing crossing = {
-            .link = link, .direction = POLICY_EXPORT, .record = record
+            .session = session, .direction = POLICY_EXPORT, .record = record
         };
         enum service_result result = service_judge(bridge, &crossing, &arena);
         /* An item is about as large as its record. */
@@ -294,23 +240,23 @@ write_exports(
 
 /* false: it has to wait for memory, or for the link. */
 static bool
-export_to(struct bridge *bridge, uint32_t link, const struct service_record *locals)
+export_to(struct bridge *bridge, uint32_t id, const struct service_record *locals)
 {
-    struct link_port *port = service_port(bridge, link);
+    struct session *session = bridge_session(bridge, id);
     uint64_t denied = bridge->mem.denied;
     struct buf table;
     buf_init(&table, &bridge->mem, LINK_SERVICES_SIZE_MAX);
-    write_exports(bridge, link, locals, &table);
+    write_exports(bridge, id, locals, &table);
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&table)) | 1;
-    bool is_told = !link_session_has_topics(&port->session) ||
-                   digest == port->services.told_digest ||
-                   (service_rules(bridge, link) == NULL && port->services.told_digest == 0);
+    bool is_told = !link_session_has_topics(&session->protocol) ||
+                   digest == session->services.told_digest ||
+                   (service_rules(bridge, id) == NULL && session->services.told_digest == 0);
     /* A table without the records that found no memory would take them from the partner. */
     if (!is_told && !table.overflowed && bridge->mem.denied == denied) {
         buf_reset(&bridge->out);
         link_encode_services(&bridge->out, buf_span(&table));
-        is_told = bridge_send_table(bridge, link);
-        port->services.told_digest = is_told ? digest : port->services.told_digest;
+        is_told = bridge_send_table(bridge, session);
+        session->services.told_digest = is_told ? digest : session->services.told_digest;
     }
     buf_destroy(&table);
     return is_told && bridge->mem.denied == denied;
@@ -328,17 +274,20 @@ make_tables(struct bridge *bridge)
     arena_destroy(&bridge->services.entries);
     bool has_locals = read_locals(bridge, &arena, &locals);
     bool is_done = has_locals;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        forget_entries(service_state(bridge, i));
-        due = instant_earlier(due, update_table(bridge, i));
-        struct wall change = service_rules(bridge, i) == NULL
-                                 ? POLICY_VALID_FOR_EVER
-                                 : policy_period(service_rules(bridge, i), now.wall).until;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        forget_entries(service_state(bridge, session->id));
+        due = instant_earlier(due, update_table(bridge, session->id));
+        struct wall change =
+            service_rules(bridge, session->id) == NULL
+                ? POLICY_VALID_FOR_EVER
+                : policy_period(service_rules(bridge, session->id), now.wall).until;
         if (change.ns != POLICY_VALID_FOR_EVER.ns) {
             due = instant_earlier(
                 due, instant_after(now.mono, min_u64(wall_between(now.wall, change), REVIEW_NS)));
         }
-        is_done = has_locals && export_to(bridge, i, locals) && is_done;
+        is_done = has_locals &&
+                  (!session_is_in_use(session) || export_to(bridge, session->id, locals)) &&
+                  is_done;
     }
     is_done = has_locals && service_import_all(bridge, locals, &arena) && is_done;
     arena_destroy(&arena);

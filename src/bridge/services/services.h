@@ -65,7 +65,6 @@ struct link_services {
     struct buf heard;             /* the records of the partner's SERVICES that is in effect */
     struct buf waiting;           /* of a later one, until the pace allows it */
     bool has_waiting;
-    struct service_pace pace;
     struct instant expected_until; /* the first table of this process is not expected after that */
     struct instant heard_until;    /* after the end of their session; else INSTANT_NEVER */
     uint64_t told_digest;          /* of our last SERVICES in this session; 0: none */
@@ -89,7 +88,7 @@ struct service_record;
 
 /* For operators; borrowed until the next step. */
 const struct service_side *bridge_link_services(
-    const struct bridge *bridge, uint32_t link, enum policy_direction direction);
+    const struct bridge *bridge, uint32_t session, enum policy_direction direction);
 const char *service_result_name(uint32_t result);
 const char *service_result_text(enum service_result result);
 /* The text of its result, or of its caveat. */
@@ -99,14 +98,14 @@ const char *service_entry_text(const struct service_entry *entry);
 
 void services_init_bridge(struct bridge *bridge);
 void services_destroy_bridge(struct bridge *bridge);
-void services_init_link(struct bridge *bridge, uint32_t link);
-void services_destroy_link(struct bridge *bridge, uint32_t link);
+void services_init_link(struct bridge *bridge, uint32_t session);
+void services_destroy_link(struct bridge *bridge, uint32_t session);
 
 /* A session of the link has begun or ended. The records of a partner that has announced a restart stay for that time. */
-void services_reset_link(struct bridge *bridge, uint32_t link);
+void services_reset_link(struct bridge *bridge, uint32_t session);
 
 /* false: no memory. The partner sends its table again only in another session. */
-bool services_hear(struct bridge *bridge, uint32_t link, struct span records);
+bool services_hear(struct bridge *bridge, uint32_t session, struct span records);
 
 /* An ITEM_SERVICE of the cluster's catalog has changed. */
 void services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
@@ -121,11 +120,6 @@ services_review(struct bridge_services *services)
 /* Once a step, after policies and links have changed. */
 void services_step(struct bridge *bridge);
 struct instant services_deadline(const struct bridge *bridge);
-
-/* For service_import.c. Whether this process is new, and the first table of that federation may yet arrive. */
-bool services_expects_table(const struct bridge *bridge, struct span federation);
-/* The link's table has made us send so many advertisements to the cluster. */
-void services_charge_link(struct bridge *bridge, uint32_t link, uint64_t count);
 
 /* For services.c. `locals` are the records of our cluster, also those of its bridges. false: memory ran out, and some records are as they were. */
 MUST_CHECK bool service_import_all(

@@ -91,8 +91,6 @@ ensure_carrier(struct bridge *bridge, struct span federation)
     if (carrier == NULL) {
         return NULL;
     }
-    carrier->link = TOPICS_NO_LINK;
-    carrier->candidate = TOPICS_NO_LINK;
     carrier->able_since = INSTANT_NEVER;
     list_init(&carrier->claims);
     list_push(&bridge->topics.carriers, &carrier->in_all);
@@ -100,13 +98,13 @@ ensure_carrier(struct bridge *bridge, struct span federation)
 }
 
 bool
-carriers_assign(struct bridge *bridge, uint32_t link, bool imports)
+carriers_assign(struct bridge *bridge, struct link *link, bool imports)
 {
-    struct link_topics *topics = &bridge->ports[link].topics;
-    struct carrier *carrier =
-        imports ? ensure_carrier(bridge, bridge->link_federations[link]) : NULL;
-    if (topics->carrier != NULL && topics->carrier != carrier && topics->carrier->link == link) {
-        topics->carrier->link = TOPICS_NO_LINK;
+    struct link_topics *topics = &link->topics;
+    struct carrier *carrier = imports ? ensure_carrier(bridge, link_federation(link)) : NULL;
+    if (topics->carrier != NULL && topics->carrier != carrier && topics->carrier->session != NULL &&
+        topics->carrier->session->link == link) {
+        topics->carrier->session = NULL;
     }
     if (topics->carrier != NULL) {
         topics->carrier->link_count--;
@@ -167,7 +165,7 @@ advertise(struct bridge *bridge, struct carrier *carrier)
     if (carrier->able_since.ns != INSTANT_NEVER.ns) {
         tags[count++] = SPAN(TAG_ABLE);
     }
-    if (carrier->link != TOPICS_NO_LINK) {
+    if (carrier->session != NULL) {
         tags[count++] = SPAN(TAG_CARRIES);
     }
     if (carrier->link_count == 0) {
@@ -220,11 +218,10 @@ survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct ins
 }
 
 static bool
-can_carry(const struct bridge *bridge, uint32_t link)
+can_carry(const struct bridge *bridge, const struct session *session)
 {
-    const struct link_port *port = &bridge->ports[link];
-    return port->works && port->wish == LINK_WISH_ON && port->topics.heard.exports &&
-           bridge->stop.phase == STOP_NONE;
+    return session->reachability.state == REACHABILITY_WORKING && session_is_enabled(session) &&
+           session->topics.heard.exports && bridge->stop.phase == STOP_NONE;
 }
 
 static bool
@@ -234,43 +231,43 @@ was_stalled(const struct bridge *bridge, const struct carrier *carrier)
            !list_empty(&carrier->claims);
 }
 
-/* Whether a carrier whose link has a session gives way. */
+/* Whether a carrier whose session is established gives way. */
 static bool
 gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *survey)
 {
-    const struct link_port *port = &bridge->ports[carrier->link];
-    if (can_carry(bridge, carrier->link)) {
+    const struct session *session = carrier->session;
+    if (can_carry(bridge, carrier->session)) {
         carrier->handover_at = INSTANT_NEVER;
         carrier->was_alone = false;
         return is_below_us(bridge, survey->carrier);
     }
-    if (survey->able.size == 0 && carrier->candidate == TOPICS_NO_LINK) {
+    if (survey->able.size == 0 && carrier->candidate == NULL) {
         carrier->handover_at = INSTANT_NEVER;
         carrier->was_alone = true;
         return survey->carrier.size > 0;
     }
     carrier->handover_at = instant_earlier(carrier->handover_at,
         instant_after(bridge->now.mono, carrier->was_alone ? COMMON_OUTAGE_GRACE_NS
-                                        : link_session_is_suspended(&port->session)
+                                        : link_session_is_suspended(&session->protocol)
                                             ? REDIAL_GRACE_NS
                                             : GRACE_NS));
-    bool may_return = port->session.state != LINK_DRAINING && port->topics.heard.exports &&
+    bool may_return = session->protocol.state != LINK_DRAINING && session->topics.heard.exports &&
                       bridge->stop.phase == STOP_NONE;
     return !may_return || survey->carrier.size > 0 ||
            instant_reached(carrier->handover_at, bridge->now.mono);
 }
 
 static void
-change_link(struct bridge *bridge, struct carrier *carrier, uint32_t link)
+change_session(struct bridge *bridge, struct carrier *carrier, struct session *session)
 {
-    bool begins = link != TOPICS_NO_LINK;
+    bool begins = session != NULL;
     LOG_INFO(bridge->log, begins ? "topics.carrying" : "topics.not_carrying",
         LOG_SPAN("federation", carrier->federation),
-        LOG_SPAN("link", bridge->links[begins ? link : carrier->link].session.name));
+        LOG_SPAN("link", session_name(begins ? session : carrier->session)));
     if (begins) {
-        bridge->ports[link].topics.term++;
+        session->topics.term++;
     }
-    carrier->link = link;
+    carrier->session = session;
     carrier->handover_at = INSTANT_NEVER;
     carrier->was_alone = false;
 }
@@ -280,28 +277,28 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct in
 {
     const struct survey survey = survey_siblings(bridge, carrier, due);
     bool stalled = was_stalled(bridge, carrier);
-    bool able = carrier->candidate != TOPICS_NO_LINK && has_joined && !stalled;
+    bool able = carrier->candidate != NULL && has_joined && !stalled;
     carrier->able_since =
         able ? instant_earlier(carrier->able_since, bridge->now.mono) : INSTANT_NEVER;
     carrier->sibling = survey.carrier;
-    uint32_t link = carrier->link;
-    if (link != TOPICS_NO_LINK) {
-        bool is_over = stalled || !has_joined || !bridge_port_has_session(&bridge->ports[link]);
+    struct session *session = carrier->session;
+    if (session != NULL) {
+        bool is_over = stalled || !has_joined || !session_is_established(session);
         if (is_over || gives_way(bridge, carrier, &survey)) {
             /* Queued publications would arrive after the next carrier's first ones. */
             if (survey.able.size > 0 || survey.carrier.size > 0 || able) {
-                feeds_drop(bridge->member, &bridge->ports[link].topics.feed);
+                feeds_drop(bridge->member, &session->topics.feed);
             }
-            change_link(bridge, carrier, TOPICS_NO_LINK);
+            change_session(bridge, carrier, NULL);
         }
         *due = instant_earlier(*due, carrier->handover_at);
     }
     *due = stalled ? bridge->now.mono : *due;
-    if (able && carrier->link == TOPICS_NO_LINK && survey.carrier.size == 0 &&
+    if (able && carrier->session == NULL && survey.carrier.size == 0 &&
         !is_below_us(bridge, survey.able)) {
         struct instant starts_at = instant_after(carrier->able_since, START_DELAY_NS);
         if (instant_reached(starts_at, bridge->now.mono)) {
-            change_link(bridge, carrier, carrier->candidate);
+            change_session(bridge, carrier, carrier->candidate);
         } else {
             *due = instant_earlier(*due, starts_at);
         }
@@ -312,29 +309,32 @@ struct instant
 carriers_elect(struct bridge *bridge, bool has_joined)
 {
     struct instant due = INSTANT_NEVER;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        struct carrier *carrier = bridge->ports[i].topics.carrier;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        struct carrier *carrier = session->link->topics.carrier;
         if (carrier == NULL) {
             continue;
         }
         /* With several ways, all must notice a common outage at the same time. */
-        if (link_session_is_greeted(&bridge->ports[i].session) &&
-            (carrier->link_count > 1 || !list_empty(&carrier->claims))) {
-            link_session_watch(&bridge->ports[i].session, bridge->now.mono);
-            bridge_note_sent(bridge, i);
+        if (link_session_is_greeted(&session->protocol) &&
+            (carrier->link_count > 1 || session->link->session_count > 1 ||
+                !list_empty(&carrier->claims))) {
+            link_session_watch(&session->protocol, bridge->now.mono);
+            work_scheduler_mark_sent(bridge, session);
         }
-        if (carrier->candidate == TOPICS_NO_LINK && can_carry(bridge, i)) {
-            carrier->candidate = i;
+        if (can_carry(bridge, session) &&
+            (carrier->candidate == NULL ||
+                span_compare(session_name(session), session_name(carrier->candidate)) < 0)) {
+            carrier->candidate = session;
         }
     }
     LIST_EACH (struct carrier, carrier, &bridge->topics.carriers, in_all) {
         elect(bridge, carrier, has_joined, &due);
-        if (!advertise(bridge, carrier) && carrier->link != TOPICS_NO_LINK &&
+        if (!advertise(bridge, carrier) && carrier->session != NULL &&
             !list_empty(&carrier->claims)) {
             /* Siblings that do not hear of us would carry too. */
-            change_link(bridge, carrier, TOPICS_NO_LINK);
+            change_session(bridge, carrier, NULL);
         }
-        carrier->candidate = TOPICS_NO_LINK;
+        carrier->candidate = NULL;
         if (carrier->link_count == 0 && list_empty(&carrier->claims)) {
             free_carrier(bridge, carrier);
         }
@@ -343,9 +343,9 @@ carriers_elect(struct bridge *bridge, bool has_joined)
 }
 
 bool
-carriers_take(const struct bridge *bridge, uint32_t link, uint64_t term)
+carriers_take(const struct bridge *bridge, const struct session *session, uint64_t term)
 {
-    const struct link_topics *topics = &bridge->ports[link].topics;
-    return topics->carrier != NULL && topics->carrier->link == link && topics->term == term &&
-           !was_stalled(bridge, topics->carrier);
+    const struct carrier *carrier = session->link->topics.carrier;
+    return carrier != NULL && carrier->session == session && session->topics.term == term &&
+           !was_stalled(bridge, carrier);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * carriers.h - which bridge of our cluster takes a far federation's publications, and over which link (docs/adr/0049).
+ * carriers.h - which bridge of our cluster takes a far federation's publications, and over which session (docs/adr/0049).
  *
  * Each bridge advertises a claim for each federation: a subscription without patterns, whose tags say whether it is able to
  * carry, and whether it does. If none carries, the able bridge with the lowest URL begins. A carrier stays until it is unable
@@ -15,7 +15,7 @@ void carriers_init(struct bridge *bridge);
 void carriers_destroy(struct bridge *bridge);
 
 /* Give the link the carrier of its federation, or none if it imports no topics. false: no memory. */
-MUST_CHECK bool carriers_assign(struct bridge *bridge, uint32_t link, bool imports);
+MUST_CHECK bool carriers_assign(struct bridge *bridge, struct link *link, bool imports);
 
 /* A subscription of a sibling has changed; `what` is the end of its id. */
 void carriers_notice(
@@ -24,7 +24,7 @@ void carriers_notice(
 /* Hold all elections. Returns when a timer of them ends. */
 struct instant carriers_elect(struct bridge *bridge, bool has_joined);
 
-/* Whether a publication with this term, on this link, is ours to deliver. */
-bool carriers_take(const struct bridge *bridge, uint32_t link, uint64_t term);
+/* Whether a publication with this term, on this session, is ours to deliver. */
+bool carriers_take(const struct bridge *bridge, const struct session *session, uint64_t term);
 
 #endif

@@ -71,9 +71,9 @@ interest_withdraw(struct bridge *bridge, struct span id, uint64_t *digest)
 
 static void
 count_on_link(
-    struct bridge *bridge, uint32_t link, const struct subscription *subscription, bool comes)
+    struct bridge *bridge, struct link *link, const struct subscription *subscription, bool comes)
 {
-    const struct topic_side *side = &bridge->ports[link].topics.sides[POLICY_IMPORT];
+    const struct topic_side *side = &link->topics.sides[POLICY_IMPORT];
     for (uint32_t i = 0; i < side->rule_count; i++) {
         struct topic_rule *rule = &side->rules[i];
         bool overlaps = false;
@@ -95,12 +95,12 @@ count_on_links(struct bridge *bridge, const struct item *item, bool comes)
 {
     const struct subscription *subscription = subscribers_find(&bridge->topics.subscribers, item);
     for (uint32_t i = 0; subscription != NULL && i < bridge->config.link_count; i++) {
-        count_on_link(bridge, i, subscription, comes);
+        count_on_link(bridge, bridge_link(bridge, i), subscription, comes);
     }
 }
 
 void
-interest_count_subscribers(struct bridge *bridge, uint32_t link)
+interest_count_subscribers(struct bridge *bridge, struct link *link)
 {
     LIST_EACH (struct subscription, subscription, &bridge->topics.subscribers.table.all, link) {
         count_on_link(bridge, link, subscription, true);
@@ -145,8 +145,8 @@ interest_subscribe(struct bridge *bridge)
     memcpy(reply_pattern, topics->reply_prefix, prefix_size);
     reply_pattern[prefix_size] = '*';
     const struct span replies = span_from_text(reply_pattern);
-    for (uint32_t link = 0; link < bridge->config.link_count; link++) {
-        const struct topic_side *sides = bridge->ports[link].topics.sides;
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct topic_side *sides = link->topics.sides;
         for (uint32_t i = 0; i < sides[POLICY_EXPORT].rule_count; i++) {
             add_patterns(&set, &sides[POLICY_EXPORT].rules[i].matched);
         }
@@ -170,17 +170,18 @@ interest_subscribe(struct bridge *bridge)
 /* ---- On the links ---- */
 
 bool
-interest_tell(struct bridge *bridge, uint32_t link, bool has_joined)
+interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
 {
-    struct link_port *port = &bridge->ports[link];
-    struct link_topics *topics = &port->topics;
-    const struct topic_side *imports = &topics->sides[POLICY_IMPORT];
+    struct session_topics *topics = &session->topics;
+    const struct topic_side *imports = &session->link->topics.sides[POLICY_IMPORT];
+    const struct carrier *carrier = session->link->topics.carrier;
     struct link_interest interest = {
-        .term = topics->carrier != NULL && topics->carrier->link == link ? topics->term : 0,
-        .exports = topics->sides[POLICY_EXPORT].accepts && has_joined,
+        .term = carrier != NULL && carrier->session == session ? topics->term : 0,
+        .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
     };
-    if (!link_session_is_greeted(&port->session) || !link_session_has_topics(&port->session) ||
+    if (!link_session_is_greeted(&session->protocol) ||
+        !link_session_has_topics(&session->protocol) ||
         (!interest.exports && !interest.imports && topics->told_digest == 0)) {
         return true;
     }
@@ -194,30 +195,30 @@ interest_tell(struct bridge *bridge, uint32_t link, bool has_joined)
     buf_reset(&bridge->out);
     link_encode_interest(&bridge->out, &interest);
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&bridge->out)) | 1;
-    if (digest != topics->told_digest && bridge_send_table(bridge, link)) {
+    if (digest != topics->told_digest && bridge_send_table(bridge, session)) {
         topics->told_digest = digest;
     }
     return digest == topics->told_digest;
 }
 
 void
-interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *interest)
+interest_hear(struct bridge *bridge, struct session *session, const struct link_interest *interest)
 {
     static const struct link_interest none = { .term = 0 };
     static const struct span everything = { (const uint8_t *)"#", 1 };
-    struct link_topics *topics = &bridge->ports[link].topics;
+    struct session_topics *topics = &session->topics;
     const struct link_interest *fresh = interest == NULL ? &none : interest;
     topics->told_digest = interest == NULL ? 0 : topics->told_digest;
     if (fresh->term != topics->heard.term) {
         /* A server sends a publication to one bridge after another, so we may yet get one that a sibling has exported. */
         if (fresh->term != 0 && bridge->topics.has_met_sibling &&
-            topics->sides[POLICY_EXPORT].accepts &&
+            session->link->topics.sides[POLICY_EXPORT].accepts &&
             (topics->barrier == 0 ||
                 instant_between(topics->barrier_at, bridge->now.mono) >= BARRIER_PAUSE_NS)) {
             topics->barrier = barrier_set(bridge->member);
             topics->barrier_at = bridge->now.mono;
         }
-        link_session_limit_publications(&bridge->ports[link].session, bridge->now.mono);
+        link_session_limit_publications(&session->protocol, bridge->now.mono);
     }
     if (interest == NULL || fresh->exports != topics->heard.exports) {
         topics_wake(&bridge->topics);
@@ -237,7 +238,7 @@ interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *
 }
 
 bool
-interest_wants(const struct link_topics *topics, struct span topic)
+interest_wants(const struct session_topics *topics, struct span topic)
 {
     const struct text_list *patterns = &topics->heard.patterns;
     bool wants = false;

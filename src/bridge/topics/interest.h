@@ -31,18 +31,19 @@ void interest_withdraw(struct bridge *bridge, struct span id, uint64_t *digest);
 MUST_CHECK bool interest_subscribe(struct bridge *bridge);
 
 /* The link has new rules. */
-void interest_count_subscribers(struct bridge *bridge, uint32_t link);
+void interest_count_subscribers(struct bridge *bridge, struct link *link);
 
 /* A subscription of a client has changed. */
 void interest_notice(struct bridge *bridge, enum item_change change, const struct item *item);
 
 /* Send INTEREST if it has changed. false: that has to wait. */
-bool interest_tell(struct bridge *bridge, uint32_t link, bool has_joined);
+bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined);
 
 /* The partner's INTEREST. With NULL a new session has begun, in which neither side has sent one. */
-void interest_hear(struct bridge *bridge, uint32_t link, const struct link_interest *interest);
+void interest_hear(
+    struct bridge *bridge, struct session *session, const struct link_interest *interest);
 
-/* Whether the partner has asked for the topic over this link. */
-bool interest_wants(const struct link_topics *topics, struct span topic);
+/* Whether the partner has asked for the topic over this session. */
+bool interest_wants(const struct session_topics *topics, struct span topic);
 
 #endif

@@ -36,15 +36,15 @@ static void
 forget(struct bridge *bridge, struct reply_route *route)
 {
     map_remove(&bridge->topics.replies, route->token, &route->token);
-    list_remove(&route->in_link);
-    bridge->ports[route->link].topics.reply_count--;
+    list_remove(&route->in_session);
+    route->session->topics.reply_count--;
     mem_give(&bridge->mem, route, sizeof(*route) + text_size(route));
 }
 
 void
-replies_expire(struct bridge *bridge, uint32_t link, struct instant now)
+replies_expire(struct bridge *bridge, struct session *session, struct instant now)
 {
-    LIST_EACH (struct reply_route, route, &bridge->ports[link].topics.replies, in_link) {
+    LIST_EACH (struct reply_route, route, &session->topics.replies, in_session) {
         if (route->expires_at.ns > now.ns) {
             break;
         }
@@ -55,15 +55,15 @@ replies_expire(struct bridge *bridge, uint32_t link, struct instant now)
 uint64_t
 replies_add(struct bridge *bridge, const struct reply_route *route)
 {
-    struct link_topics *topics = &bridge->ports[route->link].topics;
+    struct session_topics *topics = &route->session->topics;
     const struct share_pool pool = {
         .capacity = REPLY_ROUTES_MAX,
         .used = bridge->topics.replies.count,
-        .parties = bridge->config.link_count,
+        .parties = bridge->session_count,
     };
     if ((topics->reply_count > 0 && !share_allows(pool, topics->reply_count, 1)) ||
         (topics->reply_count >= ROUTES_WHEN_SCARCE && bridge->mem.used > bridge->mem.cap / 2)) {
-        forget(bridge, CONTAINER_OF(topics->replies.next, struct reply_route, in_link));
+        forget(bridge, CONTAINER_OF(topics->replies.next, struct reply_route, in_session));
     }
     struct reply_route *kept = mem_take(&bridge->mem, sizeof(*kept) + text_size(route));
     if (kept == NULL) {
@@ -80,7 +80,7 @@ replies_add(struct bridge *bridge, const struct reply_route *route)
                                                                                           << 63;
     kept->replies_left = REPLIES_MAX;
     kept->expires_at = instant_after(bridge->now.mono, REPLIES_WAIT_NS);
-    list_push(&topics->replies, &kept->in_link);
+    list_push(&topics->replies, &kept->in_session);
     topics->reply_count++;
     if (!map_insert(&bridge->topics.replies, kept->token, kept)) {
         forget(bridge, kept);

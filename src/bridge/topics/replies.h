@@ -14,7 +14,7 @@
 #define REPLIES_WAIT_NS      (60 * SEC_NS)
 
 struct reply_route {
-    uint32_t link;
+    struct session *session;
     struct span request_topic; /* as our rules judged it */
     uint64_t far_token;        /* of a request that we imported; else 0, and: */
     struct span reply_topic;
@@ -23,12 +23,12 @@ struct reply_route {
     uint64_t token;
     uint32_t replies_left;
     struct instant expires_at;
-    struct list in_link;
+    struct list in_session;
 };
 
 void replies_init(struct bridge *bridge);
 
-/* Keep a copy of the route, and return its token. 0: no memory. A full link forgets its oldest route. */
+/* Keep a copy of the route, and return its token. 0: no memory. A full session forgets its oldest route. */
 uint64_t replies_add(struct bridge *bridge, const struct reply_route *route);
 
 /* The topic on which responders answer the request with this token. It lives for the step; empty: no memory. */
@@ -42,8 +42,8 @@ struct reply_route *replies_find(const struct bridge *bridge, uint64_t token);
 /* Count a reply. false: the route has expired, or has had too many. */
 bool replies_take(struct reply_route *route, struct instant now);
 
-/* Forget the link's routes that have expired by then. */
-void replies_expire(struct bridge *bridge, uint32_t link, struct instant now);
+/* Forget the session's routes that have expired by then. */
+void replies_expire(struct bridge *bridge, struct session *session, struct instant now);
 
 /*
  * Replace the member `reply_to` of a JSON object by `reply_to`, or remove it if that is empty. *former is its text, if it had

@@ -21,9 +21,8 @@ struct export
 static enum topic_result
 check_link(struct bridge *bridge, const struct crossing *crossing)
 {
-    const struct link_port *port = &bridge->ports[crossing->link];
-    const struct link_session *session = &port->session;
-    if (!bridge_port_has_session(port) || !link_session_has_topics(session) ||
+    const struct link_session *session = &crossing->session->protocol;
+    if (!session_is_established(crossing->session) || !link_session_has_topics(session) ||
         (session->drains && crossing->topic.size > 0 &&
             !link_session_takes_publication(
                 session, topic_queues_classify(bridge, crossing).queue))) {
@@ -38,10 +37,10 @@ static enum topic_result
 send_frame(struct bridge *bridge, const struct crossing *crossing, struct link_publish *frame,
     const struct reply_route *route)
 {
-    struct link_port *port = &bridge->ports[crossing->link];
+    struct session *session = crossing->session;
     const struct link_topic_class topic_class = topic_queues_classify(bridge, crossing);
-    if (!link_session_reserve_publication(
-            &port->session, topic_class.queue, port->topics.feed.queued_size, crossing->size)) {
+    if (!link_session_reserve_publication(&session->protocol, topic_class.queue,
+            session->topics.feed.queued_size, crossing->size)) {
         return TOPIC_QUEUE_FULL;
     }
     if (route != NULL) {
@@ -51,8 +50,8 @@ send_frame(struct bridge *bridge, const struct crossing *crossing, struct link_p
         }
     }
     bool sent = link_session_send_publication(
-        &port->session, frame, &topic_class, bridge->now, &bridge->actions);
-    bridge_note_sent(bridge, crossing->link);
+        &session->protocol, frame, &topic_class, bridge->now, &bridge->actions);
+    work_scheduler_mark_sent(bridge, crossing->session);
     return sent ? TOPIC_PASSED : TOPIC_NO_MEMORY;
 }
 
@@ -64,15 +63,12 @@ may_reply_to(struct span topic)
            !policy_is_reserved(POLICY_TOPICS, topic);
 }
 
+/* The policy accepts the publication, and the session has asked for it. */
 static enum topic_result
-export_to(struct bridge *bridge, const struct export *export, struct crossing *crossing)
+export_to_session(struct bridge *bridge, const struct export *export, struct crossing *crossing)
 {
-    const struct link_topics *topics = &bridge->ports[crossing->link].topics;
-    enum topic_result result = topic_judge(bridge, crossing);
-    if (result == TOPIC_PASSED) {
-        result = interest_wants(topics, crossing->verdict.out.identity.name) ? export->prepared
-                                                                             : TOPIC_NO_INTEREST;
-    }
+    const struct session_topics *topics = &crossing->session->topics;
+    enum topic_result result = export->prepared;
     if (result == TOPIC_PASSED &&
         instant_between(topics->barrier_at, bridge->now.mono) < BARRIER_WAIT_NS &&
         barrier_is_pending(bridge->member, topics->barrier, export->node_id)) {
@@ -87,13 +83,42 @@ export_to(struct bridge *bridge, const struct export *export, struct crossing *c
     frame.term = topics->heard.term;
     frame.topic = crossing->verdict.out.identity.name;
     const struct reply_route route = {
-        .link = crossing->link,
+        .session = crossing->session,
         .request_topic = crossing->topic,
         .reply_topic = export->reply_to,
         .node_id = export->node_id,
     };
     bool takes_replies = crossing->verdict.replies && may_reply_to(export->reply_to);
     return send_frame(bridge, crossing, &frame, takes_replies ? &route : NULL);
+}
+
+/* Two sessions get a publication only while the partner changes its carrier. A session that is down counts only if no other wants it. */
+static void
+export_to_link(struct bridge *bridge, const struct export *export, const struct link *link,
+    struct crossing *crossing)
+{
+    crossing->session = link->sessions[0];
+    enum topic_result result = topic_judge(bridge, crossing);
+    if (result != TOPIC_PASSED) {
+        topic_count(bridge, crossing, result);
+        return;
+    }
+    bool is_counted = false;
+    result = TOPIC_NO_INTEREST;
+    LINK_EACH_SESSION (link, session) {
+        if (!interest_wants(&session->topics, crossing->verdict.out.identity.name)) {
+            continue;
+        }
+        crossing->session = session;
+        result = export_to_session(bridge, export, crossing);
+        if (result != TOPIC_LINK_DOWN) {
+            topic_count(bridge, crossing, result);
+            is_counted = true;
+        }
+    }
+    if (!is_counted) {
+        topic_count(bridge, crossing, result);
+    }
 }
 
 /* A responder of our cluster answers a request that we imported. */
@@ -105,7 +130,7 @@ export_reply(struct bridge *bridge, struct export *export, struct crossing *repl
         bridge->topics.unknown_replies++;
         return;
     }
-    reply->link = route->link;
+    reply->session = route->session;
     export->frame.answers = route->far_token;
     enum topic_result result =
         replies_take(route, bridge->now.mono) ? export->prepared : TOPIC_LATE_REPLY;
@@ -135,7 +160,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
 {
     struct bridge *bridge = owner;
     const struct pubsub_publish *message = &publication->published;
-    bridge->looking.is_call = true;
+    work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
         return;
     }
@@ -162,11 +187,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     }
     crossing.topic = message->topic;
     for (uint32_t i = 0; i < bridge->topics.exporting_count; i++) {
-        crossing.link = bridge->topics.exporting[i];
-        bool is_unused = bridge_group_leader(bridge, crossing.link) != crossing.link &&
-                         bridge->ports[crossing.link].session.stats.sessions == 0;
-        if (!is_unused) {
-            topic_count(bridge, &crossing, export_to(bridge, &export, &crossing));
-        }
+        export_to_link(
+            bridge, &export, bridge_link(bridge, bridge->topics.exporting[i]), &crossing);
     }
 }

@@ -95,20 +95,20 @@ add_subscribers(struct bridge *bridge, struct receivers *receivers, struct span 
 
 /* If the link's feeds are full, the longest one loses publications, so a node that is blocked does not affect the others. */
 static enum member_call_result
-send_to_node(struct bridge *bridge, struct link_port *port, struct span node_id,
+send_to_node(struct bridge *bridge, struct session *session, struct span node_id,
     struct feed_publication *publication)
 {
-    struct feed_account *account = &port->topics.feed;
+    struct feed_account *account = &session->topics.feed;
     size_t size = publication->message.payload.size;
     publication->may_queue =
-        link_session_may_queue_inbound(&port->session, account->queued_size, size);
+        link_session_may_queue_inbound(&session->protocol, account->queued_size, size);
     enum member_call_result result = feeds_send(bridge->member, node_id, publication);
     if (result != MEMBER_CALL_CONGESTED) {
         return result;
     }
     while (!publication->may_queue && feeds_displace(bridge->member, account, node_id, size)) {
         publication->may_queue =
-            link_session_may_queue_inbound(&port->session, account->queued_size, size);
+            link_session_may_queue_inbound(&session->protocol, account->queued_size, size);
     }
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
@@ -126,7 +126,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
         [MEMBER_CALL_TOO_MANY] = TOPIC_NO_MEMORY,
         [MEMBER_CALL_OVERLOADED] = TOPIC_QUEUE_FULL,
     };
-    struct link_port *port = &bridge->ports[crossing->link];
+    struct session *session = crossing->session;
     bool is_ahead = publish->timestamp.ns > wall_after(bridge->now.wall, TIMESTAMP_AHEAD_MAX_NS).ns;
     struct feed_publication publication = {
         .message = {
@@ -138,7 +138,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
             .headers = publish->headers,
         },
         .label = crossing->topic,
-        .account = &port->topics.feed,
+        .account = &session->topics.feed,
     };
     struct span ignored;
     enum topic_result result =
@@ -146,7 +146,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
     uint32_t count = result == TOPIC_PASSED ? receivers->count : 0;
     for (uint32_t i = 0; i < count; i++) {
         enum member_call_result sent =
-            send_to_node(bridge, port, receivers->nodes[i], &publication);
+            send_to_node(bridge, session, receivers->nodes[i], &publication);
         result = sent == MEMBER_CALL_OK ? result : results[sent];
     }
     return result;
@@ -159,7 +159,7 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
     enum topic_result result = topic_judge(bridge, crossing);
     if (result == TOPIC_PASSED) {
         publish->topic = crossing->verdict.out.identity.name;
-        result = carriers_take(bridge, crossing->link, publish->term)
+        result = carriers_take(bridge, crossing->session, publish->term)
                      ? add_subscribers(bridge, &receivers, publish->topic)
                      : TOPIC_NOT_CARRIER;
     }
@@ -167,9 +167,9 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
     struct span reply_to = SPAN_NONE;
     if (result == TOPIC_PASSED && publish->token != 0 && crossing->verdict.replies) {
-        const struct reply_route route = {
-            .link = crossing->link, .request_topic = crossing->topic, .far_token = publish->token
-        };
+        const struct reply_route route = { .session = crossing->session,
+            .request_topic = crossing->topic,
+            .far_token = publish->token };
         uint64_t token = replies_add(bridge, &route);
         reply_to = token == 0 ? SPAN_NONE : replies_topic(bridge, token);
         result = reply_to.size == 0 ? TOPIC_NO_MEMORY : result;
@@ -183,7 +183,7 @@ static enum topic_result
 import_reply(struct bridge *bridge, struct link_publish *publish, const struct crossing *crossing)
 {
     struct reply_route *route = replies_find(bridge, publish->answers);
-    if (route == NULL || route->link != crossing->link || route->far_token != 0 ||
+    if (route == NULL || route->session != crossing->session || route->far_token != 0 ||
         !replies_take(route, bridge->now.mono)) {
         return TOPIC_LATE_REPLY;
     }
@@ -201,17 +201,17 @@ import_reply(struct bridge *bridge, struct link_publish *publish, const struct c
 }
 
 void
-topic_import(struct bridge *bridge, uint32_t link, const struct link_publish *publish)
+topic_import(struct bridge *bridge, struct session *session, const struct link_publish *publish)
 {
     struct link_publish renamed = *publish;
     struct crossing crossing = {
-        .link = link,
+        .session = session,
         .direction = POLICY_IMPORT,
         .is_request = publish->token != 0,
         .topic = publish->topic,
         .size = publish->payload.size + publish->headers.size,
     };
-    bridge->looking.is_call = true;
+    work_scheduler_note_call(&bridge->scheduler);
     enum topic_result result = publish->answers != 0 ? import_reply(bridge, &renamed, &crossing)
                                : publish->topic.size > 0
                                    ? import_publication(bridge, &renamed, &crossing)

@@ -6,9 +6,11 @@
 
 /* The rule that matches the topic now. One step may ask for a whole queue, so renames do not use the step's arena. */
 static uint32_t
-find_rule(struct bridge *bridge, uint32_t link, enum policy_direction direction, struct span topic)
+find_rule(
+    struct bridge *bridge, uint32_t session, enum policy_direction direction, struct span topic)
 {
-    const struct policy *section = policy_section(rib_policy(bridge->rib, link), POLICY_TOPICS);
+    const struct policy *section =
+        policy_section(rib_policy(bridge->rib, session_id_link(session)), POLICY_TOPICS);
     struct policy_verdict verdict;
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);
@@ -37,16 +39,16 @@ classify_queued(const struct link_topic_owner *owner, struct span topic)
  * that later ones do not overtake them.
  */
 static void
-follow_rules(struct bridge *bridge, uint32_t link)
+follow_rules(struct bridge *bridge, struct session *session)
 {
-    struct link_topics *topics = &bridge->ports[link].topics;
-    uint32_t policy_number = rib_policy_number(bridge->rib, link);
+    struct session_topics *topics = &session->topics;
+    uint32_t policy_number = rib_policy_number(bridge->rib, session->link->index);
     struct wall now = bridge->now.wall;
     if (topics->classified_by != policy_number || now.ns < topics->classified_for.from.ns ||
         now.ns >= topics->classified_for.until.ns) {
         topics->classified_by = policy_number;
-        topics->classified_for = policy_period(rib_policy(bridge->rib, link), now);
-        link_session_reclassify_publications(&bridge->ports[link].session);
+        topics->classified_for = policy_period(rib_policy(bridge->rib, session->link->index), now);
+        link_session_reclassify_publications(&session->protocol);
     }
 }
 
@@ -56,7 +58,7 @@ topic_queues_classify(struct bridge *bridge, const struct crossing *crossing)
     if (crossing->topic.size == 0) {
         return (struct link_topic_class){ .queue = QUEUE_OF_REPLIES };
     }
-    follow_rules(bridge, crossing->link);
+    follow_rules(bridge, crossing->session);
     return (struct link_topic_class){
         .queue = queue_of_rule(crossing->verdict.rule),
         .label = crossing->topic,
@@ -69,7 +71,7 @@ count_drops(
 {
     crossing->was_queued = true;
     crossing->verdict.rule =
-        find_rule(bridge, crossing->link, crossing->direction, crossing->topic);
+        find_rule(bridge, crossing->session->id, crossing->direction, crossing->topic);
     for (uint64_t i = 0; i < count; i++) {
         topic_count(bridge, crossing, result);
     }
@@ -83,7 +85,9 @@ on_link_drop(const struct link_topic_owner *owner, struct span topic, enum link_
         [LINK_DROP_EXPIRED] = TOPIC_EXPIRED,
         [LINK_DROP_SESSION_ENDED] = TOPIC_LINK_DOWN,
     };
-    struct crossing crossing = { .link = owner->link, .direction = POLICY_EXPORT, .topic = topic };
+    struct crossing crossing = { .session = bridge_session(owner->context, owner->link),
+        .direction = POLICY_EXPORT,
+        .topic = topic };
     count_drops(owner->context, &crossing, results[reason], 1);
 }
 
@@ -96,19 +100,18 @@ on_feed_drop(const struct feed_account *account, struct span topic, enum feed_dr
         [FEED_DROP_EXPIRED] = TOPIC_EXPIRED,
         [FEED_DROP_DISCARDED] = TOPIC_NODE_DOWN,
     };
-    struct crossing crossing = {
-        .link = account->link, .direction = POLICY_IMPORT, .topic = topic
-    };
+    struct crossing crossing = { .session = bridge_session(account->context, account->link),
+        .direction = POLICY_IMPORT,
+        .topic = topic };
     count_drops(account->context, &crossing, results[reason], count);
 }
 
 void
-topic_queues_init(struct bridge *bridge, uint32_t link)
+topic_queues_init(struct bridge *bridge, struct session *session)
 {
-    struct link_port *port = &bridge->ports[link];
-    port->session.topic_owner = (struct link_topic_owner){
-        .context = bridge, .link = link, .classify = classify_queued, .dropped = on_link_drop
+    session->protocol.topic_owner = (struct link_topic_owner){
+        .context = bridge, .link = session->id, .classify = classify_queued, .dropped = on_link_drop
     };
-    port->topics.feed =
-        (struct feed_account){ .context = bridge, .link = link, .dropped = on_feed_drop };
+    session->topics.feed =
+        (struct feed_account){ .context = bridge, .link = session->id, .dropped = on_feed_drop };
 }

@@ -8,8 +8,8 @@
 
 #include "bridge/topics/topic_rules.h"
 
-/* Have the link's session and feeds report their drops. After link_session_init(). */
-void topic_queues_init(struct bridge *bridge, uint32_t link);
+/* Have the session's queue and feeds report their drops. After link_session_init(). */
+void topic_queues_init(struct bridge *bridge, struct session *session);
 
 /* The link's queue for an export that topic_judge() has accepted, or for a reply. */
 struct link_topic_class topic_queues_classify(

@@ -42,9 +42,9 @@ topic_result_text(enum topic_result result)
 }
 
 static const struct policy *
-section_of(const struct bridge *bridge, uint32_t link)
+section_of(const struct bridge *bridge, const struct link *link)
 {
-    return policy_section(rib_policy(bridge->rib, link), POLICY_TOPICS);
+    return policy_section(link_policy(bridge, link), POLICY_TOPICS);
 }
 
 /* ---- The rules of a link ---- */
@@ -88,9 +88,9 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
 }
 
 bool
-topic_rules_load(struct bridge *bridge, uint32_t link)
+topic_rules_load(struct bridge *bridge, struct link *link)
 {
-    struct link_topics *topics = &bridge->ports[link].topics;
+    struct link_topics *topics = &link->topics;
     const struct policy *section = section_of(bridge, link);
     struct arena arena;
     arena_init(&arena, &bridge->mem);
@@ -101,7 +101,7 @@ topic_rules_load(struct bridge *bridge, uint32_t link)
     bool whole = has_export && has_import &&
                  call_limits_replace(&topics->limits, section, topics->limits.generation + 1);
     if (whole) {
-        topics->policy_number = rib_policy_number(bridge->rib, link);
+        topics->policy_number = rib_policy_number(bridge->rib, link->index);
     }
     return whole;
 }
@@ -111,11 +111,11 @@ topic_rules_load(struct bridge *bridge, uint32_t link)
 enum topic_result
 topic_judge(struct bridge *bridge, struct crossing *crossing)
 {
-    uint32_t link = crossing->link;
+    const struct link *link = crossing->session->link;
     enum policy_evaluation evaluation = policy_evaluate_name(section_of(bridge, link),
         crossing->direction, crossing->topic, bridge->now.wall, &bridge->arena, &crossing->verdict);
     if (evaluation == POLICY_OUT_OF_MEMORY ||
-        bridge->ports[link].topics.policy_number != rib_policy_number(bridge->rib, link)) {
+        link->topics.policy_number != rib_policy_number(bridge->rib, link->index)) {
         crossing->verdict.rule = POLICY_NO_RULE;
         return TOPIC_NO_MEMORY;
     }
@@ -125,8 +125,7 @@ topic_judge(struct bridge *bridge, struct crossing *crossing)
 enum topic_result
 topic_admit(struct bridge *bridge, const struct crossing *crossing)
 {
-    struct call_limits *limits =
-        &bridge->ports[bridge_group_leader(bridge, crossing->link)].topics.limits;
+    struct call_limits *limits = &crossing->session->link->topics.limits;
     const struct call_rule rule = { crossing->direction, crossing->verdict.rule_id,
         limits->generation };
     struct call_limit *limit;
@@ -143,7 +142,7 @@ enum topic_result
 topic_judge_reply(struct bridge *bridge, const struct crossing *reply, struct span request_topic)
 {
     struct crossing request = {
-        .link = reply->link,
+        .session = reply->session,
         .direction = reply->direction == POLICY_EXPORT ? POLICY_IMPORT : POLICY_EXPORT,
         .topic = request_topic,
     };
@@ -152,7 +151,7 @@ topic_judge_reply(struct bridge *bridge, const struct crossing *reply, struct sp
         return result == TOPIC_PASSED ? TOPIC_DENIED : result;
     }
     const struct policy_call_limits *limits = policy_rule_limits(
-        section_of(bridge, reply->link), request.direction, request.verdict.rule);
+        section_of(bridge, reply->session->link), request.direction, request.verdict.rule);
     bool fits = limits == NULL || limits->args_size == 0 || reply->size <= limits->args_size;
     return fits ? TOPIC_PASSED : TOPIC_TOO_LARGE;
 }
@@ -220,14 +219,14 @@ add_use(struct topic_use *use, const struct crossing *crossing, enum topic_resul
 void
 topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_result result)
 {
-    struct link_topics *topics = &bridge->ports[crossing->link].topics;
+    struct link_topics *topics = &crossing->session->link->topics;
     struct topic_side *side = &topics->sides[crossing->direction];
-    side->results[result]++;
-    side->bytes += result == TOPIC_PASSED ? crossing->size : 0;
+    struct topic_counters *counters = &crossing->session->topics.counters[crossing->direction];
+    counters->results[result]++;
+    counters->bytes += result == TOPIC_PASSED ? crossing->size : 0;
     if (is_loss(crossing, result) && instant_reached(topics->warn_at, bridge->now.mono)) {
         topics->warn_at = instant_after(bridge->now.mono, WARN_PAUSE_NS);
-        LOG_WARN(bridge->log, "topic.dropped",
-            LOG_SPAN("link", bridge->links[crossing->link].session.name),
+        LOG_WARN(bridge->log, "topic.dropped", LOG_SPAN("link", session_name(crossing->session)),
             LOG_TEXT("direction", crossing->direction == POLICY_EXPORT ? "export" : "import"),
             LOG_SPAN("topic", crossing->topic), LOG_TEXT("reason", results[result].text));
     }

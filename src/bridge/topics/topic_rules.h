@@ -5,9 +5,9 @@
 
 #include "bridge/bridge_state.h"
 
-/* One publication on one link. */
+/* One publication on one session. */
 struct crossing {
-    uint32_t link;
+    struct session *session;
     enum policy_direction direction;
     struct span topic; /* before our rules rename it; empty for a reply */
     size_t size;       /* of payload and headers */
@@ -17,7 +17,7 @@ struct crossing {
 };
 
 /* Make the link's rules those of its policy. false: no memory, and nothing passes. */
-MUST_CHECK bool topic_rules_load(struct bridge *bridge, uint32_t link);
+MUST_CHECK bool topic_rules_load(struct bridge *bridge, struct link *link);
 
 void topic_side_init(struct bridge *bridge, struct topic_side *side);
 void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
@@ -25,7 +25,7 @@ void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
 /* Set crossing->verdict. TOPIC_PASSED: the policy accepts it. */
 enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
 
-/* Hold an accepted publication to its rule's limits. The links of a group share them. */
+/* Hold an accepted publication to its rule's limits. The sessions of a link share them. */
 enum topic_result topic_admit(struct bridge *bridge, const struct crossing *crossing);
 
 /* Judge a reply by the present rule of its request, which went the other way. */

@@ -31,35 +31,48 @@ topics_destroy_bridge(struct bridge *bridge)
 }
 
 void
-topics_init_link(struct bridge *bridge, uint32_t link)
+topics_init_link(struct bridge *bridge, struct link *link)
 {
-    struct link_topics *topics = &bridge->ports[link].topics;
+    struct link_topics *topics = &link->topics;
     arena_init(&topics->rule_memory, &bridge->mem);
-    arena_init(&topics->heard_memory, &bridge->mem);
     topic_side_init(bridge, &topics->sides[POLICY_EXPORT]);
     topic_side_init(bridge, &topics->sides[POLICY_IMPORT]);
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
-    list_init(&topics->replies);
     topics->policy_number = UINT32_MAX;
-    topic_queues_init(bridge, link);
 }
 
 void
-topics_destroy_link(struct bridge *bridge, uint32_t link)
+topics_destroy_link(struct bridge *bridge, struct link *link)
 {
-    struct link_topics *topics = &bridge->ports[link].topics;
-    if (bridge->member != NULL) {
-        feeds_drop(bridge->member, &topics->feed);
+    struct link_topics *topics = &link->topics;
+    /* The sessions outlive the link's counters. */
+    LINK_EACH_SESSION (link, session) {
+        if (bridge->member != NULL) {
+            feeds_drop(bridge->member, &session->topics.feed);
+        }
+        session->protocol.topic_owner.dropped = NULL;
     }
-    bridge->ports[link].session.topic_owner.dropped = NULL; /* the session outlives the counters */
     bool assigned = carriers_assign(bridge, link, false);
     CHECK(assigned);
-    replies_expire(bridge, link, INSTANT_NEVER);
     call_limits_destroy(&topics->limits);
     topic_side_destroy(bridge, &topics->sides[POLICY_EXPORT]);
     topic_side_destroy(bridge, &topics->sides[POLICY_IMPORT]);
     arena_destroy(&topics->rule_memory);
-    arena_destroy(&topics->heard_memory);
+}
+
+void
+topics_init_session(struct bridge *bridge, struct session *session)
+{
+    arena_init(&session->topics.heard_memory, &bridge->mem);
+    list_init(&session->topics.replies);
+    topic_queues_init(bridge, session);
+}
+
+void
+topics_destroy_session(struct bridge *bridge, struct session *session)
+{
+    replies_expire(bridge, session, INSTANT_NEVER);
+    arena_destroy(&session->topics.heard_memory);
 }
 
 void
@@ -80,17 +93,17 @@ follow_policies(struct bridge *bridge)
 {
     bool whole = true;
     bridge->topics.exporting_count = 0;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        const struct link_topics *topics = &bridge->ports[i].topics;
-        if (topics->policy_number != rib_policy_number(bridge->rib, i)) {
-            whole = topic_rules_load(bridge, i) && whole;
-            interest_count_subscribers(bridge, i);
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct link_topics *topics = &link->topics;
+        if (topics->policy_number != rib_policy_number(bridge->rib, link->index)) {
+            whole = topic_rules_load(bridge, link) && whole;
+            interest_count_subscribers(bridge, link);
         }
-        bool is_there = bridge->ports[i].wish != LINK_WISH_GONE;
-        whole =
-            carriers_assign(bridge, i, is_there && topics->sides[POLICY_IMPORT].accepts) && whole;
+        bool is_there = !link_is_removed(link);
+        whole = carriers_assign(bridge, link, is_there && topics->sides[POLICY_IMPORT].accepts) &&
+                whole;
         if (is_there && topics->sides[POLICY_EXPORT].rule_count > 0) {
-            bridge->topics.exporting[bridge->topics.exporting_count++] = i;
+            bridge->topics.exporting[bridge->topics.exporting_count++] = link->index;
         }
     }
     return interest_subscribe(bridge) && whole;
@@ -98,10 +111,10 @@ follow_policies(struct bridge *bridge)
 
 /* false: something has to wait. */
 static bool
-review_link(struct bridge *bridge, uint32_t link, bool has_joined)
+review_session(struct bridge *bridge, struct session *session, bool has_joined)
 {
-    replies_expire(bridge, link, bridge->now.mono);
-    return interest_tell(bridge, link, has_joined);
+    replies_expire(bridge, session, bridge->now.mono);
+    return interest_tell(bridge, session, has_joined);
 }
 
 void
@@ -124,8 +137,8 @@ topics_step(struct bridge *bridge)
         (has_joined && instant_reached(member_catalog_pending_until(bridge->member), now));
     struct instant due = carriers_elect(bridge, has_joined && topics->knows_cluster);
     bool is_done = topics->knows_cluster || !has_joined;
-    for (uint32_t i = 0; i < bridge->config.link_count; i++) {
-        is_done = review_link(bridge, i, has_joined) && is_done;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        is_done = review_session(bridge, session, has_joined) && is_done;
     }
     topics->reviewed_at = now;
     due = instant_earlier(due, instant_after(now, is_done ? REVIEW_NS : RETRY_NS));
@@ -137,29 +150,36 @@ topics_step(struct bridge *bridge)
 const struct link_topics *
 bridge_link_topics(const struct bridge *bridge, uint32_t link)
 {
-    return &bridge->ports[link].topics;
+    return &bridge_link(bridge, link)->topics;
 }
 
-uint64_t
-bridge_topic_count(const struct bridge *bridge, uint32_t link, enum policy_direction direction,
-    enum topic_result result)
+uint32_t
+bridge_carrying_session(const struct bridge *bridge, uint32_t link)
 {
-    return bridge->ports[link].topics.sides[direction].results[result];
+    const struct carrier *carrier = bridge_link(bridge, link)->topics.carrier;
+    return carrier == NULL || carrier->session == NULL ? SESSION_NONE : carrier->session->id;
+}
+
+const struct session_topics *
+bridge_session_topics(const struct bridge *bridge, uint32_t session)
+{
+    return &bridge_session(bridge, session)->topics;
 }
 
 size_t
-bridge_topics_queued(const struct bridge *bridge, uint32_t link, enum policy_direction direction)
+bridge_topics_queued(const struct bridge *bridge, uint32_t id, enum policy_direction direction)
 {
-    const struct link_port *port = &bridge->ports[link];
-    return direction == POLICY_EXPORT ? port->session.sender.queue.lanes[LINK_LANE_TOPICS].backlog
-                                      : port->topics.feed.queued_size;
+    const struct session *session = bridge_session(bridge, id);
+    return direction == POLICY_EXPORT
+               ? session->protocol.sender.queue.lanes[LINK_LANE_TOPICS].backlog
+               : session->topics.feed.queued_size;
 }
 
 const struct topic_seen *
 bridge_next_topic(const struct bridge *bridge, uint32_t link, enum policy_direction direction,
     const struct topic_seen *after)
 {
-    const struct list *recent = &bridge->ports[link].topics.sides[direction].recent;
+    const struct list *recent = &bridge_link(bridge, link)->topics.sides[direction].recent;
     const struct list *at = after == NULL ? recent->prev : after->in_recent.prev;
     return at == recent ? NULL : CONTAINER_OF(at, const struct topic_seen, in_recent);
 }

@@ -18,8 +18,6 @@
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
 
-#define TOPICS_NO_LINK UINT32_MAX
-
 /* The result of a publication on one link. */
 enum topic_result {
     TOPIC_PASSED = 0,
@@ -68,24 +66,25 @@ struct topic_side {
     struct topic_rule *rules;
     uint32_t rule_count;
     bool accepts; /* some rule does */
-    uint64_t results[TOPIC_RESULT_COUNT];
-    uint64_t bytes;
     struct map seen;
     struct list recent; /* the newest is last */
 };
 
+struct link;
+struct session;
+
 /* The election for one far federation. */
 struct carrier {
     struct list in_all;
-    struct span federation; /* behind the struct */
-    struct list claims;     /* of siblings */
-    uint32_t link;          /* that carries; TOPICS_NO_LINK: this bridge does not */
-    struct span sibling;    /* that carries, or empty; borrowed from its claim */
+    struct span federation;  /* behind the struct */
+    struct list claims;      /* of siblings */
+    struct session *session; /* that carries; NULL: this bridge does not */
+    struct span sibling;     /* that carries, or empty; borrowed from its claim */
     /* Private to carriers.c. */
     uint32_t link_count;        /* of ours that import topics from the federation */
-    uint32_t candidate;         /* a link that could carry */
+    struct session *candidate;  /* a session that could carry */
     struct instant able_since;  /* INSTANT_NEVER: this bridge could not carry */
-    struct instant handover_at; /* while `link` is interrupted; INSTANT_NEVER: no timer */
+    struct instant handover_at; /* while `session` is interrupted; INSTANT_NEVER: no timer */
     bool was_alone;             /* during this interruption there was no other way either */
     uint64_t told_digest;
 };
@@ -95,19 +94,30 @@ struct link_topics {
     struct arena rule_memory;
     struct topic_side sides[2]; /* by enum policy_direction */
     struct call_limits limits;
-    struct link_interest heard; /* the last; it stays when the session ends */
+    struct carrier *carrier; /* NULL: the link imports no topics */
+    struct instant warn_at;
+};
+
+/* One direction of one session. An export that no session takes counts for the link's first one. */
+struct topic_counters {
+    uint64_t
+        results[TOPIC_RESULT_COUNT]; /* one that passed and was then lost in a queue counts twice */
+    uint64_t bytes;
+};
+
+struct session_topics {
+    struct topic_counters counters[2]; /* by enum policy_direction */
+    struct link_interest heard;        /* the last; it stays when the session ends */
     uint64_t barrier; /* set when its term began; what nodes sent before is not exported */
     struct instant barrier_at;
     struct arena heard_memory;
-    uint64_t told_digest;    /* of our last INTEREST in this session; 0: none */
-    uint64_t term;           /* see link_interest.term */
-    struct carrier *carrier; /* NULL: the link imports no topics */
+    uint64_t told_digest;   /* of our last INTEREST in this session; 0: none */
+    uint64_t term;          /* see link_interest.term */
     uint32_t classified_by; /* rib_policy_number() by which queued exports have their queues, in: */
     struct policy_period classified_for;
     struct feed_account feed;
     struct list replies; /* the oldest first */
     uint32_t reply_count;
-    struct instant warn_at;
 };
 
 struct bridge_topics {
@@ -135,13 +145,14 @@ struct bridge;
 
 const struct link_topics *bridge_link_topics(const struct bridge *bridge, uint32_t link);
 
-/* The count of a result. A publication that passed and was then lost in a queue counts in both results. */
-uint64_t bridge_topic_count(const struct bridge *bridge, uint32_t link,
-    enum policy_direction direction, enum topic_result result);
+/* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
+uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
+
+const struct session_topics *bridge_session_topics(const struct bridge *bridge, uint32_t session);
 
 /* Bytes of publications that wait for the link, or for our cluster. */
 size_t bridge_topics_queued(
-    const struct bridge *bridge, uint32_t link, enum policy_direction direction);
+    const struct bridge *bridge, uint32_t session, enum policy_direction direction);
 
 /* The recent topics, the newest first: start with NULL, until NULL. */
 const struct topic_seen *bridge_next_topic(const struct bridge *bridge, uint32_t link,
@@ -155,8 +166,10 @@ const char *topic_result_text(enum topic_result result);
 
 void topics_init_bridge(struct bridge *bridge);
 void topics_destroy_bridge(struct bridge *bridge);
-void topics_init_link(struct bridge *bridge, uint32_t link);
-void topics_destroy_link(struct bridge *bridge, uint32_t link);
+void topics_init_link(struct bridge *bridge, struct link *link);
+void topics_destroy_link(struct bridge *bridge, struct link *link);
+void topics_init_session(struct bridge *bridge, struct session *session);
+void topics_destroy_session(struct bridge *bridge, struct session *session);
 
 /* An ITEM_TOPIC of the cluster's catalog has changed. */
 void topics_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
@@ -166,7 +179,8 @@ void topics_step(struct bridge *bridge);
 
 /* For member_events.published. */
 void topic_export(void *owner, const struct fabric_publication *publication, struct span from_url);
-void topic_import(struct bridge *bridge, uint32_t link, const struct link_publish *publish);
+void topic_import(
+    struct bridge *bridge, struct session *session, const struct link_publish *publish);
 
 /* The next topics_step() has work. */
 static inline void

@@ -47,8 +47,7 @@ find_link(const struct policy_set_bridge *bridge, struct span name)
 {
     size_t i = 0;
     while (i < bridge->link_count &&
-           (bridge->links[i].name == NULL || bridge->links[i].group != NULL ||
-               !span_is(name, bridge->links[i].name))) {
+           (bridge->links[i].name == NULL || !span_is(name, bridge->links[i].name))) {
         i++;
     }
     return i;
@@ -65,7 +64,7 @@ report_unknown_link(const struct policy_set_bridge *bridge, struct yaml_place pl
         errors, YAML_ERROR, place, "%s has no link '%.*s'", bridge->file, SPAN_ARGS(name));
     suggest_init(&suggest, text);
     for (size_t i = 0; i < bridge->link_count; i++) {
-        if (bridge->links[i].name != NULL && bridge->links[i].group == NULL) {
+        if (bridge->links[i].name != NULL) {
             suggest_offer(&suggest, bridge->links[i].name);
         }
     }
@@ -115,19 +114,6 @@ check_link(const struct policy_set *set, const struct policy_yaml *loaded, uint3
     yaml_errors_hint(errors, "add link_federations: {%s: %s}", own->name, own->federation);
 }
 
-/* The further members of this link's group get its policy. */
-static void
-share_with_members(struct policy_set *set, size_t link)
-{
-    const struct policy_set_link *links = set->bridge->links;
-    for (size_t i = 0; links[link].name != NULL && i < set->bridge->link_count; i++) {
-        if (links[i].group != NULL && strcmp(links[i].group, links[link].name) == 0) {
-            set->of_link[i] = set->of_link[link];
-            set->places[i] = set->places[link];
-        }
-    }
-}
-
 static void
 assign(struct policy_set *set, struct policy_file *file, struct yaml_errors *errors)
 {
@@ -150,7 +136,6 @@ assign(struct policy_set *set, struct policy_file *file, struct yaml_errors *err
         }
         set->of_link[link] = file;
         set->places[link] = place;
-        share_with_members(set, link);
     }
 }
 
@@ -222,15 +207,11 @@ policy_set_size(const struct policy_set *set)
 void
 policy_set_assign(struct policy_set *set, size_t link, struct policy_file *file)
 {
-    if (set->bridge->links[link].group != NULL) {
-        return;
-    }
     if (file != NULL && !holds(set, file)) {
         /* There is room: each file that is not taken over has a link here that it does not have any more. */
         hold(set, file);
     }
     set->of_link[link] = file;
-    share_with_members(set, link);
 }
 
 void

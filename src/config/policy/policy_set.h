@@ -14,8 +14,6 @@
 struct policy_set_link {
     const char *name; /* NULL: it has none, which is reported elsewhere */
     const char *federation;
-    const char *
-        group; /* NULL, or the link that this one is a further member of: it has that one's policy */
 };
 
 /* What the files are checked against. Lives as long as the sets. */
@@ -41,7 +39,7 @@ void policy_set_destroy(struct policy_set *set);
 /* Holds the file. What speaks against it is in `errors`. */
 void policy_set_add(struct policy_set *set, struct policy_file *file, struct yaml_errors *errors);
 
-/* Give a file, or NULL, to a link that has no policy in this set, without checks. Members of a group follow their link. */
+/* Give a file, or NULL, to a link that has no policy in this set, without checks. */
 void policy_set_assign(struct policy_set *set, size_t link, struct policy_file *file);
 
 /* Links that have no policy get the one that they have in the other set. */

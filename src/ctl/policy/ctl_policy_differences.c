@@ -213,7 +213,6 @@ print_table(const struct items *items, FILE *out)
     struct ctl_table table;
     ctl_table_init(&table, heads, COUNT_OF(heads));
     table.ranks = ranks;
-    bool has_places = false;
     for (size_t i = 0; i < items->count; i++) {
         const struct item *item = &items->list[i];
         const json_t *difference = item->difference;
@@ -223,13 +222,11 @@ print_table(const struct items *items, FILE *out)
         const char *section = ctl_text(difference, "section");
         const struct ctl_cell side = ctl_cell(
             "%s%s%s", section, section[0] == '\0' ? "" : ".", ctl_text(difference, "direction"));
-        has_places = has_places || strchr(item->link, '~') != NULL;
         CTL_ROW(&table, item->link, side.text, change.text, ctl_text(difference, "function"),
             ctl_text(difference, "before"), ctl_text(difference, "after"),
             ctl_text(difference, "rule_before"), ctl_text(difference, "rule_after"));
     }
     ctl_table_print(&table, out);
-    (void)fputs(has_places ? "names count once for each place of a link (max_bridges)\n" : "", out);
     ctl_table_destroy(&table);
 }
 

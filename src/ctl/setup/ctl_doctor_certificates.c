@@ -121,21 +121,20 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
 }
 
 /*
- * The first free place of a link with max_bridges dials the addresses that have no connection. With a connection for each
+ * A link with max_bridges dials the addresses that have no connection. With a connection for each
  * item of `connect`, a failure is probably only that of a name's other address family.
  */
 static void
 look_at_free_place(struct doctor *doctor, const struct config_link *link)
 {
-    const json_t *free_place = NULL;
+    const char *reason = "";
     size_t connected = 0;
     CTL_EACH (place, doctor->links) {
-        if (span_is(link_name_of_member(span_from_text(ctl_text(place, "name"))), link->name)) {
+        if (span_is(session_name_link(span_from_text(ctl_text(place, "name"))), link->name)) {
             connected += !ctl_flag(place, "spare");
-            free_place = free_place == NULL && ctl_flag(place, "spare") ? place : free_place;
+            reason = ctl_text(place, "search_error");
         }
     }
-    const char *reason = ctl_text(free_place, "session.last_reason");
     if (connected < link->connect_count &&
         span_starts_with(span_from_text(reason), SPAN("cannot connect"))) {
         doctor_find(doctor, DOCTOR_WARNING, link_remedy(reason),

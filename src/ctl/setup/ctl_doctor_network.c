@@ -112,8 +112,7 @@ doctor_look_at_paths(struct doctor *doctor)
         const struct config_link *link = &doctor->config->links[i];
         const json_t *socket = json_object_get(doctor_link(doctor, link->name), "socket");
         CTL_EACH (member, doctor->links) {
-            if (span_is(
-                    link_name_of_member(span_from_text(ctl_text(member, "name"))), link->name)) {
+            if (span_is(session_name_link(span_from_text(ctl_text(member, "name"))), link->name)) {
                 look_at_mtu(doctor, link, member);
             }
         }

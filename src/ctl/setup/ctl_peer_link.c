@@ -14,7 +14,6 @@
 
 /* Two bridges, and room to replace both. */
 #define BRIDGES_DEFAULT 4u
-#define ROOM_REMEDY     "lower max_bridges of other links, remove a partner, or use another bridge"
 
 /* The lines of a top-level key, with those that continue it. An absent key is the empty span at the end. */
 static struct span
@@ -76,29 +75,14 @@ merge_key(struct peering *peer, json_t *text, const char *key, const char *lines
     return true;
 }
 
-static size_t
-count_places(const struct peering *peer)
-{
-    size_t used = 0;
-    for (size_t i = 0; i < peer->config->link_count; i++) {
-        used += peer->config->links[i].bridge_max;
-    }
-    return used;
-}
-
 bool
 peering_check_room(struct peering *peer)
 {
-    size_t used = count_places(peer);
-    if (used >= RIB_LINKS_MAX) {
+    if (peer->config->link_count >= RIB_LINKS_MAX) {
         return peering_fail(
-            peer, "this bridge is full: its links take all %u places; " ROOM_REMEDY, RIB_LINKS_MAX);
+            peer, "this bridge is full: it has %u links; remove one first", RIB_LINKS_MAX);
     }
-    peer->bridge_max = used + BRIDGES_DEFAULT <= RIB_LINKS_MAX ? BRIDGES_DEFAULT : 1;
-    if (peer->bridge_max == 1) {
-        ctl_warn(peer->ctl, "this bridge is nearly full, so a new link gets max_bridges: "
-                            "1; " ROOM_REMEDY);
-    }
+    peer->bridge_max = BRIDGES_DEFAULT;
     return true;
 }
 
@@ -228,7 +212,6 @@ peering_write_addresses(struct peering *peer, const struct config_link *link)
     size_t count = json_array_size(json_object_get(peer->far, "addresses"));
     if (is_merged && link->bridge_max < count &&
         (yaml_find(link->yaml, "max_bridges") != NULL || yaml_find(link->yaml, "bridge") != NULL ||
-            count_places(peer) + BRIDGES_DEFAULT > RIB_LINKS_MAX ||
             !merge_key(
                 peer, text, "max_bridges", ctl_path("max_bridges: %u\n", BRIDGES_DEFAULT).text))) {
         ctl_warn(peer->ctl, "max_bridges in %s is less than the %zu addresses", path, count);

@@ -20,7 +20,7 @@ read_name(struct ctl *ctl)
     /* A member of a group has a number behind its link's name. */
     struct reason link;
     reason_set(&link, "%s", name == NULL ? "" : name);
-    char *mark = strchr(link.text, LINK_MEMBER_MARK);
+    char *mark = strchr(link.text, SESSION_NAME_MARK);
     size_t digits = mark == NULL || mark == link.text ? 0 : strspn(mark + 1, "0123456789");
     if (digits > 0 && digits <= 4 && mark[digits + 1] == '\0') {
         *mark = '\0';
@@ -43,7 +43,7 @@ find_link(const json_t *answer, const char *name)
     CTL_EACH (link, json_object_get(answer, "links")) {
         const char *other = ctl_text(link, "name");
         if (strncmp(other, name, size) == 0 &&
-            (other[size] == '\0' || other[size] == LINK_MEMBER_MARK) &&
+            (other[size] == '\0' || other[size] == SESSION_NAME_MARK) &&
             (found == NULL || (ctl_flag(found, "spare") && !ctl_flag(link, "spare")))) {
             found = link;
         }

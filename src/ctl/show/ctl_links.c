@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ctl_links.c - `mpregctl links`: each link of a bridge in one row.
+ * ctl_links.c - `mpregctl links`: each link of a bridge in one row. A partner with several bridges has them beneath its sums.
  */
 #include <assert.h>
 #include <math.h>
@@ -73,21 +73,36 @@ has_reason_to_show(const json_t *link)
            ctl_text(link, "session.last_reason")[0] != '\0';
 }
 
-static void
-add_row(struct ctl_table *table, const json_t *link)
+/* A link with one bridge has it in its own row. */
+static bool
+lists_bridges(const json_t *link)
 {
+    const json_t *bridges = json_object_get(link, "bridges");
+    return json_array_size(bridges) > 1 ||
+           (json_array_size(bridges) == 1 &&
+               !ctl_is(json_array_get(bridges, 0), "state", ctl_text(link, "state")));
+}
+
+/* `parent` is the link of a session's row, or NULL. */
+static void
+add_row(struct ctl_table *table, const json_t *link, const json_t *parent)
+{
+    size_t bridge_count = json_array_size(json_object_get(link, "bridges"));
     const json_t *session = json_object_get(link, "session");
     const json_t *health = json_object_get(link, "health");
     const json_t *functions = json_object_get(link, "functions");
     const json_t *routes = json_object_get(link, "table");
     const struct ctl_calls calls = ctl_calls_of(link);
-    CTL_ROW(table, ctl_text(link, "bridge"), ctl_text(link, "name"), ctl_text(link, "federation"),
-        ctl_text(link, "far_bridge"), state_of(link).text,
-        ctl_seconds(session, "uptime_seconds").text, availability_in(health).text,
-        ctl_seconds(health, "rtt_smoothed_seconds").text, offset_in(health).text,
-        ctl_count(session, "flaps").text, ctl_seconds(link, "damping.seconds_left").text,
-        ctl_count(functions, "exported").text, ctl_count(functions, "denied").text,
-        ctl_count(functions, "imported").text,
+    CTL_ROW(table, ctl_text(parent == NULL ? link : parent, "bridge"),
+        parent == NULL ? ctl_text(link, "name") : ctl_cell("- %s", ctl_text(link, "name")).text,
+        ctl_text(link, "federation"),
+        bridge_count > 1 ? ctl_cell("%zu bridges", bridge_count).text
+                         : ctl_text(link, "far_bridge"),
+        state_of(link).text, ctl_seconds(session, "uptime_seconds").text,
+        availability_in(health).text, ctl_seconds(health, "rtt_smoothed_seconds").text,
+        offset_in(health).text, ctl_count(session, "flaps").text,
+        ctl_seconds(link, "damping.seconds_left").text, ctl_count(functions, "exported").text,
+        ctl_count(functions, "denied").text, ctl_count(functions, "imported").text,
         with_time_left(ctl_count(routes, "stale").text, routes, "stale_seconds_left").text,
         ctl_count(functions, "rejected").text,
         traffic_in(link, "send_bytes_per_second", 8e-6, 2).text,
@@ -121,7 +136,10 @@ print_links(const json_t *answer)
         if (strcmp(ctl_link_state(link), "unused") == 0) {
             continue;
         }
-        add_row(&table, link);
+        add_row(&table, link, NULL);
+        CTL_EACH (session, lists_bridges(link) ? json_object_get(link, "bridges") : NULL) {
+            add_row(&table, session, link);
+        }
         if (has_reason_to_show(link)) {
             ranks[COUNT_OF(ranks) - 1] = 0;
         }
@@ -140,7 +158,8 @@ static int
 show(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    return ctl_present(ctl, ctl_gather(ctl, "/v1/links", NULL), "links", print_links);
+    return ctl_present(ctl, ctl_gather(ctl, "/v1/links", ctl->json ? NULL : "view=partners"),
+        "links", print_links);
 }
 
 int

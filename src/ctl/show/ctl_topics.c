@@ -22,7 +22,7 @@ struct question {
 static struct span
 group_of(const json_t *item, const char *key)
 {
-    return link_name_of_member(span_from_text(ctl_text(item, key)));
+    return session_name_link(span_from_text(ctl_text(item, key)));
 }
 
 /* Remove the items whose member `key` is not `wanted`. For a link, `key` is "name" or "link". */

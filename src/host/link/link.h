@@ -48,6 +48,7 @@
 #include "base/reason.h"
 #include "base/span.h"
 #include "base/token_bucket.h"
+#include "core/session_id.h"
 #include "host/link/link_piece.h"
 #include "host/link/link_proxy.h"
 #include "host/link/link_refusal.h"
@@ -102,7 +103,7 @@ struct link_callbacks {
 
     /*
      * A dial has failed. The peer asks for a pause of at least retry_after_ns; 0: it does not. The handle that
-     * link_dial() gave dies with this call. An empty reason: its group is connected to each bridge that it could reach.
+     * link_dial() gave dies with this call. An empty reason: its link is connected to each bridge that it could reach.
      * `stalled`: TCP connected, but the handshake hung.
      */
     void (*on_refused)(
@@ -139,15 +140,6 @@ struct link_address {
     uint16_t port;
 };
 
-/* Further members of a group are called "eu~2", "eu~3" and so on (link_group.c). */
-#define LINK_MEMBER_MARK '~'
-
-static inline struct span
-link_name_of_member(struct span member)
-{
-    return member.size == 0 ? member : span_part(member, 0, span_find(member, LINK_MEMBER_MARK));
-}
-
 /* The settings of one link, but for its trust (host/tls/tls.h). */
 struct link_options {
     const char *name;
@@ -157,7 +149,7 @@ struct link_options {
     const char *congestion_control; /* "": the system's */
     uint32_t mss;                   /* for accepted connections, see link_listen.c; 0: no limit */
     bool expects_dials;             /* otherwise an accepted connection is worth a warning */
-    bool is_group;                  /* it takes several bridges, and each dial may try all of: */
+    bool takes_many;                /* it takes several bridges, and each dial may try all of: */
     const struct link_address *addresses;
     size_t address_count;
 };
@@ -183,8 +175,8 @@ struct link_config {
     size_t proxy_count;
     const struct link_options *links; /* borrowed, until others are set */
     size_t link_count;
-    /* Whether a member of a group may keep its dial to this bridge: no other has a session with it. NULL: it may. */
-    bool (*may_hold)(void *owner, const char *member, const char *bridge);
+    /* Whether a session may keep its dial to this bridge: no other session has that bridge. NULL: it may. */
+    bool (*may_hold)(void *owner, const char *session, const char *bridge);
     void *may_hold_owner;
 };
 

@@ -130,10 +130,10 @@ struct link_setup {
     struct link_gate *gate;      /* LINK_SETUP_HEADER: of its listener */
     uint64_t source;             /* accepted: link_gate_source() */
     char link[LINK_NAME_SIZE];   /* as configured; "": none, or not known yet */
-    char member[LINK_NAME_SIZE]; /* dialed: the engine's name for it (link_group.c) */
+    char member[LINK_NAME_SIZE]; /* dialed: the engine's name for it (link_claim.c) */
     char server_name[256];       /* dialed; "": none */
-    bool is_grouped;             /* dialed by a member of a group */
-    size_t address_first;        /* of the group's addresses */
+    bool takes_many;             /* dialed for a link with max_bridges */
+    size_t address_first;        /* of the link's addresses */
     size_t addresses_tried;
     uint64_t place;      /* a hash of the address that is dialed */
     uint64_t aliases[4]; /* other addresses that have led to the same bridge */
@@ -302,7 +302,7 @@ MUST_CHECK BIO_METHOD *link_bio_create_method(void);
 /* Set whom a new connection dials: the target, or its link's proxy. NULL, or why it cannot. */
 MUST_CHECK const char *link_setup_aim(struct link_conn *conn, const struct link_target *target);
 
-/* In a group, go on to the link's next address. false: there is none. */
+/* With max_bridges, go on to the link's next address. false: there is none. */
 MUST_CHECK bool link_setup_aim_next(struct link_conn *conn);
 
 /*
@@ -318,12 +318,12 @@ MUST_CHECK bool link_setup_admit(
  */
 bool link_setup_step(struct link_conn *conn);
 
-/* ---- link_group.c ---- */
+/* ---- link_claim.c ---- */
 
-/* Whether a dial may try this address. If so, it is the dial's from now on. Always true outside a group. */
-bool link_group_claim(struct link_conn *conn, const char *address);
+/* Whether a dial may try this address. If so, it is the dial's from now on. Always true without max_bridges. */
+bool link_claim_claim(struct link_conn *conn, const char *address);
 
 /* After the peer is identified, before READY. false: the connection is not needed, and has ended. */
-bool link_group_admit(struct link_conn *conn);
+bool link_claim_admit(struct link_conn *conn);
 
 #endif

@@ -80,7 +80,7 @@ claim(struct link_conn *conn, const char *address)
 {
     struct reason place;
     reason_set(&place, "%s %s", address, conn->setup.server_name);
-    return conn->setup.state == LINK_SETUP_RESPONSE || link_group_claim(conn, place.text);
+    return conn->setup.state == LINK_SETUP_RESPONSE || link_claim_claim(conn, place.text);
 }
 
 /* No address of this name is left; conn->reason says why. */
@@ -235,8 +235,8 @@ note_places(struct link_conn *conn, const struct addrinfo *found)
 {
     const struct addrinfo *order[LINK_DIAL_ADDRESSES_MAX];
     size_t count = link_dial_order(found, order);
-    /* In a group all are wanted, and one that fails its handshake must not hide those behind it. */
-    size_t first = conn->setup.is_grouped ? (size_t)(uv_hrtime() / US_NS) : 0;
+    /* With max_bridges all are wanted, and one that fails its handshake must not hide those behind it. */
+    size_t first = conn->setup.takes_many ? (size_t)(uv_hrtime() / US_NS) : 0;
     for (size_t step = 0; step < count; step++) {
         size_t i = (first + step) % count;
         union address *place = &conn->places[conn->place_count];

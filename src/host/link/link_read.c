@@ -150,7 +150,7 @@ on_handshaken(struct link_conn *conn)
         link_conn_fail(conn, reason.text);
         return;
     }
-    if (!link_group_admit(conn)) {
+    if (!link_claim_admit(conn)) {
         return;
     }
     conn->peer_expiry = tls_session_peer_expiry(conn->ssl);

@@ -53,7 +53,7 @@ aim_at(struct link_conn *conn, const struct link_options *link, struct link_addr
         return NULL;
     }
     reason_set(&place, "%s:%u", address.host, (unsigned)address.port);
-    if (!link_group_claim(conn, place.text)) {
+    if (!link_claim_claim(conn, place.text)) {
         return "";
     }
     /* It leaves when the socket is connected. */
@@ -66,7 +66,7 @@ link_setup_aim_next(struct link_conn *conn)
 {
     struct link_setup *setup = &conn->setup;
     const struct link_options *link =
-        setup->is_grouped ? link_host_options(conn->host, span_from_text(setup->link)) : NULL;
+        setup->takes_many ? link_host_options(conn->host, span_from_text(setup->link)) : NULL;
     while (link != NULL && setup->addresses_tried < link->address_count) {
         size_t index = (setup->address_first + setup->addresses_tried++) % link->address_count;
         if (aim_at(conn, link, link->addresses[index]) == NULL) {
@@ -83,13 +83,13 @@ link_setup_aim(struct link_conn *conn, const struct link_target *target)
     CHECK(target->link.size < sizeof(setup->link));
     (void)snprintf(setup->member, sizeof(setup->member), "%.*s", SPAN_ARGS(target->link));
     (void)snprintf(
-        setup->link, sizeof(setup->link), "%.*s", SPAN_ARGS(link_name_of_member(target->link)));
+        setup->link, sizeof(setup->link), "%.*s", SPAN_ARGS(session_name_link(target->link)));
     const struct link_options *link = link_host_options(conn->host, span_from_text(setup->link));
     if (!copy_text(conn->expected, sizeof(conn->expected),
             target->federation == NULL ? "" : target->federation)) {
         return "the federation's name is too long for any certificate";
     }
-    if (link == NULL || !link->is_group) {
+    if (link == NULL || !link->takes_many) {
         return aim_at(conn, link, (struct link_address){ target->host, target->port });
     }
     /* The engine takes the addresses in turn, so one that fails its handshake does not hide the others. */
@@ -99,7 +99,7 @@ link_setup_aim(struct link_conn *conn, const struct link_target *target)
             setup->address_first = i;
         }
     }
-    setup->is_grouped = true;
+    setup->takes_many = true;
     return link_setup_aim_next(conn) ? NULL : "";
 }
 

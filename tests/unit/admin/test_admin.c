@@ -99,7 +99,8 @@ START_TEST(links_show_what_the_engine_counts)
     ck_assert_int_eq(number_at(json, "links.0.functions.rejected"), 0);
     ck_assert_int_gt(number_at(json, "links.0.table.bytes"), 0);
     ck_assert_int_eq(number_at(json, "links.0.table.bytes"), (json_int_t)stats.table_bytes);
-    ck_assert_int_eq(number_at(json, "links.0.announcements.sent"), (json_int_t)stats.announced);
+    ck_assert_int_eq(
+        number_at(json, "links.0.announcements.sent"), (json_int_t)stats.counters.announced);
     ck_assert_int_eq(number_at(json, "links.0.session.count"), 1);
     ck_assert_int_eq(number_at(json, "links.0.session.flaps"), 0);
     ck_assert_double_eq_tol(json_real_value(at(json, "links.0.session.uptime_seconds")), 1.0, 1e-9);

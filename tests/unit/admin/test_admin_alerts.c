@@ -130,7 +130,7 @@ START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     config.rule_count = 0;
-    admin_us.bridge->ports[0].session.config.resume_window_ns = 10 * SEC_NS;
+    admin_us.bridge->links[0].sessions[0]->protocol.config.resume_window_ns = 10 * SEC_NS;
     join_both();
     rig->bridges[EU].unreachable = true;
     bridge_move_link(admin_us.bridge, 0);
@@ -183,8 +183,8 @@ END_TEST
 
 START_TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
 {
-    const struct rig_link places[] = { { .federation = "eu" }, { .federation = "eu" } };
-    rig->grouped = true;
+    const struct rig_link places[] = { { .federation = "eu" } };
+    rig->max_bridges = 2;
     uint32_t hub = rig_add_bridge(rig, "ap", places, COUNT_OF(places));
     admin_us.bridge = rig->bridges[hub].bridge;
     begin(CONDITION_AVAILABILITY, 990000, LINK_WINDOW_5_MINUTES);
@@ -193,7 +193,7 @@ START_TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
     judge();
     rig_far_join(rig, hub, "eu", "eu-2");
     judge();
-    ck_assert_int_eq(rig_link_stats(rig, hub, 1).state, LINK_UP);
+    ck_assert_int_eq(rig_link_stats(rig, hub, 0).bridges_up, 2);
     expect_state("(none)", "");
     cut_off_eu();
     judge();

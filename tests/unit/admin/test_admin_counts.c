@@ -116,7 +116,7 @@ END_TEST
 static uint64_t
 not_found_calls(void)
 {
-    return rig_link_stats(rig, US, 0).to_link.by_result[call_result_index(CALL_NOT_FOUND)];
+    return rig_link_stats(rig, US, 0).counters.to_link.by_result[call_result_index(CALL_NOT_FOUND)];
 }
 
 START_TEST(a_call_of_a_withdrawn_function_counts_on_the_link_that_offered_it)

@@ -115,9 +115,9 @@ START_TEST(only_what_both_policies_accept_arrives_and_is_tagged_with_its_origin)
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
     ck_assert_uint_eq(stats.exported, 1);
     ck_assert_uint_eq(stats.export_denied, 1);
-    ck_assert_uint_eq(stats.announced, 1);
+    ck_assert_uint_eq(stats.counters.announced, 1);
     ck_assert_uint_eq(stats.import_accepted, 1);
-    ck_assert_uint_eq(stats.heard_announced, 1);
+    ck_assert_uint_eq(stats.counters.heard_announced, 1);
     ck_assert_uint_eq(bridge_stats(rig.bridges[EU].bridge).functions_offered, 1);
     ck_assert(span_is(stats.far_bridge, "eu-1"));
     ck_assert(stats.dials);
@@ -136,8 +136,8 @@ START_TEST(withdrawal_reaches_the_far_cluster_in_a_step_of_each_bridge_and_a_tic
     ck_assert_ptr_null(eu_sees("us.math.add"));
     ck_assert_uint_eq(rig.bridges[US].steps - us_steps, 1);
     ck_assert_uint_eq(rig.bridges[EU].steps - eu_steps, 2);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).withdrawn, 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).heard_withdrawn, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.withdrawn, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).counters.heard_withdrawn, 1);
     ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).prunes[PRUNE_WITHDRAWN], 1);
     ck_assert_uint_eq(bridge_stats(rig.bridges[EU].bridge).functions_offered, 0);
 }
@@ -406,7 +406,7 @@ START_TEST(whole_table_arrives_in_batches_before_the_end_of_sync)
         }
     }
     ck_assert_uint_eq(sequence, (COUNT + LINK_BATCH_MAX - 1) / LINK_BATCH_MAX + 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).announced, COUNT);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.announced, COUNT);
 }
 END_TEST
 

@@ -27,8 +27,8 @@ open_pair_with(const struct policy_rule_source *exports, const struct policy_rul
     };
     rig.resume_window_ns = 10 * SEC_NS;
     rig.stale_time_ns = 60 * SEC_NS;
-    rig.far_bridges = names;
-    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig.far_bridges = rig.max_bridges > 1 ? NULL : names;
+    rig_add_bridge(&rig, "us", links, rig.max_bridges > 1 ? 1 : COUNT_OF(links));
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "ours" });
@@ -65,9 +65,9 @@ START_TEST(certificate_chooses_the_link)
 }
 END_TEST
 
-START_TEST(calls_of_a_burst_stay_with_one_bridge_of_a_group)
+START_TEST(calls_of_a_burst_stay_with_one_bridge_of_a_partner)
 {
-    rig.grouped = true;
+    rig.max_bridges = 2;
     open_pair(all, (struct text_list){ .count = 0 });
     for (int i = 0; i < 33; i++) {
         rig_peer_call(&rig, node, "f", "[1]");
@@ -121,9 +121,9 @@ START_TEST(call_that_was_not_executed_goes_over_the_other_link)
     ck_assert_uint_eq(frame.call.id.size, 0);
     far_replies(far[1 - first], frame.call.call_id, LINK_REPLY_OK, 0, SPAN("7"));
     ck_assert(span_is(rig_peer_answered(&rig, node, call)->result, "7"));
-    ck_assert_uint_eq(rig_link_stats(&rig, US, first).retried, 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, first).to_link.in_flight, 0);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 1 - first).to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, first).counters.retried, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, first).counters.to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 1 - first).counters.to_link.in_flight, 0);
 }
 END_TEST
 
@@ -241,8 +241,8 @@ START_TEST(call_that_comes_again_is_executed_once_and_answered_to_all_who_asked)
     far_calls_again(0, 7, same);
     const struct fabric_request call = *rig_peer_called(&rig, node);
     far_calls_again(1, 9, same);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 1);
     rig_peer_answer(&rig, node, &call, true, SPAN("5"));
     ck_assert_uint_eq(node->call_count, 1);
     ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 1);
@@ -270,7 +270,7 @@ START_TEST(call_goes_on_when_who_asked_is_gone_and_waits_for_the_next)
         .error = { .code = LINK_ERROR_SHUTDOWN, .text = SPAN("x") },
     };
     rig_far_send(&rig, far[0], &error);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 0);
     rig_peer_answer(&rig, node, &call, true, SPAN("5"));
     far_calls_again(1, 9, same);
     ck_assert_uint_eq(rig_far_heard(&rig, far[1], LINK_FRAME_REPLY, &frame), 1);
@@ -294,7 +294,7 @@ START_TEST(call_that_nobody_waits_for_ends_by_its_time)
     rig_pass(&rig, 2 * SEC_NS);
     far_calls_again(1, 9, same);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 0);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 1);
 }
 END_TEST
 
@@ -317,7 +317,7 @@ main(void)
     TCase *tcase = tcase_create("again");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, certificate_chooses_the_link);
-    tcase_add_test(tcase, calls_of_a_burst_stay_with_one_bridge_of_a_group);
+    tcase_add_test(tcase, calls_of_a_burst_stay_with_one_bridge_of_a_partner);
     tcase_add_test(tcase, calls_are_spread_over_links_that_are_as_good_as_each_other);
     tcase_add_test(tcase, better_link_gets_all_and_the_other_one_takes_over);
     tcase_add_loop_test(tcase, call_that_was_not_executed_goes_over_the_other_link, 0, 2);

@@ -179,16 +179,18 @@ START_TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
     };
     uint32_t far = open_with_policy(rig_policy(&rig, one, 1, all, 1));
     far_calls(far, &plain_call);
-    inbound_cancel(rig.bridges[US].bridge, 1, plain_call.call_id);
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 1);
-    inbound_cancel(rig.bridges[US].bridge, 0, plain_call.call_id);
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
+    inbound_cancel(
+        rig.bridges[US].bridge, bridge_session(rig.bridges[US].bridge, 1), plain_call.call_id);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 1);
+    inbound_cancel(
+        rig.bridges[US].bridge, bridge_session(rig.bridges[US].bridge, 0), plain_call.call_id);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
     far_calls(far, &plain_call);
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_OVERLOADED);
     far_calls(far, &plain_call);
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 1);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 1);
 }
 END_TEST
 
@@ -237,7 +239,7 @@ START_TEST(failed_calls_of_one_link_do_not_hide_those_of_another)
         far_calls(eu, &unknown);
     }
     far_calls(ap, &unknown);
-    ck_assert_uint_eq(bridge_newest_event(rig.bridges[US].bridge, BRIDGE_EVENT_CALL)->link, 1);
+    ck_assert_uint_eq(bridge_newest_event(rig.bridges[US].bridge, BRIDGE_EVENT_CALL)->session, 1);
 }
 END_TEST
 
@@ -281,6 +283,7 @@ START_TEST(rejected_function_costs_a_link_less_than_a_byte)
             .federation = SPAN("us"),
             .link_count = 50 * (round + 1),
             .policies = policies,
+            .link_names = federations,
             .link_federations = federations,
         };
         hub.rib = rib_create(&config);

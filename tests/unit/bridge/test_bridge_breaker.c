@@ -98,7 +98,7 @@ START_TEST(failures_in_a_row_move_one_function_to_another_link)
     }
     ck_assert_uint_eq(link_of_call("f"), ending->opens);
     ck_assert_uint_eq(link_of_call("g"), 0);
-    ck_assert_uint_eq(link_stats().breakers_opened, ending->opens);
+    ck_assert_uint_eq(link_stats().counters.breakers_opened, ending->opens);
     ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), ending->opens);
 }
 END_TEST
@@ -122,7 +122,7 @@ START_TEST(provider_that_also_succeeds_keeps_its_calls)
     for (int i = 0; i < 100; i++) {
         end_calls_with(0, 1, prng_chance(&prng, 300) ? LINK_REPLY_FAILED : LINK_REPLY_OK, MISS);
     }
-    ck_assert_uint_eq(link_stats().breakers_opened, 0);
+    ck_assert_uint_eq(link_stats().counters.breakers_opened, 0);
 }
 END_TEST
 
@@ -180,7 +180,7 @@ START_TEST(half_open_breaker_lets_one_call_try)
     end_calls(1, 2, LINK_REPLY_OK);
     far_replies(far[0], trial, LINK_REPLY_OK, 0, SPAN("1"));
     end_calls(0, 2, LINK_REPLY_OK);
-    ck_assert_uint_eq(link_stats().breakers_opened, 1);
+    ck_assert_uint_eq(link_stats().counters.breakers_opened, 1);
 }
 END_TEST
 
@@ -390,14 +390,14 @@ START_TEST(after_the_reserve_one_call_in_ten_is_repeated)
 {
     open_two_links(0);
     for (uint32_t i = 0; i < RETRY_BUDGET_RESERVE; i++) {
-        CHECK(retry_budget_allows(&rig.bridges[US].bridge->ports[0].retry_budget));
-        retry_budget_note_repeat(&rig.bridges[US].bridge->ports[0].retry_budget);
+        CHECK(retry_budget_allows(&rig.bridges[US].bridge->links[0].retry_budget));
+        retry_budget_note_repeat(&rig.bridges[US].bridge->links[0].retry_budget);
     }
     for (uint32_t i = 1; i <= 30; i++) {
         struct span call = rig_peer_call(&rig, node, "f", "[]");
         far_replies(
             far[0], far_called(far[0])->call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("down"));
-        ck_assert_uint_eq(link_stats().retried, i / 10);
+        ck_assert_uint_eq(link_stats().counters.retried, i / 10);
         if (i % 10 != 0) {
             expect_near_error("budget", call, CALL_BREAKER_OPEN, "us-1", "near");
         }
@@ -405,7 +405,7 @@ START_TEST(after_the_reserve_one_call_in_ten_is_repeated)
     /* A call that nobody has executed adds no load. */
     rig_peer_call(&rig, node, "f", "[]");
     far_replies(far[0], far_called(far[0])->call_id, LINK_REPLY_ERROR, CALL_DRAINING, SPAN("no"));
-    ck_assert_uint_eq(link_stats().retried, 4);
+    ck_assert_uint_eq(link_stats().counters.retried, 4);
 }
 END_TEST
 

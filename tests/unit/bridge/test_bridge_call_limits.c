@@ -70,7 +70,7 @@ expect_far_refused(uint32_t far, uint64_t call_id, enum call_code code, const ch
     ck_assert_msg(span_starts_with(frame.reply.body, span_from_text(text)), "text: %.*s",
         SPAN_ARGS(frame.reply.body));
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_eq(result_of(&stats.from_link, code), 1);
+    ck_assert_uint_eq(result_of(&stats.counters.from_link, code), 1);
 }
 
 /* The node was refused its call for rule "in". */
@@ -79,7 +79,7 @@ expect_near_refused(struct span id, enum call_code code)
 {
     expect_near_error_by_rule(call_code_name(code), id, code, "us-1", "near", "in");
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_eq(result_of(&stats.to_link, code), 1);
+    ck_assert_uint_eq(result_of(&stats.counters.to_link, code), 1);
 }
 
 static uint32_t
@@ -407,7 +407,7 @@ START_TEST(call_out_is_under_way_until_it_ends_and_no_longer)
     c->ends(far, call_id);
     ck_assert_msg(in_limit()->in_flight == 0, "%s: still under way", c->name);
     ck_assert_uint_eq(in_limit()->counts[CALL_LIMIT_OK], 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.in_flight, 0);
 }
 END_TEST
 
@@ -491,7 +491,7 @@ START_TEST(call_in_is_under_way_until_it_ends_and_no_longer)
     c->ends(far);
     ck_assert_msg(out_limit()->in_flight == 0, "%s: still under way", c->name);
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_OK], 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 0);
 }
 END_TEST
 
@@ -580,8 +580,8 @@ static void
 expect_counts_agree(void)
 {
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_eq(in_limit()->in_flight, stats.to_link.in_flight);
-    ck_assert_uint_eq(out_limit()->in_flight, stats.from_link.in_flight);
+    ck_assert_uint_eq(in_limit()->in_flight, stats.counters.to_link.in_flight);
+    ck_assert_uint_eq(out_limit()->in_flight, stats.counters.from_link.in_flight);
 }
 
 /* The name takes up memory with each call, so that there is none left after some dozens. */
@@ -600,7 +600,7 @@ START_TEST(calls_that_memory_does_not_allow_are_not_under_way)
         expect_counts_agree();
     }
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_lt(stats.to_link.in_flight, 200);
+    ck_assert_uint_lt(stats.counters.to_link.in_flight, 200);
     rig_disconnect(&rig, far, SPAN("reset"));
     rig_run(&rig);
     expect_counts_agree();
@@ -656,7 +656,7 @@ START_TEST(reload_takes_a_rule_away_and_its_calls_still_end)
     expect_near_refused(id, CALL_DEADLINE_EXCEEDED);
     expect_far_refused(far, 7, CALL_DEADLINE_EXCEEDED, "no answer came in the 3 s");
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_eq(stats.to_link.in_flight + stats.from_link.in_flight, 0);
+    ck_assert_uint_eq(stats.counters.to_link.in_flight + stats.counters.from_link.in_flight, 0);
 }
 END_TEST
 
@@ -698,7 +698,7 @@ START_TEST(rule_of_the_far_bridge_reaches_the_caller)
     rig_peer_answer(&rig, worker, rig_peer_called(&rig, worker), true, SPAN("3"));
     expect_result(first, "3");
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_eq(result_of(&stats.to_link, CALL_OVERLOADED), 1);
+    ck_assert_uint_eq(result_of(&stats.counters.to_link, CALL_OVERLOADED), 1);
 }
 END_TEST
 

@@ -51,16 +51,16 @@ START_TEST(call_reaches_the_function_by_its_own_name_and_its_result_comes_back)
     ck_assert(span_is(call->kwargs, "{}"));
     ck_assert(span_is(call->target_node, "ws://eu-node:1"));
     ck_assert(span_is(call->reply_to, "ws://eu-1:1"));
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).to_link.in_flight, 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).from_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).counters.from_link.in_flight, 1);
 
     rig_peer_answer(&rig, worker, call, true, SPAN("{\"sum\" : 3}"));
     expect_result(id, "{\"sum\" : 3}");
     struct bridge_link_stats near = rig_link_stats(&rig, US, 0);
     struct bridge_link_stats far = rig_link_stats(&rig, EU, 0);
-    ck_assert_uint_eq(near.to_link.by_result[CALL_RESULT_OK], 1);
-    ck_assert_uint_eq(far.from_link.by_result[CALL_RESULT_OK], 1);
-    ck_assert_uint_eq(near.to_link.in_flight + far.from_link.in_flight, 0);
+    ck_assert_uint_eq(near.counters.to_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(far.counters.from_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(near.counters.to_link.in_flight + far.counters.from_link.in_flight, 0);
 }
 END_TEST
 
@@ -74,7 +74,8 @@ START_TEST(error_of_the_function_itself_comes_back_as_it_is)
     ck_assert_ptr_nonnull(answer);
     ck_assert(!answer->success);
     ck_assert(span_is(answer->error, "{\"error\":\"zero\"}"));
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).to_link.by_result[CALL_RESULT_FAILED], 1);
+    ck_assert_uint_eq(
+        rig_link_stats(&rig, US, 0).counters.to_link.by_result[CALL_RESULT_FAILED], 1);
 }
 END_TEST
 
@@ -124,8 +125,8 @@ START_TEST(lost_link_answers_near_calls_and_forgets_far_ones)
     rig_run(&rig);
     ck_assert_uint_eq(rig.bridges[US].steps - steps, 1);
     expect_near_error("lost", id, CALL_LINK_DOWN, "us-1", "near");
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, 0);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.in_flight, 0);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).member.calls_in_flight, 0);
 
     /* The node's late answer goes nowhere, not even into the next session. */
@@ -152,7 +153,7 @@ START_TEST(near_call_without_a_reply_is_deadline_exceeded_and_a_late_one_ignored
     expect_near_error("late", id, CALL_DEADLINE_EXCEEDED, "us-1", "near");
     far_replies(far, call.call_id, LINK_REPLY_OK, 0, SPAN("1"));
     expect_near_error("late", id, CALL_DEADLINE_EXCEEDED, "us-1", "near");
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).to_link.by_result[CALL_RESULT_OK], 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.by_result[CALL_RESULT_OK], 0);
 }
 END_TEST
 
@@ -204,7 +205,7 @@ START_TEST(reply_that_is_no_result_is_an_error_that_says_who_and_why)
     far_replies(far, far_called(far)->call_id, c->status, c->code, c->body);
     expect_near_error(c->name, id, c->want, c->hop, c->side);
     uint32_t index = call_result_index(c->want);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).to_link.by_result[index], 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.by_result[index], 1);
 }
 END_TEST
 

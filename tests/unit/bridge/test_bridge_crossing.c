@@ -95,7 +95,7 @@ START_TEST(next_bridge_decodes_whatever_a_cluster_says)
         }
     }
     ck_assert_uint_gt(server->call_count, 0);
-    ck_assert_uint_gt(link_stats().heard_announced, 1);
+    ck_assert_uint_gt(link_stats().counters.heard_announced, 1);
     for (uint32_t i = US; i <= EU; i++) {
         ck_assert_uint_eq(rig_link_stats(&rig, i, 0).session->frames_refused, 0);
         ck_assert_uint_eq(rig_link_stats(&rig, i, 0).session->flaps, 0);
@@ -166,7 +166,8 @@ START_TEST(drain_waits_for_a_call_with_a_long_timeout)
         bridge_link_command(rig.bridges[US].bridge, 0, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
     rig_run(&rig);
     ck_assert_uint_eq(
-        instant_between(rig.now.mono, rig.bridges[US].bridge->ports[0].drain_by), 120 * SEC_NS);
+        instant_between(rig.now.mono, rig.bridges[US].bridge->links[0].admin.drain_until),
+        120 * SEC_NS);
 }
 END_TEST
 

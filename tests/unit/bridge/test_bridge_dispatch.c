@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bridge/bridge_state.h"
 #include "bridge/calls/inbound.h"
-#include "bridge/ports/link_port.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 
@@ -154,7 +154,7 @@ START_TEST(call_that_was_never_sent_uses_the_new_session)
     struct span sent = rig_peer_call(&rig, node, "f", "[1]");
     cut(EU_1);
     struct span unsent = rig_peer_call(&rig, node, "f", "[2]");
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 2);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 2);
     uint64_t steps = rig.bridges[US].steps;
     rig_pass(&rig, 3 * SEC_NS);
     ck_assert_uint_lt(rig.bridges[US].steps, steps + 50); /* nothing polls */
@@ -199,8 +199,8 @@ START_TEST(held_call_takes_another_link_that_comes_up)
     }
     announce(AP, 2, plain);
     rig_pass(&rig, 10 * MS_NS);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, AP).to_link.in_flight, 300);
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, AP).counters.to_link.in_flight, 300);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
 END_TEST
 
@@ -229,8 +229,8 @@ START_TEST(result_of_the_link_that_a_call_has_left_reaches_the_caller)
     resume(EU_1);
     far_replies(far[EU_1], call_id, LINK_REPLY_OK, 0, SPAN("7"));
     expect_result(call, "7");
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 0);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, EU_2).to_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, EU_2).counters.to_link.in_flight, 0);
 }
 END_TEST
 
@@ -343,7 +343,7 @@ START_TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(frame.reply.call_id == 8 && frame.reply.not_run);
     ck_assert(!is_announced_unreachable());
-    rig_pass(&rig, LINK_PORT_OUTAGE_NS);
+    rig_pass(&rig, REACHABILITY_OUTAGE_NS);
     ck_assert(is_announced_unreachable());
     come_back(EU_1, plain);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
@@ -556,13 +556,13 @@ START_TEST(duplicates_are_few_and_held_to_the_limits_of_their_rule)
     }
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_OVERLOADED);
-    inbound_cancel(rig.bridges[US].bridge, AP, 1);
+    inbound_cancel(rig.bridges[US].bridge, bridge_session(rig.bridges[US].bridge, AP), 1);
     call_in_transit(AP, (struct link_call){ .call_id = 99 });
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 2);
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("123"));
     ck_assert_uint_eq(node->call_count, 1);
-    ck_assert_uint_eq(
-        rig_link_stats(&rig, US, AP).from_link.by_result[call_result_index(CALL_PAYLOAD_TOO_LARGE)],
+    ck_assert_uint_eq(rig_link_stats(&rig, US, AP)
+                          .counters.from_link.by_result[call_result_index(CALL_PAYLOAD_TOO_LARGE)],
         CALL_LINKS_MAX);
 }
 END_TEST

@@ -35,7 +35,7 @@ expect_chosen(const char *federation, const char *decision)
 {
     const struct rib_offer *offer = offer_of_f();
     const struct rib *rib = bridge_rib(rig.bridges[US].bridge);
-    struct span name = rig_link_stats(&rig, US, offer->chosen->link).name;
+    struct span name = rig_link_stats(&rig, US, offer->chosen->session).name;
     ck_assert_msg(
         span_is(name, federation), "%.*s is chosen, want %s", SPAN_ARGS(name), federation);
     ck_assert_str_eq(rib_decision_name(rib_offer_decided_by(rib, offer)), decision);

@@ -29,7 +29,7 @@ expect_link(const char *reason, enum bridge_event_will will, const char *text)
     ck_assert_str_eq(event->reason, reason);
     ck_assert_int_eq(event->will, will);
     ck_assert_msg(span_is(event->text, text), "%.*s", SPAN_ARGS(event->text));
-    ck_assert_uint_eq(event->link, 0);
+    ck_assert_uint_eq(event->session, 0);
     ck_assert_uint_le(event->number, rib_last_event(bridge_rib(rig.bridges[US].bridge)));
 }
 
@@ -83,7 +83,7 @@ START_TEST(failed_call_tells_function_code_and_time)
     ck_assert_int_eq(event->code, CALL_OVERLOADED);
     ck_assert_int_eq(event->direction, POLICY_IMPORT);
     ck_assert_uint_eq(event->took_ns, 2 * SEC_NS);
-    ck_assert_uint_eq(event->link, 0);
+    ck_assert_uint_eq(event->session, 0);
 
     struct rig_far_call late = plain_call;
     late.timeout_ms = 0;
@@ -126,7 +126,7 @@ START_TEST(clock_that_is_set_is_told)
     ck_assert_ptr_nonnull(event);
     ck_assert_str_eq(event->reason, "set");
     ck_assert(span_is(event->text, "the clock was set 180.000 s forward"));
-    ck_assert_uint_eq(event->link, BRIDGE_EVENT_NO_LINK);
+    ck_assert_uint_eq(event->session, SESSION_NONE);
 }
 END_TEST
 

@@ -22,8 +22,8 @@ expect_far_error(const char *name, uint32_t far, uint64_t call_id, enum call_cod
         call_code_name(code));
     ck_assert_msg(frame.reply.body.size > 0, "%s: no text", name);
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
-    ck_assert_uint_eq(stats.from_link.by_result[call_result_index(code)], 1);
-    ck_assert_uint_eq(stats.from_link.in_flight, 0);
+    ck_assert_uint_eq(stats.counters.from_link.by_result[call_result_index(code)], 1);
+    ck_assert_uint_eq(stats.counters.from_link.in_flight, 0);
 }
 
 static const struct refused_case {

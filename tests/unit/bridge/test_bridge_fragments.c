@@ -27,7 +27,7 @@ open_pair_with_export(size_t fragment_size_of_us, const struct policy_rule_sourc
     server = rig_peer_join(&rig, EU, "ws://eu-node:1");
     rig_peer_offer(&rig, server, (struct rib_facts){ .name = "f" });
     for (uint32_t i = 0; i < rig.bridge_count; i++) {
-        struct link_sender *sender = &rig.bridges[i].bridge->ports[0].session.sender;
+        struct link_sender *sender = &rig.bridges[i].bridge->links[0].sessions[0]->protocol.sender;
         sender->features &= LINK_FEATURE_FRAGMENTS;
         sender->flow.unwritten = sender->flow.awaited = 0;
     }
@@ -53,7 +53,7 @@ call_for(const char *result)
 static uint32_t
 link_conn(void)
 {
-    return (uint32_t)(rig.bridges[EU].bridge->ports[0].session.conn.v >> 32) - 1;
+    return (uint32_t)(rig.bridges[EU].bridge->links[0].sessions[0]->protocol.conn.v >> 32) - 1;
 }
 
 static void
@@ -110,7 +110,8 @@ START_TEST(result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout)
     rule.limits.timeout_ns = times[_i].rule_ns;
     open_pair_with_export(FRAGMENT, &rule);
     (void)call_for(large);
-    struct link_admission *admission = &rig.bridges[EU].bridge->ports[0].session.sender.admission;
+    struct link_admission *admission =
+        &rig.bridges[EU].bridge->links[0].sessions[0]->protocol.sender.admission;
     admission->rate = 1000;
     admission->rate_until = INSTANT_NEVER;
     rig.bridges[US].bridge->config.call_timeout_ns = times[_i].call_ms * MS_NS;

@@ -87,7 +87,7 @@ expect_error(uint32_t count, uint64_t call_id, enum call_code code, const char *
     ck_assert_int_eq(frame.reply.status, LINK_REPLY_ERROR);
     ck_assert_msg(frame.reply.code == (uint16_t)code, "code %u", frame.reply.code);
     ck_assert_msg(span_is(frame.reply.body, text), "%.*s", SPAN_ARGS(frame.reply.body));
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
 }
 
 #define NOT_CONNECTED "the node that serves it is not connected to the partner's bridge"
@@ -96,7 +96,7 @@ static void
 expect_held(uint64_t in_flight)
 {
     ck_assert_uint_eq(replies(), 0);
-    ck_assert_uint_eq(link_stats().from_link.in_flight, in_flight);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, in_flight);
 }
 
 /* It has got one call, which it answers. */
@@ -114,7 +114,7 @@ answer(struct rig_peer *peer, uint64_t call_id)
     ck_assert_uint_eq(frame.reply.call_id, call_id);
     ck_assert_int_eq(frame.reply.status, LINK_REPLY_OK);
     ck_assert(span_is(frame.reply.body, "7"));
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
 }
 
 START_TEST(call_is_sent_when_its_node_is_up)
@@ -122,12 +122,12 @@ START_TEST(call_is_sent_when_its_node_is_up)
     open_waiting();
     call_away(7);
     expect_held(1);
-    ck_assert_uint_eq(link_stats().calls_held, 1);
+    ck_assert_uint_eq(link_stats().counters.calls_held, 1);
     rig_pass(&rig, SEC_NS);
     expect_held(1);
     rig_peer_arrive(&rig, absent);
     answer(absent, 7);
-    ck_assert_uint_eq(link_stats().calls_held, 1);
+    ck_assert_uint_eq(link_stats().counters.calls_held, 1);
 }
 END_TEST
 
@@ -175,7 +175,7 @@ START_TEST(call_fails_when_the_dial_does)
     /* And now nothing is to be hoped for. */
     call_away(8);
     expect_error(2, 8, CALL_REMOTE_FAILED, NOT_CONNECTED);
-    ck_assert_uint_eq(link_stats().calls_held, 1);
+    ck_assert_uint_eq(link_stats().counters.calls_held, 1);
 }
 END_TEST
 
@@ -326,8 +326,8 @@ START_TEST(call_goes_on_with_a_session_that_resumes)
     const struct fabric_request *call = rig_peer_called(&rig, absent);
     ck_assert_ptr_nonnull(call);
     rig_peer_answer(&rig, absent, call, true, SPAN("7"));
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
-    ck_assert_uint_eq(link_stats().from_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.from_link.by_result[CALL_RESULT_OK], 1);
 }
 END_TEST
 
@@ -357,8 +357,8 @@ open_pair(struct policy_call_limits limits)
 static void
 expect_second(uint32_t on_first)
 {
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).from_link.in_flight, on_first);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, on_first);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 1);
     rig_peer_arrive(&rig, absent);
     const struct fabric_request *call = rig_peer_called(&rig, absent);
     ck_assert_ptr_nonnull(call);
@@ -367,7 +367,7 @@ expect_second(uint32_t on_first)
     ck_assert_uint_eq(replies(), on_first);
     ck_assert_uint_eq(rig_far_heard(&rig, far_2, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.call_id, 9);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).from_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 0);
 }
 
 START_TEST(same_call_over_another_link_shares_its_answer)
@@ -394,7 +394,7 @@ START_TEST(same_call_over_the_same_link_shares_its_answer)
     ck_assert_uint_eq(absent->call_count, 1);
     ck_assert_uint_eq(replies(), 2);
     ck_assert_uint_eq(frame.reply.call_id, 7);
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
 }
 END_TEST
 
@@ -501,7 +501,7 @@ START_TEST(node_that_is_connected_gets_the_call_at_once)
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "away" });
     call_away(7);
     answer(node, 7);
-    ck_assert_uint_eq(link_stats().calls_held, 0);
+    ck_assert_uint_eq(link_stats().counters.calls_held, 0);
 }
 END_TEST
 
@@ -575,7 +575,7 @@ START_TEST(without_memory_a_call_is_not_held)
     ck_assert_uint_eq(frame.reply.call_id, call.call.call_id);
     ck_assert_uint_eq(frame.reply.code, (uint16_t)CALL_OVERLOADED);
     ck_assert(span_is(frame.reply.body, "the partner's bridge is out of memory"));
-    ck_assert_uint_eq(link_stats().from_link.in_flight, open);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, open);
     ck_assert_uint_eq(
         bridge_call_limit(rig.bridges[US].bridge, 0, POLICY_EXPORT, SPAN("limited"))->in_flight,
         open);

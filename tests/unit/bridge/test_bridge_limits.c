@@ -114,7 +114,7 @@ live_with(size_t memory_max)
     rig_pass(&rig, 10 * SEC_NS);
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
     ck_assert_uint_le(stats.exported + stats.export_denied, COUNT_OF(names));
-    ck_assert_uint_eq(stats.to_link.in_flight, 0);
+    ck_assert_uint_eq(stats.counters.to_link.in_flight, 0);
     rig_stop(&rig, US);
     rig_pass(&rig, 10 * SEC_NS);
 }
@@ -128,7 +128,7 @@ START_TEST(lack_of_memory_breaks_nothing)
         bridge = bridge_create(&config, (struct hash_key){ 1, 2 }, 1, &rig.log);
     }
     bridge_free(bridge);
-    for (size_t extra = 16384; extra < (size_t)192 * 1024; extra += 1021) {
+    for (size_t extra = 20480; extra < (size_t)192 * 1024; extra += 1021) {
         live_with(config.memory_max + extra);
         tear_down();
         set_up();

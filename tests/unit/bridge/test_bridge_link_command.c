@@ -141,7 +141,7 @@ START_TEST(drain_takes_no_longer_than_a_call_may)
 {
     uint32_t far = open_lasting();
     far_calls(far, &(struct rig_far_call){ 7, "ours", 3600000, 4, LIST(T("eu")), "[]", "{}" });
-    ck_assert_uint_eq(link_stats().from_link.in_flight, 1);
+    ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 1);
     ck_assert_int_eq(say(LINK_VERB_DRAIN), LINK_VERB_TAKEN);
     ck_assert_str_eq(view(), "draining");
     rig_pass(&rig, rig.call_timeout_ns);
@@ -200,7 +200,7 @@ START_TEST(refresh_asks_for_everything_without_a_reconnect)
     uint32_t far = open_lasting();
     ck_assert_int_eq(say(LINK_VERB_REFRESH), LINK_VERB_TAKEN);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REFRESH, &frame), 1);
-    ck_assert_uint_eq(link_stats().resyncs, 1);
+    ck_assert_uint_eq(link_stats().counters.resyncs, 1);
     ck_assert_uint_eq(link_stats().session->sessions, 1);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
     const struct link_frame end = {
@@ -287,7 +287,7 @@ START_TEST(verbs_are_done_in_their_order_and_not_without_end)
 {
     open_lasting();
     struct bridge *bridge = rig.bridges[US].bridge;
-    for (uint32_t i = 0; i < 4; i++) {
+    for (uint32_t i = 0; i < LINK_SESSIONS_MAX / 2; i++) {
         ck_assert_int_eq(bridge_link_command(bridge, 0, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
         ck_assert_int_eq(bridge_link_command(bridge, 0, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     }

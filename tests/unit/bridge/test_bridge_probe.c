@@ -104,13 +104,13 @@ START_TEST(link_that_comes_up_is_probed_at_once_and_then_every_interval)
     ck_assert_uint_eq(frame.call.timeout_ms, 1000);
     ck_assert_uint_eq(frame.call.path.count, 1);
     ck_assert_uint_eq(frame.call.id.size, 0);
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 1);
     rig_pass(&rig, 100 * MS_NS);
     answer(LINK_REPLY_OK, 0, "7");
     ck_assert_int_eq(probe()->last, PROBE_OK);
     ck_assert_uint_eq(probe()->last_ns, 100 * MS_NS);
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 0);
-    ck_assert_uint_eq(link_stats().to_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.to_link.by_result[CALL_RESULT_OK], 1);
     rig_pass(&rig, 4900 * MS_NS - 1);
     ck_assert_uint_eq(calls_at(0), 1);
     rig_pass(&rig, 1);
@@ -146,7 +146,7 @@ START_TEST(how_the_call_ends_is_the_result)
     ck_assert_msg(probe()->last == c->want, "%s: got %s, want %s", c->name,
         probe_result_name(probe()->last), probe_result_name(c->want));
     ck_assert_uint_eq(probe_count(probe()), 1);
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 0);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
 END_TEST
 
@@ -194,7 +194,8 @@ START_TEST(link_that_is_down_is_so_at_each_interval_until_it_comes_up)
     rig_pass(&rig, 16 * SEC_NS);
     ck_assert_uint_eq(probe()->results[PROBE_LINK_DOWN], 3);
     ck_assert(link_stats().doubted);
-    ck_assert_uint_eq(link_stats().to_link.by_result[call_result_index(CALL_LINK_DOWN)], 0);
+    ck_assert_uint_eq(
+        link_stats().counters.to_link.by_result[call_result_index(CALL_LINK_DOWN)], 0);
     far[0] = join(0, true);
     answer(LINK_REPLY_OK, 0, "7");
     ck_assert(link_stats().doubted);
@@ -273,7 +274,8 @@ START_TEST(probe_is_held_to_the_limits_of_its_rule)
     rig_pass(&rig, 5 * SEC_NS);
     ck_assert_int_eq(probe()->last, PROBE_FAILED);
     ck_assert_uint_eq(calls_at(0), 1);
-    ck_assert_uint_eq(link_stats().to_link.by_result[call_result_index(CALL_RATE_LIMITED)], 1);
+    ck_assert_uint_eq(
+        link_stats().counters.to_link.by_result[call_result_index(CALL_RATE_LIMITED)], 1);
 }
 END_TEST
 

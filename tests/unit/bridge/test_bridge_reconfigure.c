@@ -161,7 +161,7 @@ START_TEST(calls_over_the_others_go_on)
     links[0].session.keepalive_ns = 2 * RIG_KEEPALIVE_NS;
     want_none();
     reconfigure();
-    ck_assert_uint_eq(link_stats().to_link.in_flight, 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 1);
     far_replies(far, far_called(far)->call_id, LINK_REPLY_OK, 0, SPAN("2"));
     expect_result(request, "2");
     ck_assert_uint_eq(link_stats().session->sessions, 1);

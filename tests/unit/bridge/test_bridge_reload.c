@@ -174,11 +174,11 @@ END_TEST
 START_TEST(policy_that_says_the_same_tells_nobody_anything)
 {
     uint32_t announcements = heard(LINK_FRAME_ANNOUNCE);
-    uint64_t sent = rig_link_stats(&rig, US, 0).announced;
+    uint64_t sent = rig_link_stats(&rig, US, 0).counters.announced;
     reload((struct reload_request){ .apply = true }, policy_of(all, all));
     expect_end(RELOAD_APPLIED);
     ck_assert_uint_eq(heard(LINK_FRAME_ANNOUNCE), announcements);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).announced, sent);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.announced, sent);
     ck_assert_uint_eq(rib_policy_number(bridge_rib(us()), 0), 2);
 }
 END_TEST
@@ -538,7 +538,7 @@ START_TEST(updates_beyond_the_rate_are_waited_for)
     }
     ck_assert_uint_eq(rig.conns[far].pause_ns, 500 * MS_NS);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "z"));
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).update_pauses, rig.conns[far].pauses);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.update_pauses, rig.conns[far].pauses);
     uint32_t pauses = rig.conns[far].pauses;
     const struct link_frame ping = { .type = LINK_FRAME_PING, .ping.number = 1 };
     rig_far_send(&rig, far, &ping);

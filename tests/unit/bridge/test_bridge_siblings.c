@@ -2,7 +2,8 @@
 /* test_bridge_siblings.c - a bridge without a working route leaves calls to a sibling, and repeats only what did not run. */
 #include <stdlib.h>
 
-#include "bridge/ports/link_port.h"
+#include "bridge/bridge_state.h"
+#include "bridge/calls/next_hop.h"
 #include "bridge/ports/siblings.h"
 #include "core/member/member_state.h"
 #include "tests/support/bridge_calls.h"
@@ -62,14 +63,14 @@ expect_handed_over(struct span call)
     ck_assert(span_is(handed->args, "[1]"));
     rig_peer_answer(&rig, sibling, handed, true, SPAN("2"));
     expect_result(call, "2");
-    ck_assert_uint_eq(link_stats().handed_over, 1);
+    ck_assert_uint_eq(link_stats().counters.handed_over, 1);
 }
 
 START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 {
     cut(add_sibling(open_lasting()));
     ck_assert(is_marked());
-    rig_pass(&rig, LINK_PORT_OUTAGE_NS);
+    rig_pass(&rig, REACHABILITY_OUTAGE_NS);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
     expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
     rig_peer_offer(&rig, sibling, stale);
@@ -204,6 +205,72 @@ START_TEST(call_that_one_node_did_not_run_goes_to_another)
 }
 END_TEST
 
+/* The situations of a call of f. Each row cites its number in docs/concepts/availability.md, "Where a call goes". */
+static const struct {
+    const char *name;
+    uint32_t step;
+    bool has_sibling;
+    bool is_cut;
+    bool is_large;
+    bool is_from_sibling;
+    bool is_unreachable;
+    bool is_disabled;
+} situations[] = {
+    { "a healthy route comes before a sibling", 1, .has_sibling = true },
+    { "a sibling comes before a route that may return", 2, .has_sibling = true, .is_cut = true },
+    { "a sibling comes before a broken hub", 2, .has_sibling = true, .is_unreachable = true },
+    { "a full route asks no sibling", 3, .has_sibling = true, .is_large = true },
+    { "a sibling's call goes back", 4, .has_sibling = true, .is_cut = true,
+        .is_from_sibling = true },
+    { "a suspended session is awaited", 5, .is_cut = true },
+    { "a broken hub is the last route", 6, .is_unreachable = true },
+    { "a sibling does not bypass a block", 7, .has_sibling = true, .is_disabled = true },
+};
+
+static void
+set_up_situation(uint32_t row)
+{
+    uint32_t far = open_lasting();
+    if (situations[row].has_sibling) {
+        add_sibling(far);
+    }
+    if (situations[row].is_unreachable) {
+        rig_far_announce(&rig, far, 3, "eu",
+            (struct rib_route){ .route_id = 1, .name = "f", .unreachable = true });
+    }
+    if (situations[row].is_cut) {
+        cut(far);
+    }
+    if (situations[row].is_disabled) {
+        command(LINK_VERB_DISABLE);
+    }
+}
+
+START_TEST(the_next_hop_is_the_first_step_that_applies_and_choosing_changes_nothing)
+{
+    static struct bridge before;
+    set_up_situation((uint32_t)_i);
+    const struct bridge *bridge = rig.bridges[US].bridge;
+    const struct call_request request = { .offer = NULL };
+    const struct call call = {
+        .function = SPAN("f"),
+        .request = &request,
+        .args_size = situations[_i].is_large ? UINT32_MAX : 0,
+        .in.from_sibling = situations[_i].is_from_sibling,
+        .out.session = SESSION_NONE,
+    };
+    struct mem mem;
+    struct arena scratch;
+    mem_init(&mem, SIZE_MAX);
+    arena_init(&scratch, &mem);
+    memcpy(&before, bridge, sizeof(before));
+    const struct hop hop = next_hop_choose(bridge, &call, &scratch);
+    arena_destroy(&scratch);
+    ck_assert_msg(hop.step == situations[_i].step, "%s: step %d", situations[_i].name, hop.step);
+    ck_assert(span_equal(span_from(&before, sizeof(before)), span_from(bridge, sizeof(*bridge))));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -223,6 +290,9 @@ main(void)
     tcase_add_loop_test(
         tcase, only_a_call_that_an_outage_kept_from_running_is_handed_over, 0, COUNT_OF(far_codes));
     tcase_add_test(tcase, call_that_one_node_did_not_run_goes_to_another);
+    tcase_add_loop_test(tcase,
+        the_next_hop_is_the_first_step_that_applies_and_choosing_changes_nothing, 0,
+        COUNT_OF(situations));
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

@@ -229,7 +229,7 @@ START_TEST(other_table_is_asked_for_again_and_swept)
     ping_with(far, 2, (struct link_table){ .routes = 1, .digest = same.digest + 1 });
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REFRESH, &frame), 1);
     ck_assert_uint_eq(frame.refresh, 1);
-    ck_assert_uint_eq(link_stats().resyncs, 1);
+    ck_assert_uint_eq(link_stats().counters.resyncs, 1);
     rig_pass(&rig, SEC_NS);
     ck_assert_uint_gt(link_stats().diverged_ns, 0);
     ck_assert_uint_eq(link_stats().stale, 0);
@@ -300,7 +300,7 @@ START_TEST(neighbour_that_asks_all_the_time_is_told_once_a_second)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), before + 2);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 3);
     ck_assert_uint_eq(frame.end_of_sync.refresh, 100);
-    ck_assert_uint_eq(link_stats().refreshed, 2);
+    ck_assert_uint_eq(link_stats().counters.refreshed, 2);
 }
 END_TEST
 

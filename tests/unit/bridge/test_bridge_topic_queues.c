@@ -39,7 +39,7 @@ publish(enum policy_direction direction, const char *topic, struct span payload)
 static uint64_t
 count_of(enum policy_direction direction, enum topic_result result)
 {
-    return bridge_topic_count(us(), TO_EU, direction, result);
+    return bridge_session_topics(us(), TO_EU)->counters[direction].results[result];
 }
 
 static void

@@ -16,10 +16,11 @@ begin_term(uint64_t number)
 static void
 expect_export(enum topic_result result)
 {
-    uint64_t before = bridge_topic_count(us(), TO_EU, POLICY_EXPORT, result);
+    uint64_t before = bridge_session_topics(us(), TO_EU)->counters[POLICY_EXPORT].results[result];
     rig_peer_publish(&rig, node,
         (struct fabric_publication){ .published = { .topic = SPAN("a.x"), .payload = SPAN("1") } });
-    ck_assert_uint_eq(bridge_topic_count(us(), TO_EU, POLICY_EXPORT, result), before + 1);
+    ck_assert_uint_eq(
+        bridge_session_topics(us(), TO_EU)->counters[POLICY_EXPORT].results[result], before + 1);
 }
 
 static void
@@ -53,7 +54,8 @@ START_TEST(a_new_term_skips_what_a_sibling_may_have_exported)
     meet_sibling();
     begin_term(9);
     expect_export(TOPIC_NOT_CARRIER);
-    ck_assert_uint_eq(bridge_topic_count(us(), TO_EU + 1, POLICY_EXPORT, TOPIC_PASSED), 2);
+    ck_assert_uint_eq(
+        bridge_session_topics(us(), TO_EU + 1)->counters[POLICY_EXPORT].results[TOPIC_PASSED], 2);
     pass(200 * MS_NS);
     begin_term(10);
     ck_assert_uint_eq(echoes(), 1);

@@ -35,7 +35,7 @@ open_topics(void)
 static uint64_t
 count_of(enum policy_direction direction, enum topic_result result)
 {
-    return bridge_topic_count(us(), TO_EU, direction, result);
+    return bridge_session_topics(us(), TO_EU)->counters[direction].results[result];
 }
 
 static uint32_t
@@ -247,7 +247,8 @@ START_TEST(queues_are_bounded_and_spare_the_other_link)
     ck_assert_uint_le(bridge_topics_queued(us(), TO_EU, direction), PUBLICATIONS_QUEUE_MAX);
     ck_assert_uint_gt(bridge_topics_queued(us(), TO_EU, direction), PUBLICATIONS_QUEUE_MAX / 2);
     rig_far_publish(&rig, far[TO_AP], (struct link_publish){ .term = 1, .topic = SPAN("a.x") });
-    ck_assert_uint_eq(bridge_topic_count(us(), TO_AP, POLICY_IMPORT, TOPIC_PASSED), 1);
+    ck_assert_uint_eq(
+        bridge_session_topics(us(), TO_AP)->counters[POLICY_IMPORT].results[TOPIC_PASSED], 1);
 }
 END_TEST
 
@@ -380,7 +381,8 @@ START_TEST(token_is_good_only_on_its_link)
     open_topics();
     uint64_t token = ask("a.x", ASKING);
     rig_far_publish(&rig, far[TO_AP], (struct link_publish){ .answers = token });
-    ck_assert_uint_eq(bridge_topic_count(us(), TO_AP, POLICY_IMPORT, TOPIC_LATE_REPLY), 1);
+    ck_assert_uint_eq(
+        bridge_session_topics(us(), TO_AP)->counters[POLICY_IMPORT].results[TOPIC_LATE_REPLY], 1);
     ck_assert_uint_eq(count_got(node->conn), 0);
     send_in((struct link_publish){ .answers = token, .token = 4, .headers = SPAN(ASKING) });
     ck_assert_uint_eq(count_got(node->conn), 1);
@@ -461,8 +463,9 @@ END_TEST
 START_TEST(full_link_forgets_its_own_oldest_request)
 {
     open_topics();
-    uint64_t other = replies_add(us(), &(struct reply_route){ .link = TO_AP, .far_token = 1 });
-    const struct reply_route route = { .link = TO_EU, .far_token = 1 };
+    uint64_t other = replies_add(
+        us(), &(struct reply_route){ .session = bridge_session(us(), TO_AP), .far_token = 1 });
+    const struct reply_route route = { .session = bridge_session(us(), TO_EU), .far_token = 1 };
     uint64_t first = replies_add(us(), &route);
     uint64_t last = 0;
     for (uint32_t i = 0; i < REPLY_ROUTES_MAX; i++) {
@@ -613,7 +616,9 @@ START_TEST(changes_of_carrier_open_no_further_connections)
         if (round == 1) {
             feeds[link] = accept_dial();
         }
-        ck_assert_uint_eq(bridge_topic_count(us(), link, POLICY_IMPORT, TOPIC_PASSED), round);
+        ck_assert_uint_eq(
+            bridge_session_topics(us(), link)->counters[POLICY_IMPORT].results[TOPIC_PASSED],
+            round);
         ck_assert_uint_eq(count_got(feeds[link]), round);
         rig_far_interest(&rig, far[1 - link], (struct link_interest){ .exports = true });
         rig_far_interest(&rig, far[link], (struct link_interest){ .exports = false });

@@ -112,11 +112,11 @@ contains(struct span text, const char *part)
 static uint64_t
 in_flight(void)
 {
-    uint64_t count = rig_link_stats(&rig, US, 0).from_link.in_flight +
-                     rig_link_stats(&rig, AP, 0).to_link.in_flight;
+    uint64_t count = rig_link_stats(&rig, US, 0).counters.from_link.in_flight +
+                     rig_link_stats(&rig, AP, 0).counters.to_link.in_flight;
     for (uint32_t link = 0; link < 2; link++) {
-        count += rig_link_stats(&rig, EU, link).from_link.in_flight +
-                 rig_link_stats(&rig, EU, link).to_link.in_flight;
+        count += rig_link_stats(&rig, EU, link).counters.from_link.in_flight +
+                 rig_link_stats(&rig, EU, link).counters.to_link.in_flight;
     }
     return count;
 }
@@ -160,7 +160,7 @@ START_TEST(what_passes_through_tells_its_way_and_has_a_hop_less)
     ck_assert_uint_eq(rib_import_in(import).hops_left, ADVERTISEMENT_HOPS_DEFAULT - 1);
     /* And not back to where it came from. */
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_rejected, 0);
-    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).heard_announced, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.heard_announced, 0);
 }
 END_TEST
 
@@ -215,13 +215,13 @@ END_TEST
 START_TEST(change_passes_through_without_a_gap)
 {
     open_three_bridges(all_through);
-    uint64_t withdrawn = rig_link_stats(&rig, AP, 0).heard_withdrawn;
+    uint64_t withdrawn = rig_link_stats(&rig, AP, 0).counters.heard_withdrawn;
     const struct rib_facts tagged = { .name = "math.add", .tags = LIST(SPAN("new")) };
     rig_peer_offer(&rig, us_node, tagged);
     const struct catalog_entry *entry = rig_peer_sees(&rig, ap_node, "us.math.add");
     ck_assert_ptr_nonnull(entry);
     ck_assert(text_list_has(&entry->facts->tags, SPAN("new")));
-    ck_assert_uint_le(rig_link_stats(&rig, AP, 0).heard_withdrawn, withdrawn + 1);
+    ck_assert_uint_le(rig_link_stats(&rig, AP, 0).counters.heard_withdrawn, withdrawn + 1);
 }
 END_TEST
 
@@ -240,8 +240,8 @@ START_TEST(call_and_result_pass_through)
     ck_assert(answer->success);
     ck_assert(span_is(answer->result, "3"));
     ck_assert_uint_eq(in_flight(), 0);
-    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).to_link.by_result[CALL_RESULT_OK], 1);
-    ck_assert_uint_eq(rig_link_stats(&rig, EU, 1).from_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).counters.to_link.by_result[CALL_RESULT_OK], 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, EU, 1).counters.from_link.by_result[CALL_RESULT_OK], 1);
 }
 END_TEST
 
@@ -291,7 +291,7 @@ START_TEST(call_ends_when_the_link_it_went_on_over_is_cut)
     rig_run(&rig);
     expect_error(id, CALL_LINK_DOWN, "link");
     /* The last bridge is told nothing of it: its node goes on working. */
-    ck_assert_uint_eq(in_flight(), rig_link_stats(&rig, US, 0).from_link.in_flight);
+    ck_assert_uint_eq(in_flight(), rig_link_stats(&rig, US, 0).counters.from_link.in_flight);
 }
 END_TEST
 
@@ -306,7 +306,7 @@ START_TEST(call_is_forgotten_when_the_link_it_came_over_is_cut)
     rig_run(&rig);
     expect_error(id, CALL_LINK_DOWN, "link");
     /* Not only when the answer comes: it may never. */
-    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).to_link.in_flight, 0);
+    ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).counters.to_link.in_flight, 0);
     rig_peer_answer(&rig, us_node, call, true, SPAN("3"));
     ck_assert_uint_eq(in_flight(), 0);
 }
@@ -441,7 +441,7 @@ START_TEST(held_call_goes_on_when_its_route_is_back_before_the_whole_table)
     rig_disconnect(&rig, us, SPAN("restart"));
     rig_run(&rig);
     (void)rig_peer_call(&rig, ap_node, "math.add", "[1,2]");
-    ck_assert_uint_eq(rig_link_stats(&rig, 0, 1).from_link.in_flight, 1);
+    ck_assert_uint_eq(rig_link_stats(&rig, 0, 1).counters.from_link.in_flight, 1);
 
     us = rig_far_connect(&rig, 0, "us", "us-1");
     rig_far_hello(&rig, us, "us", "us-1");

@@ -158,7 +158,7 @@ forget(struct breakers *breakers, struct breaker *breaker)
     breaker->longest_run = 0;
     breakers->count_by_set[(size_t)(breaker - breakers->table) / BREAKERS_WAYS]--;
     breakers->count--;
-    breakers->count_by_link[breaker->key.link]--;
+    breakers->count_by_link[session_id_link(breaker->key.link)]--;
 }
 
 /* The entry stays while it remembers a run of errors. */
@@ -183,7 +183,8 @@ end_streak(struct breakers *breakers, struct breaker *breaker, struct instant no
 static bool
 yields_before(const struct breakers *breakers, const struct breaker *a, const struct breaker *b)
 {
-    int order = breakers->count_by_link[a->key.link] - breakers->count_by_link[b->key.link];
+    int order = breakers->count_by_link[session_id_link(a->key.link)] -
+                breakers->count_by_link[session_id_link(b->key.link)];
     order = order != 0 ? order : has_tripped(breakers, b) - has_tripped(breakers, a);
     return order != 0 ? order > 0 : a->since.ns < b->since.ns;
 }
@@ -200,14 +201,15 @@ extend_streak(struct breakers *breakers, struct breaker_key key, struct instant 
     }
     if (at == NOWHERE) {
         if (is_used(place)) {
-            if (breakers->count_by_link[place->key.link] < breakers->count_by_link[key.link]) {
+            if (breakers->count_by_link[session_id_link(place->key.link)] <
+                breakers->count_by_link[session_id_link(key.link)]) {
                 return NULL;
             }
             forget(breakers, place);
         }
         breakers->count++;
         breakers->count_by_set[set_of(breakers, key)]++;
-        breakers->count_by_link[key.link]++;
+        breakers->count_by_link[session_id_link(key.link)]++;
         *place = (struct breaker){ .key = key, .only_raised = true };
     }
     place->streak_began = place->streak == 0 ? now : place->streak_began;
@@ -352,12 +354,14 @@ breakers_note_success(struct breakers *breakers, struct breaker_key key, struct 
 }
 
 uint32_t
-breakers_count_open(const struct breakers *breakers, uint32_t link, struct instant now)
+breakers_count_open(const struct breakers *breakers, uint32_t session, struct instant now)
 {
     uint32_t count = 0;
-    for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count_by_link[link] > 0; i++) {
+    for (size_t i = 0;
+         i < COUNT_OF(breakers->table) && breakers->count_by_link[session_id_link(session)] > 0;
+         i++) {
         const struct breaker *breaker = &breakers->table[i];
-        count += breaker->key.link == link && is_open(breakers, breaker, now);
+        count += breaker->key.link == session && is_open(breakers, breaker, now);
     }
     return count;
 }
@@ -368,7 +372,7 @@ breakers_forget_link(struct breakers *breakers, uint32_t link)
     for (size_t i = 0; i < COUNT_OF(breakers->table) && breakers->count > 0; i++) {
         struct breaker *breaker = &breakers->table[i];
         if (is_used(breaker) &&
-            (breaker->key.link == link || breaker->key.group.link == link + 1)) {
+            (session_id_link(breaker->key.link) == link || breaker->key.group.link == link + 1)) {
             forget(breakers, breaker);
         }
     }

@@ -34,7 +34,7 @@
 
 #include "base/hash.h"
 #include "base/instant.h"
-#include "core/limits.h"
+#include "core/session_id.h"
 
 /* The providers of one function share a set. */
 #define BREAKERS_SETS 64u
@@ -61,7 +61,7 @@ struct breaker_group {
 /* A function and its provider. */
 struct breaker_key {
     uint64_t route_id; /* in a node, a hash of the name */
-    uint32_t link;
+    uint32_t link; /* the session that provides the function; with `node`, the link that calls it */
     uint32_t node; /* catalog_node.number; 0: the link provides the function */
     struct breaker_group group;
 };
@@ -133,7 +133,7 @@ bool breakers_note_error(
 /* true: the breaker has closed by this. */
 bool breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now);
 
-uint32_t breakers_count_open(const struct breakers *breakers, uint32_t link, struct instant now);
+uint32_t breakers_count_open(const struct breakers *breakers, uint32_t session, struct instant now);
 void breakers_forget_link(struct breakers *breakers, uint32_t link);
 
 #endif

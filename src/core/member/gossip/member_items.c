@@ -4,21 +4,6 @@
  */
 #include "core/member/member_state.h"
 
-struct catalog_item
-member_compose_item(struct member *member, struct span members, uint64_t ttl_ns)
-{
-    struct catalog_item item = {
-        .key.node_id = member->config.url,
-        .cluster_id = member->config.cluster_id,
-        .advertised_at = member_advertising_time(member),
-        .ttl_ns = ttl_ns,
-    };
-    buf_reset(&member->out);
-    item_encode(&member->out, members, &item);
-    item.json = buf_span(&member->out);
-    return item;
-}
-
 enum items_result
 member_advertise(struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns)
 {

@@ -6,6 +6,8 @@
  * A change queues its offer; the flush at the end of the step sends the queue to one connection of each node that is up.
  * With nobody up there is nothing to send: whoever comes gets a snapshot.
  */
+#include "core/member/gossip/member_offers.h"
+
 #include <string.h>
 
 #include "base/minmax.h"
@@ -287,6 +289,21 @@ put_item(struct member *member, struct catalog_item item)
     const struct catalog_hearing hearing = member_own_hearing(*member->now);
     item.ttl_ns = UINT64_MAX;
     return items_put(member->items, &item, &hearing);
+}
+
+struct catalog_item
+member_compose_item(struct member *member, struct span members, uint64_t ttl_ns)
+{
+    struct catalog_item item = {
+        .key.node_id = member->config.url,
+        .cluster_id = member->config.cluster_id,
+        .advertised_at = member_advertising_time(member),
+        .ttl_ns = ttl_ns,
+    };
+    buf_reset(&member->out);
+    item_encode(&member->out, members, &item);
+    item.json = buf_span(&member->out);
+    return item;
 }
 
 enum items_result

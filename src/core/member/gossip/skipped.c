@@ -34,7 +34,7 @@ find(const struct skipped *skipped, const struct delta_skipped *wanted)
         const struct delta_skipped *is = &entry->is;
         if (span_equal(is->name, wanted->name) && span_equal(is->version, wanted->version) &&
             span_equal(is->node.node_id, wanted->node.node_id) &&
-            strcmp(is->list, wanted->list) == 0) {
+            span_is(span_from_text(is->list), wanted->list)) {
             return entry;
         }
     }

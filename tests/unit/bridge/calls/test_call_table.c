@@ -53,7 +53,7 @@ add_outbound(uint32_t link, uint64_t deadline_ns)
     }
     if (call != NULL) {
         call->state = CALL_AT_LINK;
-        call->out.link = link;
+        call->out.session = link;
     }
     return call;
 }
@@ -137,7 +137,7 @@ START_TEST(gathering_takes_all_calls_of_one_link)
     call_table_gather(&table, 1, &gathered);
     while (!list_empty(&gathered)) {
         struct call *call = CONTAINER_OF(gathered.next, struct call, gathered);
-        ck_assert_uint_eq(call->origin == CALL_FROM_LINK ? call->in.link : call->out.link, 1);
+        ck_assert_uint_eq(call->origin == CALL_FROM_LINK ? call->in.session : call->out.session, 1);
         counts[call->origin]++;
         call_table_remove(&table, call);
     }

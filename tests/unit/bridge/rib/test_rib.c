@@ -421,8 +421,8 @@ START_TEST(route_is_found_only_while_it_is_announced)
     ck_assert(!rib_export_withdrawn(waiting));
     ck_assert_ptr_null(rib_find_export(rig.rib, 0, waiting->route_id));
     ck_assert_ptr_null(rib_find_export(rig.rib, 0, 0));
-    rib_export_take(rig.rib, waiting);
-    rib_export_done(rig.rib, waiting, 0);
+    rib_export_take(rig.rib, 0, waiting);
+    rib_export_done(rig.rib, 0, waiting, 0);
     ck_assert_ptr_eq(rib_find_export(rig.rib, 0, waiting->route_id), waiting);
     ck_assert_ptr_null(rib_find_export(rig.rib, 0, UINT64_MAX));
 }

@@ -147,7 +147,7 @@ START_TEST(what_is_announced_before_the_sweep_comes_by_is_chosen_again)
     const struct rib_import *first = find(0, 1);
     rib_mark_down(rig.rib, 0);
     work();
-    ck_assert_uint_eq(first->offer->made->link, 1);
+    ck_assert_uint_eq(first->offer->made->session, 1);
     rib_mark_session(rig.rib, 0);
     rib_sweep(rig.rib, 0, PRUNE_STALE_TIMEOUT);
     learn(0, 1, "f");
@@ -162,36 +162,36 @@ START_TEST(damped_link_is_the_last_choice_of_those_that_are_there)
     learn(0, 1, "f");
     learn(0, 2, "alone");
     learn(1, 1, "f");
-    rib_damp_link(rig.rib, 0, true);
+    rib_damp_session(rig.rib, 0, true);
     work();
-    ck_assert_uint_eq(find(0, 1)->offer->made->link, 1);
+    ck_assert_uint_eq(find(0, 1)->offer->made->session, 1);
     ck_assert_uint_eq(rib_offer_decided_by(rig.rib, find(0, 1)->offer), 2);
     ck_assert_ptr_eq(find(0, 2)->offer->made, find(0, 2));
     /* The other one is not there at all. */
     rib_mark_down(rig.rib, 1);
     work();
-    ck_assert_uint_eq(find(0, 1)->offer->made->link, 0);
+    ck_assert_uint_eq(find(0, 1)->offer->made->session, 0);
     rib_mark_resumed(rig.rib, 1);
     work();
-    ck_assert_uint_eq(find(0, 1)->offer->made->link, 1);
-    rib_damp_link(rig.rib, 0, false);
+    ck_assert_uint_eq(find(0, 1)->offer->made->session, 1);
+    rib_damp_session(rig.rib, 0, false);
     work();
-    ck_assert_uint_eq(find(0, 1)->offer->made->link, 0);
+    ck_assert_uint_eq(find(0, 1)->offer->made->session, 0);
 }
 END_TEST
 
 START_TEST(nearer_far_side_and_lower_name_win)
 {
-    rib_describe_link(rig.rib, 0, SPAN("eu-2"), 0);
-    rib_describe_link(rig.rib, 1, SPAN("eu-1"), 0);
+    rib_describe_session(rig.rib, 0, SPAN("eu-2"), 0);
+    rib_describe_session(rig.rib, 1, SPAN("eu-1"), 0);
     learn(0, 1, "f");
     learn(1, 1, "f");
     work();
-    ck_assert_uint_eq(find(0, 1)->offer->chosen->link, 1);
+    ck_assert_uint_eq(find(0, 1)->offer->chosen->session, 1);
     ck_assert_str_eq(rib_decision_name(rib_offer_decided_by(rig.rib, find(0, 1)->offer)), "bridge");
-    rib_describe_link(rig.rib, 1, SPAN("eu-1"), 3);
+    rib_describe_session(rig.rib, 1, SPAN("eu-1"), 3);
     work();
-    ck_assert_uint_eq(find(0, 1)->offer->chosen->link, 0);
+    ck_assert_uint_eq(find(0, 1)->offer->chosen->session, 0);
     ck_assert_str_eq(
         rib_decision_name(rib_offer_decided_by(rig.rib, find(0, 1)->offer)), "round_trip");
 }

@@ -240,12 +240,12 @@ START_TEST(best_of_several_imports_serves_the_name)
     rib_rig_learn(&rig, 1,
         (struct rib_route){ .route_id = 1, .name = "f", .origin = SPAN("af"), .path = far_path });
     const struct rib_offer *offer = settle_one(RIB_OFFER_MADE);
-    ck_assert_uint_eq(offer->made->link, 1);
+    ck_assert_uint_eq(offer->made->session, 1);
 
     /* A shorter path wins; the cluster keeps seeing one function. */
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
     ck_assert_ptr_eq(rib_next_offer(rig.rib), offer);
-    ck_assert_uint_eq(offer->chosen->link, 0);
+    ck_assert_uint_eq(offer->chosen->session, 0);
     settle_one(RIB_OFFER_MADE);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 1);
 
@@ -255,7 +255,7 @@ START_TEST(best_of_several_imports_serves_the_name)
 
     rib_rig_drop(&rig, 0, PRUNE_LINK_DOWN);
     ck_assert_ptr_eq(rib_next_offer(rig.rib), offer);
-    ck_assert_uint_eq(offer->chosen->link, 3);
+    ck_assert_uint_eq(offer->chosen->session, 3);
     ck_assert_ptr_null(offer->made);
     ck_assert((offer->state == RIB_OFFER_MADE));
     settle_one(RIB_OFFER_MADE);
@@ -340,7 +340,7 @@ START_TEST(what_went_is_kept_with_its_reason_rule_and_age)
     ck_assert_ptr_nonnull(event);
     ck_assert_int_eq(event->direction, POLICY_IMPORT);
     ck_assert_int_eq(event->reason, PRUNE_POLICY_REJECTED);
-    ck_assert_uint_eq(event->link, 0);
+    ck_assert_uint_eq(event->session, 0);
     ck_assert(span_is(event->function, "math.add"));
     ck_assert(span_is(event->rule_id, "math"));
     ck_assert_int_eq(event->at.ns, 17);
@@ -382,14 +382,14 @@ START_TEST(what_had_its_place_taken_is_told_as_superseded)
     ck_assert_ptr_nonnull(event);
     ck_assert_int_eq(event->reason, PRUNE_SUPERSEDED);
     ck_assert_int_eq(event->direction, POLICY_IMPORT);
-    ck_assert_uint_eq(event->link, 1);
+    ck_assert_uint_eq(event->session, 1);
     ck_assert(span_is(event->function, "f"));
     ck_assert(span_is(event->rule_id, "all"));
     ck_assert_uint_eq(event->age_ns, 5);
 
     /* It comes back when the better one goes, which is no case of it. */
     rib_unlearn(rig.rib, 0, 2, PRUNE_WITHDRAWN);
-    ck_assert_uint_eq(settle_one(RIB_OFFER_MADE)->made->link, 1);
+    ck_assert_uint_eq(settle_one(RIB_OFFER_MADE)->made->session, 1);
     ck_assert_uint_eq(prunes[0][PRUNE_SUPERSEDED], 0);
 
     /* The cluster's own. */

@@ -7,7 +7,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
 
-#define LINKS     3u
+#define BRIDGES   3u
 #define FUNCTIONS 6u
 
 static const char *const names[FUNCTIONS] = { "a", "b", "c", "d", "e", "f" };
@@ -24,36 +24,38 @@ policy_of(enum policy_limit_kind kind, uint64_t max)
     return rib_rig_policy_with(&rig.mem, &source);
 }
 
-/* Links 0 to 2 share their limits; link 3 has the same ones for itself. */
+/* Bridges 0 to 2 are the sessions of link 0. Bridge 3 has link 1, with the same limits. */
+static uint32_t
+id_of(uint32_t bridge)
+{
+    return bridge < BRIDGES ? session_id(0, bridge) : 1;
+}
+
 static void
 begin(uint64_t max)
 {
     rig = (struct rib_rig){ .rib = NULL };
     mem_init(&rig.mem, SIZE_MAX);
-    for (uint32_t link = 0; link <= LINKS; link++) {
-        rig.owned[link] = policy_of(POLICY_LIMIT_FUNCTIONS, max);
-    }
-    rib_rig_open(&rig, LINKS + 1);
-    for (uint32_t link = 0; link < LINKS; link++) {
-        rig.federations[link] = SPAN("eu");
-        rib_share_limits(rig.rib, link, 0);
+    rig.owned[0] = policy_of(POLICY_LIMIT_FUNCTIONS, max);
+    rig.owned[1] = policy_of(POLICY_LIMIT_FUNCTIONS, max);
+    rib_rig_open(&rig, 2);
+    for (uint32_t bridge = 1; bridge < BRIDGES; bridge++) {
+        ck_assert(rib_add_session(rig.rib, 0));
     }
 }
 
 static void
 change_limit(enum policy_limit_kind kind, uint64_t max)
 {
-    for (uint32_t link = 0; link < LINKS; link++) {
-        rib_rig_replace(&rig, link, policy_of(kind, max));
-    }
+    rib_rig_replace(&rig, 0, policy_of(kind, max));
     rib_rig_work(&rig);
 }
 
 static bool
-is_let_in(uint32_t link, uint32_t function)
+is_let_in(uint32_t bridge, uint32_t function)
 {
     const struct rib_route route = { .route_id = function + 1, .name = names[function] };
-    return rib_rig_learn(&rig, link, route)->state == RIB_IMPORT_CANDIDATE;
+    return rib_rig_learn(&rig, id_of(bridge), route)->state == RIB_IMPORT_CANDIDATE;
 }
 
 static uint64_t
@@ -66,13 +68,13 @@ offers(void)
 START_TEST(further_bridges_with_the_same_functions_take_no_room)
 {
     begin(2);
-    for (uint32_t link = 0; link < LINKS; link++) {
-        ck_assert(is_let_in(link, 0) && is_let_in(link, 1));
-        ck_assert(!rib_over_limit(rig.rib, link, POLICY_LIMIT_FUNCTIONS));
+    for (uint32_t bridge = 0; bridge < BRIDGES; bridge++) {
+        ck_assert(is_let_in(bridge, 0) && is_let_in(bridge, 1));
+        ck_assert(!rib_over_limit(rig.rib, 0, POLICY_LIMIT_FUNCTIONS));
     }
-    change_limit(POLICY_LIMIT_BYTES, rib_link_counts(rig.rib, 0)->table[POLICY_LIMIT_BYTES]);
-    for (uint32_t link = 0; link < LINKS; link++) {
-        ck_assert(is_let_in(link, 0) && is_let_in(link, 1));
+    change_limit(POLICY_LIMIT_BYTES, rib_session_counts(rig.rib, 0)->table[POLICY_LIMIT_BYTES]);
+    for (uint32_t bridge = 0; bridge < BRIDGES; bridge++) {
+        ck_assert(is_let_in(bridge, 0) && is_let_in(bridge, 1));
     }
     ck_assert(!is_let_in(1, 2));
     ck_assert(rib_rig_close(&rig));
@@ -84,10 +86,10 @@ START_TEST(a_further_bridge_brings_no_further_functions)
     begin(2);
     ck_assert(is_let_in(0, 0) && is_let_in(1, 1));
     ck_assert(!is_let_in(2, 2));
-    ck_assert(rib_over_limit(rig.rib, 2, POLICY_LIMIT_FUNCTIONS));
+    ck_assert(rib_over_limit(rig.rib, 0, POLICY_LIMIT_FUNCTIONS));
     ck_assert(rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN));
     ck_assert(is_let_in(2, 2));
-    ck_assert(is_let_in(LINKS, 3) && is_let_in(LINKS, 4));
+    ck_assert(is_let_in(BRIDGES, 3) && is_let_in(BRIDGES, 4));
     ck_assert(rib_rig_close(&rig));
 }
 END_TEST
@@ -99,7 +101,7 @@ START_TEST(the_route_id_of_another_function_does_not_get_past_the_limit)
         { .route_id = 1, .name = "a", .resources = LIST(T("gpu")) } };
     begin(1);
     ck_assert(is_let_in(0, 0));
-    ck_assert_int_eq(rib_rig_learn(&rig, 1, others[_i])->state, RIB_IMPORT_REJECTED);
+    ck_assert_int_eq(rib_rig_learn(&rig, id_of(1), others[_i])->state, RIB_IMPORT_REJECTED);
     ck_assert(rib_rig_close(&rig));
 }
 END_TEST
@@ -107,13 +109,13 @@ END_TEST
 START_TEST(a_lower_limit_leaves_the_same_functions_on_all_links)
 {
     begin(FUNCTIONS);
-    for (uint32_t i = 0; i < LINKS * FUNCTIONS; i++) {
-        ck_assert(is_let_in(i % LINKS, i / LINKS));
+    for (uint32_t i = 0; i < BRIDGES * FUNCTIONS; i++) {
+        ck_assert(is_let_in(i % BRIDGES, i / BRIDGES));
     }
     change_limit(POLICY_LIMIT_FUNCTIONS, 2);
     ck_assert_uint_eq(offers(), 2);
-    for (uint32_t link = 0; link < LINKS; link++) {
-        ck_assert_uint_eq(rib_link_counts(rig.rib, link)->imports_accepted, 2);
+    for (uint32_t bridge = 0; bridge < BRIDGES; bridge++) {
+        ck_assert_uint_eq(rib_session_counts(rig.rib, id_of(bridge))->imports_accepted, 2);
     }
     ck_assert(rib_rig_close(&rig));
 }
@@ -124,6 +126,7 @@ START_TEST(a_link_that_is_used_anew_leaves_the_count_right)
     begin(1);
     ck_assert(is_let_in(0, 0) && is_let_in(1, 0));
     rib_rig_drop(&rig, 0, PRUNE_OPERATOR);
+    rib_rig_drop(&rig, id_of(1), PRUNE_OPERATOR);
     rib_retire_link(rig.rib, 0);
     rib_rig_replace(&rig, 0, NULL);
     rib_rig_work(&rig);
@@ -131,7 +134,8 @@ START_TEST(a_link_that_is_used_anew_leaves_the_count_right)
     rib_renew_link(rig.rib, 0);
     rib_rig_replace(&rig, 0, policy_of(POLICY_LIMIT_FUNCTIONS, 1));
     ck_assert(is_let_in(0, 2));
-    ck_assert(!is_let_in(2, 1));
+    ck_assert(rib_add_session(rig.rib, 0));
+    ck_assert(!is_let_in(1, 1));
     ck_assert(rib_rig_close(&rig));
 }
 END_TEST
@@ -140,20 +144,21 @@ START_TEST(calls_take_turns_whatever_the_round_trips)
 {
     uint32_t used = 0;
     begin(1);
-    for (uint32_t link = 0; link < LINKS; link++) {
-        rib_describe_link(rig.rib, link, span_from_text(names[link]), LINKS - link);
-        ck_assert(is_let_in(link, 0));
+    for (uint32_t bridge = 0; bridge < BRIDGES; bridge++) {
+        rib_describe_session(
+            rig.rib, id_of(bridge), span_from_text(names[bridge]), BRIDGES - bridge);
+        ck_assert(is_let_in(bridge, 0));
     }
     rib_rig_work(&rig);
     rib_rig_settle(&rig);
     size_t cursor = 0;
     const struct rib_offer *offer = rib_each_import(rig.rib, 0, &cursor)->offer;
-    for (uint64_t turn = 0; turn < LINKS; turn++) {
-        used |= 1u << rib_route(
+    for (uint64_t turn = 0; turn < BRIDGES; turn++) {
+        used |= 1u << session_id_number(rib_route(
                     rig.rib, offer, &(struct rib_route_query){ .turn = turn }, &(uint32_t){ 0 })
-                          ->link;
+                                            ->session);
     }
-    ck_assert_uint_eq(used, (1u << LINKS) - 1);
+    ck_assert_uint_eq(used, (1u << BRIDGES) - 1);
     ck_assert(rib_rig_close(&rig));
 }
 END_TEST
@@ -165,25 +170,26 @@ START_TEST(any_history_offers_as_many_functions_as_the_limit_allows)
     uint64_t max = 3;
     begin(max);
     for (int step = 0; step < 5000; step++) {
-        uint32_t link = (uint32_t)prng_below(&prng, LINKS);
+        uint32_t bridge = (uint32_t)prng_below(&prng, BRIDGES);
         uint32_t function = (uint32_t)prng_below(&prng, FUNCTIONS);
         uint64_t kind = prng_below(&prng, 40);
         if (kind == 0) {
             max = 1 + prng_below(&prng, FUNCTIONS);
             change_limit(POLICY_LIMIT_FUNCTIONS, max);
         } else if (kind < 14) {
-            (void)is_let_in(link, function);
-            announced_by[function] |= 1u << link;
+            (void)is_let_in(bridge, function);
+            announced_by[function] |= 1u << bridge;
         } else {
-            (void)rib_unlearn(rig.rib, link, function + 1, PRUNE_WITHDRAWN);
-            announced_by[function] &= ~(1u << link);
+            (void)rib_unlearn(rig.rib, id_of(bridge), function + 1, PRUNE_WITHDRAWN);
+            announced_by[function] &= ~(1u << bridge);
         }
         uint64_t distinct = 0;
         for (uint32_t i = 0; i < FUNCTIONS; i++) {
             distinct += announced_by[i] != 0;
         }
         ck_assert_uint_eq(offers(), distinct < max ? distinct : max);
-        ck_assert_int_eq(rib_over_limit(rig.rib, link, POLICY_LIMIT_FUNCTIONS), distinct > max);
+        ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->imports_accepted, offers());
+        ck_assert_int_eq(rib_over_limit(rig.rib, 0, POLICY_LIMIT_FUNCTIONS), distinct > max);
     }
     ck_assert(rib_rig_close(&rig));
 }

@@ -96,14 +96,14 @@ START_TEST(what_came_over_a_doubted_link_is_told_so)
     ck_assert(!is_told_doubted("f"));
     uint64_t route_id = rib_rig_export(&rig, AF, "f")->route_id;
 
-    rib_doubt_link(rig.rib, EU, true);
+    rib_doubt_session(rig.rib, EU, true);
     ck_assert_uint_eq(told(), 1);
     ck_assert(is_told_doubted("f"));
-    rib_damp_link(rig.rib, EU, true);
-    rib_doubt_link(rig.rib, EU, false);
+    rib_damp_session(rig.rib, EU, true);
+    rib_doubt_session(rig.rib, EU, false);
     ck_assert_uint_eq(told(), 0);
     ck_assert(is_told_doubted("f"));
-    rib_damp_link(rig.rib, EU, false);
+    rib_damp_session(rig.rib, EU, false);
     ck_assert_uint_eq(told(), 1);
     ck_assert(!is_told_doubted("f"));
     /* All that time it was one route. */
@@ -130,7 +130,7 @@ START_TEST(own_functions_are_doubted_by_nobody)
 {
     open_three_links(all_through);
     rib_rig_add(&rig, (struct rib_facts){ .name = "f" });
-    rib_doubt_link(rig.rib, AF, true);
+    rib_doubt_session(rig.rib, AF, true);
     ck_assert_uint_eq(told(), 1);
     ck_assert(!is_told_doubted("f"));
 }
@@ -181,11 +181,11 @@ START_TEST(better_of_those_that_are_told_as_one_is_announced)
     ck_assert_uint_eq(told(), 1);
     ck_assert_uint_eq(way("one"), 2);
 
-    rib_doubt_link(rig.rib, EU, true);
+    rib_doubt_session(rig.rib, EU, true);
     ck_assert_uint_eq(told(), 1);
     ck_assert_uint_eq(way("one"), 3);
     ck_assert(!is_told_doubted("one"));
-    rib_doubt_link(rig.rib, AP, true);
+    rib_doubt_session(rig.rib, AP, true);
     ck_assert_uint_eq(told(), 1);
     ck_assert_uint_eq(way("one"), 2);
     ck_assert(is_told_doubted("one"));

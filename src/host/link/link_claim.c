@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * link_group.c - a link that takes several bridges of its federation.
+ * link_claim.c - a link that takes several bridges of its federation.
  *
- * The engine has a member for each, "eu", "eu~2" and so on, and each dials by itself. Here a member skips the addresses that
+ * The engine has a session for each, "eu", "eu~2" and so on, and each dials by itself. Here a session skips the addresses that
  * others are connected to. Two addresses may still lead to one bridge, or that bridge may have dialed us. The handshake shows
  * it, and the second connection ends before READY: after that the far side would let it replace the first.
  */
@@ -42,12 +42,12 @@ is_at(const struct link_conn *conn, uint64_t place)
 }
 
 bool
-link_group_claim(struct link_conn *conn, const char *address)
+link_claim_claim(struct link_conn *conn, const char *address)
 {
     uint64_t place = place_of(address);
     LIST_EACH (const struct link_conn, other, &conn->host->conns, link) {
-        /* A member that dials while it is connected moves its session, and must reach the same bridge. */
-        if (conn->setup.is_grouped && is_sibling(conn, other) &&
+        /* A session that dials while it is connected moves, and must reach the same bridge. */
+        if (conn->setup.takes_many && is_sibling(conn, other) &&
             is_at(other, place) != is_same_member(conn, other)) {
             return false;
         }
@@ -83,7 +83,7 @@ is_needed(const struct link_conn *conn)
 }
 
 bool
-link_group_admit(struct link_conn *conn)
+link_claim_admit(struct link_conn *conn)
 {
     const struct link_options *link =
         link_host_options(conn->host, span_from_text(link_conn_link(conn)));
@@ -91,7 +91,7 @@ link_group_admit(struct link_conn *conn)
         return true;
     }
     memcpy(conn->setup.link, link->name, strlen(link->name) + 1);
-    if (!link->is_group || is_needed(conn)) {
+    if (!link->takes_many || is_needed(conn)) {
         return true;
     }
     conn->outcome = LINK_HANDSHAKE_SILENT;

@@ -1,0 +1,593 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* next_hop.c - see next_hop.h. */
+#include "bridge/calls/next_hop.h"
+
+#include "bridge/calls/link_calls.h"
+#include "bridge/ports/siblings.h"
+
+/* Calls of one read follow each other within this time. */
+#define BURST_GAP_NS    (10 * US_NS)
+#define BURST_CALLS_MAX 32u
+
+/* The owner of the callbacks that rank imports and filter nodes. */
+struct search {
+    const struct bridge *bridge;
+    const struct call *call;
+    struct arena *scratch;
+    const struct rib_export *exported; /* of a call from a link */
+    const struct rib_import *except;   /* or NULL */
+    bool includes_hidden;              /* imports that a local function hides */
+    enum hop_rank rank;                /* of nodes: only those as good as this */
+};
+
+static bool
+has_tried_node(const struct call *call, const struct catalog_node *node)
+{
+    bool found = call->out.node_count == CALL_NODES_MAX;
+    for (uint32_t i = 0; i < call->out.node_count; i++) {
+        found = found || call->out.nodes[i] == node->number;
+    }
+    return found;
+}
+
+/* Routes. */
+
+struct call_tried *
+next_hop_find_tried(const struct bridge *bridge, const struct call *call, uint32_t session)
+{
+    for (uint32_t i = call->copy == NULL ? 0 : call->copy->tried_count; i > 0; i--) {
+        struct call_tried *tried = &call->copy->tried[i - 1];
+        const struct session *taken = bridge_session(bridge, tried->session);
+        if ((session == SESSION_NONE ? tried->open : tried->session == session) &&
+            tried->generation == (uint32_t)taken->protocol.stats.sessions &&
+            session_is_established(taken)) {
+            return tried;
+        }
+    }
+    return NULL;
+}
+
+/* The rank of a session that has no fresh route for the call. */
+static enum hop_rank
+rank_outage(const struct bridge *bridge, const struct session *session)
+{
+    const struct link_session *protocol = &session->protocol;
+    bool expected = session_awaits_restart(session, bridge->now.mono) ||
+                    protocol->state == LINK_SYNCING || link_session_is_suspended(protocol);
+    return expected && !bridge->stopping && !protocol->stopping ? HOP_EXPECTED : HOP_CLOSED;
+}
+
+static uint32_t
+rank_import(void *owner, const struct rib_import *import)
+{
+    const struct search *search = owner;
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    const struct session *session = bridge_session(bridge, import->session);
+    const struct call_tried *tried = next_hop_find_tried(bridge, call, import->session);
+    /* Several federations may use one name for a function that may run twice and for one that may not. */
+    if (import == search->except || (tried != NULL && tried->open) ||
+        (call->idempotent && !call_route_is_idempotent(import)) ||
+        (call->may_have_run && call_route_repeats(import) == 0) ||
+        (search->exported != NULL &&
+            !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
+        return RIB_ROUTE_EXCLUDED;
+    }
+    if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
+        return rank_outage(bridge, session);
+    }
+    if (tried != NULL && session_awaits_restart(session, bridge->now.mono)) {
+        return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
+    }
+    if (tried != NULL) {
+        return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
+    }
+    if (kept_attributes(&import->in)->unreachable) {
+        return HOP_UNREACHABLE;
+    }
+    if (link_calls_is_silent(bridge, session)) {
+        return HOP_EXPECTED;
+    }
+    if (!link_calls_fits(session, call->args_size)) {
+        return HOP_FULL;
+    }
+    /* A far bridge that has not ended its sync may still be dialing its nodes, and would hold the call. */
+    const struct breaker_key provider = call_link_breaker(call, import->session, import->route_id);
+    bool is_failing = session->protocol.state == LINK_SYNCING ||
+                      breakers_is_open(bridge->breakers, provider, bridge->now.mono);
+    return is_failing ? HOP_FAILING : HOP_HEALTHY;
+}
+
+/* Calls that arrive together go to the same bridge of a partner, which then wakes once for all of them. */
+static enum round_robin_use
+use_round_robin(const struct bridge *bridge, const struct rib_offer *offer)
+{
+    const struct round_robin *state = &bridge->round_robin;
+    bool in_burst = offer->chosen != NULL &&
+                    bridge_link(bridge, rib_import_link(offer->chosen))->config.max_bridges > 1 &&
+                    instant_between(state->used_at, bridge->now.mono) < BURST_GAP_NS &&
+                    state->burst_size < BURST_CALLS_MAX;
+    return in_burst ? ROUND_ROBIN_SAME : ROUND_ROBIN_NEXT;
+}
+
+/* Replace *best if the offer has an import of a better rank, or of the same rank and a newer version. */
+static void
+search_offer(struct search *search, const struct rib_offer *offer, struct hop *best)
+{
+    const struct bridge *bridge = search->bridge;
+    if (rib_has_choice(offer) && search->except == NULL) {
+        best->round_robin = use_round_robin(bridge, offer);
+    }
+    const struct rib_route_query query = {
+        .turn = bridge->round_robin.counter - (best->round_robin == ROUND_ROBIN_SAME),
+        .origin = search->call->request->message.target,
+        .includes_hidden = search->includes_hidden,
+        .owner = search,
+        .rank = rank_import,
+    };
+    uint32_t rank;
+    const struct rib_import *import = rib_route(bridge->rib, offer, &query, &rank);
+    if (import != NULL &&
+        (best->import == NULL || rank < best->rank ||
+            (rank == best->rank && version_compare(rib_offer_identity(offer).version,
+                                       rib_offer_identity(best->import->offer).version) > 0))) {
+        best->rank = (enum hop_rank)rank;
+        best->kind = CALL_AT_LINK;
+        best->import = import;
+        best->session = import->session;
+    }
+}
+
+static struct catalog_query
+query_of(const struct call *call)
+{
+    struct catalog_query query = {
+        .function = call->function,
+        .function_id = call->request->function_id,
+        .resources = call->request->resources,
+    };
+    bool valid = version_constraint_parse(call->request->version_constraint, &query.constraint);
+    CHECK(valid); /* the member has refused others */
+    return query;
+}
+
+static void
+search_fitting_offers(struct search *search, const struct rib_offer *except, struct hop *best)
+{
+    const struct catalog_query query = query_of(search->call);
+    const struct rib_offer *offer = NULL;
+    while ((offer = rib_next_fitting_offer(
+                search->bridge->rib, &query, search->includes_hidden, offer)) != NULL) {
+        /* The cluster never saw an offer that is in conflict or found no room, so only a call with a target may take one. */
+        bool is_refused = offer->state == RIB_OFFER_CONFLICT || offer->state == RIB_OFFER_NO_ROOM;
+        if (offer != except && (!is_refused || search->call->request->message.target.size > 0)) {
+            search_offer(search, offer, best);
+        }
+    }
+}
+
+/* The offer that the call names comes first. Other versions and resources that fit it count if they have a better way. */
+static void
+search_links(struct search *search, struct hop *best)
+{
+    const struct call *call = search->call;
+    if (search->exported != NULL) {
+        search_offer(search, rib_export_import(search->exported)->offer, best);
+        return;
+    }
+    const struct rib_offer *first = call->request->offer;
+    search->includes_hidden = call->request->message.target.size > 0;
+    if (first != NULL) {
+        search_offer(search, first, best);
+    }
+    if (best->rank != HOP_HEALTHY) {
+        search_fitting_offers(search, first, best);
+    }
+    /* A server's cached route still leads here after a local provider has returned, and the server tries no other. */
+    if (best->import == NULL && !search->includes_hidden && !call->out.has_tried_link &&
+        member_has_servers(search->bridge->member)) {
+        search->includes_hidden = true;
+        search_fitting_offers(search, NULL, best);
+    }
+}
+
+/* Siblings. */
+
+static bool
+is_untried_sibling(void *owner, const struct catalog_entry *entry)
+{
+    const struct search *search = owner;
+    return siblings_is_fresh(search->bridge, entry) && !has_tried_node(search->call, entry->node) &&
+           (!search->call->idempotent ||
+               text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)));
+}
+
+static bool
+is_restarting_sibling(void *owner, const struct catalog_entry *entry)
+{
+    const struct member *member = ((const struct search *)owner)->bridge->member;
+    struct span node_id = entry->node->descriptor.key.node_id;
+    return member_is_restarting(member, node_id) && member_is_bridge(member, node_id);
+}
+
+/* The best sibling that offers the function and passes the filter, or NULL. */
+static const struct catalog_node *
+select_sibling(struct search *search, bool (*filter)(void *, const struct catalog_entry *))
+{
+    const struct bridge *bridge = search->bridge;
+    if (bridge->siblings.offers == 0) {
+        return NULL;
+    }
+    struct catalog_query query = query_of(search->call);
+    query.local_cluster = query.target_cluster = bridge->config.member.cluster_id;
+    query.except_node = bridge->config.member.url;
+    query.origin = search->call->request->message.target;
+    query.filter_owner = search;
+    query.filter = filter;
+    const struct catalog_entry *entry = member_select(bridge->member, &query);
+    return entry == NULL ? NULL : entry->node;
+}
+
+/* NULL: there is none, or the call must not go to one. */
+static const struct catalog_node *
+find_sibling(struct search *search)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    /* Only a sibling's offer shows that its function may run twice. */
+    bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
+    if (call->origin != CALL_FROM_CLUSTER || (call->may_have_run && !call->idempotent) ||
+        !instant_reached(call->out.siblings_after, bridge->now.mono)) {
+        return NULL;
+    }
+    /* A node of 0.3.0 sends such calls to a stopping bridge until it is gone, which would cut those that still run. */
+    if (asks_each && bridge->stopping && call->state == CALL_IDLE && call->out.hop == CALL_IDLE) {
+        return NULL;
+    }
+    /* A local function or another federation may hide the sibling's import of the target, so each sibling is asked. */
+    for (struct span id = SPAN_NONE;
+         asks_each &&
+         (id = member_next_bridge(bridge->member, id, MEMBER_BRIDGES_ANSWERING)).size > 0;) {
+        const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), id);
+        if (!has_tried_node(call, node)) {
+            return node;
+        }
+    }
+    return asks_each ? NULL : select_sibling(search, is_untried_sibling);
+}
+
+/* Nodes. */
+
+static enum hop_rank
+rank_node(const struct search *search, const struct catalog_node *node)
+{
+    const struct bridge *bridge = search->bridge;
+    if (member_connected(bridge->member, node->descriptor.key.node_id)) {
+        return HOP_HEALTHY;
+    }
+    bool expected =
+        member_connecting(bridge->member, node->descriptor.key.node_id) &&
+        instant_between(search->call->started_at, bridge->now.mono) < MEMBER_DIAL_TIMEOUT_NS;
+    return expected ? HOP_EXPECTED : HOP_CLOSED;
+}
+
+static bool
+is_allowed_node(void *owner, const struct catalog_entry *entry)
+{
+    const struct search *search = owner;
+    struct rib *rib = search->bridge->rib;
+    return !has_tried_node(search->call, entry->node) &&
+           rib_export_leads_to(rib, search->exported, entry) &&
+           (!(search->call->idempotent || search->call->may_have_run) ||
+               text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
+           rank_node(search, entry->node) <= search->rank &&
+           !rib_has_denied_twin(rib, search->exported->link, entry);
+}
+
+static void
+search_nodes(struct search *search, struct hop *best)
+{
+    static const enum hop_rank ranks[] = { HOP_HEALTHY, HOP_EXPECTED, HOP_CLOSED };
+    static const struct text_list no_more = { .count = 0 };
+    const struct bridge *bridge = search->bridge;
+    const struct rib_export *exported = search->exported;
+    const struct catalog_query query = {
+        .function = rib_export_source_name(exported),
+        .functions = exported->merge ? rib_export_sources(exported, search->scratch) : no_more,
+        .local_cluster = bridge->config.member.cluster_id,
+        .target_cluster = bridge->config.member.cluster_id,
+        .except_node = bridge->config.member.url,
+        .route_id = exported->route_id,
+        .link = exported->link,
+        .time_class = search->call->in.time_class,
+        .filter_owner = search,
+        .filter = is_allowed_node,
+    };
+    for (size_t i = 0; i < COUNT_OF(ranks) && best->entry == NULL; i++) {
+        best->rank = search->rank = ranks[i];
+        best->entry = member_select(bridge->member, &query);
+    }
+    if (best->entry != NULL) {
+        best->kind = CALL_AT_NODE;
+        best->node = best->entry->node;
+        best->until = instant_after(search->call->started_at, MEMBER_DIAL_TIMEOUT_NS);
+    }
+}
+
+/* The seven steps. */
+
+/* What the steps choose from. */
+struct options {
+    struct hop route;   /* the best route; without an import, the outage that has taken it */
+    bool wants_sibling; /* a sibling would be better */
+    const struct catalog_node *sibling; /* the best one, if one is wanted; or NULL */
+};
+
+/* No import fits a call of the cluster, but its route may be about to come. true: an outage of route->session has taken it. */
+static bool
+find_outage(const struct bridge *bridge, const struct call *call, struct hop *route)
+{
+    uint32_t last = call->out.session;
+    if (call->state == CALL_HELD && last != SESSION_NONE &&
+        bridge_session(bridge, last)->protocol.state != LINK_UP) {
+        route->session = last;
+        route->rank = rank_outage(bridge, bridge_session(bridge, last));
+        return true;
+    }
+    if (!bridge->hold.has_tables && !bridge->stopping) {
+        route->rank = HOP_EXPECTED;
+    }
+    bool was_refused = call->state != CALL_HELD && call->out.hop != CALL_IDLE;
+    route->session =
+        was_refused || siblings_was_lost(bridge, call->function, &last) ? last : SESSION_NONE;
+    return route->session != SESSION_NONE;
+}
+
+/*
+ * Servers may still call what the previous process offered over a link that has had no session yet. No decision of ours
+ * refuses that if no link is blocked, and the others are up and have rejected nothing.
+ */
+static bool
+is_new_and_incomplete(const struct bridge *bridge)
+{
+    if (instant_between(bridge->started_at, bridge->now.mono) >=
+        bridge->config.restart_grace_ns + SIBLINGS_CACHE_NS) {
+        return false;
+    }
+    bool lacks_table = bridge->config.link_count == 0;
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct session *best = link_best_session(link);
+        bool is_new = true;
+        LINK_EACH_SESSION (link, session) {
+            is_new = is_new && session->protocol.stats.sessions == 0;
+        }
+        bool accepts_all = best->protocol.state == LINK_UP && session_is_enabled(best) &&
+                           rib_link_counts(bridge->rib, link->index)->imports_rejected == 0;
+        if (session_is_blocked(best) || !(is_new || accepts_all)) {
+            return false;
+        }
+        lacks_table = lacks_table || is_new;
+    }
+    return lacks_table;
+}
+
+/* A sibling is better than an outage, a failing route, or a table that this new process lacks. It never bypasses a block. */
+static void
+find_fallbacks(struct search *search, struct options *options)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    struct hop *route = &options->route;
+    bool is_outage = route->import != NULL
+                         ? route->rank > HOP_FULL
+                         : call->origin == CALL_FROM_CLUSTER && find_outage(bridge, call, route);
+    if (is_outage) {
+        options->wants_sibling = !session_is_blocked(bridge_session(bridge, route->session));
+    } else if (route->import != NULL) {
+        options->wants_sibling = route->rank == HOP_FAILING && !call->in.from_sibling;
+    } else {
+        options->wants_sibling = route->rank == HOP_EXPECTED || is_new_and_incomplete(bridge);
+    }
+    options->sibling = options->wants_sibling ? find_sibling(search) : NULL;
+}
+
+/* A sibling's call goes on only when its link breaks under it, so it cannot circle. */
+static bool
+may_hand_over(const struct call *call)
+{
+    return !call->in.from_sibling || call->state == CALL_AT_LINK ||
+           call->out.hop == CALL_AT_SIBLING;
+}
+
+/* The caller has said so, or it is a sibling and can try another one. */
+static bool
+caller_has_other_route(const struct call *call, const struct options *options)
+{
+    return call->request->message.has_other_way ||
+           (options->sibling != NULL && !call->may_have_run);
+}
+
+/* A sibling has said that it expects a route, and the next round of questions is not due. */
+static bool
+awaits_sibling_route(const struct bridge *bridge, const struct call *call)
+{
+    return call->out.sibling_expects && !bridge->stopping &&
+           (call->out.node_count > 0 ||
+               !instant_reached(call->out.siblings_after, bridge->now.mono));
+}
+
+/* A server's cached route leads here, and the server cannot wait for the sibling that restarts. */
+static bool
+awaits_sibling_restart(struct search *search)
+{
+    const struct call *call = search->call;
+    return call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling && !call->may_have_run &&
+           !search->bridge->stopping && select_sibling(search, is_restarting_sibling) != NULL;
+}
+
+/* Whether a route is expected. If so, *until is when to choose again. */
+static bool
+expects_route(struct search *search, const struct options *options, struct instant *until)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct hop *route = &options->route;
+    bool is_closed = route->rank == HOP_CLOSED;
+    if (route->rank == HOP_EXPECTED || (is_closed && awaits_sibling_route(bridge, search->call))) {
+        const struct session *session =
+            route->session == SESSION_NONE ? NULL : bridge_session(bridge, route->session);
+        if (session != NULL && session_awaits_restart(session, bridge->now.mono)) {
+            *until = session->protocol.restart_until;
+        }
+        return true;
+    }
+    if (is_closed && options->wants_sibling && awaits_sibling_restart(search)) {
+        *until = instant_after(bridge->now.mono, NEXT_HOP_SIBLINGS_PAUSE_NS);
+        return true;
+    }
+    return false;
+}
+
+static enum hop_step
+find_step(struct search *search, struct options *options)
+{
+    struct hop *route = &options->route;
+    if (route->rank == HOP_HEALTHY) {
+        return HOP_STEP_HEALTHY;
+    }
+    find_fallbacks(search, options);
+    if (options->sibling != NULL && may_hand_over(search->call)) {
+        return HOP_STEP_SIBLING;
+    }
+    if (route->rank == HOP_FAILING || route->rank == HOP_FULL) {
+        return HOP_STEP_DEGRADED;
+    }
+    if (caller_has_other_route(search->call, options)) {
+        return HOP_STEP_GIVE_BACK;
+    }
+    if (expects_route(search, options, &route->until)) {
+        return HOP_STEP_HOLD;
+    }
+    if (route->rank == HOP_UNREACHABLE) {
+        return HOP_STEP_BROKEN_HUB;
+    }
+    return HOP_STEP_REFUSE;
+}
+
+/* For a call that goes to a hub: whether we or our caller could take another route if the hub refused it. */
+static bool
+has_other_route(struct search *search, const struct rib_import *chosen)
+{
+    const struct call *call = search->call;
+    struct hop other = { .rank = HOP_CLOSED };
+    search->except = chosen;
+    search_links(search, &other);
+    return call->request->message.has_other_way || other.rank <= HOP_FAILING ||
+           (!call->in.from_sibling && find_sibling(search) != NULL);
+}
+
+static void
+choose_route(struct search *search, struct options *options)
+{
+    struct hop *hop = &options->route;
+    search_links(search, hop);
+    hop->step = find_step(search, options);
+    switch (hop->step) {
+    case HOP_STEP_HEALTHY:
+    case HOP_STEP_DEGRADED:
+    case HOP_STEP_BROKEN_HUB:
+        hop->has_other_way = kept_attributes(&hop->import->in)->path.count > 1 &&
+                             has_other_route(search, hop->import);
+        break;
+    case HOP_STEP_SIBLING:
+        hop->kind = CALL_AT_SIBLING;
+        hop->node = options->sibling;
+        hop->rank = HOP_HEALTHY;
+        break;
+    case HOP_STEP_GIVE_BACK:
+        hop->is_expected = hop->rank == HOP_EXPECTED;
+        hop->rank = HOP_CLOSED;
+        break;
+    case HOP_STEP_HOLD:
+        hop->rank = HOP_EXPECTED;
+        break;
+    case HOP_STEP_REFUSE:
+        break;
+    }
+}
+
+/* Calls that have no other hops than nodes, or than one session. */
+
+static enum hop_step
+step_of_rank(enum hop_rank rank)
+{
+    switch (rank) {
+    case HOP_HEALTHY:
+        return HOP_STEP_HEALTHY;
+    case HOP_FAILING:
+    case HOP_FULL:
+        return HOP_STEP_DEGRADED;
+    case HOP_EXPECTED:
+        return HOP_STEP_HOLD;
+    case HOP_UNREACHABLE:
+    case HOP_CLOSED:
+        break;
+    }
+    return HOP_STEP_REFUSE;
+}
+
+/* A probe tests its own session, also one that is silent or failing. */
+static void
+choose_for_probe(const struct bridge *bridge, const struct call *call, struct hop *hop)
+{
+    const struct session *session = bridge_session(bridge, call->in.session);
+    hop->session = session->id;
+    hop->import = rib_route_over(bridge->rib, call->function, session->id);
+    if (hop->import != NULL && session_carries(session)) {
+        hop->kind = CALL_AT_LINK;
+        hop->rank = link_calls_fits(session, call->args_size) ? HOP_HEALTHY : HOP_FULL;
+    }
+    hop->step = step_of_rank(hop->rank);
+}
+
+static void
+choose_for_partner(struct search *search, struct options *options)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    const struct span target = call->request->message.target;
+    struct hop *hop = &options->route;
+    hop->exported = search->exported =
+        call->request->exported != NULL
+            ? call->request->exported
+            : rib_find_export(bridge->rib, call->in.session, call->in.route_id);
+    if (hop->exported != NULL && rib_export_import(hop->exported) != NULL) {
+        choose_route(search, options);
+        return;
+    }
+    if (hop->exported != NULL &&
+        (target.size == 0 || span_equal(target, bridge->config.federation))) {
+        search_nodes(search, hop);
+    }
+    hop->step = step_of_rank(hop->rank);
+}
+
+struct hop
+next_hop_choose(const struct bridge *bridge, const struct call *call, struct arena *scratch)
+{
+    struct search search = { .bridge = bridge, .call = call, .scratch = scratch };
+    struct options options = {
+        .route = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER },
+    };
+    switch (call->origin) {
+    case CALL_FROM_CLUSTER:
+        choose_route(&search, &options);
+        break;
+    case CALL_FROM_LINK:
+        choose_for_partner(&search, &options);
+        break;
+    case CALL_FROM_PROBE:
+        choose_for_probe(bridge, call, &options.route);
+        break;
+    }
+    return options.route;
+}

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* reachability.c - see reachability.h. */
+#include "bridge/session/reachability.h"
+
+#include "bridge/bridge_state.h"
+#include "bridge/calls/hold.h"
+
+/* The open calls of a session are reviewed once for all routes that become unreachable within this time. */
+#define REVIEW_PAUSE_NS (100 * MS_NS)
+
+void
+reachability_init(struct reachability *reachability)
+{
+    *reachability =
+        (struct reachability){ .unreachable_at = INSTANT_NEVER, .review_at = INSTANT_NEVER };
+}
+
+static enum reachability_state
+present_state(const struct bridge *bridge, const struct session *session)
+{
+    if (!session_carries(session)) {
+        return REACHABILITY_CLOSED;
+    }
+    return link_session_is_silent(&session->protocol, bridge->now.mono) ? REACHABILITY_SILENT
+                                                                        : REACHABILITY_WORKING;
+}
+
+struct reachability_losses
+reachability_poll(struct bridge *bridge, struct session *session)
+{
+    struct reachability *own = &session->reachability;
+    struct reachability_losses losses = { .session = false };
+    enum reachability_state before = own->state;
+    own->state = present_state(bridge, session);
+    if ((before == REACHABILITY_CLOSED) != (own->state == REACHABILITY_CLOSED)) {
+        topics_wake(&bridge->topics);
+        hold_wake(bridge);
+        if (bridge->siblings.offers > 0) {
+            rib_review_session(bridge->rib, session->id);
+        }
+    }
+    if ((before == REACHABILITY_WORKING) != (own->state == REACHABILITY_WORKING)) {
+        topics_wake(&bridge->topics);
+        own->unreachable_at = own->state == REACHABILITY_WORKING
+                                  ? INSTANT_NEVER
+                                  : instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
+        rib_mark_unreachable(bridge->rib, session->id, false);
+    } else if (instant_reached(own->unreachable_at, bridge->now.mono)) {
+        own->unreachable_at = INSTANT_NEVER;
+        rib_mark_unreachable(bridge->rib, session->id, true);
+        losses.session = true;
+    }
+    if (instant_reached(own->review_at, bridge->now.mono)) {
+        own->review_at = INSTANT_NEVER;
+        losses.routes = true;
+    }
+    return losses;
+}
+
+void
+reachability_interrupt(struct reachability *reachability)
+{
+    reachability->is_congested = false;
+    reachability->is_interrupted = true;
+}
+
+void
+reachability_end_interruption(struct reachability *reachability)
+{
+    reachability->is_interrupted = false;
+}
+
+void
+reachability_note_lost_route(struct bridge *bridge, struct session *session)
+{
+    struct instant *review_at = &session->reachability.review_at;
+    *review_at = instant_earlier(*review_at, instant_after(bridge->now.mono, REVIEW_PAUSE_NS));
+}
+
+/* ---- Damping ---- */
+
+static struct instant
+damping_ends_at(const struct bridge *bridge, const struct session *session)
+{
+    return rib_session_is_damped(bridge->rib, session->id)
+               ? damping_reuse_at(&session->reachability.damping)
+               : INSTANT_NEVER;
+}
+
+void
+reachability_note_flap(struct bridge *bridge, struct session *session)
+{
+    const struct damping_config *config = &bridge->config.link_damping;
+    struct damping *damping = &session->reachability.damping;
+    damping_flap(damping, config, DAMPING_FLAP, bridge->now.mono);
+    if (!damping_is_suppressed(damping, bridge->now.mono)) {
+        return;
+    }
+    LOG_WARN(bridge->log, "link.damped", LOG_SPAN("link", session_name(session)),
+        LOG_U64("penalty", damping_penalty(damping, config, bridge->now.mono)),
+        LOG_MS("for_ms", instant_between(bridge->now.mono, damping_reuse_at(damping))),
+        LOG_TEXT("advice", "it breaks too often; other links are preferred meanwhile"));
+    rib_damp_session(bridge->rib, session->id, true);
+}
+
+void
+reachability_tick(struct bridge *bridge, struct session *session)
+{
+    if (instant_reached(damping_ends_at(bridge, session), bridge->now.mono)) {
+        LOG_INFO(bridge->log, "link.undamped", LOG_SPAN("link", session_name(session)));
+        rib_damp_session(bridge->rib, session->id, false);
+    }
+}
+
+void
+reachability_clear_flaps(struct bridge *bridge, struct session *session)
+{
+    session->reachability.damping = (struct damping){ .scaled = 0 };
+    if (rib_session_is_damped(bridge->rib, session->id)) {
+        rib_damp_session(bridge->rib, session->id, false);
+    }
+}
+
+struct instant
+reachability_deadline(const struct bridge *bridge, const struct session *session)
+{
+    const struct reachability *own = &session->reachability;
+    return instant_earlier(
+        instant_earlier(own->unreachable_at, own->review_at), damping_ends_at(bridge, session));
+}

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * reachability.h - whether a session can carry calls, and how reliably it has done so.
+ *
+ *     CLOSED --HELLO, resume--> WORKING --an answer is overdue--> SILENT
+ *       ^                        |   ^----------any frame----------+ |
+ *       +--break, DRAIN, stop----+-----------------------------------+
+ *
+ * The remote bridge and the path cause the transitions, and reachability_poll() detects them once a step. A session that has left
+ * WORKING for REACHABILITY_OUTAGE_NS is unreachable in the RIB, so partners and siblings learn of it.
+ *
+ * A session that ends too often is damped (docs/adr/0021-damping.md). It stays connected and carries calls, but other routes are
+ * preferred. A break after which the session resumes does not count.
+ */
+#ifndef BRIDGE_SESSION_REACHABILITY_H
+#define BRIDGE_SESSION_REACHABILITY_H
+
+#include "base/instant.h"
+#include "bridge/rib/damping.h"
+
+#define REACHABILITY_OUTAGE_NS SEC_NS
+
+struct bridge;
+struct session;
+
+enum reachability_state {
+    REACHABILITY_CLOSED = 0, /* no new call can start */
+    REACHABILITY_SILENT,
+    REACHABILITY_WORKING,
+};
+
+struct reachability {
+    enum reachability_state state; /* at the last poll */
+    bool is_congested;             /* the host's send queue is full */
+    bool is_interrupted; /* the connection is lost, and the session has neither ended nor resumed */
+    struct instant unreachable_at; /* INSTANT_NEVER: no timer */
+    struct instant
+        review_at; /* of the calls on routes that were announced as unreachable; likewise */
+    struct damping damping;
+};
+
+/* What a poll has found for the open calls of the session. */
+struct reachability_losses {
+    bool session; /* it has become unreachable */
+    bool routes;  /* the remote bridge has announced routes as unreachable */
+};
+
+void reachability_init(struct reachability *reachability);
+
+struct reachability_losses reachability_poll(struct bridge *bridge, struct session *session);
+/* End the damping when its time is over. */
+void reachability_tick(struct bridge *bridge, struct session *session);
+struct instant reachability_deadline(const struct bridge *bridge, const struct session *session);
+
+static inline void
+reachability_set_congested(struct reachability *reachability, bool is_congested)
+{
+    reachability->is_congested = is_congested;
+}
+
+/* The connection is lost, and the session may resume. */
+void reachability_interrupt(struct reachability *reachability);
+/* The session has resumed or ended. */
+void reachability_end_interruption(struct reachability *reachability);
+/* The remote bridge has announced a route as unreachable. */
+void reachability_note_lost_route(struct bridge *bridge, struct session *session);
+
+/* The session has ended or stalled without warning. */
+void reachability_note_flap(struct bridge *bridge, struct session *session);
+void reachability_clear_flaps(struct bridge *bridge, struct session *session);
+
+#endif
