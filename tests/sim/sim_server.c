@@ -218,8 +218,11 @@ advertise(struct sim_server *server)
         };
     }
     functions[delta.function_count++] = (struct function_endpoint){
-        .key = { config->cluster_id, config->url,
-            { SPAN("private.job"), SPAN("private.job"), .version_text = SPAN("1.0.2026122618") } },
+        .key = { .cluster_id = config->cluster_id,
+            .node_id = config->url,
+            .identity = { .name = SPAN("private.job"),
+                .function_id = SPAN("private.job"),
+                .version_text = SPAN("1.0.2026122618") } },
         .scope = node.scope,
         .advertised_at = node.advertised_at,
         .ttl_ns = node.ttl_ns,
