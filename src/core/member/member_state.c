@@ -139,6 +139,7 @@ member_hearing(const struct member *member, const struct peer *peer, struct span
         .at = member->now->mono,
         .clock = member_clock_of(member, node_id),
         .first_hand = peer_is_itself(peer, node_id),
+        .instance_id = peer == NULL ? SPAN_NONE : peer_text_span(&peer->instance_id),
     };
 }
 

@@ -271,13 +271,39 @@ node_drop_if_unused(struct catalog *catalog, struct catalog_node *node)
     node_free(catalog, node);
 }
 
+/* Whether an entry is from a process that has ended. The process that has its URL now may be the one that repeats it. */
+static bool
+is_from_ended_instance(const struct catalog *catalog, const struct catalog_node *node,
+    struct wall advertised_at, const struct catalog_hearing *hearing)
+{
+    return node->ended_instance != 0 && advertised_at.ns <= node->ended_newest.ns &&
+           !hearing_voids(hearing, node->ended_newest, advertised_at) &&
+           !(hearing->first_hand &&
+               hash_text(catalog, hearing->instance_id) == node->ended_instance);
+}
+
 /* Both descriptor and function entries count as signs of life of a node. */
 static bool
-raises_the_dead(const struct catalog_node *node, struct wall advertised_at,
-    const struct catalog_hearing *hearing)
+raises_the_dead(const struct catalog *catalog, const struct catalog_node *node,
+    struct wall advertised_at, const struct catalog_hearing *hearing)
 {
-    return node != NULL && node->dead && advertised_at.ns <= node->newest.ns &&
-           !hearing_voids(hearing, node->newest, advertised_at);
+    return node != NULL && ((node->dead && advertised_at.ns <= node->newest.ns &&
+                                !hearing_voids(hearing, node->newest, advertised_at)) ||
+                               is_from_ended_instance(catalog, node, advertised_at, hearing));
+}
+
+static void
+note_instance(
+    const struct catalog *catalog, struct catalog_node *node, const struct catalog_hearing *hearing)
+{
+    if (node == NULL || !hearing->first_hand || hearing->instance_id.size == 0) {
+        return;
+    }
+    node->instance = hash_text(catalog, hearing->instance_id);
+    if (node->instance == node->ended_instance) {
+        /* It was only out of reach. */
+        node->ended_instance = 0;
+    }
 }
 
 static void
@@ -288,12 +314,20 @@ node_seen(
         node->newest = advertised_at;
         node->dead = false;
     }
+    if (hearing_voids(hearing, node->ended_newest, advertised_at)) {
+        node->ended_instance = 0;
+    }
 }
 
 /* Nobody who repeats what it had said brings it back. */
 static void
 node_bury(struct catalog *catalog, struct catalog_node *node, struct instant now)
 {
+    if (node->instance != 0) {
+        node->ended_instance = node->instance;
+        node->ended_newest = node->newest;
+        node->instance = 0;
+    }
     /* Without memory for the tombstone's timer there is no tombstone: an entry may come back once. */
     node->dead = heap_set(&catalog->node_expiries, &node->expiry,
         heap_time(instant_after(now, CATALOG_TOMBSTONE_NS)));
@@ -498,7 +532,7 @@ catalog_put(struct catalog *catalog, const struct function_endpoint *endpoint,
         .hearing = hearing,
         .end = end,
     };
-    if (raises_the_dead(putting.node, endpoint->advertised_at, hearing)) {
+    if (raises_the_dead(catalog, putting.node, endpoint->advertised_at, hearing)) {
         return CATALOG_STALE;
     }
     if (binding_conflicts(catalog, putting.name, &key->identity)) {
@@ -559,7 +593,7 @@ bool
 catalog_is_dead(const struct catalog *catalog, struct span node_id, struct wall advertised_at,
     const struct catalog_hearing *hearing)
 {
-    return raises_the_dead(find_node(catalog, node_id), advertised_at, hearing);
+    return raises_the_dead(catalog, find_node(catalog, node_id), advertised_at, hearing);
 }
 
 bool
@@ -690,7 +724,8 @@ catalog_put_node(struct catalog *catalog, const struct node_descriptor *descript
     if (!hearing_find_end(hearing, descriptor->advertised_at, descriptor->ttl_ns, &end)) {
         return CATALOG_EXPIRED;
     }
-    if (raises_the_dead(node, descriptor->advertised_at, hearing)) {
+    note_instance(catalog, node, hearing);
+    if (raises_the_dead(catalog, node, descriptor->advertised_at, hearing)) {
         return CATALOG_STALE;
     }
     if (node != NULL && node->described &&
@@ -704,6 +739,7 @@ catalog_put_node(struct catalog *catalog, const struct node_descriptor *descript
     }
     enum catalog_result result = add_node(catalog, node, descriptor, end);
     if (result != CATALOG_FULL) {
+        note_instance(catalog, node, hearing);
         node_seen(node, descriptor->advertised_at, hearing);
     }
     node_drop_if_unused(catalog, node);

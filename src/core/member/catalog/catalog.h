@@ -11,7 +11,8 @@
  *
  * An entry whose node died, said goodbye or ran out of time comes back only with a newer advertised_at than the node
  * had shown before, so that neither gossip still under way nor one who repeats it can raise the dead (a tombstone, kept
- * for CATALOG_TOMBSTONE_NS).
+ * for CATALOG_TOMBSTONE_NS). The limit stays when another process takes the node's URL: a restarted MPREG server learns its
+ * former entries from its peers, and repeats them.
  *
  * Times of one advertiser are compared with each other only. Once its clock has been set back, what it had said before
  * is from its future: then its own word counts, whatever its time.
@@ -67,7 +68,10 @@ struct catalog_node {
     struct list functions;
     struct wall newest; /* the newest advertised_at seen of this node */
     bool dead;          /* a tombstone: entries need to be newer than `newest` */
-    uint8_t *text;      /* what the descriptor points into */
+    uint64_t instance;  /* hash of the instance_id that last described itself to us; 0: unknown */
+    uint64_t ended_instance;  /* `instance` at the last tombstone; 0: none */
+    struct wall ended_newest; /* `newest` at that time */
+    uint8_t *text;            /* what the descriptor points into */
     size_t text_size;
 };
 

@@ -11,6 +11,7 @@
 
 #include "base/heap.h"
 #include "base/instant.h"
+#include "base/span.h"
 
 /* Further ahead than this of its advertiser's clock, an advertisement is from before that clock was set back. */
 #define CATALOG_CLOCK_ERROR_NS (2 * SEC_NS)
@@ -21,6 +22,7 @@ struct catalog_hearing {
     struct wall
         clock;       /* what the advertiser's clock shows at this moment, as far as that is known */
     bool first_hand; /* the advertiser itself says it */
+    struct span instance_id; /* of the process that says it; empty: unknown */
 };
 
 /* When an advertisement is over, as a time in heaps. false: it is. One from the future has no age. */

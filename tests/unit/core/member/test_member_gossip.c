@@ -530,6 +530,37 @@ START_TEST(what_a_connected_node_took_back_does_not_come_back_by_others)
 }
 END_TEST
 
+/* b's connection ends and a dial fails. Then `instance` answers at its URL, and describes itself. */
+static void
+lose_b_and_meet(const char *instance)
+{
+    rig_end(&rig, b);
+    (void)rig_await_dial(&rig, B);
+    rig_refuse(&rig, B);
+    ck_assert_ptr_null(rig_entry(&rig, "b.old", B));
+    rig_run(&rig, MS_NS);
+    b = rig_accept(&rig);
+    rig_status(&rig, b, B, RIG_CLUSTER, instance);
+    rig_gossip(&rig, b, B, rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, B, RIG_CLUSTER, 0)));
+}
+
+START_TEST(a_function_returns_with_its_process_and_not_with_a_successor)
+{
+    bool is_same_process = _i == 0;
+    char old[1024];
+    (void)snprintf(old, sizeof(old), "%s", functions("b.old", B, 0));
+    rig_gossip(
+        &rig, b, B, rig_text(&rig, "\"nodes\":[%s],%s", rig_node(&rig, B, RIG_CLUSTER, 0), old));
+    ck_assert_ptr_nonnull(rig_entry(&rig, "b.old", B));
+    lose_b_and_meet(is_same_process ? B : "successor");
+    rig_gossip(&rig, a, A, old);
+    rig_gossip(&rig, b, B, old);
+    ck_assert((rig_entry(&rig, "b.old", B) != NULL) == is_same_process);
+    rig_gossip(&rig, b, B, functions("b.old", B, 0));
+    ck_assert_ptr_nonnull(rig_entry(&rig, "b.old", B));
+}
+END_TEST
+
 START_TEST(learnt_nodes_are_dialed_where_they_say)
 {
     rig_gossip(&rig, a, A,
@@ -669,6 +700,7 @@ gossip_suite(void)
     tcase_add_test(claims, nobody_takes_back_what_a_connected_node_offers);
     tcase_add_test(claims, a_withdrawal_that_came_round_is_no_lie);
     tcase_add_test(claims, what_a_connected_node_took_back_does_not_come_back_by_others);
+    tcase_add_loop_test(claims, a_function_returns_with_its_process_and_not_with_a_successor, 0, 2);
     tcase_add_test(claims, learnt_nodes_are_dialed_where_they_say);
     tcase_add_test(claims, a_seed_is_dialed_where_the_configuration_says);
     tcase_add_test(claims, a_snapshot_is_told_in_pieces_that_everybody_takes);
