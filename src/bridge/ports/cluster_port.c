@@ -132,6 +132,7 @@ reached(void *owner, struct span node_id)
     reconsider_functions(bridge, node_id);
     topics_wake(&bridge->topics);
     service_lists_want(bridge, node_id);
+    specs_node_connected(bridge, node_id);
     hold_wake(bridge);
 }
 

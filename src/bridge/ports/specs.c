@@ -21,6 +21,21 @@ specs_notice(struct bridge *bridge, const struct function_endpoint *endpoint)
     bridge->specs.wanted = bridge->specs.wanted || lacks_spec(bridge, endpoint);
 }
 
+void
+specs_node_connected(struct bridge *bridge, struct span node_id)
+{
+    const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), node_id);
+    const struct catalog_entry *entry = NULL;
+    while (node != NULL && (entry = catalog_next_of_node(node, entry)) != NULL) {
+        const struct function_endpoint endpoint = catalog_endpoint(entry);
+        if (lacks_spec(bridge, &endpoint)) {
+            bridge->specs.wanted = true;
+            bridge->specs.next_at = bridge->now.mono;
+            return;
+        }
+    }
+}
+
 static bool
 is_asked(const struct bridge_specs *specs, struct span node_id)
 {

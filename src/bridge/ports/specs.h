@@ -22,6 +22,9 @@
 /* The cluster has told of this function, or of something new of it. */
 void specs_notice(struct bridge *bridge, const struct function_endpoint *endpoint);
 
+/* A node can be asked now. Its functions may have been known before, from other nodes. */
+void specs_node_connected(struct bridge *bridge, struct span node_id);
+
 /* Once a step, after policy has judged. */
 void specs_step(struct bridge *bridge);
 struct instant specs_deadline(const struct bridge *bridge);

@@ -194,6 +194,24 @@ START_TEST(a_server_is_asked_for_the_spec_of_what_it_exports)
 }
 END_TEST
 
+START_TEST(a_server_that_connects_after_its_functions_are_known_is_asked)
+{
+    rig.dials_wait = true;
+    struct rig_peer *late = rig_peer_absent(&rig, us_node, "ws://us-late:1");
+    struct function_endpoint endpoint =
+        rig_peer_endpoint(&rig, late, (struct rib_facts){ .name = "math.add" });
+    endpoint.spec_digest = SPAN(DIGEST);
+    const struct delta delta = { .functions = &endpoint, .function_count = 1 };
+    rig_peer_gossip(&rig, us_node, &delta);
+    rig_pass(&rig, SEC_NS);
+    rig_peer_arrive(&rig, late);
+    rig_pass(&rig, SEC_NS);
+    const struct fabric_request *call = rig_peer_called(&rig, late);
+    ck_assert_ptr_nonnull(call);
+    ck_assert(span_is(call->command, "rpc_describe_local"));
+}
+END_TEST
+
 START_TEST(nobody_is_asked_in_vain_for_ever)
 {
     offer("", OTHER);
@@ -247,6 +265,7 @@ main(void)
     tcase_add_test(all_cases, a_spec_goes_along_under_each_name);
     tcase_add_test(all_cases, a_rule_pins_a_spec);
     tcase_add_test(all_cases, a_server_is_asked_for_the_spec_of_what_it_exports);
+    tcase_add_test(all_cases, a_server_that_connects_after_its_functions_are_known_is_asked);
     tcase_add_loop_test(all_cases, nobody_is_asked_in_vain_for_ever, 0, 2);
     tcase_add_test(all_cases, what_no_link_may_have_is_not_asked_for);
     tcase_add_loop_test(all_cases, what_is_no_spec_does_not_go_along, 0, 4);
