@@ -215,6 +215,25 @@ class GroupTest(SiblingsCase):
         self.assertEqual([link["state"] for link in eu.get_json("/v1/links")["links"]], ["disabled"] * 2)
 
 
+class MoveTest(SiblingsCase):
+    def test_a_bridge_that_moves_is_no_missing_sibling(self):
+        world, one = self.world, self.world.one
+        for _ in range(2):
+            one.popen.kill()
+            one.popen.wait()
+            with open(one.config_file) as file:
+                config = file.read()
+            world.write(os.path.basename(one.config_file), re.sub(r"(listen: 'ws://127.0.0.1:)\d+", rf"\g<1>{free_port()}", config))
+            one.start().await_fact("bridge.ready")
+            world.await_whole()
+            for bridge, other in ((one, "us-2"), (world.two, "us-1")):
+                await_that(f"{bridge.name} knows only {other}", lambda bridge=bridge, other=other: (
+                    [row["bridge"] for row in bridge.get_json("/v1/siblings?fresh=1")["bridges"][1:]] == [other]))
+            # A change of a link's state also stores the bridge's URL.
+            self.ctl(0, "link", "disable", "eu", "--all")
+            self.ctl(0, "link", "enable", "eu", "--all")
+
+
 class OutageTest(SiblingsCase):
     def test_a_sibling_that_has_stopped_is_not_taken_for_an_old_one(self):
         world = self.world

@@ -14,6 +14,10 @@
 #define PROVEN_NS   (UINT64_C(7) * 86400 * SEC_NS)
 #define UNPROVEN_NS (UINT64_C(3600) * SEC_NS)
 
+/* The cluster lists a bridge's former URL until that descriptor expires. */
+#define FORMER_URL_NS  CATALOG_TOMBSTONE_NS
+#define FORMER_URL_MAX 16u
+
 #define SIBLINGS_EACH(slot_, siblings_)                                                            \
     for (size_t slot_ = 0; slot_ < ADMIN_SIBLINGS_MAX; slot_++)                                    \
         if ((siblings_)->slots[slot_].entry != NULL)
@@ -88,10 +92,53 @@ note_seen(struct admin_siblings *siblings, struct span url, struct instant now)
     return sibling;
 }
 
+static void
+add_former_url(struct admin_siblings *siblings, const char *url, struct instant now)
+{
+    if (siblings->former_urls == NULL) {
+        siblings->former_urls = json_object();
+    }
+    if (json_object_size(siblings->former_urls) >= FORMER_URL_MAX) {
+        const char *oldest = json_object_iter_key(json_object_iter(siblings->former_urls));
+        (void)json_object_del(siblings->former_urls, oldest);
+    }
+    (void)json_object_set_new(siblings->former_urls, url, json_integer((json_int_t)now.ns));
+}
+
+static bool
+is_former_url(const struct admin_siblings *siblings, struct span url)
+{
+    return json_object_getn(siblings->former_urls, (const char *)url.data, url.size) != NULL;
+}
+
+static void
+expire_former_urls(struct admin_siblings *siblings, struct instant now)
+{
+    const char *url = NULL;
+    json_t *since = NULL;
+    void *next = NULL;
+    json_object_foreach_safe(siblings->former_urls, next, url, since)
+    {
+        const struct instant added = { .ns = (uint64_t)json_integer_value(since) };
+        if (instant_between(added, now) > FORMER_URL_NS) {
+            (void)json_object_del(siblings->former_urls, url);
+        }
+    }
+}
+
 json_t *
 admin_siblings_list(const struct admin_siblings *siblings)
 {
     json_t *list = json_object();
+    const char *url = NULL;
+    json_t *since = NULL;
+    json_object_foreach(siblings->former_urls, url, since)
+    {
+        (void)json_object_set_new(list, url, json_false());
+    }
+    if (siblings->channel.url != NULL) {
+        (void)json_object_set_new(list, siblings->channel.url, json_false());
+    }
     SIBLINGS_EACH (i, siblings) {
         const json_t *entry = siblings->slots[i].entry;
         (void)json_object_set(list, admin_get_text(entry, "url"),
@@ -114,6 +161,10 @@ admin_siblings_restore(struct admin_siblings *siblings, json_t *list, struct ins
     json_t *name = NULL;
     json_object_foreach(list, url, name)
     {
+        if (json_is_false(name)) {
+            add_former_url(siblings, url, now);
+            continue;
+        }
         struct admin_sibling *sibling = note_seen(siblings, span_from_text(url), now);
         if (sibling != NULL && json_is_string(name)) {
             set_proven(sibling->entry, name);
@@ -128,6 +179,7 @@ admin_siblings_end(struct admin_siblings *siblings)
         forget(&siblings->slots[i]);
     }
     json_decref(siblings->differences);
+    json_decref(siblings->former_urls);
 }
 
 /* ---- Rounds ---- */
@@ -157,9 +209,11 @@ begin_round(struct admin_bridge *admin, struct instant now)
     struct member_node node;
     siblings->rounds_begun++;
     siblings->is_full = false;
+    expire_former_urls(siblings, now);
     for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
-        /* The descriptor of a lost bridge lingers, and must not bring back one that was forgotten. */
-        bool is_lost = node.lost_at.ns != 0 && !node.dialed_up && !node.inbound_up;
+        /* The descriptor of a lost or moved bridge lingers, and must not bring back one that was forgotten. */
+        bool is_lost = (node.lost_at.ns != 0 || is_former_url(siblings, node.url)) &&
+                       !node.dialed_up && !node.inbound_up;
         if (!is_lost && member_is_bridge(member, node.url) &&
             span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
             (void)note_seen(siblings, node.url, now);
@@ -215,7 +269,7 @@ has_moved(const struct admin_bridge *admin, const json_t *entry)
 }
 
 static void
-end_round(struct admin_bridge *admin)
+end_round(struct admin_bridge *admin, struct instant now)
 {
     struct admin_siblings *siblings = &admin->siblings;
     json_t *own = NULL;
@@ -229,6 +283,7 @@ end_round(struct admin_bridge *admin)
             admin_partners_compare(siblings->differences, own, entry, true);
             admin_partners_compare(siblings->differences, entry, own, false);
         } else if (has_moved(admin, entry)) {
+            add_former_url(siblings, admin_get_text(entry, "url"), now);
             forget(&siblings->slots[i]);
         }
     }
@@ -256,7 +311,7 @@ admin_siblings_notice(struct admin_bridge *admin, struct instant now)
         }
     }
     if (!is_waiting) {
-        end_round(admin);
+        end_round(admin, now);
     }
     siblings->due = instant_after(
         now, is_waiting || siblings->rounds_wanted > siblings->rounds_ended ? POLL_MS * MS_NS

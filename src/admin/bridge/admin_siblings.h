@@ -68,7 +68,9 @@ struct admin_siblings {
     struct sibling_channel channel;
     struct admin_sibling slots[ADMIN_SIBLINGS_MAX];
     json_t *differences; /* of the last round: [{partner, message}] */
-    bool is_full;        /* the last round had no slot for a bridge */
+    json_t *
+        former_urls; /* that this bridge or a sibling has left: {url: monotonic time when that was noticed} */
+    bool is_full; /* the last round had no slot for a bridge */
     uint64_t rounds_begun;
     uint64_t rounds_ended;
     uint64_t rounds_wanted; /* by clients that wait */
@@ -80,7 +82,10 @@ void admin_siblings_notice(struct admin_bridge *admin, struct instant now);
 /* After the loop. */
 void admin_siblings_end(struct admin_siblings *siblings);
 
-/* {url: name, or null if it is not proven}, to store and to restore: a sibling that is down must not be overlooked. */
+/*
+ * To store and to restore: a sibling that is down must not be overlooked. {url: name}, with null for a bridge that is not proven,
+ * and false for our own URL and for former ones.
+ */
 json_t *admin_siblings_list(const struct admin_siblings *siblings);
 void admin_siblings_restore(struct admin_siblings *siblings, json_t *list, struct instant now);
 
