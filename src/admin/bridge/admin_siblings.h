@@ -68,9 +68,8 @@ struct admin_siblings {
     struct sibling_channel channel;
     struct admin_sibling slots[ADMIN_SIBLINGS_MAX];
     json_t *differences; /* of the last round: [{partner, message}] */
-    json_t *
-        former_urls; /* that this bridge or a sibling has left: {url: monotonic time when that was noticed} */
-    bool is_full; /* the last round had no slot for a bridge */
+    json_t *former_urls; /* of this bridge and of siblings: {url: since, in monotonic ns} */
+    bool is_full;        /* the last round had no slot for a bridge */
     uint64_t rounds_begun;
     uint64_t rounds_ended;
     uint64_t rounds_wanted; /* by clients that wait */
