@@ -205,8 +205,9 @@ const struct fifo *bridge_traces(const struct bridge *bridge);
 uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */
 bool bridge_link_is_there(const struct bridge *bridge, uint32_t link);
-struct bridge_link_stats bridge_link_stats(const struct bridge *bridge, uint32_t link);
-struct bridge_link_stats bridge_session_stats(const struct bridge *bridge, uint32_t session);
+struct bridge_link_stats bridge_link_stats(const struct bridge *bridge, uint32_t index);
+/* `id`: a session id (core/session_id.h). */
+struct bridge_link_stats bridge_session_stats(const struct bridge *bridge, uint32_t id);
 
 /* Events and commands may name a session that its link has not made, or not in this process. */
 bool bridge_has_session(const struct bridge *bridge, uint32_t session);

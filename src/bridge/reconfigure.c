@@ -195,6 +195,29 @@ drop_policy(struct bridge *bridge, struct link *link)
     }
 }
 
+static void
+apply_change(
+    struct bridge *bridge, struct link *link, enum link_change change, bool was_reconfigured)
+{
+    switch (change) {
+    case LINK_STAYS:
+        if (was_reconfigured && !link_is_removed(link)) {
+            link_admin_follow_capacity(bridge, link);
+        }
+        break;
+    case LINK_COMES:
+        LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", link_name(link)));
+        link_admin_apply(bridge, link->sessions[0]);
+        break;
+    case LINK_GOES:
+        /* Its policy goes too, and so do its exports, bit by bit. */
+        LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", link_name(link)));
+        link_admin_remove(bridge, link);
+        leave_index(bridge, link);
+        break;
+    }
+}
+
 void
 reconfigure_step(struct bridge *bridge)
 {
@@ -203,23 +226,7 @@ reconfigure_step(struct bridge *bridge)
     BRIDGE_EACH_LINK (bridge, link) {
         enum link_change change = bridge->stopping ? LINK_STAYS : link->change;
         link->change = LINK_STAYS;
-        switch (change) {
-        case LINK_STAYS:
-            if (was_reconfigured && !link_is_removed(link)) {
-                link_admin_follow_capacity(bridge, link);
-            }
-            break;
-        case LINK_COMES:
-            LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", link_name(link)));
-            link_admin_apply(bridge, link->sessions[0]);
-            break;
-        case LINK_GOES:
-            /* Its policy goes too, and so do its exports, bit by bit. */
-            LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", link_name(link)));
-            link_admin_remove(bridge, link);
-            leave_index(bridge, link);
-            break;
-        }
+        apply_change(bridge, link, change, was_reconfigured);
         if (link_is_removed(link)) {
             drop_policy(bridge, link);
         }

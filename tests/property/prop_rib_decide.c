@@ -64,6 +64,19 @@ one_of_two_wins(uint64_t seed)
     return true;
 }
 
+/* Whether `a` beats every import that `b` beats. */
+static bool
+beats_all_below(
+    const struct rib_rank *a, const struct rib_rank *b, const struct rib_rank imports[IMPORTS])
+{
+    for (uint32_t i = 0; i < IMPORTS; i++) {
+        if (beats(b, &imports[i]) && !beats(a, &imports[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool
 winning_is_transitive(uint64_t seed)
 {
@@ -72,11 +85,9 @@ winning_is_transitive(uint64_t seed)
     draw_imports(&prng, imports);
     for (uint32_t i = 0; i < IMPORTS; i++) {
         for (uint32_t j = 0; j < IMPORTS; j++) {
-            for (uint32_t k = 0; k < IMPORTS; k++) {
-                bool chain = beats(&imports[i], &imports[j]) && beats(&imports[j], &imports[k]);
-                if (chain && !beats(&imports[i], &imports[k])) {
-                    return false;
-                }
+            if (beats(&imports[i], &imports[j]) &&
+                !beats_all_below(&imports[i], &imports[j], imports)) {
+                return false;
             }
         }
     }

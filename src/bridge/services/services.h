@@ -101,8 +101,8 @@ void services_destroy_bridge(struct bridge *bridge);
 void services_init_link(struct bridge *bridge, uint32_t session);
 void services_destroy_link(struct bridge *bridge, uint32_t session);
 
-/* A session of the link has begun or ended. The records of a partner that has announced a restart stay for that time. */
-void services_reset_link(struct bridge *bridge, uint32_t session);
+/* The session `id` has begun or ended. The records of a partner that has announced a restart stay for that time. */
+void services_reset_link(struct bridge *bridge, uint32_t id);
 
 /* false: no memory. The partner sends its table again only in another session. */
 bool services_hear(struct bridge *bridge, uint32_t session, struct span records);

@@ -150,9 +150,9 @@ uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
 
 const struct session_topics *bridge_session_topics(const struct bridge *bridge, uint32_t session);
 
-/* Bytes of publications that wait for the link, or for our cluster. */
+/* Bytes of publications that wait for the session `id`, or for our cluster. */
 size_t bridge_topics_queued(
-    const struct bridge *bridge, uint32_t session, enum policy_direction direction);
+    const struct bridge *bridge, uint32_t id, enum policy_direction direction);
 
 /* The recent topics, the newest first: start with NULL, until NULL. */
 const struct topic_seen *bridge_next_topic(const struct bridge *bridge, uint32_t link,

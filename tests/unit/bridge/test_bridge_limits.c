@@ -66,7 +66,7 @@ START_TEST(client_is_told_to_ask_a_node)
     rig_say(&rig, client, span_from_text(c->message));
     ck_assert_msg(rig.conns[client].inbox_count == 1, "%s: not answered", c->name);
     ck_assert_int_eq(wire_scan(&rig.wire, rig.conns[client].inbox[0]), MESSAGE_OK);
-    struct decoded decoded;
+    struct decoded decoded = { .answer.failed = false };
     ck_assert_int_eq(wire_decode(&rig.wire, rig.now.wall, &decoded), MESSAGE_OK);
     ck_assert_msg(decoded.answer.failed, "%s: no error", c->name);
     ck_assert_int_eq(decoded.answer.error_code, CALL_INVALID);
