@@ -62,7 +62,7 @@ enum bridge_event_link {
     BRIDGE_EVENT_LINK_DOWN,
 };
 
-/* What the last events have said of a session. */
+/* A session's state as last reported in events. */
 struct session_events {
     enum bridge_event_link state;
     bool clock_differs;

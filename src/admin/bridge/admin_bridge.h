@@ -88,7 +88,7 @@ admin_bridge_includes(uint32_t named, uint32_t session)
     return named == ADMIN_ANY_LINK || named == session || named == session_id_link(session);
 }
 
-/* What a query names, as admin_bridge_find_link(); or ADMIN_ANY_LINK when it names none. false: answered with 404. */
+/* The query's link, as admin_bridge_find_link() finds it, or ADMIN_ANY_LINK if it has none. false: answered with 404. */
 MUST_CHECK bool admin_bridge_query_link(
     const struct admin_bridge *admin, const struct admin_call *call, uint32_t *link);
 

@@ -15,7 +15,7 @@ admin_topics_of(const struct admin_link *link)
     return bridge_link_topics(link->admin->bridge, link->stats.index);
 }
 
-/* Of a whole link: those of the session that carries in this direction, else of its best one. */
+/* A session's topic state. For a whole link, the carrier in this direction is used, or else the best session. */
 const struct session_topics *admin_session_topics(
     const struct admin_link *link, enum policy_direction direction);
 struct topic_counters admin_topic_counters(

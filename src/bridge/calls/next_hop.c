@@ -316,7 +316,7 @@ search_nodes(struct search *search, struct hop *best)
 
 /* The seven steps. */
 
-/* What the steps choose from. */
+/* The candidates for the next hop. */
 struct options {
     struct hop route;   /* the best route; without an import, the outage that has taken it */
     bool wants_sibling; /* a sibling would be better */

@@ -17,7 +17,7 @@
 #include "bridge/partner/table_limits.h"
 #include "bridge/session/session.h"
 
-/* What the next step does with a link (reconfigure.c). */
+/* A link's pending change, applied by reconfigure_step(). */
 enum link_change {
     LINK_STAYS = 0,
     LINK_COMES,
@@ -27,7 +27,7 @@ enum link_change {
 struct link {
     uint32_t index;
     uint32_t session_count;
-    /* Those from session_count on are NULL, or unused: an earlier link had them, and calls may still hold their ids. */
+    /* Sessions from session_count on are NULL or unused: an earlier link had them, and calls may still hold their ids. */
     struct session *sessions[LINK_SESSIONS_MAX];
     struct bridge_link_config config;
     struct link_admin admin;
@@ -90,7 +90,7 @@ struct token_bucket *link_update_bucket(struct bridge *bridge, struct link *link
 /* The session that best shows the state of the link: one that works if there is any, else the one that was heard last. */
 struct session *link_best_session(const struct link *link);
 
-/* It has no bridge, and that is no outage. While a whole link is down, its first session stands for that. */
+/* Whether the session has no bridge and is not an outage. The first session of a link that is down is an outage. */
 bool session_is_vacant(const struct session *session);
 
 /* The sums of its sessions' counters. */

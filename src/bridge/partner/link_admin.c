@@ -96,7 +96,7 @@ enable(struct bridge *bridge, struct session *session)
     table_limits_poll(bridge, session->link);
 }
 
-/* Of the session's open calls, which a rule may give more than call_timeout, and of those still on their way. */
+/* The last deadline of the session's open calls and of calls in flight. A rule may allow more than call_timeout. */
 static struct instant
 last_deadline(struct bridge *bridge, const struct session *session)
 {
@@ -143,7 +143,7 @@ link_admin_command_session(struct bridge *bridge, struct session *session, enum 
         }
         break;
     case LINK_VERB_REFRESH:
-        /* What is asked for before the first END_OF_SYNC comes anyway. */
+        /* Before the first END_OF_SYNC no refresh is needed: the whole table is still arriving. */
         (void)table_receiver_refresh(bridge, session);
         break;
     case LINK_VERB_DRAIN:

@@ -216,7 +216,7 @@ MUST_CHECK bool rib_add_session(struct rib *rib, uint32_t link);
 void rib_retire_link(struct rib *rib, uint32_t link);
 /* Nothing is left of what a retired link brought or was told. */
 bool rib_link_is_empty(const struct rib *rib, uint32_t link);
-/* It is another link from now on, with one session, counters and events of its own, and without a policy. */
+/* Reuse the index for a new link, with one session, fresh counters and events, and no policy. */
 void rib_renew_link(struct rib *rib, uint32_t link);
 
 /* Other settings; functions that were held back by damping or hold_down are not any more. */
@@ -429,7 +429,7 @@ bool rib_is_down(const struct rib *rib, uint32_t session);
 /* What goes is not all gone. */
 bool rib_is_sweeping(const struct rib *rib, uint32_t session);
 
-/* What the remote bridge has announced, as far as it is known here. */
+/* The table received so far from the session's remote bridge. */
 struct link_table rib_heard_table(const struct rib *rib, uint32_t session);
 
 /* For the decision: the session's remote bridge, and its distance (0: nearest). A link is as near as its nearest session. */

@@ -205,7 +205,7 @@ rib_next_export(struct rib *rib, uint32_t session)
         if (!rib_export_withdrawn(paced->exported)) {
             return paced->exported;
         }
-        /* It was kept only in case that it came back. */
+        /* The withdrawn export was kept only in case it returned. */
         rib_pace_leave(rib, paced);
         release_withdrawn(rib, paced->exported);
     }

@@ -177,7 +177,7 @@ struct rib_session {
 };
 
 struct rib_link {
-    /* Those from session_count on are NULL, or empty: an earlier link had them, and calls may still hold their ids. */
+    /* Sessions from session_count on are NULL or empty: an earlier link had them, and calls may still hold their ids. */
     struct rib_session *sessions[LINK_SESSIONS_MAX];
     uint32_t session_count;
     struct rib_link_counts counts;
