@@ -1,5 +1,8 @@
 # Alert rules for Prometheus: what is worth a look at mpreg-bridge and mpreg-node. docs/tasks/monitoring.md says how to load them,
 # docs/reference/metrics.md what the metrics mean. alerts_test.yaml has their tests: promtool test rules alerts_test.yaml
+#
+# A link has a series for each bridge of its partner: eu, eu~2. The pairs of label_replace() join them, so that a partner raises one alert.
+# Clocks and probes concern one remote machine, and keep its session's name.
 
 groups:
   - name: mpreg-links
@@ -14,7 +17,9 @@ groups:
           action: mpregctl links shows its state and the last reason
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregLinkFlaps
-        expr: increase(mpreg_link_flaps_total[10m]) > 3
+        expr: >-
+          max without (session) (label_replace(label_replace(increase(mpreg_link_flaps_total[10m]),
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*")) > 3
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} comes and goes
@@ -29,7 +34,9 @@ groups:
           action: mpregctl events --link {{ $labels.link }} shows when and why
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregLinkDiverged
-        expr: mpreg_link_divergence_seconds > 60
+        expr: >-
+          max without (session) (label_replace(label_replace(mpreg_link_divergence_seconds,
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*")) > 60
         labels: {severity: error}
         annotations:
           summary: Functions of link {{ $labels.link }} of {{ $labels.instance }} differ from the partner's table
@@ -74,8 +81,10 @@ groups:
           runbook: docs/runbook/symptoms.md#a-certificate-expires-or-is-refused
       - alert: MpregCallsNotDelivered
         expr: >-
-          sum by (job, instance, port) (rate(mpreg_calls_total{result!~"ok|failed"}[5m]))
-          / sum by (job, instance, port) (rate(mpreg_calls_total[5m])) > 0.05
+          sum by (job, instance, port) (label_replace(label_replace(rate(mpreg_calls_total{result!~"ok|failed"}[5m]),
+          "session", "$1", "port", "(.*)"), "port", "$1", "port", "(.*)~.*"))
+          / sum by (job, instance, port) (label_replace(label_replace(rate(mpreg_calls_total[5m]),
+          "session", "$1", "port", "(.*)"), "port", "$1", "port", "(.*)~.*")) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -113,7 +122,9 @@ groups:
           action: mpregctl alerts names the function and the cause
           runbook: docs/runbook/symptoms.md#a-function-is-not-found
       - alert: MpregBreakersOpen
-        expr: max_over_time(mpreg_breakers_open[1m]) > 0
+        expr: >-
+          sum without (session) (label_replace(label_replace(max_over_time(mpreg_breakers_open[1m]),
+          "session", "$1", "port", "(.*)"), "port", "$1", "port", "(.*)~.*")) > 0
         for: 2m
         labels: {severity: error}
         annotations:
@@ -121,7 +132,9 @@ groups:
           action: mpregctl events --kind call names the functions
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregLinkOverloaded
-        expr: increase(mpreg_link_calls_refused_total[5m]) > 0
+        expr: >-
+          sum without (session) (label_replace(label_replace(increase(mpreg_link_calls_refused_total[5m]),
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*")) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -129,7 +142,10 @@ groups:
           action: mpregctl links shows its throughput, mpregctl doctor what limits it
           runbook: docs/runbook/symptoms.md#calls-are-slow
       - alert: MpregPublicationsLost
-        expr: increase(mpreg_publications_total{result=~"rate_limited|too_large|queue_full|expired|node_down|invalid|late_reply|no_memory"}[5m]) > 0
+        expr: >-
+          sum without (session) (label_replace(label_replace(
+          increase(mpreg_publications_total{result=~"rate_limited|too_large|queue_full|expired|node_down|invalid|late_reply|no_memory"}[5m]),
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*")) > 0
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} loses publications on {{ $labels.direction }} ({{ $labels.result }})

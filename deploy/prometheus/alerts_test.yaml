@@ -152,3 +152,19 @@ tests:
       - expr: count by (job) (ALERTS{alertname="MpregDown", alertstate="firing"})
         eval_time: 15m
         exp_samples: [{labels: '{job="a"}', value: 1}]
+
+  - name: a partner with two bridges raises one alert of each kind, and is judged by its sums
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_link_flaps_total{instance="us-1", link="eu"}', values: "0+1x20"}
+      - {series: 'mpreg_link_flaps_total{instance="us-1", link="eu~2"}', values: "0+1x20"}
+      - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
+      - {series: 'mpreg_breakers_open{instance="us-1", port="eu~2"}', values: "1x20"}
+      - {series: 'mpreg_calls_total{instance="us-1", port="eu", result="ok"}', values: "0+1000x20"}
+      - {series: 'mpreg_calls_total{instance="us-1", port="eu~2", result="link_down"}', values: "0+1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, link, port) (ALERTS{alertname!="MpregAbsent"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MpregLinkFlaps", link="eu"}', value: 1}
+          - {labels: '{alertname="MpregBreakersOpen", port="eu"}', value: 1}

@@ -31,6 +31,9 @@ step(void *self, const struct event *event, struct now now)
     admin_bridge_note_history(admin, now.mono);
     admin_monitor_notice(&admin->monitor, &admin->admin, now);
     admin_siblings_notice(admin, now.mono);
+    if (admin->blocks.is_waiting) {
+        admin_blocks_poll_start(admin, now.mono);
+    }
     admin_alerts_notice(admin, now);
     admin_state_notice(admin, now);
     return actions;
@@ -218,7 +221,7 @@ create_service(struct bridge_settings *settings)
         admin->policies = policy_store_create(
             admin->bridge, settings->started, &beside, log, daemon->started.wall);
     }
-    if (admin->policies == NULL || !bridge_settings_begin(settings)) {
+    if (admin->policies == NULL || !bridge_settings_begin(settings) || !admin_blocks_begin(admin)) {
         daemon_complain(PROGRAM, "no memory for the bridge");
         return false;
     }
@@ -240,7 +243,8 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
         .deferral = bridge_fallback_deferral(fallback),
         .siblings.channel = { .admin = &admin.admin,
             .url = config->cluster.advertise.text,
-            .serve = admin_bridge_serve },
+            .serve = admin_bridge_serve,
+            .on_blocks = admin_blocks_on_sibling },
     };
     const struct runtime_certificates links = {
         .tls = tls,
@@ -273,6 +277,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
     admin_history_free(&admin.history);
     admin_monitor_free(&admin.monitor);
     bridge_free(admin.bridge);
+    admin_blocks_end(&admin.blocks);
     policy_store_free(admin.policies);
     bridge_settings_end(&settings);
     return code;

@@ -295,9 +295,9 @@ start(struct bridge *bridge, const struct event *event)
 {
     bridge->started_at = bridge->now.mono;
     member_step(bridge->member, event);
-    BRIDGE_EACH_SESSION (bridge, session) {
-        link_admin_apply(bridge, session);
-        probes_start(bridge, session);
+    BRIDGE_EACH_LINK (bridge, link) {
+        link_admin_start(bridge, link);
+        probes_start(bridge, link->sessions[0]);
     }
 }
 

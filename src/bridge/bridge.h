@@ -48,6 +48,7 @@ struct bridge_link_config {
     const struct probe_config *probes;
     uint32_t probe_count; /* <= PROBES_MAX */
     uint32_t max_bridges; /* <= LINK_SESSIONS_MAX; 0: 1 */
+    bool is_disabled;     /* links[].enabled is false */
 };
 
 /* All texts live as long as the bridge. */
@@ -119,6 +120,13 @@ enum bridge_link_view {
     BRIDGE_LINK_DRAINED,   /* or after its calls had ended */
 };
 
+/* What keeps a link disabled, whatever verbs it gets. */
+enum link_block {
+    LINK_BLOCK_NONE = 0,
+    LINK_BLOCK_FEDERATION, /* its partner is in the block list */
+    LINK_BLOCK_FILES,      /* bridge_link_config.is_disabled */
+};
+
 /* Each session has its own, and those of a link are their sums. All members are uint64_t, or consist of them. */
 struct link_counters {
     uint64_t announced; /* advertisements sent */
@@ -164,8 +172,10 @@ struct bridge_link_stats {
     uint64_t import_blocked; /* of those, the ones beyond import.limits */
     uint64_t import_damped;  /* likewise, the ones that flap or are held down */
     uint64_t table_bytes;    /* of all that came: POLICY_LIMIT_BYTES */
-    bool disabled;           /* by the operator */
-    bool drained;            /* likewise, and it has ended */
+    enum link_block block;
+    bool disabled;         /* by a verb or a block */
+    bool disabled_by_verb; /* it stays disabled without a block */
+    bool drained;          /* by the operator, and it has ended */
     bool held; /* ended because of that limit, for a while or until the policy changes */
     const uint64_t *prunes;  /* by enum prune_reason */
     const uint64_t *rejects; /* by enum prune_reason */
@@ -258,6 +268,19 @@ MUST_CHECK enum link_verb_result bridge_link_command(
 MUST_CHECK enum link_verb_result bridge_session_command(
     struct bridge *bridge, uint32_t session, enum link_verb verb);
 const char *link_verb_name(enum link_verb verb);
+
+/* The partners whose links are disabled, also links that a reload adds. */
+struct block_list {
+    const void *owner;
+    bool (*has)(const void *owner, struct span federation);
+};
+/* Before the first step. */
+void bridge_use_block_list(struct bridge *bridge, struct block_list list);
+/* The list has changed. Between two steps; the next one follows it. */
+void bridge_note_blocks(struct bridge *bridge);
+
+/* When a member was last connected or a function was last added to the catalog. */
+struct instant bridge_cluster_grew_at(const struct bridge *bridge);
 
 /* The link goes over to a new connection, made with the certificates as they are now. Nothing is lost. Between two steps. */
 void bridge_move_link(struct bridge *bridge, uint32_t link);

@@ -116,7 +116,8 @@ struct bridge {
     struct instant started_at;
     struct instant learnt_at; /* a node came, or told of a function that was not known */
     bool reconfigured;        /* the next step is due at once */
-    bool names_freed;         /* offers that conflicted may have room now */
+    struct block_list block_list;
+    bool names_freed; /* offers that conflicted may have room now */
     bool stopping;
     bool left;
     struct bridge_stop stop;

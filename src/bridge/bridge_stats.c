@@ -142,7 +142,9 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .availability = &protocol->stats.health,
         .exported = rib_link_counts(bridge->rib, link->index)->exports,
         .export_denied = rib_link_counts(bridge->rib, link->index)->denied,
+        .block = link->admin.block,
         .disabled = session->admin == LINK_ADMIN_DISABLED,
+        .disabled_by_verb = session->commanded == LINK_ADMIN_DISABLED,
         .drained = session->admin == LINK_ADMIN_DRAINED,
         .held = link->table_limits.is_held && link_admin_is_open(session->admin),
         .stale = rib_stale_count(bridge->rib, session->id),
@@ -250,6 +252,12 @@ struct member *
 bridge_member(struct bridge *bridge)
 {
     return bridge->member;
+}
+
+struct instant
+bridge_cluster_grew_at(const struct bridge *bridge)
+{
+    return bridge->learnt_at;
 }
 
 /* Whether each link has a session that passes the test, or none that the operator wants. */

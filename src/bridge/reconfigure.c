@@ -182,6 +182,19 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
     return true;
 }
 
+void
+bridge_use_block_list(struct bridge *bridge, struct block_list list)
+{
+    bridge->block_list = list;
+}
+
+void
+bridge_note_blocks(struct bridge *bridge)
+{
+    bridge->reconfigured = true;
+    work_scheduler_request_full_pass(&bridge->scheduler);
+}
+
 /* ---- In a step ---- */
 
 /* While it takes the place of another one, it cannot go yet. */
@@ -202,12 +215,15 @@ apply_change(
     switch (change) {
     case LINK_STAYS:
         if (was_reconfigured && !link_is_removed(link)) {
+            link_admin_follow_block(bridge, link);
+        }
+        if (was_reconfigured && !link_is_removed(link) && !bridge->stopping) {
             link_admin_follow_capacity(bridge, link);
         }
         break;
     case LINK_COMES:
         LOG_INFO(bridge->log, "link.added", LOG_SPAN("link", link_name(link)));
-        link_admin_apply(bridge, link->sessions[0]);
+        link_admin_start(bridge, link);
         break;
     case LINK_GOES:
         /* Its policy goes too, and so do its exports, bit by bit. */
@@ -221,7 +237,7 @@ apply_change(
 void
 reconfigure_step(struct bridge *bridge)
 {
-    bool was_reconfigured = bridge->reconfigured && !bridge->stopping;
+    bool was_reconfigured = bridge->reconfigured;
     bridge->reconfigured = false;
     BRIDGE_EACH_LINK (bridge, link) {
         enum link_change change = bridge->stopping ? LINK_STAYS : link->change;

@@ -41,6 +41,7 @@ describe_link(const struct config_bridge *config, size_t index, uint64_t boot,
     *link = (struct bridge_link_config){
         .policy = policies[from->index],
         .max_bridges = from->bridge_max,
+        .is_disabled = !from->enabled,
         .probes = config_probes_describe(from->probes, from->probe_count, config->doc),
         .probe_count = (uint32_t)from->probe_count,
         .session = { .name = span_from_text(from->name),

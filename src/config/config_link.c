@@ -277,6 +277,7 @@ static const struct yaml_key link_keys[] = {
     YAML_ADDRESSES(struct config_link, connect, connect_count, "connect", .or_one = true,
         .max = LINK_ADDRESSES_MAX),
     YAML_BOOLEAN(struct config_link, accept, "accept", .omit_absent = true),
+    YAML_BOOLEAN(struct config_link, enabled, "enabled", .fallback = "true", .omit_absent = true),
     YAML_TEXT(struct config_link, ca_file, "ca_file"),
     YAML_TEXT(struct config_link, crl_file, "crl_file"),
     YAML_TEXT(struct config_link, identity, "identity", .check = config_check_identity),

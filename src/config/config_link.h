@@ -37,6 +37,7 @@ struct config_link {
     const struct value_address *connect;
     size_t connect_count;
     bool accept;
+    bool enabled;
     const char *ca_file;
     const char *crl_file;
     const char *identity;

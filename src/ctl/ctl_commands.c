@@ -75,7 +75,8 @@ static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OP
     "restart; other changes end with it."
 
 static const struct command_option block_options[] = {
-    CTL_ALL_OPTION("all links to this partner, on all bridges; exit code 2: one has not done it"),
+    CTL_ALL_OPTION(
+        "for the partner on all bridges, also later ones; exit code 2: one has not done it"),
     END
 };
 
@@ -84,7 +85,7 @@ static const struct command link_verbs[] = {
         "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
     LINK_VERB("disable", true, block_options, "take a link out of service; block a partner",
         "Ends the session and its calls, removes the imported functions, and refuses "
-        "connections." UNTIL_RESTART),
+        "connections. With --all, the partner is blocked until link enable --all." UNTIL_RESTART),
     LINK_VERB("drain", false, NULL, "disable a link when its calls have ended",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
         "the "

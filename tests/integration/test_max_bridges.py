@@ -128,6 +128,7 @@ class MaxBridges(PartnersCase):
 
         self.assertEqual([link["name"] for link in hub.get_json("/v1/links")["links"]], ["eu", "eu~2"])
         self.assertRegex(ctl("links"), r"\neu .* up .*\n- eu .* up .*\n- eu~2 .* up .*\n$")
+        self.assertRegex(ctl("top", "-n", "1"), r"\nLINK .*\neu +up .*\n\n")
         self.assertEqual(ctl("policy", "stats").count("only-rule"), 1)
         self.assertEqual(hub.metric("mpreg_partner_bridges", link="eu"), 2)
         first.stop()

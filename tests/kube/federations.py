@@ -189,6 +189,23 @@ class Federations:
         sh("kubectl delete pod us-0 eu-1")
         self._settle()
 
+    def blocked_scaling(self):
+        """A new pod with an empty volume does not serve a blocked partner. Calls fail during the block; the runner only reports those."""
+        sh("kubectl exec us-0 -- mpregctl link disable eu --all")
+        self._upgrade("us", "--set replicas=3")
+        assert [link["state"] for link in ctl("us-2", "links")["links"]] == ["disabled"]
+        assert "link.up" not in sh("kubectl logs us-2")
+        assert not far_bridges("eu-0", "us")
+        sh("kubectl exec us-2 -- mpregctl link enable eu --all")
+        self._await_mesh()
+        self._upgrade("us", "--set replicas=2")
+        until("two bridges are left", lambda: len(pods_of("us")) == 2)
+        for pod in pods_of("us"):
+            sh(f"kubectl exec {pod} -- mpregctl status --forget us-2")
+        self._settle()
+        for calls in self.calls:
+            until(calls.name, calls.works)
+
     def scaling(self):
         self._upgrade("us", "--set replicas=4")
         assert len(pods_of("us")) == 4

@@ -89,6 +89,7 @@ class GoingBackTest(unittest.TestCase):
                 (POLICY, "tests: [{name: t, export: {topic: a.b}, expect: {action: reject}}]", "topic"),
                 (POLICY, "assert: [{never: {export: {service: a.b}}}]", "service"),
                 ("us/peers/eu.yaml", "mss: 1200", "mss"),
+                ("us/peers/eu.yaml", "enabled: false", "enabled"),
                 ("us/bridge.yaml", "alerts: {rules: [{name: differ, when: siblings}]}", "siblings")):
             with self.subTest(addition):
                 file = Path(self.world.path(name))

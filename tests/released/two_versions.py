@@ -277,4 +277,16 @@ class SiblingsTest(unittest.TestCase):
                 done = world.run(bridge, "link", verb, link, "--all")
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 other.await_link(other_link, state)
+                self.assertEqual("Its version is 0.4.0" in done.stdout, verb == "disable" and other.programs is not None)
             self.assertEqual(bridge.get_json("/v1/siblings?fresh=1")["differences"], [])
+
+    def test_a_block_holds_after_going_back_and_can_be_ended_through_either_version(self):
+        world = self.begin(MixedSiblings)
+        (old, old_link), (new, link) = sorted(((world.one, "eu"), (world.two, "europe")), key=lambda pair: pair[0].programs is None)
+        self.assertEqual(world.run(new, "link", "disable", link, "--all").returncode, 0)
+        for programs in (old.programs, None):
+            new.kill()
+            new.programs = programs
+            new.start().await_link(link, "disabled")
+        await_that("the block has ended", lambda: world.run(old, "link", "enable", old_link, "--all").returncode == 0)
+        world.await_whole()

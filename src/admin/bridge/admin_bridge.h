@@ -5,6 +5,7 @@
 
 #include "admin/admin.h"
 #include "admin/bridge/admin_alerts.h"
+#include "admin/bridge/admin_blocks.h"
 #include "admin/bridge/admin_siblings.h"
 #include "admin/common/admin_history.h"
 #include "admin/common/admin_monitor.h"
@@ -30,6 +31,7 @@ struct admin_bridge {
     struct admin_monitor monitor;
     struct admin_alerts alerts;
     struct admin_siblings siblings;
+    struct admin_blocks blocks;
     json_t *topic_counters; /* {key: [count, time of its last change]}; see admin_topics_notice() */
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
@@ -104,6 +106,9 @@ void admin_bridge_describe_choice(
 /* The id for "eu" or "eu~2"; the link may not have made that session. false: there is no such link: answered with 404. */
 MUST_CHECK bool admin_bridge_find_link(const struct admin_bridge *admin,
     const struct admin_call *call, struct span name, uint32_t *link);
+
+/* Whether the engine has taken a verb. false: answered with the reason. */
+MUST_CHECK bool admin_link_check_taken(const struct admin_call *call, enum link_verb_result result);
 
 /* After each step of the bridge: its numbers for /v1/history, when they are due. */
 void admin_bridge_note_history(struct admin_bridge *admin, struct instant now);

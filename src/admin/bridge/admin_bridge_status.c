@@ -13,6 +13,10 @@ readiness(const struct admin_bridge *admin)
     json_t *reasons = json_pack("[s*]", member_ready(bridge_member(admin->bridge))
                                             ? NULL
                                             : "no other node of the cluster is connected");
+    if (admin->blocks.is_waiting) {
+        (void)json_array_append_new(
+            reasons, json_string("the links wait until the siblings have reported their blocks"));
+    }
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         struct reason reason;
@@ -109,6 +113,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "links",
         json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
             admin_u64(suspended), "refused", admin_u64(stats.links_refused)));
+    (void)json_object_set_new(status, "blocked_partners", admin_blocks_describe(&admin->blocks));
     (void)json_object_set_new(status, "last_tls_alert",
         admin_string_or_null(admin_bridge_recent_alert(admin, admin_now(admin).mono)));
     (void)json_object_set_new(status, "functions_offered", admin_u64(stats.functions_offered));

@@ -135,6 +135,10 @@ describe_row(const struct admin_link *link)
                              : is_fault          ? link_remedy(session->last_reason)
                                                  : NULL));
     set_path(json, "link", admin_text(session_name_link(stats->name)));
+    set_path(json, "blocked_by",
+        admin_string_or_null(stats->block == LINK_BLOCK_FEDERATION ? "federation"
+                             : stats->block == LINK_BLOCK_FILES    ? "files"
+                                                                   : NULL));
     set_path(json, "max_bridges", admin_u64(stats->max_bridges));
     set_path(json, "search_error", admin_string_or_null(search_error(link)));
     set_path(json, "health.rtt_band",

@@ -148,6 +148,26 @@ reply_taken(const struct admin_bridge *admin, const struct admin_call *call, uin
                                                       : BRIDGE_LINK_DOWN)));
 }
 
+bool
+admin_link_check_taken(const struct admin_call *call, enum link_verb_result result)
+{
+    switch (result) {
+    case LINK_VERB_TAKEN:
+        break;
+    case LINK_VERB_NOT_UP:
+        admin_reply_error(
+            call->response, 409, "the link is not up; a new session begins with the whole table");
+        break;
+    case LINK_VERB_BUSY:
+        admin_reply_busy(call->response, "too many changes of this link at once; try again");
+        break;
+    case LINK_VERB_STOPPING:
+        admin_reply_error(call->response, 409, "the bridge is stopping");
+        break;
+    }
+    return result == LINK_VERB_TAKEN;
+}
+
 void
 admin_link_change(void *self, const struct admin_call *call)
 {
@@ -167,20 +187,17 @@ admin_link_change(void *self, const struct admin_call *call)
             "forget");
         return;
     }
-    switch (session_id_number(link) == 0 ? bridge_link_command(admin->bridge, link, verb)
-                                         : bridge_session_command(admin->bridge, link, verb)) {
-    case LINK_VERB_TAKEN:
+    enum link_block block = bridge_link_stats(admin->bridge, session_id_link(link)).block;
+    if (verb == LINK_VERB_ENABLE && block != LINK_BLOCK_NONE) {
+        admin_reply_error(call->response, 409,
+            block == LINK_BLOCK_FILES
+                ? "the link has enabled: false in its file; remove that line, and reload"
+                : "the partner is blocked on all bridges; to end that: mpregctl link enable NAME "
+                  "--all, on a bridge of 0.5.0 or later");
+    } else if (admin_link_check_taken(
+                   call, session_id_number(link) == 0
+                             ? bridge_link_command(admin->bridge, link, verb)
+                             : bridge_session_command(admin->bridge, link, verb))) {
         reply_taken(admin, call, link, verb);
-        break;
-    case LINK_VERB_NOT_UP:
-        admin_reply_error(
-            call->response, 409, "the link is not up; a new session begins with the whole table");
-        break;
-    case LINK_VERB_BUSY:
-        admin_reply_busy(call->response, "too many changes of this link at once; try again");
-        break;
-    case LINK_VERB_STOPPING:
-        admin_reply_error(call->response, 409, "the bridge is stopping");
-        break;
     }
 }

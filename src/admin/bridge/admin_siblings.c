@@ -10,6 +10,9 @@
 #define ROUND_NS (5 * SEC_NS)
 #define POLL_MS  5u
 
+/* While the links wait for the siblings' answers. */
+#define START_ROUND_NS (100 * MS_NS)
+
 /* How long an absent bridge stays known. Any member can claim to be a bridge, so an unproven one goes sooner. */
 #define PROVEN_NS   (UINT64_C(7) * 86400 * SEC_NS)
 #define UNPROVEN_NS (UINT64_C(3600) * SEC_NS)
@@ -40,6 +43,7 @@ static void
 set_fault(json_t *entry, const char *fault)
 {
     (void)json_object_del(entry, "partners");
+    (void)json_object_del(entry, "shares_blocks");
     (void)json_object_set_new(entry, "error", admin_string(fault));
 }
 
@@ -202,42 +206,66 @@ find_obstacle(const struct admin_bridge *admin, const json_t *entry)
 }
 
 static void
-begin_round(struct admin_bridge *admin, struct instant now)
+ask(struct admin_bridge *admin, struct admin_sibling *sibling)
+{
+    const char *obstacle = find_obstacle(admin, sibling->entry);
+    if (obstacle != NULL) {
+        set_fault(sibling->entry, obstacle);
+    } else {
+        sibling_request_begin(&sibling->request, &admin->siblings.channel,
+            admin_get_text(sibling->entry, "url"), SPAN("/v1/partners"), NULL);
+    }
+}
+
+/* Note the bridges that the cluster lists. A new one is asked at once, even if the open round waits for a stuck sibling. */
+static void
+discover(struct admin_bridge *admin, struct instant now)
 {
     struct admin_siblings *siblings = &admin->siblings;
     const struct member *member = bridge_member(admin->bridge);
     struct member_node node;
-    siblings->rounds_begun++;
-    siblings->is_full = false;
-    expire_former_urls(siblings, now);
+    siblings->discovered_for = bridge_cluster_grew_at(admin->bridge);
     for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
         /* The descriptor of a lost or moved bridge lingers, and must not bring back one that was forgotten. */
         bool is_lost = (node.lost_at.ns != 0 || is_former_url(siblings, node.url)) &&
                        !node.dialed_up && !node.inbound_up;
-        if (!is_lost && member_is_bridge(member, node.url) &&
-            span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
-            (void)note_seen(siblings, node.url, now);
+        if (is_lost || !member_is_bridge(member, node.url) ||
+            !span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
+            continue;
         }
-    }
-    SIBLINGS_EACH (i, siblings) {
-        struct admin_sibling *sibling = &siblings->slots[i];
-        const char *url = admin_get_text(sibling->entry, "url");
-        const char *obstacle = find_obstacle(admin, sibling->entry);
-        if (strcmp(url, siblings->channel.url) == 0 ||
-            instant_between(sibling->seen_at, now) >
-                (is_proven(sibling->entry) ? PROVEN_NS : UNPROVEN_NS)) {
-            forget(sibling);
-        } else if (obstacle != NULL) {
-            set_fault(sibling->entry, obstacle);
-        } else {
-            sibling_request_begin(
-                &sibling->request, &siblings->channel, url, SPAN("/v1/partners"), NULL);
+        bool is_new = find(siblings, "url", node.url, true) == NULL;
+        struct admin_sibling *sibling = note_seen(siblings, node.url, now);
+        if (is_new && sibling != NULL) {
+            siblings->due.ns = 0;
+            if (siblings->rounds_begun > siblings->rounds_ended) {
+                ask(admin, sibling);
+            }
         }
     }
 }
 
 static void
-take_answer(struct admin_sibling *sibling, struct instant now)
+begin_round(struct admin_bridge *admin, struct instant now)
+{
+    struct admin_siblings *siblings = &admin->siblings;
+    siblings->is_full = false;
+    expire_former_urls(siblings, now);
+    discover(admin, now);
+    siblings->rounds_begun++;
+    SIBLINGS_EACH (i, siblings) {
+        struct admin_sibling *sibling = &siblings->slots[i];
+        if (strcmp(admin_get_text(sibling->entry, "url"), siblings->channel.url) == 0 ||
+            instant_between(sibling->seen_at, now) >
+                (is_proven(sibling->entry) ? PROVEN_NS : UNPROVEN_NS)) {
+            forget(sibling);
+        } else {
+            ask(admin, sibling);
+        }
+    }
+}
+
+static void
+take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct instant now)
 {
     const struct sibling_request *request = &sibling->request;
     const char *fault = request->fault.text;
@@ -246,7 +274,11 @@ take_answer(struct admin_sibling *sibling, struct instant now)
         json_is_string(json_object_get(answer, "bridge"))) {
         set_proven(sibling->entry, json_object_get(answer, "bridge"));
         (void)json_object_set(sibling->entry, "partners", json_object_get(answer, "partners"));
+        (void)json_object_set_new(sibling->entry, "shares_blocks",
+            json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");
+        admin_blocks_on_sibling(
+            admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;
     } else {
         set_fault(sibling->entry, fault[0] == '\0' ? "its answer is not valid" : fault);
@@ -296,6 +328,10 @@ admin_siblings_notice(struct admin_bridge *admin, struct instant now)
     struct admin_siblings *siblings = &admin->siblings;
     bool is_waiting = false;
     sibling_channel_notice(&siblings->channel, now);
+    if (admin->blocks.is_waiting ||
+        siblings->discovered_for.ns != bridge_cluster_grew_at(admin->bridge).ns) {
+        discover(admin, now);
+    }
     if (!instant_reached(siblings->due, now)) {
         return;
     }
@@ -307,15 +343,65 @@ admin_siblings_notice(struct admin_bridge *admin, struct instant now)
         if (!sibling_request_is_done(&sibling->request, now)) {
             is_waiting = true;
         } else if (sibling->request.deadline.ns != 0) {
-            take_answer(sibling, now);
+            take_answer(admin, sibling, now);
         }
     }
     if (!is_waiting) {
         end_round(admin, now);
     }
-    siblings->due = instant_after(
-        now, is_waiting || siblings->rounds_wanted > siblings->rounds_ended ? POLL_MS * MS_NS
-                                                                            : ROUND_NS);
+    bool is_urgent = is_waiting || siblings->rounds_wanted > siblings->rounds_ended;
+    siblings->due = instant_after(now, is_urgent                  ? POLL_MS * MS_NS
+                                       : admin->blocks.is_waiting ? START_ROUND_NS
+                                                                  : ROUND_NS);
+}
+
+uint64_t
+admin_siblings_want_round(struct admin_siblings *siblings)
+{
+    siblings->rounds_wanted = siblings->rounds_begun + 1;
+    siblings->due.ns = 0;
+    return siblings->rounds_wanted;
+}
+
+/* Whether the cluster has named its members, or cannot do so. A member's own descriptor arrives with those of the others. */
+static bool
+knows_members(const struct admin_bridge *admin)
+{
+    struct member *member = bridge_member(admin->bridge);
+    struct member_node node;
+    bool is_connected = false;
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
+        const struct catalog_node *listed = catalog_find_node(member_catalog(member), node.url);
+        is_connected = is_connected || node.dialed_up || node.inbound_up;
+        if ((node.dialed_up || node.inbound_up) && listed != NULL && listed->described) {
+            return true;
+        }
+    }
+    if (is_connected || member_ready(member)) {
+        return !is_connected;
+    }
+    const struct text_list seeds = member_config_of(member)->seeds;
+    size_t failed_count = text_list_has(&seeds, member_config_of(member)->url);
+    struct member_seed seed;
+    for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
+        failed_count++;
+    }
+    return failed_count >= seeds.count;
+}
+
+bool
+admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names)
+{
+    reason_set(names, "%s", admin->tls == NULL || knows_members(admin) ? "" : "the cluster");
+    SIBLINGS_EACH (i, &admin->siblings) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        if (!has_answered(entry) && !has_moved(admin, entry) &&
+            find_obstacle(admin, entry) == NULL) {
+            reason_add(
+                names, "%s%s", names->text[0] == '\0' ? "" : ", ", admin_get_text(entry, "bridge"));
+        }
+    }
+    return names->text[0] != '\0';
 }
 
 void
@@ -388,8 +474,7 @@ admin_siblings_serve(void *self, const struct admin_call *call)
     }
     waiting->admin = self;
     if (fresh == 1) {
-        waiting->round = siblings->rounds_wanted = siblings->rounds_begun + 1;
-        siblings->due.ns = 0;
+        waiting->round = admin_siblings_want_round(siblings);
     }
 }
 

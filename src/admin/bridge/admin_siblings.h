@@ -2,7 +2,7 @@
 /*
  * admin_siblings.h - the other bridges of our cluster: which ones there are, and where their partners differ from ours.
  *
- * In each round every known bridge is asked for /v1/partners. The cluster only suggests whom to ask; a bridge is *proven*
+ * In each round every known bridge is asked for /v1/partners, and the two merge their blocks. The cluster only suggests whom to ask; a bridge is *proven*
  * once it has answered with a certificate of our federation.
  */
 #ifndef ADMIN_BRIDGE_ADMIN_SIBLINGS_H
@@ -18,11 +18,13 @@
 #define SIBLING_ANSWER_SIZE_MAX ((size_t)16 * 1024 * 1024)
 #define SIBLING_MEMORY_MAX      (4 * SIBLING_ANSWER_SIZE_MAX)
 
-/* The owner sets the first three members. */
+/* The owner sets the first five members. */
 struct sibling_channel {
     struct admin *admin;
     const char *url; /* of this bridge in its cluster */
     void (*serve)(void *admin, const struct http_request *request, struct http_response *response);
+    json_t *blocks; /* block_set.h; borrowed */
+    void (*on_blocks)(void *admin, json_t *other, const char *via);
     struct mem mem;
     struct list answers; /* that are being produced */
     struct instant due;  /* of their next pieces */
@@ -74,7 +76,14 @@ struct admin_siblings {
     uint64_t rounds_ended;
     uint64_t rounds_wanted; /* by clients that wait */
     struct instant due;
+    struct instant discovered_for; /* bridge_cluster_grew_at() at the last search for bridges */
 };
+
+/* Begin a round as soon as possible. Returns its number. */
+uint64_t admin_siblings_want_round(struct admin_siblings *siblings);
+
+/* Name those whose answer a starting bridge still lacks: the cluster, or known siblings. false: there are none. */
+bool admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names);
 
 /* After each step of the bridge. */
 void admin_siblings_notice(struct admin_bridge *admin, struct instant now);

@@ -53,9 +53,9 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
             json_object_size(settings) == 0 ? "new" : "restored"),
         now);
     audit_sources_attach(state);
-    done = done && stored_policies_restore(state, settings, now);
+    done = done && stored_policies_restore(state, settings, now) &&
+           stored_changes_restore(state, settings, now);
     if (done) {
-        stored_changes_restore(state, settings, now);
         stored_events_restore(state);
         stored_history_restore(state, now);
         lost_functions_restore(state);
@@ -109,6 +109,17 @@ admin_state_follow(struct admin_bridge *admin, const struct config_bridge *confi
         admin->state->was_reloaded = true;
         admin->state->due.ns = 0;
     }
+}
+
+void
+admin_state_audit(struct admin_bridge *admin, json_t *record)
+{
+    if (admin->state == NULL || admin->state->disk == NULL || record == NULL) {
+        json_decref(record);
+        return;
+    }
+    audit_take(&admin->state->audit, record, admin_now(admin));
+    admin->state->due.ns = 0;
 }
 
 static void
@@ -195,6 +206,7 @@ admin_state_stop(struct admin_bridge *admin)
     audit_destroy(&state->audit);
     json_decref(state->disabled_links);
     json_decref(state->absent_links);
+    json_decref(state->blocks);
     json_decref(state->saved_files);
     json_decref(state->acknowledged);
     json_decref(state->firing_alerts);

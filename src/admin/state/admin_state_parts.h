@@ -58,6 +58,7 @@ struct admin_state {
     json_t *disabled_links; /* {name: {federation: true}}; {name: true} is for any federation */
     /* Blocked links that are not configured. A block must outlast the absence of its link, as when peers_dir was not mounted. */
     json_t *absent_links;
+    json_t *blocks;       /* the setting "partner_blocks" */
     json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
@@ -136,7 +137,8 @@ bool stored_add_link(json_t *links, const char *name, const char *federation);
 
 /* ---- stored_changes.c ---- */
 
-void stored_changes_restore(struct admin_state *state, const json_t *settings, struct now now);
+MUST_CHECK bool stored_changes_restore(
+    struct admin_state *state, const json_t *settings, struct now now);
 
 /* `next` is about to replace the policies: hold the blocked links that it lacks. */
 void stored_hold_removed_links(struct admin_state *state, const struct policy_set *next);

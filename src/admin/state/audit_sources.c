@@ -133,7 +133,7 @@ describe_actor(const struct admin_call *call)
         call->request->via);
 }
 
-/* "/v1/links/eu/disable" is link.disable of eu, "/v1/policy/apply" is policy.apply. */
+/* "/v1/links/eu/disable" and "/v1/partners/eu/disable" are link.disable of eu, "/v1/policy/apply" is policy.apply. */
 static json_t *
 describe_action(const struct http_request *request)
 {
@@ -143,11 +143,14 @@ describe_action(const struct http_request *request)
     json_t *body = request->body.size > HTTP_BODY_SIZE_MAX ? NULL : admin_parse(request->body);
     path = span_after(path, span_starts_with(path, SPAN("/v1/")) ? 4 : 1);
     reason_set(&action, "%.*s", SPAN_ARGS(path));
-    if (span_starts_with(path, SPAN("links/")) || span_starts_with(path, SPAN("siblings/"))) {
+    bool is_of_partner = span_starts_with(path, SPAN("partners/"));
+    if (is_of_partner || span_starts_with(path, SPAN("links/")) ||
+        span_starts_with(path, SPAN("siblings/"))) {
         struct span noun = span_part(path, 0, span_find(path, '/') - 1);
         path = span_after(path, noun.size + 2);
         size_t size = span_find(path, '/');
         subject = text_or_null(span_part(path, 0, size));
+        noun = is_of_partner ? SPAN("link") : noun;
         reason_set(&action, "%.*s%.*s", SPAN_ARGS(noun), SPAN_ARGS(span_after(path, size)));
     } else if (span_is(path, "alerts/acknowledge")) {
         subject = text_or_null(admin_get_span(body, "alert_id"));
@@ -159,6 +162,18 @@ describe_action(const struct http_request *request)
     json_decref(body);
     return json_pack("{s:o,s:o?,s:o}", "action", admin_string(action.text), "subject", subject,
         "author", author);
+}
+
+/* A verb for a partner is recorded under the name of its link, if this bridge has exactly one. */
+static void
+note_all_bridges(json_t *record, const json_t *answer)
+{
+    json_t *links = json_object_get(answer, "links");
+    if (json_array_size(links) == 1) {
+        (void)json_object_set(record, "subject", json_array_get(links, 0));
+    }
+    (void)json_object_set_new(record, "reason",
+        json_sprintf("for partner %s on all bridges", admin_get_text(answer, "federation")));
 }
 
 /* A request that is complete with its answer. One that is told to try again is not yet an attempt. */
@@ -176,6 +191,9 @@ add_request(struct admin_state *state, const struct admin_call *call, json_t *ac
         if (before[0] != '\0') {
             (void)json_object_set_new(
                 record, "difference", json_pack("[s+]", "the link was ", before));
+        }
+        if (json_object_get(answer, "federation") != NULL) {
+            note_all_bridges(record, answer);
         }
         add_record(state, record, actor, call->now);
     }

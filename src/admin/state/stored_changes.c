@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_changes.c - disabled links, alerts and siblings, and the batches that go to the disk.
+ * stored_changes.c - disabled links, blocks, alerts and siblings, and the batches that go to the disk.
  *
  * A batch of changes holds the present state rather than steps. While the disk fails, only audit records pile up.
  */
+#include "admin/bridge/block_set.h"
 #include "admin/state/admin_state_parts.h"
 
 /* An acknowledged alert that has not returned this long after the start is over. */
@@ -28,7 +29,7 @@ stored_hold_removed_links(struct admin_state *state, const struct policy_set *ne
         const struct policy_set_link *link = &bridge->links[i];
         struct policy_file *file = NULL;
         if (link->name != NULL && !policy_set_find(next, bridge, i, &file) &&
-            (bridge_session_stats(state->admin->bridge, i).disabled ||
+            (bridge_session_stats(state->admin->bridge, i).disabled_by_verb ||
                 policy_store_is_applied(state->admin->policies, i))) {
             (void)stored_add_link(state->absent_links, link->name, link->federation);
             warn_of_absent_link(state, link->name);
@@ -49,9 +50,9 @@ list_disabled_sessions(const struct admin_state *state, uint32_t link, json_t *l
          number++) {
         struct session_name name;
         (void)bridge_session_name(bridge, session_id(link, number), &name);
-        is_complete =
-            is_complete && (!bridge_session_stats(bridge, session_id(link, number)).disabled ||
-                               stored_add_link(links, name.text, federation));
+        is_complete = is_complete &&
+                      (!bridge_session_stats(bridge, session_id(link, number)).disabled_by_verb ||
+                          stored_add_link(links, name.text, federation));
     }
     return is_complete;
 }
@@ -77,11 +78,68 @@ list_disabled(struct admin_state *state)
                 (void)json_object_del(state->absent_links, link->name);
             }
         }
-        if (bridge_session_stats(bridge, i).disabled
+        if (bridge_session_stats(bridge, i).disabled_by_verb
                 ? !stored_add_link(links, link->name, link->federation)
                 : !list_disabled_sessions(state, i, links)) {
             json_decref(links);
             return NULL;
+        }
+    }
+    return links;
+}
+
+/*
+ * The setting "partner_blocks": {"set": block_set.h, "links": those that only a block disables}. The setting "disabled_links" lists
+ * these links too, since backups and version 0.4.0 read nothing else. NULL: no memory.
+ */
+static json_t *
+list_blocks(const struct admin_state *state)
+{
+    const struct admin_bridge *admin = state->admin;
+    const struct policy_set_link *configured = policy_store_files(admin->policies)->bridge->links;
+    json_t *links = json_object();
+    for (uint32_t i = 0;
+         json_object_size(admin->blocks.set) > 0 && admin_bridge_seek_link(admin, &i); i++) {
+        const struct policy_set_link *link = &configured[i];
+        if (link->name != NULL &&
+            block_set_find(admin->blocks.set, span_from_text(link->federation)) != NULL &&
+            !bridge_session_stats(admin->bridge, i).disabled_by_verb &&
+            !stored_add_link(links, link->name, link->federation)) {
+            json_decref(links);
+            return NULL;
+        }
+    }
+    /* A change of the set replaces whole entries, so a shallow copy keeps the present state. */
+    return json_pack("{s:o,s:o}", "set", json_copy(admin->blocks.set), "links", links);
+}
+
+/* The value of "disabled_links". NULL: no memory. */
+static json_t *
+join_disabled_and_blocked(const struct admin_state *state)
+{
+    json_t *links = json_deep_copy(state->disabled_links);
+    if (json_object_update_recursive(links, json_object_get(state->blocks, "links")) != 0) {
+        json_decref(links);
+        return NULL;
+    }
+    return links;
+}
+
+/* The links of "disabled_links" that a verb has disabled. NULL: no memory. */
+static json_t *
+read_disabled(const json_t *settings)
+{
+    const json_t *stored = json_object_get(settings, "disabled_links");
+    json_t *links = json_is_object(stored) ? json_deep_copy(stored) : json_object();
+    const char *name = NULL;
+    json_t *blocked = NULL;
+    json_object_foreach(
+        json_object_get(json_object_get(settings, "partner_blocks"), "links"), name, blocked)
+    {
+        json_t *federations = json_object_get(links, name);
+        (void)json_object_del(federations, json_object_iter_key(json_object_iter(blocked)));
+        if (json_is_object(federations) && json_object_size(federations) == 0) {
+            (void)json_object_del(links, name);
         }
     }
     return links;
@@ -146,28 +204,33 @@ disable_session(struct admin_state *state, const char *name, const json_t *disab
     CHECK(!is_same || bridge_session_command(bridge, id, LINK_VERB_DISABLE) == LINK_VERB_TAKEN);
 }
 
-void
+bool
 stored_changes_restore(struct admin_state *state, const json_t *settings, struct now now)
 {
     const char *name = NULL;
     const json_t *value = NULL;
     void *next = NULL;
+    json_t *disabled = read_disabled(settings);
     state->awaited_alerts = json_incref(json_object_get(settings, "acknowledged_alerts"));
-    (void)json_object_update_recursive(
-        state->absent_links, json_object_get(settings, "disabled_links"));
+    bool is_complete =
+        json_object_update_recursive(state->absent_links, disabled) == 0 &&
+        admin_blocks_merge(state->admin,
+            json_object_get(json_object_get(settings, "partner_blocks"), "set"), NULL);
     state->disabled_links = list_disabled(state);
     json_object_foreach_safe(state->absent_links, next, name, value)
     {
         if (span_is(session_name_link(span_from_text(name)), name)) {
             warn_of_absent_link(state, name);
         } else {
-            disable_session(state, name, json_object_get(settings, "disabled_links"));
+            disable_session(state, name, disabled);
             (void)json_object_del(state->absent_links, name);
         }
     }
     restore_firing(state, json_object_get(settings, "firing_alerts"), now);
     admin_siblings_restore(
         &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
+    json_decref(disabled);
+    return is_complete;
 }
 
 /* Alerts that have returned get their acknowledgement back. */
@@ -207,6 +270,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
         (void)json_object_clear(state->awaited_alerts);
     }
     update(state, &state->disabled_links, list_disabled(state));
+    update(state, &state->blocks, list_blocks(state));
     update(state, &state->acknowledged, list_acknowledged(state));
     update(state, &state->firing_alerts, list_firing(state, false));
     update(state, &state->siblings, admin_siblings_list(&state->admin->siblings));
@@ -221,7 +285,8 @@ collect_changes(struct admin_state *state)
     if (batch == NULL) {
         return NULL;
     }
-    stored_put(batch, STATE_PUT_SETTING, "disabled_links", json_incref(state->disabled_links));
+    stored_put(batch, STATE_PUT_SETTING, "disabled_links", join_disabled_and_blocked(state));
+    stored_put(batch, STATE_PUT_SETTING, "partner_blocks", json_incref(state->blocks));
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
     stored_put(batch, STATE_PUT_SETTING, "firing_alerts", list_firing(state, true));
     stored_put(batch, STATE_PUT_SETTING, "siblings", json_incref(state->siblings));

@@ -5,12 +5,26 @@
 #include "base/minmax.h"
 #include "bridge/bridge_state.h"
 
+static bool
+is_blocked(const struct link *link)
+{
+    return link->admin.block != LINK_BLOCK_NONE;
+}
+
+static void
+set_state(struct session *session, enum link_admin_state state)
+{
+    session->commanded = state;
+    session->admin =
+        is_blocked(session->link) && state != LINK_ADMIN_REMOVED ? LINK_ADMIN_DISABLED : state;
+}
+
 /* End the session, tell the remote bridge that this is deliberate, and remove its imports. */
 static void
 close_session(
     struct bridge *bridge, struct session *session, enum link_admin_state state, struct span reason)
 {
-    session->admin = state;
+    set_state(session, state);
     session_stop(bridge, session, LINK_ERROR_DISABLED, reason);
     table_receiver_clear(bridge, session, PRUNE_OPERATOR);
 }
@@ -20,16 +34,13 @@ close_session(
 void
 link_admin_inherit(struct session *session)
 {
-    session->admin = session->link->admin.state;
+    set_state(session, session->link->admin.state);
 }
 
-void
-link_admin_apply(struct bridge *bridge, struct session *session)
+static void
+start_session(struct bridge *bridge, struct session *session)
 {
-    link_admin_inherit(session);
-    if (!session_is_enabled(session)) {
-        close_session(bridge, session, session->admin, SPAN("disabled by its operator"));
-    } else if (session->link->table_limits.is_held) {
+    if (session->link->table_limits.is_held) {
         session_stop(
             bridge, session, LINK_ERROR_LIMIT, SPAN("the link has exceeded import.limits"));
     } else {
@@ -38,9 +49,20 @@ link_admin_apply(struct bridge *bridge, struct session *session)
 }
 
 void
+link_admin_apply(struct bridge *bridge, struct session *session)
+{
+    link_admin_inherit(session);
+    if (session_is_enabled(session)) {
+        start_session(bridge, session);
+    } else {
+        close_session(bridge, session, session->commanded, SPAN("disabled by its operator"));
+    }
+}
+
+void
 link_admin_remove_unused(struct session *session)
 {
-    session->admin = LINK_ADMIN_REMOVED;
+    set_state(session, LINK_ADMIN_REMOVED);
 }
 
 void
@@ -79,13 +101,58 @@ link_admin_remove_unstarted(struct link *link)
     link_admin_remove_unused(link->sessions[0]);
 }
 
+/* ---- Blocks ---- */
+
+static enum link_block
+find_block(const struct bridge *bridge, const struct link *link)
+{
+    const struct block_list *list = &bridge->block_list;
+    if (link->config.is_disabled) {
+        return LINK_BLOCK_FILES;
+    }
+    return list->has != NULL && list->has(list->owner, link_federation(link))
+               ? LINK_BLOCK_FEDERATION
+               : LINK_BLOCK_NONE;
+}
+
+void
+link_admin_start(struct bridge *bridge, struct link *link)
+{
+    link->admin.block = find_block(bridge, link);
+    link_admin_apply(bridge, link->sessions[0]);
+}
+
+void
+link_admin_follow_block(struct bridge *bridge, struct link *link)
+{
+    enum link_block block = find_block(bridge, link);
+    if (block == link->admin.block || bridge->left ||
+        (bridge->stopping && block == LINK_BLOCK_NONE)) {
+        return;
+    }
+    link->admin.block = block;
+    LINK_EACH_SESSION (link, session) {
+        bool was_open = link_admin_is_open(session->admin);
+        set_state(session,
+            session->commanded == LINK_ADMIN_DRAINING ? LINK_ADMIN_DRAINED : session->commanded);
+        if (was_open) {
+            close_session(bridge, session, session->commanded, SPAN("disabled by its operator"));
+        } else if (session_is_enabled(session)) {
+            start_session(bridge, session);
+        }
+    }
+}
+
 /* ---- Commands ---- */
 
 static void
 enable(struct bridge *bridge, struct session *session)
 {
     bool was_draining = session->admin == LINK_ADMIN_DRAINING;
-    session->admin = LINK_ADMIN_ENABLED;
+    set_state(session, LINK_ADMIN_ENABLED);
+    if (!session_is_enabled(session)) {
+        return;
+    }
     if (was_draining) {
         /* A DRAIN holds for its connection. The session moves to a new one with its calls, and asks for the table. */
         session_break_off(bridge, session, LINK_ERROR_REPLACED, SPAN("enabled while it drained"));
@@ -115,7 +182,7 @@ static void
 drain(struct bridge *bridge, struct session *session)
 {
     struct instant *until = &session->link->admin.drain_until;
-    session->admin = LINK_ADMIN_DRAINING;
+    set_state(session, LINK_ADMIN_DRAINING);
     until->ns = max_u64(until->ns, last_deadline(bridge, session).ns);
     link_session_drain(&session->protocol, &bridge->actions);
     table_receiver_clear(bridge, session, PRUNE_OPERATOR);
@@ -138,7 +205,7 @@ link_admin_command_session(struct bridge *bridge, struct session *session, enum 
         enable(bridge, session);
         break;
     case LINK_VERB_DISABLE:
-        if (session->admin != LINK_ADMIN_DISABLED) {
+        if (session->commanded != LINK_ADMIN_DISABLED) {
             close_session(bridge, session, LINK_ADMIN_DISABLED, SPAN("disabled by its operator"));
         }
         break;
@@ -149,6 +216,8 @@ link_admin_command_session(struct bridge *bridge, struct session *session, enum 
     case LINK_VERB_DRAIN:
         if (session_is_enabled(session)) {
             drain(bridge, session);
+        } else if (session->commanded == LINK_ADMIN_ENABLED) {
+            set_state(session, LINK_ADMIN_DRAINED);
         }
         break;
     case LINK_VERB_FORGET:

@@ -8,6 +8,9 @@
  *
  * A command for a link applies to all its sessions, and to those that it makes later. A command for one session leaves the link's
  * state alone. A link is never DRAINING, since a session that it makes later has no calls to wait for.
+ *
+ * A block (enum link_block) lies above these states. While it lasts, each session is DISABLED in effect, and commands change only
+ * the state that the session returns to. So the end of a block does not undo a `disable` for maintenance.
  */
 #ifndef BRIDGE_PARTNER_LINK_ADMIN_H
 #define BRIDGE_PARTNER_LINK_ADMIN_H
@@ -28,9 +31,17 @@ enum link_admin_state {
 
 struct link_admin {
     enum link_admin_state state;
+    enum link_block block;
     struct instant
         drain_until; /* of DRAINING sessions: calls that are still open then are given up */
 };
+
+/* A session that the link makes now may have a connection. */
+static inline bool
+link_admin_is_enabled(const struct link_admin *admin)
+{
+    return admin->state == LINK_ADMIN_ENABLED && admin->block == LINK_BLOCK_NONE;
+}
 
 /* A session in this state may have a connection. */
 static inline bool
@@ -38,6 +49,11 @@ link_admin_is_open(enum link_admin_state state)
 {
     return state == LINK_ADMIN_ENABLED || state == LINK_ADMIN_DRAINING;
 }
+
+/* At the bridge's start, or when a reload adds the link: look up its block, and start its first session. */
+void link_admin_start(struct bridge *bridge, struct link *link);
+/* After a reload or a change of the block list. A bridge that is stopping only closes links. */
+void link_admin_follow_block(struct bridge *bridge, struct link *link);
 
 /* A new session gets the state of its link, and dials if that is ENABLED. */
 void link_admin_apply(struct bridge *bridge, struct session *session);

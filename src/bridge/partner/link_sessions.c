@@ -128,7 +128,7 @@ link_sessions_ensure(struct bridge *bridge, struct link *link, uint32_t number)
 static bool
 may_grow(const struct link *link)
 {
-    return link->session_count < capacity_of(link) && link->admin.state == LINK_ADMIN_ENABLED &&
+    return link->session_count < capacity_of(link) && link_admin_is_enabled(&link->admin) &&
            link->change == LINK_STAYS && !link->table_limits.is_held;
 }
 

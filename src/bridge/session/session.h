@@ -31,9 +31,10 @@ struct link;
 
 struct session {
     struct link *link;
-    struct session *next; /* of the link; or NULL */
-    uint32_t id;          /* core/session_id.h */
-    enum link_admin_state admin;
+    struct session *next;            /* of the link; or NULL */
+    uint32_t id;                     /* core/session_id.h */
+    enum link_admin_state admin;     /* in effect */
+    enum link_admin_state commanded; /* what `admin` is while the link has no block */
     struct work_entry work;
     struct link_session protocol;
     struct reachability reachability;

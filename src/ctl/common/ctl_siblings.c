@@ -8,7 +8,6 @@
 #include <dirent.h>
 #include <unistd.h>
 
-#include "base/reason.h"
 #include "ctl/common/ctl_local.h"
 
 json_t *
@@ -127,6 +126,13 @@ ctl_siblings_get(const struct ctl *ctl, json_t *bridge, const char *path, const 
 }
 
 json_t *
+ctl_siblings_post(const struct ctl *ctl, json_t *bridge, const char *path, json_t *body)
+{
+    const struct ctl passed = through(ctl, bridge);
+    return check_answer(bridge, ctl_post(&passed, path, body));
+}
+
+json_t *
 ctl_gather(const struct ctl *ctl, const char *path, const char *query)
 {
     json_t *all = ctl_get(ctl, path, query);
@@ -161,6 +167,7 @@ ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), vo
     ctl->bridges = ctl->all ? ctl_siblings_list(ctl) : NULL;
     CTL_EACH (bridge, ctl->bridges) {
         (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "partners");
+        (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "blocks");
     }
     int code = ctl->all && ctl->bridges == NULL ? APP_FAILED : show(ctl, owner);
     CTL_EACH (bridge, code == APP_FAILED ? NULL : ctl->bridges) {
@@ -174,124 +181,5 @@ ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), vo
     }
     json_decref(ctl->bridges);
     ctl->bridges = NULL;
-    return code;
-}
-
-/* ---- Blocks ---- */
-
-json_t *
-ctl_post_link_verb(const struct ctl *ctl, const char *link, const char *verb)
-{
-    char author[128];
-    struct reason path;
-    ctl_write_author(author, sizeof(author));
-    reason_set(&path, "/v1/links/%s/%s", link, verb);
-    return ctl_post(ctl, path.text, json_pack("{s:s*}", "author", author));
-}
-
-/* The name of a link counts before that of a federation. NULL: no bridge has such a partner. */
-static const char *
-find_federation(const json_t *bridges, const char *name)
-{
-    const char *found = NULL;
-    CTL_EACH (bridge, bridges) {
-        const char *federation = NULL;
-        const json_t *partner = NULL;
-        json_object_foreach(json_object_get(bridge, "partners"), federation, partner)
-        {
-            if (json_object_get(json_object_get(partner, "links"), name) != NULL) {
-                return federation;
-            }
-            found = strcmp(federation, name) == 0 ? federation : found;
-        }
-    }
-    return found;
-}
-
-/* Give the verb to each link of the partner on one bridge, and note the outcome in `bridge`. */
-static void
-change_links(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, json_t *partner)
-{
-    const struct ctl passed = through(ctl, bridge);
-    const char *link = NULL;
-    const json_t *value = NULL;
-    json_object_foreach(json_object_get(partner, "links"), link, value)
-    {
-        if (passed.sibling != NULL || !block->is_done_here || strcmp(link, block->link) != 0) {
-            json_t *answer = check_answer(bridge, ctl_post_link_verb(&passed, link, block->verb));
-            (void)json_object_set(bridge, "stored", json_object_get(answer, "stored"));
-            (void)json_object_set(bridge, "not_stored", json_object_get(answer, "not_stored"));
-            json_decref(answer);
-        }
-    }
-    (void)json_object_set_new(
-        partner, "blocked", json_boolean(strcmp(block->verb, "disable") == 0));
-}
-
-static void
-print_outcome(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge,
-    const char *federation)
-{
-    const char *name = ctl_text(bridge, "bridge");
-    bool serves = ctl_flag(bridge, "serves");
-    if (json_object_get(bridge, "error") != NULL) {
-        ctl_print_line("sibling %s cannot be asked, and may %s %s: %s", name,
-            strcmp(block->verb, "disable") == 0 ? "still serve" : "still block", federation,
-            ctl_text(bridge, "error"));
-    } else if (!ctl->all && serves == (strcmp(block->verb, "disable") == 0)) {
-        ctl_print_line("sibling %s still %s %s; for all bridges: mpregctl link %s %s --all", name,
-            serves ? "serves" : "blocks", federation, block->verb, block->link);
-    } else {
-        ctl_print_line("sibling %s %s %s%s%s", name, serves ? "serves" : "blocks", federation,
-            !ctl->all || serves || json_object_get(bridge, "stored") != NULL
-                ? ""
-                : " until it restarts: it has no state_dir",
-            json_object_get(bridge, "not_stored") == NULL ? ""
-                                                          : ", but has not stored the change:");
-    }
-    if (json_object_get(bridge, "not_stored") != NULL) {
-        ctl_print_line("    %s", ctl_text(bridge, "not_stored"));
-    }
-}
-
-int
-ctl_siblings_block(const struct ctl *ctl, const struct ctl_block *block, json_t *output)
-{
-    struct ctl asking = *ctl;
-    asking.quiet = !ctl->all; /* older bridges lack the route */
-    json_t *bridges = ctl_siblings_list(&asking);
-    const char *federation =
-        block->federation != NULL ? block->federation : find_federation(bridges, block->link);
-    int code = bridges == NULL && ctl->all ? APP_FAILED : APP_OK;
-    bool is_complete = true;
-    for (size_t i = 0; i < json_array_size(bridges); i++) {
-        json_t *bridge = json_array_get(bridges, i);
-        json_t *partner = json_object_get(json_object_get(bridge, "partners"), federation);
-        if (ctl->all) {
-            change_links(ctl, block, bridge, partner);
-        }
-        bool has_error = json_object_get(bridge, "error") != NULL;
-        (void)json_object_set_new(bridge, "serves",
-            has_error ? json_null()
-                      : json_boolean(json_is_false(json_object_get(partner, "blocked"))));
-        if (i > 0 && !ctl->json && (partner != NULL || has_error)) {
-            print_outcome(ctl, block, bridge, federation == NULL ? block->link : federation);
-        }
-        is_complete = is_complete && !has_error && json_object_get(bridge, "not_stored") == NULL;
-    }
-    if (ctl->all && code == APP_OK && !is_complete) {
-        code = json_object_get(json_array_get(bridges, 0), "error") != NULL ? APP_FAILED
-                                                                            : APP_DIFFERENT;
-    } else if (ctl->all && code == APP_OK && federation == NULL && !block->may_be_absent) {
-        code = ctl_fail(
-            ctl, "no bridge has a link or partner '%s'; see mpregctl links --all", block->link);
-    }
-    (void)json_array_remove(bridges, 0);
-    CTL_EACH (bridge, bridges) {
-        (void)json_object_del(json_array_get(bridges, bridge_at), "partners");
-    }
-    (void)json_object_set_new(
-        output, "siblings", json_array_size(bridges) == 0 ? NULL : json_incref(bridges));
-    json_decref(bridges);
     return code;
 }

@@ -30,6 +30,10 @@ int ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner)
 MUST_CHECK json_t *ctl_siblings_get(
     const struct ctl *ctl, json_t *bridge, const char *path, const char *query);
 
+/* The same for ctl_post(). */
+MUST_CHECK json_t *ctl_siblings_post(
+    const struct ctl *ctl, json_t *bridge, const char *path, json_t *body);
+
 /*
  * As ctl_get(). With ctl->bridges the lists of all their answers are joined, each item gets the member "bridge", and the
  * answer lists them in "bridges".
@@ -38,20 +42,5 @@ MUST_CHECK json_t *ctl_gather(const struct ctl *ctl, const char *path, const cha
 
 /* Let the bridge forget a sibling of this name. false: reported. */
 MUST_CHECK bool ctl_siblings_forget(const struct ctl *ctl, const char *name);
-
-/* POST a verb to a link, with this user as its author. */
-MUST_CHECK json_t *ctl_post_link_verb(const struct ctl *ctl, const char *link, const char *verb);
-
-/* A block or its end. Siblings are asked about the partner, and with --all they get the verb too. */
-struct ctl_block {
-    const char *verb;       /* "disable" or "enable" */
-    const char *link;       /* or a federation */
-    const char *federation; /* NULL: that of `link` on any bridge */
-    bool is_done_here;      /* this bridge has had the verb for `link` */
-    bool may_be_absent;     /* a partner that no bridge has is no error */
-};
-
-/* Prints a line for each sibling; with -o json it adds "siblings" to `output` instead. Returns the exit code. */
-int ctl_siblings_block(const struct ctl *ctl, const struct ctl_block *block, json_t *output);
 
 #endif

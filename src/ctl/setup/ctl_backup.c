@@ -252,7 +252,19 @@ is_local(const struct value_url *url)
         span_from_text(ctl_path(url->address.is_ipv6 ? "[%s]" : "%s", url->address.host).text));
 }
 
-/* A sibling starts with our disabled links, and with no other state. */
+static bool
+put_setting(struct state_db *db, const char *name, const json_t *value)
+{
+    char *text = json_dumps(value, JSON_COMPACT);
+    CHECK(text != NULL);
+    const struct state_command put = { STATE_PUT_SETTING, 2,
+        { STATE_TEXT(name), STATE_TEXT(text) } };
+    bool done = state_db_run(db, &put, NULL, NULL);
+    free(text);
+    return done;
+}
+
+/* A sibling starts with our disabled links and blocks, and with no other state. */
 static bool
 add_state(struct backup *backup)
 {
@@ -264,13 +276,14 @@ add_state(struct backup *backup)
     }
     bool done = bundle_read_blocks(&db, blocks);
     if (done && peer->sibling != NULL) {
-        char *text = json_dumps(blocks, JSON_COMPACT);
-        CHECK(text != NULL);
-        const struct state_command put = { STATE_PUT_SETTING, 2,
-            { STATE_TEXT("disabled_links"), STATE_TEXT(text) } };
-        state_db_close(&db);
-        done = state_db_open_memory(&db) && state_db_run(&db, &put, NULL, NULL);
-        free(text);
+        json_t *shared = json_object();
+        done = bundle_read_setting(&db, "partner_blocks", shared);
+        if (done) {
+            state_db_close(&db);
+            done = state_db_open_memory(&db) && put_setting(&db, "disabled_links", blocks) &&
+                   put_setting(&db, "partner_blocks", shared);
+        }
+        json_decref(shared);
     }
     buf_reset(&peer->text);
     done =

@@ -114,18 +114,29 @@ bundle_read(struct peering *peer, struct bundle *bundle)
            peering_fail(peer, "nothing was changed: '%s' is damaged or cut short", path);
 }
 
+struct setting {
+    const char *name;
+    json_t *members;
+};
+
 static void
-add_blocks(void *blocks, const struct state_value *columns)
+add_members(void *owner, const struct state_value *columns)
 {
-    if (span_is(columns[0].bytes, "disabled_links")) {
-        (void)json_object_update_new(blocks, admin_parse(columns[1].bytes));
+    const struct setting *setting = owner;
+    if (span_is(columns[0].bytes, setting->name)) {
+        (void)json_object_update_new(setting->members, admin_parse(columns[1].bytes));
     }
+}
+
+bool
+bundle_read_setting(struct state_db *db, const char *name, json_t *members)
+{
+    return state_db_run(db, &(struct state_command){ .statement = STATE_GET_SETTINGS }, add_members,
+        &(struct setting){ name, members });
 }
 
 bool
 bundle_read_blocks(struct state_db *db, json_t *blocks)
 {
-    return state_db_open_snapshot(db) &&
-           state_db_run(
-               db, &(struct state_command){ .statement = STATE_GET_SETTINGS }, add_blocks, blocks);
+    return state_db_open_snapshot(db) && bundle_read_setting(db, "disabled_links", blocks);
 }

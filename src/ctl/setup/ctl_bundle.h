@@ -38,6 +38,8 @@ MUST_CHECK bool bundle_read(struct peering *peer, struct bundle *bundle);
 
 /* Open a snapshot of the database, and add its disabled links to `blocks`. false, and nothing is reported: db->fault says why. */
 MUST_CHECK bool bundle_read_blocks(struct state_db *db, json_t *blocks);
+/* Add the members of a stored setting to an object, after bundle_read_blocks() has opened the database. */
+MUST_CHECK bool bundle_read_setting(struct state_db *db, const char *name, json_t *members);
 
 /* Adapt the configuration in the bundle to `folder`, the command line and a sibling's name. *state_dir is empty if it has none. */
 MUST_CHECK bool bundle_move(const struct peering *peer, const struct bundle *bundle,

@@ -333,8 +333,7 @@ const struct command_option ctl_restore_options[] = {
 };
 
 static const struct command_option remove_options[] = {
-    CTL_ALL_OPTION(
-        "also disable the partner on all other bridges; exit code 2: one has not done it"),
+    CTL_ALL_OPTION("also block the partner on all bridges; exit code 2: one has not done it"),
     FILES_ONLY_OPTION,
     CONFIG_OPTION,
     { .name = NULL },

@@ -155,7 +155,7 @@ await_link(const struct peering *peer, const char *name, uint64_t wait_ns)
         json_t *links = peering_get(peer, "/v1/links", "links", false);
         json_t *link = json_deep_copy(ctl_local_link(links, name));
         json_decref(links);
-        if (link == NULL || ctl_is(link, "state", "up") ||
+        if (link == NULL || ctl_is(link, "state", "up") || ctl_is(link, "state", "disabled") ||
             instant_reached(end, log_sink_now().mono)) {
             return link;
         }
@@ -210,17 +210,26 @@ report_accepted(struct peering *peer, const char *code, const char *reply)
 }
 
 /*
- * `peer remove --all` has disabled the partner on the siblings. They are not enabled from here: until the new files are carried
- * over, a sibling would trust the authority of the ended partnership.
+ * A block of the partner, as by `peer remove --all`, is not ended from here: until the new files are carried over, a sibling would
+ * trust the authority of the ended partnership.
  */
 static void
 print_blocks(const struct peering *peer, const char *name)
 {
+    FILE *out = peer->ctl->json ? stderr : stdout;
     json_t *bridges = peering_list_siblings(peer);
-    CTL_EACH (bridge, bridges) {
+    const json_t *block = json_object_get(ctl_at(json_array_get(bridges, 0), "blocks"), name);
+    bool is_blocked = json_object_size(json_object_get(block, "active")) > 0;
+    if (is_blocked) {
+        (void)fprintf(out,
+            "%s is still blocked on all bridges. %s: mpregctl link enable %s --all\n", name,
+            json_array_size(bridges) > 1 ? "When all siblings have the new files" : "To end that",
+            name);
+    }
+    CTL_EACH (bridge, is_blocked ? NULL : bridges) {
         const json_t *partner = json_object_get(json_object_get(bridge, "partners"), name);
         if (bridge_at > 0 && ctl_flag(partner, "blocked")) {
-            (void)fprintf(peer->ctl->json ? stderr : stdout,
+            (void)fprintf(out,
                 "Sibling %s still blocks %s. When it has the new files: mpregctl link enable %s "
                 "--all\n",
                 reason_escape(span_from_text(ctl_text(bridge, "bridge"))).text, name, name);
@@ -263,8 +272,6 @@ peering_accept(struct peering *peer)
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
     int exit_code = report_accepted(peer, code.text, is_reply(peer) ? NULL : reply.text);
     peering_print_siblings(peer);
-    if (!is_repeat && access(peering_path(peer, name, PEERING_REMOVED_LINK).text, F_OK) == 0) {
-        print_blocks(peer, name);
-    }
+    print_blocks(peer, name);
     return exit_code;
 }

@@ -6,8 +6,8 @@
 #include <dirent.h>
 #include <unistd.h>
 
+#include "ctl/common/ctl_blocks.h"
 #include "ctl/common/ctl_http.h"
-#include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_peer.h"
 #include "ctl/show/ctl_view.h"
 
@@ -290,14 +290,14 @@ peering_remove(struct peering *peer)
             peering_effect_text(peer, result));
     }
     struct ctl_local local;
-    const struct ctl_block block = { .verb = "disable",
-        .link = name,
-        .federation = link == NULL ? NULL : link->federation,
-        .may_be_absent = true };
+    struct ctl_block block = { .verb = "disable", .link = name, .may_be_absent = true };
+    reason_set(&block.federation, "%s", link == NULL ? "" : link->federation);
     int code = peer->files_only ? APP_OK : APP_DIFFERENT;
     if (result == PEERING_RELOADED) {
         bool asks = !peer->files_only && ctl_local_init(&local, peer->ctl, &peer->config->admin);
-        code = asks ? ctl_siblings_block(&local.ctl, &block, output) : APP_OK;
+        code = !asks                                 ? APP_OK
+               : ctl_block_apply(&local.ctl, &block) ? ctl_block_report(&local.ctl, &block, output)
+                                                     : APP_FAILED;
     } else if (peer->ctl->all) {
         (void)fprintf(stderr,
             "%s: no sibling was asked; on one of them, run mpregctl link disable %s --all\n",

@@ -6,6 +6,7 @@
 
 #include "config/config_common.h"
 #include "ctl/common/ctl.h"
+#include "ctl/common/ctl_blocks.h"
 #include "ctl/show/ctl_view.h"
 #include "host/link/link.h"
 
@@ -59,53 +60,76 @@ say_state(const char *verb, const char *state)
     return is_new ? "enabled and not connected yet" : state;
 }
 
-/* Change a link of this bridge, and tell what it is now: a second connection asks after the bridge has done it. NULL: reported. */
+/* Print the link's state. This request comes after the bridge has done the verb. NULL: reported. */
 static json_t *
-change(const struct ctl *ctl, const char *verb, const char *name, struct reason *federation)
+report_link(const struct ctl *ctl, struct ctl_block *block)
 {
-    json_t *taken = ctl_post_link_verb(ctl, name, verb);
-    json_t *answer = taken == NULL ? NULL : ctl_get(ctl, "/v1/links", NULL);
-    const json_t *link = find_link(answer, name);
+    json_t *answer = ctl_get(ctl, "/v1/links", NULL);
+    const json_t *link = find_link(answer, block->link);
     json_int_t imported = ctl_integer(link, "functions.imported");
-    json_t *output = link == NULL ? NULL
-                                  : json_pack("{s:b,s:s,s:s,s:I}", "ok", true, "link", name,
-                                        "state", ctl_text(link, "state"), "imported", imported);
-    if (link != NULL && !ctl->json) {
-        (void)printf("link %s is %s, functions imported: %" JSON_INTEGER_FORMAT "\n", name,
-            say_state(verb, ctl_text(link, "state")), imported);
+    json_t *output =
+        answer == NULL ? NULL : json_pack("{s:b,s:s}", "ok", true, "link", block->link);
+    if (link != NULL) {
+        (void)json_object_update_new(
+            output, json_pack("{s:s,s:I}", "state", ctl_text(link, "state"), "imported", imported));
+        reason_set(&block->federation, "%s", ctl_text(link, "federation"));
     }
-    reason_set(federation, "%s", ctl_text(link, "federation"));
-    json_decref(taken);
+    if (link != NULL && !ctl->json) {
+        (void)printf("link %s is %s%s, functions imported: %" JSON_INTEGER_FORMAT "\n", block->link,
+            say_state(block->verb, ctl_text(link, "state")),
+            ctl_is(link, "blocked_by", "files") ? " by enabled: false in its file" : "", imported);
+    } else if (answer != NULL && !ctl->json) {
+        ctl_print_line("this bridge has no link %s", block->link);
+    }
     json_decref(answer);
     return output;
 }
 
-/* The verb has the name by which the bridge knows it. With --all, the link may exist on siblings only. */
+static int
+change_here(const struct ctl *ctl, struct ctl_block *block, json_t **output)
+{
+    json_t *taken = ctl_post_link_verb(ctl, block->link, block->verb);
+    *output = taken == NULL ? NULL : report_link(ctl, block);
+    json_decref(taken);
+    if (*output == NULL) {
+        return APP_FAILED;
+    }
+    return command_has_option(ctl->command, "all") && ctl_block_apply(ctl, block)
+               ? ctl_block_report(ctl, block, *output)
+               : APP_OK;
+}
+
+/* The link may exist on siblings only. */
+static int
+change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **output)
+{
+    json_t *links = ctl_get(ctl, "/v1/links", NULL);
+    reason_set(&block->federation, "%s", ctl_text(find_link(links, block->link), "federation"));
+    bool is_applied = links != NULL && ctl_block_apply(ctl, block);
+    json_decref(links);
+    if (!is_applied) {
+        return APP_FAILED;
+    }
+    *output = report_link(ctl, block);
+    int code = ctl_block_report(ctl, block, *output);
+    return *output == NULL ? APP_FAILED : code;
+}
+
+/* The command has the name by which the bridge knows the verb. */
 int
 ctl_link_change(struct ctl *ctl)
 {
-    struct reason federation;
-    const char *name = read_name(ctl);
-    if (name == NULL) {
+    struct ctl_block block = { .verb = ctl->command->name, .link = read_name(ctl) };
+    json_t *output = NULL;
+    if (block.link == NULL) {
         return ctl->exit_code;
     }
-    json_t *links = ctl->all ? ctl_get(ctl, "/v1/links", NULL) : NULL;
-    bool is_here = links == NULL || find_link(links, name) != NULL;
-    json_t *output = ctl->all && links == NULL ? NULL
-                     : is_here                 ? change(ctl, ctl->command->name, name, &federation)
-                                               : json_pack("{s:b,s:s}", "ok", true, "link", name);
-    const struct ctl_block block = { .verb = ctl->command->name,
-        .link = name,
-        .federation = is_here ? federation.text : NULL,
-        .is_done_here = is_here };
-    int code = output == NULL                            ? APP_FAILED
-               : command_has_option(ctl->command, "all") ? ctl_siblings_block(ctl, &block, output)
-                                                         : APP_OK;
+    int code =
+        ctl->all ? change_everywhere(ctl, &block, &output) : change_here(ctl, &block, &output);
     if (ctl->json && code != APP_FAILED) {
         ctl_print_json(json_incref(output));
     }
     json_decref(output);
-    json_decref(links);
     return code;
 }
 

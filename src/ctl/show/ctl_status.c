@@ -121,6 +121,12 @@ print_status(const json_t *status)
         ctl_print_line("           %s", ctl_text(status, "reload_refused"));
     }
     print_cluster(status);
+    CTL_EACH (block, json_object_get(status, "blocked_partners")) {
+        const char *author = ctl_text(block, "author");
+        ctl_print_line("blocked    %s, on all bridges; decided on %s%s%s",
+            ctl_text(block, "federation"), ctl_text(block, "bridge"),
+            author[0] == '\0' ? "" : " by ", author);
+    }
     print_state(json_object_get(status, "state"));
     print_nodes(status);
 }

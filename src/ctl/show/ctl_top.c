@@ -284,7 +284,7 @@ show(struct ctl *ctl, void *owner)
     bool is_bridge = json_object_get(now.status, "bridge") != NULL;
     int code = now.status == NULL ? APP_FAILED : APP_OK;
     if (is_bridge) {
-        now.links = ctl_gather(ctl, "/v1/links", NULL);
+        now.links = ctl_gather(ctl, "/v1/links", "view=partners");
         now.busy = ctl_gather(ctl, "/v1/busy", NULL);
         code = now.links == NULL || now.busy == NULL ? APP_FAILED : APP_OK;
     }

@@ -234,10 +234,33 @@ link_dial(struct link_host *host, const struct link_target *target)
     const char *fault = link_setup_aim(conn, target);
     if (fault != NULL) {
         link_conn_drop(conn, fault);
+    } else if (host->is_paused) {
+        conn->is_deferred = true;
     } else {
         link_dial_begin(conn);
     }
     return conn;
+}
+
+void
+link_host_pause(struct link_host *host)
+{
+    host->is_paused = true;
+}
+
+void
+link_host_resume(struct link_host *host)
+{
+    host->is_paused = false;
+    LIST_EACH (struct link_conn, conn, &host->conns, link) {
+        if (conn->is_deferred && conn->state == LINK_CONN_RESOLVING) {
+            conn->is_deferred = false;
+            link_dial_begin(conn);
+        }
+    }
+    LIST_EACH (struct link_listener, listener, &host->listeners, link) {
+        link_listener_resume(listener);
+    }
 }
 
 bool

@@ -247,6 +247,10 @@ void link_host_list_anchors(
 /* Close listeners and connections (each with its callback, reason "shutting down"), then on_stopped. */
 void link_host_stop(struct link_host *host);
 
+/* While the host is paused, new dials wait without a timeout, and incoming connections stay in the listen queue. */
+void link_host_pause(struct link_host *host);
+void link_host_resume(struct link_host *host);
+
 /* LINK_HANDSHAKE_COUNT counts since the host was created, of all listeners. */
 const uint64_t *link_host_handshakes(const struct link_host *host);
 

@@ -85,6 +85,7 @@ struct link_host {
     uint64_t patience_ns;   /* of yield_may_begin() */
     size_t handshake_count; /* accepted connections that are not open yet */
     uint64_t handshakes[LINK_HANDSHAKE_COUNT];
+    bool is_paused; /* link_host_pause() */
     bool stopping;
     bool stopped;
     uint8_t read_buffer[LINK_READ_SIZE];
@@ -99,11 +100,14 @@ struct link_listener {
     struct link_gate gate;
     uv_tcp_t unwanted; /* the connection that is turned away */
     bool turning_away; /* `unwanted` is in use */
+    bool is_deferred;  /* uv has announced a connection while the host was paused */
     bool one_waits;    /* uv has announced another meanwhile */
 };
 
 /* Apply link_options.mss to the connections that it accepts from now on. */
 void link_listener_set_mss(struct link_listener *listener);
+/* Accept the connections that have waited for link_host_resume(). */
+void link_listener_resume(struct link_listener *listener);
 
 /* A dial has one for each address that it tries, until one of them is connected. */
 struct link_socket {
@@ -149,14 +153,15 @@ struct link_conn {
     struct list waiting; /* in host->waiting or host->patient when something is left over */
     enum link_conn_state state;
     bool dialed;
-    bool counted;   /* in host->handshake_count */
-    bool was_open;  /* on_opened was called */
-    bool congested; /* as told by on_congested */
-    bool writing;   /* uv_write() has not ended yet */
-    bool broken;    /* TLS has failed: nothing more may be asked of it */
-    bool goodbye;   /* close_notify is in `wire` or sent */
-    bool finished;  /* the end of the stream is sent */
-    bool reported;  /* on_refused, on_rejected or on_closed was called, or it ended silently */
+    bool is_deferred; /* a dial that begins with link_host_resume() */
+    bool counted;     /* in host->handshake_count */
+    bool was_open;    /* on_opened was called */
+    bool congested;   /* as told by on_congested */
+    bool writing;     /* uv_write() has not ended yet */
+    bool broken;      /* TLS has failed: nothing more may be asked of it */
+    bool goodbye;     /* close_notify is in `wire` or sent */
+    bool finished;    /* the end of the stream is sent */
+    bool reported;    /* on_refused, on_rejected or on_closed was called, or it ended silently */
     enum link_handshake outcome; /* accepted: how it is counted if it ends before it is open */
     bool paused;  /* link_pause(): nothing is read and nothing delivered until the timer says so */
     bool waits;   /* something that has arrived is left over, or may be */

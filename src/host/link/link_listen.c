@@ -102,6 +102,10 @@ on_knock(uv_stream_t *stream, int status)
         callbacks->on_rejected(callbacks->owner, "?", uv_strerror(status));
         return;
     }
+    if (host->is_paused) {
+        listener->is_deferred = true; /* uv listens no further until this one is taken */
+        return;
+    }
     if (host->handshake_count >= 2 * host->config.handshakes_max) {
         turn_away(listener);
         return;
@@ -144,6 +148,15 @@ on_knock(uv_stream_t *stream, int status)
         return;
     }
     link_conn_start(conn);
+}
+
+void
+link_listener_resume(struct link_listener *listener)
+{
+    if (listener->is_deferred && uv_is_closing((uv_handle_t *)&listener->tcp) == 0) {
+        listener->is_deferred = false;
+        on_knock((uv_stream_t *)&listener->tcp, 0);
+    }
 }
 
 /* --- listening --- */

@@ -139,6 +139,10 @@ MUST_CHECK bool runtime_open_links(struct runtime *runtime, struct tls_context *
 /* Other settings of the links, for connections that open from now on. Borrowed until others are set. */
 void runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count);
 
+/* link_host_pause() and link_host_resume(), if there are links. */
+void runtime_pause_links(const struct runtime *runtime);
+void runtime_resume_links(const struct runtime *runtime);
+
 /* The admin interface: a handler on its own port (admin/admin.h). */
 MUST_CHECK bool runtime_open_admin(
     struct runtime *runtime, const struct http_config *config, struct reason *reason);

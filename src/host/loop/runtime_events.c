@@ -297,6 +297,22 @@ runtime_open_links(struct runtime *runtime, struct tls_context *tls,
 }
 
 void
+runtime_pause_links(const struct runtime *runtime)
+{
+    if (runtime->links != NULL) {
+        link_host_pause(runtime->links);
+    }
+}
+
+void
+runtime_resume_links(const struct runtime *runtime)
+{
+    if (runtime->links != NULL) {
+        link_host_resume(runtime->links);
+    }
+}
+
+void
 runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count)
 {
     if (runtime->links != NULL) {

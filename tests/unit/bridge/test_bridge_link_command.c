@@ -300,6 +300,69 @@ START_TEST(verbs_are_done_in_their_order_and_not_without_end)
 END_TEST
 
 /* The second link, which nobody is at, is not what keeps it from being ready. */
+static bool is_eu_blocked;
+
+static bool
+blocks_eu(const void *owner, struct span federation)
+{
+    (void)owner;
+    return is_eu_blocked && span_is(federation, "eu");
+}
+
+static void
+set_block(bool is_blocked)
+{
+    is_eu_blocked = is_blocked;
+    bridge_use_block_list(rig.bridges[US].bridge, (struct block_list){ NULL, blocks_eu });
+    bridge_note_blocks(rig.bridges[US].bridge);
+    rig_run(&rig);
+}
+
+START_TEST(block_ends_the_session_and_refuses_newcomers)
+{
+    uint32_t far = open_lasting();
+    set_block(true);
+    expect_forgotten(1);
+    ck_assert_uint_eq(errors_heard(far), 1);
+    ck_assert_int_eq(say(LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    ck_assert_uint_eq(errors_heard(rig_far_connect(&rig, US, "eu", "eu-1")), 1);
+    ck_assert_uint_eq(frame.error.code, LINK_ERROR_DISABLED);
+    ck_assert(!link_stats().disabled_by_verb);
+    set_block(false);
+    ck_assert_uint_eq(errors_heard(rig_far_connect(&rig, US, "eu", "eu-1")), 0);
+}
+END_TEST
+
+START_TEST(end_of_a_block_returns_to_the_commanded_state)
+{
+    static const struct {
+        enum link_verb verb;
+        const char *view;
+    } cases[] = { { LINK_VERB_DISABLE, "disabled" }, { LINK_VERB_DRAIN, "drained" },
+        { LINK_VERB_ENABLE, "down" } };
+    bool is_before_block = _i % 2 == 0;
+    open_lasting();
+    set_block(!is_before_block);
+    ck_assert_int_eq(say(cases[_i / 2].verb), LINK_VERB_TAKEN);
+    set_block(true);
+    ck_assert_str_eq(view(), "disabled");
+    set_block(false);
+    ck_assert_str_eq(view(), cases[_i / 2].view);
+}
+END_TEST
+
+START_TEST(stopping_bridge_obeys_a_block_but_not_its_end)
+{
+    uint32_t far = open_lasting();
+    rig_step(&rig, US, &(struct event){ .kind = EVENT_STOP });
+    set_block(true);
+    ck_assert_uint_ge(errors_heard(far), 1);
+    ck_assert_str_eq(view(), "disabled");
+    set_block(false);
+    ck_assert_str_eq(view(), "disabled");
+}
+END_TEST
+
 START_TEST(bridge_is_ready_without_the_links_that_were_taken_away)
 {
     open_lasting();
@@ -334,6 +397,9 @@ main(void)
     tcase_add_test(tcase, forget_of_a_link_that_is_interrupted_asks_when_it_goes_on);
     tcase_add_test(tcase, forget_of_a_link_that_syncs_asks_when_it_has);
     tcase_add_test(tcase, verbs_are_done_in_their_order_and_not_without_end);
+    tcase_add_test(tcase, block_ends_the_session_and_refuses_newcomers);
+    tcase_add_loop_test(tcase, end_of_a_block_returns_to_the_commanded_state, 0, 6);
+    tcase_add_test(tcase, stopping_bridge_obeys_a_block_but_not_its_end);
     tcase_add_test(tcase, bridge_is_ready_without_the_links_that_were_taken_away);
     suite_add_tcase(suite, tcase);
 

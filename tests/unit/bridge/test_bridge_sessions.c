@@ -186,6 +186,27 @@ START_TEST(a_disabled_link_refuses_a_bridge_that_it_has_not_seen)
 }
 END_TEST
 
+static bool
+blocks_all(const void *owner, struct span federation)
+{
+    (void)owner;
+    (void)federation;
+    return true;
+}
+
+START_TEST(a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen)
+{
+    struct bridge *bridge = start_accepting();
+    (void)join_with_f("eu-1");
+    bridge_use_block_list(bridge, (struct block_list){ NULL, blocks_all });
+    bridge_note_blocks(bridge);
+    rig_pass(&rig, SEC_NS);
+    uint32_t conn = rig_far_connect(&rig, US, "eu", "eu-2");
+    ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_HELLO, &frame), 0);
+    ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_ERROR, &frame), 1);
+}
+END_TEST
+
 START_TEST(a_disabled_session_keeps_only_its_own_bridge_out)
 {
     struct bridge *bridge = start_accepting();
@@ -233,6 +254,7 @@ main(void)
     tcase_add_test(tcase, a_link_is_up_while_any_session_is);
     tcase_add_test(tcase, each_session_sends_changes_and_withdrawals);
     tcase_add_test(tcase, a_disabled_link_refuses_a_bridge_that_it_has_not_seen);
+    tcase_add_test(tcase, a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen);
     tcase_add_test(tcase, a_disabled_session_keeps_only_its_own_bridge_out);
     tcase_add_loop_test(tcase, a_session_has_exactly_one_name, 0, COUNT_OF(names));
     suite_add_tcase(suite, tcase);

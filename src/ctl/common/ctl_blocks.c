@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ctl_blocks.c - see ctl_blocks.h. Siblings would learn of a block by themselves. Each gets the verb all the same, so that it
+ * confirms storing it and audits the operator. A bridge of 0.4.0 knows no blocks, and gets the verb for each of its links.
+ */
+#include "ctl/common/ctl_blocks.h"
+
+#include <string.h>
+
+#include "ctl/common/ctl_siblings.h"
+
+/* NULL: no memory. */
+static json_t *
+describe_author(void)
+{
+    char author[128];
+    ctl_write_author(author, sizeof(author));
+    return json_pack("{s:s*}", "author", author);
+}
+
+json_t *
+ctl_post_link_verb(const struct ctl *ctl, const char *link, const char *verb)
+{
+    struct reason path;
+    reason_set(&path, "/v1/links/%s/%s", link, verb);
+    return ctl_post(ctl, path.text, describe_author());
+}
+
+static bool
+disables(const struct ctl_block *block)
+{
+    return strcmp(block->verb, "disable") == 0;
+}
+
+static bool
+has_error(const json_t *bridge)
+{
+    return json_object_get(bridge, "error") != NULL;
+}
+
+static json_t *
+partner_on(const json_t *bridge, const struct ctl_block *block)
+{
+    return json_object_get(json_object_get(bridge, "partners"), block->federation.text);
+}
+
+/* ---- Changes ---- */
+
+/* The name of a link counts before that of a federation. NULL: no bridge has or has blocked such a partner. */
+static const char *
+find_federation(const json_t *bridges, const char *name)
+{
+    const char *found = NULL;
+    CTL_EACH (bridge, bridges) {
+        const char *federation = NULL;
+        const json_t *partner = NULL;
+        json_object_foreach(json_object_get(bridge, "partners"), federation, partner)
+        {
+            if (json_object_get(json_object_get(partner, "links"), name) != NULL) {
+                return federation;
+            }
+            found = strcmp(federation, name) == 0 ? name : found;
+        }
+        found = json_object_get(json_object_get(bridge, "blocks"), name) != NULL ? name : found;
+    }
+    return found;
+}
+
+/* POST the verb to /v1/NOUN/NAME/VERB of one bridge, and note the outcome in `bridge`. */
+static void
+post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, const char *noun,
+    const char *name)
+{
+    struct reason path;
+    reason_set(&path, "/v1/%s/%s/%s", noun, name, block->verb);
+    json_t *answer = ctl_siblings_post(ctl, bridge, path.text, describe_author());
+    const json_t *serves = json_object_get(answer, "serves");
+    (void)json_object_set(bridge, "stored", json_object_get(answer, "stored"));
+    (void)json_object_set(bridge, "not_stored", json_object_get(answer, "not_stored"));
+    (void)json_object_set_new(partner_on(bridge, block), "blocked",
+        json_boolean(serves == NULL ? disables(block) : json_is_false(serves)));
+    json_decref(answer);
+}
+
+/* A bridge of 0.4.0 does not report this of its siblings. */
+static bool
+shares_blocks(const struct ctl *ctl, json_t *bridge)
+{
+    if (json_object_get(bridge, "shares_blocks") == NULL &&
+        json_object_get(bridge, "address") != NULL && !has_error(bridge)) {
+        json_t *answer = ctl_siblings_get(ctl, bridge, "/v1/partners", NULL);
+        (void)json_object_set(bridge, "shares_blocks", json_object_get(answer, "shares_blocks"));
+        json_decref(answer);
+    }
+    return ctl_flag(bridge, "shares_blocks");
+}
+
+static void
+change_bridge(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge)
+{
+    const char *link = NULL;
+    const json_t *value = NULL;
+    if (shares_blocks(ctl, bridge)) {
+        post_verb(ctl, block, bridge, "partners", block->federation.text);
+        return;
+    }
+    json_object_foreach(json_object_get(partner_on(bridge, block), "links"), link, value)
+    {
+        post_verb(ctl, block, bridge, "links", link);
+    }
+}
+
+/* A partner that only an unreachable sibling may have is taken by its name. false: reported. */
+static bool
+resolve_federation(const struct ctl *ctl, struct ctl_block *block)
+{
+    const char *found = find_federation(block->bridges, block->link);
+    bool may_be_absent = block->may_be_absent || !ctl->all;
+    CTL_EACH (bridge, block->bridges) {
+        may_be_absent = may_be_absent || has_error(bridge);
+    }
+    if (block->federation.text[0] == '\0' && found == NULL && !may_be_absent) {
+        (void)ctl_fail(
+            ctl, "no bridge has a link or partner '%s'; see mpregctl links --all", block->link);
+        return false;
+    }
+    if (block->federation.text[0] == '\0') {
+        reason_set(&block->federation, "%s", found == NULL ? block->link : found);
+    }
+    return true;
+}
+
+/* A block begins here at once, since listing may wait for a stuck sibling. Returns this bridge with its outcome; NULL: reported. */
+static json_t *
+block_here(const struct ctl *ctl, const struct ctl_block *block)
+{
+    json_t *bridge = ctl_get(ctl, "/v1/partners", NULL);
+    change_bridge(ctl, block, bridge);
+    if (has_error(bridge)) {
+        json_decref(bridge);
+        return NULL;
+    }
+    return bridge;
+}
+
+bool
+ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
+{
+    struct ctl asking = *ctl;
+    asking.quiet = !ctl->all; /* older bridges lack the route */
+    bool begins_here = ctl->all && disables(block) && block->federation.text[0] != '\0';
+    json_t *here = begins_here ? block_here(ctl, block) : NULL;
+    block->bridges = begins_here && here == NULL ? NULL : ctl_siblings_list(&asking);
+    bool is_done = (block->bridges != NULL || !ctl->all) && resolve_federation(ctl, block);
+    if (here != NULL) {
+        (void)json_array_set_new(block->bridges, 0, here);
+    }
+    for (size_t i = begins_here; is_done && ctl->all && i < json_array_size(block->bridges); i++) {
+        change_bridge(ctl, block, json_array_get(block->bridges, i));
+        is_done = !has_error(json_array_get(block->bridges, 0));
+    }
+    if (!is_done) {
+        json_decref(block->bridges);
+    }
+    return is_done;
+}
+
+/* ---- Outcomes ---- */
+
+static void
+print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge)
+{
+    ctl_print_line("sibling %s cannot be asked, and may %s %s: %s", ctl_text(bridge, "bridge"),
+        disables(block) ? "still serve" : "still block", block->federation.text,
+        ctl_text(bridge, "error"));
+    if (ctl->all && ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+        ctl_print_line("    It learns of this from its siblings, unless its version is 0.4.0 or "
+                       "older.");
+    }
+}
+
+static void
+print_change(const struct ctl_block *block, const json_t *bridge)
+{
+    const char *name = ctl_text(bridge, "bridge");
+    const char *federation = block->federation.text;
+    bool is_served = ctl_flag(bridge, "serves");
+    bool is_shared = ctl_flag(bridge, "shares_blocks");
+    if (partner_on(bridge, block) == NULL && !(is_shared && disables(block))) {
+        ctl_print_line("sibling %s has no link to %s", name, federation);
+    } else if (!is_served && !disables(block)) {
+        ctl_print_line("sibling %s still blocks %s: its link has enabled: false", name, federation);
+    } else {
+        ctl_print_line("sibling %s %s %s%s", name, is_served ? "serves" : "blocks", federation,
+            json_object_get(bridge, "not_stored") != NULL ? ", but has not stored the change:"
+            : is_served || json_object_get(bridge, "stored") != NULL
+                ? ""
+                : " until it restarts: it has no state_dir");
+    }
+    if (json_object_get(bridge, "not_stored") != NULL) {
+        ctl_print_line("    %s", ctl_text(bridge, "not_stored"));
+    }
+    if (!is_shared && disables(block) &&
+        ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+        ctl_print_line(
+            "    Its version is 0.4.0: it will not block a link to %s that it gets later, "
+            "and passes the block to no sibling.",
+            federation);
+    }
+}
+
+static void
+print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge)
+{
+    const char *name = ctl_text(bridge, "bridge");
+    const char *deed = ctl_flag(bridge, "serves") ? "serves" : "blocks";
+    if (has_error(bridge)) {
+        print_failure(ctl, block, bridge);
+    } else if (ctl->all) {
+        print_change(block, bridge);
+    } else if (partner_on(bridge, block) != NULL && ctl_flag(bridge, "serves") == disables(block)) {
+        ctl_print_line("sibling %s still %s %s; for all bridges: mpregctl link %s %s --all", name,
+            deed, block->federation.text, block->verb, block->link);
+    } else if (partner_on(bridge, block) != NULL) {
+        ctl_print_line("sibling %s %s %s", name, deed, block->federation.text);
+    }
+}
+
+int
+ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
+{
+    json_t *siblings = json_array();
+    bool is_complete = true;
+    for (size_t i = 0; i < json_array_size(block->bridges); i++) {
+        json_t *bridge = json_array_get(block->bridges, i);
+        const json_t *partner = partner_on(bridge, block);
+        bool is_served = json_is_false(json_object_get(partner, "blocked"));
+        (void)json_object_set_new(
+            bridge, "serves", has_error(bridge) ? json_null() : json_boolean(is_served));
+        if (i > 0 && !ctl->json) {
+            print_sibling(ctl, block, bridge);
+        }
+        is_complete = is_complete && !has_error(bridge) &&
+                      json_object_get(bridge, "not_stored") == NULL &&
+                      (partner == NULL || is_served != disables(block));
+        if (i > 0) {
+            (void)json_object_del(bridge, "partners");
+            (void)json_array_append(siblings, bridge);
+        }
+    }
+    if (json_array_size(siblings) > 0) {
+        (void)json_object_set(output, "siblings", siblings);
+    }
+    json_decref(siblings);
+    json_decref(block->bridges);
+    return ctl->all && !is_complete ? APP_DIFFERENT : APP_OK;
+}

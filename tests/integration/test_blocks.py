@@ -1,0 +1,377 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A block belongs to the federation: three siblings beside a model of who knows which decision, and the cases of the manual.
+
+BLOCK_SEEDS="7 8" runs other seeds of the model.
+"""
+import copy
+import dataclasses
+import itertools
+import os
+import random
+import re
+import shutil
+import signal
+import struct
+import threading
+
+from hosts import HostsCase, absent_node, free_address
+from sibling_relay import SiblingRelay
+from world import NotYet, await_that, programs_folder
+
+PARTNERS = ("eu", "ap")
+STEPS = 40
+CLUSTER_PORT, RELAY_PORT = 9100, 9101
+
+
+def blocked_partners(host):
+    return {block["federation"] for block in host.get_json("/v1/status")["blocked_partners"]}
+
+
+def link_states(host):
+    return {link["name"]: link["state"] for link in host.get_json("/v1/links?view=partners")["links"]}
+
+
+def has_served(host, partner):
+    """Since its last start."""
+    return re.search(rf"link\.up .*link={partner}\b", host.text()) is not None
+
+
+class BlocksCase(HostsCase):
+    """The bridges of us dial their partners. Their cluster ports are behind relays, so that `cuts` can separate them."""
+
+    def setUp(self):
+        super().setUp()
+        self.cuts = set()
+        self.us = self.first_bridge("us")
+        self.siblings = [self.us]
+        self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace("leave_time: 35s", "leave_time: 0s").replace(
+            "  seeds:", f"  advertise: 'ws://{self.us.address}:{RELAY_PORT}'\n  seeds:"))
+        self.add_relay(self.us)
+
+    def add_relay(self, host):
+        def refused_pids():
+            return [other.popen.pid for other in self.siblings if other.popen and frozenset((host, other)) in self.cuts]
+        self.world.helpers.append(SiblingRelay(host.address, RELAY_PORT, CLUSTER_PORT, refused_pids))
+
+    def add_partner(self, name):
+        partner = self.first_bridge(name).start()
+        self.pair(partner, self.us, "--import 'math.*' --prefix us.", "--export 'math.*'")
+        return partner
+
+    def add_sibling(self):
+        host = self.new_host(f"us-{len(self.siblings) + 1}")
+        self.us.shell(f"mpregctl backup --sibling {host.name} - | ssh {host.name} mpregctl restore - --address {host.address} --force")
+        self.siblings.append(host)
+        self.add_relay(host)
+        return host
+
+    def lose_state(self, host):
+        shutil.rmtree(host.path("state"), ignore_errors=True)
+
+
+@dataclasses.dataclass
+class Knowledge:
+    """Of one bridge. A block is (partner, number)."""
+
+    blocks: set = dataclasses.field(default_factory=set)
+    ended: set = dataclasses.field(default_factory=set)
+
+    def blocked(self):
+        return {partner for partner, _ in self.blocks - self.ended}
+
+    def learn(self, other):
+        self.blocks |= other.blocks
+        self.ended |= other.ended
+
+
+class ThreeSiblings(BlocksCase):
+    def running(self):
+        return [host for host in self.siblings if host.is_running()]
+
+    def neighbours(self, host):
+        return [other for other in self.running() if other is not host and frozenset((host, other)) not in self.cuts]
+
+    def ctl(self, host, command):
+        """Exit code 2 is common here: a sibling is cut off or stopped."""
+        return host.shell(f"{command} || [ $? = 2 ]")
+
+    def check(self):
+        for _ in self.siblings:
+            for host in self.running():
+                for other in self.neighbours(host):
+                    self.knows[host].learn(self.knows[other])
+        def agrees(host):
+            host.get_json("/v1/siblings?fresh=1")
+            blocked, states = self.knows[host].blocked(), link_states(host)
+            closed = {name for name, state in states.items() if state == "disabled"}
+            if blocked_partners(host) != blocked or closed != blocked & states.keys():
+                raise NotYet(f"{host.name} has {blocked_partners(host)} and {states}; the model has {blocked}")
+            return True
+        def has_asked_all(host):
+            answered = {row["bridge"] for row in host.get_json("/v1/siblings?fresh=1")["bridges"] if "error" not in row}
+            return {other.name for other in self.neighbours(host)} <= answered
+        # Decisions that change no state must arrive too. A second pass brings them to a bridge that is two hops away.
+        for host in self.running() * 2:
+            await_that(f"{host.name} has asked its neighbours after {self.steps}", lambda host=host: has_asked_all(host))
+        for host in self.running():
+            await_that(f"{host.name} follows the model after {self.steps}", lambda host=host: agrees(host))
+            self.assertTrue(host.get_json("/v1/policy")["stored"])
+            for name in self.knows[host].blocked():
+                await_that(f"{name} has no session with {host.name}", lambda name=name, host=host: host.name not in self.partners[name].links_up())
+
+    def start(self, host):
+        """A bridge never serves a partner whose block a reachable sibling knows, not even for a moment."""
+        self.set_clock(host, 0)
+        host.start()
+        known = copy.deepcopy(self.knows[host])
+        for other in self.neighbours(host):
+            known.learn(self.knows[other])
+        self.check()
+        for name in known.blocked() & self.knows[host].blocked():
+            self.assertFalse(has_served(host, name), f"{host.name} has served {name} after {self.steps}")
+
+    def halt(self, host):
+        if host.is_running():
+            host.kill()
+
+    def set_clock(self, host, seconds):
+        path = self.world.path(f"{host.name}.clock")
+        with open(os.open(path, os.O_RDWR | os.O_CREAT), "wb") as file:
+            file.write(struct.pack("q", seconds * 10 ** 9))
+        host.environment = {"LD_PRELOAD": os.path.join(programs_folder(), "tests", "ordinary_events.so"), "MPREG_CLOCK_FILE": path}
+
+    # ---- Steps. Each gets a running bridge and a partner; one that does not apply does nothing.
+
+    def note_block(self, host, partner):
+        known = self.knows[host]
+        known.ended |= {block for block in known.blocks if block[0] == partner}
+        known.blocks.add((partner, next(self.numbers)))
+
+    def step_block(self, host, partner):
+        if partner in link_states(host):
+            self.ctl(host, f"mpregctl link disable {partner} --all")
+            self.note_block(host, partner)
+
+    def step_enable(self, host, partner):
+        known = self.knows[host]
+        if partner in link_states(host).keys() | known.blocked():
+            self.ctl(host, f"mpregctl link enable {partner} --all")
+            known.ended |= {block for block in known.blocks if block[0] == partner}
+
+    def step_remove_or_add(self, host, partner):
+        if partner in link_states(host):
+            self.ctl(host, f"mpregctl peer remove {partner} --all")
+            self.note_block(host, partner)
+        elif self.us.is_running() and partner not in link_states(self.us):
+            far = self.partners[partner]
+            far.ctl("peer remove us")
+            far.ctl("peer invite us --import 'math.*' --prefix us. --out ../invitation")
+            self.us.ctl("peer accept ../invitation --export 'math.*' --out ../reply")
+            self.ctl(far, "mpregctl peer accept ../reply --wait 0s")
+
+    def step_carry(self, host, _):
+        if host is not self.us:
+            self.ctl(self.us, f"mpregctl backup --sibling {host.name} - | ssh {host.name} mpregctl restore - --force")
+
+    def step_scale_up(self, *_):
+        stopped = [host for host in self.siblings if not host.is_running()]
+        if len(self.siblings) < 3:
+            stopped = [self.add_sibling()]
+            self.knows[stopped[0]] = copy.deepcopy(self.knows[self.us])
+        if stopped:
+            self.start(stopped[0])
+
+    def step_stop(self, host, _):
+        if len(self.running()) > 1:
+            self.halt(host)
+
+    def step_lose_state(self, host, _):
+        self.halt(host)
+        self.lose_state(host)
+        self.knows[host] = Knowledge()
+        self.start(host)
+
+    def step_restore(self, host, _):
+        """The first time it only makes the backup."""
+        if host not in self.backups:
+            self.ctl(host, f"mpregctl backup ../{host.name}.backup --force")
+            self.backups[host] = copy.deepcopy(self.knows[host])
+            return
+        self.halt(host)
+        self.ctl(host, f"mpregctl restore ../{host.name}.backup --address {host.address} --force")
+        self.knows[host] = copy.deepcopy(self.backups[host])
+        self.start(host)
+
+    def step_move(self, host, _):
+        self.halt(host)
+        host.address = free_address()
+        host.admin_url = f"http://{host.address}:9180"
+        self.ctl(host, f"mpregctl backup ../moving --force && mpregctl restore ../moving --address {host.address} --force")
+        self.add_relay(host)
+        self.start(host)
+
+    def step_partition(self, host, _):
+        others = [other for other in self.siblings if other is not host]
+        self.cuts = {frozenset((host, other)) for other in self.random.sample(others, min(len(others), self.random.choice((1, 2, 2))))}
+
+    def step_heal(self, *_):
+        self.cuts = set()
+
+    def step_clock(self, host, _):
+        self.set_clock(host, self.random.choice((0, 90, 3600)))
+
+    def follow(self, seed):
+        self.random, self.steps, self.numbers = random.Random(seed), [], itertools.count()
+        self.knows, self.backups = {self.us: Knowledge()}, {}
+        self.start(self.us)
+        self.partners = {name: self.add_partner(name) for name in PARTNERS}
+        kinds = ["block", "enable"] * 3 + ["partition", "scale_up", "restore"] * 2 + [
+            "heal", "remove_or_add", "carry", "stop", "lose_state", "move", "clock"]
+        for kind in ["block", "scale_up", "scale_up"] + [self.random.choice(kinds) for _ in range(STEPS)] + ["heal"]:
+            host, partner = self.random.choice(self.running()), self.random.choice(PARTNERS)
+            self.steps.append(f"{kind} {host.name} {partner}")
+            getattr(self, f"step_{kind}")(host, partner)
+            self.check()
+
+    def test_siblings_follow_the_model(self):
+        for number, seed in enumerate(os.environ.get("BLOCK_SEEDS", "1").split()):
+            if number > 0:
+                self.doCleanups()
+                self.setUp()
+            with self.subTest(seed=seed):
+                self.follow(int(seed))
+
+
+class Blocks(BlocksCase):
+    def setUp(self):
+        super().setUp()
+        self.us.start()
+        self.eu = self.add_partner("eu")
+
+    def start_second(self):
+        second = self.add_sibling().start()
+        self.eu.await_far("us-1", "us-2")
+        await_that("us-1 has met us-2", lambda: self.us.shell("mpregctl status --all >/dev/null; echo $?") == "0\n")
+        return second
+
+    def test_a_block_wins_over_later_decisions_that_did_not_know_it(self):
+        second = self.start_second()
+        for verb in ("disable", "enable") * 2:
+            self.us.ctl(f"link {verb} eu --all")
+        self.cuts = {frozenset(self.siblings)}
+        second.kill()
+        self.lose_state(second)
+        second.start().await_link("eu")
+        self.assertRegex(second.text(), r"blocks\.unconfirmed silent=")
+        self.assertIn("It learns of this from its siblings", second.ctl("link disable eu --all", 2))
+        for verb in ("disable", "enable"):
+            self.us.ctl(f"link {verb} eu --all", 2)
+        self.cuts = set()
+        self.us.await_link("eu", "disabled")
+        self.assertRegex(self.us.ctl("status"), r"blocked +eu, on all bridges; decided on us-2")
+        self.assertRegex(self.us.ctl("audit"), r"partner.block eu: applied .*via=us-2")
+        self.us.ctl("link enable eu --all")
+        self.assertEqual(blocked_partners(second), set())
+
+    def test_only_enable_all_ends_a_block_and_a_sibling_that_missed_it_keeps_its_own_disable(self):
+        second = self.start_second()
+        second.ctl("link disable eu")
+        self.us.ctl("link disable eu --all")
+        self.assertIn("mpregctl link enable NAME --all", self.us.ctl("link enable eu", 1))
+        self.assertRegex(self.us.ctl("links"), r"eu .*disabled \(--all\)")
+        second.kill()
+        self.us.ctl("link enable eu --all", 2)
+        second.start()
+        await_that("us-2 has learned it", lambda: not blocked_partners(second))
+        self.assertEqual((second.link("eu")["state"], second.link("eu")["blocked_by"]), ("disabled", None))
+        second.ctl("link enable eu")
+        second.await_link("eu")
+
+    def test_a_sibling_that_was_down_serves_again_after_the_block_has_ended(self):
+        second = self.start_second()
+        self.us.ctl("link disable eu --all")
+        second.kill()
+        self.us.ctl("link enable eu --all", 2)
+        second.start().await_link("eu")
+
+    def test_a_block_covers_a_link_that_a_sibling_gets_later(self):
+        second = self.start_second()
+        self.add_partner("ap")
+        self.assertIn("sibling us-2 blocks ap", self.us.ctl("link disable ap --all"))
+        self.carry(self.us)
+        second.await_link("ap", "disabled")
+        self.assertFalse(has_served(second, "ap"))
+        self.assertTrue(has_served(second, "eu"))
+
+    def test_a_removed_partner_stays_blocked_when_it_is_added_again(self):
+        self.us.ctl("peer remove eu --all")
+        self.eu.ctl("peer remove us")
+        self.eu.ctl("peer invite us --out ../invitation")
+        self.assertIn("eu is still blocked on all bridges. To end that: mpregctl link enable eu --all",
+                      self.us.ctl("peer accept ../invitation --out ../reply"))
+        self.eu.ctl("peer accept ../reply --wait 0s", 2)
+        self.us.ctl("link enable eu --all")
+        self.us.await_link("eu")
+
+    def test_a_file_can_declare_a_block(self):
+        enabled = self.us.read("peers/eu.yaml")
+        self.us.append("peers/eu.yaml", "enabled: false\n")
+        self.us.ctl("reload")
+        self.eu.await_far()
+        self.assertIn("enabled: false", self.us.ctl("link enable eu", 1))
+        self.assertIn("disabled by enabled: false", self.us.ctl("link enable eu --all", 2))
+        self.us.kill()
+        self.assertEqual((self.us.start().link("eu")["state"], self.us.link("eu")["blocked_by"]), ("disabled", "files"))
+        self.world.write("us-1/peers/eu.yaml", enabled)
+        self.us.ctl("reload")
+        self.us.await_link("eu")
+
+    def test_a_restart_beside_a_frozen_sibling_fails_no_call(self):
+        second = self.start_second()
+        second.ctl("link disable eu")
+        self.eu.node.await_knows("us.math.add")
+        second.popen.send_signal(signal.SIGSTOP)
+        self.addCleanup(second.popen.send_signal, signal.SIGCONT)
+        results, stop = [], threading.Event()
+        def call():
+            while not stop.is_set():
+                try:
+                    results.append(self.eu.node.call("us.math.add", 1, 2))
+                except Exception as error:
+                    results.append(repr(error))
+        caller = threading.Thread(target=call)
+        caller.start()
+        self.addCleanup(caller.join)
+        self.addCleanup(stop.set)
+        self.assertEqual(self.us.stop(), 0)
+        self.us.start().await_link("eu")
+        count = len(results)
+        await_that("further calls have ended", lambda: len(results) > count + 3)
+        self.assertRegex(self.us.text(), r"blocks\.unconfirmed silent=us-2")
+        self.assertEqual({str(result) for result in results}, {"3"})
+
+    def test_an_only_bridge_waits_for_nothing(self):
+        for seed in (self.us.node.url, absent_node()):
+            self.us.kill()
+            self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace(self.us.node.url, seed))
+            self.us.start().await_link("eu")
+            self.assertNotIn("blocks.unconfirmed", self.us.text())
+
+
+class AcceptingSibling(BlocksCase):
+    def test_a_new_replica_accepts_no_dial_of_a_blocked_partner(self):
+        eu = self.first_bridge("eu").start()
+        self.pair(self.us.start(), eu)
+        second = self.add_sibling()
+        code = self.us.json(f"peer update eu --address {self.us.address}:9443 --address {second.address}:9443 --out ../update")["code"]
+        eu.shell(f"mpregctl peer accept ../update --code {code} || [ $? = 2 ]")
+        self.us.ctl("link disable eu --all", 2)
+        self.lose_state(second)
+        second.start()
+        def has_refused():
+            for verb in ("disable", "enable"):
+                eu.ctl(f"link {verb} us")
+            return second.metric("mpreg_link_handshakes_total", result="opened") > 0
+        await_that("eu has dialed us-2", has_refused)
+        self.assertEqual(second.link("eu")["state"], "disabled")
+        self.assertFalse(has_served(second, "eu"))
