@@ -223,6 +223,19 @@ accept_bridge(struct bridge *bridge, const struct link_identity *identity)
     return NULL;
 }
 
+/* Why a link of the right federation has no session for a bridge. */
+static const char *
+describe_refusal(const struct link *link)
+{
+    if (link->config.max_bridges <= 1) {
+        return "the link to this federation is for another bridge";
+    }
+    return link->session_count >= link->config.max_bridges
+               ? "the link is full: all places of max_bridges are taken"
+               : "the link takes no further bridge at present: it drains, is being changed, or "
+                 "memory is short";
+}
+
 static void
 refuse_link(struct bridge *bridge, const struct event *event)
 {
@@ -231,9 +244,7 @@ refuse_link(struct bridge *bridge, const struct event *event)
     BRIDGE_EACH_LINK (bridge, link) {
         if (!link_is_removed(link) &&
             span_equal(link_federation(link), event->identity.federation)) {
-            text = advice = link->config.max_bridges > 1
-                                ? "the link is full: all places of max_bridges are taken"
-                                : "the link to this federation is for another bridge";
+            text = advice = describe_refusal(link);
         }
     }
     bridge->links_refused++;

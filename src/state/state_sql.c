@@ -147,6 +147,8 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_TRIM_EVENTS] = trim_events,
     [STATE_GET_EVENTS] = "SELECT kind, at, event FROM events ORDER BY at, id",
     [STATE_PUT_HISTORY] = "REPLACE INTO history VALUES(?, ?, ?, ?)",
+    [STATE_DROP_SESSION_SLOTS] =
+        "DELETE FROM history WHERE step = ? AND at = ? AND link LIKE '%~%'",
     /* Only the slots that have just left the range: the clock may be wrong. Older ones expire. */
     [STATE_TRIM_HISTORY] = "DELETE FROM history WHERE step = ?1 AND at < ?2 AND at >= ?2 - 2 * ?1",
     [STATE_GET_HISTORY] = "SELECT step, at, link, cells FROM history",

@@ -23,6 +23,7 @@ enum state_statement {
     STATE_TRIM_EVENTS,        /* kind, how many stay */
     STATE_GET_EVENTS,         /* -> kind, time, JSON */
     STATE_PUT_HISTORY,        /* length of the slot, its start, link, cells */
+    STATE_DROP_SESSION_SLOTS, /* length of the slot, its start */
     STATE_TRIM_HISTORY,       /* length of the slots, the start of the oldest one that stays */
     STATE_GET_HISTORY,        /* -> as STATE_PUT_HISTORY */
     STATE_PUT_USAGE_KEY,      /* JSON */

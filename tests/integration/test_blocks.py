@@ -14,6 +14,7 @@ import signal
 import struct
 import threading
 
+import mpreg
 from hosts import HostsCase, absent_node, free_address
 from sibling_relay import SiblingRelay
 from world import NotYet, await_that, programs_folder
@@ -337,7 +338,7 @@ class Blocks(BlocksCase):
             while not stop.is_set():
                 try:
                     results.append(self.eu.node.call("us.math.add", 1, 2))
-                except Exception as error:
+                except (OSError, mpreg.CallError) as error:
                     results.append(repr(error))
         caller = threading.Thread(target=call)
         caller.start()

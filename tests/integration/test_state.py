@@ -172,6 +172,19 @@ class StateKeptTest(StateTest):
             self.assertEqual(sum(filter(None, series["prunes"]["operator"])), 2, name)
         self.assertEqual(await_that("ap is missed", self.firing)["gone"]["acknowledged_at"], acknowledged)
 
+    def test_the_history_of_a_further_session_is_added_once(self):
+        self.start()
+        self.await_whole()
+        self.ctl("link", "disable", "eu")
+        self.assertEqual(self.bridge.stop(), 0)
+        with contextlib.closing(sqlite3.connect(self.database)) as database, database:
+            database.execute("INSERT INTO history SELECT step, at, 'eu~2', cells FROM history WHERE link = 'eu'")
+        for _ in range(2):
+            self.start()
+            series = self.bridge.get_json("/v1/history?link=eu&range=month")["links"][0]["series"]
+            self.assertEqual(sum(filter(None, series["prunes"]["operator"])), 4)
+            self.assertEqual(self.bridge.stop(), 0)
+
     def test_a_database_of_schema_1_is_read(self):
         with contextlib.closing(sqlite3.connect(self.database)) as database:
             database.executescript(Path(HERE, "state_v1.sql").read_text(encoding="utf-8"))

@@ -78,6 +78,9 @@ stored_history_save(struct admin_state *state, struct state_batch *batch)
                 save_slot(batch, &history->links[i], range);
             }
         }
+        /* The link's row now includes what 0.4.0 stored for "eu~2" in this slot; see merge_slot(). */
+        STATE_ADD(batch, STATE_DROP_SESSION_SLOTS, STATE_NUMBER(step_ms),
+            STATE_NUMBER(history_slots(history->cluster.history, range).last * step_ms));
         STATE_ADD(batch, STATE_TRIM_HISTORY, STATE_NUMBER(step_ms),
             STATE_NUMBER(history_slots(history->cluster.history, range).first * step_ms));
     }

@@ -92,6 +92,18 @@ export_to_session(struct bridge *bridge, const struct export *export, struct cro
     return send_frame(bridge, crossing, &frame, takes_replies ? &route : NULL);
 }
 
+/* Whether a connected bridge of the partner is its carrier. The interest of a bridge that has left is outdated then. */
+static bool
+has_carrier(const struct link *link)
+{
+    LINK_EACH_SESSION (link, session) {
+        if (session_is_established(session) && session->topics.heard.term != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Two sessions get a publication only while the partner changes its carrier. A session that is down counts only if no other wants it. */
 static void
 export_to_link(struct bridge *bridge, const struct export *export, const struct link *link,
@@ -106,7 +118,8 @@ export_to_link(struct bridge *bridge, const struct export *export, const struct 
     bool is_counted = false;
     result = TOPIC_NO_INTEREST;
     LINK_EACH_SESSION (link, session) {
-        if (!interest_wants(&session->topics, crossing->verdict.out.identity.name)) {
+        if (!interest_wants(&session->topics, crossing->verdict.out.identity.name) ||
+            (!session_is_established(session) && has_carrier(link))) {
             continue;
         }
         crossing->session = session;

@@ -354,6 +354,7 @@ END_TEST
 START_TEST(stopping_bridge_obeys_a_block_but_not_its_end)
 {
     uint32_t far = open_lasting();
+    (void)rig_peer_call(&rig, node, "f", "[1]"); /* the bridge waits for its answer */
     rig_step(&rig, US, &(struct event){ .kind = EVENT_STOP });
     set_block(true);
     ck_assert_uint_ge(errors_heard(far), 1);

@@ -184,6 +184,20 @@ START_TEST(export_without_a_session_is_link_down)
 }
 END_TEST
 
+START_TEST(interest_of_a_departed_bridge_ends_when_another_one_carries)
+{
+    rig.max_bridges = 2;
+    open_topics();
+    uint32_t second = rig_far_join_topics(&rig, US, "eu", "eu-2");
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    send_out((struct pubsub_publish){ .payload = SPAN("1") });
+    rig_far_interest(&rig, second, (struct link_interest){ .term = 1 });
+    send_out((struct pubsub_publish){ .payload = SPAN("2") });
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_NO_INTEREST), 1);
+}
+END_TEST
+
 START_TEST(relayed_and_imported_copies_are_not_exported)
 {
     open_topics();
@@ -845,6 +859,7 @@ main(void)
     tcase_add_test(tcase, each_result_has_a_name_and_a_text);
     tcase_add_test(tcase, rate_is_limited_in_each_direction);
     tcase_add_test(tcase, export_without_a_session_is_link_down);
+    tcase_add_test(tcase, interest_of_a_departed_bridge_ends_when_another_one_carries);
     tcase_add_test(tcase, relayed_and_imported_copies_are_not_exported);
     tcase_add_test(tcase, timestamp_far_ahead_becomes_the_present);
     tcase_add_test(tcase, queue_to_a_node_keeps_the_order_and_expires);

@@ -199,7 +199,7 @@ static const char other_bridge[] =
     "  - {name: me, federation: me, connect: 'me.example:1'}\n"
     "  - {name: sa, federation: sa, connect: 'sa.example:1', max_bridges: 2, policy: c.yaml}\n"
     "  - {name: eu, federation: europe, bridge: eu-1, connect: 'eu.example:2', accept: true,\n"
-    "     ca_file: b.pem, crl_file: b.pem, cert_file: b.pem, key_file: b.pem,\n"
+    "     ca_file: b.pem, crl_file: b.pem, cert_file: b.pem, key_file: b.pem, enabled: false,\n"
     "     identity: eu.example, server_name: eu.example, proxy: 'http://proxy.example:1',\n"
     "     bandwidth: 10Mbit/s, compression: off, congestion_control: cubic, mss: 1300,\n"
     "     frame_max: 4MiB, probes: [{function: p, args: [1], every: 5s, timeout: 1s, fail_after: "
