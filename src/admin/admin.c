@@ -201,14 +201,13 @@ json_t *
 admin_cluster(struct member *member, const struct member_stats *stats, struct now now)
 {
     const struct member_config *config = member_config_of(member);
-    const struct member_side_effects effects = member_side_effects(member);
     struct member_node node;
     size_t cursor = 0;
     json_t *nodes = json_array();
     while (member_next_node(member, &cursor, now, &node)) {
         (void)json_array_append_new(nodes, describe_node(member, &node));
     }
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
         admin_text(config->cluster_id), "url", admin_text(config->url), "functions_known",
         admin_u64(catalog_count(member_catalog(member))), "calls_in_flight",
         admin_u64(stats->calls_in_flight), "connections",
@@ -216,9 +215,7 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
         "isolation_rejects",
         admin_counts(stats->isolation, ISOLATION_REASON_COUNT, isolation_reason_at),
         "malformed_messages", admin_u64(stats->malformed), "nodes", nodes, "missing_seeds",
-        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL),
-        "consensus_messages", admin_u64(effects.consensus_messages), "federated_cluster",
-        admin_text_or_null(effects.federated_cluster));
+        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL));
 }
 
 /* ---- Query arguments ---- */

@@ -175,7 +175,7 @@ solve_spec(const struct prove_demand *demands, struct span *digest)
 
 /* ---- Numbers ---- */
 
-#define VERSION_TEXT_SIZE_MAX 32
+#define VERSION_TEXT_SIZE_MAX 64
 
 static enum prove_fit
 solve_version(

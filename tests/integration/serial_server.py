@@ -93,17 +93,18 @@ class Server:
             descriptor["transport_endpoints"].append({**mpreg.describe_node(url, "")["transport_endpoints"][0], "protocol": url.split(":")[0]})
         return descriptor
 
+    def live_nodes(self):
+        """An expired descriptor is still dialed and counted in votes, but is in no map or snapshot."""
+        return [node for node in [*self.nodes.values()] if node["advertised_at"] + node["ttl_seconds"] > time.time()]
+
     def cluster_map(self, _):
         nodes = [{**node, "advertised_urls": self.statuses.get(node["node_id"], {}).get("advertised_urls") or [node["node_id"]]}
-                 for node in self.nodes.values()]
+                 for node in self.live_nodes()]
         return {"cluster_id": self.cluster_id, "nodes": [{**self.descriptor(), "advertised_urls": self.status()["server"]["advertised_urls"]}, *nodes]}
 
     def propose(self, _):
-        """The votes needed: 60 % of all members with a descriptor."""
-        needed = max(1, int((len(self.nodes) + 1) * 0.6))
-        for url in {*self.dialed, *self.inbound}:
-            self.post(url, {"role": "consensus-proposal", "u": mpreg.unique(), "cluster_id": self.cluster_id, "required_votes": needed})
-        return needed
+        """The votes that a unanimous decision needs: one of each member with a descriptor."""
+        return len(self.nodes) + 1
 
     def own(self):
         return [{**mpreg.endpoint(function["name"], self.url, self.cluster_id, (), function["version"]), "resources": function["resources"]}
@@ -113,7 +114,7 @@ class Server:
         return [entry for entry in (*self.own(), *self.catalog.values()) if entry["advertised_at"] + entry["ttl_seconds"] > time.time()]
 
     def snapshot(self):
-        message = mpreg.gossip(self.url, self.cluster_id, functions=self.endpoints(), nodes=[self.descriptor(), *self.nodes.values()],
+        message = mpreg.gossip(self.url, self.cluster_id, functions=self.endpoints(), nodes=[self.descriptor(), *self.live_nodes()],
                                topics=self.topics.entries())
         message["payload"]["ttl"] = 0
         return message
@@ -129,7 +130,8 @@ class Server:
                     and self.ids.setdefault(name, function_id) == function_id
                     and entry["advertised_at"] >= self.catalog.get(key_of(entry), entry)["advertised_at"]):
                 self.catalog[key_of(entry)] = entry
-        self.nodes.update({node["node_id"]: node for node in delta.get("nodes", []) if node["node_id"] != self.url})
+        self.nodes.update({node["node_id"]: node for node in delta.get("nodes", []) if node["node_id"] != self.url
+                           and node["advertised_at"] + node["ttl_seconds"] >= delta.get("sent_at", time.time())})
         self.topics.believe(delta)
         self.services.believe(delta)
 

@@ -28,7 +28,7 @@ class UnusualServers(ServerFederations):
         self.make_authority()
         self.us = Server(self, "us", "us", [])
         self.fronted = Server(self, "fronted", "us", [], [self.us.url], advertised_urls=["wss://127.0.0.1:1"])
-        self.eu = Server(self, "eu", "eu", ["job.where", "private.job@1.0.2026122618"])
+        self.eu = Server(self, "eu", "eu", ["job.where", "job.dated@1.0.2026122618", "private.job@1.0.12345678901234567890"])
         self.us_bridge, self.eu_bridge = self.bridge_pair(1, [self.us], [self.eu], RULES)
 
     def await_whole(self):
@@ -45,7 +45,7 @@ class UnusualServersTest(SharedTest):
         world = self.world
         self.assertEqual(world.us.call("eu.where"), "eu")
         shown = world.ctl_ok("--admin", world.eu_bridge.admin_url, "functions")
-        self.assertRegex(shown, rf"SKIPPED .*\nprivate.job +1.0.2026122618 +{world.eu.url} +version +bad_value")
+        self.assertRegex(shown, rf"SKIPPED .*\nprivate.job +1.0.12345678901234567890 +{world.eu.url} +version +bad_value")
         self.assertIn("cannot read: 1, such as private.job", self.doctor(world.eu_bridge))
         self.assertEqual(world.eu_bridge.facts("peer.down"), [])
 
@@ -66,23 +66,20 @@ class UnusualServersTest(SharedTest):
                     return subscriber.receive(0.2).get("message")
             self.assertEqual(await_that("a publication", arrives)["payload"], 7)
 
-    def test_the_cluster_map_has_no_region_for_the_bridge(self):
-        def entry():
-            return [node for node in self.world.us.call("cluster_map")["nodes"] if node["node_id"] == self.world.us_bridge.url]
-        self.assertIsNone(await_that("the bridge in the map", entry)[0].get("region"))
+    def test_a_version_with_a_date_crosses(self):
+        self.world.us.await_offers(self.world.us_bridge, "eu.dated")
+        listed = [item["identity"] for item in self.world.us.call("rpc_list", {"function_name": "eu.dated"})["items"]]
+        self.assertIn({"name": "eu.dated", "function_id": "eu.dated", "version": "1.0.2026122618"}, listed)
 
-    def test_doctor_says_that_the_bridge_counts_in_votes(self):
+    def test_the_bridge_is_in_no_cluster_map_and_counts_in_no_vote(self):
         world = self.world
-        self.assertNotIn("takes votes", self.doctor(world.eu_bridge))
-        self.assertEqual(world.eu.call("propose"), 1)
-        await_that("the warning", lambda: "takes votes" in self.doctor(world.eu_bridge))
+        self.assertEqual({node["node_id"] for node in world.eu.call("cluster_map")["nodes"]}, {world.eu.url})
+        await_that("the server has dialed the bridge", lambda: world.eu.call("propose") == 1)
+        self.assertEqual(world.us.call("eu.where"), "eu")
 
-    def test_doctor_names_a_cluster_whose_federation_may_choose_the_bridge(self):
+    def test_a_server_of_another_cluster_is_told_to_forget_the_bridge(self):
         bridge = self.world.us_bridge
-        with contextlib.closing(ws.connect(bridge.url)) as member, contextlib.closing(ws.connect(bridge.url)) as foreign:
-            member.send(mpreg.status(f"ws://127.0.0.2:{free_port()}", "us"))
-            member.receive_until(lambda message: message.get("r") == "STATUS")
-            self.assertNotIn("own federation", self.doctor(bridge))
+        with contextlib.closing(ws.connect(bridge.url)) as foreign:
             foreign.send(mpreg.status(f"ws://127.0.0.1:{free_port()}", "ap", metrics={"route_metrics": {}}))
+            self.assertEqual(foreign.receive(10)["payload"]["payload"]["node_removals"], [{"cluster_id": "us", "node_id": bridge.url}])
             self.assertEqual(foreign.receive(10)["error"]["code"], 1003)
-            self.assertIn("cluster ap dial this bridge", self.doctor(bridge))

@@ -214,7 +214,7 @@ rule_fits(const struct policy_rule_source *rule, enum policy_direction direction
 {
     const struct function_identity *identity = &advertisement->identity;
     const struct text_list *path = &advertisement->path;
-    uint32_t version = identity->version.major * 100 + identity->version.minor * 10;
+    uint32_t version = (uint32_t)(identity->version.major * 100 + identity->version.minor * 10);
     return fits(&rule->functions, identity->name) &&
            fits(&rule->function_ids, identity->function_id) &&
            version_fits(rule->version, version) && set_fits(&rule->tags, &advertisement->tags) &&

@@ -139,7 +139,7 @@ constraint_says_what_its_terms_say(uint64_t seed)
     bool each = true;
     begin(&trial, seed);
     struct version version = draw_version(&trial);
-    uint64_t count = draw(&trial, VERSION_CONSTRAINTS_MAX);
+    uint64_t count = draw(&trial, 8);
     for (uint64_t i = 0; i < count; i++) {
         /* Equality stands alone, so only the four others. */
         const char *sign = signs[draw(&trial, 4)];

@@ -39,10 +39,10 @@ async def offer_queue():
 
 
 async def propose():
-    """The votes that a new proposal needs."""
+    """The votes that a unanimous decision needs."""
     manager = server.consensus_manager
     value = StateValue(value=1, vector_clock=VectorClock.empty(), node_id="test", state_type=StateType.SIMPLE_VALUE)
-    return manager.active_proposals[await manager.propose_state_change("key", value)].required_votes
+    return manager.active_proposals[await manager.propose_state_change("key", value, 1.0)].required_votes
 
 
 async def main():

@@ -110,6 +110,7 @@ struct rig {
     uint32_t peer_count;
     bool
         dials_wait; /* nodes of the cluster are dialed until a test says what comes of it, else in vain */
+    bool peers_read_long_versions; /* as their next STATUS says */
     struct rig_dial dials[RIG_DIALS_MAX];
     uint32_t dial_count;
     uint64_t numbers; /* ids drawn so far */

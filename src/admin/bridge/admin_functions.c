@@ -11,6 +11,7 @@
 
 #include "admin/bridge/admin_bridge.h"
 #include "bridge/rib/rib_decide.h"
+#include "core/wire/function_share.h"
 
 enum side {
     SIDE_EXPORTED = 0, /* announced to the link, or about to be */
@@ -112,6 +113,13 @@ describe_refusal(json_t *json, enum prune_reason reason, struct span rule, struc
     (void)json_object_set_new(json, "text", admin_text_or_null(text));
 }
 
+/* What an accepted function loses, or why it does not arrive; null for NULL. */
+static void
+describe_caveat(json_t *json, const char *text)
+{
+    (void)json_object_set_new(json, "caveat", text == NULL ? json_null() : json_string(text));
+}
+
 static void
 list_exports(struct question *question, uint32_t link)
 {
@@ -136,6 +144,11 @@ list_exports(struct question *question, uint32_t link)
         (void)json_object_set_new(json, "rule", admin_text(rib_export_rule_id(rib, exported)));
         (void)json_object_set_new(
             json, "announced", json_boolean(rib_export_announced(rib, announcer, exported)));
+        describe_caveat(
+            json, rib_export_is_omitted(rib, announcer, exported)
+                      ? "not announced: a part of its version has over 9 digits, so the partner's "
+                        "bridge needs 0.5.0"
+                      : function_share_loss(out.spec, out.identity.name, out.identity.name));
         admin_stream_add(&question->stream, json);
     }
 }
@@ -210,6 +223,19 @@ damped_for(const struct question *question, const struct rib_import *import)
     return admin_seconds(instant_between(question->stream.now.mono, until));
 }
 
+static const char *
+import_caveat(const struct question *question, const struct rib_import *import)
+{
+    const struct advertisement out = rib_import_out(import);
+    if (version_is_long(out.identity.version) && import->offer != NULL &&
+        import->offer->state == RIB_OFFER_NO_ROOM &&
+        !member_all_read_long_versions(bridge_member(question->admin->bridge))) {
+        return "not offered: a part of its version has over 9 digits, so all nodes and bridges of "
+               "this cluster need 0.5.0";
+    }
+    return function_share_loss(out.spec, identity_name(import->in.identity), out.identity.name);
+}
+
 static void
 list_import(struct question *question, const struct rib_import *import)
 {
@@ -234,6 +260,7 @@ list_import(struct question *question, const struct rib_import *import)
             json, "source_name", admin_text(identity_name(import->in.identity)));
         (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
         admin_bridge_describe_choice(question->admin, import, json);
+        describe_caveat(json, import_caveat(question, import));
     }
     admin_stream_add(&question->stream, json);
 }

@@ -79,6 +79,7 @@ enum link_frame_type {
 #define LINK_FEATURE_ZSTD          UINT64_C(4)  /* compressed segments */
 #define LINK_FEATURE_LARGE_BATCHES UINT64_C(8)  /* LINK_LARGE_BATCH_MAX */
 #define LINK_FEATURE_TOPICS        UINT64_C(16) /* INTEREST, PUBLISH, SERVICES and the last lane */
+#define LINK_FEATURE_LONG_VERSIONS UINT64_C(32) /* routes for which version_is_long() */
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))

@@ -34,7 +34,8 @@ clock_ns(const struct link_session *session, struct instant now)
 uint64_t
 link_flow_offer_features(struct link_session *session)
 {
-    uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS;
+    uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS |
+                        LINK_FEATURE_LONG_VERSIONS;
     if (session->config.fragment_size == 0) {
         return 0;
     }

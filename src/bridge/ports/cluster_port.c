@@ -133,6 +133,7 @@ reached(void *owner, struct span node_id)
     topics_wake(&bridge->topics);
     service_lists_want(bridge, node_id);
     specs_node_connected(bridge, node_id);
+    bridge->names_freed = true; /* offers with a long version may have waited for this node */
     hold_wake(bridge);
 }
 
@@ -187,19 +188,21 @@ log_waiting(struct bridge *bridge, const struct rib_offer *offer, enum catalog_r
 
 /* What it takes, under the name that it has here. `scratch` holds the texts. */
 static void
-add_spec(struct bridge *bridge, const struct advertisement *out, struct member_offer *made,
+add_spec(struct bridge *bridge, const struct rib_import *import, struct member_offer *made,
     struct arena *scratch)
 {
+    const struct advertisement out = rib_import_out(import);
+    const struct span spec = function_share_move_namespace(
+        out.spec, identity_name(import->in.identity), made->identity.name, scratch);
     const struct function_subject subject = {
         .identity = &made->identity,
         .resources = &made->resources,
         .tags = &made->tags,
         .scope = made->scope,
-        .digest = out->spec_digest,
+        .digest = out.spec_digest,
     };
     struct function_texts texts;
-    if (out->spec.size > 0 &&
-        function_share_restore(out->spec, &subject, &bridge->mem, scratch, &texts)) {
+    if (spec.size > 0 && function_share_restore(spec, &subject, &bridge->mem, scratch, &texts)) {
         made->rpc_summary = texts.summary;
         made->rpc_spec = texts.spec;
         made->spec_digest = texts.digest;
@@ -222,9 +225,12 @@ make_offer(struct bridge *bridge, struct rib_offer *offer)
         /* Without its origin tag another bridge would take it for a function of this cluster. */
         return RIB_OFFER_NO_ROOM;
     }
+    if (version_is_long(made.identity.version) && !member_all_read_long_versions(bridge->member)) {
+        return RIB_OFFER_NO_ROOM;
+    }
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);
-    add_spec(bridge, &out, &made, &scratch);
+    add_spec(bridge, offer->chosen, &made, &scratch);
     enum catalog_result result = member_offer(bridge->member, &made);
     arena_destroy(&scratch);
     switch (result) {

@@ -70,6 +70,7 @@ struct rib_announcement {
     struct list change;     /* in rib_announcing.changes or .withdrawals */
     uint32_t epoch;         /* in which it was sent last */
     uint16_t session;
+    bool is_omitted; /* in `epoch` it was left out instead of sent: rib_export_omit() */
 };
 
 /* One advertisement that goes out over one link. Open for reading. */
@@ -472,6 +473,10 @@ struct rib_export *rib_next_export(struct rib *rib, uint32_t session);
 void rib_export_take(struct rib *rib, uint32_t session, struct rib_export *exported);
 void rib_export_done(
     struct rib *rib, uint32_t session, struct rib_export *exported, uint64_t digest);
+/* In place of take and done, for an export that the remote bridge cannot read. It is not part of the session's table. */
+void rib_export_omit(struct rib *rib, uint32_t session, struct rib_export *exported);
+bool rib_export_is_omitted(
+    const struct rib *rib, uint32_t session, const struct rib_export *exported);
 /* A change was lost for lack of memory, so the session must end. */
 bool rib_announcing_has_failed(const struct rib *rib, uint32_t session);
 /* When an export that was announced a moment ago may be announced again. */

@@ -7,7 +7,7 @@
  * those who wait for it.
  */
 #include "bridge/rib/rib_state.h"
-#include "core/wire/function_rename.h"
+#include "core/wire/function_share.h"
 
 /* Exports. */
 
@@ -58,8 +58,7 @@ keep_renamed(struct rib *rib, struct kept *kept, const struct advertisement *out
 {
     const struct function_identity source = identity_view(service->facts.identity);
     struct advertisement renamed = *out;
-    renamed.spec =
-        function_rename_json(out->spec, SPAN("doc"), &source, &out->identity, &rib->scratch);
+    renamed.spec = function_share_rename(out->spec, &source, &out->identity, &rib->scratch);
     if (renamed.spec.data != out->spec.data &&
         (renamed.spec.size == 0 || link_check_advertisement(&renamed) != LINK_OK)) {
         renamed.spec = SPAN("null");

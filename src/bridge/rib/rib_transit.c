@@ -8,7 +8,7 @@
  * makes no difference to anybody: what follows it waits for rib_pass_on().
  */
 #include "bridge/rib/rib_state.h"
-#include "core/wire/function_rename.h"
+#include "core/wire/function_share.h"
 
 void
 rib_transit_follow(struct rib *rib, struct rib_offer *offer)
@@ -39,8 +39,7 @@ facts_of(struct rib *rib, const struct rib_import *import)
     const struct advertisement *in = kept_attributes(&import->in);
     facts.path = text_list_append(&rib->transit_scratch, &in->path, rib->config.federation);
     const struct function_identity far = identity_view(import->in.identity);
-    facts.spec =
-        function_rename_json(facts.spec, SPAN("doc"), &far, &facts.identity, &rib->transit_scratch);
+    facts.spec = function_share_rename(facts.spec, &far, &facts.identity, &rib->transit_scratch);
     facts.origin = in->origin;
     facts.hops_left = in->hops_left - 1;
     facts.unreachable = in->unreachable || rib_session_at(rib, import->session)->unreachable;

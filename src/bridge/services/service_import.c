@@ -2,8 +2,8 @@
 /*
  * service_import.c - the records of all links become our advertisements.
  *
- * A node can advertise one record for each name, protocol and port, so far providers that share them become one record with the
- * targets of those that have the best priority. DNS answers a short name from every namespace, so an import must not have that of a local service.
+ * Remote providers with one name, protocol and port become one record for each weight, with the targets of those that have the best priority.
+ * DNS answers a short name from every namespace, so an import must not have that of a local service.
  *
  * Of the partners that bring one name, it stays with the one for which it is advertised. No choice depends on the order of links.
  */
@@ -18,6 +18,10 @@
 
 /* The size of a catalog item beyond its record: node, cluster and times. */
 #define ITEM_EXTRA_SIZE (3 * NAME_SIZE_MAX)
+
+/* A record is refreshed three times in its life. So these two keep a link below 100 refreshes a second. */
+#define TTL_STEP_NS      (5 * SEC_NS)
+#define TTL_STEP_RECORDS 128u
 
 struct offer {
     struct service_record record;
@@ -257,6 +261,12 @@ add_claim(struct import *import, const struct judged *judged)
     return SERVICE_PASSED;
 }
 
+static struct offer *
+find_offer(struct import *import, const struct item_key *key)
+{
+    return map_find(&import->by_key, item_key_hash(&import->bridge->hash_key, key), key);
+}
+
 /* Providers come in the order of compare_providers(). */
 static enum service_result
 add_offer(struct import *import, struct judged *judged)
@@ -265,10 +275,13 @@ add_offer(struct import *import, struct judged *judged)
     if (!judged->crossing.merge && !judged->holds_name) {
         return SERVICE_OTHER_PARTNER;
     }
-    uint64_t key_hash = item_key_hash(&import->bridge->hash_key, &record->key);
-    struct offer *known = map_find(&import->by_key, key_hash, &record->key);
+    struct offer *known = find_offer(import, &record->key);
     if (known != NULL && record->priority > known->record.priority) {
         return SERVICE_STANDBY;
+    }
+    if (known != NULL && record->weight != known->record.weight) {
+        judged->crossing.out.key.variant = (uint32_t)record->weight + 1;
+        known = find_offer(import, &record->key);
     }
     if (known != NULL) {
         enum service_caveat caveat = service_compare(record, &known->record);
@@ -285,7 +298,8 @@ add_offer(struct import *import, struct judged *judged)
         return SERVICE_NO_ROOM;
     }
     *offer = fresh;
-    if (!map_insert(&import->by_key, key_hash, offer)) {
+    if (!map_insert(
+            &import->by_key, item_key_hash(&import->bridge->hash_key, &record->key), offer)) {
         return SERVICE_NO_ROOM;
     }
     import->offers = judged->offer = offer;
@@ -334,6 +348,36 @@ add_offers(struct import *import)
     }
 }
 
+static bool
+is_short_lived(const struct judged *judged)
+{
+    uint64_t ttl_ns = judged->crossing.out.ttl_ns;
+    return judged->result == SERVICE_PASSED && ttl_ns > 0 && ttl_ns < MEMBER_TTL_NS;
+}
+
+/* Bound the lifetimes of one link's records. A short one costs every server refreshes, and a long one outlives a killed bridge. */
+static void
+limit_lifetimes(struct judged *first)
+{
+    uint64_t count = 0;
+    for (const struct judged *judged = first; judged != NULL; judged = judged->next) {
+        count += is_short_lived(judged);
+    }
+    uint64_t least_ns = TTL_STEP_NS * (1 + count / TTL_STEP_RECORDS);
+    for (struct judged *judged = first; judged != NULL; judged = judged->next) {
+        struct service_crossing *crossing = &judged->crossing;
+        enum service_caveat caveat = SERVICE_INTACT;
+        if (is_short_lived(judged) && crossing->out.ttl_ns < least_ns) {
+            crossing->out.ttl_ns = least_ns < MEMBER_TTL_NS ? least_ns : 0;
+            caveat = SERVICE_TTL_RAISED;
+        } else if (crossing->out.ttl_ns > MEMBER_TTL_NS) {
+            crossing->out.ttl_ns = 0;
+            caveat = SERVICE_TTL_LOWERED;
+        }
+        crossing->caveat = crossing->caveat == SERVICE_INTACT ? caveat : crossing->caveat;
+    }
+}
+
 static void
 import_link(struct import *import, uint32_t session)
 {
@@ -348,6 +392,7 @@ import_link(struct import *import, uint32_t session)
         return;
     }
     uint32_t count = 0;
+    struct judged **first = import->judged_end;
     JSON_EACH_ITEM (&doc, 0, item) {
         const struct service_record *record =
             ++count > SERVICES_MAX ? NULL : service_read(&doc, item, import->arena);
@@ -366,6 +411,7 @@ import_link(struct import *import, uint32_t session)
         *import->judged_end = judged;
         import->judged_end = &judged->next;
     }
+    limit_lifetimes(*first);
 }
 
 /* Each link pays for the changed advertisements that have its records. */
@@ -396,12 +442,13 @@ advertise(struct bridge *bridge, struct offer *offer)
         return false;
     }
     /* An item is its members without the closing brace, a comma, and more. */
-    if (known != NULL && known->is.json.size > members.size &&
-        known->is.json.data[members.size - 1] == ',' &&
+    if (known != NULL && member_item_ttl_ns(known) == offer->record.ttl_ns &&
+        known->is.json.size > members.size && known->is.json.data[members.size - 1] == ',' &&
         span_starts_with(known->is.json, span_part(members, 0, members.size - 1))) {
         return true;
     }
-    enum items_result result = member_advertise(bridge->member, ITEM_SERVICE, members, 0);
+    enum items_result result =
+        member_advertise(bridge->member, ITEM_SERVICE, members, offer->record.ttl_ns);
     offer->is_changed = result == ITEMS_OK;
     if (result != ITEMS_OK) {
         LOG_WARN(bridge->log, "service.not_advertised", LOG_SPAN("service", offer->record.service),
@@ -421,9 +468,7 @@ withdraw_others(struct import *import)
         struct item_key key = item->is.key;
         item = items_next_of_node(member_items(member), url, item);
         key.node_id = SPAN_NONE;
-        if (key.kind == ITEM_SERVICE &&
-            map_find(&import->by_key, item_key_hash(&import->bridge->hash_key, &key), &key) ==
-                NULL) {
+        if (key.kind == ITEM_SERVICE && find_offer(import, &key) == NULL) {
             (void)member_unadvertise(member, &key);
         }
     }

@@ -2,6 +2,7 @@
 /* service_record.c - see service_record.h. */
 #include "bridge/services/service_record.h"
 
+#include "base/minmax.h"
 #include "bridge/services/service_link.h"
 #include "core/json/json_put.h"
 #include "core/json/json_skip.h"
@@ -9,6 +10,9 @@
 
 #define DNS_NAME_MAX  253u
 #define DNS_LABEL_MAX 63u
+
+/* A member gives its entries MEMBER_TTL_NS, or up to this in a large table. */
+#define USUAL_TTL_MAX_NS (2 * MEMBER_TTL_NS)
 
 static const struct {
     const char *name;
@@ -46,12 +50,15 @@ service_entry_text(const struct service_entry *entry)
         break;
     case SERVICE_NOT_IN_DNS:
         return "passed, but only dns_list finds it: DNS needs lower case, and no dot in the name";
-    case SERVICE_OTHER_WEIGHT:
-        return "passed with another provider's weight: providers with one name, protocol and port "
-               "become one record; give each its own port";
     case SERVICE_OTHER_ATTRIBUTES:
-        return "passed with another provider's scope, tags, capabilities and metadata: providers "
-               "with one name, protocol and port become one record";
+        return "passed with another provider's scope, lifetime, tags, capabilities and metadata: "
+               "providers with one name, protocol, port and weight become one record";
+    case SERVICE_TTL_RAISED:
+        return "passed with a longer ttl_seconds: the least is 5 s, and 5 s more for each 128 "
+               "short-lived records of the link";
+    case SERVICE_TTL_LOWERED:
+        return "passed with a shorter ttl_seconds: an import lives at most as long as the "
+               "bridge's other entries, 2 to 4 minutes";
     }
     return service_result_text(entry->result);
 }
@@ -126,6 +133,7 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
         { FIELD_RAW_OBJECT("metadata", &record->metadata) },
         { FIELD_INTEGER("priority", &record->priority) },
         { FIELD_INTEGER("weight", &record->weight) },
+        { FIELD_TTL("ttl_seconds", &record->ttl_ns) },
     };
     record->key.kind = ITEM_SERVICE;
     record->json = json_raw(doc, object);
@@ -149,6 +157,9 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
         }
     }
     record->scope = function_is_scope(record->scope) ? record->scope : SPAN("zone");
+    if (record->ttl_ns >= MEMBER_TTL_NS && record->ttl_ns <= USUAL_TTL_MAX_NS) {
+        record->ttl_ns = 0;
+    }
     record->is_valid = result == MESSAGE_OK && is_valid(record);
     return record;
 }
@@ -239,10 +250,8 @@ lists_equal(const struct text_list *a, const struct text_list *b)
 enum service_caveat
 service_compare(const struct service_record *record, const struct service_record *merged)
 {
-    if (record->weight != merged->weight) {
-        return SERVICE_OTHER_WEIGHT;
-    }
-    return span_equal(record->scope, merged->scope) && lists_equal(&record->tags, &merged->tags) &&
+    return record->ttl_ns == merged->ttl_ns && span_equal(record->scope, merged->scope) &&
+                   lists_equal(&record->tags, &merged->tags) &&
                    lists_equal(&record->capabilities, &merged->capabilities) &&
                    span_equal(record->metadata, merged->metadata)
                ? SERVICE_INTACT
@@ -253,6 +262,9 @@ void
 service_write(struct json_writer *writer, const struct service_record *record, struct span origin)
 {
     json_begin_object(writer);
+    if (record->key.variant > 0) {
+        json_put_u64(writer, ITEM_VARIANT_KEY, record->key.variant);
+    }
     json_put_string(writer, "name", record->key.name);
     json_put_string(writer, "namespace", record->key.namespace);
     json_put_string(writer, "protocol", record->key.protocol);
@@ -271,6 +283,10 @@ service_write(struct json_writer *writer, const struct service_record *record, s
     json_put_raw(writer, "metadata", record->metadata);
     json_put_i64(writer, "priority", record->priority);
     json_put_i64(writer, "weight", record->weight);
+    /* member_advertise() adds the lifetime of an advertisement. */
+    if (origin.size == 0 && record->ttl_ns > 0) {
+        json_put_seconds(writer, "ttl_seconds", (int64_t)min_u64(record->ttl_ns, INT64_MAX));
+    }
     json_end_object(writer);
 }
 

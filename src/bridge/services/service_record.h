@@ -17,6 +17,7 @@ struct service_record {
     struct span metadata; /* a JSON object */
     int64_t priority;
     int64_t weight;
+    uint64_t ttl_ns;    /* 0: the bridge's own lifetime */
     struct span json;   /* as it was read */
     struct span origin; /* the federation in that tag: */
     bool is_import;     /* it had the origin tag of a bridge */

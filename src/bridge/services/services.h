@@ -30,8 +30,9 @@ enum service_result {
 enum service_caveat {
     SERVICE_INTACT = 0,
     SERVICE_NOT_IN_DNS,       /* servers' DNS cannot find its name */
-    SERVICE_OTHER_WEIGHT,     /* import: it is merged with a provider of another weight */
-    SERVICE_OTHER_ATTRIBUTES, /* import: or of another scope, other tags, capabilities or metadata */
+    SERVICE_OTHER_ATTRIBUTES, /* import: it is merged with a provider of another scope, lifetime, other tags, capabilities or metadata */
+    SERVICE_TTL_RAISED,       /* import: its lifetime would need too many refreshes */
+    SERVICE_TTL_LOWERED,      /* import: its lifetime is above the bridge's */
 };
 
 /* One record on one link. */

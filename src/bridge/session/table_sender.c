@@ -69,6 +69,7 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
     uint32_t count = 0;
     struct rib_export *exported;
     size_t size = 0;
+    bool accepts_long_versions = (session->protocol.far.features & LINK_FEATURE_LONG_VERSIONS) != 0;
     while (count < batch->count_max && size < ANNOUNCE_SIZE_MAX &&
            (exported = rib_next_export(bridge->rib, session->id)) != NULL &&
            !rib_export_withdrawn(exported)) {
@@ -77,9 +78,17 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
             .route_id = exported->route_id,
             .advertisement = rib_export_out(exported),
         };
+        if (!accepts_long_versions &&
+            version_is_long(batch->routes[count].advertisement.identity.version)) {
+            rib_export_omit(bridge->rib, session->id, exported);
+            continue;
+        }
         size += advertisement_size(&batch->routes[count].advertisement);
         rib_export_take(bridge->rib, session->id, exported);
         count++;
+    }
+    if (count == 0) {
+        return true;
     }
     struct link_announce announce = {
         .sequence = SEQUENCE_UNSET,

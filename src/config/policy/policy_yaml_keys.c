@@ -16,7 +16,6 @@
 /* Messages say these numbers. */
 static_assert(POLICY_YAML_ID_SIZE_MAX == 64, "the size is written out below");
 static_assert(NAME_SIZE_MAX == 512, "the size is written out below");
-static_assert(VERSION_CONSTRAINTS_MAX == 8, "the count is written out below");
 
 /* ---- What a text may be ---- */
 
@@ -95,8 +94,7 @@ check_version(const char *text)
     struct version_constraint constraint;
     return version_constraint_parse(span_from_text(text), &constraint)
                ? NULL
-               : "is not a version constraint; write >=2.0.0,<3.0.0 (allowed: >= <= > < == =, at "
-                 "most 8)";
+               : "is not a version constraint; write >=2.0.0,<3.0.0 (allowed: >= <= > < == =)";
 }
 
 static const char *

@@ -29,6 +29,7 @@
 #include "core/member/gossip/skipped.h"
 #include "core/member/peers/isolation.h"
 #include "core/member/peers/peer.h"
+#include "core/wire/delta.h"
 #include "core/wire/fabric.h"
 #include "core/wire/rpc.h"
 
@@ -62,7 +63,7 @@
 #define MEMBER_HOPS_DEFAULT 5
 
 /* The capability in the descriptor of a bridge. A bridge forwards nothing within its cluster. */
-#define MEMBER_CAPABILITY_BRIDGE "mpreg-bridge"
+#define MEMBER_CAPABILITY_BRIDGE NODE_CAPABILITY_BRIDGE
 
 /* The body of MEMBER_FAILED for a call that was never sent, because no connection to a reference server became free. */
 #define MEMBER_ERROR_POOL_FULL                                                                     \
@@ -224,6 +225,8 @@ enum catalog_result member_withdraw(struct member *member, const struct function
  */
 MUST_CHECK enum items_result member_advertise(
     struct member *member, enum item_kind kind, struct span members, uint64_t ttl_ns);
+/* The ttl_ns with which member_advertise() made this item of ours. */
+uint64_t member_item_ttl_ns(const struct item *item);
 /* ITEMS_OK or ITEMS_UNKNOWN. key->node_id is not looked at. */
 enum items_result member_unadvertise(struct member *member, const struct item_key *key);
 /* The connected node `source` has listed an item in an answer. One of its own or of ours counts as if it had come by gossip. */
@@ -486,12 +489,8 @@ struct member_stats {
 };
 struct member_stats member_stats(const struct member *member);
 
-/* What shows that the cluster uses features of MPREG which any further member disturbs. */
-struct member_side_effects {
-    uint64_t consensus_messages;   /* proposals and votes of members */
-    struct span federated_cluster; /* whose MPREG server we refused last; or empty */
-};
-struct member_side_effects member_side_effects(const struct member *member);
+/* false: a node or bridge before 0.5.0 is connected, which cannot read a function for which version_is_long(). */
+bool member_all_read_long_versions(const struct member *member);
 
 /* At least one peer is up, or there is no seed to wait for. */
 bool member_ready(const struct member *member);

@@ -235,6 +235,7 @@ take_fabric(
 {
     if (!peer->has_sent && peer->state == PEER_BORROWED) {
         accept_large_messages(member, peer);
+        member->describe |= member_runs_bridge(member); /* which ends the invitation */
     }
     peer->has_sent = true;
     if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
@@ -291,7 +292,6 @@ handle(struct member *member, struct peer *peer, const struct received *received
         note_answer(member, peer, &received->envelope);
         break;
     case PEER_NOTHING:
-        member->consensus_messages += claim->kind == ENVELOPE_CONSENSUS && is_member(peer);
         break;
     case PEER_REFUSED_MESSAGE:
         member->stats.isolation[reason]++;
@@ -300,9 +300,9 @@ handle(struct member *member, struct peer *peer, const struct received *received
     case PEER_REFUSED:
         if (reason == ISOLATION_URL_TAKEN) {
             member_doubt(member, claim->url, MEMBER_DIAL_TIMEOUT_NS);
-        } else if (reason == ISOLATION_FOREIGN_CLUSTER && received->status.serial &&
-                   !peer_text_set(&member->federated_cluster, claim->cluster_id)) {
-            member->federated_cluster.size = 0;
+        } else if (reason == ISOLATION_FOREIGN_CLUSTER && received->status.serial) {
+            /* The server still takes us for a member, and may send us what is meant for our cluster. */
+            member_withdraw_invitation(member, peer->conn);
         }
         member_refuse(member, peer, reason, &received->claim, received->envelope.u);
         break;

@@ -122,8 +122,6 @@ struct member {
     struct wall started_wall;
     bool former_withdrawn;
     bool has_predecessor;
-    uint64_t consensus_messages;
-    struct peer_text federated_cluster;
     struct member_stats stats;
 };
 
@@ -372,6 +370,13 @@ void member_watch_stale_dial(struct member *member, struct peer *peer);
 void member_take_probe_answer(struct member *member, struct peer *peer, struct span u);
 void member_stale_dial_due(struct member *member);
 
+/* member_invitation.c */
+/* A connection of `node` has come up or closed, or our descriptor is due. Does nothing unless we are a bridge and it is a server. */
+void member_update_invitation(struct member *member, const struct roster_node *node);
+/* Make a server forget our descriptor. Does nothing unless we are a bridge. */
+void member_withdraw_invitation(struct member *member, struct conn_id conn);
+bool member_is_invitation(const struct node_descriptor *descriptor);
+
 /* member_nodes.c */
 
 /* A seed where nobody has answered so far. */
@@ -381,6 +386,10 @@ bool member_is_missing(const struct roster_node *node);
 
 /* Tell a delta with one list to one connection, or with CONN_NONE to everybody. */
 void member_tell(struct member *member, struct conn_id conn, const struct delta *whole);
+/* Send a small delta as it is to one connection. It keeps a `sent_at` that it has. */
+void member_tell_verbatim(struct member *member, struct conn_id conn, struct delta delta);
+/* Tell everybody our descriptor. */
+void member_tell_descriptor(struct member *member, const struct node_descriptor *self);
 void member_broadcast(struct member *member, struct span message, bool can_wait);
 /* Send a copy to each peer that is not known to have the message. */
 void member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,

@@ -244,6 +244,16 @@ read_item_key(
     return item_read_key(reader, source->kind, value, source->origin, item);
 }
 
+static bool
+is_bridge_entry(const struct message_reader *reader, enum item_kind kind, uint32_t value)
+{
+    uint32_t id = kind == ITEM_TOPIC ? json_member(reader->doc, value, SPAN("subscription_id")) : 0;
+    uint32_t patterns = id == 0 ? 0 : json_member(reader->doc, value, SPAN("patterns"));
+    return patterns != 0 && json_kind_of(reader->doc, patterns) == JSON_KIND_ARRAY &&
+           message_count_items(reader->doc, patterns) == 0 &&
+           span_starts_with(json_raw(reader->doc, id), SPAN("\"" BRIDGE_ENTRY_PREFIX));
+}
+
 /* One list of the delta. Items of all kinds share a list, which thus comes from several arrays. */
 struct section {
     const char *key;
@@ -329,6 +339,9 @@ read_section(const struct message_reader *reader, struct section *section, struc
             continue;
         }
         JSON_EACH_ITEM (reader->doc, section->arrays[source.kind], value) {
+            if (section->read == read_item && is_bridge_entry(reader, source.kind, value)) {
+                continue;
+            }
             void *item = &items[*section->count * section->item_size];
             enum message_result result = section->read(reader, value, &source, item);
             if (result == MESSAGE_OK) {
@@ -341,6 +354,45 @@ read_section(const struct message_reader *reader, struct section *section, struc
             memset(item, 0, section->item_size);
             skip_entry(reader, section, value, source.kind, delta);
         }
+    }
+    return MESSAGE_OK;
+}
+
+/* Append the bridge entries of the array `topics` to the delta's nodes. */
+static enum message_result
+read_bridge_entries(
+    const struct message_reader *reader, uint32_t topics, struct source source, struct delta *delta)
+{
+    static const struct section section = { .key = "topics", .list = "nodes" };
+    uint32_t count = delta->node_count;
+    JSON_EACH_ITEM (reader->doc, topics, value) {
+        count += is_bridge_entry(reader, ITEM_TOPIC, value);
+    }
+    if (count == delta->node_count) {
+        return MESSAGE_OK;
+    }
+    struct node_descriptor *nodes = arena_take(reader->arena, count * sizeof(*nodes));
+    if (nodes == NULL) {
+        return message_refuse(reader, MESSAGE_NO_MEMORY, section.key);
+    }
+    memcpy(nodes, delta->nodes, delta->node_count * sizeof(*nodes));
+    delta->nodes = nodes;
+    JSON_EACH_ITEM (reader->doc, topics, value) {
+        struct node_descriptor node = { .ttl_ns = 0 };
+        if (!is_bridge_entry(reader, ITEM_TOPIC, value)) {
+            continue;
+        }
+        enum message_result result = read_node(reader, value, &source, &node);
+        if (result == MESSAGE_NO_MEMORY) {
+            return result;
+        }
+        if (result != MESSAGE_OK) {
+            skip_entry(reader, &section, value, ITEM_TOPIC, delta);
+            continue;
+        }
+        node.capabilities = node.tags;
+        node.tags.count = 0;
+        nodes[delta->node_count++] = node;
     }
     return MESSAGE_OK;
 }
@@ -363,6 +415,9 @@ read_item_sections(const struct message_reader *reader, uint32_t payload, struct
     enum message_result result = message_read(reader, payload, "payload", fields, COUNT_OF(fields));
     result = result == MESSAGE_OK ? read_section(reader, &items, source, delta) : result;
     result = result == MESSAGE_OK ? read_section(reader, &removals, source, delta) : result;
+    if (result == MESSAGE_OK && items.arrays[ITEM_TOPIC] != 0) {
+        result = read_bridge_entries(reader, items.arrays[ITEM_TOPIC], source, delta);
+    }
     delta->items = items.items;
     delta->item_removals = removals.items;
     return result;
@@ -405,12 +460,12 @@ delta_decode(const struct envelope *envelope, const struct gossip *gossip, struc
     for (size_t i = 0; i < COUNT_OF(sections) && result == MESSAGE_OK; i++) {
         result = read_section(&reader, sections[i], source, delta);
     }
+    delta->nodes = nodes.items;
     if (result == MESSAGE_OK) {
         result = read_item_sections(&reader, gossip->payload, source, delta);
     }
     delta->functions = functions.items;
     delta->function_removals = removals.items;
-    delta->nodes = nodes.items;
     delta->node_removals = node_removals.items;
     return result;
 }

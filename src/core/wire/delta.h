@@ -11,6 +11,15 @@
 
 #define DELTA_FUNCTIONS "functions"
 
+#define NODE_CAPABILITY_BRIDGE "mpreg-bridge"
+
+/*
+ * A server counts every node descriptor as a member that votes and serves clients. So servers get a bridge's descriptor as a
+ * *bridge entry*: a subscription without patterns, which they only store and relay. Its id is this prefix and the bridge's URL,
+ * and its tags are the capabilities. delta_decode() returns it as a descriptor.
+ */
+#define BRIDGE_ENTRY_PREFIX "mpreg-bridge:member:"
+
 /* An entry that cannot be read. Its texts are empty where they cannot be read either, and cut at NAME_SIZE_MAX. */
 struct delta_skipped {
     const char *list; /* a literal: "functions", "nodes" or an item_kind_key(), also of a removal */
@@ -26,7 +35,8 @@ struct delta {
     struct span cluster_id;
     struct wall sent_at;
     bool has_sent_at;
-    bool without_specs; /* for encoding: functions that have a digest leave out rpc_spec */
+    /* For encoding: functions that have a digest leave out rpc_spec, and bridges are written as bridge entries. */
+    bool for_servers;
     const struct function_endpoint *functions;
     uint32_t function_count;
     const struct function_key *function_removals;

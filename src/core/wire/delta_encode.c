@@ -2,6 +2,8 @@
 /*
  * delta_encode.c - writing RoutingCatalogDelta: the reference's fields in the reference's order. The contracts are in delta.h.
  */
+#include <string.h>
+
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
@@ -90,7 +92,7 @@ encode_functions(struct json_writer *writer, const struct delta *delta)
     json_put_array(writer, "functions");
     for (uint32_t i = 0; i < delta->function_count; i++) {
         struct function_endpoint endpoint = delta->functions[i];
-        if (delta->without_specs && endpoint.spec_digest.size > 0) {
+        if (delta->for_servers && endpoint.spec_digest.size > 0) {
             endpoint.rpc_spec = SPAN_NONE;
         }
         function_endpoint_encode(writer, &endpoint);
@@ -103,12 +105,39 @@ encode_functions(struct json_writer *writer, const struct delta *delta)
     json_end_array(writer);
 }
 
+static bool
+is_bridge_entry(const struct delta *delta, const struct node_descriptor *node)
+{
+    return delta->for_servers && node->key.node_id.size <= NAME_SIZE_MAX &&
+           text_list_has(&node->capabilities, SPAN(NODE_CAPABILITY_BRIDGE));
+}
+
+static void
+encode_bridge_entry(struct json_writer *writer, const struct node_descriptor *node)
+{
+    const struct span prefix = SPAN(BRIDGE_ENTRY_PREFIX);
+    uint8_t id[sizeof(BRIDGE_ENTRY_PREFIX) + NAME_SIZE_MAX];
+    memcpy(id, prefix.data, prefix.size);
+    memcpy(&id[prefix.size], node->key.node_id.data, node->key.node_id.size);
+    json_begin_object(writer);
+    json_put_string(writer, "subscription_id", span_from(id, prefix.size + node->key.node_id.size));
+    json_put_string(writer, "node_id", node->key.node_id);
+    json_put_string(writer, "cluster_id", node->key.cluster_id);
+    json_put_raw(writer, "patterns", SPAN("[]"));
+    json_put_string(writer, "scope", node->scope);
+    message_write_list(writer, "tags", &node->capabilities);
+    encode_life(writer, node->advertised_at, node->ttl_ns);
+    json_end_object(writer);
+}
+
 static void
 encode_nodes(struct json_writer *writer, const struct delta *delta)
 {
     json_put_array(writer, "nodes");
     for (uint32_t i = 0; i < delta->node_count; i++) {
-        node_descriptor_encode(writer, &delta->nodes[i]);
+        if (!is_bridge_entry(delta, &delta->nodes[i])) {
+            node_descriptor_encode(writer, &delta->nodes[i]);
+        }
     }
     json_end_array(writer);
     json_put_array(writer, "node_removals");
@@ -125,6 +154,11 @@ encode_items(struct json_writer *writer, const struct delta *delta, enum item_ki
     for (uint32_t i = 0; i < delta->item_count; i++) {
         if (delta->items[i].key.kind == kind) {
             json_write_raw(writer, delta->items[i].json);
+        }
+    }
+    for (uint32_t i = 0; kind == ITEM_TOPIC && i < delta->node_count; i++) {
+        if (is_bridge_entry(delta, &delta->nodes[i])) {
+            encode_bridge_entry(writer, &delta->nodes[i]);
         }
     }
     json_end_array(writer);

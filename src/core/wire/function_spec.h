@@ -78,7 +78,9 @@ struct function_subject {
     const struct text_list *resources;
     const struct text_list *tags;
     struct span scope;
-    struct span digest; /* that it has where it comes from; empty: it gets one */
+    struct span digest;    /* that it has where it comes from; empty: it gets one */
+    struct span namespace; /* empty: it follows from the name */
+    struct text_list capabilities;
 };
 
 /* The three of a FunctionEndpoint. */

@@ -177,7 +177,7 @@ write_spec(struct encoding *encoding)
     write_set(encoding, "resources", subject->resources);
     write_set(encoding, "tags", subject->tags);
     json_put_string(writer, "scope", subject->scope);
-    message_write_list(writer, "capabilities", &none);
+    write_set(encoding, "capabilities", &subject->capabilities);
     message_write_list(writer, "examples", &none);
     json_put_text(writer, "spec_version", SPEC_VERSION);
 }
@@ -242,7 +242,7 @@ function_spec_encode(const struct function_spec *spec, const struct function_sub
         .spec = spec,
         .subject = subject,
         .description = spec->doc,
-        .namespace = function_namespace(name),
+        .namespace = subject->namespace.size > 0 ? subject->namespace : function_namespace(name),
         .arena = arena,
         .writer = json_write_into(&text),
     };

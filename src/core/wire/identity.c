@@ -4,12 +4,13 @@
 
 struct identity {
     struct mem *mem;
-    struct version version;
+    uint32_t version[3]; /* unless it is long: that is rare, and read from the text again */
     uint32_t holders;
     uint16_t name_size;
     uint16_t id_size;
     uint16_t version_size;
     bool id_is_name; /* most are */
+    bool version_is_long;
     uint8_t text[];
 };
 
@@ -25,17 +26,29 @@ identity_name(const struct identity *identity)
     return span_from(identity->text, identity->name_size);
 }
 
+static struct version
+parse_again(struct span text)
+{
+    struct version version;
+    bool parsed = version_parse(text, &version);
+    CHECK(parsed);
+    return version;
+}
+
 struct function_identity
 identity_view(struct identity *identity)
 {
     struct span name = identity_name(identity);
     const uint8_t *behind = identity->text + identity->name_size;
     size_t id_size = identity->id_is_name ? 0 : identity->id_size;
+    struct span version_text = span_from(behind + id_size, identity->version_size);
     return (struct function_identity){
         .name = name,
         .function_id = identity->id_is_name ? name : span_from(behind, id_size),
-        .version_text = span_from(behind + id_size, identity->version_size),
-        .version = identity->version,
+        .version_text = version_text,
+        .version = identity->version_is_long ? parse_again(version_text)
+                                             : (struct version){ identity->version[0],
+                                                   identity->version[1], identity->version[2] },
         .kept = identity,
     };
 }
@@ -69,7 +82,10 @@ identity_copy(struct mem *mem, const struct function_identity *from)
         return NULL;
     }
     identity->mem = mem;
-    identity->version = from->version;
+    identity->version_is_long = version_is_long(from->version);
+    identity->version[0] = (uint32_t)from->version.major;
+    identity->version[1] = (uint32_t)from->version.minor;
+    identity->version[2] = (uint32_t)from->version.patch;
     identity->holders = 1;
     identity->name_size = (uint16_t)from->name.size;
     identity->id_size = (uint16_t)from->function_id.size;

@@ -2,6 +2,8 @@
 /* item.c - reading and writing the catalog's topics, queues, services and caches. */
 #include "core/wire/item.h"
 
+#include "base/ascii.h"
+#include "base/reason.h"
 #include "core/wire/message_fields.h"
 
 static const struct {
@@ -30,9 +32,9 @@ item_kind_removal_key(enum item_kind kind)
 bool
 item_key_equal(const struct item_key *a, const struct item_key *b)
 {
-    return a->kind == b->kind && a->port == b->port && span_equal(a->name, b->name) &&
-           span_equal(a->node_id, b->node_id) && span_equal(a->namespace, b->namespace) &&
-           span_equal(a->protocol, b->protocol);
+    return a->kind == b->kind && a->port == b->port && a->variant == b->variant &&
+           span_equal(a->name, b->name) && span_equal(a->node_id, b->node_id) &&
+           span_equal(a->namespace, b->namespace) && span_equal(a->protocol, b->protocol);
 }
 
 uint64_t
@@ -45,7 +47,7 @@ item_key_hash(const struct hash_key *secret, const struct item_key *key)
     }
     hash = hash_fold(secret, hash, key->namespace);
     hash = hash_fold(secret, hash, key->protocol);
-    return hash_fold(secret, hash, span_from(&key->port, sizeof(key->port)));
+    return hash_fold(secret, hash + key->variant, span_from(&key->port, sizeof(key->port)));
 }
 
 static bool
@@ -160,7 +162,35 @@ read_profile(const struct message_reader *reader, uint32_t object)
     return result;
 }
 
-/* What names a service. */
+/* The number from 1 to ITEM_VARIANT_MAX that `text` is; else 0. */
+static uint32_t
+parse_variant(struct span text)
+{
+    uint32_t variant = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        if (!ascii_is_digit(text.data[i]) || text.data[0] == '0' ||
+            variant > ITEM_VARIANT_MAX / 10) {
+            return 0;
+        }
+        variant = variant * 10 + (uint32_t)(text.data[i] - '0');
+    }
+    return variant;
+}
+
+static void
+write_node_id(struct json_writer *writer, struct span node_id, uint32_t variant)
+{
+    struct reason suffix;
+    if (variant == 0) {
+        json_put_string(writer, "node_id", node_id);
+        return;
+    }
+    reason_set(&suffix, "#%u", (unsigned)variant);
+    json_write_key(writer, "node_id");
+    message_write_joined(writer, (struct span[]){ node_id, span_from_text(suffix.text) }, 2);
+}
+
+/* What names a service. Its node_id has been read. */
 static enum message_result
 read_service(const struct message_reader *reader, uint32_t object, struct item_key *key)
 {
@@ -170,6 +200,9 @@ read_service(const struct message_reader *reader, uint32_t object, struct item_k
         { FIELD_TEXT("protocol", &key->protocol) },
         { FIELD_INTEGER("port", &key->port) },
     };
+    size_t mark = span_find(key->node_id, '#');
+    key->variant = mark < key->node_id.size ? parse_variant(span_after(key->node_id, mark + 1)) : 0;
+    key->node_id.size = key->variant > 0 ? mark : key->node_id.size;
     return message_read(reader, object, "services", fields, COUNT_OF(fields));
 }
 
@@ -262,7 +295,7 @@ item_key_encode(struct json_writer *writer, const struct item_key *key, struct s
     }
     json_begin_object(writer);
     json_put_string(writer, "cluster_id", cluster_id);
-    json_put_string(writer, "node_id", key->node_id);
+    write_node_id(writer, key->node_id, key->variant);
     if (key->kind == ITEM_QUEUE) {
         json_put_string(writer, "queue_name", key->name);
     } else if (key->kind == ITEM_CACHE) {
@@ -283,7 +316,10 @@ item_encode(struct buf *out, struct span members, const struct catalog_item *ite
     struct json_writer writer = json_write_into(out);
     json_write_raw(&writer, span_part(members, 0, members.size - 1));
     writer.comma = members.size > 2;
-    json_put_string(&writer, "node_id", item->key.node_id);
+    const struct span start = SPAN("{\"" ITEM_VARIANT_KEY "\":");
+    struct span rest =
+        span_starts_with(members, start) ? span_after(members, start.size) : SPAN("");
+    write_node_id(&writer, item->key.node_id, parse_variant(span_take_until(&rest, ',')));
     json_put_string(&writer, "cluster_id", item->cluster_id);
     json_put_seconds(&writer, "advertised_at", item->advertised_at.ns);
     json_put_seconds(

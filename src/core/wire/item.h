@@ -30,7 +30,16 @@ struct item_key {
     struct span namespace; /* these three: of a service */
     struct span protocol;
     int64_t port;
+    /*
+     * Not 0: a further service record of this node with the same name, protocol and port. Servers tell such records apart only by
+     * their node, so on the wire its node_id ends with "#" and this number.
+     */
+    uint32_t variant;
 };
+
+/* As the first member of what item_encode() gets, it sets item_key.variant. */
+#define ITEM_VARIANT_KEY "variant"
+#define ITEM_VARIANT_MAX 99999u
 
 struct catalog_item {
     struct item_key key;

@@ -104,10 +104,13 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
         result = read_metrics(&reader, metrics, status);
     }
     if (result == MESSAGE_OK && status->extended) {
-        const struct field unavailable = {
-            FIELD_TEXTS("unavailable", &status->unavailable, STATUS_UNAVAILABLE_MAX), FIELD_AS_FITS
+        const struct field extension_fields[] = {
+            { FIELD_TEXTS("unavailable", &status->unavailable, STATUS_UNAVAILABLE_MAX),
+                FIELD_AS_FITS },
+            { FIELD_FLAG("long_versions", &status->reads_long_versions) },
         };
-        result = message_read(&reader, extensions, "mpreg_bridge", &unavailable, 1);
+        result = message_read(
+            &reader, extensions, "mpreg_bridge", extension_fields, COUNT_OF(extension_fields));
     }
     return result;
 }
@@ -174,6 +177,9 @@ status_encode(struct buf *out, const struct status *status, const struct functio
     if (status->extended) {
         json_put_object(&writer, "mpreg_bridge");
         message_write_list(&writer, "unavailable", &status->unavailable);
+        if (status->reads_long_versions) {
+            json_put_bool(&writer, "long_versions", true);
+        }
         json_end_object(&writer);
     }
     end_server(&writer, u);

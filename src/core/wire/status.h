@@ -28,6 +28,7 @@ struct status {
     bool serial;   /* a reference server, which alone sends metrics.route_metrics; never encoded */
     bool extended; /* it supports the extensions of cluster-protocol.md 11 */
     struct text_list unavailable; /* if so: names of functions whose worker is down */
+    bool reads_long_versions;     /* if so: it accepts those for which version_is_long() */
 };
 
 MUST_CHECK enum message_result status_decode(const struct envelope *envelope,

@@ -24,7 +24,7 @@ struct traceparent traceparent_read(struct span text);
 
 /*
  * Reference servers drop `traceparent`, but pass on a call's version_constraint. So `mpregctl trace` also puts its id into a bound
- * that every version meets: "<999999999.A.B" with nine digits each stands for the id of 14 zeros, A and B.
+ * that any major version below 999999999 meets: "<999999999.A.B" with nine digits each stands for the id of 14 zeros, A and B.
  */
 #define TRACE_BOUND_START "<999999999."
 #define TRACE_BOUND_SIZE  (sizeof(TRACE_BOUND_START) - 1 + 9 + 1 + 9)

@@ -8,8 +8,10 @@
 #include "base/reason.h"
 #include "core/limits.h"
 
-/* 999999999 */
-#define PART_DIGITS_MAX 9u
+/* Of VERSION_PART_MAX. */
+#define PART_DIGITS_MAX 19u
+
+#define SHORT_PART_MAX 999999999u
 
 static bool
 is_parenthesis(int byte)
@@ -19,17 +21,17 @@ is_parenthesis(int byte)
 
 /* One number off the front of *rest. Leading zeros count for nothing, as in the reference. */
 static bool
-take_part(struct span *rest, uint32_t *part)
+take_part(struct span *rest, uint64_t *part)
 {
     size_t size = 0;
-    uint32_t value = 0;
+    uint64_t value = 0;
     uint32_t digits = 0;
     while (size < rest->size && ascii_is_digit(rest->data[size])) {
         digits += value > 0 || rest->data[size] != '0';
         if (digits > PART_DIGITS_MAX) {
             return false;
         }
-        value = value * 10 + (uint32_t)(rest->data[size] - '0');
+        value = value * 10 + (uint64_t)(rest->data[size] - '0');
         size++;
     }
     *rest = span_after(*rest, size);
@@ -40,7 +42,7 @@ take_part(struct span *rest, uint32_t *part)
 bool
 version_parse(struct span text, struct version *version)
 {
-    uint32_t parts[3] = { 0 };
+    uint64_t parts[3] = { 0 };
     struct span rest = ascii_trim(text, ascii_is_space);
     if (rest.size > 0 && rest.data[0] == 'v') {
         rest = span_after(rest, 1);
@@ -59,6 +61,13 @@ version_parse(struct span text, struct version *version)
         rest = span_after(rest, 1);
     }
     return false;
+}
+
+bool
+version_is_long(struct version version)
+{
+    return version.major > SHORT_PART_MAX || version.minor > SHORT_PART_MAX ||
+           version.patch > SHORT_PART_MAX;
 }
 
 int
@@ -167,9 +176,6 @@ add_term(struct version_constraint *constraint, struct span term, struct reason 
 {
     struct version version;
     enum version_relation relation = take_relation(&term);
-    if (constraint->count == VERSION_CONSTRAINTS_MAX) {
-        return refuse(why, "Version constraint has too many terms", SPAN_NONE);
-    }
     if (!version_parse(term, &version)) {
         return refuse(why, "Invalid semantic version: ", ascii_trim(term, ascii_is_space));
     }
@@ -177,9 +183,19 @@ add_term(struct version_constraint *constraint, struct span term, struct reason 
     if (conflict != NULL) {
         return refuse(why, conflict, SPAN_NONE);
     }
-    constraint->terms[constraint->count].relation = relation;
-    constraint->terms[constraint->count].version = version;
-    constraint->count++;
+    /* Without a conflict, a bound is at least as strict as an earlier one of its side, unless that excludes the same version. */
+    uint32_t slot = 0;
+    while (slot < constraint->count &&
+           is_minimum(constraint->terms[slot].relation) != is_minimum(relation)) {
+        slot++;
+    }
+    CHECK(slot < VERSION_CONSTRAINTS_MAX);
+    if (slot == constraint->count || relation == VERSION_LESS || relation == VERSION_GREATER ||
+        version_compare(version, constraint->terms[slot].version) != 0) {
+        constraint->terms[slot].relation = relation;
+        constraint->terms[slot].version = version;
+    }
+    constraint->count += slot == constraint->count;
     return true;
 }
 

@@ -14,12 +14,16 @@
 #include "base/span.h"
 
 struct version {
-    uint32_t major;
-    uint32_t minor;
-    uint32_t patch;
+    uint64_t major;
+    uint64_t minor;
+    uint64_t patch;
 };
 
-#define VERSION_CONSTRAINTS_MAX 8u
+/* 19 digits, which hold a Unix time in nanoseconds. */
+#define VERSION_PART_MAX UINT64_C(9999999999999999999)
+
+/* A constraint keeps only its strictest minimum and maximum, or one exact version. */
+#define VERSION_CONSTRAINTS_MAX 2u
 
 enum version_relation {
     VERSION_EQUAL = 0,
@@ -37,13 +41,16 @@ struct version_constraint {
     } terms[VERSION_CONSTRAINTS_MAX];
 };
 
-/* false: not a version; *version is untouched. Parts above 999999999 are none. */
+/* false: not a version; *version is untouched. Parts above VERSION_PART_MAX are none. */
 MUST_CHECK bool version_parse(struct span text, struct version *version);
+
+/* Whether a part has over 9 digits. Nodes and bridges before 0.5.0 close the connection that brings such a version. */
+bool version_is_long(struct version version);
 
 /* <0, 0, >0 */
 int version_compare(struct version a, struct version b);
 
-/* false: not a constraint, or more than VERSION_CONSTRAINTS_MAX terms. An empty text is no constraint. */
+/* false: not a constraint, or longer than NAME_SIZE_MAX. An empty text is no constraint. */
 MUST_CHECK bool version_constraint_parse(struct span text, struct version_constraint *constraint);
 
 /* Why version_constraint_parse() refused `text`, in the reference's words. */

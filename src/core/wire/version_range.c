@@ -4,14 +4,11 @@
  */
 #include "core/wire/version_range.h"
 
-/* The largest part that version_parse() takes. */
-#define PART_MAX 999999999u
-
 static const struct version lowest = { 0, 0, 0 };
-static const struct version highest = { PART_MAX, PART_MAX, PART_MAX };
+static const struct version highest = { VERSION_PART_MAX, VERSION_PART_MAX, VERSION_PART_MAX };
 
 static const struct version_range nothing = {
-    .first = { PART_MAX, PART_MAX, PART_MAX },
+    .first = { VERSION_PART_MAX, VERSION_PART_MAX, VERSION_PART_MAX },
     .last = { 0, 0, 0 },
 };
 
@@ -19,12 +16,12 @@ static const struct version_range nothing = {
 static struct version
 next(struct version version)
 {
-    if (version.patch < PART_MAX) {
+    if (version.patch < VERSION_PART_MAX) {
         version.patch++;
         return version;
     }
     version.patch = 0;
-    if (version.minor < PART_MAX) {
+    if (version.minor < VERSION_PART_MAX) {
         version.minor++;
         return version;
     }
@@ -41,12 +38,12 @@ previous(struct version version)
         version.patch--;
         return version;
     }
-    version.patch = PART_MAX;
+    version.patch = VERSION_PART_MAX;
     if (version.minor > 0) {
         version.minor--;
         return version;
     }
-    version.minor = PART_MAX;
+    version.minor = VERSION_PART_MAX;
     version.major--;
     return version;
 }

@@ -124,26 +124,6 @@ look_at_seeds(struct doctor *doctor)
     json_decref(silent);
 }
 
-/* MPREG sends what is meant for a whole cluster to its member with the lowest URL, also to one that refuses it. */
-static void
-look_at_federation(struct doctor *doctor, const json_t *cluster)
-{
-    const char *foreign = ctl_text(cluster, "federated_cluster");
-    bool sorts_last = true;
-    CTL_EACH (node, ctl_at(cluster, "nodes")) {
-        sorts_last = sorts_last && (json_is_true(ctl_at(node, "is_bridge")) ||
-                                       strcmp(ctl_text(node, "url"), ctl_text(cluster, "url")) < 0);
-    }
-    if (foreign[0] != '\0' && !sorts_last) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "give `cluster.advertise` a URL that sorts after those of all servers, then restart "
-            "the servers of that cluster",
-            "servers of the cluster %s dial this bridge: MPREG's own federation sends queue "
-            "messages to the member with the lowest URL, and a bridge refuses them",
-            foreign);
-    }
-}
-
 static void
 look_at_members(struct doctor *doctor)
 {
@@ -157,13 +137,6 @@ look_at_members(struct doctor *doctor)
             json_array_size(skipped), ctl_text(first, "name"), ctl_text(first, "node"),
             ctl_text(first, "key"), ctl_text(first, "fault"));
     }
-    if (ctl_integer(cluster, "consensus_messages") > 0) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "lower `required_consensus` of proposals, so that the servers alone reach it",
-            "the cluster takes votes: MPREG counts each bridge as a member when it sets the "
-            "votes needed, and a bridge never votes");
-    }
-    look_at_federation(doctor, cluster);
 }
 
 void

@@ -22,7 +22,11 @@ explain(const json_t *function, char *text, size_t size)
     } else if (reason[0] != '\0') {
         (void)snprintf(text, size, "%s%s%s", reason, words[0] == '\0' ? "" : ": ", words);
     } else {
+        const char *caveat = ctl_text(function, "caveat");
         ctl_choice_write(function, text, size);
+        size_t used = strlen(text);
+        (void)snprintf(
+            &text[used], size - used, "%s%s", used > 0 && caveat[0] != '\0' ? "; " : "", caveat);
     }
     return text;
 }

@@ -189,14 +189,81 @@ END_TEST
 START_TEST(provider_that_loses_an_attribute_is_told_which)
 {
     open_world(RULES(""));
-    hear(TO_EU, SPAN("[" RECORD("db", "\"weight\":10") "," RECORD("db", "\"weight\":90") "," RECORD(
+    hear(TO_EU, SPAN("[" RECORD("db", "\"weight\":90") "," RECORD(
                     "db", "\"weight\":90,\"capabilities\":[\"sql\"]") "]"));
-    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 3);
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 2);
     ck_assert_uint_eq(
         advertised("\"capabilities\":[\"sql\"],\"metadata\":{},\"priority\":0,\"weight\":90"), 1);
-    ck_assert_ptr_nonnull(strstr(text_of(TO_EU, 0), "weight"));
-    ck_assert_ptr_nonnull(strstr(text_of(TO_EU, 1), "capabilities"));
-    ck_assert_str_eq(text_of(TO_EU, 2), "passed");
+    ck_assert_ptr_nonnull(strstr(text_of(TO_EU, 0), "capabilities"));
+    ck_assert_str_eq(text_of(TO_EU, 1), "passed");
+}
+END_TEST
+
+#define WEIGHTED(target, weight) RECORD("db", "\"targets\":[\"" target "\"],\"weight\":" weight)
+
+START_TEST(each_weight_has_a_record_while_it_has_a_provider)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" WEIGHTED("b", "10") "," WEIGHTED("a", "90") "," WEIGHTED("c", "10") "]"));
+    pass(60 * SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 2);
+    ck_assert_uint_eq(advertised("[\"b\",\"c\"]"), 1);
+    ck_assert_uint_eq(advertised("\"weight\":90"), 1);
+    ck_assert_uint_eq(advertised("\"weight\":10"), 1);
+    ck_assert_uint_eq(advertised("#11\",\"cluster_id\""), 1);
+    ck_assert_str_eq(text_of(TO_EU, 0), "passed");
+    hear(TO_EU, SPAN("[" WEIGHTED("b", "10") "]"));
+    ck_assert_uint_eq(advertised("db"), 1);
+    ck_assert_uint_eq(advertised("[\"b\"]"), 1);
+    ck_assert_uint_eq(advertised("#"), 0);
+}
+END_TEST
+
+START_TEST(partner_cannot_choose_a_variant)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[{\"variant\":7,\"name\":\"db.shop\",\"node_id\":\"x#7\"}]"));
+    ck_assert_uint_eq(advertised("db"), 1);
+    ck_assert_uint_eq(advertised("#"), 0);
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    const char *tail; /* of each record */
+    uint32_t count;
+    const char *advertised;
+    const char *text;
+} lifetimes[] = {
+    { "none, as before 0.5.0", ".shop\"}", 1, "\"ttl_seconds\":120.", "passed" },
+    { "short", ".shop\",\"ttl_seconds\":20}", 1, "\"ttl_seconds\":20.", "passed" },
+    { "too short", ".shop\",\"ttl_seconds\":1}", 1, "\"ttl_seconds\":5.", "passed with a longer" },
+    { "too many short ones", ".shop\",\"ttl_seconds\":6}", 300, "\"ttl_seconds\":15.",
+        "passed with a longer" },
+    { "a day", ".shop\",\"ttl_seconds\":86400}", 1, "\"ttl_seconds\":120.",
+        "passed with a shorter" },
+};
+
+START_TEST(lifetime_crosses_or_its_entry_says_why_not)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[{\"name\":\"s0.shop\",\"ttl_seconds\":50}]"));
+    hear(TO_EU, repeat("[", "{\"name\":\"s", lifetimes[_i].tail, lifetimes[_i].count, "]"));
+    ck_assert_msg(
+        advertised(lifetimes[_i].advertised) == lifetimes[_i].count, "%s", lifetimes[_i].name);
+    const char *text = text_of(TO_EU, 0);
+    ck_assert_msg(strcmp(lifetimes[_i].text, "passed") == 0
+                      ? strcmp(text, "passed") == 0
+                      : strstr(text, lifetimes[_i].text) != NULL,
+        "%s: %s", lifetimes[_i].name, text);
+}
+END_TEST
+
+START_TEST(export_has_the_lifetime_of_its_provider)
+{
+    open_world(RULES(""));
+    provide(PLAIN("db", "a"));
+    ck_assert(is_exported("\"ttl_seconds\":3600"));
 }
 END_TEST
 
@@ -350,7 +417,7 @@ START_TEST(many_providers_of_one_service_need_little_memory)
     open_world(RULES(""));
     const struct span parts[] = {
         repeat("[{\"name\":\"db.shop\",\"targets\":[", "\"t", "\"", 1000, "]},"),
-        repeat("", "{\"name\":\"db.shop\",\"weight\":", "}", 4000, ","),
+        repeat("", "{\"name\":\"db.shop\",\"metadata\":{\"n\":", "}}", 4000, ","),
         SPAN("{\"name\":\"db.shop\",\"targets\":[\"t999\",\"u\"]}]"),
     };
     us()->mem.cap = us()->mem.used + (size_t)16 * 1024 * 1024;
@@ -457,6 +524,10 @@ main(void)
     tcase_add_test(tcase, services_mix_only_if_the_rule_merges);
     tcase_add_loop_test(tcase, name_stays_with_its_holder_whichever_link_is_first, 0, 2);
     tcase_add_test(tcase, provider_that_loses_an_attribute_is_told_which);
+    tcase_add_test(tcase, each_weight_has_a_record_while_it_has_a_provider);
+    tcase_add_test(tcase, partner_cannot_choose_a_variant);
+    tcase_add_loop_test(tcase, lifetime_crosses_or_its_entry_says_why_not, 0, COUNT_OF(lifetimes));
+    tcase_add_test(tcase, export_has_the_lifetime_of_its_provider);
     tcase_add_loop_test(tcase, name_resolves_or_its_entry_says_why_not, 0, COUNT_OF(names));
     tcase_add_loop_test(
         tcase, changing_table_waits_for_its_pace_and_delays_no_other_link, 0, COUNT_OF(paces));

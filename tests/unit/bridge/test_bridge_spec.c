@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/wire/function_share.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
 
@@ -27,7 +28,7 @@ static const char rpc_spec[] =
     "\"keyword_only\",\"type_spec\":{\"display\":\"Callable[[<class 'int'>], str]\"},\"default\":{"
     "\"has_default\":true,\"encoding\":\"repr\",\"repr_value\":\"<f>\"}}],\"return_spec\":{"
     "\"type_spec\":{\"display\":\"int\"},\"doc\":\"\"},\"resources\":[],\"tags\":[\"team-x\"],"
-    "\"scope\":\"zone\",\"capabilities\":[\"secret\"],\"examples\":[],\"spec_version\":\"1\","
+    "\"scope\":\"zone\",\"capabilities\":[\"exact\"],\"examples\":[],\"spec_version\":\"1\","
     "\"spec_digest\":\"" DIGEST "\"}";
 
 static struct rig rig;
@@ -117,6 +118,7 @@ expect_described(struct rig_peer *node, const char *name)
     expect(endpoint.rpc_spec, "{\"name\":\"a\",\"kind\":\"positional_or_keyword\"", true);
     expect(endpoint.rpc_spec, "\"repr_value\":\"<f>\"", true);
     expect(endpoint.rpc_spec, "\"spec_digest\":\"" DIGEST "\"", true);
+    expect(endpoint.rpc_spec, "\"capabilities\":[\"exact\"]", true);
     /* What policy took away does not come back in it. */
     expect(endpoint.rpc_spec, "team-x", false);
     expect(endpoint.rpc_spec, "secret", false);
@@ -130,6 +132,48 @@ START_TEST(a_spec_goes_along_under_each_name)
     /* The call still finds its way by it. */
     (void)rig_peer_call(&rig, ap_node, "eu.us.math.add", "[1]");
     ck_assert_ptr_nonnull(rig_peer_called(&rig, us_node));
+}
+END_TEST
+
+#define WITH_NAMESPACE(namespace)                                                                  \
+    "{\"identity\":{\"name\":\"math.add\"},\"namespace\":\"" namespace "\"}"
+
+START_TEST(an_explicit_namespace_gets_the_prefixes_of_its_function)
+{
+    offer(WITH_NAMESPACE("billing"), DIGEST);
+    expect(catalog_endpoint(rig_peer_sees(&rig, eu_node, "us.math.add")).rpc_summary,
+        "\"namespace\":\"us.billing\"", true);
+    expect(catalog_endpoint(rig_peer_sees(&rig, ap_node, "eu.us.math.add")).rpc_spec,
+        "\"namespace\":\"eu.us.billing\"", true);
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    const char *spec;
+    const char *new_name;
+    const char *moved; /* the start of the shared spec */
+    bool loses;
+} namespaces[] = {
+    { "same name", WITH_NAMESPACE("billing"), "math.add", "{\"namespace\":\"billing\",", false },
+    { "prefix", WITH_NAMESPACE("billing"), "a\"b.math.add", "{\"namespace\":\"a\\\"b.billing\",",
+        false },
+    { "other name", WITH_NAMESPACE("billing"), "public.sum", "{\"namespace\":null,", true },
+    { "follows from the name", WITH_NAMESPACE("math"), "public.sum", "{\"parameters\"", false },
+};
+
+START_TEST(a_namespace_is_kept_or_its_loss_is_named)
+{
+    struct arena *arena = &rig.wire.arena;
+    const struct span name = SPAN("math.add");
+    const struct span new_name = span_from_text(namespaces[_i].new_name);
+    struct span shared =
+        function_share_spec(span_from_text(namespaces[_i].spec), &rig.wire.mem, arena);
+    struct span moved = function_share_move_namespace(shared, name, new_name, arena);
+    ck_assert_msg(span_starts_with(moved, span_from_text(namespaces[_i].moved)), "%s: %.*s",
+        namespaces[_i].name, SPAN_ARGS(moved));
+    ck_assert_int_eq(function_share_loss(shared, name, new_name) != NULL, namespaces[_i].loses);
+    ck_assert_int_eq(function_share_loss(moved, new_name, new_name) != NULL, namespaces[_i].loses);
 }
 END_TEST
 
@@ -263,6 +307,9 @@ main(void)
     TCase *all_cases = tcase_create("all");
     tcase_add_checked_fixture(all_cases, set_up, tear_down);
     tcase_add_test(all_cases, a_spec_goes_along_under_each_name);
+    tcase_add_test(all_cases, an_explicit_namespace_gets_the_prefixes_of_its_function);
+    tcase_add_loop_test(
+        all_cases, a_namespace_is_kept_or_its_loss_is_named, 0, COUNT_OF(namespaces));
     tcase_add_test(all_cases, a_rule_pins_a_spec);
     tcase_add_test(all_cases, a_server_is_asked_for_the_spec_of_what_it_exports);
     tcase_add_test(all_cases, a_server_that_connects_after_its_functions_are_known_is_asked);

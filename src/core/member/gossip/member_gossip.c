@@ -253,6 +253,9 @@ apply_nodes(struct member *member, const struct peer *peer, const struct delta *
     for (uint32_t i = 0; i < delta->node_count; i++) {
         const struct node_descriptor *descriptor = &delta->nodes[i];
         struct span node_id = descriptor->key.node_id;
+        if (member_is_invitation(descriptor)) {
+            continue;
+        }
         if (is_ours(member, node_id)) {
             hear_own_descriptor(member, descriptor);
             continue;

@@ -113,6 +113,12 @@ chosen_ttl_ns(struct offer *offer)
     return offer->kind == OFFER_ITEM ? as_item(offer)->ttl_ns : 0;
 }
 
+uint64_t
+member_item_ttl_ns(const struct item *item)
+{
+    return chosen_ttl_ns(item->context);
+}
+
 /* Spread, so that many offers made at once do not come back at once. false: no memory. */
 static bool
 schedule_refresh(struct member *member, struct offer *offer, struct instant now)
@@ -580,8 +586,7 @@ flush_descriptor(struct member *member)
         LOG_WARN(member->log, "member.not_described", LOG_SPAN("node", member->config.url),
             LOG_TEXT("reason", catalog_result_name(result)));
     }
-    const struct delta delta = { .nodes = &self, .node_count = 1 };
-    member_tell(member, CONN_NONE, &delta);
+    member_tell_descriptor(member, &self);
     member->describe = false;
 }
 

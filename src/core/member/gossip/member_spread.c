@@ -121,7 +121,7 @@ compose_delta(struct member *member, struct delta *delta, bool travels)
     }
     delta->update_id = header.message_id;
     delta->cluster_id = member->config.cluster_id;
-    delta->sent_at = member->now->wall;
+    delta->sent_at = delta->has_sent_at ? delta->sent_at : member->now->wall;
     delta->has_sent_at = true;
     buf_reset(&member->out);
     gossip_encode_begin(&member->out, &header);
@@ -259,7 +259,7 @@ member_tell(struct member *member, struct conn_id conn, const struct delta *whol
         while (!fits && part_count > 1) {
             part_count /= 2;
             struct delta part = delta_part(whole, start, part_count);
-            part.without_specs = audience.has_server;
+            part.for_servers = audience.has_server;
             fits = compose_delta(member, &part, travels);
         }
         if (fits) {
@@ -268,4 +268,29 @@ member_tell(struct member *member, struct conn_id conn, const struct delta *whol
             report_too_large(member);
         }
     }
+}
+
+void
+member_tell_verbatim(struct member *member, struct conn_id conn, struct delta delta)
+{
+    if (compose_delta(member, &delta, false)) {
+        member_send(member, conn);
+    }
+}
+
+/* Beside servers, the broadcast has a bridge entry. Nodes and bridges before 0.5.0 cannot read that, so they get the descriptor too. */
+void
+member_tell_descriptor(struct member *member, const struct node_descriptor *self)
+{
+    const struct delta delta = { .nodes = self, .node_count = 1 };
+    if (member_runs_bridge(member) && audience_of(member, CONN_NONE).has_server) {
+        LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+            const struct peer *peer = member_peer(member, member_connection(member, node));
+            if (peer != NULL && !peer->serial) {
+                member_tell(member, peer->conn, &delta);
+            }
+            member_update_invitation(member, node);
+        }
+    }
+    member_tell(member, CONN_NONE, &delta);
 }

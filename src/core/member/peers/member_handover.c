@@ -131,7 +131,6 @@ resume(
     peer->state = peer->inherited_borrowed ? PEER_BORROWED : PEER_UP;
     if (peer->state == PEER_UP) {
         peer->serial = dialed->serial;
-        peer->client_url = dialed->client_url;
         node->inbound = node->inbound.v == 0 ? peer->conn : node->inbound;
     }
     LOG_INFO(member->log, "peer.inherited", LOG_SPAN("peer", peer_text_span(&peer->url)),

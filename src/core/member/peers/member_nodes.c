@@ -162,13 +162,15 @@ member_is_restarting(const struct member *member, struct span node_id)
     return node != NULL && node->restart_grace_ns > 0;
 }
 
-struct member_side_effects
-member_side_effects(const struct member *member)
+bool
+member_all_read_long_versions(const struct member *member)
 {
-    return (struct member_side_effects){
-        .consensus_messages = member->consensus_messages,
-        .federated_cluster = peer_text_span(&member->federated_cluster),
-    };
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        if (member_connection(member, node).v != 0 && !node->status.reads_long_versions) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool

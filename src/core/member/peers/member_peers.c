@@ -206,20 +206,6 @@ own_functions(struct member *member, struct arena *arena, struct span **names,
     return count;
 }
 
-/*
- * Where clients that find us in this peer's cluster map should connect. MPREG's client calls every member there, and a bridge
- * serves none, so it names the peer itself. The client gives that URL our region too, which is why a bridge has none.
- */
-static struct span
-client_url(const struct member *member, const struct peer *peer)
-{
-    if (!member_runs_bridge(member)) {
-        return member->config.url;
-    }
-    const struct peer_text *url = peer->url.size > 0 ? &peer->url : &peer->address;
-    return peer_text_span(peer->client_url.size > 0 ? &peer->client_url : url);
-}
-
 void
 member_send_status(struct member *member, struct conn_id conn)
 {
@@ -235,7 +221,6 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
     uint32_t count = peer_is_up(member_peer(member, conn))
                          ? own_functions(member, member->actions->arena, &names, &identities)
                          : 0;
-    struct span advertised = client_url(member, member_peer(member, conn));
     struct status status = {
         .server_url = member->config.url,
         .cluster_id = member->config.cluster_id,
@@ -247,8 +232,9 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
         .peer_count = (int64_t)catalog_node_count(member->catalog),
         .functions = { .items = names, .count = count },
         .resources = member->config.resources,
-        .advertised_urls = { .items = &advertised, .count = 1 },
+        .advertised_urls = { .items = &member->config.url, .count = 1 },
         .extended = true,
+        .reads_long_versions = true,
         .unavailable = { member->unavailable.items, count > 0 ? member->unavailable.count : 0 },
         .messages_processed = (int64_t)member->stats.messages_received,
         .server_messages = (int64_t)member->stats.server_messages,
@@ -312,6 +298,7 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .server_messages = status->server_messages,
         .other_messages = status->other_messages,
         .extended = status->extended,
+        .reads_long_versions = status->serial || status->reads_long_versions,
         .unavailable_count = status->unavailable.count,
     };
     for (uint32_t i = 0; i < status->unavailable.count; i++) {
@@ -417,10 +404,6 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     }
     peer->serial = status->serial;
     peer->extended = status->extended;
-    if (status->advertised_urls.count == 0 ||
-        !peer_text_set(&peer->client_url, status->advertised_urls.items[0])) {
-        peer->client_url = peer->url;
-    }
     if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
         node->restart_grace_ns = 0;
         node->stops = false;
@@ -448,6 +431,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     if (peer->serial && member->actions->count > first) {
         member->actions->list[first].receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
     }
+    member_update_invitation(member, node);
 }
 
 /*
@@ -585,10 +569,14 @@ member_closed(struct member *member, const struct event *event)
     }
     struct roster_node *node =
         peer->url.size == 0 ? NULL : roster_find(&member->roster, peer_text_span(&peer->url));
+    bool node_stays = node != NULL && !peer->dialed && node->dialed.v != 0;
     if (node != NULL) {
         lose_node(member, node, peer, event);
     }
     member->peers[conn_slot(event->conn)] = NULL;
+    if (node_stays) {
+        member_update_invitation(member, node);
+    }
     member->peer_count--;
     member->inbound_count -= !peer->dialed;
     if (peer->hung_up) {

@@ -94,6 +94,7 @@ evict(struct member *member, struct peer *peer)
     goodbye_encode(&member->out, &goodbye, member_unique(member, member->actions->arena));
     member_send(member, peer->conn);
     member_send_status(member, peer->conn);
+    peer->invited = false;
     member_tell_all_again(member);
 }
 

@@ -77,7 +77,6 @@ struct peer {
     struct instant heard_at;      /* last message received */
     bool serial;                  /* as in its STATUS */
     bool extended;                /* likewise */
-    struct peer_text client_url;  /* the first of its advertised_urls, or empty */
     struct peer_load load;
     uint32_t silent_checks;        /* in a row, while it had open calls */
     struct server_pool *pool;      /* of a dialed, serial peer that has been called; or NULL */
@@ -88,6 +87,8 @@ struct peer {
     bool has_deferred;  /* calls of it wait for our next process */
     bool inherited;     /* FRESH, from our previous process; not read until we have dialed `url` */
     bool inherited_borrowed; /* and it was BORROWED there */
+    bool invited; /* a dialed server that was asked to dial us, and has not (member_invitation.c) */
+    struct instant invited_until;
     enum stale_dial stale_dial;
     struct instant stale_dial_at; /* of its next check */
     bool has_sent;                /* gossip, a call or an answer has come on it */

@@ -45,6 +45,7 @@ struct roster_status {
     int64_t server_messages;
     int64_t other_messages;
     bool extended;
+    bool reads_long_versions;
     uint32_t unavailable_count;
     uint32_t unavailable[STATUS_UNAVAILABLE_MAX]; /* hashes of the names */
 };

@@ -184,8 +184,8 @@ START_TEST(an_unreadable_first_call_is_answered_and_keeps_its_connection)
         "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"r2\",\"topic\":\"t\","
         "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"r2\",\"source_cluster\":\"c1\","
         "\"routing_path\":[\"" B "\"]},\"payload\":{\"kind\":\"rpc-request\",\"request_id\":\"r2\","
-        "\"command\":\"own.f\",\"version_constraint\":\">=1.0.2026122618\",\"reply_to\":\"" B
-        "\"}}}");
+        "\"command\":\"own.f\",\"version_constraint\":\">=1.0.12345678901234567890\",\"reply_to\":"
+        "\"" B "\"}}}");
     ck_assert(!rig_conn(&rig, fresh)->closing);
     ck_assert_uint_eq(rig_count(&rig, b, "version_constraint: bad_value"), 1);
     request(fresh);

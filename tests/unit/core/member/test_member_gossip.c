@@ -235,7 +235,8 @@ START_TEST(what_is_not_let_in_is_counted)
 END_TEST
 
 #define LONG_VERSION_FUNCTION                                                                      \
-    "{\"identity\":{\"name\":\"x\",\"function_id\":\"x\",\"version\":\"1.0.2026122618\"},"         \
+    "{\"identity\":{\"name\":\"x\",\"function_id\":\"x\",\"version\":\"1.0."                       \
+    "12345678901234567890\"},"                                                                     \
     "\"node_id\":\"" X "\",\"cluster_id\":\"c1\"}"
 
 START_TEST(a_bad_entry_costs_only_itself_and_is_not_passed_on)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_version.c - which texts are versions and constraints, and what satisfies them. */
 #include <check.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "core/limits.h"
@@ -21,7 +22,10 @@ static const struct parse_case {
     { "01.002.0003", true, { 1, 2, 3 } },
     { "999999999.999999999.999999999", true, { 999999999, 999999999, 999999999 } },
     { "0000000000000000000001", true, { 1, 0, 0 } },
-    { "1000000000", false, { 0 } },
+    { "1.0.2026122618", true, { 1, 0, 2026122618 } },
+    { "20261226183000", true, { 20261226183000, 0, 0 } },
+    { "1.9999999999999999999", true, { 1, VERSION_PART_MAX, 0 } },
+    { "10000000000000000000", false, { 0 } },
     { "99999999999999999999999999", false, { 0 } },
     { "1.2.3-beta", false, { 0 } },
     { "1.2.3.4", false, { 0 } },
@@ -48,8 +52,8 @@ START_TEST(version_is_read_as_the_reference_reads_it)
     bool valid = version_parse(span_from_text(c->text), &got);
     struct version want = c->valid ? c->version : untouched;
     ck_assert_msg(valid == c->valid, "\"%s\": got %d", c->text, valid);
-    ck_assert_msg(version_compare(got, want) == 0, "\"%s\": got %u.%u.%u", c->text, got.major,
-        got.minor, got.patch);
+    ck_assert_msg(version_compare(got, want) == 0, "\"%s\": got %" PRIu64 ".%" PRIu64 ".%" PRIu64,
+        c->text, got.major, got.minor, got.patch);
 }
 END_TEST
 
@@ -139,8 +143,6 @@ static const char *const no_constraints[] = {
     ">2,>=1",
     "<1,<2",
     "<=1,<3",
-    /* One more than VERSION_CONSTRAINTS_MAX. */
-    ">=1,>=1,>=1,>=1,>=1,>=1,>=1,>=1,>=1",
 };
 
 START_TEST(everything_else_is_no_constraint)
@@ -152,11 +154,15 @@ START_TEST(everything_else_is_no_constraint)
 }
 END_TEST
 
-START_TEST(eight_terms_are_a_constraint)
+START_TEST(many_terms_keep_their_strictest_bounds)
 {
     struct version_constraint constraint;
-    ck_assert(version_constraint_parse(SPAN(">=1,>=1,>=1,>=1,<=1,<=1,<=1,<=1"), &constraint));
-    ck_assert_uint_eq(constraint.count, VERSION_CONSTRAINTS_MAX);
+    ck_assert(version_constraint_parse(
+        SPAN(">=0,<9,>=1,<=8,>2,>=2,<=5,<5,<=5,>=2,<=5,>=2"), &constraint));
+    for (uint64_t major = 0; major < 10; major++) {
+        ck_assert_int_eq(version_satisfies((struct version){ .major = major }, &constraint),
+            major > 2 && major < 5);
+    }
 }
 END_TEST
 
@@ -181,7 +187,7 @@ main(void)
     tcase_add_test(tcase, parts_are_compared_from_the_left);
     tcase_add_loop_test(tcase, all_terms_must_hold, 0, (int)COUNT_OF(constraint_cases));
     tcase_add_loop_test(tcase, everything_else_is_no_constraint, 0, (int)COUNT_OF(no_constraints));
-    tcase_add_test(tcase, eight_terms_are_a_constraint);
+    tcase_add_test(tcase, many_terms_keep_their_strictest_bounds);
     tcase_add_test(tcase, constraint_longer_than_a_name_is_none);
     suite_add_tcase(suite, tcase);
 

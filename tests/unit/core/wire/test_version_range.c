@@ -12,20 +12,20 @@
 
 #include "tests/support/check_failed.h"
 
-#define LAST "999999999.999999999.999999999"
+#define LAST "9999999999999999999.9999999999999999999.9999999999999999999"
 
 /* "1.0.0-2.0.0", or "none". */
 static const char *
 written(const struct version_range *range)
 {
-    static char text[128];
+    static char text[160];
     struct version a = range->first;
     struct version b = range->last;
     if (version_range_is_empty(range)) {
         return "none";
     }
     (void)snprintf(text, sizeof(text),
-        "%" PRIu32 ".%" PRIu32 ".%" PRIu32 "-%" PRIu32 ".%" PRIu32 ".%" PRIu32, a.major, a.minor,
+        "%" PRIu64 ".%" PRIu64 ".%" PRIu64 "-%" PRIu64 ".%" PRIu64 ".%" PRIu64, a.major, a.minor,
         a.patch, b.major, b.minor, b.patch);
     return text;
 }
@@ -39,11 +39,12 @@ static const struct range_case {
     { "", "0.0.0-" LAST, "none", "none" },
     { ">=1.2.3", "1.2.3-" LAST, "0.0.0-1.2.2", "none" },
     { ">1.2.3", "1.2.4-" LAST, "0.0.0-1.2.3", "none" },
-    { "<2", "0.0.0-1.999999999.999999999", "none", "2.0.0-" LAST },
+    { "<2", "0.0.0-1.9999999999999999999.9999999999999999999", "none", "2.0.0-" LAST },
     { "<=2.1", "0.0.0-2.1.0", "none", "2.1.1-" LAST },
-    { "==1.0.999999999", "1.0.999999999-1.0.999999999", "0.0.0-1.0.999999998", "1.1.0-" LAST },
-    { ">1.999999999.999999999,<3.1", "2.0.0-3.0.999999999", "0.0.0-1.999999999.999999999",
-        "3.1.0-" LAST },
+    { "==1.0.9999999999999999999", "1.0.9999999999999999999-1.0.9999999999999999999",
+        "0.0.0-1.0.9999999999999999998", "1.1.0-" LAST },
+    { ">1.9999999999999999999.9999999999999999999,<3.1", "2.0.0-3.0.9999999999999999999",
+        "0.0.0-1.9999999999999999999.9999999999999999999", "3.1.0-" LAST },
     { ">2.0.0,<2.0.0", "none", NULL, NULL },
     { ">2.0.0,<2.0.1", "none", NULL, NULL },
     { "<0.0.0", "none", NULL, NULL },

@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_member_invitation.c - a server holds a bridge's descriptor only until it has dialed, and other members find bridges through it. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "tests/support/check_failed.h"
+#include "tests/support/member_rig.h"
+
+#define SERVER  "ws://server:1"
+#define SIBLING "ws://sibling:1"
+#define STATUS_OF(url, cluster)                                                                    \
+    "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" url       \
+    "\",\"cluster_id\":\"" cluster "\",\"metrics\":{\"route_metrics\":{}}}}"
+
+#define DESCRIPTOR "\"nodes\":[{"
+#define REMOVAL    "\"node_removals\":[{"
+
+static struct rig rig;
+static struct conn_id dialed;
+
+static void
+meet(void)
+{
+    rig_await_dial(&rig, SERVER);
+    dialed = rig_open(&rig, SERVER);
+    rig_hear_span(&rig, dialed, SPAN(STATUS_OF(SERVER, RIG_CLUSTER)));
+}
+
+static void
+start(bool is_bridge)
+{
+    static const struct span seed = { (const uint8_t *)SERVER, sizeof(SERVER) - 1 };
+    static const struct span bridge = { (const uint8_t *)MEMBER_CAPABILITY_BRIDGE,
+        sizeof(MEMBER_CAPABILITY_BRIDGE) - 1 };
+    rig_init(&rig);
+    rig.config.seeds = (struct text_list){ &seed, 1 };
+    rig.config.capabilities = (struct text_list){ &bridge, is_bridge };
+    rig_start(&rig);
+    meet();
+}
+
+static struct conn_id
+server_dials(void)
+{
+    struct conn_id conn = rig_accept(&rig);
+    rig_hear_span(&rig, conn, SPAN(STATUS_OF(SERVER, RIG_CLUSTER)));
+    return conn;
+}
+
+static void
+tear_down(void)
+{
+    rig_destroy(&rig);
+}
+
+START_TEST(the_invitation_has_expired_and_is_not_relayed)
+{
+    start(true);
+    ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
+    const char *text = rig_last(&rig, dialed, DESCRIPTOR)->text;
+    double sent_at = strtod(strstr(text, "\"sent_at\":") + strlen("\"sent_at\":"), NULL);
+    double advertised_at =
+        strtod(strstr(text, "\"advertised_at\":") + strlen("\"advertised_at\":"), NULL);
+    ck_assert(sent_at <= advertised_at && advertised_at + 600 < (double)rig.now.wall.ns / 1e9);
+    ck_assert_ptr_nonnull(strstr(text, "\"ttl\":0"));
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 0);
+}
+END_TEST
+
+START_TEST(it_ends_with_the_dial_and_returns_when_that_closes)
+{
+    start(true);
+    rig_forget(&rig);
+    struct conn_id inbound = server_dials();
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
+    ck_assert_ptr_nonnull(strstr(rig_last(&rig, dialed, REMOVAL)->text, "\"ttl\":0"));
+    rig_run(&rig, 25 * SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, DESCRIPTOR), 0);
+    ck_assert_uint_gt(rig_count(&rig, dialed, BRIDGE_ENTRY_PREFIX), 1);
+    rig_end(&rig, inbound);
+    ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
+}
+END_TEST
+
+START_TEST(it_ends_if_the_server_never_dials)
+{
+    start(true);
+    rig_run(&rig, 25 * SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 0);
+    rig_run(&rig, 20 * SEC_NS);
+    ck_assert_uint_gt(rig_count(&rig, dialed, REMOVAL), 0);
+    ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
+}
+END_TEST
+
+START_TEST(a_node_stays_a_member)
+{
+    start(false);
+    (void)server_dials();
+    rig_run(&rig, 25 * SEC_NS);
+    ck_assert_uint_gt(rig_count(&rig, dialed, DESCRIPTOR), 1);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
+}
+END_TEST
+
+START_TEST(a_bridge_entry_is_dialed_and_is_no_subscription)
+{
+    start(_i == 0);
+    rig_gossip(&rig, dialed, SERVER,
+        "\"topics\":[{\"subscription_id\":\"" BRIDGE_ENTRY_PREFIX SIBLING
+        "\",\"node_id\":\"" SIBLING "\",\"cluster_id\":\"" RIG_CLUSTER
+        "\",\"patterns\":[],\"tags\":[\"" MEMBER_CAPABILITY_BRIDGE "\"],\"ttl_seconds\":120}]");
+    ck_assert(member_is_bridge(rig.member, SPAN(SIBLING)));
+    ck_assert_ptr_null(items_next(member_items(rig.member), ITEM_TOPIC, NULL));
+    rig_await_dial(&rig, SIBLING);
+
+    /* A snapshot gives it to a server as it came. */
+    struct conn_id inbound = server_dials();
+    ck_assert_uint_eq(rig_count(&rig, inbound, BRIDGE_ENTRY_PREFIX SIBLING), 1);
+    ck_assert_uint_eq(rig_count(&rig, inbound, "\"capabilities\":[\"" MEMBER_CAPABILITY_BRIDGE), 0);
+}
+END_TEST
+
+START_TEST(nodes_get_the_descriptor_beside_servers)
+{
+    start(true);
+    struct conn_id node = rig_peer_in(&rig, "ws://node:1");
+    rig_forget(&rig);
+    rig_run(&rig, 15 * SEC_NS);
+    ck_assert_uint_gt(rig_count(&rig, node, DESCRIPTOR), 0);
+    ck_assert_uint_eq(rig_count(&rig, node, REMOVAL), 0);
+}
+END_TEST
+
+START_TEST(a_server_of_another_cluster_is_told_to_forget_the_bridge)
+{
+    start(true);
+    struct conn_id foreign = rig_accept(&rig);
+    rig_hear_span(&rig, foreign, SPAN(STATUS_OF("ws://foreign:1", "other")));
+    ck_assert_uint_eq(rig_count(&rig, foreign, REMOVAL), 1);
+    ck_assert(rig_conn(&rig, foreign)->closing);
+}
+END_TEST
+
+START_TEST(status_names_only_our_own_url)
+{
+    start(true);
+    rig_run(&rig, 6 * SEC_NS);
+    ck_assert_uint_gt(rig_count(&rig, dialed, "advertised_urls"), 0);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "\"advertised_urls\":[\"" SERVER), 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("member_invitation");
+    tcase_add_checked_fixture(tcase, NULL, tear_down);
+    tcase_add_test(tcase, the_invitation_has_expired_and_is_not_relayed);
+    tcase_add_test(tcase, it_ends_with_the_dial_and_returns_when_that_closes);
+    tcase_add_test(tcase, it_ends_if_the_server_never_dials);
+    tcase_add_test(tcase, a_node_stays_a_member);
+    tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
+    tcase_add_test(tcase, nodes_get_the_descriptor_beside_servers);
+    tcase_add_test(tcase, a_server_of_another_cluster_is_told_to_forget_the_bridge);
+    tcase_add_test(tcase, status_names_only_our_own_url);
+    Suite *suite = suite_create("member_invitation");
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
