@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two reference servers, joined by bridges or by the reference's own federation.
 
-    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|cpu|calls|memory|join|replicas|restart [--functions N] [--minutes M] [--rounds R]
+    REFERENCE=… REFERENCE_PYTHON=… tests/bench/servers.py PROGRAMS rates|cpu|instructions|calls|memory|join|replicas|restart [--functions N] [--minutes M] [--rounds R]
 """
 import argparse
 import concurrent.futures
@@ -58,14 +58,16 @@ for call in map(json.loads, sys.stdin):
     print(json.dumps({"id": call["id"], "result": call["args"][0]}), flush=True)
 """
 PATIENCE_SECONDS = 300
+CALLGRIND = ("valgrind", "--tool=callgrind", "--instr-atstart=no")
 
 
 class Server:
-    def __init__(self, world, own, far, peers, native, count):
+    def __init__(self, world, own, far, peers, native, count, wrapper=()):
         self.port = port = free_port()
+        self.folder = pathlib.Path(world.folder)
         self.url = f"ws://127.0.0.1:{port}"
         environment = {**os.environ, "PYTHONPATH": os.environ["REFERENCE"], "LOGURU_DIAGNOSE": "NO"}
-        command = [*shlex.split(os.environ["REFERENCE_PYTHON"]), "-c", SERVER, json.dumps([own, far, port, peers, native, count])]
+        command = [*wrapper, *shlex.split(os.environ["REFERENCE_PYTHON"]), "-c", SERVER, json.dumps([own, far, port, peers, native, count])]
         self.popen = subprocess.Popen(command, env=environment, cwd=world.folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         world.helpers.append(self)
 
@@ -100,6 +102,9 @@ class Server:
         tasks = pathlib.Path(f"/proc/{self.popen.pid}/task").iterdir()
         return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
 
+    def ask_callgrind(self, *words):
+        subprocess.run(["vgdb", f"--pid={self.popen.pid}", *words], check=True, capture_output=True)
+
     def megabytes(self):
         with open(f"/proc/{self.popen.pid}/status", encoding="ascii") as status:
             return int(re.search(r"VmRSS:\s*(\d+)", status.read())[1]) // 1000
@@ -125,12 +130,12 @@ def start_bridges(world, us, eu):
 
 
 @contextlib.contextmanager
-def federation(native, count=0):
+def federation(native, count=0, wrapper=()):
     """The server that imports `count` further functions."""
     with contextlib.closing(World()) as world:
-        eu = Server(world, "eu", "us", [], native, count)
+        eu = Server(world, "eu", "us", [], native, count, wrapper)
         eu.await_knows("eu.add")
-        us = Server(world, "us", "eu", [eu.url] * native, native, 0)
+        us = Server(world, "us", "eu", [eu.url] * native, native, 0, wrapper)
         us.await_knows("us.add")
         us.partner = eu
         if not native:
@@ -178,6 +183,33 @@ def cpu(options):
                 print(f"{callers} callers, {name}: {calling:.0f} µs a call in the calling server, {called:.0f} µs in the called one")
             low, median, high = statistics.quantiles((sum(ours) / sum(theirs) for ours, theirs in rounds), n=4)
             print(f"{callers} callers, ratio: {median:.2f}, quartiles {low:.2f} and {high:.2f}")
+
+
+def call_in_parallel(us, pool, count):
+    def caller(_):
+        with mpreg.Client(us.url) as client:
+            for _ in range(count):
+                assert client.call("eu.add", 1) == 2
+    list(pool.map(caller, range(8)))
+
+
+def instructions(_):
+    """What 8 callers cost the servers in user space, under callgrind. Other work on the machine hardly changes it."""
+    totals = []
+    for native in False, True:
+        with federation(native, wrapper=CALLGRIND) as us, concurrent.futures.ThreadPoolExecutor(8) as pool:
+            servers, counts = (us, us.partner), []
+            call_in_parallel(us, pool, 10)
+            for server in servers:
+                server.ask_callgrind("instrumentation", "on")
+            call_in_parallel(us, pool, 50)
+            for server in servers:
+                server.ask_callgrind("dump")
+                dump = (server.folder / f"callgrind.out.{server.popen.pid}.1").read_text()
+                counts.append(int(re.search(r"^totals: (\d+)", dump, re.MULTILINE)[1]) // 400)
+        totals.append(sum(counts))
+        print(f"{'native' if native else 'bridged'}: {counts[0]} instructions a call in the calling server, {counts[1]} in the called one")
+    print(f"ratio: {totals[0] / totals[1]:.3f}")
 
 
 def calls(_):
@@ -269,14 +301,15 @@ def replicas(_):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs")
-    parser.add_argument("what", choices=("rates", "cpu", "calls", "memory", "join", "replicas", "restart"))
+    parser.add_argument("what", choices=("rates", "cpu", "instructions", "calls", "memory", "join", "replicas", "restart"))
     parser.add_argument("--functions", type=int, default=1000)
     parser.add_argument("--minutes", type=int, default=12)
     parser.add_argument("--rounds", type=int, default=30)
     options = parser.parse_args()
     os.environ["INTEGRATION_PROGRAMS"] = os.path.abspath(options.programs)
     sys.stdout.reconfigure(line_buffering=True)
-    {"rates": rates, "cpu": cpu, "calls": calls, "memory": memory, "join": join, "replicas": replicas, "restart": restart}[options.what](options)
+    {"rates": rates, "cpu": cpu, "instructions": instructions, "calls": calls, "memory": memory,
+     "join": join, "replicas": replicas, "restart": restart}[options.what](options)
 
 
 if __name__ == "__main__":
