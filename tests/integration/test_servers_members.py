@@ -71,6 +71,21 @@ class UnusualServersTest(SharedTest):
         listed = [item["identity"] for item in self.world.us.call("rpc_list", {"function_name": "eu.dated"})["items"]]
         self.assertIn({"name": "eu.dated", "function_id": "eu.dated", "version": "1.0.2026122618"}, listed)
 
+    def test_functions_says_what_a_function_loses(self):
+        bridge, url = self.world.eu_bridge, f"ws://127.0.0.1:{free_port()}"
+        entries = [mpreg.endpoint(name, url, "eu", (), "1.0.0") for name in ("job.billed", "job.wordy")]
+        entries[0]["rpc_spec"] = {"identity": entries[0]["identity"], "namespace": "billing"}
+        entries[1]["rpc_spec"] = {"identity": entries[1]["identity"], "parameters": [5]}
+        with contextlib.closing(ws.connect(bridge.url)) as member:
+            member.send(mpreg.status(url, "eu"))
+            member.send(mpreg.gossip(url, "eu", functions=entries))
+            self.world.us.await_offers(self.world.us_bridge, "eu.billed", "eu.wordy")
+            for side in bridge, self.world.us_bridge:
+                shown = self.world.ctl_ok("--admin", side.admin_url, "functions")
+                self.assertRegex(shown, r"eu.billed .*its own namespace is replaced")
+                self.assertRegex(shown, r"eu.wordy .*crosses without summary")
+            member.send(mpreg.goodbye(url, "eu"))
+
     def test_the_bridge_is_in_no_cluster_map_and_counts_in_no_vote(self):
         world = self.world
         self.assertEqual({node["node_id"] for node in world.eu.call("cluster_map")["nodes"]}, {world.eu.url})
