@@ -110,7 +110,9 @@ judge_fresh(struct peer *peer, const struct peer_claim *claim,
         bool admitted =
             claim->fabric == FABRIC_REQUEST && isolation_judge_brought(circumstances->rules,
                                                    claim->cluster_id, claim->url) == ISOLATION_NONE;
-        if (!admitted || !circumstances->url_is_up || !remember(peer, claim)) {
+        struct peer_claim owner = *claim;
+        owner.instance_id = circumstances->up_instance;
+        if (!admitted || !circumstances->url_is_up || !remember(peer, &owner)) {
             return refuse(peer, ISOLATION_FIRST_FABRIC, reason);
         }
         peer->state = PEER_BORROWED;
@@ -287,7 +289,7 @@ judge_borrowed_gossip(struct peer *peer, const struct peer_claim *claim,
         return refuse(peer, ISOLATION_FIRST_GOSSIP, reason);
     }
     if (!span_equal(peer_text_span(&peer->instance_id), circumstances->up_instance)) {
-        /* The instance that was named here is gone, and another one is up. */
+        /* The connection's instance is gone, and another one is up. */
         peer->instance_id.size = 0;
     }
     return circumstances->url_is_up ? PEER_GOSSIPS : PEER_NOTHING;

@@ -13,8 +13,8 @@
  * connection of its own yet opens one it never reads, calls on it, and from then on says everything
  * there (cluster-protocol.md 6.3, docs/adr/0019-a-borrowed-connection.md). It is heard in the name of one
  * node, and while that node is up on another connection; nothing is ever sent on it, so it never
- * becomes UP itself. What only the node itself may say it says once it has named the instance that
- * is up: whoever can name it could shake hands as well.
+ * becomes UP itself. It belongs to the instance that was up when it began, or that its STATUS has named
+ * since. Its removals count while that instance is up, and a GOODBYE must name the instance.
  *
  * peer_judge() is a decision, not an actor: it looks at a claim and the circumstances, moves the
  * state and says what the message is. core/member does it.
@@ -73,7 +73,7 @@ struct peer {
     struct peer_text address;     /* the network address, or the URL that was dialed */
     struct peer_text url;         /* UP, BORROWED: the node's id */
     struct peer_text cluster_id;  /* UP, BORROWED */
-    struct peer_text instance_id; /* UP; may be empty. BORROWED: empty until it has been named */
+    struct peer_text instance_id; /* UP, BORROWED; may be empty */
     struct instant heard_at;      /* last message received */
     bool serial;                  /* as in its STATUS */
     bool extended;                /* likewise */

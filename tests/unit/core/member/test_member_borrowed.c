@@ -220,16 +220,36 @@ START_TEST(each_entry_is_judged_as_on_the_nodes_own_connection)
 }
 END_TEST
 
-START_TEST(it_takes_back_what_is_its_nodes_once_it_has_named_the_instance)
+#define OWN_ENTRY "\"cluster_id\":\"" RIG_CLUSTER "\",\"node_id\":\"" B "\""
+#define SERVICE                                                                                    \
+    "{" OWN_ENTRY ",\"namespace\":\"ns\",\"name\":\"web\",\"protocol\":\"tcp\",\"port\":80}"
+
+/* A server sends its first STATUS there only with its next heartbeat, and never repeats a removal. */
+START_TEST(its_nodes_removals_count_before_the_first_status)
 {
+    const struct items *items = member_items(rig.member);
     gossip(functions("b.f", B));
+    gossip("\"services\":[" SERVICE "],"
+           "\"topics\":[{" OWN_ENTRY ",\"subscription_id\":\"s1\",\"patterns\":[\"a.*\"]}]");
+    ck_assert_ptr_nonnull(rig_entry(&rig, "b.f", B));
+    ck_assert_uint_eq(items_count(items, ITEM_SERVICE) + items_count(items, ITEM_TOPIC), 2);
+    gossip("\"service_removals\":[" SERVICE "],\"topic_removals\":[\"s1\"]");
+    gossip(removal("b.f", B));
+    ck_assert_ptr_null(items_next_of_node(items, SPAN(B), NULL));
+    ck_assert_ptr_null(rig_entry(&rig, "b.f", B));
+    check_no_alarm();
+}
+END_TEST
+
+START_TEST(it_removes_nothing_of_its_nodes_next_process)
+{
+    rig_end(&rig, b);
+    b = rig_open(&rig, B);
+    rig_status(&rig, b, B, RIG_CLUSTER, "next");
+    rig_gossip(&rig, b, B, functions("b.f", B));
     gossip(removal("b.f", B));
     ck_assert_ptr_nonnull(rig_entry(&rig, "b.f", B));
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_ISOLATION], 1);
-    rig_status(&rig, borrowed, B, RIG_CLUSTER, B);
-    gossip(removal("b.f", B));
-    ck_assert_ptr_null(rig_entry(&rig, "b.f", B));
-    check_no_alarm();
 }
 END_TEST
 
@@ -351,7 +371,8 @@ borrowed_suite(void)
     tcase_add_test(claims, what_is_no_call_or_cannot_be_read_is_left);
     tcase_add_test(claims, its_gossip_is_believed_and_passed_on);
     tcase_add_test(claims, each_entry_is_judged_as_on_the_nodes_own_connection);
-    tcase_add_test(claims, it_takes_back_what_is_its_nodes_once_it_has_named_the_instance);
+    tcase_add_test(claims, its_nodes_removals_count_before_the_first_status);
+    tcase_add_test(claims, it_removes_nothing_of_its_nodes_next_process);
     tcase_add_test(claims, its_status_counts_and_nothing_is_ever_sent_to_it);
     tcase_add_test(claims, while_the_node_is_away_nothing_on_it_counts);
     tcase_add_test(claims, a_node_that_stops_says_goodbye_on_it);

@@ -134,7 +134,7 @@ START_TEST(a_borrowed_connection_is_noted_as_such)
     struct conn_id borrowed = rig_accept(&rig);
     call(borrowed, SERVER);
     const struct action *action = leave(borrowed);
-    expect_note(action, true, "");
+    expect_note(action, true, "one");
     ck_assert_uint_eq(action->part_count, 1);
     ck_assert_uint_eq(action->timeout_ns, 20 * SEC_NS);
     rig_destroy(&rig);

@@ -67,7 +67,9 @@ peer_in(enum peer_state state, bool dialed)
         peer_init_accepted(&peer, (struct conn_id){ 1 }, SPAN("10.0.0.1:777"));
     }
     const struct said status = { .kind = ENVELOPE_STATUS, URL, "c1", "i1" };
-    const struct said call = { .kind = ENVELOPE_FABRIC, URL, "c1", .up = true };
+    const struct said call = {
+        .kind = ENVELOPE_FABRIC, URL, "c1", .up = true, .up_instance = "i1"
+    };
     const struct said rpc = { .kind = ENVELOPE_RPC };
     const struct said goodbye = { .kind = ENVELOPE_GOODBYE, URL, "c1" };
     switch (state) {
@@ -425,24 +427,23 @@ START_TEST(bridging_lets_no_ally_borrow)
 }
 END_TEST
 
-START_TEST(a_borrowed_connection_is_the_node_itself_once_it_has_named_its_instance)
+START_TEST(a_borrowed_connection_speaks_for_the_instance_that_was_up_when_it_began)
 {
     struct peer peer = peer_in(PEER_BORROWED, false);
     enum isolation_reason reason;
     const struct said gossip = { .kind = ENVELOPE_GOSSIP, URL, .up = true, .up_instance = "i1" };
     ck_assert_int_eq(judge(&peer, &strict, &gossip, &reason), PEER_GOSSIPS);
-    ck_assert(!peer_is_itself(&peer, SPAN(URL)));
-    const struct said status = {
-        .kind = ENVELOPE_STATUS, URL, "c1", "i1", .up = true, .up_instance = "i1"
-    };
-    ck_assert_int_eq(judge(&peer, &strict, &status, &reason), PEER_HEARTBEAT);
-    ck_assert_int_eq(judge(&peer, &strict, &gossip, &reason), PEER_GOSSIPS);
     ck_assert(peer_is_itself(&peer, SPAN(URL)));
     ck_assert(!peer_is_itself(&peer, SPAN("ws://b:1")));
-    /* The node came back as another instance: what this connection had named is over. */
+    /* After a restart of the node, only a STATUS with the new instance renews that. */
     const struct said later = { .kind = ENVELOPE_GOSSIP, URL, .up = true, .up_instance = "i2" };
     ck_assert_int_eq(judge(&peer, &strict, &later, &reason), PEER_GOSSIPS);
     ck_assert(!peer_is_itself(&peer, SPAN(URL)));
+    const struct said status = {
+        .kind = ENVELOPE_STATUS, URL, "c1", "i2", .up = true, .up_instance = "i2"
+    };
+    ck_assert_int_eq(judge(&peer, &strict, &status, &reason), PEER_HEARTBEAT);
+    ck_assert(peer_is_itself(&peer, SPAN(URL)));
 
     struct peer up = peer_in(PEER_UP, false);
     ck_assert(peer_is_itself(&up, SPAN(URL)));
@@ -540,7 +541,7 @@ peer_suite(void)
     tcase_add_test(
         claims, a_borrowed_connection_says_status_and_goodbye_of_the_instance_that_is_up);
     tcase_add_test(claims, bridging_lets_no_ally_borrow);
-    tcase_add_test(claims, a_borrowed_connection_is_the_node_itself_once_it_has_named_its_instance);
+    tcase_add_test(claims, a_borrowed_connection_speaks_for_the_instance_that_was_up_when_it_began);
     tcase_add_test(claims, bridging_admits_allies_and_only_them);
     tcase_add_test(claims, on_a_closing_connection_nothing_happens);
     tcase_add_test(claims, texts_that_are_too_long_are_nobodys);
