@@ -26,13 +26,15 @@ struct unread {
 struct connection {
     struct conn_id id;
     bool dialed;
-    bool busy; /* with a call */
+    bool is_write_only; /* dialed for a call, without STATUS */
+    bool busy;          /* with a call */
     struct list unread;
 };
 
 struct server_peer {
     bool wanted;
     bool dialing;
+    bool dials_for_call;
     struct conn_id dialed;
     struct conn_id accepted;
 };
@@ -174,11 +176,11 @@ write_gossip(struct sim_server *server, const struct delta *delta)
 }
 
 static void
-broadcast_output(struct sim_server *server, struct span except)
+broadcast_output(struct sim_server *server)
 {
     struct span bytes = take_output(server);
     for (uint32_t i = 0; i < server->world->host_count; i++) {
-        if (connection_to(server, i).v != 0 && !span_is(except, server->world->hosts[i].url)) {
+        if (connection_to(server, i).v != 0) {
             actions_send(&server->actions, connection_to(server, i), bytes);
         }
     }
@@ -229,11 +231,11 @@ advertise(struct sim_server *server)
     };
     sim_catalog_apply(&server->catalog, &delta);
     write_gossip(server, &delta);
-    broadcast_output(server, SPAN_NONE);
+    broadcast_output(server);
 }
 
 static void
-dial(struct sim_server *server, uint32_t host)
+dial(struct sim_server *server, uint32_t host, bool for_call)
 {
     struct server_peer *peer = &server->peers[host];
     if (host != server->host->index && !peer->dialing && peer->dialed.v == 0) {
@@ -242,6 +244,7 @@ dial(struct sim_server *server, uint32_t host)
         action->ticket = host;
         action->address = span_from_text(server->world->hosts[host].url);
         peer->dialing = true;
+        peer->dials_for_call = for_call;
     }
 }
 
@@ -308,7 +311,7 @@ read_gossip(struct sim_server *server, const struct envelope *envelope)
     if ((sim_catalog_apply(&server->catalog, &delta) || changed) &&
         gossip_may_travel(&gossip, server->config->url, server->now.wall)) {
         gossip_encode_passed_on(&server->out, envelope, &gossip, server->config->url);
-        broadcast_output(server, gossip.sender_id);
+        broadcast_output(server);
     }
 }
 
@@ -347,7 +350,7 @@ advertise_item(
         delta.items = &item;
         delta.item_count = 1;
         write_gossip(server, &delta);
-        broadcast_output(server, SPAN_NONE);
+        broadcast_output(server);
     }
 }
 
@@ -359,7 +362,7 @@ withdraw_item(struct sim_server *server, struct sim_item *item)
         delta.item_removals = &item->is.key;
         delta.item_removal_count = 1;
         write_gossip(server, &delta);
-        broadcast_output(server, SPAN_NONE);
+        broadcast_output(server);
         sim_items_remove(&server->items, item);
     }
 }
@@ -441,7 +444,7 @@ run_dns_function(struct sim_server *server, struct span function, struct span ar
         const struct catalog_item item = compose_item(server, ITEM_SERVICE, members);
         withdraw_item(server, sim_items_find(&server->items, &item.key));
     }
-    sim_items_list_services(&server->items, &server->out);
+    sim_items_list_services(&server->items, members, &server->out);
     return take_output(server);
 }
 
@@ -550,7 +553,7 @@ forward(struct sim_server *server, struct server_call *call)
     if (call->request.size == 0) {
         return;
     }
-    dial(server, call->provider);
+    dial(server, call->provider, server->peers[call->provider].accepted.v != 0);
     struct conn_id conn = server->peers[call->provider].dialed;
     if (conn.v != 0) {
         actions_send(&server->actions, conn, keep(server, buf_span(&call->request)));
@@ -677,7 +680,7 @@ on_message(struct sim_server *server, struct connection *connection, struct span
         unread->size = bytes.size;
         memcpy(unread->bytes, bytes.data, bytes.size);
         list_push(&connection->unread, &unread->link);
-    } else {
+    } else if (!connection->is_write_only) {
         read_message(server, connection, bytes);
     }
 }
@@ -721,9 +724,12 @@ on_opened(struct sim_server *server, struct connection *connection, const struct
     }
     server->peers[event->ticket].dialing = false;
     server->peers[event->ticket].dialed = event->conn;
-    send_status(server, event->conn);
-    write_gossip(server, NULL);
-    send_output(server, event->conn);
+    connection->is_write_only = server->peers[event->ticket].dials_for_call;
+    if (!connection->is_write_only) {
+        send_status(server, event->conn);
+        write_gossip(server, NULL);
+        send_output(server, event->conn);
+    }
     LIST_EACH (struct server_call, call, &server->calls, link) {
         forward(server, call);
     }
@@ -758,8 +764,9 @@ on_tick(struct sim_server *server)
         }
     }
     for (uint32_t i = 0; i < server->world->host_count; i++) {
-        if (server->peers[i].wanted || server->catalog.nodes[i].ttl_ns > 0) {
-            dial(server, i);
+        bool may_dial = server->peers[i].accepted.v == 0 || server->ticks % STATUS_TICKS == 0;
+        if (may_dial && (server->peers[i].wanted || server->catalog.nodes[i].ttl_ns > 0)) {
+            dial(server, i, false);
         }
         if (server->peers[i].dialed.v != 0 && server->ticks % STATUS_TICKS == 0) {
             send_status(server, server->peers[i].dialed);

@@ -10,9 +10,12 @@
  *   - Of its own functions with one name, it runs the highest version that fits, whatever their resources.
  *   - It sends its whole catalog in one message, and keeps the entries of a lost peer until they expire.
  *   - It calls only on connections that it dialed, and accepts 1 MiB there.
+ *   - It dials a member that has dialed it only with its next STATUS. For a call before that, it opens a connection without STATUS,
+ *     never reads it, and sends everything there.
+ *   - It relays gossip to all members, also to the sender.
  *   - It caches the route of each topic for 30 s, relays the publications of other nodes, and drops no duplicate.
  *   - Each publication holds up its connection for a moment, and for long if a subscriber does not read.
- *   - Its snapshot has no services, and GOODBYE removes none.
+ *   - Its snapshot has no services, and GOODBYE removes none. It lists those of one node in pages, by offset.
  *   - It has a function whose version we cannot read, and its descriptor names a front end that we cannot dial.
  */
 #ifndef TESTS_SIM_SIM_SERVER_H

@@ -2,6 +2,11 @@
 /* sim_server_items.c - see sim_server_items.h. */
 #include "tests/sim/sim_server_items.h"
 
+#include "base/ascii.h"
+#include "tests/sim/sim_scenario.h"
+
+#define PAGE_RECORDS 2u
+
 /* Removes the first segment from *text. After the last one, text->data is NULL. */
 static struct span
 take_segment(struct span *text)
@@ -146,17 +151,42 @@ sim_items_route(struct sim_items *items, struct span topic, struct instant now)
     return hosts;
 }
 
-void
-sim_items_list_services(const struct sim_items *items, struct buf *out)
+/* The JSON string after `key`; empty if there is none. */
+static struct span
+read_text(struct span query, const char *key)
 {
-    const char *separator = "";
+    struct span rest = sim_text_after(query, key);
+    return rest.data == NULL ? SPAN_NONE : span_part(rest, 0, span_find(rest, '"'));
+}
+
+void
+sim_items_list_services(const struct sim_items *items, struct span query, struct buf *out)
+{
+    struct span node_id = read_text(query, "\"node_id\":\"");
+    struct span token = read_text(query, "\"page_token\":\"");
+    uint64_t first = 0;
+    bool is_number = token.size == 0 || ascii_read_decimal(token, UINT32_MAX, &first);
+    CHECK(is_number);
+    uint64_t end = node_id.size == 0 ? UINT64_MAX : first + PAGE_RECORDS;
+    uint64_t count = 0;
     buf_add_text(out, "{\"items\":[");
     for (uint32_t i = 0; i < items->count; i++) {
-        if (items->all[i].is.key.kind == ITEM_SERVICE) {
-            buf_add_text(out, separator);
-            buf_add(out, items->all[i].is.json);
-            separator = ",";
+        const struct catalog_item *item = &items->all[i].is;
+        if (item->key.kind != ITEM_SERVICE ||
+            (node_id.size > 0 && !span_equal(item->key.node_id, node_id))) {
+            continue;
         }
+        if (count >= first && count < end) {
+            buf_add_text(out, count > first ? "," : "");
+            buf_add(out, item->json);
+        }
+        count++;
     }
-    buf_add_text(out, "],\"next_page_token\":null}");
+    char next[32] = "null";
+    if (count > end) {
+        snprintf(next, sizeof(next), "\"%llu\"", (unsigned long long)end);
+    }
+    buf_add_text(out, "],\"next_page_token\":");
+    buf_add_text(out, next);
+    buf_add_text(out, "}");
 }

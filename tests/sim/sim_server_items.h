@@ -39,8 +39,8 @@ bool sim_item_wants(const struct sim_item *item, struct span topic);
 /* A bit for each host with a subscription. The answer is cached for SIM_ROUTE_CACHE_NS, also if it is 0. */
 uint64_t sim_items_route(struct sim_items *items, struct span topic, struct instant now);
 
-/* The result of dns_list. */
-void sim_items_list_services(const struct sim_items *items, struct buf *out);
+/* The result of dns_list. A query with `node_id` gets pages of two records, so that a small catalog has several. */
+void sim_items_list_services(const struct sim_items *items, struct span query, struct buf *out);
 
 /* Whether a subscription's pattern matches: `*` is one segment, `#` zero or more. */
 bool sim_pattern_matches(struct span pattern, struct span topic);
