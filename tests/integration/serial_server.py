@@ -227,14 +227,14 @@ class Server:
             self.topics.hear_client(connection, message)
 
     def hear_gossip(self, message):
-        """News of service records that may travel go on to all members, the sender included."""
+        """News of members and service records that may travel go on to all members, the sender included."""
         gossip = message["payload"]
         delta = gossip.get("payload") or {}
         self.believe(delta)
-        if ((delta.get("services") or delta.get("service_removals")) and gossip.get("hop_count", 0) == 0
+        if (any(delta.get(key) for key in ("nodes", "services", "service_removals")) and gossip.get("hop_count", 0) == 0
                 and gossip.get("ttl", 10) > 0 and gossip.get("max_hops", 5) > 0):
             for url in {*self.dialed, *self.inbound}:
-                self.post(url, {**message, "payload": {**gossip, "hop_count": 1}})
+                self.post(url, {**message, "payload": {**gossip, "sender_id": self.url, "hop_count": 1}})
 
     def hear_peer(self, connection, message, dialed):
         body = message["server"]

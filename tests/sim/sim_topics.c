@@ -564,13 +564,55 @@ change_services(struct episode *episode)
     (draw(episode, 2) == 0 ? restart_exporters : kill_provider)(episode);
 }
 
+/* The most bridges of one federation that carry the publications of one partner. */
+static uint32_t
+count_carriers(const struct sim_world *world)
+{
+    uint32_t counts[SIM_PUBSUB_FEDERATIONS][SIM_PUBSUB_FEDERATIONS] = { 0 };
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < world->host_count; i++) {
+        for (uint32_t k = 0; k < world->host_count && world->hosts[i].is_bridge; k++) {
+            uint32_t *count = &counts[world->hosts[i].federation][world->hosts[k].federation];
+            *count += carries_from(&world->hosts[i], &world->hosts[k]);
+            most = *count > most ? *count : most;
+        }
+    }
+    return most;
+}
+
+/* The clusters have forgotten their bridges, so none is in the snapshot that its siblings get. */
+static void
+start_siblings_together(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    sim_scenario_phase(episode->scenario, "siblings start together");
+    for (uint32_t i = 0; i < world->host_count; i++) {
+        if (world->hosts[i].is_bridge) {
+            sim_world_crash(world, &world->hosts[i]);
+        }
+    }
+    sim_pubsub_wait(episode->pubsub, MEMBER_TTL_NS + 5 * SEC_NS);
+    for (uint32_t i = 0; i < world->host_count; i++) {
+        if (world->hosts[i].is_bridge) {
+            sim_world_start(world, &world->hosts[i]);
+        }
+    }
+    for (uint64_t end = world->now_ns + RETURN_NS; world->now_ns < end && !world->failed;) {
+        sim_pubsub_wait(episode->pubsub, CALM_PAUSE_NS);
+        if (count_carriers(world) > 1) {
+            sim_scenario_fail(episode->scenario, NULL, "two siblings carry");
+        }
+    }
+    (void)find_carrying(episode);
+}
+
 void
 sim_topics_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
         cut_connection, stop_carrier, stop_carrier, kill_carrier, drain_link, silence_link,
         refuse_carrier, flood_link, stall_subscriber, change_services, stop_only_carrier,
-        alarm_beside_flood };
+        alarm_beside_flood, start_siblings_together };
     struct sim_world *world = &scenario->world;
     world->path.rate = RATE;
     struct sim_pubsub *pubsub = sim_pubsub_create(scenario, true);

@@ -11,12 +11,15 @@
 #define REVIEW_NS SEC_NS
 /* For what found no memory, or no room on a link. */
 #define RETRY_NS (100 * MS_NS)
+/* A bridge that has joined waits at most so long to meet its siblings. */
+#define SIBLINGS_WAIT_NS (2 * SEC_NS)
 
 void
 topics_init_bridge(struct bridge *bridge)
 {
     bridge->topics.policies_changed = true;
     bridge->topics.due = INSTANT_NEVER;
+    bridge->topics.siblings_awaited_until = INSTANT_NEVER;
     subscribers_init(&bridge->topics.subscribers, &bridge->mem, bridge->hash_key);
     carriers_init(bridge);
     replies_init(bridge);
@@ -117,11 +120,34 @@ review_session(struct bridge *bridge, struct session *session, bool has_joined)
     return interest_tell(bridge, session, has_joined);
 }
 
+/* Wakes the election once the claims of siblings have had time to arrive. */
+static void
+watch_joining(struct bridge *bridge)
+{
+    struct bridge_topics *topics = &bridge->topics;
+    struct instant now = bridge->now.mono;
+    if (!member_ready(bridge->member)) {
+        topics->siblings_awaited_until = INSTANT_NEVER;
+        return;
+    }
+    topics->siblings_awaited_until =
+        instant_earlier(topics->siblings_awaited_until, instant_after(now, SIBLINGS_WAIT_NS));
+    if (instant_reached(member_catalog_pending_until(bridge->member), now) &&
+        (member_has_met_bridges(bridge->member) ||
+            instant_reached(topics->siblings_awaited_until, now))) {
+        topics->knows_cluster = true;
+        topics_wake(topics);
+    }
+}
+
 void
 topics_step(struct bridge *bridge)
 {
     struct bridge_topics *topics = &bridge->topics;
     struct instant now = bridge->now.mono;
+    if (!topics->knows_cluster) {
+        watch_joining(bridge);
+    }
     if (!topics->policies_changed && !instant_reached(topics->due, now)) {
         return;
     }
@@ -132,9 +158,6 @@ topics_step(struct bridge *bridge)
         return;
     }
     bool has_joined = member_ready(bridge->member);
-    topics->knows_cluster =
-        topics->knows_cluster ||
-        (has_joined && instant_reached(member_catalog_pending_until(bridge->member), now));
     struct instant due = carriers_elect(bridge, has_joined && topics->knows_cluster);
     bool is_done = topics->knows_cluster || !has_joined;
     BRIDGE_EACH_SESSION (bridge, session) {

@@ -122,9 +122,10 @@ struct session_topics {
 
 struct bridge_topics {
     bool policies_changed;
-    struct instant due;         /* of topics_step(); 0: at once */
-    struct instant reviewed_at; /* by the last one that had work */
-    bool knows_cluster;         /* the claims of siblings have had time to arrive */
+    struct instant due;                    /* of topics_step(); 0: at once */
+    struct instant reviewed_at;            /* by the last one that had work */
+    bool knows_cluster;                    /* the claims of siblings have had time to arrive */
+    struct instant siblings_awaited_until; /* INSTANT_NEVER: we have not joined */
     bool follows_subscribers;
     bool has_met_sibling; /* another bridge of our cluster has had a subscription */
     uint32_t *exporting;  /* the links with export rules; room for config.link_room */

@@ -498,6 +498,12 @@ bool member_ready(const struct member *member);
 /* Whether a peer is up that is not known to be a bridge. */
 bool member_has_provider(const struct member *member);
 
+/*
+ * Whether each bridge that joined before us is connected, or a dial to it has failed. A server relays descriptors in order,
+ * also to their sender, so those bridges are known once ours has come back.
+ */
+bool member_has_met_bridges(const struct member *member);
+
 /* Until then a server that is up may not have told its functions yet. */
 struct instant member_catalog_pending_until(const struct member *member);
 

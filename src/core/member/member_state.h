@@ -122,6 +122,7 @@ struct member {
     struct wall started_wall;
     bool former_withdrawn;
     bool has_predecessor;
+    bool is_listed; /* a peer has sent us the descriptor of this process */
     struct member_stats stats;
 };
 

@@ -149,6 +149,19 @@ member_next_bridge(const struct member *member, struct span after, enum member_b
 }
 
 bool
+member_has_met_bridges(const struct member *member)
+{
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        if (member_connection(member, node).v == 0 &&
+            roster_expects(&member->roster, node, member->now->mono) &&
+            member_is_bridge(member, peer_text_span(&node->url))) {
+            return false;
+        }
+    }
+    return member->is_listed || !member_has_servers(member);
+}
+
+bool
 member_is_answering(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);

@@ -394,6 +394,17 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
     member_resume_inherited(member, node);
 }
 
+static bool
+is_only_peer(const struct member *member, const struct peer *peer)
+{
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        if (member->peers[slot] != peer && peer_is_up(member->peers[slot])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void
 member_met(struct member *member, struct peer *peer, const struct status *status)
 {
@@ -426,6 +437,8 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         node->inbound = peer->conn;
     }
     member_tell_reached(member, node);
+    /* Snapshots are not relayed. Members that join at the same moment find each other by this update, which is. */
+    member->describe |= is_only_peer(member, peer);
     uint32_t first = member->actions->count;
     member_begin_snapshot(member, peer);
     if (peer->serial && member->actions->count > first) {

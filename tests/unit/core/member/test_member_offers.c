@@ -162,7 +162,7 @@ struct told {
     uint32_t functions;
     uint32_t removals;
     uint32_t nodes;
-    bool travels; /* some of it */
+    bool travels; /* some of its functions or removals */
 };
 
 static struct told
@@ -179,7 +179,7 @@ news_of(struct conn_id conn)
         told.functions += delta.function_count;
         told.removals += delta.function_removal_count;
         told.nodes += delta.node_count;
-        told.travels = told.travels || travels;
+        told.travels = told.travels || (travels && delta.node_count == 0);
     }
     return told;
 }
