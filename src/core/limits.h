@@ -99,6 +99,9 @@
 /* Message ids remembered so that gossip is passed on once (the reference keeps 10000). */
 #define GOSSIP_SEEN_MAX 8192u
 
+/* Removed items that are remembered, so that a late advertisement does not bring them back. */
+#define TOMBSTONES_MAX 2048u
+
 /* Function endpoints in one message of ours: the reference works O(N x size) on a delta (cluster-protocol.md 4.3). */
 #define GOSSIP_BATCH_COUNT 50u
 

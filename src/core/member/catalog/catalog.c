@@ -542,14 +542,6 @@ catalog_put(struct catalog *catalog, const struct function_endpoint *endpoint,
     return known != NULL ? update_entry(catalog, known, &putting) : add_entry(catalog, &putting);
 }
 
-static void
-note_withdrawn(struct catalog_node *node, struct wall advertised_at)
-{
-    if (advertised_at.ns > node->withdrawn.ns) {
-        node->withdrawn = advertised_at;
-    }
-}
-
 enum catalog_result
 catalog_learn_spec(struct catalog *catalog, const struct function_key *key, struct span rpc_spec)
 {
@@ -581,7 +573,9 @@ catalog_remove(struct catalog *catalog, const struct function_key *key, enum pru
         return CATALOG_UNKNOWN;
     }
     struct catalog_node *node = entry->node;
-    note_withdrawn(node, entry->advertised_at);
+    if (entry->advertised_at.ns > node->withdrawn.ns) {
+        node->withdrawn = entry->advertised_at;
+    }
     drop_entry(catalog, entry, reason);
     node_drop_if_unused(catalog, node);
     return CATALOG_OK;
@@ -594,22 +588,6 @@ catalog_is_dead(const struct catalog *catalog, struct span node_id, struct wall 
     const struct catalog_hearing *hearing)
 {
     return raises_the_dead(catalog, find_node(catalog, node_id), advertised_at, hearing);
-}
-
-bool
-catalog_has_withdrawn(const struct catalog *catalog, struct span node_id, struct wall advertised_at)
-{
-    const struct catalog_node *node = find_node(catalog, node_id);
-    return node != NULL && advertised_at.ns <= node->withdrawn.ns;
-}
-
-void
-catalog_note_withdrawn(struct catalog *catalog, struct span node_id, struct wall advertised_at)
-{
-    struct catalog_node *node = find_node(catalog, node_id);
-    if (node != NULL) {
-        note_withdrawn(node, advertised_at);
-    }
 }
 
 /* Node descriptors. */

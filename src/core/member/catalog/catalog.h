@@ -143,16 +143,9 @@ enum catalog_result catalog_remove(
 enum catalog_result catalog_remove_node(
     struct catalog *catalog, struct span node_id, enum prune_reason reason, struct instant now);
 
-/*
- * For what else a node advertises (items.h). Whether it said this before it died or said goodbye; whether it has taken back
- * something that it said then or later; and that it has taken back what it said then.
- */
+/* For items (items.h): whether the node advertised this before it died or said goodbye. */
 bool catalog_is_dead(const struct catalog *catalog, struct span node_id, struct wall advertised_at,
     const struct catalog_hearing *hearing);
-bool catalog_has_withdrawn(
-    const struct catalog *catalog, struct span node_id, struct wall advertised_at);
-void catalog_note_withdrawn(
-    struct catalog *catalog, struct span node_id, struct wall advertised_at);
 
 /* Remove what is over; catalog_deadline() is when something will be next, or INSTANT_NEVER. */
 void catalog_expire(struct catalog *catalog, struct instant now);

@@ -6,6 +6,7 @@
 #include "core/member/catalog/items.h"
 
 #include "base/pack.h"
+#include "core/member/catalog/tombstones.h"
 
 struct items_node {
     struct list items;
@@ -21,6 +22,7 @@ struct items {
     uint32_t counts[ITEM_KIND_COUNT];
     struct list walks;
     struct heap expiries;
+    struct tombstones tombstones;
 };
 
 const char *
@@ -226,6 +228,22 @@ change_item(struct items *items, struct item *item, const struct catalog_item *f
     return ITEMS_OK;
 }
 
+static bool
+was_removed(const struct items *items, const struct catalog_item *item,
+    const struct catalog_hearing *hearing)
+{
+    const struct tombstone *tombstone =
+        tombstones_find(&items->tombstones, hash_item(items, &item->key));
+    return tombstone != NULL && item->advertised_at.ns <= tombstone->until.ns &&
+           !hearing_voids(hearing, tombstone->until, item->advertised_at);
+}
+
+void
+items_add_tombstone(struct items *items, const struct item_key *key, struct wall until)
+{
+    tombstones_add(&items->tombstones, hash_item(items, key), until);
+}
+
 enum items_result
 items_put(
     struct items *items, const struct catalog_item *from, const struct catalog_hearing *hearing)
@@ -236,7 +254,7 @@ items_put(
     }
     struct item *known = items_find(items, &from->key);
     if (known == NULL) {
-        return add_item(items, from, end);
+        return was_removed(items, from, hearing) ? ITEMS_STALE : add_item(items, from, end);
     }
     if (!hearing_replaces(hearing, from->advertised_at, from->ttl_ns, known->is.advertised_at,
             known->is.ttl_ns)) {

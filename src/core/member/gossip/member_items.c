@@ -74,6 +74,22 @@ hear_own_removal(struct member *member, const struct item_key *key)
     }
 }
 
+/*
+ * A server's listings and relayed gossip can arrive after its removal, even if we have not had the item yet. It advertises by
+ * its clock, so `sent_at` is later than whatever it removes. Nodes and bridges do not promise that.
+ */
+static void
+remember_removal(struct member *member, const struct delta *delta, const struct item_key *key)
+{
+    const struct item *item = items_find(member->items, key);
+    if (item != NULL) {
+        items_add_tombstone(member->items, key, item->is.advertised_at);
+    } else if (delta->has_sent_at && delta->sent_at.ns > 0 &&
+               !member_runs_exactly(member, key->node_id)) {
+        items_add_tombstone(member->items, key, (struct wall){ delta->sent_at.ns - 1 });
+    }
+}
+
 bool
 member_apply_item_removals(
     struct member *member, const struct peer *peer, const struct delta *delta)
@@ -86,6 +102,9 @@ member_apply_item_removals(
         }
         const struct item *item = items_find(member->items, key);
         bool itself = peer_is_itself(peer, key->node_id);
+        if (itself) {
+            remember_removal(member, delta, key);
+        }
         if (item == NULL || span_equal(key->node_id, member->config.url) ||
             (!itself && member_peer_of(member, key->node_id) != NULL)) {
             /* A connected node says so itself. */
@@ -95,7 +114,6 @@ member_apply_item_removals(
             reject(member, PRUNE_ISOLATION, peer, &item->is);
             continue;
         }
-        catalog_note_withdrawn(member->catalog, key->node_id, item->is.advertised_at);
         changed |= items_remove(member->items, key) == ITEMS_OK;
     }
     return changed;
@@ -121,18 +139,6 @@ hear_own_item(struct member *member, const struct peer *peer, const struct catal
     }
 }
 
-/* What its node said before it died, or has taken back since, comes late by way of others. */
-static bool
-is_outlived(const struct member *member, const struct peer *peer, const struct catalog_item *item,
-    const struct catalog_hearing *hearing)
-{
-    struct span node_id = item->key.node_id;
-    return catalog_is_dead(member->catalog, node_id, item->advertised_at, hearing) ||
-           (!peer_is_itself(peer, node_id) && member_peer_of(member, node_id) != NULL &&
-               catalog_has_withdrawn(member->catalog, node_id, item->advertised_at) &&
-               items_find(member->items, &item->key) == NULL);
-}
-
 static bool
 apply_item(struct member *member, const struct peer *peer, const struct catalog_item *item)
 {
@@ -151,7 +157,8 @@ apply_item(struct member *member, const struct peer *peer, const struct catalog_
         return false;
     }
     const struct catalog_hearing hearing = member_hearing(member, peer, node.node_id);
-    if (member_said_goodbye(member, node.node_id) || is_outlived(member, peer, item, &hearing)) {
+    if (member_said_goodbye(member, node.node_id) ||
+        catalog_is_dead(member->catalog, node.node_id, item->advertised_at, &hearing)) {
         return false;
     }
     switch (items_put(member->items, item, &hearing)) {

@@ -251,6 +251,57 @@ START_TEST(nobody_says_more_than_it_may)
 }
 END_TEST
 
+/* A server answers a listing, relays gossip and announces removals in any order, and on two connections. */
+START_TEST(a_removed_item_returns_only_with_a_newer_advertisement)
+{
+    static const struct {
+        const char *name;
+        bool was_known;
+        bool is_relayed;
+    } rows[] = {
+        { "its node repeats it", true, false },
+        { "another node relays it", true, true },
+        { "the removal overtakes its node's advertisement", false, false },
+        { "the removal overtakes a relayed advertisement", false, true },
+    };
+    const char *old = rig_text(&rig, "%s", topic("s", B, -(int64_t)SEC_NS));
+    if (rows[_i].was_known) {
+        rig_gossip(&rig, b, B, old);
+    }
+    rig_gossip(&rig, b, B,
+        rig_text(&rig, "\"sent_at\":%s,\"topic_removals\":[\"s\"]", rig_seconds(&rig, 0)));
+    rig_gossip(&rig, rows[_i].is_relayed ? a : b, rows[_i].is_relayed ? A : B, old);
+    ck_assert_msg(!knows(topic_key("s", B)), "%s", rows[_i].name);
+    rig_gossip(&rig, b, B, topic("older", B, -(int64_t)(2 * SEC_NS)));
+    rig_gossip(&rig, b, B, topic("s", B, MS_NS));
+    ck_assert(knows(topic_key("older", B)) && knows(topic_key("s", B)));
+}
+END_TEST
+
+START_TEST(only_the_latest_removals_are_remembered)
+{
+    for (uint32_t i = 0; i <= TOMBSTONES_MAX; i++) {
+        char id[16];
+        snprintf(id, sizeof(id), "s%u", i);
+        const struct item_key key = topic_key(id, B);
+        items_add_tombstone(member_items(rig.member), &key, rig.now.wall);
+    }
+    const char *kept = rig_text(&rig, "s%u", TOMBSTONES_MAX / 2);
+    rig_gossip(&rig, b, B, topic("s0", B, -(int64_t)SEC_NS));
+    rig_gossip(&rig, b, B, topic(kept, B, -(int64_t)SEC_NS));
+    ck_assert(knows(topic_key("s0", B)) && !knows(topic_key(kept, B)));
+}
+END_TEST
+
+START_TEST(a_removal_from_before_a_clock_was_set_back_hides_nothing)
+{
+    rig_gossip(&rig, b, B, topic("s", B, 60 * SEC_NS));
+    rig_gossip(&rig, b, B, "\"topic_removals\":[\"s\"]");
+    rig_gossip(&rig, b, B, topic("s", B, 0));
+    ck_assert(knows(topic_key("s", B)));
+}
+END_TEST
+
 START_TEST(they_go_with_their_node_and_their_time)
 {
     rig_gossip(&rig, b, B, topic("b", B, 0));
@@ -373,6 +424,9 @@ main(void)
     tcase_add_test(tcase, ours_are_kept_fresh_and_mended);
     tcase_add_test(tcase, ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye);
     tcase_add_test(tcase, nobody_says_more_than_it_may);
+    tcase_add_loop_test(tcase, a_removed_item_returns_only_with_a_newer_advertisement, 0, 4);
+    tcase_add_test(tcase, only_the_latest_removals_are_remembered);
+    tcase_add_test(tcase, a_removal_from_before_a_clock_was_set_back_hides_nothing);
     tcase_add_test(tcase, they_go_with_their_node_and_their_time);
     tcase_add_test(tcase, bad_items_of_our_own_change_nothing);
     tcase_add_test(tcase, the_table_is_bounded_for_all_and_for_each_node);
