@@ -51,7 +51,7 @@ service_lists_has_open_page(const struct bridge *bridge)
 void
 service_lists_want(struct bridge *bridge, struct span node_id)
 {
-    bool is_wanted = (bridge->services.has_rules || bridge->services.has_predecessor) &&
+    bool is_wanted = (bridge->services.has_rules || bridge->services.is_listed) &&
                      member_connected(bridge->member, node_id) &&
                      !member_runs_exactly(bridge->member, node_id) &&
                      !member_is_bridge(bridge->member, node_id);

@@ -9,8 +9,8 @@
 
 #include "bridge/bridge_state.h"
 
-/* Ask the node in the next service_lists_step(), if it is a connected server and some link has rules, or had them
- * before a restart, as far as we can know. */
+/* Ask the node in the next service_lists_step(), if it is a connected server. Without rules we ask only for the records
+ * of our earlier process, and only once the cluster lists us. */
 void service_lists_want(struct bridge *bridge, struct span node_id);
 
 /* Send the questions that are due. Returns when the next one is. */

@@ -303,8 +303,8 @@ services_step(struct bridge *bridge)
     if (services->needs_review) {
         review(bridge);
     }
-    if (!services->has_predecessor && member_has_predecessor(bridge->member)) {
-        services->has_predecessor = true;
+    if (!services->is_listed && member_is_listed(bridge->member)) {
+        services->is_listed = true;
         if (!services->has_rules) {
             ask_all_servers(bridge);
         }

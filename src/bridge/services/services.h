@@ -73,10 +73,10 @@ struct link_services {
 
 struct bridge_services {
     bool needs_review;
-    bool has_rules;       /* some link has */
-    bool has_predecessor; /* member_has_predecessor() at the last step */
-    bool knows_cluster;   /* servers have been asked for their records */
-    struct instant due;   /* of services_step(); 0: a table has changed */
+    bool has_rules;     /* some link has */
+    bool is_listed;     /* member_is_listed() at the last step */
+    bool knows_cluster; /* servers have been asked for their records */
+    struct instant due; /* of services_step(); 0: a table has changed */
     struct instant made_at;
     struct arena entries;
     struct list asks; /* of service_lists.c */

@@ -238,8 +238,8 @@ void member_learn_item(struct member *member, struct span source, const struct c
 uint32_t member_leftover_service_count(const struct member *member);
 void member_sweep_services(
     struct member *member, bool (*keeps)(void *owner, struct span json), void *owner);
-/* A peer has described an earlier process with our URL. */
-bool member_has_predecessor(const struct member *member);
+/* A peer has sent us the descriptor of this process. */
+bool member_is_listed(const struct member *member);
 /* All that is known in the cluster, ours too. Only to be read. */
 struct items *member_items(struct member *member);
 

@@ -121,8 +121,7 @@ struct member {
     struct instant catalog_pending_until;
     struct wall started_wall;
     bool former_withdrawn;
-    bool has_predecessor;
-    bool is_listed; /* a peer has sent us the descriptor of this process */
+    bool is_listed;
     struct member_stats stats;
 };
 

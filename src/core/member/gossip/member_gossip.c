@@ -168,7 +168,6 @@ hear_own_descriptor(struct member *member, const struct node_descriptor *descrip
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     bool known = self != NULL && self->described;
-    member->has_predecessor |= descriptor->advertised_at.ns < member->started_wall.ns;
     member->is_listed |= descriptor->advertised_at.ns >= member->started_wall.ns;
     if (known && descriptor->advertised_at.ns >
                      self->descriptor.advertised_at.ns + MEMBER_ECHO_ROUNDING_NS) {

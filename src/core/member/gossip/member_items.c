@@ -35,9 +35,9 @@ member_advertise(struct member *member, enum item_kind kind, struct span members
 }
 
 bool
-member_has_predecessor(const struct member *member)
+member_is_listed(const struct member *member)
 {
-    return member->has_predecessor;
+    return member->is_listed;
 }
 
 struct items *
