@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The bridges of one world: their certificates, configurations, policies and processes."""
 import asyncio
+import contextlib
 import json
 import os
 import pathlib
 import signal
+
+from client import poll
 
 PARTNER = {"us": "eu", "eu": "us"}
 
@@ -101,12 +104,23 @@ class Bridges:
             self.processes[name] = await asyncio.create_subprocess_exec(f"{self.programs}/mpreg-bridge", "--config", f"{name}.yaml",
                                                                         stdin=asyncio.subprocess.DEVNULL, stdout=log, stderr=log)
 
+    async def is_ready(self, name):
+        try:
+            reader, writer = await asyncio.open_connection(*self.address(name, 20).split(":"))
+            with contextlib.closing(writer):
+                writer.write(f"GET /readyz HTTP/1.1\r\nHost: {self.address(name, 20)}\r\n\r\n".encode())
+                return b" 200 " in await reader.readline()
+        except OSError:
+            return False
+
     async def restart(self, federation):
-        """Restart a federation's bridges in order, one after the other, as an upgrade does."""
+        """Restart a federation's bridges as an upgrade does: each one when the one before it is ready."""
         for name in self.of(federation):
             self.processes[name].send_signal(signal.SIGTERM)
             await self.processes[name].wait()
             await self.start(name)
+            if not await poll(lambda name=name: self.is_ready(name)):
+                raise RuntimeError(f"{name} is not ready after its restart")
 
     async def reload(self, federation):
         for name in self.of(federation):

@@ -16,7 +16,7 @@ import program as programs
 from world import SetupError, World, own_loopback_address
 
 WORLD_SECONDS = 600
-TICK_SECONDS = 0.5
+TICK_SECONDS = 0.5  # the pool polls its worlds and their load
 START_INTERVAL_SECONDS = 2  # worlds need most of their CPU at the start
 RUNNABLE_BY_CORE_MAX = 3
 

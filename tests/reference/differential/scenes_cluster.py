@@ -127,5 +127,5 @@ class Federation(ClusterScene):
         jobs = list(range(12))
         for job in jobs:
             await self.world.control("ap1", "send_job", self.name, job, "us")
-            await asyncio.sleep(1)  # ap1 dials the members that it learns of within seconds
+            await asyncio.sleep(1)  # spreads the jobs over the time in which ap1 dials the members that it learns of
         self.observe("cluster.federation.jobs", await poll(lambda: self.world.control("us1", "received_jobs"), jobs.__eq__, 10))

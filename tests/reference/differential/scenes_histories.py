@@ -17,6 +17,8 @@ SERVICE_REFRESH_SECONDS = 90
 RETURN_SECONDS = 4  # clients of a restarted server return after this time
 OUTAGE_MARGIN_SECONDS = 10
 CALL_SECONDS = 5
+PACE_SECONDS = 1  # between two calls, and between two publications
+SUBSCRIPTION_SECONDS = 2  # fixed, since a wait for the first publication would hide an outage
 
 
 class Traffic:
@@ -26,6 +28,7 @@ class Traffic:
         self.scene, self.world, self.provider, self.call_options = scene, scene.world, provider, call_options
         self.failed_seconds = 0
         self.last_result = NO_ANSWER
+        self.arrived = {"down": set(), "up": set()}
         self.lost = {}
         self.has_ended = False
 
@@ -34,16 +37,16 @@ class Traffic:
             while not self.has_ended:
                 began = time.monotonic()
                 self.last_result = await connection.call(self.scene.function, seconds=CALL_SECONDS, **self.call_options)
-                await asyncio.sleep(1)
+                await asyncio.sleep(PACE_SECONDS)
                 if "origin" not in self.last_result:
                     self.failed_seconds += time.monotonic() - began
                     print(time.strftime("%T", time.gmtime()), self.last_result, flush=True)
 
     async def publish_steadily(self, direction, publisher, subscriber):
-        topic, arrived = f"{self.scene.name}.{direction}", set()
+        topic, arrived = f"{self.scene.name}.{direction}", self.arrived[direction]
         async with self.world.connect(publisher) as sender, self.world.connect(subscriber) as receiver:
             await receiver.subscribe([topic])
-            await asyncio.sleep(2)
+            await asyncio.sleep(SUBSCRIPTION_SECONDS)
             for number in itertools.count():
                 arrived.update(message.payload for message in receiver.take_publications())
                 if self.has_ended:
@@ -51,8 +54,14 @@ class Traffic:
                 await sender.publish(topic, number)
                 if number % 20 == 19:
                     await receiver.call("dns_list", {"name": "none"})  # a server closes a connection that is idle for 60 s
-                await asyncio.sleep(1)
+                await asyncio.sleep(PACE_SECONDS)
         self.lost[direction] = number - len(arrived)
+
+    async def wait_until_established(self):
+        """Wait until the servers have cached the routes that the history is to disturb. A failure is counted as an outage."""
+        async def is_established():
+            return "origin" in self.last_result and all(self.arrived.values())
+        await poll(is_established)
 
     @contextlib.asynccontextmanager
     async def flowing(self):
@@ -61,7 +70,7 @@ class Traffic:
             tasks.create_task(self.call_steadily())
             tasks.create_task(self.publish_steadily("down", self.provider, self.scene.consumer))
             tasks.create_task(self.publish_steadily("up", self.scene.consumer, self.provider))
-            yield
+            yield self
             await asyncio.sleep(WATCH_SECONDS)
             self.has_ended = True
         self.scene.observe_cost("history.seconds_of_failed_calls", self.failed_seconds, margin=OUTAGE_MARGIN_SECONDS)
@@ -151,8 +160,8 @@ class Scale(History):
         await self.world.start(spare)
         await self.world.wait_for_all_members()
         leaves, stays = (self.provider, spare) if self.plan["stops"] == "old" else (spare, self.provider)
-        async with Traffic(self, stays).flowing():
-            await asyncio.sleep(3)
+        async with Traffic(self, stays).flowing() as traffic:
+            await traffic.wait_until_established()
             await self.world.stop(leaves, self.plan["goodbye"])
 
 
@@ -173,12 +182,17 @@ class Failback(History):
             self.replace_release(spare, self.release(self.plan["version"]))
             await self.world.start(spare)
             if self.plan["leaves_again"]:
-                await asyncio.sleep(5)
+                await self.world.wait_for_members(spare)
+                await self.wait_for_function(self.consumer, self.function,
+                                             lambda entries: any(entry["node_id"] == self.world.url(spare) for entry in entries))
                 await self.world.stop(spare, says_goodbye=True)
 
 
 class Busy(History):
     """A server on the consumer's side is busy for a second, while a service comes and goes."""
+
+    BUSY_SECONDS = 1
+    RELAY_SECONDS = 3  # for the server to relay what it has missed; no event marks the end of that
 
     async def play(self):
         spare = self.consumer[:2] + "3"
@@ -188,11 +202,11 @@ class Busy(History):
         for record in records:
             self.world.signal(spare, signal.SIGSTOP)
             await self.add_service(record)
-            await asyncio.sleep(0.5)
+            await asyncio.sleep(self.BUSY_SECONDS / 2)
             await self.world.call(self.provider, "dns_unregister", record)
-            await asyncio.sleep(0.5)
+            await asyncio.sleep(self.BUSY_SECONDS / 2)
             self.world.signal(spare, signal.SIGCONT)
-            await asyncio.sleep(3)
+            await asyncio.sleep(self.RELAY_SECONDS)
 
         async def remaining():
             return sum([await self.is_listed(self.consumer, record) for record in records])
@@ -209,8 +223,8 @@ class BridgeRestart(History):
     async def play(self):
         await self.begin()
         await self.add_service(self.service())
-        async with Traffic(self, self.provider).flowing():
-            await asyncio.sleep(3)
+        async with Traffic(self, self.provider).flowing() as traffic:
+            await traffic.wait_until_established()
             if self.world.bridges:
                 await self.world.bridges.restart(self.world.cluster(self.plan[self.plan["side"]]))
         self.observe_cost("history.service_is_missing", not await self.is_listed(self.consumer, self.service()))
@@ -272,11 +286,18 @@ class Idle(History):
     """The provider has many functions or services, and nothing happens. They should cost the consumer's server no more CPU."""
 
     layouts = ("single", "split")
+    SETTLE_SECONDS = 20  # servers relay new entries over several gossip cycles, and no event marks the last
     SECONDS = 65  # covers one refresh of a server's catalog
 
     @staticmethod
     def generate(random):
         return {"entries": random.choice(("functions", "services", "services")), "count": 500}
+
+    async def cpu_seconds(self):
+        seconds = await poll(lambda: self.world.control(self.consumer, "cpu_seconds"), lambda answer: isinstance(answer, float), self.SECONDS)
+        if not isinstance(seconds, float):
+            raise SetupError("the consumer's server answers")
+        return seconds
 
     async def play(self):
         suffixes = [f"n{number}" for number in range(self.plan["count"])]
@@ -288,7 +309,7 @@ class Idle(History):
                 for suffix in suffixes[:-1]:
                     await connection.call("dns_register", self.service(suffix))
             await self.add_service(self.service(suffixes[-1]))
-        await asyncio.sleep(20)
-        before = await self.world.control(self.consumer, "cpu_seconds")
+        await asyncio.sleep(self.SETTLE_SECONDS)
+        before = await self.cpu_seconds()
         await asyncio.sleep(self.SECONDS)
-        self.observe_cost("history.idle_cpu_seconds", await self.world.control(self.consumer, "cpu_seconds") - before, factor=1.5, margin=0.3)
+        self.observe_cost("history.idle_cpu_seconds", await self.cpu_seconds() - before, factor=1.5, margin=0.3)
