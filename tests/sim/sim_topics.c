@@ -512,19 +512,35 @@ command_links(struct episode *episode, enum link_verb verb)
     }
 }
 
-/* A server's snapshot has no services, so the new processes have to ask for them. */
+/*
+ * A server's snapshot has no services, so the new processes have to ask for all pages of them. The source calls before it has
+ * dialed those processes, and then removes a record.
+ */
 static void
 restart_exporters(struct episode *episode)
 {
+    struct sim_pubsub *pubsub = episode->pubsub;
     const struct sim_federation *own = &episode->world->federations[episode->source->federation];
+    const struct sim_request request = {
+        .from = episode->source,
+        .function = pubsub->topology.names[episode->target->federation][SIM_SERVICE_WORK],
+    };
     sim_scenario_phase(episode->scenario, "services return with their bridges");
+    for (uint32_t service = SIM_SERVICE_NAMES; service-- > 0;) {
+        sim_pubsub_provide(pubsub, episode->source, service, true);
+    }
+    sim_pubsub_wait(pubsub, SEC_NS);
     for (uint32_t i = 0; i < own->bridge_count; i++) {
         sim_world_crash(episode->world, &episode->world->hosts[own->bridges[i]]);
         sim_world_start(episode->world, &episode->world->hosts[own->bridges[i]]);
     }
-    sim_pubsub_wait(episode->pubsub, 3 * SEC_NS);
-    sim_pubsub_check_services(episode->pubsub, 0);
-    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+    sim_pubsub_wait(pubsub, 500 * MS_NS);
+    sim_scenario_call(episode->scenario, &request);
+    sim_pubsub_wait(pubsub, 100 * MS_NS);
+    sim_pubsub_provide(pubsub, episode->source, 1, false);
+    sim_pubsub_wait(pubsub, 2400 * MS_NS);
+    sim_pubsub_check_services(pubsub, 0);
+    sim_pubsub_wait(pubsub, RETURN_NS);
 }
 
 static void
