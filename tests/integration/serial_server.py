@@ -227,11 +227,11 @@ class Server:
             self.topics.hear_client(connection, message)
 
     def hear_gossip(self, message):
-        """News of members and service records that may travel go on to all members, the sender included."""
+        """News of members, subscriptions and service records that may travel go on to all members, the sender included."""
         gossip = message["payload"]
         delta = gossip.get("payload") or {}
         self.believe(delta)
-        if (any(delta.get(key) for key in ("nodes", "services", "service_removals")) and gossip.get("hop_count", 0) == 0
+        if (any(delta.get(key) for key in ("nodes", "topics", "services", "service_removals")) and gossip.get("hop_count", 0) == 0
                 and gossip.get("ttl", 10) > 0 and gossip.get("max_hops", 5) > 0):
             for url in {*self.dialed, *self.inbound}:
                 self.post(url, {**message, "payload": {**gossip, "sender_id": self.url, "hop_count": 1}})
