@@ -290,6 +290,12 @@ read_goodbye(struct sim_server *server, const struct envelope *envelope)
     uint32_t host = sim_catalog_host(&server->catalog, goodbye.departing_node_url);
     server->peers[host].wanted = false;
     sim_catalog_remove_node(&server->catalog, host);
+    const struct conn_id conns[] = { server->peers[host].dialed, server->peers[host].accepted };
+    for (size_t i = 0; i < COUNT_OF(conns); i++) {
+        if (conns[i].v != 0) {
+            actions_close(&server->actions, conns[i], CLOSE_NORMAL, SPAN("goodbye"));
+        }
+    }
 }
 
 static void

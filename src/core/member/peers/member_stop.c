@@ -218,8 +218,11 @@ member_leave(struct member *member)
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->state != PEER_CLOSING) {
+            /* A server closes on GOODBYE. If we closed first, it might drop the removals that it has not read yet. */
+            bool closes_itself =
+                member->restart_grace_ns == 0 && peer_is_up(peer) && peer->dialed && peer->serial;
             peer->state = PEER_CLOSING;
-            peer->close_deferred = true;
+            peer->close_deferred = !closes_itself;
         }
     }
     member_close_deferred(member);

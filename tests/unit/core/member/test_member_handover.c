@@ -127,6 +127,29 @@ START_TEST(new_calls_of_a_server_go_to_the_next_process)
 }
 END_TEST
 
+/* A server that has seen a close frame drops its unread messages as soon as it fails to send one. */
+START_TEST(after_a_goodbye_the_server_closes_first)
+{
+    rig_init(&rig);
+    rig_start(&rig);
+    struct conn_id accepted = rig_accept(&rig);
+    server_status(accepted, RIG_CLUSTER, "one");
+    struct conn_id dialed = rig_open(&rig, SERVER);
+    server_status(dialed, RIG_CLUSTER, "one");
+    announce(0);
+    rig_begin(&rig);
+    member_leave(rig.member);
+    rig_perform(&rig);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "GOODBYE"), 1);
+    ck_assert(!rig_conn(&rig, dialed)->closing && !rig_conn(&rig, accepted)->closing);
+    rig_end(&rig, dialed);
+    ck_assert(rig_conn(&rig, accepted)->closing);
+    rig_end(&rig, accepted);
+    ck_assert(member_gone(rig.member));
+    rig_destroy(&rig);
+}
+END_TEST
+
 START_TEST(a_borrowed_connection_is_noted_as_such)
 {
     (void)start_beside_server();
@@ -243,6 +266,7 @@ main(void)
     TCase *tcase = tcase_create("handover");
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, new_calls_of_a_server_go_to_the_next_process);
+    tcase_add_test(tcase, after_a_goodbye_the_server_closes_first);
     tcase_add_test(tcase, a_borrowed_connection_is_noted_as_such);
     tcase_add_test(tcase, a_stop_for_good_hands_nothing_over);
     tcase_add_test(tcase, a_call_that_its_server_has_given_up_is_left_out);
