@@ -51,9 +51,6 @@ class Bridges:
     def address(self, name, offset=0):
         return f"{self.host}:{self.first_port + offset + self.names.index(name)}"
 
-    def urls(self, federation):
-        return [f"ws://{self.address(name)}" for name in self.of(federation)]
-
     async def mpregctl(self, *words):
         """Its exit code and output."""
         process = await asyncio.create_subprocess_exec(f"{self.programs}/mpregctl", *words, stdin=asyncio.subprocess.DEVNULL,
@@ -104,14 +101,22 @@ class Bridges:
             self.processes[name] = await asyncio.create_subprocess_exec(f"{self.programs}/mpreg-bridge", "--config", f"{name}.yaml",
                                                                         stdin=asyncio.subprocess.DEVNULL, stdout=log, stderr=log)
 
-    async def is_ready(self, name):
+    async def get(self, name, path):
+        """The JSON of that bridge's admin route, or {} if it does not answer."""
+        token = pathlib.Path("token").read_text(encoding="utf-8")
         try:
             reader, writer = await asyncio.open_connection(*self.address(name, 20).split(":"))
             with contextlib.closing(writer):
-                writer.write(f"GET /readyz HTTP/1.1\r\nHost: {self.address(name, 20)}\r\n\r\n".encode())
-                return b" 200 " in await reader.readline()
-        except OSError:
-            return False
+                writer.write(f"GET {path} HTTP/1.0\r\nHost: {self.address(name, 20)}\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
+                return json.loads((await reader.read()).partition(b"\r\n\r\n")[2])
+        except (OSError, ValueError):
+            return {}
+
+    async def are_connected(self, federation, url):
+        """Whether all bridges of the federation are connected to that server, which does not list them as peers."""
+        statuses = [await self.get(name, "/v1/status") for name in self.of(federation)]
+        return all(any(node["url"] == url and node["state"] == "up" for node in status.get("cluster", {}).get("nodes", []))
+                   for status in statuses)
 
     async def restart(self, federation):
         """Restart a federation's bridges as an upgrade does: each one when the one before it is ready."""
@@ -119,7 +124,8 @@ class Bridges:
             self.processes[name].send_signal(signal.SIGTERM)
             await self.processes[name].wait()
             await self.start(name)
-            if not await poll(lambda name=name: self.is_ready(name)):
+            readiness = await poll(lambda name=name: self.get(name, "/readyz"), lambda answer: answer.get("ready"))
+            if not readiness.get("ready"):
                 raise RuntimeError(f"{name} is not ready after its restart")
 
     async def reload(self, federation):

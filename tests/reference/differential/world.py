@@ -133,10 +133,10 @@ class World:
         """Wait until the server is connected to all servers and bridges of its cluster."""
         cluster = self.cluster(name)
         members = {self.url(other) for other in self.pids if other != name and self.cluster(other) == cluster}
-        if self.bridges and self.bridges.processes:
-            members.update(self.bridges.urls(cluster))
 
         async def knows_all():
+            if self.bridges and self.bridges.processes and not await self.bridges.are_connected(cluster, self.url(name)):
+                return False
             peers = await self.call(name, "list_peers")
             return isinstance(peers, list) and members <= {peer["url"] for peer in peers if peer["status"] == "ok"}
         await self.require(f"{name} meets its members", knows_all)
