@@ -123,7 +123,10 @@ static void
 leave(struct bridge *bridge)
 {
     bridge->left = true;
-    enter(bridge, STOP_LEAVING, instant_after(bridge->now.mono, FAREWELL_NS));
+    /* A busy server loses our last removals if we end before it has read them. */
+    bool awaits_servers = bridge->stop.grace_ns == 0 && member_has_servers(bridge->member);
+    enter(bridge, STOP_LEAVING,
+        instant_after(bridge->now.mono, awaits_servers ? BRIDGE_DRAIN_NS : FAREWELL_NS));
     BRIDGE_EACH_SESSION (bridge, session) {
         retry_session_ended(bridge, session);
         link_session_stop(&session->protocol, LINK_ERROR_SHUTDOWN,

@@ -471,6 +471,23 @@ START_TEST(server_is_asked_again_after_an_answer_that_is_no_page)
 }
 END_TEST
 
+START_TEST(stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over)
+{
+    open_world(RULES(""));
+    add_server("ws://us-server:1");
+    rig_stop(&rig, US);
+    pass(4 * SEC_NS);
+    ck_assert(!rig.bridges[US].finished && !rig.conns[server.conn].closing);
+    if (_i == 0) {
+        rig_push_event(&rig, server.conn, 0, (struct event){ .kind = EVENT_CLOSED });
+        rig_run(&rig);
+    } else {
+        rig_pass(&rig, BRIDGE_DRAIN_NS);
+    }
+    ck_assert(rig.bridges[US].finished);
+}
+END_TEST
+
 START_TEST(server_that_does_not_answer_is_given_up)
 {
     open_world(RULES(""));
@@ -538,6 +555,8 @@ main(void)
     tcase_add_loop_test(tcase, record_that_cannot_be_advertised_does_not_count_as_passed, 0, 4);
     tcase_add_test(tcase, many_providers_of_one_service_need_little_memory);
     tcase_add_test(tcase, server_is_asked_for_all_pages_of_its_own_records);
+    tcase_add_loop_test(
+        tcase, stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over, 0, 2);
     tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
     tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
     tcase_add_test(tcase, records_go_when_their_rule_ceases_to_be_valid);
