@@ -43,7 +43,7 @@ class DifferentialCompareTest(unittest.TestCase):
                 ("split", "function.call", ["call.target_cluster=unknown"], False),
                 ("split", "topic.received", ["topic=over-512-bytes"], True),
                 ("split", "topic.received", ["subscription.extra=over-512-bytes"], False),
-                ("beside", "cluster.map.other_members", [], True),
+                ("beside", "cluster.map.other_members", [], False),
                 ("beside", "cluster.map.cluster_id", [], False),
                 ("split", "history.seconds_of_failed_calls", ["kind=Failback", "bridges=1"], False),
                 ("split", "world", [], False)):

@@ -7,6 +7,8 @@ from mpreg.client.cluster_client import MPREGClusterClient
 from mpreg.core.model import MPREGException
 from scene import Scene
 
+INVITATION_SECONDS = 45  # a bridge withdraws its descriptor after 30 to 40 s at the latest
+
 
 class ClusterScene(Scene):
     layouts = ("single", "beside")
@@ -18,8 +20,11 @@ class Map(ClusterScene):
     async def play(self):
         servers = {self.world.url(name): name for name in self.world.program["servers"]}
         async with self.world.connect(self.consumer) as connection:
+            def has_only_servers(peers):
+                return isinstance(peers, list) and all(peer["url"] in servers or peer["cluster_id"] != "us" for peer in peers)
+            # A bridge is a peer until the server has dialed it.
+            peers = await poll(lambda: connection.call("list_peers"), has_only_servers, INVITATION_SECONDS)
             nodes = (await connection.call("cluster_map"))["nodes"]
-            peers = await connection.call("list_peers")
             for label, entries, key in (("cluster.map", nodes, "node_id"), ("cluster.peers", peers, "url")):
                 others = [entry for entry in entries if entry[key] not in servers and entry["cluster_id"] == "us"]
                 self.observe(f"{label}.other_members", len(others))
