@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* history.c - the rings behind history.h: one allocation, whose cells are found by counting. */
+/*
+ * history.c - see history.h.
+ *
+ * A hub has a history for each link, and most columns of most links stay 0. So a column gets a place in the rows with its first
+ * other value, and a ring has only the rows that its time span needs.
+ */
 #include "base/history.h"
 
 #include <string.h>
+
+#include "base/minmax.h"
 
 static const struct {
     uint64_t step_ns;
@@ -13,29 +20,47 @@ static const struct {
     [HISTORY_MONTH] = { .step_ns = 10800 * SEC_NS, .slot_count = 240 },
 };
 
+/* Slot n is in row n % row_count. A row has the time told in ms, then the columns that have a place. */
+struct ring {
+    uint64_t first;  /* the oldest slot that was noted or restored */
+    uint64_t newest; /* slots up to here are in the ring */
+    uint32_t row_count;
+    uint32_t width;
+    uint32_t *cells; /* NULL: nothing was noted yet */
+};
+
 struct history {
     struct mem *mem;
     const struct history_column *columns;
     uint32_t column_count;
-    struct instant told_at;               /* the last note, or the beginning */
-    uint64_t first[HISTORY_RANGE_COUNT];  /* slot of the beginning */
-    uint64_t newest[HISTORY_RANGE_COUNT]; /* slots up to here are in the ring */
-    uint32_t *cells[HISTORY_RANGE_COUNT]; /* of each slot: the time told in ms, then its columns */
-    uint64_t *before;                     /* the last value of each column */
+    uint32_t width;         /* that rows need: 1, and the columns with a place */
+    struct instant told_at; /* the last note, or the beginning */
+    struct ring rings[HISTORY_RANGE_COUNT];
+    uint64_t *before; /* the last value of each column */
+    uint32_t *places; /* of each column in a row; 0: it has none */
+    uint32_t *shown;  /* what history_at() returns */
 };
 
+#define ROWS_MIN 4u
+
 static size_t
-ring_size(uint32_t range, uint32_t column_count)
+head_size(uint32_t column_count)
 {
-    return (size_t)ranges[range].slot_count * (column_count + 1) * sizeof(uint32_t);
+    return sizeof(struct history) + column_count * (sizeof(uint64_t) + 2 * sizeof(uint32_t));
+}
+
+static size_t
+ring_size(uint32_t row_count, uint32_t width)
+{
+    return (size_t)row_count * width * sizeof(uint32_t);
 }
 
 size_t
 history_size(uint32_t column_count)
 {
-    size_t size = sizeof(struct history) + column_count * sizeof(uint64_t);
+    size_t size = head_size(column_count);
     for (uint32_t range = 0; range < HISTORY_RANGE_COUNT; range++) {
-        size += ring_size(range, column_count);
+        size += ring_size(ranges[range].slot_count, column_count + 1);
     }
     return size;
 }
@@ -44,21 +69,21 @@ struct history *
 history_create(struct mem *mem, const struct history_column *columns, uint32_t column_count,
     struct instant now)
 {
-    struct history *history = mem_take(mem, history_size(column_count));
+    struct history *history = mem_take(mem, head_size(column_count));
     if (history == NULL) {
         return NULL;
     }
     history->mem = mem;
     history->columns = columns;
     history->column_count = column_count;
+    history->width = 1;
     history->told_at = now;
     history->before = (uint64_t *)(history + 1);
-    uint32_t *cells = (uint32_t *)(history->before + column_count);
+    history->places = (uint32_t *)(history->before + column_count);
+    history->shown = history->places + column_count;
     for (uint32_t range = 0; range < HISTORY_RANGE_COUNT; range++) {
-        history->first[range] = now.ns / ranges[range].step_ns;
-        history->newest[range] = history->first[range];
-        history->cells[range] = cells;
-        cells += ring_size(range, column_count) / sizeof(*cells);
+        struct ring *ring = &history->rings[range];
+        ring->first = ring->newest = now.ns / ranges[range].step_ns;
     }
     return history;
 }
@@ -66,15 +91,57 @@ history_create(struct mem *mem, const struct history_column *columns, uint32_t c
 void
 history_free(struct history *history)
 {
-    if (history != NULL) {
-        mem_give(history->mem, history, history_size(history->column_count));
+    if (history == NULL) {
+        return;
     }
+    for (uint32_t range = 0; range < HISTORY_RANGE_COUNT; range++) {
+        struct ring *ring = &history->rings[range];
+        mem_give(history->mem, ring->cells, ring_size(ring->row_count, ring->width));
+    }
+    mem_give(history->mem, history, head_size(history->column_count));
 }
 
 static uint32_t *
-cells_of(const struct history *history, uint32_t range, uint64_t slot)
+row_of(const struct ring *ring, uint64_t slot)
 {
-    return history->cells[range] + slot % ranges[range].slot_count * (history->column_count + 1);
+    return ring->cells + slot % ring->row_count * ring->width;
+}
+
+/* Make the ring large enough for its slots together with `slot`, and for all places. false: no memory; it is unchanged. */
+static bool
+reserve(struct history *history, enum history_range range, uint64_t slot)
+{
+    struct ring *ring = &history->rings[range];
+    const struct history_slots known = history_slots(history, range);
+    uint64_t span = max_u64(known.last, slot) - min_u64(known.first, slot) + 1;
+    uint32_t row_count = ring->cells == NULL ? ROWS_MIN : ring->row_count;
+    while (row_count < min_u64(span, ranges[range].slot_count)) {
+        row_count = (uint32_t)min_u64((uint64_t)row_count * 2, ranges[range].slot_count);
+    }
+    if (row_count == ring->row_count && history->width == ring->width) {
+        return true;
+    }
+    struct ring grown = *ring;
+    grown.row_count = row_count;
+    grown.width = history->width;
+    grown.cells = mem_take(history->mem, ring_size(row_count, history->width));
+    if (grown.cells == NULL) {
+        return false;
+    }
+    for (uint64_t each = known.first; ring->cells != NULL && each <= known.last; each++) {
+        memcpy(row_of(&grown, each), row_of(ring, each), ring_size(1, ring->width));
+    }
+    mem_give(history->mem, ring->cells, ring_size(ring->row_count, ring->width));
+    *ring = grown;
+    return true;
+}
+
+static void
+place_column(struct history *history, uint32_t column, uint64_t value)
+{
+    if (value != 0 && history->places[column] == 0) {
+        history->places[column] = history->width++;
+    }
 }
 
 static uint32_t
@@ -85,19 +152,16 @@ narrow(uint64_t value)
 
 /* Bring the ring up to `slot`; what it passes over is empty. */
 static void
-advance(struct history *history, uint32_t range, uint64_t slot)
+advance(struct ring *ring, uint64_t slot)
 {
-    uint64_t count = ranges[range].slot_count;
-    uint64_t next = history->newest[range] + 1;
-    if (slot >= next + count) {
-        next = slot - count + 1;
+    uint64_t next = ring->newest + 1;
+    if (slot >= next + ring->row_count) {
+        next = slot - ring->row_count + 1;
     }
     for (; next <= slot; next++) {
-        memset(cells_of(history, range, next), 0, (history->column_count + 1) * sizeof(uint32_t));
+        memset(row_of(ring, next), 0, ring_size(1, ring->width));
     }
-    if (slot > history->newest[range]) {
-        history->newest[range] = slot;
-    }
+    ring->newest = max_u64(ring->newest, slot);
 }
 
 static uint64_t
@@ -116,18 +180,31 @@ combine(enum history_kind kind, uint32_t cell, uint64_t before, uint64_t value)
     return value;
 }
 
+static void
+note_in_row(const struct history *history, uint32_t *row, const uint64_t *values, uint64_t told_ms)
+{
+    row[0] = narrow((uint64_t)row[0] + told_ms);
+    for (uint32_t i = 0; i < history->column_count; i++) {
+        uint32_t place = history->places[i];
+        if (place != 0) {
+            row[place] = narrow(
+                combine(history->columns[i].kind, row[place], history->before[i], values[i]));
+        }
+    }
+}
+
 void
 history_note(struct history *history, const uint64_t *values, struct instant now)
 {
-    uint64_t told_ms = instant_between(history->told_at, now) / MS_NS;
-    for (uint32_t range = 0; range < HISTORY_RANGE_COUNT; range++) {
+    for (uint32_t i = 0; i < history->column_count; i++) {
+        place_column(history, i, values[i]);
+    }
+    for (enum history_range range = 0; range < HISTORY_RANGE_COUNT; range++) {
         uint64_t slot = history->told_at.ns / ranges[range].step_ns;
-        advance(history, range, slot);
-        uint32_t *cells = cells_of(history, range, slot);
-        cells[0] = narrow((uint64_t)cells[0] + told_ms);
-        for (uint32_t i = 0; i < history->column_count; i++) {
-            cells[i + 1] = narrow(
-                combine(history->columns[i].kind, cells[i + 1], history->before[i], values[i]));
+        if (reserve(history, range, slot)) {
+            advance(&history->rings[range], slot);
+            note_in_row(history, row_of(&history->rings[range], slot), values,
+                instant_between(history->told_at, now) / MS_NS);
         }
     }
     memcpy(history->before, values, history->column_count * sizeof(*values));
@@ -143,10 +220,10 @@ history_step_ns(enum history_range range)
 struct history_slots
 history_slots(const struct history *history, enum history_range range)
 {
-    uint64_t last = history->newest[range];
+    uint64_t last = history->rings[range].newest;
     uint64_t count = ranges[range].slot_count;
     uint64_t oldest = last >= count ? last - count + 1 : 0;
-    uint64_t first = history->first[range];
+    uint64_t first = history->rings[range].first;
     return (struct history_slots){ .first = first > oldest ? first : oldest, .last = last };
 }
 
@@ -155,28 +232,44 @@ history_at(
     const struct history *history, enum history_range range, uint64_t slot, uint32_t *told_ms)
 {
     struct history_slots known = history_slots(history, range);
+    const struct ring *ring = &history->rings[range];
     if (slot < known.first || slot > known.last) {
         return NULL;
     }
-    const uint32_t *cells = cells_of(history, range, slot);
-    *told_ms = cells[0];
-    return cells[0] == 0 ? NULL : cells + 1;
+    const uint32_t *row = ring->cells == NULL ? NULL : row_of(ring, slot);
+    *told_ms = row == NULL ? 0 : row[0];
+    if (*told_ms == 0) {
+        return NULL;
+    }
+    for (uint32_t i = 0; i < history->column_count; i++) {
+        uint32_t place = history->places[i];
+        history->shown[i] = place == 0 || place >= ring->width ? 0 : row[place];
+    }
+    return history->shown;
 }
 
 void
 history_restore(struct history *history, enum history_range range, uint64_t slot, uint32_t told_ms,
     const uint32_t *columns)
 {
-    if (slot > history->newest[range] ||
-        history->newest[range] - slot >= ranges[range].slot_count) {
+    struct ring *ring = &history->rings[range];
+    if (slot > ring->newest || ring->newest - slot >= ranges[range].slot_count) {
         return;
     }
-    uint32_t *cells = cells_of(history, range, slot);
-    cells[0] = told_ms;
-    memcpy(&cells[1], columns, history->column_count * sizeof(*columns));
-    if (slot < history->first[range]) {
-        history->first[range] = slot;
+    for (uint32_t i = 0; i < history->column_count; i++) {
+        place_column(history, i, columns[i]);
     }
+    if (!reserve(history, range, slot)) {
+        return;
+    }
+    uint32_t *row = row_of(ring, slot);
+    for (uint32_t i = 0; i < history->column_count; i++) {
+        if (history->places[i] != 0) {
+            row[history->places[i]] = columns[i];
+        }
+    }
+    row[0] = told_ms;
+    ring->first = min_u64(ring->first, slot);
 }
 
 uint64_t

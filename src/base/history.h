@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * history.h - a few numbers over the last hour, day and 30 days, in memory that never grows.
+ * history.h - a few numbers over the last hour, day and 30 days, in bounded memory.
  *
  * A history has columns. Whoever keeps it notes the present value of each, every HISTORY_STEP_NS: counters
  * as they stand since the start, gauges as they are. Each range is a ring of slots of time; slot n is the time from n
@@ -46,10 +46,10 @@ MUST_CHECK struct history *history_create(struct mem *mem, const struct history_
     uint32_t column_count, struct instant now);
 void history_free(struct history *history);
 
-/* What history_create() takes from its account: it is all that a history ever uses. Bytes. */
+/* The most that a history keeps of its account: when its rings are full, and each column has been other than 0. Bytes. */
 size_t history_size(uint32_t column_count);
 
-/* One value for each column. */
+/* One value for each column. Without memory, a range misses the note. */
 void history_note(struct history *history, const uint64_t *values, struct instant now);
 
 uint64_t history_step_ns(enum history_range range);
@@ -61,7 +61,7 @@ struct history_slots {
 };
 struct history_slots history_slots(const struct history *history, enum history_range range);
 
-/* The columns of a slot; *told_ms is for how much of its time they speak. NULL: nothing was noted of it. */
+/* The columns of a slot, until the next call; *told_ms is for how much of its time they speak. NULL: nothing was noted of it. */
 const uint32_t *history_at(
     const struct history *history, enum history_range range, uint64_t slot, uint32_t *told_ms);
 

@@ -17,7 +17,7 @@ Figures = dict[str, float]
 SILENT_WORKER = ["sed", "d"]
 # The CPU time of a call depends on how many arrive together, so each bridge has the same number open, whatever their number.
 OPEN_CALLS_A_BRIDGE = (4, 256)
-HUB_LINKS = 1000
+HUB_LINKS = 1024
 HUB_FUNCTIONS = 10_000
 
 
@@ -118,11 +118,12 @@ def partner(rig: Rig) -> None:
 
 def megabytes(process: subprocess.Popen[str], field: str) -> str:
     kilobytes = re.findall(rf"{field}:\s*(\d+)", Path(f"/proc/{process.pid}/status").read_text())[0]
-    return f"{int(kilobytes) * 1024 / 1e6:.0f}"
+    return f"{int(kilobytes) * 1024 / 1e6:.1f}"
 
 
 def measure_memory(rig: Rig, programs: Path, federations: list[str]) -> list[str]:
-    bridge = Bridge(rig, programs, 0, "hub", dict.fromkeys(federations), link_handshakes={"burst": 10 * HUB_LINKS})
+    bridge = Bridge(rig, programs, 0, "hub", dict.fromkeys(federations), link={"max_bridges": 4},
+                    link_handshakes={"burst": 10 * HUB_LINKS})
     start_node(rig, programs, [bridge], [{"name": f"team.f{i}", "tags": ["public" if i < 10 else "internal"],
                                           "exec": SILENT_WORKER} for i in range(HUB_FUNCTIONS)])
     rig.wait_for("the catalog", lambda: bridge.page("/v1/status")["cluster"]["functions_known"] >= HUB_FUNCTIONS, 180)
@@ -136,7 +137,7 @@ def memory(rig: Rig) -> None:
     federations = [f"f{i}" for i in range(HUB_LINKS)]
     for federation in federations:
         rig.certificate(federation)
-    print_table(f"resident MB of a hub with {HUB_LINKS:,} links of one policy and {HUB_FUNCTIONS:,} functions, 10 of them exported",
+    print_table(f"resident MB of a hub with {HUB_LINKS:,} partners of one policy and {HUB_FUNCTIONS:,} functions, 10 of them exported",
                 ["", "links down", "links up", "peak"],
                 [[name, *measure_memory(rig, programs, federations)] for name, programs in rig.versions("bridge").items()])
 

@@ -3,7 +3,7 @@
  * admin_history.h - /v1/history: the last hour, day and 30 days of the program's own numbers.
  *
  * The program's steps feed it: when admin_history_is_due(), the program notes all of its subjects, the cluster and each
- * link. A subject costs history_size() of its columns from its first note on, and nothing after it is gone. Without
+ * link. A subject costs up to history_size() of its columns, and nothing after it is gone. Without
  * memory for it, it has no history.
  */
 #ifndef ADMIN_ADMIN_HISTORY_H

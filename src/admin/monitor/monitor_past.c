@@ -86,7 +86,7 @@ monitor_past_note(struct monitor_past *past, const struct monitor_note *note, st
         values[COLUMN_TIMED] += calls.buckets[i];
     }
     if (past->history == NULL) {
-        mem_init(&past->mem, history_size(COLUMN_COUNT));
+        mem_init(&past->mem, 2 * history_size(COLUMN_COUNT)); /* a ring is copied when it grows */
         past->history = history_create(&past->mem, columns, COLUMN_COUNT, now);
     }
     if (past->history != NULL) {

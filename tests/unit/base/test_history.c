@@ -121,12 +121,10 @@ END_TEST
 
 START_TEST(only_the_range_is_remembered)
 {
-    size_t used = mem.used;
-    ck_assert_uint_eq(used, history_size(COUNT_OF(columns)));
     for (uint64_t i = 1; i <= 10000; i++) {
         note_after(10, i, i, 0);
     }
-    ck_assert_uint_eq(mem.used, used);
+    ck_assert_uint_lt(mem.used, history_size(COUNT_OF(columns)));
     struct history_slots hour = history_slots(history, HISTORY_HOUR);
     struct history_slots day = history_slots(history, HISTORY_DAY);
     ck_assert_uint_eq(hour.last - hour.first + 1, HOUR_SLOTS);
@@ -151,10 +149,56 @@ START_TEST(a_long_silence_empties_the_rings)
 }
 END_TEST
 
+START_TEST(memory_grows_with_time_and_columns_up_to_its_limit)
+{
+    note_after(10, 1, 0, 0);
+    ck_assert_uint_lt(mem.used, 512);
+    for (uint64_t i = 2; i < 300; i++) {
+        note_after(10800, i, i > 100, i > 200);
+    }
+    ck_assert_uint_eq(mem.used, history_size(COUNT_OF(columns)));
+    struct history_slots month = history_slots(history, HISTORY_MONTH);
+    for (uint64_t back = 0; back < 240; back++) {
+        EXPECT(HISTORY_MONTH, month.last - back, 10800000, 1, 299 - back > 100, 299 - back > 200);
+    }
+}
+END_TEST
+
+START_TEST(restored_slots_stay_apart_in_any_order)
+{
+    note_after(10, 7, 0, 0);
+    uint64_t last = history_slots(history, HISTORY_HOUR).last;
+    static const uint32_t ages[] = { 4, 1, 64, 359, 8 };
+    for (size_t i = 0; i < COUNT_OF(ages); i++) {
+        history_restore(
+            history, HISTORY_HOUR, last - ages[i], 1000, (const uint32_t[]){ 0, ages[i], i > 2 });
+    }
+    for (size_t i = 0; i < COUNT_OF(ages); i++) {
+        EXPECT(HISTORY_HOUR, last - ages[i], 1000, 0, ages[i], i > 2);
+    }
+    expect_nothing(HISTORY_HOUR, last - 128);
+    EXPECT(HISTORY_HOUR, last, 10000, 7, 0, 0);
+}
+END_TEST
+
+START_TEST(note_without_memory_leaves_a_gap)
+{
+    note_after(10, 1, 0, 0);
+    uint64_t first = history_slots(history, HISTORY_HOUR).last;
+    mem.cap = mem.used;
+    note_after(10, 2, 5, 0);
+    EXPECT(HISTORY_HOUR, first, 10000, 1, 0, 0);
+    mem.cap = SIZE_MAX;
+    note_after(10, 3, 6, 0);
+    expect_nothing(HISTORY_HOUR, first + 1);
+    EXPECT(HISTORY_HOUR, first + 2, 10000, 1, 6, 0);
+}
+END_TEST
+
 START_TEST(without_memory_there_is_none)
 {
     struct mem small;
-    mem_init(&small, history_size(COUNT_OF(columns)) - 1);
+    mem_init(&small, 1);
     ck_assert_ptr_null(history_create(&small, columns, COUNT_OF(columns), now));
     ck_assert_uint_eq(small.used, 0);
 }
@@ -173,6 +217,9 @@ main(void)
     tcase_add_test(tcase, what_was_not_noted_stays_unknown);
     tcase_add_test(tcase, only_the_range_is_remembered);
     tcase_add_test(tcase, a_long_silence_empties_the_rings);
+    tcase_add_test(tcase, memory_grows_with_time_and_columns_up_to_its_limit);
+    tcase_add_test(tcase, restored_slots_stay_apart_in_any_order);
+    tcase_add_test(tcase, note_without_memory_leaves_a_gap);
     tcase_add_test(tcase, without_memory_there_is_none);
     suite_add_tcase(suite, tcase);
 
