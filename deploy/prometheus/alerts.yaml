@@ -93,9 +93,12 @@ groups:
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregFunctionFails
         expr: >-
-          sum by (job, instance, link, direction, function) (increase(mpreg_function_calls_total{result!="ok"}[5m])) >= 10
-          and sum by (job, instance, link, direction, function) (rate(mpreg_function_calls_total{result!="ok"}[5m]))
-          / sum by (job, instance, link, direction, function) (rate(mpreg_function_calls_total[5m])) > 0.5
+          sum by (job, instance, link, direction, function) (label_replace(label_replace(increase(mpreg_function_calls_total{result!="ok"}[5m]),
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*")) >= 10
+          and sum by (job, instance, link, direction, function) (label_replace(label_replace(rate(mpreg_function_calls_total{result!="ok"}[5m]),
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*"))
+          / sum by (job, instance, link, direction, function) (label_replace(label_replace(rate(mpreg_function_calls_total[5m]),
+          "session", "$1", "link", "(.*)"), "link", "$1", "link", "(.*)~.*")) > 0.5
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -221,7 +221,8 @@ create_service(struct bridge_settings *settings)
         admin->policies = policy_store_create(
             admin->bridge, settings->started, &beside, log, daemon->started.wall);
     }
-    if (admin->policies == NULL || !bridge_settings_begin(settings) || !admin_blocks_begin(admin)) {
+    if (admin->policies == NULL || !bridge_settings_begin(settings) ||
+        !admin_blocks_begin(admin, settings->path)) {
         daemon_complain(PROGRAM, "no memory for the bridge");
         return false;
     }

@@ -86,6 +86,7 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         .owner = bridge,
         .is_served = cluster_port_serves,
         .is_exact = cluster_port_is_exact,
+        .passes_block = link_admin_passes_block,
         .standing = siblings_standing,
     };
     bridge->rib = rib_create(&rib);

@@ -279,6 +279,9 @@ void bridge_use_block_list(struct bridge *bridge, struct block_list list);
 /* The list has changed. Between two steps; the next one follows it. */
 void bridge_note_blocks(struct bridge *bridge);
 
+/* Whether the host holds all dials back. A dial that takes long is no reason for a further session then. Between two steps. */
+void bridge_note_dials_paused(struct bridge *bridge, bool are_paused);
+
 /* When a member was last connected or a function was last added to the catalog. */
 struct instant bridge_cluster_grew_at(const struct bridge *bridge);
 

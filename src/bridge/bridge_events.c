@@ -224,11 +224,16 @@ watch_link(struct bridge *bridge, struct session *session)
     if (!had_session && !is_up && session_is_vacant(session)) {
         return;
     }
+    struct reason text;
+    reason_set(&text, "%s", protocol->stats.last_reason);
+    if (session->link->config.max_bridges > 1 && protocol->last_bridge.size > 0) {
+        reason_add(&text, " (bridge %.*s)", SPAN_ARGS(protocol->last_bridge));
+    }
     const struct bridge_event event = {
         .kind = BRIDGE_EVENT_LINK,
         .session = session->id,
         .reason = names[state],
-        .text = is_up ? protocol->far.bridge : span_from_text(protocol->stats.last_reason),
+        .text = is_up ? protocol->far.bridge : span_from_text(text.text),
         .will = is_up                       ? BRIDGE_WILL_NOBODY
                 : protocol->stopping        ? BRIDGE_WILL_HERE
                 : protocol->stats.ended_far ? BRIDGE_WILL_FAR

@@ -192,9 +192,12 @@ bridge_link_stats(const struct bridge *bridge, uint32_t index)
     stats.bridges_up = 0;
     stats.stale = 0;
     LINK_EACH_SESSION (link, session) {
-        stats.stale += rib_stale_count(bridge->rib, session->id);
-        stats.stale_for_ns =
-            max_u64(stats.stale_for_ns, until(bridge, session->receiver.stale_until));
+        /* While a bridge of the partner is up, the table of one that has left is only a reserve. */
+        if (stats.state != LINK_UP || link_session_is_greeted(&session->protocol)) {
+            stats.stale += rib_stale_count(bridge->rib, session->id);
+            stats.stale_for_ns =
+                max_u64(stats.stale_for_ns, until(bridge, session->receiver.stale_until));
+        }
         stats.bridges_up += link_session_shown_state(&session->protocol) == LINK_UP;
     }
     return stats;

@@ -108,11 +108,12 @@ static const char query_verify[] =
     " '$.max_hour_calls', max(hour_calls_max), '$.max_hour_seconds', max(hour_time_max_us) / 1e6," \
     " '$.latency', json(latency_json(latency))) AS item"
 
-/* state_usage_sum() has made the table `sums`. */
+/* state_usage_sum() has made the table `sums`. With ?6 the sessions of a link are added up, unless ?3 names one. */
 static const char query_usage[] =
     "WITH named AS NOT MATERIALIZED (SELECT *, key->>'link' AS link, key->>'direction' AS direction,"
-    "  key->>'member' AS member,"
-    "  iif(?5, key, json_object('link', key->>'link', 'member', key->>'member', 'direction', key->>'direction',"
+    "  iif(?6 AND key->>'member' <> ?3, NULL, key->>'member') AS member,"
+    "  iif(?5, key, json_object('link', key->>'link', 'member', iif(?6 AND key->>'member' <> ?3, NULL, key->>'member'),"
+    "  'direction', key->>'direction',"
     "  'function', key->>'function')) AS name"
     "  FROM sums CROSS JOIN usage_keys USING(id) WHERE ?3 IN ('', key->>'link', key->>'member')),"
     " items AS MATERIALIZED (SELECT " USAGE_ITEM("name")

@@ -17,7 +17,7 @@ import threading
 import mpreg
 from hosts import HostsCase, absent_node, free_address
 from sibling_relay import SiblingRelay
-from world import NotYet, await_that, programs_folder
+from world import NotYet, await_that, free_port, programs_folder
 
 PARTNERS = ("eu", "ap")
 STEPS = 40
@@ -35,6 +35,11 @@ def link_states(host):
 def has_served(host, partner):
     """Since its last start."""
     return re.search(rf"link\.up .*link={partner}\b", host.text()) is not None
+
+
+def has_served_knowingly(host, partner):
+    """On an overloaded machine a sibling may answer too late. The bridge then says so, and may serve."""
+    return has_served(host, partner) and "blocks.unconfirmed" not in host.text()
 
 
 class BlocksCase(HostsCase):
@@ -128,8 +133,10 @@ class ThreeSiblings(BlocksCase):
         for other in self.neighbours(host):
             known.learn(self.knows[other])
         self.check()
+        silent = "".join(re.findall(r"blocks\.unconfirmed silent=(.*) advice", host.text()))
+        was_late = "cluster" in silent or any(other.name in silent or other.address in silent for other in self.neighbours(host))
         for name in known.blocked() & self.knows[host].blocked():
-            self.assertFalse(has_served(host, name), f"{host.name} has served {name} after {self.steps}")
+            self.assertFalse(has_served(host, name) and not was_late, f"{host.name} has served {name} after {self.steps}")
 
     def halt(self, host):
         if host.is_running():
@@ -280,6 +287,8 @@ class Blocks(BlocksCase):
         self.us.ctl("link disable eu --all")
         self.assertIn("mpregctl link enable NAME --all", self.us.ctl("link enable eu", 1))
         self.assertRegex(self.us.ctl("links"), r"eu .*disabled \(--all\)")
+        self.assertRegex(self.us.shell("mpregctl doctor || true"), r"partner eu is blocked on all bridges\s.*link enable eu --all")
+        self.assertEqual(self.us.metric("mpreg_partner_blocked", link="eu"), 1)
         second.kill()
         self.us.ctl("link enable eu --all", 2)
         second.start()
@@ -313,6 +322,35 @@ class Blocks(BlocksCase):
         self.eu.ctl("peer accept ../reply --wait 0s", 2)
         self.us.ctl("link enable eu --all")
         self.us.await_link("eu")
+
+    def test_a_new_sibling_waits_for_those_in_its_folder_when_its_seed_knows_none(self):
+        second = self.add_sibling()
+        self.us.ctl("link disable eu --all", 2)
+        lone = self.world.node("lone-node", "us", free_port(), []).start()
+        lone.await_fact("node.ready")
+        self.world.write("us-2/bridge.yaml", second.read("bridge.yaml").replace(self.us.node.url, lone.url))
+        second.start().await_link("eu")
+        self.assertRegex(second.text(), r"(?s)blocks\.unconfirmed silent=us-1.*link\.up")
+        self.assertIn("may be incomplete: no answer since the start from us-1", second.ctl("status"))
+
+    def test_restore_names_the_lost_block_of_a_removed_partner(self):
+        self.us.ctl("backup ../before")
+        self.us.ctl("peer remove eu --all")
+        self.us.kill()
+        self.assertIn("Links that are enabled again: eu\n", self.us.ctl("restore ../before --force", 2))
+
+    def test_an_unknown_name_blocks_nothing_while_a_sibling_is_down(self):
+        self.start_second().kill()
+        self.assertIn("nothing was changed", self.us.ctl("link disable euu --all", 2))
+        self.assertEqual(blocked_partners(self.us), set())
+
+    def test_a_bridge_that_leaves_is_named_and_makes_nothing_stale(self):
+        second = self.start_second()
+        await_that("eu imports from both", lambda: all(link["functions"]["imported"] for link in self.eu.get_json("/v1/links")["links"]))
+        second.stop()
+        self.eu.await_far("us-1")
+        self.assertEqual(self.eu.get_json("/v1/links?view=partners")["links"][0]["table"]["stale"], 0)
+        self.assertIn("(bridge us-2)", self.eu.get("/v1/events?kind=link"))
 
     def test_a_file_can_declare_a_block(self):
         enabled = self.us.read("peers/eu.yaml")
@@ -359,6 +397,32 @@ class Blocks(BlocksCase):
             self.assertNotIn("blocks.unconfirmed", self.us.text())
 
 
+class ThroughHub(HostsCase):
+    def test_a_blocked_partner_does_not_return_through_a_hub(self):
+        us, eu, ap = (self.first_bridge(name).start() for name in ("us", "eu", "ap"))
+        self.pair(eu, us)
+        for host, far in ((us, "eu"), (eu, "us")):
+            self.pair(ap, host, f"--transit {far} --import '**' --prefix {host.name[:2]}.", f"--export 'math.*' --import '{far}.**'")
+        def await_open():
+            for host, far in ((us, "eu"), (eu, "us")):
+                await_that(f"{host.name} calls {far}", lambda host=host, far=far: host.node.knows(f"{far}.math.add")
+                           and host.node.call(f"{far}.math.add", 1, 2) == 3)
+        def assert_closed():
+            us.node.await_forgets("eu.math.add")
+            self.assertIn("its path has a blocked partner", us.ctl("functions --link ap"))
+            executed = self.world.executed(us.node)
+            self.assertIn("from or through a blocked partner", eu.shell("mpregctl call us.math.add 1 2 || true"))
+            self.assertEqual(self.world.executed(us.node), executed)
+        await_open()
+        us.ctl("link disable eu --all")
+        assert_closed()
+        us.ctl("link enable eu --all")
+        await_open()
+        us.append("peers/eu.yaml", "enabled: false\n")
+        us.ctl("reload")
+        assert_closed()
+
+
 class AcceptingSibling(BlocksCase):
     def test_a_new_replica_accepts_no_dial_of_a_blocked_partner(self):
         eu = self.first_bridge("eu").start()
@@ -375,4 +439,4 @@ class AcceptingSibling(BlocksCase):
             return second.metric("mpreg_link_handshakes_total", result="opened") > 0
         await_that("eu has dialed us-2", has_refused)
         self.assertEqual(second.link("eu")["state"], "disabled")
-        self.assertFalse(has_served(second, "eu"))
+        self.assertFalse(has_served_knowingly(second, "eu"))

@@ -337,7 +337,10 @@ class RefusalTest(PartnersCase):
             node.await_knows("math.add")
             for _ in range(calls):
                 node.call("math.add", 1)
-        self.assertRegex(self.ctl(hub, "top", "-n", "1"), r"(?s)SLOWEST.*math\.add +eu~2 +export")
+        self.assertRegex(self.ctl(hub, "top", "-n", "1"), r"(?s)math\.add +eu +export +- +3\n\nSLOWEST.*math\.add +eu +export")
+        self.assertRegex(self.ctl(hub, "usage"), r"ms\neu +export +math\.add +3 .*\neu +export +\(all\) +3 ")
+        recent = hub.get_json("/v1/usage/recent?details=0&view=partners")
+        self.assertEqual([(row["link"], row["calls"], row["latency"]["total"]["calls"]) for row in recent["functions"] + recent["links"]], [("eu", 3, 3)] * 2)
         self.assertRegex(self.ctl(hub, "usage", "--link", "eu~2"), r"ms\neu~2 +export +math\.add +2 .*\neu~2 +export +\(all\) +2 ")
         self.assertEqual([(row["link"], row["member"], row["calls"]) for row in hub.get_json("/v1/usage?link=eu")["functions"]],
                          [("eu", "eu~2", 2), ("eu", None, 1)])

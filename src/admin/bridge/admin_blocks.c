@@ -6,6 +6,7 @@
 
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/block_set.h"
+#include "admin/common/expected_siblings.h"
 #include "admin/state/admin_state.h"
 #include "base/printable.h"
 #include "config/config_common.h"
@@ -24,12 +25,14 @@ is_blocked(const void *owner, struct span federation)
 }
 
 bool
-admin_blocks_begin(struct admin_bridge *admin)
+admin_blocks_begin(struct admin_bridge *admin, const char *config_file)
 {
+    admin->siblings.expected = expected_siblings_read(config_file);
     admin->blocks = (struct admin_blocks){ .set = json_object(), .is_waiting = true };
     admin->siblings.channel.blocks = admin->blocks.set;
     bridge_use_block_list(admin->bridge, (struct block_list){ &admin->blocks, is_blocked });
     runtime_pause_links(admin->admin.runtime);
+    bridge_note_dials_paused(admin->bridge, true);
     return admin->blocks.set != NULL;
 }
 
@@ -60,7 +63,26 @@ admin_blocks_poll_start(struct admin_bridge *admin, struct instant now)
                                "when a sibling answers"));
     }
     blocks->is_waiting = false;
+    blocks->is_unconfirmed = !is_complete;
+    bridge_note_dials_paused(admin->bridge, false);
     runtime_resume_links(admin->admin.runtime);
+}
+
+void
+admin_blocks_note_round(struct admin_bridge *admin)
+{
+    struct reason awaited;
+    admin->blocks.is_unconfirmed =
+        admin->blocks.is_unconfirmed && admin_siblings_name_awaited(admin, &awaited);
+}
+
+json_t *
+admin_blocks_describe_unconfirmed(const struct admin_bridge *admin)
+{
+    struct reason awaited;
+    return admin->blocks.is_unconfirmed && admin_siblings_name_awaited(admin, &awaited)
+               ? admin_string(awaited.text)
+               : json_null();
 }
 
 /* ---- Decisions of siblings ---- */

@@ -18,15 +18,21 @@ struct admin_bridge;
 struct admin_blocks {
     json_t *set;               /* block_set.h */
     bool is_waiting;           /* the link transport is paused */
+    bool is_unconfirmed;       /* the wait ran out, and a sibling has still not answered */
     struct instant wait_until; /* .ns 0: before the first step */
 };
 
 /* After the engine is made, and before its first step. false: no memory. */
-MUST_CHECK bool admin_blocks_begin(struct admin_bridge *admin);
+MUST_CHECK bool admin_blocks_begin(struct admin_bridge *admin, const char *config_file);
 void admin_blocks_end(struct admin_blocks *blocks);
 
 /* After each step, while `is_waiting`. */
 void admin_blocks_poll_start(struct admin_bridge *admin, struct instant now);
+
+/* After each round of the siblings. */
+void admin_blocks_note_round(struct admin_bridge *admin);
+/* Who may know of a block that this bridge has missed, as text; else null. */
+json_t *admin_blocks_describe_unconfirmed(const struct admin_bridge *admin);
 
 /* Merge a set from the sibling `via`, or from state_dir if that is NULL. false: no memory for some of it. */
 bool admin_blocks_merge(struct admin_bridge *admin, json_t *other, const char *via);

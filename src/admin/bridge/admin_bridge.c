@@ -66,6 +66,16 @@ admin_bridge_query_link(
     return !admin_query(call, "link", &name) || admin_bridge_find_link(admin, call, name, link);
 }
 
+bool
+admin_bridge_query_view(const struct admin_call *call, bool *is_of_partners)
+{
+    struct span view = SPAN("sessions");
+    (void)admin_query(call, "view", &view);
+    *is_of_partners = span_is(view, "partners");
+    return *is_of_partners || span_is(view, "sessions") ||
+           admin_reply_error(call->response, 400, "view must be partners or sessions");
+}
+
 const char *
 admin_bridge_direction(enum policy_direction direction)
 {

@@ -94,6 +94,9 @@ admin_bridge_includes(uint32_t named, uint32_t session)
 MUST_CHECK bool admin_bridge_query_link(
     const struct admin_bridge *admin, const struct admin_call *call, uint32_t *link);
 
+/* The query's `view`: "partners", or by default "sessions". false: answered with 400. */
+MUST_CHECK bool admin_bridge_query_view(const struct admin_call *call, bool *is_of_partners);
+
 /* Calls that did not reach their function, or whose answer did not come. */
 uint64_t admin_bridge_refused(const struct bridge_call_stats *calls);
 

@@ -13,7 +13,7 @@ readiness(const struct admin_bridge *admin)
     json_t *reasons = json_pack("[s*]", member_ready(bridge_member(admin->bridge))
                                             ? NULL
                                             : "no other node of the cluster is connected");
-    if (admin->blocks.is_waiting) {
+    if (admin->blocks.is_waiting && !bridge_ready(admin->bridge)) {
         (void)json_array_append_new(
             reasons, json_string("the links wait until the siblings have reported their blocks"));
     }
@@ -114,6 +114,8 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
         json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
             admin_u64(suspended), "refused", admin_u64(stats.links_refused)));
     (void)json_object_set_new(status, "blocked_partners", admin_blocks_describe(&admin->blocks));
+    (void)json_object_set_new(
+        status, "blocks_unconfirmed_by", admin_blocks_describe_unconfirmed(admin));
     (void)json_object_set_new(status, "last_tls_alert",
         admin_string_or_null(admin_bridge_recent_alert(admin, admin_now(admin).mono)));
     (void)json_object_set_new(status, "functions_offered", admin_u64(stats.functions_offered));
@@ -155,12 +157,10 @@ list_session(void *state)
 void
 admin_bridge_serve_links(void *self, const struct admin_call *call)
 {
-    struct span view = SPAN("sessions");
-    (void)admin_query(call, "view", &view);
-    if (!span_is(view, "partners") && !span_is(view, "sessions")) {
-        admin_reply_error(call->response, 400, "view must be partners or sessions");
+    bool is_of_partners;
+    if (!admin_bridge_query_view(call, &is_of_partners)) {
         return;
     }
     admin_stream_list(self, call, sizeof(struct admin_link_stream),
-        span_is(view, "partners") ? list_link : list_session, "links");
+        is_of_partners ? list_link : list_session, "links");
 }

@@ -20,6 +20,7 @@ derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct 
         .now = now,
         .stats = stats,
         .is_up = stats.state == LINK_UP,
+        .is_blocked = stats.block != LINK_BLOCK_NONE,
         .state = bridge_link_view(&stats),
         .penalty = stats.penalty,
         .bridges_up = stats.bridges_up,

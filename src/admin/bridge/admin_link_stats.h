@@ -21,6 +21,7 @@ struct admin_link {
     struct bridge_link_stats stats;
     bool is_sum; /* of all sessions of the link */
     bool is_up;
+    bool is_blocked;
     uint64_t state;
     uint64_t penalty;
     uint64_t bridges_up;

@@ -184,6 +184,7 @@ admin_siblings_end(struct admin_siblings *siblings)
     }
     json_decref(siblings->differences);
     json_decref(siblings->former_urls);
+    json_decref(siblings->expected);
 }
 
 /* ---- Rounds ---- */
@@ -320,6 +321,7 @@ end_round(struct admin_bridge *admin, struct instant now)
         }
     }
     json_decref(own);
+    admin_blocks_note_round(admin);
 }
 
 void
@@ -363,7 +365,7 @@ admin_siblings_want_round(struct admin_siblings *siblings)
     return siblings->rounds_wanted;
 }
 
-/* Whether the cluster has named its members, or cannot do so. A member's own descriptor arrives with those of the others. */
+/* Whether the cluster has named its bridges, or cannot do so. A member's snapshot has them no later than its own descriptor. */
 static bool
 knows_members(const struct admin_bridge *admin)
 {
@@ -399,6 +401,18 @@ admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *nam
             find_obstacle(admin, entry) == NULL) {
             reason_add(
                 names, "%s%s", names->text[0] == '\0' ? "" : ", ", admin_get_text(entry, "bridge"));
+        }
+    }
+    const char *name = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(admin->siblings.expected, name, value)
+    {
+        bool is_known = span_is(admin->name, name);
+        SIBLINGS_EACH (i, &admin->siblings) {
+            is_known |= strcmp(admin_get_text(admin->siblings.slots[i].entry, "bridge"), name) == 0;
+        }
+        if (!is_known) {
+            reason_add(names, "%s%s", names->text[0] == '\0' ? "" : ", ", name);
         }
     }
     return names->text[0] != '\0';

@@ -70,6 +70,7 @@ struct admin_siblings {
     struct sibling_channel channel;
     struct admin_sibling slots[ADMIN_SIBLINGS_MAX];
     json_t *differences; /* of the last round: [{partner, message}] */
+    json_t *expected;    /* expected_siblings_read() at the start */
     json_t *former_urls; /* of this bridge and of siblings: {url: since, in monotonic ns} */
     bool is_full;        /* the last round had no slot for a bridge */
     uint64_t rounds_begun;
@@ -82,7 +83,7 @@ struct admin_siblings {
 /* Begin a round as soon as possible. Returns its number. */
 uint64_t admin_siblings_want_round(struct admin_siblings *siblings);
 
-/* Name those whose answer a starting bridge still lacks: the cluster, or known siblings. false: there are none. */
+/* Name those whose answer a starting bridge still lacks: the cluster, and known or expected siblings. false: there are none. */
 bool admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names);
 
 /* After each step of the bridge. */

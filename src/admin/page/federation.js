@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { h, svg } from "./dom.js";
 import { bitRate, some } from "./format.js";
-import { needsAttention, toneOf } from "./parts.js";
+import { bridgesOf, needsAttention, stateOf, toneOf } from "./parts.js";
 
 /** Lines are drawn for about so many links; further partners are tiles. */
 const LINES_MAX = 12;
@@ -47,7 +47,7 @@ function partnersOf(links) {
 export function picture(bridges, links) {
   const partners = partnersOf(links);
   /** @param {any} link */
-  const label = (link) => `${cut(bridges[link.from].bridge, 16)}${link.far_bridge ? ` to ${cut(link.far_bridge, 16)}` : ""}: ${link.state}${
+  const label = (link) => `${cut(bridges[link.from].bridge, 16)}${bridgesOf(link) && ` to ${cut(bridgesOf(link), 24)}`}: ${stateOf(link)}${
     link.state === "up" ? `, ${bitRate(traffic([link]))}` : ""}`;
   let [bottom, lines] = [0, 0];
   const drawn = partners.filter(({ own }, index) => (lines += own.length) <= LINES_MAX || index === 0)

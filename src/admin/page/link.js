@@ -4,7 +4,7 @@ import { chart, perSecond, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { bitRate, count, duration, percent, rate } from "./format.js";
 import { history } from "./overview.js";
-import { badge, choices, eventTable, remarks } from "./parts.js";
+import { badge, bridgesOf, choices, eventTable, remarks, stateOf } from "./parts.js";
 
 /** Empty: what fits the time that is known. */
 let range = "";
@@ -36,6 +36,10 @@ function action(verb, link, page) {
 
 /** @param {any} link @param {import("./main.js").Page} page */
 function actions(link, page) {
+  if (link.blocked_by) {
+    return h("p", { class: "hint" }, link.blocked_by === "files" ? "The link has enabled: false in its file."
+      : ["The partner is blocked on all bridges; the audit shows by whom. To end that: ", h("code", {}, `mpregctl link enable ${link.name} --all`)]);
+  }
   const is_off = ["disabled", "drained", "held"].includes(link.state);
   return token.get() === null ? h("p", { class: "hint" }, "Sign in with the admin token to drain, disable or enable this link.")
     : h("p", { class: "actions" }, (is_off ? ["enable"] : ["drain", "disable", "refresh"]).map((verb) => action(verb, link, page)));
@@ -84,7 +88,7 @@ function facts(link) {
   /** @type {[string, any][]} */
   const list = [
     ["Federation", link.federation],
-    ["Partner's bridge", link.far_bridge ?? "not greeted yet"],
+    ["Partner's bridges", bridgesOf(link) || "none is connected"],
     ["Up for", duration(link.session.uptime_seconds)],
     ["Up in 5 min, 1 h, 24 h", ["5m", "1h", "24h"].map((window) => percent(link.health.availability[window])).join(", ")],
     ["Round trip", `${duration(link.health.rtt_smoothed_seconds)}, ${link.health.rtt_band}`],
@@ -125,7 +129,7 @@ export function draw({ link, past, agreement, events }, page) {
     one.function, badge(one.failing ? "failing" : "well", one.failing ? "bad" : "good"), one.result ?? "–",
     duration(one.seconds), one.seconds_ago === null ? "–" : `${duration(one.seconds_ago)} ago`]));
   return [
-    h("h2", {}, `Link ${link.name} `, badge(link.state)),
+    h("h2", {}, `Link ${link.name} `, badge(stateOf(link))),
     told.length > 0 && h("p", { class: "worries" }, told.join("; ")),
     actions(link, page),
     facts(link),

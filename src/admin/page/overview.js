@@ -4,7 +4,7 @@ import { spanOf, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { gather, itemsOf, picture } from "./federation.js";
 import { bitRate, count, duration, percent, some, time } from "./format.js";
-import { badge, eventTable, linkTo, needsAttention, policyDiffers, remarks } from "./parts.js";
+import { badge, bridgesOf, eventTable, linkTo, needsAttention, policyDiffers, remarks, stateOf } from "./parts.js";
 import { isFailing, usesOf } from "./usage.js";
 
 /** Of the links that need attention, so many are named above the table. */
@@ -45,7 +45,7 @@ export async function history(range, link = "") {
 export async function load(_names, status) {
   const [federation, past, events, certificates, alerts, usage] = await Promise.all([
     gather("/v1/links", { view: "partners" }), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
-    gather("/v1/usage/recent", { details: 0 }),
+    gather("/v1/usage/recent", { details: 0, view: "partners" }),
   ]);
   return { links: itemsOf(federation.bridges, "links").filter((link) => !link.spare), federation,
     past, events: events.events, certificates, alerts, usage, status };
@@ -129,9 +129,8 @@ function linkRow(link, past) {
   const up = percent(link.health.availability["24h"]);
   const { exported, denied, imported, rejected } = link.functions;
   return row(link.name, [
-    [linkTo(link.name), h("small", {}, [link.federation, ...link.bridges.map((/** @type {any} */ one) =>
-      one.state === link.state ? one.far_bridge : `${one.far_bridge} (${one.state})`)].join(", "))],
-    badge(link.state),
+    [linkTo(link.name), h("small", {}, [link.federation, bridgesOf(link)].filter(Boolean).join(", "))],
+    badge(stateOf(link)),
     [strip(past, series, `${link.name} was up for ${up} of the ${spanOf(past)}`), h("small", {}, up)],
     duration(link.health.rtt_smoothed_seconds),
     [`${bitRate(link.traffic.send_bytes_per_second)} out`, h("small", {}, `${bitRate(link.traffic.receive_bytes_per_second)} in`)],

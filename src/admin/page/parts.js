@@ -5,7 +5,7 @@ import { count, duration, some, time } from "./format.js";
 /** @type {Record<string, string>} */
 const tones = {
   up: "good", greeting: "part", syncing: "part", suspended: "part", draining: "part", down: "bad", held: "bad",
-  disabled: "off", drained: "off",
+  blocked: "off", disabled: "off", drained: "off",
 };
 
 /** @param {string} state */
@@ -15,6 +15,13 @@ export const toneOf = (state) => tones[state] ?? "off";
 export function badge(state, tone = toneOf(state)) {
   return h("span", { class: `badge mark-${tone}` }, state);
 }
+
+/** The link's state; a block is more than `disabled`. @param {any} link */
+export const stateOf = (link) => (link.blocked_by ? "blocked" : link.state);
+
+/** The partner's connected bridges, or "" if there is none. @param {any} link */
+export const bridgesOf = (link) => (link.bridges ?? [link]).filter((/** @type {any} */ one) => one.far_bridge)
+  .map((/** @type {any} */ one) => (one.state === link.state ? one.far_bridge : `${one.far_bridge} (${one.state})`)).join(", ");
 
 /** @param {any} link an item of /v1/links */
 export function remarks(link) {

@@ -42,7 +42,7 @@ export const usesOf = (list) => list.map((one) =>
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
   const is_stored = Boolean(status.state?.directory);
-  const { bridges } = await (since !== "" && is_stored ? gather("/v1/usage", { since }) : gather("/v1/usage/recent", { details: 0 }));
+  const { bridges } = await (since !== "" && is_stored ? gather("/v1/usage", { since, view: "partners" }) : gather("/v1/usage/recent", { details: 0, view: "partners" }));
   return { is_stored, bridges, answer: { ...bridges[0].answer, functions: itemsOf(bridges, "functions"), links: itemsOf(bridges, "links") } };
 }
 

@@ -216,7 +216,8 @@ admin_state_serve_usage(void *self, const struct admin_call *call)
     struct span link = SPAN_NONE;
     uint64_t limit = USAGE_DEFAULT;
     uint64_t details = 0;
-    bool is_valid = read_since(call, &from) &&
+    bool is_of_partners = false;
+    bool is_valid = read_since(call, &from) && admin_bridge_query_view(call, &is_of_partners) &&
                     admin_query_number(call, "limit", USAGE_MAX, &limit) &&
                     admin_query_number(call, "details", 1, &details);
     struct state_batch *batch = is_valid ? begin_query(admin, call) : NULL;
@@ -226,7 +227,7 @@ admin_state_serve_usage(void *self, const struct admin_call *call)
         STATE_ADD(batch, STATE_QUERY_USAGE,
             STATE_NUMBER(stored_time(from) / USAGE_HOUR_MS * USAGE_HOUR_MS),
             STATE_NUMBER(stored_time(call->now.wall)), STATE_SPAN(link), STATE_NUMBER(limit),
-            STATE_NUMBER(details));
+            STATE_NUMBER(details), STATE_NUMBER(is_of_partners));
     }
 }
 

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 
 #include "admin/state/admin_state_parts.h"
+#include "admin/state/usage_partner.h"
 #include "host/link/link.h"
 
 /* A node that restarts is back within this time. */
@@ -128,7 +129,7 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
         reason_set(&message,
             "%s %.*s of link %.*s is gone after %" PRIu64 " call%s in the last %" PRIu64 " min: ",
             row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
-            SPAN_ARGS(row->key.link), row->parent->total.calls,
+            SPAN_ARGS(session_name_link(row->key.link)), row->parent->total.calls,
             row->parent->total.calls == 1 ? "" : "s",
             (now.mono.ns - row->parent->since_ns) / (60 * SEC_NS) + 1);
         add_cause(&message, state->admin->bridge, row);
@@ -148,7 +149,11 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
 static bool
 raise_failing(struct admin_state *state, const struct usage_row *row, struct now now)
 {
-    const struct usage_sums sums = usage_recent(row);
+    struct usage_group group;
+    if (!usage_group_of(&state->usage, row, true, &group)) {
+        return false;
+    }
+    const struct usage_sums sums = group.recent;
     const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
     uint64_t bad = sums.failed + sums.refused;
     struct reason subject;
@@ -162,7 +167,7 @@ raise_failing(struct admin_state *state, const struct usage_row *row, struct now
         "%.*s: of %" PRIu64 " recent calls%s%.*s, %" PRIu64 " failed and %" PRIu64
         " were refused or timed out",
         SPAN_ARGS(name), sums.calls, row->key.link.size > 0 ? " over link " : "",
-        SPAN_ARGS(row->key.link), sums.failed, sums.refused);
+        SPAN_ARGS(group.link), sums.failed, sums.refused);
     const struct alert_fault fault = { .rule = SPAN("function-failing"),
         .subject = span_from_text(subject.text),
         .condition = "function_failing",

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* usage_routes.c - the usage in memory, as /v1/usage/recent, /v1/busy and metrics. */
 #include "admin/state/admin_state_parts.h"
+#include "admin/state/usage_partner.h"
 
 static const struct usage_row *
 next_row(const struct admin_bridge *admin, uint64_t *cursor)
@@ -14,21 +15,34 @@ struct listing {
     struct admin_stream stream;
     uint64_t cursor;
     enum usage_level level; /* of the list that is being written */
+    bool is_of_partners;
 };
 
 static void
-write_row(struct json_writer *json, const struct usage_row *row, const struct usage_sums *sums)
+write_group(struct json_writer *json, const struct usage_group *group)
 {
-    bool is_route = row->level == USAGE_ROUTE;
-    json_write_raw(
-        json, is_route ? span_part(row->key.text, 0, row->key.names_size) : row->key.text);
-    json_put_u64(json, "calls", sums->calls);
-    json_put_u64(json, "failed", sums->failed);
-    json_put_u64(json, "refused", sums->refused);
-    json_put_seconds(json, "seconds", (int64_t)sums->time_ns);
-    if (!is_route) {
+    const struct usage_row *row = group->rows[0];
+    struct latency latencies[LINK_SESSIONS_MAX * COUNT_OF(row->latency)];
+    if (group->key_end.size > 0) {
+        json_begin_object(json);
+        json_put_string(json, "link", group->link);
+        json_write_part(json, group->key_end, true);
+    } else {
+        json_write_raw(json, row->level == USAGE_ROUTE
+                                 ? span_part(row->key.text, 0, row->key.names_size)
+                                 : row->key.text);
+    }
+    json_put_u64(json, "calls", group->recent.calls);
+    json_put_u64(json, "failed", group->recent.failed);
+    json_put_u64(json, "refused", group->recent.refused);
+    json_put_seconds(json, "seconds", (int64_t)group->recent.time_ns);
+    if (row->level != USAGE_ROUTE) {
+        for (size_t i = 0; i < group->count; i++) {
+            memcpy(&latencies[i * COUNT_OF(row->latency)], group->rows[i]->latency,
+                sizeof(row->latency));
+        }
         json_write_key(json, "latency");
-        latency_write(json, row->latency, COUNT_OF(row->latency));
+        latency_write(json, latencies, group->count * COUNT_OF(row->latency));
     }
     json_end_object(json);
 }
@@ -49,9 +63,13 @@ list_recent(void *self)
         listing->cursor = 0;
         return true;
     }
-    const struct usage_sums sums = usage_recent(row);
-    if (row->level == listing->level && sums.calls > 0) {
-        write_row(json, row, &sums);
+    const struct admin_bridge *admin = listing->stream.admin;
+    bool joins_sessions = listing->is_of_partners && row->level != USAGE_ROUTE;
+    struct usage_group group;
+    if (row->level == listing->level &&
+        usage_group_of(&admin->state->usage, row, joins_sessions, &group) &&
+        group.recent.calls > 0) {
+        write_group(json, &group);
     }
     return true;
 }
@@ -61,12 +79,15 @@ admin_state_serve_recent(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
     uint64_t details = 1;
+    bool is_of_partners;
     struct instant from =
         admin->state == NULL ? call->now.mono : admin->state->usage.period_start[0];
-    struct listing *listing = admin_query_number(call, "details", 1, &details)
+    struct listing *listing = admin_bridge_query_view(call, &is_of_partners) &&
+                                      admin_query_number(call, "details", 1, &details)
                                   ? admin_stream_create(self, call, sizeof(*listing), list_recent)
                                   : NULL;
     if (listing != NULL) {
+        listing->is_of_partners = is_of_partners;
         listing->level = details == 1 ? USAGE_ROUTE : USAGE_FUNCTION;
         admin_stream_begin_list(&listing->stream,
             json_pack("{s:o}", "seconds", admin_seconds(instant_between(from, call->now.mono))),
@@ -78,34 +99,46 @@ admin_state_serve_recent(void *self, const struct admin_call *call)
 
 #define BUSY_MAX 64u
 
+/* A function that is in use and still offered. */
+static bool
+find_busy_group(const struct usage *usage, struct usage_row *row, bool is_of_partners,
+    struct usage_group *group)
+{
+    return row->level == USAGE_FUNCTION && row->key.function.size > 0 &&
+           usage_group_of(usage, row, is_of_partners, group) && group->recent.calls > 0 &&
+           usage_has_link(usage, row) && !usage_is_withdrawn(usage, row);
+}
+
 void
 admin_state_serve_busy(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    const struct usage_row *rows[BUSY_MAX + 1]; /* the busiest first */
+    struct usage_group groups[BUSY_MAX + 1]; /* the busiest first */
+    struct usage_group group;
     struct usage_row *row = NULL;
-    json_t *list = json_array();
+    bool is_of_partners;
     size_t count = 0;
     size_t cursor = 0;
+    if (!admin_bridge_query_view(call, &is_of_partners)) {
+        return;
+    }
     while (admin->state != NULL && (row = map_next(&admin->state->usage.rows, &cursor)) != NULL) {
-        uint64_t calls = usage_recent(row).calls;
-        if (row->level == USAGE_FUNCTION && row->key.function.size > 0 && calls > 0 &&
-            usage_has_link(&admin->state->usage, row) &&
-            !usage_is_withdrawn(&admin->state->usage, row)) {
+        if (find_busy_group(&admin->state->usage, row, is_of_partners, &group)) {
             size_t at = count;
-            for (; at > 0 && usage_recent(rows[at - 1]).calls < calls; at--) {
-                rows[at] = rows[at - 1];
+            for (; at > 0 && groups[at - 1].recent.calls < group.recent.calls; at--) {
+                groups[at] = groups[at - 1];
             }
-            rows[at] = row;
+            groups[at] = group;
             count += count < BUSY_MAX;
         }
     }
+    json_t *list = json_array();
     for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(
-            list, json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(rows[i]->key.function),
-                      "link", admin_text(rows[i]->key.link), "direction",
-                      admin_bridge_direction(rows[i]->direction), "calls",
-                      admin_u64(rows[i]->total.calls)));
+        const struct usage_row *first = groups[i].rows[0];
+        (void)json_array_append_new(list,
+            json_pack("{s:o,s:o,s:s,s:o}", "function", admin_text(first->key.function), "link",
+                admin_text(groups[i].link), "direction", admin_bridge_direction(first->direction),
+                "calls", admin_u64(groups[i].total_calls)));
     }
     admin_reply_json(call->response, json_pack("{s:o}", "functions", list));
 }

@@ -78,8 +78,14 @@ receive_error(
     session->retry_asked_ns = error->retry_after_ns;
     link_session_note_end(session, code, SPAN("the far side says"), text);
     session->stats.ended_far = true;
+    /* A bridge that has disabled the link has forgotten our suspended session, so its calls need not wait. */
+    bool ends_suspended = code == LINK_ERROR_DISABLED && !link_session_is_greeted(session) &&
+                          link_session_is_suspended_with(session, session->far.bridge);
     actions_close(turn->actions, session->conn, 0, span_from_text(session->stats.last_reason));
     link_session_fall(session, turn);
+    if (ends_suspended) {
+        link_session_end_suspended(session, turn);
+    }
 }
 
 static void

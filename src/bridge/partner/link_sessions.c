@@ -232,9 +232,17 @@ link_sessions_pass_dial(struct bridge *bridge, struct session *session)
 }
 
 void
+bridge_note_dials_paused(struct bridge *bridge, bool are_paused)
+{
+    bridge->are_dials_paused = are_paused;
+    work_scheduler_request_full_pass(&bridge->scheduler);
+}
+
+void
 link_sessions_poll(struct bridge *bridge, struct link *link)
 {
-    if (link->config.session.address_count == 0 || !may_grow(link) || bridge->stopping) {
+    if (link->config.session.address_count == 0 || !may_grow(link) || bridge->stopping ||
+        bridge->are_dials_paused) {
         link->dials_stall_at = INSTANT_NEVER;
         return;
     }

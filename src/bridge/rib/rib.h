@@ -195,6 +195,8 @@ struct rib_config {
     bool (*is_served)(void *owner, struct span name);
     /* Whether a node runs exactly the entry that a call names. Needed with rib_use_catalog(). */
     bool (*is_exact)(void *owner, struct span node_id);
+    /* Whether a federation of an import's path, other than the neighbour, is blocked. NULL: none is. */
+    bool (*passes_block)(void *owner, const struct text_list *path);
     /* Asked whenever an offer with a chosen import is reconsidered. NULL: always RIB_OFFERED. */
     enum rib_standing (*standing)(void *owner, const struct rib_offer *offer);
 };
@@ -438,6 +440,8 @@ void rib_describe_session(struct rib *rib, uint32_t session, struct span bridge,
 
 /* Reconsider the offers of all its imports, bit by bit. */
 void rib_review_session(struct rib *rib, uint32_t session);
+/* The answers of rib_config.passes_block have changed: judge the session's imports in transit again. */
+void rib_review_paths(struct rib *rib, uint32_t session);
 /* Pass routes on as doubted from their next review, so that partners find other ways before this bridge stops. */
 void rib_mark_leaving(struct rib *rib);
 

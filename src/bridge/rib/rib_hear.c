@@ -196,6 +196,13 @@ rib_review_session(struct rib *rib, uint32_t session)
     start_walk(&rib_session_at(rib, session)->hearing, RIB_CHOOSES);
 }
 
+void
+rib_review_paths(struct rib *rib, uint32_t session)
+{
+    rib->changes++;
+    start_walk(&rib_session_at(rib, session)->hearing, RIB_CHECKS_PATHS);
+}
+
 /* It is another choice than before. */
 static void
 set_mark(struct rib_session *tables, bool *mark, bool is_set)

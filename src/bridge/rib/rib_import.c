@@ -63,6 +63,12 @@ judge_accepted(struct policy_verdict *verdict)
     return PRUNE_LIMIT_EXCEEDED;
 }
 
+static bool
+passes_block(const struct rib *rib, const struct text_list *path)
+{
+    return rib->config.passes_block != NULL && rib->config.passes_block(rib->config.owner, path);
+}
+
 /* Reasons that no rule is asked about. true: `reason` is one. */
 static bool
 is_refused_anyway(
@@ -73,6 +79,10 @@ is_refused_anyway(
     if (text_list_has(path, rib->config.federation) || in->hops_left == 0 ||
         span_equal(in->origin, rib->config.federation)) {
         *reason = PRUNE_LOOP;
+        return true;
+    }
+    if (passes_block(rib, path)) {
+        *reason = PRUNE_OPERATOR;
         return true;
     }
     /* A path that does not start at the origin and end at the far side was not made by a bridge. */
@@ -111,6 +121,8 @@ judge(struct rib *rib, uint32_t session, const struct link_route *route,
     enum prune_reason reason;
     *verdict = (struct policy_verdict){ .rule = POLICY_NO_RULE };
     if (is_refused_anyway(rib, link, in, &reason)) {
+        verdict->reason =
+            reason == PRUNE_OPERATOR ? SPAN("its path has a blocked partner") : SPAN_NONE;
         return reason;
     }
     if (is_too_long(rib, link, in)) {
@@ -323,6 +335,25 @@ route_of(const struct rib_import *import)
     };
 }
 
+/* The function has room now, so its copies in the link's other sessions cost nothing, wherever they are in their queues. */
+static void
+admit_with_twins(struct rib *rib, struct rib_import *import)
+{
+    struct rib_import *twins[LINK_SESSIONS_MAX];
+    const struct link_route route = route_of(import);
+    size_t count = 0;
+    RIB_EACH_SESSION (rib, rib_import_link(import), other) {
+        struct rib_import *twin = rib_limit_twin(rib, other, route.route_id, &route.advertisement);
+        if (other->id != import->session && twin != NULL && twin->blocked) {
+            twins[count++] = twin;
+        }
+    }
+    rib_rejudge_import(rib, import);
+    for (size_t i = 0; i < count; i++) {
+        rib_rejudge_import(rib, twins[i]);
+    }
+}
+
 bool
 rib_admit_blocked(struct rib *rib, uint32_t link)
 {
@@ -334,7 +365,7 @@ rib_admit_blocked(struct rib *rib, uint32_t link)
         const struct link_route route = route_of(oldest);
         enum policy_limit_kind kind;
         if (rib_limit_has_room(rib, session->id, &route, NULL, &kind)) {
-            rib_rejudge_import(rib, oldest);
+            admit_with_twins(rib, oldest);
             return true;
         }
     }
@@ -591,5 +622,16 @@ rib_free_imports(struct rib *rib)
                 import_destroy(rib, import);
             }
         }
+    }
+}
+
+void
+rib_follow_blocks(struct rib *rib, struct rib_import *import)
+{
+    const struct advertisement in = rib_import_in(import);
+    bool was_covered = import->state == RIB_IMPORT_REJECTED && import->reason == PRUNE_OPERATOR;
+    if (was_covered != passes_block(rib, &in.path)) {
+        rib->changes++;
+        rib_rejudge_import(rib, import);
     }
 }

@@ -109,11 +109,12 @@ struct rib_announcing {
 
 /* What is done over all imports of a session, in pieces. */
 enum rib_hearing_walk {
-    RIB_SWEEPS = 0, /* drops what is older than drop_before */
-    RIB_EXPIRES,    /* drops what has been stale for its lifetime */
-    RIB_CHOOSES,    /* decides again among several */
+    RIB_SWEEPS = 0,   /* drops what is older than drop_before */
+    RIB_EXPIRES,      /* drops what has been stale for its lifetime */
+    RIB_CHOOSES,      /* decides again among several */
+    RIB_CHECKS_PATHS, /* judges again what a block has begun or ceased to cover */
 };
-#define RIB_HEARING_WALK_COUNT 3
+#define RIB_HEARING_WALK_COUNT 4
 
 /* What one session tells us. An import has the epoch in which it was told last. */
 struct rib_hearing {
@@ -434,6 +435,8 @@ bool rib_admit_blocked(struct rib *rib, uint32_t link);
 void rib_choose_again(struct rib *rib, struct rib_import *import);
 /* It is judged again. The import may be freed. */
 void rib_rejudge_import(struct rib *rib, struct rib_import *import);
+/* The same, if a block has begun or ceased to cover its path. */
+void rib_follow_blocks(struct rib *rib, struct rib_import *import);
 /* No loop, nothing malformed, and not too many: it was for the rules to say. */
 bool rib_import_is_for_rules(const struct rib *rib, const struct rib_import *import);
 

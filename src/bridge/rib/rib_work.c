@@ -76,6 +76,10 @@ walk_imports(struct rib *rib, struct rib_session *session, uint32_t budget)
     for (; done < budget && hearing->admits_blocked; done++) {
         hearing->admits_blocked = rib_admit_blocked(rib, link);
     }
+    while (done < budget && (import = walk_on(hearing, RIB_CHECKS_PATHS)) != NULL) {
+        rib_follow_blocks(rib, import);
+        done++;
+    }
     while (done < budget && (import = walk_on(hearing, RIB_CHOOSES)) != NULL) {
         rib_choose_again(rib, import);
         done++;

@@ -38,6 +38,12 @@ has_error(const json_t *bridge)
     return json_object_get(bridge, "error") != NULL;
 }
 
+static bool
+is_resolved(const struct ctl_block *block)
+{
+    return block->federation.text[0] != '\0';
+}
+
 static json_t *
 partner_on(const json_t *bridge, const struct ctl_block *block)
 {
@@ -110,22 +116,27 @@ change_bridge(const struct ctl *ctl, const struct ctl_block *block, json_t *brid
     }
 }
 
-/* A partner that only an unreachable sibling may have is taken by its name. false: reported. */
+/* The federation stays empty if only an unreachable sibling may have the link: a typo must not become a block. false: reported. */
 static bool
 resolve_federation(const struct ctl *ctl, struct ctl_block *block)
 {
     const char *found = find_federation(block->bridges, block->link);
-    bool may_be_absent = block->may_be_absent || !ctl->all;
+    bool is_complete = true;
     CTL_EACH (bridge, block->bridges) {
-        may_be_absent = may_be_absent || has_error(bridge);
+        is_complete = is_complete && !has_error(bridge);
     }
-    if (block->federation.text[0] == '\0' && found == NULL && !may_be_absent) {
+    if (is_resolved(block)) {
+        return true;
+    }
+    if (found != NULL || block->may_be_absent) {
+        reason_set(&block->federation, "%s", found == NULL ? block->link : found);
+    } else if (ctl->all && is_complete) {
         (void)ctl_fail(
             ctl, "no bridge has a link or partner '%s'; see mpregctl links --all", block->link);
         return false;
-    }
-    if (block->federation.text[0] == '\0') {
-        reason_set(&block->federation, "%s", found == NULL ? block->link : found);
+    } else if (ctl->all) {
+        ctl_warn(ctl, "nothing was changed: no bridge that answers has a link or partner '%s'",
+            block->link);
     }
     return true;
 }
@@ -148,14 +159,15 @@ ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
 {
     struct ctl asking = *ctl;
     asking.quiet = !ctl->all; /* older bridges lack the route */
-    bool begins_here = ctl->all && disables(block) && block->federation.text[0] != '\0';
+    bool begins_here = ctl->all && disables(block) && is_resolved(block);
     json_t *here = begins_here ? block_here(ctl, block) : NULL;
     block->bridges = begins_here && here == NULL ? NULL : ctl_siblings_list(&asking);
     bool is_done = (block->bridges != NULL || !ctl->all) && resolve_federation(ctl, block);
+    bool changes = ctl->all && is_resolved(block);
     if (here != NULL) {
         (void)json_array_set_new(block->bridges, 0, here);
     }
-    for (size_t i = begins_here; is_done && ctl->all && i < json_array_size(block->bridges); i++) {
+    for (size_t i = begins_here; is_done && changes && i < json_array_size(block->bridges); i++) {
         change_bridge(ctl, block, json_array_get(block->bridges, i));
         is_done = !has_error(json_array_get(block->bridges, 0));
     }
@@ -171,9 +183,10 @@ static void
 print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge)
 {
     ctl_print_line("sibling %s cannot be asked, and may %s %s: %s", ctl_text(bridge, "bridge"),
-        disables(block) ? "still serve" : "still block", block->federation.text,
-        ctl_text(bridge, "error"));
-    if (ctl->all && ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+        disables(block) ? "still serve" : "still block",
+        is_resolved(block) ? block->federation.text : block->link, ctl_text(bridge, "error"));
+    if (ctl->all && is_resolved(block) &&
+        ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
         ctl_print_line("    It learns of this from its siblings, unless its version is 0.4.0 or "
                        "older.");
     }
@@ -216,7 +229,7 @@ print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t
     const char *deed = ctl_flag(bridge, "serves") ? "serves" : "blocks";
     if (has_error(bridge)) {
         print_failure(ctl, block, bridge);
-    } else if (ctl->all) {
+    } else if (ctl->all && is_resolved(block)) {
         print_change(block, bridge);
     } else if (partner_on(bridge, block) != NULL && ctl_flag(bridge, "serves") == disables(block)) {
         ctl_print_line("sibling %s still %s %s; for all bridges: mpregctl link %s %s --all", name,

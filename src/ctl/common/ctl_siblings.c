@@ -5,31 +5,14 @@
 #include <errno.h>
 #include <string.h>
 
-#include <dirent.h>
 #include <unistd.h>
 
 #include "ctl/common/ctl_local.h"
 
-json_t *
-ctl_siblings_expected(const char *config_file)
-{
-    json_t *names = json_object();
-    DIR *folder = opendir(ctl_path_beside(config_file, CTL_SIBLINGS_FOLDER).text);
-    for (const struct dirent *entry = NULL; folder != NULL && (entry = readdir(folder)) != NULL;) {
-        if (entry->d_name[0] != '.' && strchr(entry->d_name, '~') == NULL) {
-            (void)json_object_set_new(names, entry->d_name, json_true());
-        }
-    }
-    if (folder != NULL) {
-        (void)closedir(folder);
-    }
-    return names;
-}
-
 void
 ctl_siblings_add_unmet(const char *config_file, json_t *bridges)
 {
-    json_t *names = ctl_siblings_expected(config_file);
+    json_t *names = expected_siblings_read(config_file);
     /* --admin may name a bridge of another federation. */
     bool is_ours = json_object_get(names, ctl_text(json_array_get(bridges, 0), "bridge")) != NULL;
     const char *name = NULL;
@@ -104,7 +87,7 @@ ctl_siblings_forget(const struct ctl *ctl, const char *name)
     json_t *answer = passed.sibling == NULL ? NULL : ctl_post(&passed, "/forget", json_object());
     bool done = answer != NULL || (is_known && passed.sibling == NULL);
     const struct ctl_path file =
-        ctl_path_beside(ctl_local_config_file(ctl), ctl_path(CTL_SIBLINGS_FOLDER "/%s", name).text);
+        ctl_path_beside(ctl_local_config_file(ctl), ctl_path(SIBLINGS_FOLDER "/%s", name).text);
     if (done && strchr(name, '/') == NULL && access(file.text, F_OK) == 0 &&
         unlink(file.text) != 0) {
         done = ctl_fail(ctl, "cannot remove '%s': %s", file.text, strerror(errno)) == APP_OK;

@@ -3,16 +3,8 @@
 #ifndef CTL_COMMON_CTL_SIBLINGS_H
 #define CTL_COMMON_CTL_SIBLINGS_H
 
+#include "admin/common/expected_siblings.h"
 #include "ctl/common/ctl_http.h"
-
-/*
- * A folder beside the configuration, with a file for each bridge that `backup --sibling` has made or was run on. At the source
- * a file lists the times of the last bundles for that bridge.
- */
-#define CTL_SIBLINGS_FOLDER "siblings"
-
-/* The names in that folder, as the keys of an object; for json_decref(). */
-MUST_CHECK json_t *ctl_siblings_expected(const char *config_file);
 
 /* Append, each with an error, the expected siblings that the first of `bridges` does not know. */
 void ctl_siblings_add_unmet(const char *config_file, json_t *bridges);

@@ -117,8 +117,7 @@ add_tree(struct backup *backup, const char *path)
 static bool
 add_files(struct backup *backup)
 {
-    static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD,
-        CTL_SIBLINGS_FOLDER };
+    static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD, SIBLINGS_FOLDER };
     const struct peering *peer = backup->peer;
     json_t *files = ctl_local_list_files(peer->config, peer->sibling == NULL);
     bool done = add(backup, BUNDLE_CONFIG, peer->config_file, NULL);
@@ -204,8 +203,8 @@ static bool
 add_sibling_names(struct backup *backup, json_t *history)
 {
     struct peering *peer = backup->peer;
-    const struct ctl_path folder = ctl_path_beside(peer->config_file, CTL_SIBLINGS_FOLDER);
-    json_t *names = ctl_siblings_expected(peer->config_file);
+    const struct ctl_path folder = ctl_path_beside(peer->config_file, SIBLINGS_FOLDER);
+    json_t *names = expected_siblings_read(peer->config_file);
     json_t *earlier = json_load_file(ctl_path("%s/%s", folder.text, peer->sibling).text, 0, NULL);
     const char *name = NULL;
     const json_t *value = NULL;
@@ -221,11 +220,11 @@ add_sibling_names(struct backup *backup, json_t *history)
     buf_reset(&peer->text);
     bool done = peering_make_folder(peer, folder.text) &&
                 peering_write_text(peer, own.text, own.text) &&
-                add(backup, CTL_SIBLINGS_FOLDER, folder.text, NULL);
+                add(backup, SIBLINGS_FOLDER, folder.text, NULL);
     json_object_foreach(names, name, value)
     {
-        done = done && add(backup, ctl_path(CTL_SIBLINGS_FOLDER "/%s", name).text, own.text,
-                           json_string(""));
+        done = done &&
+               add(backup, ctl_path(SIBLINGS_FOLDER "/%s", name).text, own.text, json_string(""));
     }
     json_decref(earlier);
     json_decref(names);
@@ -237,7 +236,7 @@ static bool
 write_history(const struct backup *backup, const json_t *history)
 {
     const struct ctl_path path =
-        ctl_path("%s/" CTL_SIBLINGS_FOLDER "/%s", backup->folder, backup->peer->sibling);
+        ctl_path("%s/" SIBLINGS_FOLDER "/%s", backup->folder, backup->peer->sibling);
     char *text = json_dumps(history, JSON_COMPACT);
     bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0644, true)) ||
                 ctl_fail_path(backup->peer->ctl, "write", path.text);
@@ -277,13 +276,16 @@ add_state(struct backup *backup)
     bool done = bundle_read_blocks(&db, blocks);
     if (done && peer->sibling != NULL) {
         json_t *shared = json_object();
-        done = bundle_read_setting(&db, "partner_blocks", shared);
+        json_t *disabled = json_object();
+        done = bundle_read_setting(&db, "partner_blocks", shared) &&
+               bundle_read_setting(&db, "disabled_links", disabled);
         if (done) {
             state_db_close(&db);
-            done = state_db_open_memory(&db) && put_setting(&db, "disabled_links", blocks) &&
+            done = state_db_open_memory(&db) && put_setting(&db, "disabled_links", disabled) &&
                    put_setting(&db, "partner_blocks", shared);
         }
         json_decref(shared);
+        json_decref(disabled);
     }
     buf_reset(&peer->text);
     done =

@@ -135,8 +135,34 @@ bundle_read_setting(struct state_db *db, const char *name, json_t *members)
         &(struct setting){ name, members });
 }
 
+/* A blocked partner that has no link is listed by the name of its federation. */
+static void
+add_partners_without_link(json_t *blocks, json_t *set)
+{
+    const char *federation = NULL;
+    const json_t *entry = NULL;
+    json_object_foreach(set, federation, entry)
+    {
+        const char *link = NULL;
+        const json_t *federations = NULL;
+        bool is_listed = json_object_get(blocks, federation) != NULL;
+        json_object_foreach(blocks, link, federations)
+        {
+            is_listed = is_listed || json_object_get(federations, federation) != NULL;
+        }
+        if (!is_listed && json_object_size(json_object_get(entry, "active")) > 0) {
+            (void)json_object_set_new(blocks, federation, json_pack("{s:b}", federation, true));
+        }
+    }
+}
+
 bool
 bundle_read_blocks(struct state_db *db, json_t *blocks)
 {
-    return state_db_open_snapshot(db) && bundle_read_setting(db, "disabled_links", blocks);
+    json_t *shared = json_object();
+    bool done = state_db_open_snapshot(db) && bundle_read_setting(db, "disabled_links", blocks) &&
+                bundle_read_setting(db, "partner_blocks", shared);
+    add_partners_without_link(blocks, json_object_get(shared, "set"));
+    json_decref(shared);
+    return done;
 }

@@ -17,7 +17,7 @@ print_sibling(const struct ctl *ctl, const char *config_file, const char *name)
     FILE *out = ctl->json ? stderr : stdout;
     const struct reason_escaped shown = reason_escape(span_from_text(name));
     const struct ctl_path history =
-        ctl_path_beside(config_file, ctl_path(CTL_SIBLINGS_FOLDER "/%s", name).text);
+        ctl_path_beside(config_file, ctl_path(SIBLINGS_FOLDER "/%s", name).text);
     /* Only the bridge that has written a sibling's files has their history. */
     if (stat(history.text, &status) != 0 || status.st_size == 0) {
         (void)fprintf(out,
@@ -39,7 +39,7 @@ void
 ctl_carry_print(
     const struct ctl *ctl, const char *config_file, const char *own, const json_t *running)
 {
-    json_t *names = ctl_siblings_expected(config_file);
+    json_t *names = expected_siblings_read(config_file);
     const char *name = NULL;
     const json_t *value = NULL;
     CTL_EACH (bridge, running) {
@@ -59,7 +59,7 @@ static bool
 has_new_authority(const char *config_file)
 {
     const struct ctl_path root = ctl_path_beside(config_file, "authority/ca.pem");
-    json_t *names = ctl_siblings_expected(config_file);
+    json_t *names = expected_siblings_read(config_file);
     struct buf ignored = ctl_buf((size_t)1024 * 1024);
     const char *name = NULL;
     const json_t *value = NULL;
@@ -70,7 +70,7 @@ has_new_authority(const char *config_file)
         struct reason identity;
         struct reason reason;
         const struct ctl_path history =
-            ctl_path_beside(config_file, ctl_path(CTL_SIBLINGS_FOLDER "/%s", name).text);
+            ctl_path_beside(config_file, ctl_path(SIBLINGS_FOLDER "/%s", name).text);
         const struct ctl_path issuer = ctl_path_beside(root.text, ctl_path("%s/ca.pem", name).text);
         const struct tls_export export = {
             .cert_file = issuer.text, .ca_file = root.text, .now = log_sink_now().wall
@@ -88,7 +88,7 @@ void
 ctl_carry_print_for_file(const struct ctl *ctl, const char *config_file, const char *file)
 {
     static struct yaml_errors errors;
-    if (access(ctl_path_beside(config_file, CTL_SIBLINGS_FOLDER).text, F_OK) != 0) {
+    if (access(ctl_path_beside(config_file, SIBLINGS_FOLDER).text, F_OK) != 0) {
         return;
     }
     yaml_errors_init(&errors);

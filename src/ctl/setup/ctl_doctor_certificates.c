@@ -142,6 +142,24 @@ look_at_free_place(struct doctor *doctor, const struct config_link *link)
     }
 }
 
+static void
+report_closed(struct doctor *doctor, const char *name, const json_t *state)
+{
+    struct reason help;
+    if (ctl_is(state, "blocked_by", "files")) {
+        doctor_find(doctor, DOCTOR_WARNING, "to reopen it, remove that line and reload",
+            "link %s is disabled by enabled: false in its file", name);
+    } else if (ctl_is(state, "blocked_by", "federation")) {
+        reason_set(&help, "to end the block: mpregctl link enable %s --all", name);
+        doctor_find(doctor, DOCTOR_WARNING, help.text, "partner %s is blocked on all bridges",
+            ctl_text(state, "federation"));
+    } else {
+        reason_set(&help, "to reopen it: mpregctl link enable %s", name);
+        doctor_find(doctor, DOCTOR_WARNING, help.text, "link %s is %s on this bridge", name,
+            ctl_text(state, "state"));
+    }
+}
+
 /* The running bridge knows: a visitor with its certificate would take the place of its connection. */
 static void
 look_at_running(struct doctor *doctor, const struct config_link *link)
@@ -156,10 +174,7 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
         return;
     }
     if (doctor_link_is_closed(state)) {
-        struct reason help;
-        reason_set(&help, "to reopen it: mpregctl link enable %s", link->name);
-        doctor_find(doctor, DOCTOR_WARNING, help.text, "link %s is %s on this bridge", link->name,
-            ctl_text(state, "state"));
+        report_closed(doctor, link->name, state);
         return;
     }
     const struct value_address *listen = &doctor->config->link_listen;

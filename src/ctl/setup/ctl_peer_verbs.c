@@ -276,7 +276,7 @@ peering_remove(struct peering *peer)
                                  : is_repeat  ? peering_apply(peer)
                                               : PEERING_RELOADED;
     if (result == PEERING_REFUSED) {
-        (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s\n",
+        (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s --all\n",
             peer->ctl->program, name);
         return APP_FAILED;
     }

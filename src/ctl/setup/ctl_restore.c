@@ -381,12 +381,12 @@ write_record(const struct restore *restore)
 static void
 clear_histories(const struct restore *restore)
 {
-    json_t *names = ctl_siblings_expected(restore->peer->config_file);
+    json_t *names = expected_siblings_read(restore->peer->config_file);
     const char *name = NULL;
     const json_t *value = NULL;
     json_object_foreach(names, name, value)
     {
-        const struct ctl_path file = ctl_path(CTL_SIBLINGS_FOLDER "/%s", name);
+        const struct ctl_path file = ctl_path(SIBLINGS_FOLDER "/%s", name);
         if (json_object_get(restore->bundle.files, file.text) == NULL &&
             !whole_file_write(path_of(restore, file.text).text, SPAN("[]"), 0644, true)) {
             ctl_warn(restore->peer->ctl, "cannot empty %s", file.text);
@@ -434,8 +434,9 @@ print_update(const struct restore *restore, json_t *links)
     {
         if (json_object_get(links, link) != NULL &&
             json_object_get(json_object_get(restore->bundle.head, "blocks"), link) == NULL) {
-            ctl_print_line("Link %s is disabled here, but not on %s. To open it: mpregctl link "
-                           "enable %s --all",
+            ctl_print_line(
+                "Link %s is disabled here, but was not on %s. If it should be open: mpregctl link "
+                "enable %s --all",
                 link, ctl_text(restore->bundle.head, "bridge"), link);
         }
     }
@@ -474,7 +475,8 @@ print_result(const struct restore *restore, json_t *links, enum peering_reload r
         list_links(restore->lost, NULL).text,
         restore->sibling[0] != '\0'
             ? ""
-            : "Blocks and removals of partners after that time are missing. Repeat them.\n",
+            : "Blocks and removals of partners after that time are missing. Repeat them.\nA block "
+              "that was made with --all returns by itself if a sibling knows it.\n",
         json_array_size(restore->problems) == 0
             ? "Start the bridge."
             : "Correct what cannot work before you start the bridge.");

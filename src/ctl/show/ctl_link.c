@@ -104,6 +104,9 @@ static int
 change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **output)
 {
     json_t *links = ctl_get(ctl, "/v1/links", NULL);
+    if (strchr(block->link, SESSION_NAME_MARK) != NULL) {
+        ctl_warn(ctl, "--all applies to the whole partner, not only to %s", block->link);
+    }
     reason_set(&block->federation, "%s", ctl_text(find_link(links, block->link), "federation"));
     bool is_applied = links != NULL && ctl_block_apply(ctl, block);
     json_decref(links);

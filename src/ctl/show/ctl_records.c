@@ -36,7 +36,7 @@ ctl_records_get(const struct ctl *ctl, const char *path, const struct ctl_record
 {
     const char *const arguments[][2] = { { "since", query->since }, { "link", query->link },
         { "limit", query->limit }, { "before", query->before }, { "hash", query->hash },
-        { "details", query->details }, { "side", query->side } };
+        { "details", query->details }, { "side", query->side }, { "view", query->view } };
     json_t *answer =
         ctl_get_query(ctl, path, arguments, COUNT_OF(arguments), 1024, "an option is too long");
     if (json_object_get(answer, "error") != NULL) {

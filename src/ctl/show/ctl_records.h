@@ -14,6 +14,7 @@ struct ctl_records_query {
     const char *hash;
     const char *details;
     const char *side;
+    const char *view;
     bool has_word; /* the verb's optional argument */
 };
 

@@ -42,7 +42,8 @@ print_links(const json_t *status, const json_t *links)
         (void)printf(", %s suspended", ctl_count(links, "suspended").text);
     }
     if (ctl_integer(status, "functions_stale") > 0) {
-        (void)printf("; %s functions stale", ctl_count(status, "functions_stale").text);
+        (void)printf("; %s function%s stale", ctl_count(status, "functions_stale").text,
+            ctl_integer(status, "functions_stale") == 1 ? "" : "s");
     }
     (void)putchar('\n');
 }
@@ -126,6 +127,10 @@ print_status(const json_t *status)
         ctl_print_line("blocked    %s, on all bridges; decided on %s%s%s",
             ctl_text(block, "federation"), ctl_text(block, "bridge"),
             author[0] == '\0' ? "" : " by ", author);
+    }
+    if (ctl_text(status, "blocks_unconfirmed_by")[0] != '\0') {
+        ctl_print_line("blocks     may be incomplete: no answer since the start from %s",
+            ctl_text(status, "blocks_unconfirmed_by"));
     }
     print_state(json_object_get(status, "state"));
     print_nodes(status);

@@ -164,7 +164,8 @@ print_slowest(const struct ctl *ctl, size_t room)
     struct ctl quiet = *ctl;
     struct ctl_table table;
     quiet.quiet = true; /* older bridges lack the route */
-    json_t *answer = room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0");
+    json_t *answer =
+        room == 0 ? NULL : ctl_gather(&quiet, "/v1/usage/recent", "details=0&view=partners");
     CTL_TABLE(&table, "BRIDGE", "SLOWEST 5m", "LINK", "DIRECTION", CTL_LATENCY_HEADS);
     table.clips = true;
     table.ranks = ranks;
@@ -285,7 +286,7 @@ show(struct ctl *ctl, void *owner)
     int code = now.status == NULL ? APP_FAILED : APP_OK;
     if (is_bridge) {
         now.links = ctl_gather(ctl, "/v1/links", "view=partners");
-        now.busy = ctl_gather(ctl, "/v1/busy", NULL);
+        now.busy = ctl_gather(ctl, "/v1/busy", "view=partners");
         code = now.links == NULL || now.busy == NULL ? APP_FAILED : APP_OK;
     }
     if (code == APP_OK) {

@@ -60,5 +60,9 @@ int
 ctl_usage(struct ctl *ctl)
 {
     struct ctl_records_query query;
-    return ctl_records_read(ctl, &query) ? ctl_siblings_show(ctl, show, &query) : ctl->exit_code;
+    if (!ctl_records_read(ctl, &query)) {
+        return ctl->exit_code;
+    }
+    query.view = ctl->json ? NULL : "partners";
+    return ctl_siblings_show(ctl, show, &query);
 }

@@ -299,7 +299,6 @@ START_TEST(verbs_are_done_in_their_order_and_not_without_end)
 }
 END_TEST
 
-/* The second link, which nobody is at, is not what keeps it from being ready. */
 static bool is_eu_blocked;
 
 static bool
@@ -364,6 +363,7 @@ START_TEST(stopping_bridge_obeys_a_block_but_not_its_end)
 }
 END_TEST
 
+/* The second link, which nobody is at, is not what keeps it from being ready. */
 START_TEST(bridge_is_ready_without_the_links_that_were_taken_away)
 {
     open_lasting();

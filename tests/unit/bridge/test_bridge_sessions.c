@@ -186,6 +186,50 @@ START_TEST(a_disabled_link_refuses_a_bridge_that_it_has_not_seen)
 }
 END_TEST
 
+START_TEST(a_function_that_gets_room_is_admitted_in_every_session)
+{
+    const struct policy_source source = { .name = SPAN("limited"),
+        .rules = { all, all },
+        .rule_count = { 1, 1 },
+        .import_limits.table[POLICY_LIMIT_FUNCTIONS] = { .max = 1, .action = POLICY_LIMIT_BLOCK } };
+    rig.policies[rig.policy_count] = rib_rig_policy_with(&rig.wire.mem, &source);
+    const struct rig_link links[] = { { "eu", NULL, rig.policies[rig.policy_count++] } };
+    const struct rib_route routes[] = { { .route_id = 2, .name = "c" },
+        { .route_id = 3, .name = "d" } };
+    uint32_t conns[2];
+    rig.max_bridges = 2;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    for (uint32_t i = 0; i < 2; i++) {
+        conns[i] = join_with_f(i == 0 ? "eu-1" : "eu-2");
+        rig_far_announce(&rig, conns[i], 3, "eu", routes[i]);
+        rig_far_announce(&rig, conns[i], 4, "eu", routes[1 - i]);
+    }
+    rig_far_withdraw(&rig, conns[1], 5, 1);
+    rig_far_withdraw(&rig, conns[0], 5, 1);
+    rig_pass(&rig, SEC_NS);
+    for (uint32_t i = 0; i < 2; i++) {
+        ck_assert_uint_eq(
+            bridge_session_stats(rig.bridges[US].bridge, session_id(0, i)).import_accepted, 1);
+    }
+}
+END_TEST
+
+START_TEST(paused_dials_make_no_further_session)
+{
+    const struct rig_link links[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
+    rig.max_bridges = 4;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    bridge_note_dials_paused(rig.bridges[US].bridge, true);
+    rig_step(&rig, US, &(struct event){ .kind = EVENT_START });
+    for (uint32_t second = 0; second < 3; second++) {
+        rig.now.mono = instant_after(rig.now.mono, SEC_NS);
+        rig_step(&rig, US, &(struct event){ .kind = EVENT_TICK });
+    }
+    ck_assert(!bridge_has_session(rig.bridges[US].bridge, session_id(0, 1)));
+}
+END_TEST
+
 static bool
 blocks_all(const void *owner, struct span federation)
 {
@@ -254,6 +298,8 @@ main(void)
     tcase_add_test(tcase, a_link_is_up_while_any_session_is);
     tcase_add_test(tcase, each_session_sends_changes_and_withdrawals);
     tcase_add_test(tcase, a_disabled_link_refuses_a_bridge_that_it_has_not_seen);
+    tcase_add_test(tcase, a_function_that_gets_room_is_admitted_in_every_session);
+    tcase_add_test(tcase, paused_dials_make_no_further_session);
     tcase_add_test(tcase, a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen);
     tcase_add_test(tcase, a_disabled_session_keeps_only_its_own_bridge_out);
     tcase_add_loop_test(tcase, a_session_has_exactly_one_name, 0, COUNT_OF(names));

@@ -5,19 +5,25 @@
  */
 #include "core/member/member_state.h"
 
+/* Bridges come first: a starting bridge takes the first message with its peer's descriptor for a complete list of its siblings. */
 static void
 snapshot_nodes(struct member *member, struct conn_id conn)
 {
     struct node_descriptor nodes[GOSSIP_BATCH_COUNT];
-    size_t cursor = 0;
-    const struct catalog_node *node = catalog_next_node(member->catalog, &cursor);
-    while (node != NULL) {
-        uint32_t count = 0;
-        for (; node != NULL && count < GOSSIP_BATCH_COUNT;
-             node = catalog_next_node(member->catalog, &cursor)) {
-            nodes[count++] = node->descriptor;
+    struct delta delta = { .nodes = nodes };
+    for (int wants_bridges = 1; wants_bridges >= 0; wants_bridges--) {
+        const struct catalog_node *node;
+        for (size_t cursor = 0; (node = catalog_next_node(member->catalog, &cursor)) != NULL;) {
+            if (member_is_bridge(member, node->descriptor.key.node_id) == (wants_bridges == 1)) {
+                nodes[delta.node_count++] = node->descriptor;
+            }
+            if (delta.node_count == GOSSIP_BATCH_COUNT) {
+                member_tell(member, conn, &delta);
+                delta.node_count = 0;
+            }
         }
-        const struct delta delta = { .nodes = nodes, .node_count = count };
+    }
+    if (delta.node_count > 0) {
         member_tell(member, conn, &delta);
     }
 }

@@ -207,6 +207,23 @@ START_TEST(other_bridge_of_the_federation_begins_anew)
 }
 END_TEST
 
+START_TEST(refusal_as_disabled_ends_the_session_only_if_it_is_of_the_same_bridge)
+{
+    const struct link_frame error = {
+        .type = LINK_FRAME_ERROR,
+        .error = { .code = LINK_ERROR_DISABLED, .text = SPAN("x") },
+    };
+    bring_up_and_cut();
+    accept_from(SPAN("eu"), SPAN("eu-2"));
+    hear(&error);
+    ck_assert(link_session_is_suspended(&session));
+    accept();
+    hear(&error);
+    ck_assert(!link_session_is_suspended(&session));
+    ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
+}
+END_TEST
+
 START_TEST(other_process_of_the_same_name_cannot_resume)
 {
     bring_up_and_cut();
@@ -403,6 +420,7 @@ main(void)
         tcase, number_that_cannot_be_ends_the_session, 0, (int)COUNT_OF(wrong_cases));
     tcase_add_test(tcase, overflow_while_an_offer_is_out_ends_the_session);
     tcase_add_test(tcase, stop_forgets_a_suspended_session);
+    tcase_add_test(tcase, refusal_as_disabled_ends_the_session_only_if_it_is_of_the_same_bridge);
     tcase_add_test(tcase, other_process_of_the_same_name_cannot_resume);
     tcase_add_test(tcase, frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop);
     suite_add_tcase(suite, tcase);
