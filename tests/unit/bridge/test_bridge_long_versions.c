@@ -51,6 +51,7 @@ start_two_bridges(void)
 {
     const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
     const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, all, 1, all, 1) } };
+    rig.fragment_size = LINK_FRAGMENT_SIZE; /* without it, a session offers no features */
     rig_add_bridge(&rig, "us", us, 1);
     rig_add_bridge(&rig, "eu", eu, 1);
     rig_start(&rig);
