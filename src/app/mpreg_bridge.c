@@ -31,7 +31,7 @@ step(void *self, const struct event *event, struct now now)
     admin_bridge_note_history(admin, now.mono);
     admin_monitor_notice(&admin->monitor, &admin->admin, now);
     admin_siblings_notice(admin, now.mono);
-    if (admin->blocks.is_waiting) {
+    if (admin->blocks.is_waiting || admin->blocks.is_unconfirmed) {
         admin_blocks_poll_start(admin, now.mono);
     }
     admin_alerts_notice(admin, now);

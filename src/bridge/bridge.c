@@ -12,6 +12,7 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/hold.h"
+#include "bridge/partner/link_block.h"
 #include "bridge/partner/link_sessions.h"
 #include "bridge/ports/cluster_port.h"
 #include "bridge/ports/siblings.h"
@@ -86,7 +87,7 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         .owner = bridge,
         .is_served = cluster_port_serves,
         .is_exact = cluster_port_is_exact,
-        .passes_block = link_admin_passes_block,
+        .passes_block = link_block_covers_path,
         .standing = siblings_standing,
     };
     bridge->rib = rib_create(&rib);

@@ -224,7 +224,7 @@ advertise(struct sim_server *server)
             .node_id = config->url,
             .identity = { .name = SPAN("private.job"),
                 .function_id = SPAN("private.job"),
-                .version_text = SPAN("1.0.2026122618") } },
+                .version_text = SPAN("1.0.12345678901234567890") } },
         .scope = node.scope,
         .advertised_at = node.advertised_at,
         .ttl_ns = node.ttl_ns,

@@ -7,7 +7,6 @@
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/block_set.h"
 #include "admin/common/expected_siblings.h"
-#include "admin/state/admin_state.h"
 #include "base/printable.h"
 #include "config/config_common.h"
 
@@ -52,8 +51,16 @@ admin_blocks_poll_start(struct admin_bridge *admin, struct instant now)
     if (blocks->wait_until.ns == 0) {
         blocks->wait_until = instant_after(now, ADMIN_BLOCKS_WAIT_NS);
     }
+    if (!blocks->is_waiting && blocks->checked_round == admin->siblings.rounds_ended) {
+        return;
+    }
     struct reason awaited;
     bool is_complete = !admin_siblings_name_awaited(admin, &awaited);
+    if (!blocks->is_waiting) {
+        blocks->checked_round = admin->siblings.rounds_ended;
+        blocks->is_unconfirmed = !is_complete;
+        return;
+    }
     if (!is_complete && !instant_reached(blocks->wait_until, now)) {
         return;
     }
@@ -66,14 +73,6 @@ admin_blocks_poll_start(struct admin_bridge *admin, struct instant now)
     blocks->is_unconfirmed = !is_complete;
     bridge_note_dials_paused(admin->bridge, false);
     runtime_resume_links(admin->admin.runtime);
-}
-
-void
-admin_blocks_note_round(struct admin_bridge *admin)
-{
-    struct reason awaited;
-    admin->blocks.is_unconfirmed =
-        admin->blocks.is_unconfirmed && admin_siblings_name_awaited(admin, &awaited);
 }
 
 json_t *
@@ -98,7 +97,10 @@ report_change(struct admin_bridge *admin, const char *federation, const char *vi
         LOG_INFO(admin->admin.log, "partner.unblocked", LOG_TEXT("federation", federation),
             LOG_TEXT("via", via));
     }
-    admin_state_audit(
+    if (admin->blocks.audit == NULL) {
+        return;
+    }
+    admin->blocks.audit(
         admin, json_pack("{s:s,s:s,s:s,s:O?,s:s}", "action",
                    block != NULL ? "partner.block" : "partner.unblock", "subject", federation,
                    "outcome", "applied", "author", json_object_get(block, "author"), "via", via));

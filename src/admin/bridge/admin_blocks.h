@@ -20,17 +20,18 @@ struct admin_blocks {
     bool is_waiting;           /* the link transport is paused */
     bool is_unconfirmed;       /* the wait ran out, and a sibling has still not answered */
     struct instant wait_until; /* .ns 0: before the first step */
+    uint64_t checked_round; /* admin_siblings.rounds_ended when `is_unconfirmed` was last checked */
+    /* Records and stores a change that a sibling has brought. Takes `record`. May be NULL. */
+    void (*audit)(struct admin_bridge *admin, json_t *record);
 };
 
 /* After the engine is made, and before its first step. false: no memory. */
 MUST_CHECK bool admin_blocks_begin(struct admin_bridge *admin, const char *config_file);
 void admin_blocks_end(struct admin_blocks *blocks);
 
-/* After each step, while `is_waiting`. */
+/* After each step, while `is_waiting` or `is_unconfirmed`. */
 void admin_blocks_poll_start(struct admin_bridge *admin, struct instant now);
 
-/* After each round of the siblings. */
-void admin_blocks_note_round(struct admin_bridge *admin);
 /* Who may know of a block that this bridge has missed, as text; else null. */
 json_t *admin_blocks_describe_unconfirmed(const struct admin_bridge *admin);
 

@@ -278,7 +278,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         (void)json_object_set_new(sibling->entry, "shares_blocks",
             json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");
-        admin_blocks_on_sibling(
+        admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;
     } else {
@@ -321,7 +321,6 @@ end_round(struct admin_bridge *admin, struct instant now)
         }
     }
     json_decref(own);
-    admin_blocks_note_round(admin);
 }
 
 void

@@ -20,6 +20,15 @@ on_call(void *owner, const struct call_record *call, struct now now)
 }
 
 static void
+on_block_learned(struct admin_bridge *admin, json_t *record)
+{
+    if (record != NULL) {
+        audit_take(&admin->state->audit, record, admin_now(admin));
+    }
+    admin->state->due.ns = 0;
+}
+
+static void
 log_applied(const struct admin_state *state)
 {
     const struct policy_store *store = state->admin->policies;
@@ -96,6 +105,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     state->disk = state_open(config->state_dir, config->state_max, reason);
     state->is_remote = file_system_is_remote(config->state_dir);
     admin->admin.on_answered = admin_state_on_answered;
+    admin->blocks.audit = on_block_learned;
     return state->disk != NULL && restore(state, admin_now(admin), reason) &&
            state_start(state->disk, reason);
 }
@@ -109,17 +119,6 @@ admin_state_follow(struct admin_bridge *admin, const struct config_bridge *confi
         admin->state->was_reloaded = true;
         admin->state->due.ns = 0;
     }
-}
-
-void
-admin_state_audit(struct admin_bridge *admin, json_t *record)
-{
-    if (admin->state == NULL || admin->state->disk == NULL || record == NULL) {
-        json_decref(record);
-        return;
-    }
-    audit_take(&admin->state->audit, record, admin_now(admin));
-    admin->state->due.ns = 0;
 }
 
 static void
@@ -199,6 +198,7 @@ admin_state_stop(struct admin_bridge *admin)
     }
     bridge_observe_calls(admin->bridge, (struct call_observer){ NULL, NULL });
     admin->admin.on_answered = NULL;
+    admin->blocks.audit = NULL;
     admin->state = NULL;
     state_close(state->disk);
     access_log_destroy(&state->access_log);

@@ -21,9 +21,6 @@ void admin_state_stop(struct admin_bridge *admin);
 /* A reloaded configuration. Nothing is borrowed from it. */
 void admin_state_follow(struct admin_bridge *admin, const struct config_bridge *config);
 
-/* Add an audit record for a change that no request has caused, and store that change. Takes `record`. */
-void admin_state_audit(struct admin_bridge *admin, json_t *record);
-
 /* After each step of the bridge. Cheap. */
 void admin_state_notice(struct admin_bridge *admin, struct now now);
 struct instant admin_state_deadline(const struct admin_bridge *admin);

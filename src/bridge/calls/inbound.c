@@ -6,6 +6,7 @@
 #include "bridge/calls/dispatch.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
+#include "bridge/partner/link_block.h"
 
 /* From the cluster. */
 
@@ -141,7 +142,7 @@ may_enter(struct bridge *bridge, struct session *session, const struct call_requ
         /* Dispatch relies on the path to keep a call in transit from returning to its caller's federation. */
         *error = bridge_call_error(
             bridge, CALL_INVALID, "the call's path does not end with the federation that sent it");
-    } else if (message->path.count > 1 && link_admin_passes_block(bridge, &message->path)) {
+    } else if (message->path.count > 1 && link_block_covers_path(bridge, &message->path)) {
         *error = bridge_call_error(
             bridge, CALL_POLICY_REJECTED, "the call comes from or through a blocked partner");
     } else if (bridge->stop.at_once) {

@@ -4,7 +4,7 @@
  *
  *   link.c           the limits that calls and updates share     link_sessions.c  making sessions; which one gets a connection
  *   link_admin.c     what the operator wants                     table_limits.c   a partner that announces too much
- *   link_commands.c  verbs that wait for the next step
+ *   link_commands.c  verbs that wait for the next step    link_block.c     what a block covers
  *
  * The link's policy and exports are in the RIB. A link without a connected bridge has one session, which dials or waits, and holds
  * the reason why the link is down.

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/bridge_state.h"
+#include "bridge/partner/link_block.h"
 
 static bool
 is_blocked(const struct link *link)
@@ -103,54 +104,10 @@ link_admin_remove_unstarted(struct link *link)
 
 /* ---- Blocks ---- */
 
-static bool
-is_listed(const struct bridge *bridge, struct span federation)
-{
-    const struct block_list *list = &bridge->block_list;
-    return list->has != NULL && list->has(list->owner, federation);
-}
-
-static enum link_block
-find_block(const struct bridge *bridge, const struct link *link)
-{
-    if (link->config.is_disabled) {
-        return LINK_BLOCK_FILES;
-    }
-    return is_listed(bridge, link_federation(link)) ? LINK_BLOCK_FEDERATION : LINK_BLOCK_NONE;
-}
-
-static bool
-is_disabled_in_files(const struct bridge *bridge, struct span federation)
-{
-    bool has_link = false;
-    BRIDGE_EACH_LINK (bridge, link) {
-        if (span_equal(link_federation(link), federation)) {
-            if (!link->config.is_disabled) {
-                return false;
-            }
-            has_link = true;
-        }
-    }
-    return has_link;
-}
-
-bool
-link_admin_passes_block(void *owner, const struct text_list *path)
-{
-    const struct bridge *bridge = owner;
-    for (uint32_t i = 0; i + 1 < path->count; i++) {
-        if (is_listed(bridge, path->items[i]) ||
-            (bridge->has_disabled_link && is_disabled_in_files(bridge, path->items[i]))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void
 link_admin_start(struct bridge *bridge, struct link *link)
 {
-    link->admin.block = find_block(bridge, link);
+    link->admin.block = link_block_find(bridge, link);
     bridge->has_disabled_link |= link->config.is_disabled;
     link_admin_apply(bridge, link->sessions[0]);
 }
@@ -158,7 +115,7 @@ link_admin_start(struct bridge *bridge, struct link *link)
 void
 link_admin_follow_block(struct bridge *bridge, struct link *link)
 {
-    enum link_block block = find_block(bridge, link);
+    enum link_block block = link_block_find(bridge, link);
     bridge->has_disabled_link |= link->config.is_disabled;
     LINK_EACH_SESSION (link, session) {
         rib_review_paths(bridge->rib, session->id);

@@ -55,12 +55,6 @@ void link_admin_start(struct bridge *bridge, struct link *link);
 /* After a reload or a change of the block list. A bridge that is stopping only closes links. */
 void link_admin_follow_block(struct bridge *bridge, struct link *link);
 
-/*
- * Whether a federation before the last one of this path is blocked: by the block list, or by `enabled: false` in each link to it.
- * `owner` is the bridge. The last one is the neighbour, whose link is closed if it is blocked.
- */
-bool link_admin_passes_block(void *owner, const struct text_list *path);
-
 /* A new session gets the state of its link, and dials if that is ENABLED. */
 void link_admin_apply(struct bridge *bridge, struct session *session);
 /* The same without a dial, for a new session of an enabled link that has a connection already. */

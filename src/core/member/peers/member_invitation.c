@@ -86,3 +86,20 @@ member_update_invitation(struct member *member, const struct roster_node *node)
         member_withdraw_invitation(member, server->conn);
     }
 }
+
+/* Beside servers, the broadcast has a bridge entry. Nodes and bridges before 0.5.0 cannot read that, so they get the descriptor too. */
+void
+member_tell_descriptor(struct member *member, const struct node_descriptor *self)
+{
+    const struct delta delta = { .nodes = self, .node_count = 1 };
+    if (member_runs_bridge(member) && member_has_servers(member)) {
+        LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+            const struct peer *peer = member_peer(member, member_connection(member, node));
+            if (peer != NULL && !peer->serial) {
+                member_tell(member, peer->conn, &delta);
+            }
+            member_update_invitation(member, node);
+        }
+    }
+    member_tell(member, CONN_NONE, &delta);
+}
