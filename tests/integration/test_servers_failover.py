@@ -107,6 +107,16 @@ class ServersFailoverTest(BetweenServers):
         for process in self.world.processes:
             process.kill()
 
+    def test_a_bridge_without_state_finds_its_sibling_through_the_server_and_keeps_a_block(self):
+        self.begin(2)
+        (first, _), (second, _) = self.world.pairs
+        done = self.world.ctl("--admin", first.admin_url, "--token-file", self.world.token_file, "link", "disable", "eu", "--all")
+        self.assertIn("sibling us-2 blocks eu; it has no state_dir", done.stdout)
+        second.kill()
+        second.start().await_link("eu", "disabled")
+        # On an overloaded machine the sibling may answer too late. The bridge then says so.
+        self.assertFalse(second.facts("link.up") and not second.facts("blocks.unconfirmed"))
+
     def test_the_only_far_bridge_restarts(self):
         _, far = self.begin(1)
         with self.calls_from("us"):

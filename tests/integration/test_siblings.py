@@ -428,7 +428,7 @@ class TrustTest(TrustCase):
         def serve(listener):
             with contextlib.suppress(OSError):
                 while True:
-                    with listener.accept()[0] as sock:
+                    with listener.accept()[0] as sock, contextlib.suppress(OSError, ws.Closed, ws.Silent):
                         if sock.recv(1) == b"\x01":
                             with context.wrap_socket(sock, server_side=True) as session:
                                 key = re.search(r"Key: (\S+)", ws.read_head(session)[0])[1]

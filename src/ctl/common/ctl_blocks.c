@@ -206,9 +206,9 @@ print_change(const struct ctl_block *block, const json_t *bridge)
     } else {
         ctl_print_line("sibling %s %s %s%s", name, is_served ? "serves" : "blocks", federation,
             json_object_get(bridge, "not_stored") != NULL ? ", but has not stored the change:"
-            : is_served || json_object_get(bridge, "stored") != NULL
-                ? ""
-                : " until it restarts: it has no state_dir");
+            : is_served || json_object_get(bridge, "stored") != NULL ? ""
+            : is_shared ? "; it has no state_dir, so after a restart it depends on its siblings"
+                        : " until it restarts: it has no state_dir");
     }
     if (json_object_get(bridge, "not_stored") != NULL) {
         ctl_print_line("    %s", ctl_text(bridge, "not_stored"));

@@ -22,7 +22,7 @@ struct items {
     uint32_t counts[ITEM_KIND_COUNT];
     struct list walks;
     struct heap expiries;
-    struct tombstones tombstones;
+    struct tombstones *tombstones; /* NULL until the first removal */
 };
 
 const char *
@@ -111,6 +111,8 @@ items_free(struct items *items)
     for (struct items_node *node; (node = map_next(&items->nodes, &cursor)) != NULL;) {
         node_free(items, node);
     }
+    mem_give(items->config.mem, items->tombstones,
+        items->tombstones == NULL ? 0 : sizeof(*items->tombstones));
     heap_destroy(&items->expiries);
     map_destroy(&items->by_key);
     map_destroy(&items->nodes);
@@ -233,7 +235,9 @@ was_removed(const struct items *items, const struct catalog_item *item,
     const struct catalog_hearing *hearing)
 {
     const struct tombstone *tombstone =
-        tombstones_find(&items->tombstones, hash_item(items, &item->key));
+        items->tombstones == NULL
+            ? NULL
+            : tombstones_find(items->tombstones, hash_item(items, &item->key));
     return tombstone != NULL && item->advertised_at.ns <= tombstone->until.ns &&
            !hearing_voids(hearing, tombstone->until, item->advertised_at);
 }
@@ -241,7 +245,12 @@ was_removed(const struct items *items, const struct catalog_item *item,
 void
 items_add_tombstone(struct items *items, const struct item_key *key, struct wall until)
 {
-    tombstones_add(&items->tombstones, hash_item(items, key), until);
+    if (items->tombstones == NULL) {
+        items->tombstones = mem_take(items->config.mem, sizeof(*items->tombstones));
+    }
+    if (items->tombstones != NULL) {
+        tombstones_add(items->tombstones, hash_item(items, key), until);
+    }
 }
 
 enum items_result

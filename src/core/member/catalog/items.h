@@ -77,7 +77,7 @@ MUST_CHECK enum items_result items_put(
 /* ITEMS_OK or ITEMS_UNKNOWN. */
 enum items_result items_remove(struct items *items, const struct item_key *key);
 
-/* From now on, items_put() takes an advertisement of this key that is not newer than `until` as stale. */
+/* From now on, items_put() takes an advertisement of this key that is not newer than `until` as stale. Without memory it does not. */
 void items_add_tombstone(struct items *items, const struct item_key *key, struct wall until);
 
 /* All that this node has. false: it had none. */

@@ -75,6 +75,29 @@ START_TEST(a_known_bridge_is_awaited_until_it_connects_or_a_dial_fails)
 }
 END_TEST
 
+START_TEST(a_snapshot_names_the_bridges_before_all_other_members)
+{
+    for (unsigned i = 0; i < 2 * GOSSIP_BATCH_COUNT; i++) {
+        rig_gossip(&rig, server, SERVER,
+            rig_text(&rig,
+                "\"nodes\":[{\"node_id\":\"ws://%s%u:1\",\"cluster_id\":\"" RIG_CLUSTER
+                "\",\"capabilities\":[\"%s\"]}]",
+                i % 10 == 0 ? "bridge" : "node", i,
+                i % 10 == 0 ? MEMBER_CAPABILITY_BRIDGE : "rpc"));
+    }
+    rig_forget(&rig);
+    (void)rig_peer_in(&rig, SIBLING);
+    size_t first = 0;
+    while (first < rig.sent_count && strstr(rig.sent[first].text, "\"nodes\":[{") == NULL) {
+        first++;
+    }
+    ck_assert_uint_lt(first, rig.sent_count);
+    for (unsigned i = 0; i < 2 * GOSSIP_BATCH_COUNT; i += 10) {
+        ck_assert_ptr_nonnull(strstr(rig.sent[first].text, rig_text(&rig, "ws://bridge%u:1", i)));
+    }
+}
+END_TEST
+
 int
 main(void)
 {
@@ -84,6 +107,7 @@ main(void)
     tcase_add_test(tcase, the_first_peer_gets_a_descriptor_that_it_may_relay);
     tcase_add_test(tcase, bridges_are_known_when_the_descriptor_of_this_process_has_come_back);
     tcase_add_loop_test(tcase, a_known_bridge_is_awaited_until_it_connects_or_a_dial_fails, 0, 2);
+    tcase_add_test(tcase, a_snapshot_names_the_bridges_before_all_other_members);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
