@@ -291,7 +291,10 @@ class ServiceHabitsTest(ServersCase):
     def test_a_member_removes_its_record(self) -> None:
         peer = self.add_peer()
         record = self.record(peer, "db")
-        peer.announce(services=[record, self.record(peer, "web")])
+        # A relayed copy could arrive after the removal, and bring the record back.
+        staying = mpreg.gossip(peer.url, "us", services=[record, self.record(peer, "web")])
+        staying["payload"].update(ttl=0, max_hops=0)
+        peer.dialed[self.a.url].send(staying)
         self.await_names(self.a, ["db", "web"])
         peer.announce(service_removals=[{key: record[key] for key in ("cluster_id", "node_id", "namespace", "name", "protocol", "port")}])
         self.await_names(self.a, ["web"])
