@@ -120,7 +120,7 @@ enum bridge_link_view {
     BRIDGE_LINK_DRAINED,   /* or after its calls had ended */
 };
 
-/* What keeps a link disabled, whatever verbs it gets. */
+/* The source of a block. A block keeps a link disabled regardless of link commands. */
 enum link_block {
     LINK_BLOCK_NONE = 0,
     LINK_BLOCK_FEDERATION, /* its partner is in the block list */

@@ -32,7 +32,7 @@ void admin_blocks_end(struct admin_blocks *blocks);
 /* After each step, while `is_waiting` or `is_unconfirmed`. */
 void admin_blocks_poll_start(struct admin_bridge *admin, struct instant now);
 
-/* Who may know of a block that this bridge has missed, as text; else null. */
+/* The names of the siblings that have not answered since the start wait ran out, as one string; null if there are none. */
 json_t *admin_blocks_describe_unconfirmed(const struct admin_bridge *admin);
 
 /* Merge a set from the sibling `via`, or from state_dir if that is NULL. false: no memory for some of it. */

@@ -113,7 +113,7 @@ describe_refusal(json_t *json, enum prune_reason reason, struct span rule, struc
     (void)json_object_set_new(json, "text", admin_text_or_null(text));
 }
 
-/* What an accepted function loses, or why it does not arrive; null for NULL. */
+/* Set "caveat": the attributes that an accepted function loses, or the reason why it is held back. NULL gives null. */
 static void
 describe_caveat(json_t *json, const char *text)
 {

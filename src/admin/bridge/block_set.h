@@ -17,7 +17,7 @@
 
 #include "base/span.h"
 
-/* Of one partner. Those with the lowest counters are dropped; if an old backup still has one as active, it blocks again. */
+/* Ended blocks that are kept for one partner, by highest counter. A dropped one that an old backup has as active blocks again. */
 #define BLOCK_SET_ENDED_MAX 256u
 
 struct block_origin {

@@ -371,8 +371,8 @@ void member_take_probe_answer(struct member *member, struct peer *peer, struct s
 void member_stale_dial_due(struct member *member);
 
 /* member_invitation.c */
-/* Tell everybody our descriptor. */
-void member_tell_descriptor(struct member *member, const struct node_descriptor *self);
+/* Send our descriptor to all members. */
+void member_send_descriptor(struct member *member, const struct node_descriptor *self);
 /* A connection of `node` has come up or closed, or our descriptor is due. Does nothing unless we are a bridge and it is a server. */
 void member_update_invitation(struct member *member, const struct roster_node *node);
 /* Make a server forget our descriptor. Does nothing unless we are a bridge. */
@@ -389,7 +389,7 @@ bool member_is_missing(const struct roster_node *node);
 /* Tell a delta with one list to one connection, or with CONN_NONE to everybody. */
 void member_tell(struct member *member, struct conn_id conn, const struct delta *whole);
 /* Send a small delta as it is to one connection. It keeps a `sent_at` that it has. */
-void member_tell_verbatim(struct member *member, struct conn_id conn, struct delta delta);
+void member_send_verbatim(struct member *member, struct conn_id conn, struct delta delta);
 void member_broadcast(struct member *member, struct span message, bool can_wait);
 /* Send a copy to each peer that is not known to have the message. */
 void member_pass_on(struct member *member, const struct peer *from, const struct envelope *envelope,

@@ -26,7 +26,7 @@ struct span function_share_move_namespace(
 struct span function_share_rename(struct span spec, const struct function_identity *from,
     const struct function_identity *to, struct arena *arena);
 
-/* What the function loses if this spec is all that crosses, in words for operators; or NULL. Nothing is parsed. */
+/* A message for operators that names the attributes a function loses with this spec; or NULL. The spec is not parsed. */
 const char *function_share_loss(struct span spec, struct span old_name, struct span new_name);
 
 /* Lower-case hex digits, as many as a SHA-256 has. */

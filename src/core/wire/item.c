@@ -190,7 +190,7 @@ write_node_id(struct json_writer *writer, struct span node_id, uint32_t variant)
     message_write_joined(writer, (struct span[]){ node_id, span_from_text(suffix.text) }, 2);
 }
 
-/* What names a service. Its node_id has been read. */
+/* Read the fields that identify a service record. The caller has read its node_id. */
 static enum message_result
 read_service(const struct message_reader *reader, uint32_t object, struct item_key *key)
 {

@@ -8,7 +8,7 @@
 #include "base/reason.h"
 #include "core/limits.h"
 
-/* Of VERSION_PART_MAX. */
+/* The number of digits in VERSION_PART_MAX. */
 #define PART_DIGITS_MAX 19u
 
 #define SHORT_PART_MAX 999999999u

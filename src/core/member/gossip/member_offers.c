@@ -586,7 +586,7 @@ flush_descriptor(struct member *member)
         LOG_WARN(member->log, "member.not_described", LOG_SPAN("node", member->config.url),
             LOG_TEXT("reason", catalog_result_name(result)));
     }
-    member_tell_descriptor(member, &self);
+    member_send_descriptor(member, &self);
     member->describe = false;
 }
 

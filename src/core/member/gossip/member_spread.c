@@ -271,7 +271,7 @@ member_tell(struct member *member, struct conn_id conn, const struct delta *whol
 }
 
 void
-member_tell_verbatim(struct member *member, struct conn_id conn, struct delta delta)
+member_send_verbatim(struct member *member, struct conn_id conn, struct delta delta)
 {
     if (compose_delta(member, &delta, false)) {
         member_send(member, conn);

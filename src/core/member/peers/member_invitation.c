@@ -41,7 +41,7 @@ invite(struct member *member, struct peer *server)
     };
     server->invited = true;
     server->invited_until = instant_after(member->now->mono, INVITATION_WAIT_NS);
-    member_tell_verbatim(member, server->conn,
+    member_send_verbatim(member, server->conn,
         (struct delta){
             .sent_at = self.advertised_at, .has_sent_at = true, .nodes = &self, .node_count = 1 });
 }
@@ -51,7 +51,7 @@ member_withdraw_invitation(struct member *member, struct conn_id conn)
 {
     const struct node_key key = own_key(member);
     if (member_runs_bridge(member)) {
-        member_tell_verbatim(
+        member_send_verbatim(
             member, conn, (struct delta){ .node_removals = &key, .node_removal_count = 1 });
     }
 }
@@ -89,7 +89,7 @@ member_update_invitation(struct member *member, const struct roster_node *node)
 
 /* Beside servers, the broadcast has a bridge entry. Nodes and bridges before 0.5.0 cannot read that, so they get the descriptor too. */
 void
-member_tell_descriptor(struct member *member, const struct node_descriptor *self)
+member_send_descriptor(struct member *member, const struct node_descriptor *self)
 {
     const struct delta delta = { .nodes = self, .node_count = 1 };
     if (member_runs_bridge(member) && member_has_servers(member)) {
