@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bridge/bridge_state.h"
 #include "tests/sim/sim_judge.h"
 #include "tests/sim/sim_oracle.h"
 
@@ -87,7 +88,19 @@ in_flight_max(
     return max;
 }
 
-/* Each rule that accepts, in this direction; every call of the link is of one of them. */
+/* A call may wait for a link whose outage has taken its import. No rule applies until the import is back. */
+static uint64_t
+count_held_without_rule(const struct bridge *bridge, uint32_t link)
+{
+    uint64_t count = 0;
+    LIST_EACH (const struct call, call, &bridge->calls.held, queue) {
+        count += call->out.counted && session_id_link(call->out.session) == link &&
+                 call->out.limit == NULL;
+    }
+    return count;
+}
+
+/* Each rule that accepts, in this direction; every other call of the link is of one of them. */
 static void
 check_limit(struct sim_world *world, const struct sim_host *host, uint32_t link,
     enum policy_direction direction)
@@ -119,6 +132,7 @@ check_limit(struct sim_world *world, const struct sim_host *host, uint32_t link,
                 (unsigned long long)max);
         }
     }
+    sum += limited && direction == POLICY_IMPORT ? count_held_without_rule(host->bridge, link) : 0;
     /* A call that comes again over another link does not count there if that has no room. */
     bool exact =
         limited && host->use_count[link] == 1 && bridge_stats(host->bridge).calls_recognised == 0;

@@ -54,7 +54,8 @@ static void
 fill(enum policy_direction direction)
 {
     struct span payload = padded("\"", LARGE_SIZE, "\"");
-    while (count_of(direction, TOPIC_QUEUE_FULL) == 0) {
+    for (uint32_t sent = 0; count_of(direction, TOPIC_QUEUE_FULL) == 0; sent++) {
+        ck_assert_msg(sent < 100000, "the queue does not fill");
         publish(direction, "a.bulk", payload);
     }
 }
