@@ -142,6 +142,15 @@ class ServiceLifeTest(unittest.TestCase):
                 far.start()
                 self.await_count(0)
 
+    def test_a_restarted_bridge_withdraws_the_record_of_each_weight(self):
+        _, far = self.begin(members=2)
+        pubsub.register_service(self.world.us[1], "s0", "shop", weight=10, targets=["192.0.2.8"])
+        self.await_count(2)
+        far.kill()
+        self.world.write_policies(RULES[:RULES.index("services:")])
+        far.start()
+        self.await_count(0)
+
     def test_a_record_that_was_unregistered_during_a_restart_goes_and_the_others_stay(self):
         _, far = self.begin(2)
         far.kill()

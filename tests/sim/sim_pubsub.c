@@ -426,7 +426,7 @@ sim_pubsub_check_services(struct sim_pubsub *pubsub, uint64_t cut_off)
     for (uint32_t i = 0; i < world->host_count; i++) {
         buf_reset(&pubsub->listings[i]);
         if (!world->hosts[i].is_bridge) {
-            call(pubsub, &world->hosts[i], "dns_list", "{}");
+            call(pubsub, &world->hosts[i], "dns_list", "{\"limit\":1000000}");
         }
     }
     sim_pubsub_wait(pubsub, 10 * MS_NS);

@@ -167,7 +167,8 @@ sim_items_list_services(const struct sim_items *items, struct span query, struct
     uint64_t first = 0;
     bool is_number = token.size == 0 || ascii_read_decimal(token, UINT32_MAX, &first);
     CHECK(is_number);
-    uint64_t end = node_id.size == 0 ? UINT64_MAX : first + PAGE_RECORDS;
+    bool wants_all = sim_text_after(query, "\"limit\":").data != NULL;
+    uint64_t end = wants_all ? UINT64_MAX : first + PAGE_RECORDS;
     uint64_t count = 0;
     buf_add_text(out, "{\"items\":[");
     for (uint32_t i = 0; i < items->count; i++) {

@@ -361,7 +361,7 @@ limit_lifetimes(struct judged *first)
 {
     uint64_t count = 0;
     for (const struct judged *judged = first; judged != NULL; judged = judged->next) {
-        count += is_short_lived(judged);
+        count += is_short_lived(judged) ? 1 + judged->crossing.out.json.size / CHANGE_SIZE : 0;
     }
     uint64_t least_ns = TTL_STEP_NS * (1 + count / TTL_STEP_RECORDS);
     for (struct judged *judged = first; judged != NULL; judged = judged->next) {
@@ -414,14 +414,15 @@ import_link(struct import *import, uint32_t session)
     limit_lifetimes(*first);
 }
 
-/* Each link pays for the changed advertisements that have its records. */
+/* A link pays for the changed advertisements that have its records, but only with a new table: others may have changed a merged one. */
 static void
 note_results(const struct import *import)
 {
     for (const struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
         struct offer *offer = judged->offer;
         const struct service_pace *pace = service_pace_of(import->bridge, judged->crossing.session);
-        if (offer != NULL && offer->is_changed && offer->charged != pace) {
+        if (offer != NULL && offer->is_changed && offer->charged != pace &&
+            service_state(import->bridge, judged->crossing.session)->is_table_new) {
             offer->charged = pace;
             service_pace_charge(import->bridge, judged->crossing.session,
                 1 + (offer->size - ITEM_EXTRA_SIZE) / CHANGE_SIZE);
@@ -506,6 +507,9 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
                 advertise(bridge, offer);
     }
     note_results(&import);
+    BRIDGE_EACH_SESSION (bridge, session) {
+        service_state(bridge, session->id)->is_table_new &= !whole;
+    }
     if (whole && !service_lists_has_open_page(bridge)) {
         member_sweep_services(bridge->member, may_return, &import);
     }

@@ -101,7 +101,10 @@ send_question(struct bridge *bridge, struct ask *ask)
 {
     struct json_writer writer = json_write_anew(&bridge->out);
     json_write_part(&writer, SPAN("[{"), false);
-    json_put_string(&writer, "node_id", subject_of(bridge, ask));
+    /* Our records have several node ids (item_key.variant), so no filter finds them all. */
+    if (!ask->is_about_us) {
+        json_put_string(&writer, "node_id", subject_of(bridge, ask));
+    }
     json_put_nonempty(&writer, "page_token", peer_text_span(&ask->page_token));
     json_write_part(&writer, SPAN("}]"), true);
     ask->ticket = TICKET_BIT | ++bridge->services.asked;

@@ -93,6 +93,7 @@ update_table(struct bridge *bridge, uint32_t session)
         services->waiting = replaced;
         empty_table(bridge, &services->waiting);
         services->has_waiting = false;
+        services->is_table_new = true;
         services->expected_until = now;
     }
     struct instant expected =

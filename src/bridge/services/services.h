@@ -66,6 +66,7 @@ struct link_services {
     struct buf heard;             /* the records of the partner's SERVICES that is in effect */
     struct buf waiting;           /* of a later one, until the pace allows it */
     bool has_waiting;
+    bool is_table_new;             /* `heard` has been replaced, and is not advertised yet */
     struct instant expected_until; /* the first table of this process is not expected after that */
     struct instant heard_until;    /* after the end of their session; else INSTANT_NEVER */
     uint64_t told_digest;          /* of our last SERVICES in this session; 0: none */

@@ -332,6 +332,31 @@ START_TEST(changing_table_waits_for_its_pace_and_delays_no_other_link)
 }
 END_TEST
 
+START_TEST(changes_of_a_merged_record_do_not_delay_the_other_partner)
+{
+    open_world("import: {limits: {updates: {rate: 20/s, burst: 100}}, rules: []}\n" RULES(
+        "merge: true, "));
+    hear(TO_AP, repeat("[", "{\"name\":\"s", ".shop\",\"targets\":[\"ap\"]}", 100, "]"));
+    hear_weights(100, ".shop\",\"targets\":[\"eu-1\"]}");
+    hear_weights(100, ".shop\",\"targets\":[\"eu-2\"]}");
+    pass(SEC_NS);
+    ck_assert_uint_eq(advertised("\"eu-2\""), 100);
+    hear(TO_AP, SPAN("[]"));
+    ck_assert_uint_eq(advertised("\"ap\""), 0);
+}
+END_TEST
+
+START_TEST(large_records_get_a_longer_lifetime)
+{
+    static char tail[32 * 1024];
+    (void)snprintf(
+        tail, sizeof(tail), ".shop\",\"ttl_seconds\":5,\"metadata\":{\"a\":\"%030000d\"}}", 0);
+    open_world(RULES(""));
+    hear_weights(10, tail);
+    ck_assert_uint_eq(advertised("\"ttl_seconds\":15."), 10);
+}
+END_TEST
+
 START_TEST(partner_cannot_set_tags_of_bridges)
 {
     open_world(RULES(""));
@@ -548,6 +573,8 @@ main(void)
     tcase_add_loop_test(tcase, name_resolves_or_its_entry_says_why_not, 0, COUNT_OF(names));
     tcase_add_loop_test(
         tcase, changing_table_waits_for_its_pace_and_delays_no_other_link, 0, COUNT_OF(paces));
+    tcase_add_test(tcase, changes_of_a_merged_record_do_not_delay_the_other_partner);
+    tcase_add_test(tcase, large_records_get_a_longer_lifetime);
     tcase_add_test(tcase, partner_cannot_set_tags_of_bridges);
     tcase_add_test(tcase, records_go_with_the_session_but_not_with_a_connection);
     tcase_add_test(tcase, records_beyond_the_most_have_no_room);
