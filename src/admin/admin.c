@@ -207,7 +207,7 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
     while (member_next_node(member, &cursor, now, &node)) {
         (void)json_array_append_new(nodes, describe_node(member, &node));
     }
-    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "cluster_id",
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "cluster_id",
         admin_text(config->cluster_id), "url", admin_text(config->url), "functions_known",
         admin_u64(catalog_count(member_catalog(member))), "calls_in_flight",
         admin_u64(stats->calls_in_flight), "connections",
@@ -215,7 +215,8 @@ admin_cluster(struct member *member, const struct member_stats *stats, struct no
         "isolation_rejects",
         admin_counts(stats->isolation, ISOLATION_REASON_COUNT, isolation_reason_at),
         "malformed_messages", admin_u64(stats->malformed), "nodes", nodes, "missing_seeds",
-        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL));
+        list_missing_seeds(member), "skipped", admin_list_skipped(member, NULL), "has_servers",
+        member_has_servers(member));
 }
 
 /* ---- Query arguments ---- */

@@ -137,6 +137,11 @@ look_at_members(struct doctor *doctor)
             json_array_size(skipped), ctl_text(first, "name"), ctl_text(first, "node"),
             ctl_text(first, "key"), ctl_text(first, "fault"));
     }
+    if (json_is_true(ctl_at(cluster, "has_servers"))) {
+        doctor_find(doctor, DOCTOR_OK, NULL,
+            "MPREG servers count this bridge in their votes only after it connects: for 5 s, or "
+            "40 s in a cluster of 20 or more");
+    }
 }
 
 void

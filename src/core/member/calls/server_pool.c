@@ -322,8 +322,12 @@ server_pool_report_full(struct member *member, const struct pool_call *queued)
         pool->reported_full = true;
         LOG_WARN(member->log, "pool.full", LOG_SPAN("node", peer_text_span(&pool->peer->url)),
             LOG_U64("open_calls", pool->counts[SLOT_BUSY]),
-            LOG_TEXT("advice", "calls are refused because the server's open calls do not end; add "
-                               "servers, or look for functions that wait for each other"));
+            LOG_TEXT("advice",
+                pool->counts[SLOT_BUSY] == 0
+                    ? "calls are refused because the server does not answer new connections; it "
+                      "is frozen, or a function blocks it"
+                    : "calls are refused because the server's open calls do not end; add "
+                      "servers, or look for functions that wait for each other"));
     }
 }
 
