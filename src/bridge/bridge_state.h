@@ -118,8 +118,9 @@ struct bridge {
     bool reconfigured;        /* the next step is due at once */
     bool are_dials_paused;    /* bridge_note_dials_paused() */
     struct block_list block_list;
-    bool has_disabled_link; /* false: no link has ever had bridge_link_config.is_disabled */
-    bool names_freed;       /* offers that conflicted may have room now */
+    bool has_disabled_link;       /* false: no link has ever had bridge_link_config.is_disabled */
+    bool names_freed;             /* offers that conflicted may have room now */
+    bool withholds_long_versions; /* a member before 0.5.0 could not read them */
     bool stopping;
     bool left;
     struct bridge_stop stop;

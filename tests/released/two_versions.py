@@ -10,10 +10,11 @@ import pubsub
 import yaml
 from case import SharedTest
 from record import Items, compare
+from servers import Server, ServerFederations
 from test_resume import CutFederations
 from test_siblings import Siblings
 from topic_world import RULES, TopicWorld, count, topics
-from world import PATIENCE_SECONDS, await_that, program
+from world import PATIENCE_SECONDS, await_that, free_port, program
 
 CALLS = 20
 VERBS = ("status", "links", "functions", "events", "policy show", "policy versions", "policy stats")
@@ -226,6 +227,35 @@ class TopicsTest(unittest.TestCase):
             world.await_interest("us.orders.#")
             pubsub.await_subscription(world.us[0], "orders.#")
             self.assertEqual(pubsub.publish_with_reply(world.us[0], "orders.ask", 7)["payload"], 7)
+
+
+class LongVersions(ServerFederations):
+    """us imports a function whose version has more digits than released programs read."""
+
+    def _describe(self):
+        self.make_authority()
+        self.us = Server(self, "us", "us", ["us.own"])
+        self.eu = Server(self, "eu", "eu", ["job.where", "job.dated@1.0.2026122618"])
+        rules = "".join(f'{direction}: {{rules: [{{id: jobs, match: {{function: "job.*"}}, action: accept}}]}}\n' for direction in ("export", "import"))
+        self.us_bridge, _ = self.bridge_pair(1, [self.us], [self.eu], rules)
+
+    def await_whole(self):
+        self.us.await_offers(self.us_bridge, "job.where", "job.dated")
+
+
+class LongVersionsTest(unittest.TestCase):
+    def test_a_released_node_joins_after_a_long_version_was_offered(self):
+        world = self.world = LongVersions()
+        self.addCleanup(world.close)
+        for name, seed in (("by-server", world.us), ("by-bridge", world.us_bridge)):
+            with self.subTest(name):
+                node = world.node(name, "us", free_port(), [seed.url])
+                node.programs = os.environ["RELEASED_PROGRAMS"]
+                node.start().await_knows("us.own", "job.where")
+                self.assertEqual(node.call("job.where"), "eu")
+                await_that("the long version is withdrawn", lambda: not world.us.providers("job.dated"))
+                self.assertEqual(node.stop(), 0)
+                world.await_whole()
 
 
 class MixedPairs(TopicWorld):

@@ -180,6 +180,7 @@ offer_state(const struct rib_import *import)
     }
     switch (offer->state) {
     case RIB_OFFER_NONE:
+    case RIB_OFFER_UNREADABLE:
         return "pending";
     case RIB_OFFER_MADE:
         return offer->made == import ? "offered" : "pending";
@@ -224,12 +225,10 @@ damped_for(const struct question *question, const struct rib_import *import)
 }
 
 static const char *
-import_caveat(const struct question *question, const struct rib_import *import)
+import_caveat(const struct rib_import *import)
 {
     const struct advertisement out = rib_import_out(import);
-    if (version_is_long(out.identity.version) && import->offer != NULL &&
-        import->offer->state == RIB_OFFER_NO_ROOM &&
-        !member_all_read_long_versions(bridge_member(question->admin->bridge))) {
+    if (import->offer != NULL && import->offer->state == RIB_OFFER_UNREADABLE) {
         return "not offered: a part of its version has over 9 digits, so all nodes and bridges of "
                "this cluster need 0.5.0";
     }
@@ -260,7 +259,7 @@ list_import(struct question *question, const struct rib_import *import)
             json, "source_name", admin_text(identity_name(import->in.identity)));
         (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
         admin_bridge_describe_choice(question->admin, import, json);
-        describe_caveat(json, import_caveat(question, import));
+        describe_caveat(json, import_caveat(import));
     }
     admin_stream_add(&question->stream, json);
 }

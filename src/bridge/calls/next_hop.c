@@ -158,8 +158,8 @@ search_fitting_offers(struct search *search, const struct rib_offer *except, str
     const struct rib_offer *offer = NULL;
     while ((offer = rib_next_fitting_offer(
                 search->bridge->rib, &query, search->includes_hidden, offer)) != NULL) {
-        /* The cluster never saw an offer that is in conflict or found no room, so only a call with a target may take one. */
-        bool is_refused = offer->state == RIB_OFFER_CONFLICT || offer->state == RIB_OFFER_NO_ROOM;
+        /* The cluster never saw an offer that could not be made, so only a call with a target may take one. */
+        bool is_refused = rib_offer_state_is_waiting(offer->state);
         if (offer != except && (!is_refused || search->call->request->message.target.size > 0)) {
             search_offer(search, offer, best);
         }

@@ -124,6 +124,17 @@ reconsider_functions(void *owner, struct span node_id)
     }
 }
 
+/* Servers put our offers into their snapshots, so an offer with a long version would keep an older member out. */
+static void
+review_long_versions(struct bridge *bridge)
+{
+    bool withholds = !member_all_read_long_versions(bridge->member);
+    if (withholds != bridge->withholds_long_versions) {
+        bridge->withholds_long_versions = withholds;
+        rib_requeue_long_versions(bridge->rib);
+    }
+}
+
 static void
 reached(void *owner, struct span node_id)
 {
@@ -133,13 +144,14 @@ reached(void *owner, struct span node_id)
     topics_wake(&bridge->topics);
     service_lists_want(bridge, node_id);
     specs_node_connected(bridge, node_id);
-    bridge->names_freed = true; /* offers with a long version may have waited for this node */
+    review_long_versions(bridge);
     hold_wake(bridge);
 }
 
 static void
 dial_failed(void *owner)
 {
+    review_long_versions(owner);
     hold_wake(owner);
 }
 
@@ -225,8 +237,8 @@ make_offer(struct bridge *bridge, struct rib_offer *offer)
         /* Without its origin tag another bridge would take it for a function of this cluster. */
         return RIB_OFFER_NO_ROOM;
     }
-    if (version_is_long(made.identity.version) && !member_all_read_long_versions(bridge->member)) {
-        return RIB_OFFER_NO_ROOM;
+    if (version_is_long(made.identity.version) && bridge->withholds_long_versions) {
+        return RIB_OFFER_UNREADABLE;
     }
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);

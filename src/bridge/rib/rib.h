@@ -134,8 +134,16 @@ enum rib_offer_state {
     RIB_OFFER_NONE = 0, /* not in the cluster */
     RIB_OFFER_MADE,     /* the cluster sees it, also while `made` is gone already */
     RIB_OFFER_CONFLICT, /* the cluster has this name under another id, or the id under another name */
-    RIB_OFFER_NO_ROOM, /* the catalog is full */
+    RIB_OFFER_NO_ROOM,    /* the catalog is full */
+    RIB_OFFER_UNREADABLE, /* a member before 0.5.0 could not read its version */
 };
+
+/* Whether the offer could not be made when it was tried last. */
+static inline bool
+rib_offer_state_is_waiting(enum rib_offer_state state)
+{
+    return state != RIB_OFFER_NONE && state != RIB_OFFER_MADE;
+}
 
 /* How the owner of the RIB wants a chosen import to appear in the cluster. */
 enum rib_standing {
@@ -550,6 +558,8 @@ void rib_pass_on(struct rib *rib);
 
 /* Offers in CONFLICT or without room may have it now: queue them again. */
 void rib_retry_offers(struct rib *rib);
+/* Queue the offers again for which version_is_long(). */
+void rib_requeue_long_versions(struct rib *rib);
 
 /* The export that a far bridge calls, or NULL: withdrawn or never announced. */
 const struct rib_export *rib_find_export(

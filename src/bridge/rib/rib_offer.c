@@ -139,13 +139,6 @@ is_visible(const struct rib_offer *offer)
     return offer->state == RIB_OFFER_MADE;
 }
 
-/* It could not be made when it was tried last. */
-static bool
-offer_waits(const struct rib_offer *offer)
-{
-    return offer->state == RIB_OFFER_CONFLICT || offer->state == RIB_OFFER_NO_ROOM;
-}
-
 /* Queue the offer when what the cluster sees has to change. It may be freed. */
 void
 rib_offer_show(struct rib *rib, struct rib_offer *offer)
@@ -154,7 +147,7 @@ rib_offer_show(struct rib *rib, struct rib_offer *offer)
         offer->standing = (uint8_t)rib->config.standing(rib->config.owner, offer);
     }
     bool withdrawn = offer->standing == RIB_WITHDRAWN;
-    bool waits = offer_waits(offer);
+    bool waits = rib_offer_state_is_waiting(offer->state);
     bool stands = offer->made != NULL && offer->made == offer->chosen &&
                   offer->standing == offer->made_standing &&
                   offer->fallback == rib_offer_is_fallback(rib, offer);
@@ -254,7 +247,7 @@ rib_offer_done(struct rib *rib, struct rib_offer *offer, enum rib_offer_state st
     rib->counts.offers_made -= was_visible;
     if (!is_visible(offer) && list_empty(&offer->candidates)) {
         offer_free(rib, offer);
-    } else if (offer_waits(offer)) {
+    } else if (rib_offer_state_is_waiting(offer->state)) {
         list_push(&rib->offers_waiting, &offer->change);
     }
 }
@@ -265,6 +258,18 @@ rib_retry_offers(struct rib *rib)
     rib->changes++;
     LIST_EACH (struct rib_offer, offer, &rib->offers_waiting, change) {
         if (offer->chosen != NULL) {
+            list_move(&rib->offer_changes, &offer->change);
+        }
+    }
+}
+
+void
+rib_requeue_long_versions(struct rib *rib)
+{
+    rib->changes++;
+    size_t cursor = 0;
+    for (struct rib_offer *offer; (offer = map_next(&rib->offers, &cursor)) != NULL;) {
+        if (offer->chosen != NULL && version_is_long(rib_offer_identity(offer).version)) {
             list_move(&rib->offer_changes, &offer->change);
         }
     }

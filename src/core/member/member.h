@@ -489,7 +489,7 @@ struct member_stats {
 };
 struct member_stats member_stats(const struct member *member);
 
-/* false: a node or bridge before 0.5.0 is connected, which cannot read a function for which version_is_long(). */
+/* false: a node or bridge before 0.5.0 is connected or being redialed. It cannot read a function for which version_is_long(). */
 bool member_all_read_long_versions(const struct member *member);
 
 /* At least one peer is up, or there is no seed to wait for. */

@@ -347,6 +347,8 @@ identify_by_call(struct member *member, struct peer *peer, const struct envelope
     const struct peer_circumstances circumstances = circumstances_of(member, peer, &claim);
     if (peer_judge(peer, &claim, &circumstances, &reason) != PEER_CALLS) {
         peer->state = PEER_FRESH; /* it is closed as malformed */
+    } else if (peer->state == PEER_BORROWED) {
+        accept_large_messages(member, peer);
     }
 }
 

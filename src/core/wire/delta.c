@@ -249,9 +249,14 @@ is_bridge_entry(const struct message_reader *reader, enum item_kind kind, uint32
 {
     uint32_t id = kind == ITEM_TOPIC ? json_member(reader->doc, value, SPAN("subscription_id")) : 0;
     uint32_t patterns = id == 0 ? 0 : json_member(reader->doc, value, SPAN("patterns"));
-    return patterns != 0 && json_kind_of(reader->doc, patterns) == JSON_KIND_ARRAY &&
+    uint32_t node = patterns == 0 ? 0 : json_member(reader->doc, value, SPAN("node_id"));
+    const struct span prefix = SPAN("\"" BRIDGE_ENTRY_PREFIX);
+    /* A server's client may choose such an id too, so it must name the entry's own node. */
+    return node != 0 && json_kind_of(reader->doc, patterns) == JSON_KIND_ARRAY &&
            message_count_items(reader->doc, patterns) == 0 &&
-           span_starts_with(json_raw(reader->doc, id), SPAN("\"" BRIDGE_ENTRY_PREFIX));
+           span_starts_with(json_raw(reader->doc, id), prefix) &&
+           span_equal(span_after(json_raw(reader->doc, id), prefix.size),
+               span_after(json_raw(reader->doc, node), 1));
 }
 
 /* One list of the delta. Items of all kinds share a list, which thus comes from several arrays. */
@@ -468,4 +473,23 @@ delta_decode(const struct envelope *envelope, const struct gossip *gossip, struc
     delta->function_removals = removals.items;
     delta->node_removals = node_removals.items;
     return result;
+}
+
+static bool
+is_long(const struct function_key *key)
+{
+    return version_is_long(key->identity.version);
+}
+
+bool
+delta_has_long_version(const struct delta *delta)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < delta->function_count; i++) {
+        found |= is_long(&delta->functions[i].key);
+    }
+    for (uint32_t i = 0; i < delta->function_removal_count; i++) {
+        found |= is_long(&delta->function_removals[i]);
+    }
+    return found;
 }

@@ -63,6 +63,9 @@ MUST_CHECK enum message_result delta_decode(const struct envelope *envelope,
     const struct gossip *gossip, struct wall received_at, struct message_scratch *scratch,
     struct delta *delta, struct message_fault *fault);
 
+/* Whether version_is_long() for one of its functions or removals. */
+bool delta_has_long_version(const struct delta *delta);
+
 /* The payload object of a catalog_update. Items are written as their `json`. */
 void delta_encode(struct buf *out, const struct delta *delta);
 

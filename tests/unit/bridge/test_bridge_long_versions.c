@@ -83,9 +83,29 @@ START_TEST(it_is_offered_when_the_last_old_member_has_gone)
     offer(provider, "plain", "1.0.999999999");
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, old, "plain"));
     ck_assert_ptr_null(rig_peer_sees(&rig, current, "job"));
+    ck_assert_uint_eq(rib_counts(bridge_rib(rig.bridges[EU].bridge))->dropped, 0);
     rig_disconnect(&rig, old->conn, SPAN("upgrade"));
-    rig_pass(&rig, 100 * MS_NS);
+    rig_pass(&rig, 10 * SEC_NS);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, current, "job"));
+}
+END_TEST
+
+START_TEST(it_is_withdrawn_when_an_old_member_joins)
+{
+    start_two_bridges();
+    struct rig_peer *provider = join_current(US, "ws://us-node:1");
+    struct rig_peer *current = join_current(EU, "ws://eu-node:1");
+    offer(provider, "first", "1.0.0");
+    offer(provider, "job", "1.0.2026122618");
+    offer(provider, "last", "1.0.0");
+    offer(current, "local", "2026122618");
+    ck_assert_ptr_nonnull(rig_peer_sees(&rig, current, "job"));
+    struct rig_peer *old = rig_peer_join(&rig, EU, "ws://eu-old:1");
+    ck_assert_ptr_null(rig_peer_sees(&rig, current, "job"));
+    ck_assert_ptr_nonnull(rig_peer_sees(&rig, old, "first"));
+    ck_assert_ptr_nonnull(rig_peer_sees(&rig, old, "last"));
+    ck_assert_ptr_null(rig_peer_sees(&rig, old, "job"));
+    ck_assert_ptr_null(rig_peer_sees(&rig, old, "local"));
 }
 END_TEST
 
@@ -125,6 +145,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, it_crosses_and_is_called_exactly);
     tcase_add_test(tcase, it_is_offered_when_the_last_old_member_has_gone);
+    tcase_add_test(tcase, it_is_withdrawn_when_an_old_member_joins);
     tcase_add_test(tcase, an_old_partner_gets_the_table_without_it);
     Suite *suite = suite_create("bridge_long_versions");
     suite_add_tcase(suite, tcase);

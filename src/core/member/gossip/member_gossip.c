@@ -408,7 +408,7 @@ member_drop_gossip(
 
 static bool
 apply_update(struct member *member, const struct peer *peer, const struct envelope *envelope,
-    const struct gossip *gossip)
+    const struct gossip *gossip, bool *has_long_version)
 {
     struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
     struct message_fault fault;
@@ -420,6 +420,7 @@ apply_update(struct member *member, const struct peer *peer, const struct envelo
         member_drop_gossip(member, peer, &fault);
         return false;
     }
+    *has_long_version = delta_has_long_version(&delta);
     note_skipped(member, peer, &delta);
     return apply_delta(member, peer, gossip, &delta);
 }
@@ -429,13 +430,14 @@ member_gossip(struct member *member, struct peer *peer, const struct envelope *e
     const struct gossip *gossip)
 {
     bool worth = !member_runs_bridge(member);
+    bool has_long_version = false;
     if (gossip->type == GOSSIP_CATALOG_UPDATE) {
-        worth = apply_update(member, peer, envelope, gossip);
+        worth = apply_update(member, peer, envelope, gossip, &has_long_version);
     }
     struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
     if (worth && gossip_may_travel(gossip, member->config.url, clock) &&
         seen_add(member->seen, gossip->message_id)) {
-        member_pass_on(member, peer, envelope, gossip);
+        member_pass_on(member, peer, envelope, gossip, has_long_version);
     }
 }
 

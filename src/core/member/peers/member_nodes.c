@@ -176,17 +176,6 @@ member_is_restarting(const struct member *member, struct span node_id)
 }
 
 bool
-member_all_read_long_versions(const struct member *member)
-{
-    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        if (member_connection(member, node).v != 0 && !node->status.reads_long_versions) {
-            return false;
-        }
-    }
-    return true;
-}
-
-bool
 member_has_servers(const struct member *member)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {

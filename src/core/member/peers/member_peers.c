@@ -134,6 +134,9 @@ member_node_dead(struct member *member, struct roster_node *node)
     struct span url = peer_text_span(&node->url);
     node->lost = false;
     node->described = false;
+    /* No server dials a bridge that it has lost, and the seeds may be down. */
+    node->is_last_resort =
+        node->status.is_server && member_runs_bridge(member) && !member_has_servers(member);
     if (member_drop_node(member, url, PRUNE_NODE_DEAD)) {
         LOG_WARN(member->log, "node.dead", LOG_SPAN("node", url));
     }
@@ -188,10 +191,12 @@ member_dial_refused(struct member *member, const struct event *event)
 /* Handshakes. */
 
 static uint32_t
-own_functions(struct member *member, struct arena *arena, struct span **names,
+own_functions(struct member *member, struct conn_id conn, struct span **names,
     struct function_identity **identities)
 {
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
+    struct arena *arena = member->actions->arena;
+    bool reads_long_versions = member_reads_long_versions(member, conn);
     *names = arena_take(arena, STATUS_FUNCTIONS_MAX * sizeof(**names));
     *identities = arena_take(arena, STATUS_FUNCTIONS_MAX * sizeof(**identities));
     if (self == NULL || *names == NULL || *identities == NULL) {
@@ -201,7 +206,8 @@ own_functions(struct member *member, struct arena *arena, struct span **names,
     const struct catalog_entry *entry = NULL;
     while (count < STATUS_FUNCTIONS_MAX && (entry = catalog_next_of_node(self, entry)) != NULL) {
         (*identities)[count] = catalog_endpoint(entry).key.identity;
-        (*names)[count++] = identity_name(entry->identity);
+        (*names)[count] = identity_name(entry->identity);
+        count += reads_long_versions || !version_is_long((*identities)[count].version);
     }
     return count;
 }
@@ -219,7 +225,7 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
     struct function_identity *identities = NULL;
     /* What we offer is nothing for whom we dialed and who has not said yet who it is. */
     uint32_t count = peer_is_up(member_peer(member, conn))
-                         ? own_functions(member, member->actions->arena, &names, &identities)
+                         ? own_functions(member, conn, &names, &identities)
                          : 0;
     struct status status = {
         .server_url = member->config.url,
@@ -297,6 +303,7 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .rpc_responses_skipped = status->rpc_responses_skipped,
         .server_messages = status->server_messages,
         .other_messages = status->other_messages,
+        .is_server = status->serial,
         .extended = status->extended,
         .reads_long_versions = status->serial || status->reads_long_versions,
         .unavailable_count = status->unavailable.count,
@@ -415,6 +422,9 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     }
     peer->serial = status->serial;
     peer->extended = status->extended;
+    LIST_EACH (struct roster_node, other, &member->roster.nodes, link) {
+        other->is_last_resort &= !status->serial;
+    }
     if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
         node->restart_grace_ns = 0;
         node->stops = false;

@@ -100,7 +100,7 @@ void
 roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now)
 {
     bool departed = roster_departed(node, SPAN_NONE, now);
-    bool expected = node->seed || node->described || node->lost || departed;
+    bool expected = node->seed || node->is_last_resort || node->described || node->lost || departed;
     if (expected || roster_connection(node).v != 0 || node->dial_ticket != 0) {
         return;
     }
@@ -125,7 +125,7 @@ may_be_dialed(const struct roster *roster, const struct roster_node *node)
 {
     return (node->dialed.v == 0 || node->doubted) && node->dial_ticket == 0 &&
            (node->seed || (node->described && !node->distant) || roster_connection(node).v != 0 ||
-               node->lost) &&
+               node->lost || node->is_last_resort) &&
            !alias_is_up(roster, node);
 }
 
@@ -160,6 +160,12 @@ roster_dial_url(const struct roster_node *node)
     return peer_text_span(node->dials_id ? &node->url : &node->dial_url);
 }
 
+static bool
+is_secure(struct span url)
+{
+    return ascii_starts_with_any_case(url, SPAN("wss://"));
+}
+
 /*
  * A server lists the front ends of its clients as endpoints too. They may need TLS that we lack, or lead to any server, so its
  * id is dialed first. But who has TLS never falls back from wss:// to ws://.
@@ -167,14 +173,17 @@ roster_dial_url(const struct roster_node *node)
 bool
 roster_set_endpoint(struct roster_node *node, struct span endpoint, bool dials_tls)
 {
+    const struct span id = peer_text_span(&node->url);
+    if (dials_tls && is_secure(id) && !is_secure(endpoint)) {
+        endpoint = id;
+    }
     if (span_equal(endpoint, peer_text_span(&node->dial_url))) {
         return true;
     }
     if (!peer_text_set(&node->dial_url, endpoint)) {
         return false;
     }
-    node->may_dial_id = !span_equal(endpoint, peer_text_span(&node->url)) &&
-                        !(dials_tls && ascii_starts_with_any_case(endpoint, SPAN("wss://")));
+    node->may_dial_id = !span_equal(endpoint, id) && !(dials_tls && is_secure(endpoint));
     node->dials_id = node->may_dial_id;
     return true;
 }

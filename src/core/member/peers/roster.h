@@ -44,6 +44,7 @@ struct roster_status {
     int64_t rpc_responses_skipped;
     int64_t server_messages;
     int64_t other_messages;
+    bool is_server;
     bool extended;
     bool reads_long_versions;
     uint32_t unavailable_count;
@@ -67,8 +68,10 @@ struct roster_node {
     struct peer_text alias;      /* of a seed: the id of the node that answers there */
     bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
-    bool described;           /* the catalog has its descriptor */
-    bool distant;             /* it may be no peer, and is called by way of others */
+    bool
+        is_last_resort; /* a dead server that a bridge dials like a seed, until it has a server again */
+    bool described;     /* the catalog has its descriptor */
+    bool distant;       /* it may be no peer, and is called by way of others */
     bool has_message;         /* false outside of member_pass_on() */
     struct conn_id told_by;   /* who told of it last: a way to it */
     struct conn_id dialed;    /* our connection to it, UP; or CONN_NONE */
@@ -127,7 +130,7 @@ struct roster_node *roster_find(const struct roster *roster, struct span url);
 /* Find or add. NULL: MEMBER_NODES_MAX, a URL above PEER_TEXT_MAX, or no memory. */
 MUST_CHECK struct roster_node *roster_ensure(struct roster *roster, struct span url);
 
-/* Remove it unless it is a seed, described, connected, being dialed, lost or kept as departed. */
+/* Remove it unless it is a seed or a last resort, described, connected, being dialed, lost or kept as departed. */
 void roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now);
 
 /* Whether to dial it now: no connection or dial of ours, not departed unless a seed, its time has come. */

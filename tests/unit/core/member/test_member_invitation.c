@@ -121,6 +121,38 @@ START_TEST(a_bridge_entry_is_dialed_and_is_no_subscription)
 }
 END_TEST
 
+START_TEST(a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry)
+{
+    start(true);
+    rig_gossip(&rig, dialed, SERVER,
+        "\"topics\":[{\"subscription_id\":\"" BRIDGE_ENTRY_PREFIX SIBLING "\",\"node_id\":\"" SERVER
+        "\",\"cluster_id\":\"" RIG_CLUSTER
+        "\",\"patterns\":[],\"tags\":[\"" MEMBER_CAPABILITY_BRIDGE "\"],\"ttl_seconds\":120}]");
+    ck_assert(!member_is_bridge(rig.member, SPAN(SERVER)));
+}
+END_TEST
+
+START_TEST(a_bridge_without_servers_keeps_dialing_the_last_one)
+{
+    static const char other[] = "ws://other:1";
+    start(true);
+    rig_gossip(&rig, dialed, SERVER,
+        rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, other, RIG_CLUSTER, 0)));
+    rig_await_dial(&rig, other);
+    struct conn_id conn = rig_open(&rig, other);
+    rig_hear_span(&rig, conn, SPAN(STATUS_OF("ws://other:1", RIG_CLUSTER)));
+    rig_end(&rig, dialed);
+    rig_end(&rig, conn);
+    for (uint32_t i = 0; i < 3; i++) {
+        rig_await_dial(&rig, other);
+        rig_refuse(&rig, other);
+    }
+    meet();
+    rig_run(&rig, 20 * SEC_NS);
+    ck_assert_ptr_null(rig_dial(&rig, other));
+}
+END_TEST
+
 START_TEST(nodes_get_the_descriptor_beside_servers)
 {
     start(true);
@@ -161,6 +193,8 @@ main(void)
     tcase_add_test(tcase, it_ends_if_the_server_never_dials);
     tcase_add_test(tcase, a_node_stays_a_member);
     tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
+    tcase_add_test(tcase, a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry);
+    tcase_add_test(tcase, a_bridge_without_servers_keeps_dialing_the_last_one);
     tcase_add_test(tcase, nodes_get_the_descriptor_beside_servers);
     tcase_add_test(tcase, a_server_of_another_cluster_is_told_to_forget_the_bridge);
     tcase_add_test(tcase, status_names_only_our_own_url);

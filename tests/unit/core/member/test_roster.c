@@ -212,6 +212,10 @@ START_TEST(id_and_endpoint_are_dialed_in_turn_but_tls_is_never_given_up)
         roster_back_off(&node, false, &prng, at(0));
         ck_assert(roster_set_endpoint(&node, SPAN("wss://front:443"), dials_tls));
     }
+    set(&node.url, "wss://a:1");
+    ck_assert(roster_set_endpoint(&node, SPAN("ws://plain:80"), dials_tls));
+    roster_back_off(&node, false, &prng, at(0));
+    ck_assert(span_is(roster_dial_url(&node), dials_tls ? "wss://a:1" : "ws://plain:80"));
 }
 END_TEST
 
