@@ -40,6 +40,24 @@ probe_end(struct probe *probe, const struct probe_config *config, enum probe_res
     return probe->failing ? PROBE_FAILS : PROBE_RECOVERS;
 }
 
+void
+probe_clear_failures(struct probe *probe, const struct probe_config *config, struct instant now)
+{
+    probe->failing = false;
+    probe->in_a_row = 0;
+    probe->next_at = instant_after(now, config->every_ns);
+}
+
+void
+probe_swap_failures(struct probe *a, struct probe *b)
+{
+    const struct probe before = *a;
+    a->failing = b->failing;
+    a->in_a_row = b->in_a_row;
+    b->failing = before.failing;
+    b->in_a_row = before.in_a_row;
+}
+
 struct instant
 probe_deadline(const struct probe *probe)
 {

@@ -70,6 +70,13 @@ void probe_begin(struct probe *probe, const struct probe_config *config, struct 
 MUST_CHECK enum probe_change probe_end(struct probe *probe, const struct probe_config *config,
     enum probe_result result, struct instant now);
 
+/* It is fine again, and the next call is due one interval from now. The counts of results stay. */
+void probe_clear_failures(
+    struct probe *probe, const struct probe_config *config, struct instant now);
+
+/* Exchange `failing` and `in_a_row`. */
+void probe_swap_failures(struct probe *a, struct probe *b);
+
 /* When the next call is due; INSTANT_NEVER while one is under way. */
 struct instant probe_deadline(const struct probe *probe);
 

@@ -3,7 +3,8 @@
  * link_sessions.h - the life of a link's sessions, and which of them gets a new connection.
  *
  * A link begins with one session. It makes another one, up to max_bridges, when a further bridge dials in. A link that dials also
- * makes one to search for a further bridge, once all others have theirs. A session whose bridge has left serves the next new bridge.
+ * makes one to search for a further bridge, once all others have theirs. A session whose bridge has left serves the next new bridge,
+ * which does not inherit its penalties (session/penalties.h).
  */
 #ifndef BRIDGE_PARTNER_LINK_SESSIONS_H
 #define BRIDGE_PARTNER_LINK_SESSIONS_H

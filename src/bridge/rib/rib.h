@@ -456,7 +456,9 @@ void rib_mark_leaving(struct rib *rib);
 /* The session flaps: what comes over it is less preferred than what is fresh, for as long as that is said of it. */
 void rib_damp_session(struct rib *rib, uint32_t session, bool damped);
 bool rib_session_is_damped(const struct rib *rib, uint32_t session);
-/* Likewise, because its probes fail. */
+/* End the damping and hold_down of the session's routes. rib_work() evaluates those that were rejected for it. */
+void rib_clear_route_penalties(struct rib *rib, uint32_t session);
+/* As rib_damp_session(), because its probes fail. */
 void rib_doubt_session(struct rib *rib, uint32_t session, bool doubted);
 bool rib_session_is_doubted(const struct rib *rib, uint32_t session);
 /* The session has not worked for a while. What is passed on of it says so. */

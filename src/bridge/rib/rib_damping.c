@@ -228,6 +228,13 @@ let_all_go(struct rib *rib, const struct rib_session *session)
 }
 
 void
+rib_clear_route_penalties(struct rib *rib, uint32_t session)
+{
+    rib->changes++;
+    let_all_go(rib, rib_session_at(rib, session));
+}
+
+void
 rib_reconfigure(struct rib *rib, const struct damping_config *damping, uint64_t hold_down_ns,
     uint64_t advertisement_interval_ns)
 {

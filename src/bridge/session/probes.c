@@ -131,6 +131,27 @@ probes_end(struct bridge *bridge, struct session *session, uint32_t number,
     update_state(bridge, session);
 }
 
+void
+probes_clear_failures(struct bridge *bridge, struct session *session)
+{
+    for (uint32_t i = 0; i < session->link->config.probe_count; i++) {
+        probe_clear_failures(
+            &session->probes.list[i], &session->link->config.probes[i], bridge->now.mono);
+    }
+    update_state(bridge, session);
+}
+
+void
+probes_swap_failures(struct bridge *bridge, struct session *a, struct session *b)
+{
+    CHECK(a->link == b->link);
+    for (uint32_t i = 0; i < a->link->config.probe_count; i++) {
+        probe_swap_failures(&a->probes.list[i], &b->probes.list[i]);
+    }
+    update_state(bridge, a);
+    update_state(bridge, b);
+}
+
 enum probe_result
 probes_result_of(const struct call_error *error)
 {

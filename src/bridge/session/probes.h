@@ -2,7 +2,7 @@
 /*
  * probes.h - the probes of a session (bridge/link/probe.h has the states of one).
  *
- *     TRUSTED --a probe fails fail_after times--> DEGRADED --all probes succeed again, or others are configured--> TRUSTED
+ *     TRUSTED --a probe fails fail_after times--> DEGRADED --all probes succeed again, others are configured, or the bridge is another--> TRUSTED
  *
  * calls/probe_calls.c makes the calls, and calls/finish.c reports their results. The RIB holds the state (rib_session_is_doubted()),
  * and prefers other routes while the session is degraded.
@@ -43,5 +43,9 @@ void probes_note_polled(struct session *session);
 void probes_end(struct bridge *bridge, struct session *session, uint32_t number,
     enum probe_result result, struct span text);
 enum probe_result probes_result_of(const struct call_error *error);
+
+/* For a change of the remote bridge (penalties.h). The counts of results stay with their sessions, which are of one link. */
+void probes_clear_failures(struct bridge *bridge, struct session *session);
+void probes_swap_failures(struct bridge *bridge, struct session *a, struct session *b);
 
 #endif

@@ -112,13 +112,28 @@ reachability_tick(struct bridge *bridge, struct session *session)
     }
 }
 
+static void
+set_damping(struct bridge *bridge, struct session *session, struct damping damping)
+{
+    bool is_damped = damping_is_suppressed(&damping, bridge->now.mono);
+    session->reachability.damping = damping;
+    if (rib_session_is_damped(bridge->rib, session->id) != is_damped) {
+        rib_damp_session(bridge->rib, session->id, is_damped);
+    }
+}
+
 void
 reachability_clear_flaps(struct bridge *bridge, struct session *session)
 {
-    session->reachability.damping = (struct damping){ .scaled = 0 };
-    if (rib_session_is_damped(bridge->rib, session->id)) {
-        rib_damp_session(bridge->rib, session->id, false);
-    }
+    set_damping(bridge, session, (struct damping){ .scaled = 0 });
+}
+
+void
+reachability_swap_flaps(struct bridge *bridge, struct session *a, struct session *b)
+{
+    const struct damping of_a = a->reachability.damping;
+    set_damping(bridge, a, b->reachability.damping);
+    set_damping(bridge, b, of_a);
 }
 
 struct instant

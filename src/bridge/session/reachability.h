@@ -68,5 +68,6 @@ void reachability_note_lost_route(struct bridge *bridge, struct session *session
 /* The session has ended or stalled without warning. */
 void reachability_note_flap(struct bridge *bridge, struct session *session);
 void reachability_clear_flaps(struct bridge *bridge, struct session *session);
+void reachability_swap_flaps(struct bridge *bridge, struct session *a, struct session *b);
 
 #endif

@@ -78,6 +78,7 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
     table_receiver_begin(
         bridge, session); /* first, so that no call takes a route of the old session */
     retry_session_ended(bridge, session);
+    penalties_assign(bridge, session);
     table_sender_begin(bridge, session, hello);
     reporting_resend(&session->reporting);
     reporting_clear(&session->reporting);

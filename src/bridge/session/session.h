@@ -11,6 +11,7 @@
  *   reachability  reachability.h        whether calls can start; flap damping
  *   reporting     reporting.h           what became of each side's functions
  *   probes        probes.h              calls that test the session
+ *   penalties     penalties.h           the remote bridge that flaps and failed probes count against
  *
  * session.c passes each frame and each change of the protocol's state to them. The struct outlives the protocol's sessions, so that
  * a bridge that returns finds its stale routes and counters.
@@ -20,6 +21,7 @@
 
 #include "bridge/bridge.h"
 #include "bridge/partner/link_admin.h"
+#include "bridge/session/penalties.h"
 #include "bridge/session/probes.h"
 #include "bridge/session/reachability.h"
 #include "bridge/session/reporting.h"
@@ -47,6 +49,7 @@ struct session {
     struct session_events events;
     struct session_name name;
     struct probes probes;
+    struct penalties penalties;
 };
 
 /* "eu", or "eu~2". */
