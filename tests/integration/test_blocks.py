@@ -389,6 +389,21 @@ class Blocks(BlocksCase):
         self.assertRegex(self.us.text(), r"blocks\.unconfirmed silent=us-2")
         self.assertEqual({str(result) for result in results}, {"3"})
 
+    def assert_forgetting_confirms_the_blocks(self):
+        self.us.stop()
+        self.us.start().await_link("eu")
+        self.assertRegex(self.us.ctl("status"), r"may be incomplete: .* us-2")
+        self.assertNotIn("may be incomplete", self.us.ctl("status --forget us-2"))
+        self.assertIsNone(self.us.get_json("/v1/status")["blocks_unconfirmed_by"])
+
+    def test_a_forgotten_sibling_that_was_never_met_is_not_awaited(self):
+        self.add_sibling()
+        self.assert_forgetting_confirms_the_blocks()
+
+    def test_a_forgotten_sibling_that_has_left_is_not_awaited(self):
+        self.start_second().stop()
+        self.assert_forgetting_confirms_the_blocks()
+
     def test_an_only_bridge_waits_for_nothing(self):
         for seed in (self.us.node.url, absent_node()):
             self.us.kill()

@@ -509,6 +509,19 @@ send_answer(struct http_stream *http, struct buf *body)
     return false;
 }
 
+/* Without `sibling`, `name` may be that of an expected bridge, which has no address. false: there is no such bridge. */
+static bool
+forget_on_request(struct admin_siblings *siblings, struct admin_sibling *sibling, struct span name)
+{
+    name = sibling == NULL ? name : admin_get_span(sibling->entry, "bridge");
+    bool was_expected =
+        json_object_deln(siblings->expected, (const char *)name.data, name.size) == 0;
+    if (sibling != NULL) {
+        forget(sibling);
+    }
+    return sibling != NULL || was_expected;
+}
+
 void
 admin_siblings_forward(void *self, const struct admin_call *call)
 {
@@ -516,10 +529,9 @@ admin_siblings_forward(void *self, const struct admin_call *call)
     struct span rest = span_after(call->request->path, strlen("/v1/siblings/"));
     struct span path = span_after(rest, span_find(rest, '/'));
     bool forgets = span_is(path, "/forget") && call->request->method == HTTP_POST;
-    struct admin_sibling *sibling =
-        find(siblings, "address", span_part(rest, 0, span_find(rest, '/')), !forgets);
-    if (sibling != NULL && forgets) {
-        forget(sibling);
+    struct span address = span_part(rest, 0, span_find(rest, '/'));
+    struct admin_sibling *sibling = find(siblings, "address", address, !forgets);
+    if (forgets && forget_on_request(siblings, sibling, address)) {
         admin_reply_json(call->response, json_pack("{s:b}", "ok", true));
     } else if (sibling == NULL || !is_proven(sibling->entry)) {
         admin_reply_error(call->response, 404,

@@ -70,7 +70,7 @@ struct admin_siblings {
     struct sibling_channel channel;
     struct admin_sibling slots[ADMIN_SIBLINGS_MAX];
     json_t *differences; /* of the last round: [{partner, message}] */
-    json_t *expected;    /* expected_siblings_read() at the start */
+    json_t *expected;    /* expected_siblings_read() at the start, less those forgotten */
     json_t *former_urls; /* of this bridge and of siblings: {url: since, in monotonic ns} */
     bool is_full;        /* the last round had no slot for a bridge */
     uint64_t rounds_begun;

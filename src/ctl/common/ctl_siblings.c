@@ -83,9 +83,12 @@ ctl_siblings_forget(const struct ctl *ctl, const char *name)
     if (bridges != NULL && !is_known) {
         (void)ctl_fail(ctl, "there is no sibling '%s'; see mpregctl status --all", name);
     }
-    passed.quiet = false;
-    json_t *answer = passed.sibling == NULL ? NULL : ctl_post(&passed, "/forget", json_object());
-    bool done = answer != NULL || (is_known && passed.sibling == NULL);
+    /* A sibling that was never met has only a name. The bridge does not know it if its file is newer than the start. */
+    bool is_unmet = is_known && passed.sibling == NULL;
+    passed.sibling = is_unmet ? name : passed.sibling;
+    passed.quiet = is_unmet;
+    json_t *answer = is_known ? ctl_post(&passed, "/forget", json_object()) : NULL;
+    bool done = answer != NULL || is_unmet;
     const struct ctl_path file =
         ctl_path_beside(ctl_local_config_file(ctl), ctl_path(SIBLINGS_FOLDER "/%s", name).text);
     if (done && strchr(name, '/') == NULL && access(file.text, F_OK) == 0 &&
