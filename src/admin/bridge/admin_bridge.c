@@ -40,6 +40,15 @@ admin_bridge_session_name(const struct admin_bridge *admin, uint32_t session)
     return admin_text(bridge_session_name(admin->bridge, session, &name));
 }
 
+json_t *
+admin_bridge_describe_closed(const struct bridge_link_stats *link)
+{
+    return admin_string_or_null(link->block != LINK_BLOCK_NONE ? "blocked"
+                                : link->disabled               ? "disabled"
+                                : link->drained                ? "drained"
+                                                               : NULL);
+}
+
 uint32_t
 admin_bridge_named_session(const struct admin_bridge *admin, uint32_t named)
 {

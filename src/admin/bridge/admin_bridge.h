@@ -78,6 +78,9 @@ bool admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t session);
 /* A session's name as JSON. */
 json_t *admin_bridge_session_name(const struct admin_bridge *admin, uint32_t session);
 
+/* Why the operator lets nothing pass over the link: "blocked", "disabled" or "drained"; else null. */
+json_t *admin_bridge_describe_closed(const struct bridge_link_stats *link);
+
 /* The session that a name stands for: "eu~2" itself if the link has made it, else the link's best one. */
 uint32_t admin_bridge_named_session(const struct admin_bridge *admin, uint32_t named);
 

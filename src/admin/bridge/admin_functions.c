@@ -127,6 +127,8 @@ list_exports(struct question *question, uint32_t link)
     const struct rib_export *exported;
     uint32_t announcer = admin_bridge_named_session(
         question->admin, question->link == ADMIN_ANY_LINK ? link : question->link);
+    const struct bridge_link_stats session =
+        bridge_session_stats(question->admin->bridge, announcer);
     while (goes_on(question) &&
            (exported = rib_each_export(rib, link, &question->place.cursor)) != NULL) {
         const struct advertisement out = rib_export_out(exported);
@@ -144,6 +146,7 @@ list_exports(struct question *question, uint32_t link)
         (void)json_object_set_new(json, "rule", admin_text(rib_export_rule_id(rib, exported)));
         (void)json_object_set_new(
             json, "announced", json_boolean(rib_export_announced(rib, announcer, exported)));
+        (void)json_object_set_new(json, "link_closed", admin_bridge_describe_closed(&session));
         describe_caveat(
             json, rib_export_is_omitted(rib, announcer, exported)
                       ? "not announced: a part of its version has over 9 digits, so the partner's "

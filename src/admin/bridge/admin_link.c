@@ -139,6 +139,7 @@ describe_row(const struct admin_link *link)
         admin_string_or_null(stats->block == LINK_BLOCK_FEDERATION ? "federation"
                              : stats->block == LINK_BLOCK_FILES    ? "files"
                                                                    : NULL));
+    set_path(json, "link_closed", admin_bridge_describe_closed(stats));
     set_path(json, "max_bridges", admin_u64(stats->max_bridges));
     set_path(json, "search_error", admin_string_or_null(search_error(link)));
     set_path(json, "health.rtt_band",

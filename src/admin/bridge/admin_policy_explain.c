@@ -169,9 +169,10 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
                   "mpregctl policy explain");
         return;
     }
+    const struct bridge_link_stats session = bridge_session_stats(admin->bridge, question.link);
     admin_reply_json(call->response,
-        json_pack("{s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
+        json_pack("{s:o,s:o,s:o,s:s,s:o}", policy_subject_noun(question.about),
             admin_text(question.function), "link", admin_bridge_session_name(admin, question.link),
-            "direction", admin_bridge_direction(question.direction), "explanations",
-            question.list));
+            "link_closed", admin_bridge_describe_closed(&session), "direction",
+            admin_bridge_direction(question.direction), "explanations", question.list));
 }

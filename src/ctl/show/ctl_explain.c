@@ -28,6 +28,9 @@ print_state(const json_t *answer, const json_t *explanation)
     const char *state = ctl_text(explanation, "state");
     const char *reason = ctl_text(explanation, "state_reason");
     bool accepted = ctl_is(explanation, "action", "accept");
+    if (strcmp(state, "exported") == 0 && ctl_text(answer, "link_closed")[0] != '\0') {
+        state = "withheld";
+    }
     ctl_print_line("%s %s, %s over link %s: %s%s%s%s", ctl_text(explanation, "in.function"),
         ctl_text(explanation, "in.version"), ctl_text(answer, "direction"),
         ctl_text(answer, "link"), state, reason[0] == '\0' ? "" : ": ", reason,
@@ -58,6 +61,10 @@ print_explanations(const json_t *answer)
         }
         ctl_explanation_print(explanation);
         print_choice(explanation);
+    }
+    if (ctl_text(answer, "link_closed")[0] != '\0') {
+        ctl_print_line("Nothing is %sed, because link %s is %s.", ctl_text(answer, "direction"),
+            ctl_text(answer, "link"), ctl_text(answer, "link_closed"));
     }
 }
 

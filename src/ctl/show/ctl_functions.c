@@ -16,7 +16,10 @@ explain(const json_t *function, char *text, size_t size)
     const char *reason = ctl_text(function, "reason");
     const char *words = ctl_text(function, "text");
     const json_t *left = json_object_get(function, "damped_seconds_left");
-    if (json_is_number(left)) {
+    const char *closed = ctl_text(function, "link_closed");
+    if (closed[0] != '\0') {
+        (void)snprintf(text, size, "nothing is exported, because the link is %s", closed);
+    } else if (json_is_number(left)) {
         (void)snprintf(
             text, size, "%s for %s: %s", reason, ctl_duration(json_number_value(left)).text, words);
     } else if (reason[0] != '\0') {
@@ -49,7 +52,8 @@ static void
 add_of_bridge(struct ctl_table *table, const json_t *function)
 {
     char why[512];
-    CTL_ROW(table, ctl_text(function, "link"), ctl_text(function, "side"),
+    CTL_ROW(table, ctl_text(function, "link"),
+        ctl_text(function, "link_closed")[0] != '\0' ? "withheld" : ctl_text(function, "side"),
         ctl_text(function, "name"), ctl_text(function, "version"),
         ctl_text(function, "source_name"), ctl_text(function, "origin"), ctl_text(function, "rule"),
         explain(function, why, sizeof(why)));

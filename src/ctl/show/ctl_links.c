@@ -86,6 +86,16 @@ lists_bridges(const json_t *link)
                !ctl_is(json_array_get(bridges, 0), "state", ctl_text(link, "state")));
 }
 
+/* "blocked", "disabled" or "drained"; empty for an open link. A bridge of 0.4.0 reports only the state. */
+static const char *
+closed_as(const json_t *link)
+{
+    return ctl_text(link, "link_closed")[0] != '\0' ? ctl_text(link, "link_closed")
+           : ctl_is(link, "state", "disabled") || ctl_is(link, "state", "drained")
+               ? ctl_text(link, "state")
+               : "";
+}
+
 /* `parent` is the link of a session's row, or NULL. */
 static void
 add_row(struct ctl_table *table, const json_t *link, const json_t *parent)
@@ -104,7 +114,8 @@ add_row(struct ctl_table *table, const json_t *link, const json_t *parent)
         state_of(link).text, ctl_seconds(session, "uptime_seconds").text,
         availability_in(health).text, ctl_seconds(health, "rtt_smoothed_seconds").text,
         offset_in(health).text, ctl_count(session, "flaps").text,
-        ctl_seconds(link, "damping.seconds_left").text, ctl_count(functions, "exported").text,
+        ctl_seconds(link, "damping.seconds_left").text,
+        closed_as(link)[0] != '\0' ? "0" : ctl_count(functions, "exported").text,
         ctl_count(functions, "denied").text, ctl_count(functions, "imported").text,
         with_time_left(ctl_count(routes, "stale").text, routes, "stale_seconds_left").text,
         ctl_count(functions, "rejected").text,
@@ -149,7 +160,10 @@ print_links(const json_t *answer)
     }
     ctl_table_show(&table);
     CTL_EACH (link, json_object_get(answer, "links")) {
-        const char *remedy = ctl_text(link, "session.remedy");
+        const struct ctl_cell closed =
+            ctl_cell("nothing is exported, because the link is %s", closed_as(link));
+        const char *remedy =
+            closed_as(link)[0] != '\0' ? closed.text : ctl_text(link, "session.remedy");
         if (remedy[0] != '\0' && strcmp(ctl_link_state(link), "unused") != 0) {
             ctl_print_line("%s%s%s: %s", ctl_text(link, "name"), table.omits_first ? "" : " on ",
                 ctl_text(link, "bridge"), remedy);

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the tools and the page of us-1 show of partners that have several bridges, have lost one, or are blocked."""
+from hosts import HostsCase
+from world import await_that
+
+
+class PartnerViews(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us = self.first_bridge("us").start()
+
+    def add_partner(self, name, bridge_count):
+        """Returns its bridges, which dial us-1."""
+        bridges = [self.first_bridge(name).start()]
+        self.pair(self.us, bridges[0], "--export 'math.*'", "--import 'math.*' --prefix us.")
+        bridges[0].await_link("us")
+        if bridge_count == 2:
+            bridges.append(self.second_bridge(bridges[0]).start())
+        await_that(f"us-1 has the clocks of {name}", lambda: bridge_count == sum(
+            link["link"] == name and link["state"] == "up" and link["health"]["clock_offset_seconds"] is not None
+            for link in self.us.get_json("/v1/links")["links"]))
+        return bridges
+
+    def stop_bridge(self, bridge):
+        bridge.stop()
+        await_that(f"{bridge.name} has left", lambda: all(link["far_bridge"] != bridge.name for link in self.us.get_json("/v1/links")["links"]))
+
+    def test_nothing_is_exported_over_a_closed_link(self):
+        self.add_partner("af", 1)
+        for closed, options in (("disabled", ""), ("blocked", "--all")):
+            self.us.ctl(f"link disable af {options}")
+            self.us.await_link("af", "disabled")
+            explained = self.us.ctl("explain math.add --export af")
+            self.assertIn("over link af: withheld, although policy accepts it", explained)
+            self.assertIn(f"Nothing is exported, because link af is {closed}.", explained)
+            self.assertRegex(self.us.ctl("functions"), rf"af +withheld +math\.add .* because the link is {closed}")
+            head, row, note = self.us.ctl("links").splitlines()
+            self.assertEqual(row[head.index("EXPORTED"):].split()[0], "0")
+            self.assertEqual(note, f"af: nothing is exported, because the link is {closed}")
+            function, = self.us.get_json("/v1/functions?side=exported")["functions"]
+            self.assertEqual((function["link_closed"], self.us.link("af")["functions"]["exported"]), (closed, 1))
+        self.us.ctl("link enable af --all")
+        self.us.await_link("af")
+        for command in ("explain math.add --export af", "functions", "links"):
+            self.assertNotRegex(self.us.ctl(command), "withheld|othing is exported")
