@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the tools and the page of us-1 show of partners that have several bridges, have lost one, or are blocked."""
+import re
+
 from hosts import HostsCase
 from world import await_that
 
@@ -43,3 +45,15 @@ class PartnerViews(HostsCase):
         self.us.await_link("af")
         for command in ("explain math.add --export af", "functions", "links"):
             self.assertNotRegex(self.us.ctl(command), "withheld|othing is exported")
+
+    def test_doctor_has_one_name_for_a_partner_and_only_the_clocks_of_connected_bridges(self):
+        first, _ = self.add_partner("eu", 2)
+        def assert_clocks_of(*bridges):
+            findings = self.us.shell("mpregctl doctor || true")
+            self.assertNotIn("eu~", findings)
+            self.assertIn("link eu: we accept", findings)
+            self.assertEqual(re.findall(r"the clock of the partner's bridge of link (.*) agrees", findings),
+                             [f"eu (bridge {bridge})" for bridge in bridges])
+        assert_clocks_of("eu-1", "eu-2")
+        self.stop_bridge(first)
+        assert_clocks_of("eu-2")

@@ -67,6 +67,8 @@ const json_t *doctor_link(const struct doctor *doctor, const char *name);
 bool doctor_link_is_up(const struct doctor *doctor, const char *name);
 
 /* Whether an operator of this bridge has disabled or drained a link of doctor_link(). */
+/* How findings name an item of `links`: "eu", or "eu (bridge eu-2)" if the link has several sessions. */
+struct reason doctor_session_label(const struct doctor *doctor, const json_t *session);
 bool doctor_link_is_closed(const json_t *link);
 
 /* ---- The parts ---- */

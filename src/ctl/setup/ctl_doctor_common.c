@@ -116,3 +116,23 @@ doctor_link_is_closed(const json_t *link)
     const char *state = ctl_text(link, "state");
     return strcmp(state, "disabled") == 0 || strcmp(state, "drained") == 0;
 }
+
+struct reason
+doctor_session_label(const struct doctor *doctor, const json_t *session)
+{
+    const struct span link = session_name_link(span_from_text(ctl_text(session, "name")));
+    const char *bridge = ctl_text(session, "far_bridge");
+    size_t session_count = 0;
+    CTL_EACH (other, doctor->links) {
+        session_count +=
+            span_equal(session_name_link(span_from_text(ctl_text(other, "name"))), link);
+    }
+    struct reason label;
+    reason_set(&label, "%.*s", SPAN_ARGS(link));
+    if (session_count > 1 && bridge[0] != '\0') {
+        reason_add(&label, " (bridge %s)", bridge);
+    } else if (session_count > 1 && ctl_flag(session, "spare")) {
+        reason_add(&label, " (a bridge that is not connected)");
+    }
+    return label;
+}

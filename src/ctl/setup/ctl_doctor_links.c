@@ -46,8 +46,12 @@ doctor_look_at_clocks(struct doctor *doctor)
             doctor, "node", ctl_text(item, "url"), json_object_get(item, "clock_offset_seconds"));
     }
     CTL_EACH (item, doctor->links) {
-        look_at_offset(doctor, "the partner's bridge of link", ctl_text(item, "name"),
-            ctl_at(item, "health.clock_offset_seconds"));
+        /* A session keeps the last offset of a bridge that has left. */
+        if (ctl_is(item, "state", "up")) {
+            look_at_offset(doctor, "the partner's bridge of link",
+                doctor_session_label(doctor, item).text,
+                ctl_at(item, "health.clock_offset_seconds"));
+        }
     }
 }
 
@@ -117,7 +121,8 @@ static void
 look_at_agreement(struct doctor *doctor, const char *name)
 {
     char page[256];
-    (void)snprintf(page, sizeof(page), "/v1/links/%s/agreement", name);
+    (void)snprintf(
+        page, sizeof(page), "/v1/links/%s/agreement", ctl_text(doctor_link(doctor, name), "name"));
     json_t *answer = doctor_ask(doctor, page);
     const json_t *out = json_object_get(answer, "export");
     /* The far bridge reports with a delay, so its counts can be of an earlier table. */
@@ -143,7 +148,7 @@ doctor_look_at_policies(struct doctor *doctor)
         const char *name = doctor->config->links[i].name;
         look_at_file(doctor, i);
         if (doctor_link_is_up(doctor, name)) {
-            look_at_agreement(doctor, ctl_text(doctor_link(doctor, name), "name"));
+            look_at_agreement(doctor, name);
         }
     }
 }
@@ -157,7 +162,8 @@ look_at_probes(struct doctor *doctor, const json_t *link)
         bool failing = ctl_flag(probe, "failing");
         doctor_find(doctor, failing ? DOCTOR_FAULT : DOCTOR_OK,
             failing ? "mpregctl events --kind call" : NULL, "link %s: the probe %s says: %s",
-            ctl_text(link, "name"), ctl_text(probe, "function"), ctl_text(probe, "result"));
+            doctor_session_label(doctor, link).text, ctl_text(probe, "function"),
+            ctl_text(probe, "result"));
     }
 }
 

@@ -77,7 +77,7 @@ look_at_damping(struct doctor *doctor, const json_t *link)
     if (ctl_flag(link, "damping.damped")) {
         doctor_find(doctor, DOCTOR_WARNING,
             "other links are preferred meanwhile; to see why it broke: mpregctl events --kind link",
-            "link %s is damped for %s: it broke too often", ctl_text(link, "name"),
+            "link %s is damped for %s: it broke too often", doctor_session_label(doctor, link).text,
             ctl_seconds(link, "damping.seconds_left").text);
     }
 }
@@ -90,14 +90,14 @@ look_at_mtu(struct doctor *doctor, const struct config_link *link, const json_t 
     if (stalls > 0) {
         doctor_find(doctor, DOCTOR_FAULT, ctl_text(state, "session.remedy"),
             "link %s connects but carries nothing (%.0f in a row), as with a wrong MTU",
-            ctl_text(state, "name"), stalls);
+            doctor_session_label(doctor, state).text, stalls);
     } else if (ctl_flag(state, "socket.mss_guessed") && (link->mss == 0 || link->mss > mss)) {
         struct reason help;
         reason_set(&help, "correct the MTU of the path, or write mss: %.0f in this link", mss);
         doctor_find(doctor, DOCTOR_WARNING, help.text,
             "link %s: the path drops large packets (an MTU black hole); segments of %.0f bytes "
             "pass",
-            ctl_text(state, "name"), mss);
+            doctor_session_label(doctor, state).text, mss);
     }
 }
 

@@ -22,7 +22,8 @@ doctor_look_at_topics(struct doctor *doctor)
         doctor_find(doctor, DOCTOR_OK, NULL, "%s", CTL_NO_TRANSIT_TEXT);
     }
     CTL_EACH (link, doctor->links) {
-        const char *name = ctl_text(link, "name");
+        const struct reason label = doctor_session_label(doctor, link);
+        const char *name = label.text;
         json_int_t held = ctl_integer(link, "services.import.local_name") +
                           ctl_integer(link, "services.import.other_partner");
         for (int in = 0; in <= 1; in++) {
