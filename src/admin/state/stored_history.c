@@ -144,6 +144,19 @@ stored_history_restore(struct admin_state *state, struct now now)
     state->saved_history = state->admin->history.due;
 }
 
+/*
+ * The finest range that has all that is known of the window. Stored ranges can disagree, as after a write that was dropped, so
+ * windows that cover the same time must read the same range.
+ */
+static enum history_range
+range_of_window(const struct history *history, enum link_window window, struct instant clock)
+{
+    const struct instant oldest = { history_slots(history, HISTORY_DAY).first *
+                                    history_step_ns(HISTORY_DAY) };
+    bool has_older_slots = instant_between(oldest, clock) >= link_window_ns(LINK_WINDOW_1_HOUR);
+    return window == LINK_WINDOW_24_HOURS && has_older_slots ? HISTORY_DAY : HISTORY_HOUR;
+}
+
 uint32_t
 admin_state_availability_ppm(const struct admin_bridge *admin, const struct bridge_link_stats *link,
     enum link_window window, struct instant now)
@@ -156,8 +169,11 @@ admin_state_availability_ppm(const struct admin_bridge *admin, const struct brid
         instant_between(admin->admin.started.mono, now) >= link_window_ns(window)) {
         return link_health_availability_ppm(health, window, now);
     }
-    enum history_range range = window == LINK_WINDOW_24_HOURS ? HISTORY_DAY : HISTORY_HOUR;
     struct instant clock = admin_history_clock(&admin->history, now);
+    enum history_range range = range_of_window(subject->history, window, clock);
+    if (window == LINK_WINDOW_24_HOURS && range == HISTORY_HOUR) {
+        window = LINK_WINDOW_1_HOUR;
+    }
     struct instant noted_at;
     uint64_t noted_ms = history_last(subject->history, COLUMN_UP, &noted_at);
     uint64_t up_ms = link_health_up_ns(health, now) / MS_NS;

@@ -173,6 +173,56 @@ START_TEST(another_link_in_its_place_begins_anew)
 }
 END_TEST
 
+static double
+availability(const json_t *links, const char *window)
+{
+    return json_real_value(json_object_get(at(links, "links.0.health.availability"), window));
+}
+
+START_TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
+{
+    join_both();
+    live(3);
+    rig->bridges[EU].unreachable = true;
+    rig_stop(rig, EU);
+    for (uint32_t minute = 1; minute < 60; minute++) {
+        live(6);
+        json_t *json = asked("/v1/links", "view=partners");
+        ck_assert_double_gt(availability(json, "1h"), 0);
+        ck_assert_double_eq(availability(json, "24h"), availability(json, "1h"));
+        json_decref(json);
+    }
+}
+END_TEST
+
+static const struct stored_outage {
+    const char *name;
+    uint64_t age_ns;
+    bool is_only_in_the_day;
+} stored_outages[] = {
+    { "ten minutes ago, and its slots of the hour were not stored", 600 * SEC_NS, false },
+    { "two hours ago", 7200 * SEC_NS, true },
+};
+
+START_TEST(only_history_before_the_last_hour_makes_the_day_differ)
+{
+    static const uint32_t down[256];
+    const struct stored_outage *row = &stored_outages[_i];
+    struct admin_subject *subject = &admin_us.history.links[0];
+    admin_us.history.offset_ns = 86400 * SEC_NS;
+    join_both();
+    live(3);
+    uint64_t outage_ns = admin_history_clock(&admin_us.history, rig->now.mono).ns - row->age_ns;
+    history_restore(
+        subject->history, HISTORY_DAY, outage_ns / history_step_ns(HISTORY_DAY), 300000, down);
+    subject->is_restored = true;
+    json_t *json = asked("/v1/links", "view=partners");
+    ck_assert_msg((availability(json, "24h") < availability(json, "1h")) == row->is_only_in_the_day,
+        "%s", row->name);
+    json_decref(json);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -186,6 +236,9 @@ main(void)
     tcase_add_test(tcase, the_newest_slot_has_the_last_note);
     tcase_add_test(tcase, wrong_questions_are_refused);
     tcase_add_test(tcase, another_link_in_its_place_begins_anew);
+    tcase_add_test(tcase, a_young_bridge_has_one_availability_for_the_hour_and_the_day);
+    tcase_add_loop_test(
+        tcase, only_history_before_the_last_hour_makes_the_day_differ, 0, COUNT_OF(stored_outages));
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);
