@@ -404,7 +404,8 @@ class Blocks(BlocksCase):
         self.start_second().stop()
         self.assert_forgetting_confirms_the_blocks()
 
-    def test_an_only_bridge_waits_for_nothing(self):
+    def test_an_only_bridge_misses_no_sibling(self):
+        """test_admin_blocks.c shows on a simulated clock that it does not wait."""
         for seed in (self.us.node.url, absent_node()):
             self.us.kill()
             self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace(self.us.node.url, seed))

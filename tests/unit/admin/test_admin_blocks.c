@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_blocks.c - how long a starting bridge keeps its links paused. Time passes only when a test says so. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "host/loop/runtime_state.h"
+#include "tests/support/admin_world.h"
+
+/* Without a link transport, so a pause does nothing to it. */
+static struct runtime runtime;
+
+/* Only its presence matters: a bridge without a certificate asks no sibling. */
+static max_align_t tls_context;
+
+static void
+start_in_a_cluster(void)
+{
+    admin_us.admin.runtime = &runtime;
+    admin_us.admin.log = &rig->log;
+    admin_us.tls = (void *)&tls_context;
+    ck_assert(admin_blocks_begin(&admin_us, "/nonexistent/bridge.yaml"));
+    rig_start(rig);
+    us_node = rig_peer_join(rig, US, "ws://us-n:1");
+    ck_assert_int_eq(admin_us.blocks.is_waiting, true);
+}
+
+static bool
+waits_after(uint64_t duration_ns)
+{
+    rig_pass(rig, duration_ns);
+    admin_blocks_poll_start(&admin_us, rig->now.mono);
+    return admin_us.blocks.is_waiting;
+}
+
+static void
+end_blocks(void)
+{
+    admin_blocks_end(&admin_us.blocks);
+    admin_siblings_end(&admin_us.siblings);
+    tear_down();
+}
+
+START_TEST(an_only_bridge_resumes_its_links_at_the_first_poll)
+{
+    start_in_a_cluster();
+    ck_assert(!waits_after(0));
+    ck_assert(!admin_us.blocks.is_unconfirmed);
+}
+END_TEST
+
+START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
+{
+    start_in_a_cluster();
+    ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
+    ck_assert(waits_after(0));
+    ck_assert(waits_after(ADMIN_BLOCKS_WAIT_NS - 1));
+    ck_assert(!waits_after(1));
+    ck_assert(admin_us.blocks.is_unconfirmed);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("admin_blocks");
+    TCase *tcase = tcase_create("start");
+    tcase_add_checked_fixture(tcase, set_up, end_blocks);
+    tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
+    tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
