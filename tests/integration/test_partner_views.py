@@ -2,6 +2,7 @@
 """What the tools and the page of us-1 show of partners that have several bridges, have lost one, or are blocked."""
 import re
 
+from browser import Browser
 from hosts import HostsCase
 from world import await_that
 
@@ -57,3 +58,24 @@ class PartnerViews(HostsCase):
         assert_clocks_of("eu-1", "eu-2")
         self.stop_bridge(first)
         assert_clocks_of("eu-2")
+
+    def test_the_page_has_a_row_for_each_partner_with_its_connected_bridges(self):
+        self.add_partner("eu", 2)
+        self.stop_bridge(self.add_partner("ap", 2)[0])
+        self.add_partner("af", 1)
+        self.us.ctl("link disable af --all")
+        self.us.await_link("af", "disabled")
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.resize(1280, 1100)
+        browser.open(self.us.admin_url)
+        browser.await_text("Availability")
+        rows = browser.run("return [...document.querySelector('main table').tBodies[0].rows]"
+                           ".map((row) => [...row.cells].map((cell) => cell.innerText.trim()))")
+        self.assertEqual(sorted((row[0], row[1], row[3] != "–", row[6]) for row in rows), [
+            ("af", "blocked", False, "0\n1 withheld\n1 denied"),
+            ("ap\nap-2", "up", True, "1\n1 denied"),
+            ("eu\neu-1, eu-2", "up", True, "1\n1 denied")])
+        browser.open(f"{self.us.admin_url}/#/functions/af")
+        browser.await_text("withheld, because the link is blocked")
+        self.assertEqual(browser.complaints(), [])

@@ -77,6 +77,9 @@ function whyOf(one) {
     return one.offer === "offered" ? "" : one.offer === "standby"
       ? `standby${lost ? `: link ${one.chosen_link} by ${one.decided_by}` : ""}` : one.offer.replaceAll("_", " ");
   }
+  if (one.link_closed) {
+    return `withheld, because the link is ${one.link_closed}`;
+  }
   return one.text ?? (one.reason ?? "").replaceAll("_", " ");
 }
 

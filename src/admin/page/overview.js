@@ -128,15 +128,17 @@ function linkRow(link, past) {
   const refused = sum(series.to_link_refused) + sum(series.from_link_refused);
   const up = percent(link.health.availability["24h"]);
   const { exported, denied, imported, rejected } = link.functions;
+  const withheld = link.link_closed ? exported : 0;
+  const bridges = bridgesOf(link);
   return row(link.name, [
-    [linkTo(link.name), h("small", {}, [link.federation, bridgesOf(link)].filter(Boolean).join(", "))],
+    [linkTo(link.name), link.federation !== link.name && ` (${link.federation})`, h("small", {}, bridges)],
     badge(stateOf(link)),
     [strip(past, series, `${link.name} was up for ${up} of the ${spanOf(past)}`), h("small", {}, up)],
-    duration(link.health.rtt_smoothed_seconds),
+    duration(bridges ? link.health.rtt_smoothed_seconds : null),
     [`${bitRate(link.traffic.send_bytes_per_second)} out`, h("small", {}, `${bitRate(link.traffic.receive_bytes_per_second)} in`)],
     [count(calls + refused), failed > 0 && h("small", { class: "mark-part" }, `${count(failed)} failed`),
       refused > 0 && h("small", { class: "mark-bad" }, `${count(refused)} refused`)],
-    [count(exported), denied > 0 && h("small", {}, `${count(denied)} denied`)],
+    [count(exported - withheld), withheld > 0 && h("small", {}, `${count(withheld)} withheld`), denied > 0 && h("small", {}, `${count(denied)} denied`)],
     [count(imported), rejected > 0 && h("small", {}, `${count(rejected)} rejected`)],
   ]);
 }
