@@ -182,9 +182,24 @@ find_reachable(const struct sim_outages *outages, struct sim_epoch *epoch)
     }
 }
 
-static void
-find_connected(const struct sim_world *world, struct sim_epoch *epoch)
+/* The stream belongs to a drained link, and is no dial that the drain refuses. */
+static bool
+is_draining(const struct sim_outages *outages, const struct sim_stream *stream)
 {
+    uint64_t pair = SIM_BIT(stream->ends[0].host) | SIM_BIT(stream->ends[1].host);
+    bool found = false;
+    for (uint32_t i = 0; i < outages->count; i++) {
+        const struct sim_outage *outage = &outages->list[i];
+        found = found || ((pair & SIM_BIT(outage->host->index)) != 0 &&
+                             (pair & outage->drained) != 0 && stream->opened_at <= outage->at);
+    }
+    return found;
+}
+
+static void
+find_connected(const struct sim_outages *outages, struct sim_epoch *epoch)
+{
+    const struct sim_world *world = outages->topology->world;
     LIST_EACH (const struct sim_stream, stream, &world->streams, link) {
         uint32_t dialer = stream->ends[0].host;
         uint32_t listener = stream->ends[1].host;
@@ -194,6 +209,7 @@ find_connected(const struct sim_world *world, struct sim_epoch *epoch)
             !one_way) {
             epoch->connected[dialer] |= SIM_BIT(listener) & epoch->reachable[dialer];
             epoch->connected[listener] |= SIM_BIT(dialer) & epoch->reachable[listener];
+            epoch->draining[dialer] |= is_draining(outages, stream) ? SIM_BIT(listener) : 0;
         }
     }
 }
@@ -211,11 +227,12 @@ sim_outages_observe(struct sim_outages *outages)
         }
     }
     find_reachable(outages, &epoch);
-    find_connected(world, &epoch);
+    find_connected(outages, &epoch);
     const struct sim_epoch *last =
         outages->epoch_count == 0 ? NULL : &outages->epochs[outages->epoch_count - 1];
     if (last == NULL || last->stopping != epoch.stopping ||
         memcmp(last->reachable, epoch.reachable, sizeof(epoch.reachable)) != 0 ||
+        memcmp(last->draining, epoch.draining, sizeof(epoch.draining)) != 0 ||
         memcmp(last->connected, epoch.connected, sizeof(epoch.connected)) != 0) {
         CHECK(outages->epoch_count < SIM_EPOCHS_MAX);
         outages->epochs[outages->epoch_count++] = epoch;

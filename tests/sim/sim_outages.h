@@ -49,6 +49,7 @@ struct sim_epoch {
     uint64_t at;
     uint64_t reachable[SIM_TOPOLOGY_HOSTS]; /* hosts that it could and should be connected with */
     uint64_t connected[SIM_TOPOLOGY_HOSTS]; /* those of them with which it has an open stream */
+    uint64_t draining[SIM_TOPOLOGY_HOSTS];  /* hosts with which a drained link is still open */
     uint64_t stopping; /* one set: the hosts that still run after TERM or INT */
 };
 

@@ -376,8 +376,9 @@ lacks_connection(
         &outages->topology->borders[world->hosts[a].federation][world->hosts[b].federation];
     bool lacks = (epoch->reachable[a] & ~epoch->connected[a] & SIM_BIT(b)) != 0;
     for (uint32_t i = 0; border->style == SIM_STYLE_ADDRESSES && i < world->host_count; i++) {
-        bool instead = world->hosts[i].federation == world->hosts[b].federation &&
-                       ((epoch->connected[a] | epoch->stopping) & SIM_BIT(i)) != 0;
+        bool instead =
+            world->hosts[i].federation == world->hosts[b].federation &&
+            ((epoch->connected[a] | epoch->draining[a] | epoch->stopping) & SIM_BIT(i)) != 0;
         lacks = lacks && border->dials && !instead;
     }
     return lacks;

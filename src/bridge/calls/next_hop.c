@@ -30,6 +30,14 @@ has_tried_node(const struct call *call, const struct catalog_node *node)
     return found;
 }
 
+/* A call that may have run, or that its caller may repeat, needs a provider that may run it twice. */
+static bool
+fits_repeats(const struct call *call, const struct catalog_entry *entry)
+{
+    return !(call->idempotent || call->may_have_run) ||
+           text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
 /* Routes. */
 
 struct call_tried *
@@ -198,8 +206,7 @@ is_untried_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
     return siblings_is_fresh(search->bridge, entry) && !has_tried_node(search->call, entry->node) &&
-           (!search->call->idempotent ||
-               text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT)));
+           fits_repeats(search->call, entry);
 }
 
 static bool
@@ -236,7 +243,7 @@ find_sibling(struct search *search)
     const struct call *call = search->call;
     /* Only a sibling's offer shows that its function may run twice. */
     bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
-    if (call->origin != CALL_FROM_CLUSTER || (call->may_have_run && !call->idempotent) ||
+    if (call->origin != CALL_FROM_CLUSTER ||
         !instant_reached(call->out.siblings_after, bridge->now.mono)) {
         return NULL;
     }
@@ -277,9 +284,7 @@ is_allowed_node(void *owner, const struct catalog_entry *entry)
     const struct search *search = owner;
     struct rib *rib = search->bridge->rib;
     return !has_tried_node(search->call, entry->node) &&
-           rib_export_leads_to(rib, search->exported, entry) &&
-           (!(search->call->idempotent || search->call->may_have_run) ||
-               text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT))) &&
+           rib_export_leads_to(rib, search->exported, entry) && fits_repeats(search->call, entry) &&
            rank_node(search, entry->node) <= search->rank &&
            !rib_has_denied_twin(rib, search->exported->link, entry);
 }

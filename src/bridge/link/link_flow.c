@@ -52,7 +52,11 @@ link_flow_reset(struct link_session *session)
 {
     struct link_sender *sender = &session->sender;
     sender->flow = (struct link_flow){
-        .asked_at = INSTANT_NEVER, .unechoed_at = INSTANT_NEVER, .release_at = INSTANT_NEVER
+        .asked_at = INSTANT_NEVER,
+        .unechoed_at = INSTANT_NEVER,
+        .release_at = INSTANT_NEVER,
+        .watch_until =
+            sender->flow.watch_until, /* a busy link is watched on its next connection too */
     };
     link_outbox_rewind(&sender->outbox);
     link_path_restart(&sender->path);
@@ -239,9 +243,11 @@ link_flow_transmit(struct link_session *session, struct instant now, struct acti
 }
 
 static struct instant
-watch_at(const struct link_flow *flow)
+watch_at(const struct link_session *session)
 {
-    return flow->marked_at.ns < flow->watch_until.ns
+    const struct link_flow *flow = &session->sender.flow;
+    return flow->marked_at.ns < flow->watch_until.ns && link_session_is_greeted(session) &&
+                   link_flow_has_segments(session)
                ? instant_after(flow->marked_at, WATCH_INTERVAL_NS)
                : INSTANT_NEVER;
 }
@@ -256,7 +262,7 @@ link_flow_finish(struct link_session *session, struct instant now, struct action
     /* If the window has shrunk, the MARKs in transit may not acknowledge enough to open it. */
     bool stuck = flow->unmarked >= window_size(session, false) / 2;
     flow->calls_done = flow->calls_done || last_call;
-    if (last_call || stuck || instant_reached(watch_at(flow), now)) {
+    if (last_call || stuck || instant_reached(watch_at(session), now)) {
         link_flow_mark(session, now, actions);
     }
 }
@@ -384,5 +390,5 @@ link_session_send_deadline(const struct link_session *session)
         return (struct instant){ .ns = 0 };
     }
     return instant_earlier(
-        instant_earlier(sender->sample_at, sender->flow.release_at), watch_at(&sender->flow));
+        instant_earlier(sender->sample_at, sender->flow.release_at), watch_at(session));
 }

@@ -414,6 +414,25 @@ import_link(struct import *import, uint32_t session)
     limit_lifetimes(*first);
 }
 
+static bool
+is_table_current(const struct session *session)
+{
+    return session->services.heard.size > 0 &&
+           session->services.heard_until.ns == INSTANT_NEVER.ns &&
+           session->reachability.state == REACHABILITY_WORKING;
+}
+
+/* A bridge that cannot be reached cannot withdraw a record. So its table counts only while no sibling of it has a current one. */
+static bool
+is_table_in_effect(const struct session *session)
+{
+    bool is_superseded = false;
+    LINK_EACH_SESSION (session->link, other) {
+        is_superseded = is_superseded || is_table_current(other);
+    }
+    return is_table_current(session) || (session->services.heard.size > 0 && !is_superseded);
+}
+
 /* A link pays for the changed advertisements that have its records, but only with a new table: others may have changed a merged one. */
 static void
 note_results(const struct import *import)
@@ -492,7 +511,7 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     /* A bridge that stops for good takes its records back while it is still connected. */
     bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
     BRIDGE_EACH_SESSION (bridge, session) {
-        if (imports && service_state(bridge, session->id)->heard.size > 0) {
+        if (imports && is_table_in_effect(session)) {
             import_link(&import, session->id);
         }
     }

@@ -123,6 +123,15 @@ services_reset_link(struct bridge *bridge, uint32_t id)
     }
 }
 
+void
+services_note_reachability(struct bridge *bridge, uint32_t id)
+{
+    const struct session *session = bridge_session(bridge, id);
+    if (session->services.heard.size > 0 && session->link->session_count > 1) {
+        bridge->services.due.ns = 0;
+    }
+}
+
 bool
 services_hear(struct bridge *bridge, uint32_t session, struct span records)
 {

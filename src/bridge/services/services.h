@@ -106,6 +106,9 @@ void services_destroy_link(struct bridge *bridge, uint32_t session);
 /* The session `id` has begun or ended. The records of a partner that has announced a restart stay for that time. */
 void services_reset_link(struct bridge *bridge, uint32_t id);
 
+/* The session `id` has begun or ceased to work. */
+void services_note_reachability(struct bridge *bridge, uint32_t id);
+
 /* false: no memory. The partner sends its table again only in another session. */
 bool services_hear(struct bridge *bridge, uint32_t session, struct span records);
 

@@ -41,6 +41,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
     }
     if ((before == REACHABILITY_WORKING) != (own->state == REACHABILITY_WORKING)) {
         topics_wake(&bridge->topics);
+        services_note_reachability(bridge, session->id);
         own->unreachable_at = own->state == REACHABILITY_WORKING
                                   ? INSTANT_NEVER
                                   : instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);

@@ -378,6 +378,39 @@ START_TEST(records_go_with_the_session_but_not_with_a_connection)
 }
 END_TEST
 
+START_TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    rig.max_bridges = 2;
+    open_world(RULES(""));
+    const uint32_t first = far[TO_EU];
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "," PLAIN("web", "a") "]"));
+    far[TO_EU] = rig_far_join_topics(&rig, US, "eu", "eu-2");
+    rig_disconnect(&rig, first, SPAN("reset"));
+    pass(2 * SEC_NS);
+    ck_assert_msg(advertised("db") == 1, "eu-2 has sent no table yet");
+    hear(TO_EU, SPAN("[" PLAIN("web", "a") "]"));
+    ck_assert_uint_eq(advertised("db"), 0);
+    ck_assert_uint_eq(advertised("web"), 1);
+}
+END_TEST
+
+START_TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    rig.max_bridges = 2;
+    open_world(RULES(""));
+    const uint32_t first = far[TO_EU];
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    far[TO_EU] = rig_far_join_topics(&rig, US, "eu", "eu-2");
+    hear(TO_EU, SPAN("[]"));
+    ck_assert_uint_eq(advertised("db"), 1);
+    rig_disconnect(&rig, first, SPAN("reset"));
+    pass(SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+}
+END_TEST
+
 START_TEST(records_go_when_their_rule_ceases_to_be_valid)
 {
     /* RIG_EPOCH_NS is 08:19:15 on that day. */
@@ -586,6 +619,8 @@ main(void)
         tcase, stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over, 0, 2);
     tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
     tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
+    tcase_add_test(tcase, table_of_a_lost_bridge_yields_to_that_of_a_working_one);
+    tcase_add_test(tcase, record_that_only_one_bridge_has_goes_with_that_bridge);
     tcase_add_test(tcase, records_go_when_their_rule_ceases_to_be_valid);
     tcase_add_test(tcase, server_is_asked_again_after_an_answer_that_is_no_page);
     return run_suite("bridge_services", tcase);
