@@ -2,7 +2,7 @@
 /*
  * service_import.c - the records of all links become our advertisements.
  *
- * Remote providers with one name, protocol and port become one record for each weight, with the targets of those that have the best priority.
+ * Remote providers with one name, protocol and port become one record for each set of attributes, with the targets of those that have the best priority.
  * DNS answers a short name from every namespace, so an import must not have that of a local service.
  *
  * Of the partners that bring one name, it stays with the one for which it is advertised. No choice depends on the order of links.
@@ -279,14 +279,15 @@ add_offer(struct import *import, struct judged *judged)
     if (known != NULL && record->priority > known->record.priority) {
         return SERVICE_STANDBY;
     }
-    if (known != NULL && record->weight != known->record.weight) {
-        judged->crossing.out.key.variant = (uint32_t)record->weight + 1;
+    if (known != NULL && !service_has_same_attributes(record, &known->record)) {
+        judged->crossing.out.key.variant = service_variant(record);
         known = find_offer(import, &record->key);
     }
     if (known != NULL) {
-        enum service_caveat caveat = service_compare(record, &known->record);
-        judged->crossing.caveat = caveat == SERVICE_INTACT ? judged->crossing.caveat : caveat;
-        judged->offer = add_targets(import, known, &record->targets) ? known : NULL;
+        /* Two variants may have one number. */
+        bool joins = service_has_same_attributes(record, &known->record) &&
+                     add_targets(import, known, &record->targets);
+        judged->offer = joins ? known : NULL;
         return judged->offer != NULL ? SERVICE_PASSED : SERVICE_NO_ROOM;
     }
     struct offer fresh = { .record = *record, .origin = judged->origin, .next = import->offers };
@@ -306,7 +307,7 @@ add_offer(struct import *import, struct judged *judged)
     return SERVICE_PASSED;
 }
 
-/* The first provider of a record gives it its attributes. */
+/* The first provider of a service has the record without a variant. */
 static int
 compare_providers(const void *first, const void *second)
 {

@@ -50,9 +50,6 @@ service_entry_text(const struct service_entry *entry)
         break;
     case SERVICE_NOT_IN_DNS:
         return "passed, but only dns_list finds it: DNS needs lower case, and no dot in the name";
-    case SERVICE_OTHER_ATTRIBUTES:
-        return "passed with another provider's scope, lifetime, tags, capabilities and metadata: "
-               "providers with one name, protocol, port and weight become one record";
     case SERVICE_TTL_RAISED:
         return "passed with a longer ttl_seconds: the least is 5 s, and 5 s more for each 128 "
                "short-lived records of the link";
@@ -247,15 +244,28 @@ lists_equal(const struct text_list *a, const struct text_list *b)
     return equal;
 }
 
-enum service_caveat
-service_compare(const struct service_record *record, const struct service_record *merged)
+bool
+service_has_same_attributes(const struct service_record *a, const struct service_record *b)
 {
-    return record->ttl_ns == merged->ttl_ns && span_equal(record->scope, merged->scope) &&
-                   lists_equal(&record->tags, &merged->tags) &&
-                   lists_equal(&record->capabilities, &merged->capabilities) &&
-                   span_equal(record->metadata, merged->metadata)
-               ? SERVICE_INTACT
-               : SERVICE_OTHER_ATTRIBUTES;
+    return a->weight == b->weight && a->ttl_ns == b->ttl_ns && span_equal(a->scope, b->scope) &&
+           lists_equal(&a->tags, &b->tags) && lists_equal(&a->capabilities, &b->capabilities) &&
+           span_equal(a->metadata, b->metadata);
+}
+
+uint32_t
+service_variant(const struct service_record *record)
+{
+    static const struct hash_key fixed = { 0, 0 }; /* the next process must get the same number */
+    const struct text_list *const lists[] = { &record->tags, &record->capabilities };
+    uint64_t hash = hash_fold(&fixed, (uint64_t)record->weight, record->scope);
+    hash = hash_fold(&fixed, hash + record->ttl_ns, record->metadata);
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
+        hash += lists[i]->count;
+        for (uint32_t j = 0; j < lists[i]->count; j++) {
+            hash = hash_fold(&fixed, hash, lists[i]->items[j]);
+        }
+    }
+    return 1 + (uint32_t)(hash % ITEM_VARIANT_MAX);
 }
 
 void

@@ -44,9 +44,11 @@ struct service_record *service_read(
 enum service_result service_judge(
     struct bridge *bridge, struct service_crossing *crossing, struct arena *arena);
 
-/* What `record` loses if its targets are advertised in `merged`. */
-enum service_caveat service_compare(
-    const struct service_record *record, const struct service_record *merged);
+/* Whether two providers of one service and priority differ only in their targets. */
+bool service_has_same_attributes(const struct service_record *a, const struct service_record *b);
+
+/* An item_key.variant that depends only on those attributes. */
+uint32_t service_variant(const struct service_record *record);
 
 /* The object for a SERVICES, or with `origin` the members of an advertisement. */
 void service_write(

@@ -29,10 +29,9 @@ enum service_result {
 /* What a record loses although it passes. */
 enum service_caveat {
     SERVICE_INTACT = 0,
-    SERVICE_NOT_IN_DNS,       /* servers' DNS cannot find its name */
-    SERVICE_OTHER_ATTRIBUTES, /* import: it is merged with a provider of another scope, lifetime, other tags, capabilities or metadata */
-    SERVICE_TTL_RAISED,       /* import: its lifetime would need too many refreshes */
-    SERVICE_TTL_LOWERED,      /* import: its lifetime is above the bridge's */
+    SERVICE_NOT_IN_DNS,  /* servers' DNS cannot find its name */
+    SERVICE_TTL_RAISED,  /* import: its lifetime would need too many refreshes */
+    SERVICE_TTL_LOWERED, /* import: its lifetime is above the bridge's */
 };
 
 /* One record on one link. */

@@ -39,7 +39,7 @@ struct item_key {
 
 /* As the first member of what item_encode() gets, it sets item_key.variant. */
 #define ITEM_VARIANT_KEY "variant"
-#define ITEM_VARIANT_MAX 99999u
+#define ITEM_VARIANT_MAX 999999999u
 
 struct catalog_item {
     struct item_key key;

@@ -209,7 +209,7 @@ class Services(Scene):
 
 
 class Replicas(Scene):
-    """Two servers of the provider's side register one service, each with its own target, weight and priority."""
+    """Two servers of the provider's side register one service, each with its own target, tag, weight and priority."""
 
     @staticmethod
     def generate(random):
@@ -220,9 +220,11 @@ class Replicas(Scene):
         shares = [{"weight": 90}, {"weight": self.plan["second_weight"], "priority": self.plan["second_priority"]}]
         for number, server in enumerate(servers):
             await self.world.call(server, "dns_register", {"name": self.name, "namespace": "shop", "protocol": "tcp", "port": 80,
-                                                           "targets": [f"host{number}.internal"], **shares[number]})
+                                                           "targets": [f"host{number}.internal"], "tags": [f"tag{number}"], **shares[number]})
 
         async def records():
             answers = await self.world.resolve(self.consumer, f"_svc._tcp.{self.name}.shop.mpreg", "SRV")
             return [] if answers == NO_ANSWER else sorted({answer.rdata for answer in answers})
         self.observe("service.replicas", await poll(records, lambda found: len(found) == len(servers)))
+        tagged = await self.world.items(self.consumer, "dns_list", name=self.name, tags=["tag0"])
+        self.observe("service.tagged_targets", sorted({target for item in tagged for target in item["targets"]}))

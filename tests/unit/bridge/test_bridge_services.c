@@ -186,15 +186,22 @@ START_TEST(name_stays_with_its_holder_whichever_link_is_first)
 }
 END_TEST
 
-START_TEST(provider_that_loses_an_attribute_is_told_which)
+static const char *const attributes[] = { "\"capabilities\":[\"sql\"]", "\"tags\":[\"canary\"]",
+    "\"metadata\":{\"rack\":1}", "\"scope\":\"global\"", "\"ttl_seconds\":30" };
+
+START_TEST(provider_with_another_attribute_keeps_its_own_record)
 {
     open_world(RULES(""));
-    hear(TO_EU, SPAN("[" RECORD("db", "\"weight\":90") "," RECORD(
-                    "db", "\"weight\":90,\"capabilities\":[\"sql\"]") "]"));
-    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 2);
-    ck_assert_uint_eq(
-        advertised("\"capabilities\":[\"sql\"],\"metadata\":{},\"priority\":0,\"weight\":90"), 1);
-    ck_assert_ptr_nonnull(strstr(text_of(TO_EU, 0), "capabilities"));
+    const struct span attribute = span_from_text(attributes[_i]);
+    const struct span parts[] = {
+        SPAN("[" PLAIN("db", "a") ",{\"name\":\"db\",\"namespace\":\"shop\",\"protocol\":\"tcp\","
+                                  "\"port\":80,\"targets\":[\"b\"],"),
+        attribute, SPAN("}," PLAIN("db", "c") "]")
+    };
+    hear(TO_EU, rig_join(&rig, parts, COUNT_OF(parts)));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 3);
+    ck_assert_uint_eq(advertised("[\"a\",\"c\"]"), 1);
+    ck_assert_uint_eq(advertised("[\"b\"]"), 1);
     ck_assert_str_eq(text_of(TO_EU, 1), "passed");
 }
 END_TEST
@@ -210,7 +217,7 @@ START_TEST(each_weight_has_a_record_while_it_has_a_provider)
     ck_assert_uint_eq(advertised("[\"b\",\"c\"]"), 1);
     ck_assert_uint_eq(advertised("\"weight\":90"), 1);
     ck_assert_uint_eq(advertised("\"weight\":10"), 1);
-    ck_assert_uint_eq(advertised("#11\",\"cluster_id\""), 1);
+    ck_assert_uint_eq(advertised("#"), 1);
     ck_assert_str_eq(text_of(TO_EU, 0), "passed");
     hear(TO_EU, SPAN("[" WEIGHTED("b", "10") "]"));
     ck_assert_uint_eq(advertised("db"), 1);
@@ -475,7 +482,7 @@ START_TEST(many_providers_of_one_service_need_little_memory)
     open_world(RULES(""));
     const struct span parts[] = {
         repeat("[{\"name\":\"db.shop\",\"targets\":[", "\"t", "\"", 1000, "]},"),
-        repeat("", "{\"name\":\"db.shop\",\"metadata\":{\"n\":", "}}", 4000, ","),
+        repeat("", "{\"name\":\"db.shop\",\"node_id\":\"n", "\"}", 4000, ","),
         SPAN("{\"name\":\"db.shop\",\"targets\":[\"t999\",\"u\"]}]"),
     };
     us()->mem.cap = us()->mem.used + (size_t)16 * 1024 * 1024;
@@ -598,7 +605,8 @@ main(void)
     tcase_add_test(tcase, export_has_neither_denied_nor_invalid_nor_imported_records);
     tcase_add_test(tcase, services_mix_only_if_the_rule_merges);
     tcase_add_loop_test(tcase, name_stays_with_its_holder_whichever_link_is_first, 0, 2);
-    tcase_add_test(tcase, provider_that_loses_an_attribute_is_told_which);
+    tcase_add_loop_test(
+        tcase, provider_with_another_attribute_keeps_its_own_record, 0, COUNT_OF(attributes));
     tcase_add_test(tcase, each_weight_has_a_record_while_it_has_a_provider);
     tcase_add_test(tcase, partner_cannot_choose_a_variant);
     tcase_add_loop_test(tcase, lifetime_crosses_or_its_entry_says_why_not, 0, COUNT_OF(lifetimes));
