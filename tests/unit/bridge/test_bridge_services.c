@@ -217,7 +217,7 @@ START_TEST(each_weight_has_a_record_while_it_has_a_provider)
     ck_assert_uint_eq(advertised("[\"b\",\"c\"]"), 1);
     ck_assert_uint_eq(advertised("\"weight\":90"), 1);
     ck_assert_uint_eq(advertised("\"weight\":10"), 1);
-    ck_assert_uint_eq(advertised("#"), 1);
+    ck_assert_uint_eq(advertised("#666890890\",\"cluster_id\""), 1);
     ck_assert_str_eq(text_of(TO_EU, 0), "passed");
     hear(TO_EU, SPAN("[" WEIGHTED("b", "10") "]"));
     ck_assert_uint_eq(advertised("db"), 1);
