@@ -289,7 +289,10 @@ class Server:
         message["payload"]["payload"]["resources"] = command.get("locs", [])
         message["payload"]["payload"]["version_constraint"] = command.get("version_constraint")
         answers = self.waiting[message["payload"]["message_id"]] = queue.Queue()
-        connection = self.dialed.get(url) or self.open_unread(url)
+        connection = self.dialed.get(url)
+        if connection is None:
+            self.call_on_unread(url, message)
+            return answers.get(timeout=CALL_SECONDS)
         try:
             connection.send(message)
         except OSError:
@@ -297,16 +300,21 @@ class Server:
             raise
         return answers.get(timeout=CALL_SECONDS)
 
-    def open_unread(self, url):
-        """A connection that is opened for a call. What the peer writes there is lost, and only a later send finds it closed."""
+    def call_on_unread(self, url, call):
+        """Open a connection for a call. What the peer writes there is lost, and only a later send finds it closed.
+
+        The call is always its first message: the real server runs no other task between connecting and sending.
+        """
         def discard(connection):
             self.read_ahead(connection, url, queue.Queue())
             connection.close()
         for pause in (1, 2, 4, 8, 16):
             with contextlib.suppress(OSError, ws.Closed):
-                connection = self.dialed[url] = ws.connect(url)
+                connection = ws.connect(url)
+                connection.send(call)
+                self.dialed[url] = connection
                 spawn(discard, connection)
-                return connection
+                return
             time.sleep(pause)
         raise queue.Empty
 
