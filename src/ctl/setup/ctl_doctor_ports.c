@@ -124,6 +124,17 @@ look_at_seeds(struct doctor *doctor)
     json_decref(silent);
 }
 
+static size_t
+count_members_without_bridges(const json_t *cluster)
+{
+    size_t count = 0;
+    CTL_EACH (node, ctl_at(cluster, "nodes")) {
+        count +=
+            !json_is_true(ctl_at(node, "is_bridge")) && strcmp(ctl_text(node, "state"), "up") == 0;
+    }
+    return count;
+}
+
 static void
 look_at_members(struct doctor *doctor)
 {
@@ -137,10 +148,17 @@ look_at_members(struct doctor *doctor)
             json_array_size(skipped), ctl_text(first, "name"), ctl_text(first, "node"),
             ctl_text(first, "key"), ctl_text(first, "fault"));
     }
-    if (json_is_true(ctl_at(cluster, "has_servers"))) {
+    if (!json_is_true(ctl_at(cluster, "has_servers"))) {
+        return;
+    }
+    doctor_find(doctor, DOCTOR_OK, NULL,
+        "MPREG servers count this bridge in their votes only after it connects: for 5 s, or "
+        "40 s in a cluster of 20 or more");
+    if (count_members_without_bridges(cluster) == 1) {
         doctor_find(doctor, DOCTOR_OK, NULL,
-            "MPREG servers count this bridge in their votes only after it connects: for 5 s, or "
-            "40 s in a cluster of 20 or more");
+            "the cluster has one MPREG server: a topic published within 0.4 s of its restart does "
+            "not cross for 30 s, unless the server has %s in its peers",
+            ctl_text(cluster, "url"));
     }
 }
 
