@@ -77,10 +77,15 @@ class Connection:
         page = await self.call(function, query)
         return page.get("items", []) if isinstance(page, dict) else []
 
-    async def send(self, role, **fields):
-        """Send a message as written, without the defaults that the Python models would add. True if the server accepts it."""
+    async def submit(self, role, **fields):
+        """Send a message as written, without the defaults that the Python models would add. Whether the server accepts it, or NO_ANSWER."""
         answer = await self.exchange(lambda client: client.send_raw_message({"role": role, **fields}))
-        return answer != NO_ANSWER and bool(answer.get("success"))
+        # After 10 s without an answer, the library makes one up with the status "sent".
+        return NO_ANSWER if answer == NO_ANSWER or answer.get("status") == "sent" else bool(answer.get("success"))
+
+    async def send(self, role, **fields):
+        """True if the server accepts the message."""
+        return await self.submit(role, **fields) is True
 
     async def subscribe(self, patterns, **fields):
         return await self.send("pubsub-subscribe", subscription=subscription(patterns, **fields))

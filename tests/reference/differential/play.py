@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import dataclasses
+import faulthandler
 import json
 import os
 import pathlib
@@ -16,6 +17,7 @@ import program as programs
 from world import SetupError, World, own_loopback_address
 
 WORLD_SECONDS = 600
+STALL_SECONDS = 60
 TICK_SECONDS = 0.5  # the pool polls its worlds and their load
 START_INTERVAL_SECONDS = 2  # worlds need most of their CPU at the start
 RUNNABLE_BY_CORE_MAX = 3
@@ -58,6 +60,12 @@ async def play_scenes(world, observations):
         raise SetupError(f"the bridges {world.bridges.crashed()} keep running")
 
 
+def end_on_stall(loop):
+    """MPREG's client can spin without yielding, which no timeout of asyncio ends. SIGALRM then ends the process."""
+    signal.alarm(STALL_SECONDS)
+    loop.call_later(1, end_on_stall, loop)
+
+
 def run_world(program, layout, programs_folder, folder):
     """The main function of a world's process. Writes result.json."""
     os.setpgid(0, 0)
@@ -65,8 +73,11 @@ def run_world(program, layout, programs_folder, folder):
     if any("front" in item for item in program["servers"].values()):
         front.issue_certificate(own_loopback_address())
     world, result = World(program, layout, programs_folder, launcher.Launcher()), {"observations": {}}
+    loop = asyncio.new_event_loop()
+    faulthandler.register(signal.SIGALRM, chain=True)
+    end_on_stall(loop)
     try:
-        asyncio.new_event_loop().run_until_complete(asyncio.wait_for(play_scenes(world, result["observations"]), WORLD_SECONDS))
+        loop.run_until_complete(asyncio.wait_for(play_scenes(world, result["observations"]), WORLD_SECONDS))
     except (SetupError, TimeoutError, RuntimeError) as error:
         result["error"] = repr(error)
     pathlib.Path("result.json").write_text(json.dumps(result, indent=1), encoding="utf-8")

@@ -44,9 +44,15 @@ class Functions(Scene):
             self.observe("function.register", await self.world.register(self.provider, self.definitions()))
 
     async def play(self):
-        await asyncio.gather(*(self.use(number, entry) for number, entry in enumerate(self.plan["functions"]) if "private" not in entry["function"]))
+        large_calls = []
+        await asyncio.gather(*(self.use(number, entry, large_calls) for number, entry in enumerate(self.plan["functions"])
+                               if "private" not in entry["function"]))
+        # A message above 1 MiB can close the connection between two servers, and with it lose the calls that are open there.
+        async with self.world.connect(self.consumer) as connection:
+            for number, index in sorted(large_calls):
+                await self.call(connection, number, index)
 
-    async def use(self, number, entry):
+    async def use(self, number, entry, large_calls):
         definition, item, where = self.definition(number), entry["function"], f".f{number}"
         name = definition["name"]
         # A bridge offers a function first, and adds its description when it has fetched that.
@@ -59,12 +65,20 @@ class Functions(Scene):
                 if field in definition:
                     found = await connection.items("rpc_list", function_name=name, **{field: definition[field]})
                     self.observe(f"function.filter.{field}", bool(found), where, item)
-            described = await connection.items("rpc_describe", function_name=name)
+            described = await poll(lambda: connection.items("rpc_describe", function_name=name))  # empty while the provider is busy
             spec = described[0].get("spec") or {} if described else {}
             self.observe_listing("function.spec", [spec] if spec else [], where, item)
             for index, call in enumerate(entry["calls"]):
-                result = await connection.request(self.commands(definition, call))
-                self.observe("function.call", result, f"{where}.call{index}", {**item, **{f"call.{field}": call[field] for field in call}})
+                if any(choice in values.COSTLY for choice in call.values()):
+                    large_calls.append((number, index))
+                else:
+                    await self.call(connection, number, index)
+
+    async def call(self, connection, number, index):
+        entry = self.plan["functions"][number]
+        call = entry["calls"][index]
+        result = await connection.request(self.commands(self.definition(number), call))
+        self.observe("function.call", result, f".f{number}.call{index}", {**entry["function"], **{f"call.{field}": call[field] for field in call}})
 
     def commands(self, definition, call):
         chosen = values.resolve(values.CALL, call)
@@ -109,7 +123,7 @@ class Topics(Scene):
             self.observe("topic.reachable", await self.wait_for_topics(self.provider, self.consumer))
             async with self.world.connect(self.provider) as sender:
                 for number, message in enumerate(messages):
-                    accepted = await sender.send("pubsub-publish", message=message)
+                    accepted = await sender.submit("pubsub-publish", message=message)
                     self.observe("topic.accepted", accepted, f".p{number}", self.plan["publications"][number])
             await asyncio.gather(*(self.receive(number, receivers[number], subscription, messages) for number, subscription in enumerate(subscriptions)))
 
