@@ -299,6 +299,10 @@ step_link(struct bridge *bridge, const struct event *event)
     } else if (event->kind == EVENT_ACCEPTED) {
         refuse_link(bridge, event);
     }
+    if (session != NULL &&
+        (unneeded || (event->kind == EVENT_REFUSED && event->reason.size == 0))) {
+        link_sessions_note_unneeded_dial(bridge, session);
+    }
 }
 
 /* Steps. */

@@ -375,6 +375,10 @@ void link_session_rename(struct link_session *session);
 bool link_session_pass_dial(
     struct link_session *session, struct link_session *other, struct instant now);
 
+/* If `other` merely waits for its next dial, it dials at once, to the address that `session` has dialed last. */
+bool link_session_repeat_dial(
+    const struct link_session *session, struct link_session *other, struct instant now);
+
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);
 

@@ -62,3 +62,16 @@ link_session_pass_dial(struct link_session *session, struct link_session *other,
     other->retry = retry;
     return true;
 }
+
+bool
+link_session_repeat_dial(
+    const struct link_session *session, struct link_session *other, struct instant now)
+{
+    if (!waits_for_any_bridge(other, now) ||
+        session->address_dialed >= other->config.address_count) {
+        return false;
+    }
+    other->address_next = session->address_dialed;
+    other->retry_at = now;
+    return true;
+}

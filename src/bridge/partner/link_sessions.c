@@ -202,9 +202,13 @@ bool
 link_sessions_may_keep_dial(
     const struct bridge *bridge, const struct session *session, struct span remote)
 {
+    /* Another bridge would end the suspended session, and with it the calls that a resumption saves. */
+    bool awaits_other_bridge = link_session_is_suspended(&session->protocol) &&
+                               !link_session_is_suspended_with(&session->protocol, remote);
     LINK_EACH_SESSION (session->link, other) {
         enum fit fit = other == session ? FIT_NONE : fit_of(bridge, other, remote);
-        if (fit == FIT_OWN || (fit == FIT_FORMER && !session_is_enabled(other))) {
+        if (fit == FIT_OWN ||
+            (fit == FIT_FORMER && (awaits_other_bridge || !session_is_enabled(other)))) {
             return false;
         }
     }
@@ -227,6 +231,20 @@ link_sessions_pass_dial(struct bridge *bridge, struct session *session)
         if (link_session_pass_dial(&session->protocol, &earlier->protocol, bridge->now.mono)) {
             work_scheduler_mark(bridge, earlier);
             return;
+        }
+    }
+}
+
+void
+link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session)
+{
+    if (!link_session_is_suspended(&session->protocol)) {
+        return;
+    }
+    LINK_EACH_SESSION (session->link, other) {
+        if (other->protocol.last_bridge.size > 0 && session_is_enabled(other) &&
+            link_session_repeat_dial(&session->protocol, &other->protocol, bridge->now.mono)) {
+            work_scheduler_mark(bridge, other);
         }
     }
 }
