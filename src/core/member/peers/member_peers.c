@@ -401,6 +401,24 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
     member_resume_inherited(member, node);
 }
 
+/*
+ * A server has dialed in, so it is reachable again. Our dial from before that may hang until its timeout, and meanwhile the server
+ * would run our calls one at a time, on its own connection.
+ */
+static void
+restart_stalled_dial(struct member *member, struct roster_node *node)
+{
+    bool is_stalled =
+        node->dial_ticket != 0 && instant_between(node->dial_at, member->now->mono) >= SEC_NS;
+    for (uint32_t slot = 0; slot < member->peer_room && is_stalled; slot++) {
+        is_stalled =
+            member->peers[slot] == NULL || member->peers[slot]->dial_ticket != node->dial_ticket;
+    }
+    if (is_stalled) {
+        node->dial_ticket = 0;
+    }
+}
+
 static bool
 is_only_peer(const struct member *member, const struct peer *peer)
 {
@@ -445,6 +463,9 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         }
     } else {
         node->inbound = peer->conn;
+        if (peer->serial) {
+            restart_stalled_dial(member, node);
+        }
     }
     member_tell_reached(member, node);
     /* Snapshots are not relayed. Members that join at the same moment find each other by this update, which is. */
@@ -631,6 +652,7 @@ member_dial_due(struct member *member)
             return;
         }
         node->dial_ticket = dial->ticket;
+        node->dial_at = member->now->mono;
         node->doubted = false;
         if (node->seed) {
             dial->after = node->reached.size == 0
