@@ -78,7 +78,7 @@ void node_key_encode(struct json_writer *writer, const struct node_key *key);
 void function_identity_encode(struct json_writer *writer, const struct function_identity *identity);
 
 /* An item of rpc_list and rpc_describe. */
-void function_description_encode(
-    struct json_writer *writer, const struct function_endpoint *endpoint, bool with_spec);
+void function_description_encode(struct json_writer *writer,
+    const struct function_endpoint *endpoint, bool with_spec, struct mem *mem);
 
 #endif

@@ -145,6 +145,10 @@ START_TEST(an_explicit_namespace_gets_the_prefixes_of_its_function)
         "\"namespace\":\"us.billing\"", true);
     expect(catalog_endpoint(rig_peer_sees(&rig, ap_node, "eu.us.math.add")).rpc_spec,
         "\"namespace\":\"eu.us.billing\"", true);
+    const struct span id = rig_peer_call(&rig, eu_node, "rpc_describe_local", "[{}]");
+    const struct fabric_response *answer = rig_peer_answered(&rig, eu_node, id);
+    ck_assert_ptr_nonnull(answer);
+    expect(answer->result, "\"namespace\":\"us.billing\",\"node_id\"", true);
 }
 END_TEST
 

@@ -67,7 +67,7 @@ write_offers(const struct member *member, const struct wanted *wanted, struct bu
         const struct function_endpoint endpoint = catalog_endpoint(entry);
         if (is_wanted(wanted, &endpoint)) {
             function_description_encode(
-                &writer, &endpoint, !span_is(wanted->detail_level, "summary"));
+                &writer, &endpoint, !span_is(wanted->detail_level, "summary"), member->mem);
         }
     }
     json_write_part(&writer, SPAN("],\"errors\":[]}"), true);
