@@ -132,6 +132,29 @@ class ServiceLifeTest(unittest.TestCase):
         self.assertEqual(far.stop(), 0)
         self.assertEqual(len(pubsub.list_services(self.world.eu[0])), 1)
 
+    def begin_with_siblings(self, more):
+        """Each importing bridge advertises its copy of one record."""
+        world = self.world = TopicWorld(pairs=2, more=more)
+        self.addCleanup(world.close)
+        pubsub.register_service(world.us[0], "s0", "shop")
+        self.await_count(2)
+        return world.pairs
+
+    def providers(self):
+        return [record["node_id"] for record in pubsub.list_services(self.world.eu[0])]
+
+    def test_a_stopping_bridge_leaves_its_records_to_a_sibling(self):
+        (_, stopping), (_, staying) = self.begin_with_siblings("leave_time: 0s\nrestart_grace: 1m\n")
+        self.assertEqual(stopping.stop(), 0)
+        await_that("only the sibling has the record", lambda: self.providers() == [staying.url])
+
+    def test_a_bridge_without_a_link_has_its_records_only_while_no_sibling_has_a_link(self):
+        (first_near, first), (second_near, second) = self.begin_with_siblings("resume_window: 5m\n")
+        first_near.kill()
+        await_that("only the linked bridge has the record", lambda: self.providers() == [second.url])
+        second_near.kill()
+        await_that("both bridges have the record", lambda: sorted(self.providers()) == sorted([first.url, second.url]))
+
     def test_a_restarted_bridge_withdraws_the_records_that_it_no_longer_imports(self):
         """It is killed, so the records would stay for 2 minutes. 230 are more than a page of a listing."""
         for servers in (True, False):

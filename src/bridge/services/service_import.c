@@ -12,6 +12,7 @@
 #include "bridge/services/service_lists.h"
 #include "bridge/services/service_pace.h"
 #include "bridge/services/service_record.h"
+#include "bridge/services/service_siblings.h"
 
 /* An advertisement counts against its link's pace once more for each so many bytes. */
 #define CHANGE_SIZE ((size_t)1024)
@@ -415,23 +416,19 @@ import_link(struct import *import, uint32_t session)
     limit_lifetimes(*first);
 }
 
+/* A table that cannot follow its providers counts only while neither the link nor a sibling has a current one. */
 static bool
-is_table_current(const struct session *session)
+is_table_in_effect(struct bridge *bridge, const struct session *session)
 {
-    return session->services.heard.size > 0 &&
-           session->services.heard_until.ns == INSTANT_NEVER.ns &&
-           session->reachability.state == REACHABILITY_WORKING;
-}
-
-/* A bridge that cannot be reached cannot withdraw a record. So its table counts only while no sibling of it has a current one. */
-static bool
-is_table_in_effect(const struct session *session)
-{
+    if (service_table_is_current(bridge, session)) {
+        return true;
+    }
     bool is_superseded = false;
     LINK_EACH_SESSION (session->link, other) {
-        is_superseded = is_superseded || is_table_current(other);
+        is_superseded = is_superseded || service_table_is_current(bridge, other);
     }
-    return is_table_current(session) || (session->services.heard.size > 0 && !is_superseded);
+    return session->services.heard.size > 0 && !is_superseded &&
+           !service_siblings_have_table(bridge, link_federation(session->link));
 }
 
 /* A link pays for the changed advertisements that have its records, but only with a new table: others may have changed a merged one. */
@@ -512,7 +509,7 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     /* A bridge that stops for good takes its records back while it is still connected. */
     bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
     BRIDGE_EACH_SESSION (bridge, session) {
-        if (imports && is_table_in_effect(session)) {
+        if (imports && is_table_in_effect(bridge, session)) {
             import_link(&import, session->id);
         }
     }

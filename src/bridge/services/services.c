@@ -7,6 +7,7 @@
 #include "bridge/services/service_lists.h"
 #include "bridge/services/service_pace.h"
 #include "bridge/services/service_record.h"
+#include "bridge/services/service_siblings.h"
 
 /* Tables are made at most so often, however often a record or a partner changes. */
 #define PAUSE_NS (200 * MS_NS)
@@ -127,7 +128,7 @@ void
 services_note_reachability(struct bridge *bridge, uint32_t id)
 {
     const struct session *session = bridge_session(bridge, id);
-    if (session->services.heard.size > 0 && session->link->session_count > 1) {
+    if (session->services.heard.size > 0) {
         bridge->services.due.ns = 0;
     }
 }
@@ -287,6 +288,7 @@ make_tables(struct bridge *bridge)
     BRIDGE_EACH_SESSION (bridge, session) {
         forget_entries(service_state(bridge, session->id));
         due = instant_earlier(due, update_table(bridge, session->id));
+        due = instant_earlier(due, service_siblings_deadline(bridge, session));
         struct wall change =
             service_rules(bridge, session->id) == NULL
                 ? POLICY_VALID_FOR_EVER
@@ -300,6 +302,7 @@ make_tables(struct bridge *bridge)
                   is_done;
     }
     is_done = has_locals && service_import_all(bridge, locals, &arena) && is_done;
+    is_done = service_siblings_advertise(bridge) && is_done;
     arena_destroy(&arena);
     bridge->services.leftover_count = member_leftover_service_count(bridge->member);
     return is_done ? due : instant_earlier(due, instant_after(now.mono, SEC_NS));
