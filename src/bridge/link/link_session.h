@@ -307,7 +307,8 @@ struct link_session {
     uint32_t address_held;      /* of the last connection that we dialed and kept */
     uint64_t keepalive_next_ns; /* config.keepalive_ns from the next HELLO on */
     struct link_retry retry;
-    uint64_t retry_asked_ns; /* by whoever refused us last; 0: nothing was asked */
+    uint64_t retry_asked_ns;    /* by whoever refused us last; 0: nothing was asked */
+    struct instant asked_until; /* the end of that pause */
     struct instant retry_at;
     uint64_t restart_ns;     /* what our DRAIN announces */
     uint64_t far_restart_ns; /* what the far side's did, on this connection */
@@ -375,9 +376,8 @@ void link_session_rename(struct link_session *session);
 bool link_session_pass_dial(
     struct link_session *session, struct link_session *other, struct instant now);
 
-/* If `other` merely waits for its next dial, it dials at once, to the address that `session` has dialed last. */
-bool link_session_repeat_dial(
-    const struct link_session *session, struct link_session *other, struct instant now);
+/* If it merely waits for its next dial, and the far side has asked for no pause, it dials its last bridge's address now. */
+bool link_session_dial_early(struct link_session *session, struct instant now);
 
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);

@@ -64,14 +64,12 @@ link_session_pass_dial(struct link_session *session, struct link_session *other,
 }
 
 bool
-link_session_repeat_dial(
-    const struct link_session *session, struct link_session *other, struct instant now)
+link_session_dial_early(struct link_session *session, struct instant now)
 {
-    if (!waits_for_any_bridge(other, now) ||
-        session->address_dialed >= other->config.address_count) {
+    if (!waits_for_any_bridge(session, now) || !instant_reached(session->asked_until, now)) {
         return false;
     }
-    other->address_next = session->address_dialed;
-    other->retry_at = now;
+    session->address_next = session->address_held;
+    session->retry_at = now;
     return true;
 }

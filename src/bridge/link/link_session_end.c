@@ -98,6 +98,7 @@ link_session_arm_retry(struct link_session *session, struct instant now)
     uint64_t pause_ns = link_retry_pause_ns(&session->retry, session->prng, asked_ns);
     session->retry_at = instant_after(now, pause_ns);
     if (asked_ns > 0) {
+        session->asked_until = session->retry_at;
         LOG_INFO(session->log, "link.asked_to_wait", LOG_SPAN("link", session->config.name),
             LOG_MS("asked_ms", asked_ns), LOG_MS("pause_ms", pause_ns));
     }

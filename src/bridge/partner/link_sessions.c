@@ -243,7 +243,7 @@ link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session)
     }
     LINK_EACH_SESSION (session->link, other) {
         if (other->protocol.last_bridge.size > 0 && session_is_enabled(other) &&
-            link_session_repeat_dial(&session->protocol, &other->protocol, bridge->now.mono)) {
+            link_session_dial_early(&other->protocol, bridge->now.mono)) {
             work_scheduler_mark(bridge, other);
         }
     }

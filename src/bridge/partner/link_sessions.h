@@ -30,7 +30,7 @@ struct session *link_sessions_accept(struct bridge *bridge, struct link *link, s
 bool link_sessions_may_keep_dial(
     const struct bridge *bridge, const struct session *session, struct span remote);
 
-/* The session could not keep its dial. If it is suspended, sessions that have lost their bridge try that address at once. */
+/* The session could not keep its dial. If it is suspended, sessions that have lost their bridge dial at once. */
 void link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session);
 
 /* Before a tick: an earlier idle session takes over a dial that is due, so a partner's only bridge is "eu" and not "eu~3". */
