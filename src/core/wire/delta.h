@@ -77,8 +77,12 @@ void function_key_encode(struct json_writer *writer, const struct function_key *
 void node_key_encode(struct json_writer *writer, const struct node_key *key);
 void function_identity_encode(struct json_writer *writer, const struct function_identity *identity);
 
+/* The namespace in the function's summary, which may be explicit; else the one of its name. Borrows from the endpoint or the arena. */
+struct span function_description_namespace(
+    const struct function_endpoint *endpoint, struct arena *arena);
+
 /* An item of rpc_list and rpc_describe. */
 void function_description_encode(struct json_writer *writer,
-    const struct function_endpoint *endpoint, bool with_spec, struct mem *mem);
+    const struct function_endpoint *endpoint, bool with_spec, struct arena *arena);
 
 #endif

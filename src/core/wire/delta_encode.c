@@ -187,34 +187,31 @@ delta_encode(struct buf *out, const struct delta *delta)
     json_end_object(&writer);
 }
 
-/* The namespace of the function's summary, which may be explicit. Without one it follows from the name. */
-static void
-put_namespace(struct json_writer *writer, const struct function_endpoint *endpoint, struct mem *mem)
+struct span
+function_description_namespace(const struct function_endpoint *endpoint, struct arena *arena)
 {
     struct json_tape tape;
     struct json_doc doc;
-    json_tape_init(&tape, mem);
+    json_tape_init(&tape, arena->mem);
     bool is_object = endpoint->rpc_summary.size > 0 &&
                      json_scan(endpoint->rpc_summary, NULL, 0, &tape, &doc, NULL) == JSON_OK &&
                      json_kind_of(&doc, 0) == JSON_KIND_OBJECT;
     uint32_t value = is_object ? json_member(&doc, 0, SPAN("namespace")) : 0;
-    if (value != 0 && json_kind_of(&doc, value) == JSON_KIND_STRING &&
-        !span_is(json_raw(&doc, value), "\"\"")) {
-        json_put_raw(writer, "namespace", json_raw(&doc, value));
-    } else {
-        json_put_nonempty(writer, "namespace", function_namespace(endpoint->key.identity.name));
-    }
+    struct span namespace = value != 0 && json_kind_of(&doc, value) == JSON_KIND_STRING
+                                ? json_read_text(&doc, value, arena)
+                                : SPAN_NONE;
     json_tape_destroy(&tape);
+    return namespace.size > 0 ? namespace : function_namespace(endpoint->key.identity.name);
 }
 
 void
 function_description_encode(struct json_writer *writer, const struct function_endpoint *endpoint,
-    bool with_spec, struct mem *mem)
+    bool with_spec, struct arena *arena)
 {
     json_begin_object(writer);
     json_write_key(writer, "identity");
     function_identity_encode(writer, &endpoint->key.identity);
-    put_namespace(writer, endpoint, mem);
+    json_put_nonempty(writer, "namespace", function_description_namespace(endpoint, arena));
     json_put_string(writer, "node_id", endpoint->key.node_id);
     json_put_string(writer, "cluster_id", endpoint->key.cluster_id);
     message_write_list(writer, "resources", &endpoint->key.resources);

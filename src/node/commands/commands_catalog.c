@@ -263,7 +263,7 @@ list_functions(const struct command_filter *filter, enum detail detail)
     json_put_array(&writer, "items");
     for (size_t i = page.offset; i < page.sorted.count; i++) {
         const struct function_endpoint endpoint = catalog_endpoint(page.sorted.items[i]);
-        function_description_encode(&writer, &endpoint, detail == DETAIL_FULL, call->mem);
+        function_description_encode(&writer, &endpoint, detail == DETAIL_FULL, call->arena);
     }
     json_end_array(&writer);
     if (detail != DETAIL_LIST) {

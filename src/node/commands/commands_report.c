@@ -93,7 +93,8 @@ count_functions(const struct command_filter *filter, struct report *report)
             continue;
         }
         report->total++;
-        tally_add(&report->namespaces, function_namespace(endpoint.key.identity.name));
+        tally_add(
+            &report->namespaces, function_description_namespace(&endpoint, filter->call->arena));
         tally_add(&report->clusters, endpoint.key.cluster_id);
         for (uint32_t i = 0; i < endpoint.tags.count; i++) {
             tally_add(&report->tags, endpoint.tags.items[i]);

@@ -377,7 +377,9 @@ commands_wants_function(const struct command_filter *filter, const struct catalo
            version_satisfies(identity->version, &request->constraint) &&
            text_list_includes(&key->resources, &request->resources) &&
            text_list_includes(&endpoint.tags, &request->tags) &&
-           commands_in_namespace(request->namespace_filter, function_namespace(identity->name)) &&
+           (request->namespace_filter.size == 0 ||
+               commands_in_namespace(request->namespace_filter,
+                   function_description_namespace(&endpoint, filter->call->arena))) &&
            node_is_capable(filter, key->node_id) && query_matches(filter, &endpoint) &&
            commands_shows(filter, identity->name);
 }

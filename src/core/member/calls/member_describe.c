@@ -66,8 +66,8 @@ write_offers(const struct member *member, const struct wanted *wanted, struct bu
         self != NULL && !out->overflowed && (entry = catalog_next_of_node(self, entry)) != NULL) {
         const struct function_endpoint endpoint = catalog_endpoint(entry);
         if (is_wanted(wanted, &endpoint)) {
-            function_description_encode(
-                &writer, &endpoint, !span_is(wanted->detail_level, "summary"), member->mem);
+            function_description_encode(&writer, &endpoint,
+                !span_is(wanted->detail_level, "summary"), member->actions->arena);
         }
     }
     json_write_part(&writer, SPAN("],\"errors\":[]}"), true);
