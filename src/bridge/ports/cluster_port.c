@@ -79,9 +79,8 @@ item_changed(void *owner, enum item_change change, const struct item *item)
 {
     if (item->is.key.kind == ITEM_TOPIC) {
         topics_notice_item(owner, change, item);
-    } else if (item->is.key.kind == ITEM_SERVICE) {
-        services_notice_item(owner, change, item);
     }
+    services_notice_item(owner, change, item);
 }
 
 bool

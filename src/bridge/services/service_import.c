@@ -416,19 +416,27 @@ import_link(struct import *import, uint32_t session)
     limit_lifetimes(*first);
 }
 
-/* A table that cannot follow its providers counts only while neither the link nor a sibling has a current one. */
+/* A bridge that cannot be reached cannot withdraw a record. So its table counts only while no other one of the link is current. */
 static bool
-is_table_in_effect(struct bridge *bridge, const struct session *session)
+is_table_in_effect(const struct bridge *bridge, const struct session *session)
 {
-    if (service_table_is_current(bridge, session)) {
-        return true;
-    }
     bool is_superseded = false;
     LINK_EACH_SESSION (session->link, other) {
         is_superseded = is_superseded || service_table_is_current(bridge, other);
     }
-    return session->services.heard.size > 0 && !is_superseded &&
-           !service_siblings_have_table(bridge, link_federation(session->link));
+    return service_table_is_current(bridge, session) ||
+           (session->services.heard.size > 0 && !is_superseded);
+}
+
+/* A federation keeps its names while a sibling advertises its records in our place. */
+static void
+claim_for_sibling(struct import *import, const struct service_record *locals, struct span origin)
+{
+    for (const struct service_record *record = locals; record != NULL; record = record->next) {
+        if (record->is_import && span_equal(record->origin, origin)) {
+            claim_name(import, (struct claim){ .service = record->service, .origin = origin });
+        }
+    }
 }
 
 /* A link pays for the changed advertisements that have its records, but only with a new table: others may have changed a merged one. */
@@ -509,7 +517,12 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     /* A bridge that stops for good takes its records back while it is still connected. */
     bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
     BRIDGE_EACH_SESSION (bridge, session) {
-        if (imports && is_table_in_effect(bridge, session)) {
+        if (!imports || !is_table_in_effect(bridge, session)) {
+            continue;
+        }
+        if (service_siblings_cover(bridge, session)) {
+            claim_for_sibling(&import, locals, link_federation(session->link));
+        } else {
             import_link(&import, session->id);
         }
     }

@@ -42,6 +42,22 @@ find_claim(struct bridge *bridge, struct span url, struct span federation)
     return items_find(member_items(bridge->member), &key);
 }
 
+/* The federation of a claim. Empty: the item is no claim. */
+static struct span
+federation_of(const struct item *item)
+{
+    struct span what;
+    bool is_claim = item->is.key.kind == ITEM_TOPIC && subscribers_is_of_bridge(item, &what) &&
+                    span_starts_with(what, SPAN(CLAIM_ID));
+    return is_claim ? span_after(what, SPAN(CLAIM_ID).size) : SPAN_NONE;
+}
+
+bool
+service_siblings_is_claim(const struct item *item)
+{
+    return federation_of(item).size > 0;
+}
+
 /* A claim outlives the process that made it. */
 static bool
 is_of_instance(struct bridge *bridge, const struct item *claim, struct span instance_id)
@@ -53,8 +69,12 @@ is_of_instance(struct bridge *bridge, const struct item *claim, struct span inst
 }
 
 bool
-service_siblings_have_table(struct bridge *bridge, struct span federation)
+service_siblings_cover(struct bridge *bridge, const struct session *session)
 {
+    if (bridge->stop.phase == STOP_NONE && !rib_session_is_unreachable(bridge->rib, session->id)) {
+        return false;
+    }
+    struct span federation = link_federation(session->link);
     for (struct span url = SPAN_NONE; (url = next_sibling(bridge, url)).size > 0;) {
         if (is_of_instance(bridge, find_claim(bridge, url, federation),
                 member_instance_of(bridge->member, url))) {
@@ -102,29 +122,34 @@ withdraw_other_claims(struct bridge *bridge, const struct map *currents)
     const struct item *next = items_next_of_node(member_items(bridge->member), url, NULL);
     while (next != NULL) {
         const struct item *item = next;
-        struct span what;
+        struct span federation = federation_of(item);
         next = items_next_of_node(member_items(bridge->member), url, item);
-        if (item->is.key.kind != ITEM_TOPIC || !subscribers_is_of_bridge(item, &what) ||
-            !span_starts_with(what, SPAN(CLAIM_ID))) {
-            continue;
-        }
-        struct span federation = span_after(what, SPAN(CLAIM_ID).size);
-        if (map_find(currents, hash_bytes(&bridge->hash_key, federation), &federation) == NULL) {
+        if (federation.size > 0 &&
+            map_find(currents, hash_bytes(&bridge->hash_key, federation), &federation) == NULL) {
             const struct item_key key = { .kind = ITEM_TOPIC, .name = item->is.key.name };
             (void)member_unadvertise(bridge->member, &key);
         }
     }
 }
 
+/* A bridge whose rules import none of the records cannot stand in for one that imports them. */
+static bool
+can_cover(const struct bridge *bridge, const struct session *session)
+{
+    const struct service_side *side = &session->services.sides[POLICY_IMPORT];
+    return service_table_is_current(bridge, session) &&
+           service_rules(bridge, session->id) != NULL &&
+           (side->entries == NULL || side->counts[SERVICE_PASSED] > 0);
+}
+
 bool
-service_siblings_advertise(struct bridge *bridge)
+service_siblings_advertise(struct bridge *bridge, bool is_imported)
 {
     struct map currents;
     bool is_complete = true;
     map_init_by_text(&currents, &bridge->mem, offsetof(struct current, federation));
     BRIDGE_EACH_SESSION (bridge, session) {
-        if (service_table_is_current(bridge, session) &&
-            service_rules(bridge, session->id) != NULL) {
+        if (is_imported && can_cover(bridge, session)) {
             is_complete =
                 advertise_claim(bridge, &currents, link_federation(session->link)) && is_complete;
         }

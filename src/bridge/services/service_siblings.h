@@ -13,14 +13,21 @@
 /* The session has a table, and will hear of its changes. */
 bool service_table_is_current(const struct bridge *bridge, const struct session *session);
 
-/* Whether a connected sibling claims a current table of the federation. */
-bool service_siblings_have_table(struct bridge *bridge, struct span federation);
+/*
+ * Whether the session's records are left to a sibling that claims a current table of its federation. That begins when this bridge
+ * stops, or when the session is unreachable. The latter takes REACHABILITY_OUTAGE_NS, in which siblings that lose their links
+ * together withdraw their claims.
+ */
+bool service_siblings_cover(struct bridge *bridge, const struct session *session);
+
+/* Whether the item is a claim. */
+bool service_siblings_is_claim(const struct item *item);
 
 /* When to look at the siblings' claims again, for a table that is not current. */
 struct instant service_siblings_deadline(
     const struct bridge *bridge, const struct session *session);
 
-/* Advertise and withdraw our own claims. false: no memory. */
-MUST_CHECK bool service_siblings_advertise(struct bridge *bridge);
+/* After the import, advertise and withdraw our own claims. An incomplete import makes none. false: no memory. */
+MUST_CHECK bool service_siblings_advertise(struct bridge *bridge, bool is_imported);
 
 #endif

@@ -155,6 +155,7 @@ void
 services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item)
 {
     if (bridge->services.has_rules && change != ITEM_REFRESHED &&
+        (item->is.key.kind == ITEM_SERVICE || service_siblings_is_claim(item)) &&
         !span_equal(item->is.key.node_id, bridge->config.member.url)) {
         bridge->services.due.ns = 0;
     }
@@ -301,8 +302,8 @@ make_tables(struct bridge *bridge)
                   (!session_is_in_use(session) || export_to(bridge, session->id, locals)) &&
                   is_done;
     }
-    is_done = has_locals && service_import_all(bridge, locals, &arena) && is_done;
-    is_done = service_siblings_advertise(bridge) && is_done;
+    bool is_imported = has_locals && service_import_all(bridge, locals, &arena);
+    is_done = service_siblings_advertise(bridge, is_imported) && is_imported && is_done;
     arena_destroy(&arena);
     bridge->services.leftover_count = member_leftover_service_count(bridge->member);
     return is_done ? due : instant_earlier(due, instant_after(now.mono, SEC_NS));
