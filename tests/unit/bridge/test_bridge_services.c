@@ -402,6 +402,108 @@ START_TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
 }
 END_TEST
 
+#define SIBLING "ws://us-sibling:1"
+
+static struct rig_peer *
+add_sibling(void)
+{
+    struct span capability = SPAN(MEMBER_CAPABILITY_BRIDGE);
+    rig.peers_read_long_versions = true;
+    struct rig_peer *sibling = rig_peer_join(&rig, US, SIBLING);
+    pass(SEC_NS);
+    const struct node_descriptor descriptor = {
+        .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
+        .scope = SPAN("zone"),
+        .capabilities = { &capability, 1 },
+        .dial_url = sibling->url,
+        .advertised_at = rig.now.wall,
+        .ttl_ns = 3600 * SEC_NS,
+    };
+    rig_peer_gossip(&rig, sibling, &(struct delta){ .nodes = &descriptor, .node_count = 1 });
+    return sibling;
+}
+
+/* The rig's peers have their URL as instance id. */
+static void
+claim_table_of_eu(const struct rig_peer *sibling, const char *instance_id)
+{
+    struct span tag = span_from_text(instance_id);
+    rig_peer_subscribe(&rig, sibling, "mpreg-bridge:" SIBLING "/services/eu", NO_TEXTS,
+        (struct text_list){ &tag, 1 });
+    pass(300 * MS_NS);
+}
+
+static bool
+claims_table_of_eu(void)
+{
+    const struct item *item = NULL;
+    bool claims = false;
+    while ((item = items_next_of_node(member_items(us()->member), us()->config.member.url, item)) !=
+           NULL) {
+        claims = claims || contains(item->is.key.name, "/services/eu");
+    }
+    return claims;
+}
+
+START_TEST(records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_world(RULES(""));
+    claim_table_of_eu(add_sibling(), SIBLING);
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    ck_assert(claims_table_of_eu());
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(800 * MS_NS);
+    ck_assert(!claims_table_of_eu());
+    ck_assert_uint_eq(advertised("db"), 1);
+    pass(SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+}
+END_TEST
+
+START_TEST(claim_of_an_earlier_process_takes_no_records)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_world(RULES(""));
+    const struct rig_peer *sibling = add_sibling();
+    claim_table_of_eu(sibling, "earlier");
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(3 * SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 1);
+    claim_table_of_eu(sibling, SIBLING);
+    pass(300 * MS_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+}
+END_TEST
+
+START_TEST(name_stays_with_a_partner_whose_records_are_left_to_a_sibling)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_world(RULES(""));
+    const struct rig_peer *sibling = add_sibling();
+    claim_table_of_eu(sibling, SIBLING);
+    rig_peer_advertise(
+        &rig, sibling, ITEM_SERVICE, SPAN(RECORD("db", "\"tags\":[\"mpreg-bridge:origin=eu\"]")));
+    hear(TO_EU, SPAN("[" PLAIN("db", "held") "]"));
+    hear(TO_AP, SPAN("[" PLAIN("db", "new") "]"));
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(3 * SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, SERVICE_OTHER_PARTNER), 1);
+}
+END_TEST
+
+START_TEST(bridge_that_denies_all_records_claims_no_table)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" PLAIN("vault", "a") "]"));
+    ck_assert(!claims_table_of_eu());
+    hear(TO_EU, SPAN("[]"));
+    ck_assert(claims_table_of_eu());
+}
+END_TEST
+
 START_TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
 {
     rig.resume_window_ns = WINDOW_NS;
@@ -628,6 +730,10 @@ main(void)
     tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
     tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
     tcase_add_test(tcase, table_of_a_lost_bridge_yields_to_that_of_a_working_one);
+    tcase_add_test(tcase, records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn);
+    tcase_add_test(tcase, claim_of_an_earlier_process_takes_no_records);
+    tcase_add_test(tcase, name_stays_with_a_partner_whose_records_are_left_to_a_sibling);
+    tcase_add_test(tcase, bridge_that_denies_all_records_claims_no_table);
     tcase_add_test(tcase, record_that_only_one_bridge_has_goes_with_that_bridge);
     tcase_add_test(tcase, records_go_when_their_rule_ceases_to_be_valid);
     tcase_add_test(tcase, server_is_asked_again_after_an_answer_that_is_no_page);
