@@ -35,19 +35,10 @@ class UnusualServers(ServerFederations):
         self.us.await_offers(self.us_bridge, "eu.where")
 
 
-class UnusualServersTest(SharedTest):
+class ManyPatternsTest(SharedTest):
+    """It has its own world, since real servers stay busy with so large a subscription."""
+
     make_world = UnusualServers
-
-    def doctor(self, bridge):
-        return self.world.ctl("doctor", "--config", bridge.config_file).stdout
-
-    def test_an_unreadable_function_costs_only_itself_and_is_named(self):
-        world = self.world
-        self.assertEqual(world.us.call("eu.where"), "eu")
-        shown = world.ctl_ok("--admin", world.eu_bridge.admin_url, "functions")
-        self.assertRegex(shown, rf"SKIPPED .*\nprivate.job +1.0.12345678901234567890 +{world.eu.url} +version +bad_value")
-        self.assertIn("cannot read: 1, such as private.job", self.doctor(world.eu_bridge))
-        self.assertEqual(world.eu_bridge.facts("peer.down"), [])
 
     def test_many_patterns_behind_a_front_end_receive_publications(self):
         world = self.world
@@ -65,6 +56,21 @@ class UnusualServersTest(SharedTest):
                 with contextlib.suppress(ws.Silent):
                     return subscriber.receive(0.2).get("message")
             self.assertEqual(await_that("a publication", arrives)["payload"], 7)
+
+
+class UnusualServersTest(SharedTest):
+    make_world = UnusualServers
+
+    def doctor(self, bridge):
+        return self.world.ctl("doctor", "--config", bridge.config_file).stdout
+
+    def test_an_unreadable_function_costs_only_itself_and_is_named(self):
+        world = self.world
+        self.assertEqual(world.us.call("eu.where"), "eu")
+        shown = world.ctl_ok("--admin", world.eu_bridge.admin_url, "functions")
+        self.assertRegex(shown, rf"SKIPPED .*\nprivate.job +1.0.12345678901234567890 +{world.eu.url} +version +bad_value")
+        self.assertIn("cannot read: 1, such as private.job", self.doctor(world.eu_bridge))
+        self.assertEqual(world.eu_bridge.facts("peer.down"), [])
 
     def test_a_version_with_a_date_crosses(self):
         self.world.us.await_offers(self.world.us_bridge, "eu.dated")
