@@ -251,11 +251,12 @@ class FakeServer:
         with self.changed:
             return self.unread.get(node) or self.dialed.get(node)
 
-    def _open_unread(self, node):
+    def _call_on_unread(self, node, call):
+        """The call is the connection's first message, as with a real server: other threads wait for the lock."""
         connection = ws.connect(node)
         with self.changed:
+            connection.send(call)
             self.unread[node] = connection
-        return connection
 
     def _send(self, connection, message):
         try:
@@ -357,5 +358,8 @@ class FakeServer:
         node = self.await_function(name)
         message = request(self.url, self.cluster_id, name, args, target_node=node)
         request_id = message["payload"]["message_id"]
-        (self._way_to(node) or self._open_unread(node)).send(message)
+        if connection := self._way_to(node):
+            connection.send(message)
+        else:
+            self._call_on_unread(node, message)
         return self.await_that(f"the answer of {name}", lambda: self.answers.get(request_id), seconds)
