@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """two_versions.py - a federation of released programs linked to one of today's; its bridge dials, or is dialed."""
+import contextlib
 import itertools
 import json
 import os
 import subprocess
 import unittest
 
+import mpreg
 import pubsub
+import ws
 import yaml
 from case import SharedTest
 from record import Items, compare
@@ -249,11 +252,14 @@ class LongVersionsTest(unittest.TestCase):
         self.addCleanup(world.close)
         for name, seed in (("by-server", world.us), ("by-bridge", world.us_bridge)):
             with self.subTest(name):
-                if seed is world.us and not REFERENCE:
-                    self.skipTest("the stand-in passes on the descriptor of a node that closes at each snapshot only by chance")
                 node = world.node(name, "us", free_port(), [seed.url])
                 node.programs = os.environ["RELEASED_PROGRAMS"]
-                node.start().await_knows("us.own", "job.where")
+                node.start()
+                if seed is world.us and not REFERENCE:
+                    # The node closes at each snapshot, so its own descriptor reaches the stand-in only by chance.
+                    with contextlib.closing(ws.connect(seed.url)) as connection:
+                        connection.send(mpreg.gossip(node.url, "us", nodes=[mpreg.describe_node(node.url, "us")]))
+                node.await_knows("us.own", "job.where")
                 self.assertEqual(node.call("job.where"), "eu")
                 await_that("the long version is withdrawn", lambda: not world.us.providers("job.dated"))
                 self.assertEqual(node.stop(), 0)
