@@ -418,13 +418,13 @@ import_link(struct import *import, uint32_t session)
 
 /* A bridge that cannot be reached cannot withdraw a record. So its table counts only while no other one of the link is current. */
 static bool
-is_table_in_effect(const struct bridge *bridge, const struct session *session)
+is_table_in_effect(const struct session *session)
 {
     bool is_superseded = false;
     LINK_EACH_SESSION (session->link, other) {
-        is_superseded = is_superseded || service_table_is_current(bridge, other);
+        is_superseded = is_superseded || service_table_is_current(other);
     }
-    return service_table_is_current(bridge, session) ||
+    return service_table_is_current(session) ||
            (session->services.heard.size > 0 && !is_superseded);
 }
 
@@ -517,7 +517,7 @@ service_import_all(struct bridge *bridge, const struct service_record *locals, s
     /* A bridge that stops for good takes its records back while it is still connected. */
     bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
     BRIDGE_EACH_SESSION (bridge, session) {
-        if (!imports || !is_table_in_effect(bridge, session)) {
+        if (!imports || !is_table_in_effect(session)) {
             continue;
         }
         if (service_siblings_cover(bridge, session)) {

@@ -16,11 +16,11 @@ struct current {
 };
 
 bool
-service_table_is_current(const struct bridge *bridge, const struct session *session)
+service_table_is_current(const struct session *session)
 {
     return session->services.heard.size > 0 &&
            session->services.heard_until.ns == INSTANT_NEVER.ns &&
-           session->reachability.state == REACHABILITY_WORKING && bridge->stop.phase == STOP_NONE;
+           session->reachability.state == REACHABILITY_WORKING;
 }
 
 static struct span
@@ -87,9 +87,10 @@ service_siblings_cover(struct bridge *bridge, const struct session *session)
 struct instant
 service_siblings_deadline(const struct bridge *bridge, const struct session *session)
 {
-    bool depends_on_siblings = session->services.heard.size > 0 &&
-                               !service_table_is_current(bridge, session) &&
-                               next_sibling(bridge, SPAN_NONE).size > 0;
+    bool depends_on_siblings =
+        session->services.heard.size > 0 &&
+        (!service_table_is_current(session) || bridge->stop.phase != STOP_NONE) &&
+        next_sibling(bridge, SPAN_NONE).size > 0;
     return depends_on_siblings ? instant_after(bridge->now.mono, RECHECK_NS) : INSTANT_NEVER;
 }
 
@@ -137,7 +138,7 @@ static bool
 can_cover(const struct bridge *bridge, const struct session *session)
 {
     const struct service_side *side = &session->services.sides[POLICY_IMPORT];
-    return service_table_is_current(bridge, session) &&
+    return service_table_is_current(session) && bridge->stop.phase == STOP_NONE &&
            service_rules(bridge, session->id) != NULL &&
            (side->entries == NULL || side->counts[SERVICE_PASSED] > 0);
 }

@@ -11,7 +11,7 @@
 #include "bridge/bridge_state.h"
 
 /* The session has a table, and will hear of its changes. */
-bool service_table_is_current(const struct bridge *bridge, const struct session *session);
+bool service_table_is_current(const struct session *session);
 
 /*
  * Whether the session's records are left to a sibling that claims a current table of its federation. That begins when this bridge

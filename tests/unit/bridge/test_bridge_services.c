@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_services.c - each result of a service record, merging, limits, listings of servers, and want of memory. */
+#include "bridge/stopping.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 
@@ -399,6 +400,10 @@ START_TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
     hear(TO_EU, SPAN("[" PLAIN("web", "a") "]"));
     ck_assert_uint_eq(advertised("db"), 0);
     ck_assert_uint_eq(advertised("web"), 1);
+    us()->config.restart_grace_ns = WINDOW_NS;
+    stopping_begin(us(), false);
+    services_step(us());
+    ck_assert_msg(advertised("db") == 0 && advertised("web") == 1, "a stop revives no table");
 }
 END_TEST
 
