@@ -509,6 +509,42 @@ START_TEST(bridge_that_denies_all_records_claims_no_table)
 }
 END_TEST
 
+START_TEST(claim_follows_the_rules_of_a_reload)
+{
+    open_world(RULES(""));
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    ck_assert(claims_table_of_eu());
+    reload("services: {import: {rules: [{id: other, match: {service: other.shop}, action: "
+           "accept}]}}\n");
+    pass(SEC_NS);
+    ck_assert(!claims_table_of_eu());
+    reload(RULES(""));
+    pass(SEC_NS);
+    ck_assert(claims_table_of_eu());
+}
+END_TEST
+
+/* On a slow path, the sibling notices a common outage after this bridge has left its records to it. */
+START_TEST(records_return_when_the_sibling_withdraws_its_claim)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_world(RULES(""));
+    const struct rig_peer *sibling = add_sibling();
+    claim_table_of_eu(sibling, SIBLING);
+    hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 0);
+    const struct item_key claim = { .kind = ITEM_TOPIC,
+        .node_id = SPAN(SIBLING),
+        .name = SPAN("mpreg-bridge:" SIBLING "/services/eu") };
+    rig_peer_gossip(
+        &rig, sibling, &(struct delta){ .item_removals = &claim, .item_removal_count = 1 });
+    pass(SEC_NS);
+    ck_assert_uint_eq(advertised("db"), 1);
+}
+END_TEST
+
 START_TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
 {
     rig.resume_window_ns = WINDOW_NS;
@@ -739,6 +775,8 @@ main(void)
     tcase_add_test(tcase, claim_of_an_earlier_process_takes_no_records);
     tcase_add_test(tcase, name_stays_with_a_partner_whose_records_are_left_to_a_sibling);
     tcase_add_test(tcase, bridge_that_denies_all_records_claims_no_table);
+    tcase_add_test(tcase, claim_follows_the_rules_of_a_reload);
+    tcase_add_test(tcase, records_return_when_the_sibling_withdraws_its_claim);
     tcase_add_test(tcase, record_that_only_one_bridge_has_goes_with_that_bridge);
     tcase_add_test(tcase, records_go_when_their_rule_ceases_to_be_valid);
     tcase_add_test(tcase, server_is_asked_again_after_an_answer_that_is_no_page);

@@ -213,6 +213,33 @@ START_TEST(pause_that_the_far_side_asks_for_is_kept_once)
 }
 END_TEST
 
+START_TEST(early_dial_goes_to_the_address_of_the_last_bridge)
+{
+    start();
+    refuse("connection refused");
+    pass_to_deadline();
+    open_to(SPAN("eu"), SPAN("eu-1"));
+    hear_hello();
+    close_conn(session.conn);
+    ck_assert(link_session_dial_early(&session, now.mono));
+    tick();
+    ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
+    ck_assert(span_equal(actions.list[0].address, addresses[1]));
+}
+END_TEST
+
+START_TEST(early_dial_waits_for_the_pause_that_the_far_side_asked_for)
+{
+    start();
+    refuse_for("the other end refused: too many", 20 * SEC_NS);
+    pass(19 * SEC_NS);
+    ck_assert(!link_session_dial_early(&session, now.mono));
+    pass_to_deadline();
+    refuse("connection refused");
+    ck_assert(link_session_dial_early(&session, now.mono));
+}
+END_TEST
+
 START_TEST(dial_under_way_is_the_only_one)
 {
     start();
@@ -734,6 +761,8 @@ add_greeting_tests(Suite *suite)
     tcase_add_test(tcase, dials_that_failed_are_past_when_the_link_is_greeted);
     tcase_add_test(tcase, stable_session_resets_the_pause);
     tcase_add_test(tcase, pause_that_the_far_side_asks_for_is_kept_once);
+    tcase_add_test(tcase, early_dial_goes_to_the_address_of_the_last_bridge);
+    tcase_add_test(tcase, early_dial_waits_for_the_pause_that_the_far_side_asked_for);
     tcase_add_test(tcase, dial_under_way_is_the_only_one);
     tcase_add_test(tcase, refused_dial_does_not_touch_the_connection);
     tcase_add_test(tcase, dial_without_memory_is_tried_again);

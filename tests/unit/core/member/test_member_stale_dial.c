@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "core/member/member_state.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
 
@@ -152,6 +153,40 @@ START_TEST(a_second_goodbye_waits_for_a_minute)
 }
 END_TEST
 
+/* The server dials in while a dial of ours has been open for `open_ms`. */
+static const struct {
+    const char *name;
+    uint64_t open_ms;
+    bool is_connected; /* by an older dial */
+    bool dials_again;
+} open_dials[] = {
+    { "a dial that hangs", 1500, false, true },
+    { "a dial that has just begun", 500, false, false },
+    { "a dial that checks a doubted connection", 1500, true, false },
+};
+
+START_TEST(a_hanging_dial_is_repeated_when_its_server_dials_in)
+{
+    start(false);
+    send_snapshot();
+    if (open_dials[_i].is_connected) {
+        member_doubt(rig.member, SPAN(SERVER), 0);
+        rig_tick(&rig);
+    } else {
+        rig_end(&rig, dialed);
+    }
+    rig_await_dial(&rig, SERVER)->ticket = 0;
+    rig_run(&rig, open_dials[_i].open_ms * MS_NS);
+    rig_hear_span(&rig, rig_accept(&rig), SPAN(STATUS_OF_SERVER));
+    rig_run(&rig, 200 * MS_NS);
+    const struct roster_node *node = roster_find(&rig.member->roster, SPAN(SERVER));
+    ck_assert_msg(
+        (rig_dial(&rig, SERVER) != NULL) == open_dials[_i].dials_again && node->dial_ticket != 0,
+        "%s", open_dials[_i].name);
+    rig_destroy(&rig);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -164,6 +199,8 @@ main(void)
     tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
     tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
     tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
+    tcase_add_loop_test(
+        tcase, a_hanging_dial_is_repeated_when_its_server_dials_in, 0, (int)COUNT_OF(open_dials));
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
