@@ -9,6 +9,7 @@ import signal
 
 from client import poll
 
+LEAVE_SECONDS = 35
 PARTNER = {"us": "eu", "eu": "us"}
 
 
@@ -84,7 +85,7 @@ class Bridges:
             "cluster": {"cluster_id": federation, "listen": f"ws://{self.address(name)}", "seeds": self.seeds[federation]},
             "tls": {"cert_file": f"{name}.pem", "key_file": f"{name}.key", "ca_file": "ca.pem"},
             "link_listen": self.address(name, 10), "links": links, "policies": [f"{federation}-policy.yaml"],
-            "state_dir": f"{name}-state", "leave_time": "35s", "admin": {"listen": self.address(name, 20), "token_file": "token"}})
+            "state_dir": f"{name}-state", "leave_time": f"{LEAVE_SECONDS}s", "admin": {"listen": self.address(name, 20), "token_file": "token"}})
 
     async def start_all(self):
         write_private("token", os.urandom(16).hex())

@@ -227,6 +227,9 @@ class BridgeRestart(History):
             await traffic.wait_until_established()
             if self.world.bridges:
                 await self.world.bridges.restart(self.world.cluster(self.plan[self.plan["side"]]))
+            elif self.world.program["bridges"] > 1:
+                # Servers have outages of their own, so one cluster is watched for as long as the restarts take.
+                await asyncio.sleep(self.world.program["bridges"] * bridges.LEAVE_SECONDS)
         self.observe_cost("history.service_is_missing", not await self.is_listed(self.consumer, self.service()))
 
 

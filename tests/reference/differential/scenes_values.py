@@ -15,6 +15,11 @@ from scene import Scene
 DNS_NAME = re.compile(r"[\w-]{1,63}(\.[\w-]{1,63})*", re.ASCII)
 
 
+def is_complete_description(answer):
+    """If the provider is busy for 5 s, rpc_describe lists its function without a spec, and names the provider in `errors`."""
+    return isinstance(answer, dict) and bool(answer.get("items")) and not answer.get("errors")
+
+
 class Functions(Scene):
     """The provider registers functions, before or after its start. The consumer lists, describes and calls them."""
 
@@ -65,9 +70,12 @@ class Functions(Scene):
                 if field in definition:
                     found = await connection.items("rpc_list", function_name=name, **{field: definition[field]})
                     self.observe(f"function.filter.{field}", bool(found), where, item)
-            described = await poll(lambda: connection.items("rpc_describe", function_name=name))  # empty while the provider is busy
-            spec = described[0].get("spec") or {} if described else {}
-            self.observe_listing("function.spec", [spec] if spec else [], where, item)
+            described = await poll(lambda: connection.call("rpc_describe", {"function_name": name}), is_complete_description)
+            if is_complete_description(described):
+                spec = described["items"][0].get("spec")
+                self.observe_listing("function.spec", [spec] if spec else [], where, item)
+            else:
+                self.observe("function.spec.found", NO_ANSWER, where, item)
             for index, call in enumerate(entry["calls"]):
                 if any(choice in values.COSTLY for choice in call.values()):
                     large_calls.append((number, index))
