@@ -56,6 +56,9 @@
  */
 #define MEMBER_FORMER_LIFE_NS MEMBER_TTL_NS
 
+/* A bridge dials a server that has stopped or died for this long, which covers a reboot. */
+#define MEMBER_SERVER_AWAITED_NS (UINT64_C(600) * SEC_NS)
+
 /* After GOODBYE the same instance stays out this long (cluster-protocol.md 3). */
 #define MEMBER_DEPARTED_NS (UINT64_C(5) * SEC_NS)
 

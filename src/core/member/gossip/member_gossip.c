@@ -449,6 +449,9 @@ member_sync_roster(struct member *member)
         const struct catalog_node *known =
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         node->described = node->described && known != NULL && known->described;
+        if (node->is_awaited && instant_reached(node->awaited_until, member->now->mono)) {
+            node->is_awaited = !member_has_servers(member);
+        }
         roster_forget_if_idle(&member->roster, node, member->now->mono);
     }
 }

@@ -52,6 +52,15 @@ member_silence_ns(const struct member *member, struct span node_id)
     return silence_ns;
 }
 
+/* A server that was removed from a working cluster is still dialed, but is not missing. */
+static bool
+is_shown(const struct member *member, const struct roster_node *node)
+{
+    bool is_only_awaited = node->is_awaited && !node->seed && !node->described &&
+                           !roster_departed(node, SPAN_NONE, member->now->mono);
+    return node->cluster_id.size > 0 && !(is_only_awaited && member_has_servers(member));
+}
+
 bool
 member_next_node(
     const struct member *member, size_t *cursor, struct now now, struct member_node *shown)
@@ -59,7 +68,7 @@ member_next_node(
     const struct roster_node *node;
     do {
         node = map_next(&member->roster.by_url, cursor);
-    } while (node != NULL && node->cluster_id.size == 0);
+    } while (node != NULL && !is_shown(member, node));
     if (node == NULL) {
         return false;
     }

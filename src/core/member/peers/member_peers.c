@@ -127,6 +127,14 @@ member_dial_opened(struct member *member, const struct event *event)
     member_send_status(member, event->conn);
 }
 
+/* No server dials a bridge by itself, and other servers relay the descriptor of a returned one only after 10 s or more. */
+static void
+await_return(const struct member *member, struct roster_node *node)
+{
+    node->is_awaited = node->status.is_server && member_runs_bridge(member);
+    node->awaited_until = instant_after(member->now->mono, MEMBER_SERVER_AWAITED_NS);
+}
+
 /* Nobody answers at a node that was up: it is dead, and its functions with it. */
 static void
 member_node_dead(struct member *member, struct roster_node *node)
@@ -134,9 +142,7 @@ member_node_dead(struct member *member, struct roster_node *node)
     struct span url = peer_text_span(&node->url);
     node->lost = false;
     node->described = false;
-    /* No server dials a bridge that it has lost, and the seeds may be down. */
-    node->is_last_resort =
-        node->status.is_server && member_runs_bridge(member) && !member_has_servers(member);
+    await_return(member, node);
     if (member_drop_node(member, url, PRUNE_NODE_DEAD)) {
         LOG_WARN(member->log, "node.dead", LOG_SPAN("node", url));
     }
@@ -440,9 +446,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     }
     peer->serial = status->serial;
     peer->extended = status->extended;
-    LIST_EACH (struct roster_node, other, &member->roster.nodes, link) {
-        other->is_last_resort &= !status->serial;
-    }
+    node->is_awaited = false;
     if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
         node->restart_grace_ns = 0;
         node->stops = false;
@@ -551,6 +555,7 @@ member_farewell(
         node->described = false;
         node->departed_until = instant_after(member->now->mono, MEMBER_DEPARTED_NS);
         node->departed_instance = peer->instance_id;
+        await_return(member, node);
         node->restart_grace_ns = 0;
     }
 }

@@ -96,11 +96,17 @@ roster_ensure(struct roster *roster, struct span url)
     return node;
 }
 
+static bool
+is_dialed_like_seed(const struct roster_node *node)
+{
+    return node->seed || node->is_awaited;
+}
+
 void
 roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now)
 {
     bool departed = roster_departed(node, SPAN_NONE, now);
-    bool expected = node->seed || node->is_last_resort || node->described || node->lost || departed;
+    bool expected = is_dialed_like_seed(node) || node->described || node->lost || departed;
     if (expected || roster_connection(node).v != 0 || node->dial_ticket != 0) {
         return;
     }
@@ -124,8 +130,8 @@ static bool
 may_be_dialed(const struct roster *roster, const struct roster_node *node)
 {
     return (node->dialed.v == 0 || node->doubted) && node->dial_ticket == 0 &&
-           (node->seed || (node->described && !node->distant) || roster_connection(node).v != 0 ||
-               node->lost || node->is_last_resort) &&
+           (is_dialed_like_seed(node) || (node->described && !node->distant) ||
+               roster_connection(node).v != 0 || node->lost) &&
            !alias_is_up(roster, node);
 }
 
@@ -133,7 +139,7 @@ bool
 roster_wants_dial(const struct roster *roster, const struct roster_node *node, struct instant now)
 {
     bool departed = roster_departed(node, SPAN_NONE, now);
-    return may_be_dialed(roster, node) && (!departed || node->seed) &&
+    return may_be_dialed(roster, node) && (!departed || is_dialed_like_seed(node)) &&
            instant_reached(node->dial_at, now);
 }
 
@@ -150,8 +156,9 @@ roster_dial_deadline(const struct roster *roster, const struct roster_node *node
     if (!may_be_dialed(roster, node)) {
         return INSTANT_NEVER;
     }
-    return !node->seed && node->departed_until.ns > node->dial_at.ns ? node->departed_until
-                                                                     : node->dial_at;
+    return !is_dialed_like_seed(node) && node->departed_until.ns > node->dial_at.ns
+               ? node->departed_until
+               : node->dial_at;
 }
 
 struct span
@@ -191,7 +198,8 @@ roster_set_endpoint(struct roster_node *node, struct span endpoint, bool dials_t
 void
 roster_back_off(struct roster_node *node, bool was_answered, struct prng *prng, struct instant now)
 {
-    uint64_t cap_ns = node->seed && !was_answered ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS;
+    uint64_t cap_ns =
+        is_dialed_like_seed(node) && !was_answered ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS;
     uint64_t most =
         node->pause_ns < MEMBER_DIAL_BASE_NS ? MEMBER_DIAL_BASE_NS * 3 : node->pause_ns * 3;
     uint64_t pause = MEMBER_DIAL_BASE_NS + prng_below(prng, most - MEMBER_DIAL_BASE_NS);

@@ -68,18 +68,18 @@ struct roster_node {
     struct peer_text alias;      /* of a seed: the id of the node that answers there */
     bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
-    bool
-        is_last_resort; /* a dead server that a bridge dials like a seed, until it has a server again */
-    bool described;     /* the catalog has its descriptor */
-    bool distant;       /* it may be no peer, and is called by way of others */
-    bool has_message;         /* false outside of member_pass_on() */
-    struct conn_id told_by;   /* who told of it last: a way to it */
-    struct conn_id dialed;    /* our connection to it, UP; or CONN_NONE */
-    struct conn_id inbound;   /* its newest connection to us, UP; or CONN_NONE */
-    uint64_t dial_ticket;     /* a dial or greeting under way; 0: none */
-    uint32_t failures;        /* dials since the last success */
-    struct peer_text failure; /* why the last of them failed */
-    bool was_refused;         /* `failure` is the answer to the dial that is about to close */
+    bool is_awaited;              /* a server that has gone, and that a bridge dials like a seed */
+    struct instant awaited_until; /* or later, while the bridge has no other server */
+    bool described;               /* the catalog has its descriptor */
+    bool distant;                 /* it may be no peer, and is called by way of others */
+    bool has_message;             /* false outside of member_pass_on() */
+    struct conn_id told_by;       /* who told of it last: a way to it */
+    struct conn_id dialed;        /* our connection to it, UP; or CONN_NONE */
+    struct conn_id inbound;       /* its newest connection to us, UP; or CONN_NONE */
+    uint64_t dial_ticket;         /* a dial or greeting under way; 0: none */
+    uint32_t failures;            /* dials since the last success */
+    struct peer_text failure;     /* why the last of them failed */
+    bool was_refused;             /* `failure` is the answer to the dial that is about to close */
     struct instant failing_since;
     bool told_missing; /* a seed: there was a warning */
     uint64_t pause_ns;
@@ -130,10 +130,10 @@ struct roster_node *roster_find(const struct roster *roster, struct span url);
 /* Find or add. NULL: MEMBER_NODES_MAX, a URL above PEER_TEXT_MAX, or no memory. */
 MUST_CHECK struct roster_node *roster_ensure(struct roster *roster, struct span url);
 
-/* Remove it unless it is a seed or a last resort, described, connected, being dialed, lost or kept as departed. */
+/* Remove it unless it is a seed, awaited, described, connected, being dialed, lost or kept as departed. */
 void roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now);
 
-/* Whether to dial it now: no connection or dial of ours, not departed unless a seed, its time has come. */
+/* Whether to dial it now: no connection or dial of ours, not departed unless a seed or awaited, its time has come. */
 bool roster_wants_dial(
     const struct roster *roster, const struct roster_node *node, struct instant now);
 

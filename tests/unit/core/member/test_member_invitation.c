@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
 
@@ -132,24 +133,80 @@ START_TEST(a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry)
 }
 END_TEST
 
+#define OTHER "ws://other:1"
+
+/* A server that is no seed. */
+static struct conn_id
+meet_other(void)
+{
+    rig_gossip(&rig, dialed, SERVER,
+        rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, OTHER, RIG_CLUSTER, 0)));
+    struct conn_id conn = rig_open(&rig, OTHER);
+    rig_hear_span(&rig, conn, SPAN(STATUS_OF(OTHER, RIG_CLUSTER)));
+    return conn;
+}
+
+/* Refuse the dials of OTHER for this long, while the seed stays connected if it is. Returns the longest time without a dial. */
+static uint64_t
+refuse_other_for(uint64_t duration_ns)
+{
+    const struct instant end = instant_after(rig.now.mono, duration_ns);
+    struct instant dialed_at = rig.now.mono;
+    uint64_t longest_ns = 0;
+    while (!instant_reached(end, rig.now.mono)) {
+        if (rig_dial(&rig, OTHER) != NULL) {
+            rig_refuse(&rig, OTHER);
+            dialed_at = rig.now.mono;
+        }
+        if (rig_conn(&rig, dialed)->open) {
+            rig_hear_span(&rig, dialed, SPAN(STATUS_OF(SERVER, RIG_CLUSTER)));
+        }
+        rig_run(&rig, 500 * MS_NS);
+        longest_ns = max_u64(longest_ns, instant_between(dialed_at, rig.now.mono));
+        if (rig_dial(&rig, OTHER) == NULL && rig_dial(&rig, SERVER) == NULL) {
+            rig_forget(&rig);
+        }
+    }
+    return longest_ns;
+}
+
+static bool
+shows_other(void)
+{
+    struct member_node node;
+    bool is_shown = false;
+    for (size_t cursor = 0; member_next_node(rig.member, &cursor, rig.now, &node);) {
+        is_shown = is_shown || span_is(node.url, OTHER);
+    }
+    return is_shown;
+}
+
 START_TEST(a_bridge_without_servers_keeps_dialing_the_last_one)
 {
-    static const char other[] = "ws://other:1";
     start(true);
-    rig_gossip(&rig, dialed, SERVER,
-        rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, other, RIG_CLUSTER, 0)));
-    rig_await_dial(&rig, other);
-    struct conn_id conn = rig_open(&rig, other);
-    rig_hear_span(&rig, conn, SPAN(STATUS_OF("ws://other:1", RIG_CLUSTER)));
+    struct conn_id conn = meet_other();
     rig_end(&rig, dialed);
     rig_end(&rig, conn);
-    for (uint32_t i = 0; i < 3; i++) {
-        rig_await_dial(&rig, other);
-        rig_refuse(&rig, other);
-    }
+    ck_assert_uint_le(refuse_other_for(MEMBER_SERVER_AWAITED_NS + 20 * SEC_NS), SEC_NS);
+    ck_assert(shows_other());
     meet();
+    (void)refuse_other_for(10 * SEC_NS);
     rig_run(&rig, 20 * SEC_NS);
-    ck_assert_ptr_null(rig_dial(&rig, other));
+    ck_assert_ptr_null(rig_dial(&rig, OTHER));
+}
+END_TEST
+
+START_TEST(a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time)
+{
+    start(true);
+    struct conn_id conn = meet_other();
+    if (_i == 1) {
+        rig_goodbye(&rig, conn, OTHER, RIG_CLUSTER);
+    }
+    rig_end(&rig, conn);
+    ck_assert_uint_le(refuse_other_for(MEMBER_SERVER_AWAITED_NS - SEC_NS), SEC_NS);
+    ck_assert(!shows_other());
+    ck_assert_uint_ge(refuse_other_for(40 * SEC_NS), 30 * SEC_NS);
 }
 END_TEST
 
@@ -195,6 +252,8 @@ main(void)
     tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
     tcase_add_test(tcase, a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry);
     tcase_add_test(tcase, a_bridge_without_servers_keeps_dialing_the_last_one);
+    tcase_add_loop_test(
+        tcase, a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time, 0, 2);
     tcase_add_test(tcase, nodes_get_the_descriptor_beside_servers);
     tcase_add_test(tcase, a_server_of_another_cluster_is_told_to_forget_the_bridge);
     tcase_add_test(tcase, status_names_only_our_own_url);
