@@ -13,8 +13,9 @@ STEADY = {scenes_values.Functions: 0.9, scenes_values.Topics: 0.8, scenes_values
           scenes_values.Replicas: 0.2, scenes_cluster.Map: 0.3, scenes_cluster.Regions: 0.25, scenes_cluster.Votes: 0.15,
           scenes_cluster.Cache: 0.1, scenes_cluster.Federation: 0.1}
 # …and ends with one history, drawn by these weights.
-HISTORIES = {scenes_histories.Restart: 36, scenes_histories.Scale: 14, scenes_histories.Failback: 14, scenes_histories.Busy: 10,
-             scenes_histories.BridgeRestart: 10, scenes_histories.Denial: 8, scenes_histories.Rename: 6, scenes_histories.Idle: 2}
+HISTORIES = {scenes_histories.Restart: 28, scenes_histories.Join: 8, scenes_histories.Scale: 14, scenes_histories.Failback: 14,
+             scenes_histories.Busy: 10, scenes_histories.BridgeRestart: 10, scenes_histories.Denial: 8,
+             scenes_histories.Rename: 6, scenes_histories.Idle: 2}
 SCENES = {scene.__name__: scene for scene in (*STEADY, *HISTORIES)}
 
 

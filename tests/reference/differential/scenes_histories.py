@@ -15,7 +15,7 @@ ROUTE_CACHE_SECONDS = 30
 WATCH_SECONDS = ROUTE_CACHE_SECONDS + 6  # some failures begin or end only when a cached route expires
 SERVICE_REFRESH_SECONDS = 90
 RETURN_SECONDS = 4  # clients of a restarted server return after this time
-OUTAGE_MARGIN_SECONDS = 10
+OUTAGE_MARGIN_SECONDS = 2
 CALL_SECONDS = 5
 PACE_SECONDS = 1  # between two calls, and between two publications
 SUBSCRIPTION_SECONDS = 2  # fixed, since a wait for the first publication would hide an outage
@@ -163,6 +163,31 @@ class Scale(History):
         async with Traffic(self, stays).flowing() as traffic:
             await traffic.wait_until_established()
             await self.world.stop(leaves, self.plan["goodbye"])
+
+
+class Join(History):
+    """A new server joins the consumer's side by one seed. Its clients call as soon as it lists the function, and it brings a function of its own."""
+
+    @staticmethod
+    def generate(random):
+        return {"seed_busy_seconds": random.choice((0, 1, 3))}
+
+    async def play(self):
+        spare, own_function = self.consumer[:2] + "3", f"{self.name}.new"
+        await self.begin()
+        self.world.settings[spare]["peers"] = [self.world.url(self.consumer)]
+        self.world.functions[spare].append({"name": own_function})
+        self.world.signal(self.consumer, signal.SIGSTOP)
+        starting = asyncio.create_task(self.world.start(spare))
+        await asyncio.sleep(self.plan["seed_busy_seconds"])
+        self.world.signal(self.consumer, signal.SIGCONT)
+        await starting
+        began = time.monotonic()
+        self.consumer = spare
+        await self.wait_for_function(spare, self.function)
+        async with Traffic(self, self.provider).flowing():
+            await self.wait_for_function(self.provider, own_function)
+            self.observe_cost("history.seconds_until_listed", time.monotonic() - began, margin=OUTAGE_MARGIN_SECONDS)
 
 
 class Failback(History):
