@@ -28,6 +28,8 @@ def run(config, name, *args):
     kind = name.rpartition(".")[2]
     if kind == "fail":
         raise ValueError(args[0])
+    if kind == "upper" and args == (None,):
+        raise ValueError("the argument is no text")
     if kind == "same":
         return args[0]
     if kind == "relay":

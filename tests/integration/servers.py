@@ -39,7 +39,7 @@ class Server(Process):
         if REFERENCE:
             command, environment = reference_script("real_server.py")
         with open(self.log_file, "ab") as log:
-            self.popen = subprocess.Popen([*command, self.config_file], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.popen = subprocess.Popen([*self.wrapper, *command, self.config_file], env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         return self
 
     def call(self, function, *args, **options):

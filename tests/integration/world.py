@@ -131,12 +131,13 @@ class Process:
         self.started_at = 0
         self.orphans = []  # the children that it had when it was killed
         self.programs = None  # a folder of its own, for a test with programs of two versions
+        self.wrapper = []  # a command that executes the program, such as env
 
     def start(self, **options):
         """options: of Popen."""
         self.started_at = os.path.getsize(self.log_file) if os.path.exists(self.log_file) else 0
         with open(self.log_file, "ab") as log:
-            self.popen = subprocess.Popen([program(self.program_name, self.programs), "--config", self.config_file],
+            self.popen = subprocess.Popen([*self.wrapper, program(self.program_name, self.programs), "--config", self.config_file],
                                           **{"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options})
         return self
 

@@ -1,0 +1,299 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The faults, by the requirements of the tutorial, and the routine work that must raise no alert."""
+import dataclasses
+import itertools
+import os
+from collections.abc import Callable
+
+from installation import LINK_PORT, PARTNER
+from world import await_that
+
+CASES = {}
+DAY_SECONDS = 86400
+POLICY = "peers/eu.d/policy.yaml"
+
+
+@dataclasses.dataclass
+class Case:
+    name: str
+    act: Callable  # takes the installation
+    cause: str | None = None  # a pattern for doctor's first finding; None: routine work
+    side: str = "us"  # whose bridges must name the cause
+    is_covered: bool = False  # a second bridge can take over
+    may_pass_unnoticed: bool = False  # while traffic is unharmed, since no redundancy is lost
+    bridge_counts: tuple = (1, 2)
+    member_count: int = 1
+
+
+def case(name, *arguments, **options):
+    def add(act):
+        CASES[name] = Case(name, act, *arguments, **options)
+    return add
+
+
+def victim(world, side="us"):
+    """The bridge that carries the partner's topics, since a fault there does the most harm."""
+    return await_that("a carrier", lambda: next((bridge for bridge in world.bridges[side] if any(
+        link["topics"]["carrying"] for link in bridge.get_json("/v1/links")["links"])), None))
+
+
+def edit_and_reload(world, side, *change):
+    for bridge in world.bridges[side]:
+        world.edit(bridge, *change)
+        world.ask(bridge, "reload", "--force")
+
+
+def edit_and_restart(world, bridges, *change):
+    for bridge in bridges:
+        world.edit(bridge, *change)
+        bridge.kill()
+        bridge.start()
+
+
+def block_links(world, listeners, how):
+    for dialer, listener in itertools.product(world.bridges["eu"], listeners):
+        world.block(dialer, listener, how, LINK_PORT)
+
+
+def force_new_dials(world):
+    for bridge in world.bridges["eu"]:
+        bridge.kill()
+        bridge.start()
+
+
+# ---- Connections
+
+MEMBER = r"(server|node|member) ws://|No MPREG server or node"
+
+
+def add_connection_cases(how):
+    @case(f"member-to-bridge-{how}", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
+    def _(world):
+        world.block(world.members["us"][-1], victim(world), how)
+
+    @case(f"bridge-to-member-{how}", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
+    def _(world):
+        world.block(victim(world), world.members["us"][-1], how)
+
+    def cut_off(world, side="us"):
+        for source, target in itertools.permutations((victim(world, side), world.members[side][-1])):
+            world.block(source, target, how)
+    case(f"bridge-and-member-{how}", MEMBER, is_covered=True)(cut_off)
+    case(f"dialing-bridge-and-member-{how}", MEMBER, "eu", is_covered=True)(lambda world: cut_off(world, "eu"))
+    case(f"bridge-and-one-of-two-members-{how}", MEMBER, is_covered=True, member_count=2)(cut_off)
+
+    @case(f"bridge-and-whole-cluster-{how}", f"{MEMBER}|cannot be asked", is_covered=True, bridge_counts=(2,))
+    def _(world):
+        bridge = victim(world)
+        for other in {*world.members["us"], *world.bridges["us"]} - {bridge}:
+            world.block(bridge, other, how)
+            world.block(other, bridge, how)
+
+    @case(f"siblings-{how}", "cannot be asked", is_covered=True, bridge_counts=(2,))
+    def _(world):
+        for source, target in itertools.permutations(world.bridges["us"]):
+            world.block(source, target, how)
+
+    case(f"one-link-port-{how}", "link eu", is_covered=True)(lambda world: block_links(world, [victim(world)], how))
+    case(f"all-link-ports-{how}", "link us", "eu")(lambda world: block_links(world, world.bridges["us"], how))
+
+
+add_connection_cases("refused")
+add_connection_cases("silent")
+
+
+@case("partner-only-on-deferring-bridge", MEMBER, is_covered=True, bridge_counts=(2,), member_count=2)
+def _(world):
+    bridge = victim(world)
+    for sibling in {*world.bridges["us"]} - {bridge}:
+        sibling.ctl("link disable eu")
+    for source, target in itertools.permutations((bridge, world.members["us"][0])):
+        world.block(source, target, "refused")
+
+
+# ---- Clocks
+
+def add_clock_cases(direction, seconds):
+    case(f"bridge-clock-{direction}", "clock", is_covered=True)(lambda world: world.set_clock(victim(world), seconds))
+    case(f"member-clock-{direction}", "clock")(lambda world: world.set_clock(world.members["us"][-1], seconds))
+
+    @case(f"partner-clocks-{direction}", "clock")
+    def _(world):
+        for process in (*world.members["eu"], *world.bridges["eu"]):
+            world.set_clock(process, seconds)
+
+
+add_clock_cases("ahead", 600)
+add_clock_cases("behind", -600)
+
+
+# ---- Names and addresses
+
+@case("name-stops-resolving", "us.example", "eu")
+def _(world):
+    world.set_names()
+
+
+@case("name-missing-at-next-dial", "us.example", "eu")
+def _(world):
+    world.set_names()
+    force_new_dials(world)
+
+
+@case("name-leads-nowhere", "link us.*refused", "eu")
+def _(world):
+    world.set_names("127.0.0.99")
+    force_new_dials(world)
+
+
+@case("name-leads-to-own-bridge", "link us", "eu")
+def _(world):
+    world.set_names(world.bridges["eu"][0].address)
+    force_new_dials(world)
+
+
+@case("partner-address-wrong", "link us.*refused", "eu")
+def _(world):
+    edit_and_reload(world, "eu", "peers/us.yaml", f":{LINK_PORT}", ":9444")
+
+
+@case("seed-wrong", f"seed|{MEMBER}", is_covered=True)
+def _(world):
+    edit_and_restart(world, [victim(world)], "bridge.yaml", world.members["us"][0].url, "ws://127.0.0.1:1")
+
+
+@case("advertised-address-wrong", f"{MEMBER}|cannot be asked", is_covered=True, may_pass_unnoticed=True)
+def _(world):
+    edit_and_restart(world, [victim(world)], "bridge.yaml", "  seeds:", "  advertise: 'ws://127.0.0.98:9100'\n  seeds:")
+
+
+# ---- Processes
+
+case("bridge-frozen", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: world.freeze(victim(world)))
+case("bridge-killed", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: victim(world).kill())
+case("partner-bridge-frozen", "link eu", is_covered=True, may_pass_unnoticed=True)(lambda world: world.freeze(victim(world, "eu")))
+case("member-frozen", MEMBER)(lambda world: world.freeze(world.members["us"][-1]))
+case("member-killed", MEMBER)(lambda world: world.members["us"][-1].kill())
+case("partner-member-frozen", "link eu")(lambda world: world.freeze(world.members["eu"][-1]))
+case("partner-member-killed", "withdrawn by the partner")(lambda world: world.members["eu"][-1].kill())
+
+
+# ---- Disks and certificates
+
+@case("disk-full", "not stored", is_covered=True)
+def _(world):
+    bridge = victim(world)
+    world.fill_disk(bridge)
+    world.ask(bridge, "reload")
+
+
+@case("certificate-file-damaged", r"certificate|\.pem", is_covered=True)
+def _(world):
+    bridge = victim(world)
+    os.truncate(bridge.path(f"{bridge.name}.pem"), 200)
+
+
+@case("certificates-expire", "expired")
+def _(world):
+    for process in world.processes:
+        world.set_clock(process, 400 * DAY_SECONDS)
+
+
+@case("partner-authority-wrong", "link eu")
+def _(world):
+    bridge = world.bridges["us"][0]
+    edit_and_reload(world, "us", "peers/eu.d/ca.pem", bridge.read("peers/eu.d/ca.pem"), bridge.read("authority/ca.pem"))
+
+
+# ---- Ids, policies and functions
+
+@case("cluster-id-wrong", "cluster_id|cannot be asked", is_covered=True)
+def _(world):
+    edit_and_restart(world, [victim(world)], "bridge.yaml", "cluster_id: us", "cluster_id: us-prod")
+
+
+@case("partner-bridge-name-wrong", "link us", "eu")
+def _(world):
+    edit_and_reload(world, "eu", "peers/us.yaml", "max_bridges: 4", "bridge: us-9")
+
+
+@case("policy-key-misspelt", "policy.yaml.*acti?on")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "action", "acton")
+
+
+@case("import-pattern-misspelt", "our import policy rejects it")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "'text.{", "'txet.{")
+
+
+@case("import-prefix-misspelt", "renamed to ue")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "'eu.text", "'ue.text")
+
+
+@case("export-pattern-misspelt", "our export policy rejects it")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "'text.*", "'txet.*")
+
+
+@case("topic-pattern-misspelt", "topic")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "'news.*", "'nwes.*")
+
+
+@case("partner-limits-calls", "refused")
+def _(world):
+    edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'text.*'}", "'text.*'}\n      limits: {rate: 1/m}")
+
+
+@case("partner-limits-publications", "publications", "eu")
+def _(world):
+    edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'news.*'}", "'news.*'}\n        limits: {rate: 1/m}")
+
+
+@case("partner-blocks-us", "link eu.*disabled")
+def _(world):
+    world.bridges["eu"][0].ctl("link disable us --all")
+
+
+@case("function-raises", "text.upper")
+def _(world):
+    world.traffic.argument = None
+
+
+# ---- Routine work
+
+@case("renewal")
+def _(world):
+    for bridge in world.all_bridges():
+        bridge.ctl("cert renew --force")
+
+
+@case("rolling-restart")
+def _(world):
+    for side, far in PARTNER.items():
+        for bridge in world.bridges[side]:
+            world.restart(bridge)
+            bridge.await_far(*(other.name for other in world.bridges[far]))
+            world.await_import(side)
+
+
+case("member-restarts", member_count=2)(lambda world: world.restart(world.members["us"][0]))
+case("member-added")(lambda world: world.add_member("us"))
+case("member-removed")(lambda world: world.add_member("us").stop())
+case("bridge-added")(lambda world: world.add_sibling("eu").start())
+
+
+@case("partner-added")
+def _(world):
+    world.add_member("ap")
+    world.add_first_bridge("ap").start()
+    world.peer("us", "ap")
+    for sibling in world.bridges["us"][1:]:
+        world.carry_files("us", sibling)
+
+
+@case("policy-changed")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "'text.*'", "['text.*', 'math.*']")

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Calls and publications in both directions, and the times at which they fail."""
+import contextlib
+import threading
+import time
+
+import pubsub
+import server_functions
+import ws
+from installation import FUNCTION, PARTNER, TOPIC
+
+PACE_SECONDS = 0.5
+LATE_SECONDS = 3  # an attempt without a result by then has failed
+SUBSCRIPTION_SECONDS = 2  # a server caches that a topic has no subscriber, so the first publication must not be early
+ERRORS = (OSError, ws.Closed, ws.Silent)
+
+
+def spawn(function, *arguments):
+    threading.Thread(target=function, args=arguments, daemon=True).start()
+
+
+class Traffic:
+    """Clients use the last member of each side. Each attempt has its own thread, so one that hangs delays no other."""
+
+    def __init__(self, world):
+        self.members = {side: world.members[side][-1] for side in PARTNER}
+        self.argument = "word"
+        self.attempts = []  # (stream, start time)
+        self.successes = set()
+        for side, far in PARTNER.items():
+            subscriber = pubsub.Subscriber(self.members[side], f"{far}.news.*")
+            subscriber.add = lambda message: self.note_success(tuple(message["payload"]))
+        spawn(self.run)
+
+    def note_success(self, attempt):
+        if time.monotonic() - attempt[1] < LATE_SECONDS:
+            self.successes.add(attempt)
+
+    def call(self, side, attempt):
+        with contextlib.suppress(*ERRORS):
+            if isinstance(server_functions.call(self.members[side].url, f"{PARTNER[side]}.{FUNCTION}", self.argument), str):
+                self.note_success(attempt)
+
+    def publish(self, side, attempt):
+        with contextlib.suppress(*ERRORS):
+            pubsub.publish(self.members[side], TOPIC, attempt)
+
+    def run(self):
+        time.sleep(SUBSCRIPTION_SECONDS)
+        while True:
+            for side in PARTNER:
+                for kind, send in (("calls", self.call), ("publications", self.publish)):
+                    self.attempts.append((f"{kind} from {side}", time.monotonic()))
+                    spawn(send, side, self.attempts[-1])
+            time.sleep(PACE_SECONDS)
+
+    def flows(self):
+        recent = time.monotonic() - LATE_SECONDS
+        return len({stream for stream, began in [*self.successes] if began > recent}) == 2 * len(PARTNER)
+
+    def outages(self, since):
+        """For each stream with failures: the seconds from `since` to the start of its last failed attempt."""
+        decided = time.monotonic() - LATE_SECONDS
+        return {stream: began - since for stream, began in [*self.attempts] if since <= began < decided and (stream, began) not in self.successes}
