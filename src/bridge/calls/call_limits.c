@@ -287,7 +287,7 @@ call_limit_explain(struct buf *out, const struct call_limit *limit, enum call_li
     case CALL_LIMIT_RATE:
         buf_add_text(out, "the policy allows the functions of this rule ");
         buf_add_decimal(out, allowed->rate);
-        buf_add_text(out, " calls in ");
+        buf_add_text(out, allowed->rate == 1 ? " call in " : " calls in ");
         write_duration(out, allowed->rate_per_ns);
         buf_add_text(out, "; try again in ");
         write_duration(out, token_bucket_wait_ns(&limit->bucket, now));
@@ -295,7 +295,10 @@ call_limit_explain(struct buf *out, const struct call_limit *limit, enum call_li
     case CALL_LIMIT_IN_FLIGHT:
         buf_add_text(out, "the policy allows the functions of this rule ");
         buf_add_decimal(out, allowed->in_flight);
-        buf_add_text(out, " calls at once, and they are under way; try again when one has ended");
+        buf_add_text(
+            out, allowed->in_flight == 1
+                     ? " call at once, and it is under way; try again when it has ended"
+                     : " calls at once, and they are under way; try again when one has ended");
         break;
     case CALL_LIMIT_ARGS:
         write_sizes(out, "the arguments have ", amount, allowed->args_size);

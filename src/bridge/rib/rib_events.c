@@ -92,9 +92,9 @@ rib_take_event_number(struct rib *rib)
     return ++rib->last_event;
 }
 
-/* If it had been let through, it is not any more. */
-void
-rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason)
+static void
+note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason,
+    struct span renamed_to)
 {
     const struct rib_event event = {
         .kind = RIB_EVENT_PRUNED,
@@ -104,9 +104,27 @@ rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_rea
         .function = identity_name(import->in.identity),
         .rule_id = rib_import_rule_id(rib, import),
         .age_ns = instant_between(import->since, rib->mono),
+        .renamed_to = renamed_to,
     };
     if (import->state == RIB_IMPORT_CANDIDATE) {
         rib_note_event(rib, &event);
+    }
+}
+
+/* If it had been let through, it is not any more. */
+void
+rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason)
+{
+    note_pruned(rib, import, reason, SPAN_NONE);
+}
+
+void
+rib_note_renamed(
+    struct rib *rib, const struct rib_import *import, const struct policy_verdict *verdict)
+{
+    if (import->state == RIB_IMPORT_CANDIDATE && verdict->action == POLICY_ACCEPT &&
+        !span_equal(identity_name(import->out.identity), verdict->out.identity.name)) {
+        note_pruned(rib, import, PRUNE_POLICY_REJECTED, verdict->out.identity.name);
     }
 }
 

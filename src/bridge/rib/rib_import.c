@@ -424,6 +424,7 @@ learn(struct rib *rib, uint32_t session, const struct link_route *route, struct 
         rib_note_pruned(rib, known, import == NULL ? PRUNE_LIMIT_EXCEEDED : reason);
     }
     if (import != NULL && known != NULL) {
+        rib_note_renamed(rib, known, &verdict);
         replace_import(rib, known, import);
     } else if (import != NULL) {
         import->judged = rib_link_of(rib, session)->stamp;
@@ -566,6 +567,7 @@ rib_rejudge_import(struct rib *rib, struct rib_import *import)
     struct rib_import *again = import_create(rib, session, &route, &verdict);
     if (again != NULL) {
         again->epoch = import->epoch; /* nobody has announced it */
+        rib_note_renamed(rib, import, &verdict);
         replace_import(rib, import, again);
         settle_import(rib, again, &verdict, reason);
     } else {

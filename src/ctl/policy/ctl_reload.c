@@ -44,6 +44,7 @@ ctl_reload_run(const struct ctl *ctl)
 struct end {
     const json_t *answer;
     const json_t *differences; /* of the policies; NULL: a node has none */
+    const json_t *overridden;  /* the links whose policy in use is not that of the files */
     const char *outcome;
     size_t restart_count;
     bool differs;
@@ -86,7 +87,16 @@ describe(const struct end *end)
     } else if (json_array_size(ctl_at(end->answer, "faults.warnings")) > 0) {
         reason_set(&text, "reloaded, with warnings");
     } else {
-        reason_set(&text, "reloaded; everything is in use");
+        reason_set(&text, "reloaded%s",
+            json_array_size(end->overridden) > 0 ? "" : "; everything is in use");
+    }
+    size_t count = end->good ? json_array_size(end->overridden) : 0;
+    if (count > 0) {
+        reason_add(&text,
+            "; but link %s%s an applied or rolled back policy instead of the files; "
+            "to use the files: mpregctl policy reload",
+            json_string_value(json_array_get(end->overridden, 0)),
+            count > 1 ? " and others keep" : " keeps");
     }
     return text;
 }
@@ -131,9 +141,10 @@ print_json(const struct end *end, const char *text)
 }
 
 static int
-tell(const struct ctl *ctl, const json_t *answer, const json_t *differences)
+tell(const struct ctl *ctl, const json_t *answer, const json_t *differences, const json_t *status)
 {
     struct end end = end_of(answer, differences);
+    end.overridden = ctl_at(status, "state.policy_differs");
     bool dry_run = strcmp(end.outcome, "compared") == 0;
     int good_code = (dry_run ? end.differs : end.restart_count > 0) ? APP_DIFFERENT : APP_OK;
     const struct reason text = describe(&end);
@@ -168,7 +179,11 @@ reload(const struct ctl *ctl, const struct ctl_policy_change *change)
         differences = ctl_get(ctl, "/v1/policy/differences", NULL);
     }
     if (answer != NULL && (differences != NULL || !compares)) {
-        code = tell(ctl, answer, differences);
+        json_t *status = compares && ctl_is(answer, "outcome", "applied")
+                             ? ctl_get(ctl, "/v1/status", NULL)
+                             : NULL;
+        code = tell(ctl, answer, differences, status);
+        json_decref(status);
     }
     json_decref(differences);
     json_decref(answer);

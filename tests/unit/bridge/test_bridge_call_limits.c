@@ -183,7 +183,7 @@ START_TEST(no_more_calls_come_in_at_once_than_the_export_rule_says)
     far_calls_as(far, 1);
     far_calls_as(far, 2);
     expect_far_refused(
-        far, 2, CALL_OVERLOADED, "the policy allows the functions of this rule 1 calls at once");
+        far, 2, CALL_OVERLOADED, "the policy allows the functions of this rule 1 call at once");
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));
     far_calls_as(far, 3);
     rig_peer_read(&rig, node);
