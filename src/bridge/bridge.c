@@ -14,6 +14,7 @@
 #include "bridge/calls/hold.h"
 #include "bridge/partner/link_block.h"
 #include "bridge/partner/link_sessions.h"
+#include "bridge/ports/cluster_health.h"
 #include "bridge/ports/cluster_port.h"
 #include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
@@ -322,6 +323,7 @@ static void
 tick(struct bridge *bridge, const struct event *event)
 {
     member_step(bridge->member, event);
+    cluster_health_tick(bridge);
     work_scheduler_mark_due(bridge, event);
     EACH_DIRTY_SESSION (bridge, session) {
         link_sessions_pass_dial(bridge, session);
@@ -494,6 +496,7 @@ struct instant
 bridge_deadline(const struct bridge *bridge, struct now now)
 {
     struct instant at = member_deadline(bridge->member, now);
+    at = instant_earlier(at, cluster_verdict_deadline(bridge->member));
     at = instant_earlier(at, bridge->reload.due);
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));

@@ -21,6 +21,7 @@
 #include "bridge/bridge.h"
 #include "bridge/calls/call_table.h"
 #include "bridge/partner/link.h"
+#include "bridge/ports/cluster_health.h"
 
 /* A power of two: connections are numbered by their slots. */
 #define BRIDGE_GUESSES 4096u
@@ -118,8 +119,9 @@ struct bridge {
     bool reconfigured;        /* the next step is due at once */
     bool are_dials_paused;    /* bridge_note_dials_paused() */
     struct block_list block_list;
-    bool has_disabled_link;       /* false: no link has ever had bridge_link_config.is_disabled */
-    bool names_freed;             /* offers that conflicted may have room now */
+    bool has_disabled_link; /* false: no link has ever had bridge_link_config.is_disabled */
+    bool names_freed;       /* offers that conflicted may have room now */
+    struct cluster_health health;
     bool withholds_long_versions; /* a member before 0.5.0 could not read them */
     bool stopping;
     bool left;

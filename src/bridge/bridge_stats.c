@@ -297,7 +297,7 @@ was_tried(const struct session *session)
 bool
 bridge_ready(const struct bridge *bridge)
 {
-    return member_ready(bridge->member) && bridge->stop.phase == STOP_NONE &&
+    return cluster_verdict(bridge->member) == CLUSTER_USABLE && bridge->stop.phase == STOP_NONE &&
            all_links(bridge, is_up);
 }
 

@@ -90,7 +90,8 @@ served_begin(void *owner, const struct member_incoming *incoming, struct member_
         forward(node, incoming, back);
         return;
     }
-    node->stats.calls_served++;
+    node->stats.calls_served +=
+        !span_starts_with(request->request_id, SPAN(MEMBER_CHECK_ID_PREFIX));
     if (service->function != NULL) {
         execute(node, service->function, incoming, back);
         return;

@@ -325,7 +325,8 @@ class FakeServer:
             answer = response(self.url, self.cluster_id, message, False, error={
                 "error": str(error), "command": payload["command"], "error_type": type(error).__name__})
         # The reference prefers its own connection to the node that called.
-        self._send(self._way_to(message["headers"]["routing_path"][-1]) or connection, answer)
+        caller = (message["headers"]["routing_path"] or [payload["reply_to"]])[-1]
+        self._send(self._way_to(caller) or connection, answer)
 
     # ---- what it is asked to do
 

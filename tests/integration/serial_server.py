@@ -55,7 +55,7 @@ class Server:
         self.services = serial_services.Services(self)
         self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
                          "dns_list": self.services.query, "catalog_query": self.query_catalog,
-                         "cluster_map": self.cluster_map, "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed)}
+                         "rpc_list": self.list_functions, "cluster_map": self.cluster_map, "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed)}
 
     def run(self):
         ws.Listener(self.config["port"], self.accept)
@@ -145,11 +145,18 @@ class Server:
             raise ValueError("the stand-in lists only topics with catalog_query")
         return serial_services.page(self.topics.entries(), query)
 
+    def list_functions(self, query):
+        return {"items": [{"identity": entry["identity"], "node_id": entry["node_id"]} for entry in self.endpoints()
+                          if query.get("node_id") in (None, entry["node_id"])]}
+
     def load(self, url):
         if url == self.url:
             return len(self.accepted)
         status = self.statuses.get(url)
-        return 1000 if status is None else status["active_clients"] + 1000 * (status["status"] != "ok")
+        if status is None:
+            return 1000
+        is_old = time.time() - status.get("timestamp", time.time()) > 3 * STATUS_SECONDS
+        return status["active_clients"] + 1000 * (status["status"] != "ok") + 500 * is_old
 
     def route(self, name, locs):
         url, expiry = self.routes.get((name, locs), (None, 0))
@@ -321,9 +328,7 @@ class Server:
     def hear_client(self, connection, message):
         command, = message["cmds"]
         name, value, error = command["fun"], None, None
-        if name == "rpc_list":
-            value = {"items": [{"identity": entry["identity"], "node_id": entry["node_id"]} for entry in self.endpoints()]}
-        elif name in self.built_in:
+        if name in self.built_in:
             value = self.execute(name, command["args"])[1]
         elif (url := self.route(name, frozenset(command.get("locs", ())))) is None:
             error = {"code": 1001, "message": f"Command not found: {name}"}

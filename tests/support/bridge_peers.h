@@ -268,7 +268,8 @@ rig_peer_read(struct rig *rig, struct rig_peer *peer)
             rig_peer_take_delta(rig, peer, &decoded.delta);
         } else if (rig->wire.envelope.kind == ENVELOPE_FABRIC) {
             const struct fabric *fabric = &decoded.fabric;
-            if (fabric->kind == FABRIC_REQUEST) {
+            if (fabric->kind == FABRIC_REQUEST &&
+                !span_starts_with(fabric->request.request_id, SPAN(MEMBER_CHECK_ID_PREFIX))) {
                 peer->calls[peer->call_count++ % RIG_CALLS_MAX] = fabric->request;
             } else if (fabric->kind == FABRIC_RESPONSE) {
                 peer->answers[peer->answer_count++ % RIG_CALLS_MAX] = fabric->response;

@@ -10,9 +10,8 @@
 static json_t *
 readiness(const struct admin_bridge *admin)
 {
-    json_t *reasons = json_pack("[s*]", member_ready(bridge_member(admin->bridge))
-                                            ? NULL
-                                            : "no other node of the cluster is connected");
+    json_t *reasons =
+        json_pack("[s*]", cluster_verdict_reason(cluster_verdict(bridge_member(admin->bridge))));
     if (admin->blocks.is_waiting && !bridge_ready(admin->bridge)) {
         (void)json_array_append_new(
             reasons, json_string("the links wait until the siblings have reported their blocks"));
@@ -63,7 +62,7 @@ admin_bridge_serve_rollout(void *self, const struct admin_call *call)
     const struct admin_bridge *admin = self;
     const char *reason = NULL;
     if (!member_ready(bridge_member(admin->bridge))) {
-        reason = "no other node of the cluster is connected";
+        reason = cluster_verdict_reason(CLUSTER_LOST);
     } else if (!bridge_ready(admin->bridge) &&
                !instant_reached(admin->distrusted_until, call->now.mono)) {
         reason = "a link is down, and a certificate was refused; run mpregctl doctor";

@@ -293,6 +293,7 @@ struct link_interest {
     uint64_t term; /* counts how often the sender began to carry over this link; 0: it does not */
     bool exports;  /* the sender has export rules for topics, and has joined its cluster */
     bool imports;  /* the sender has import rules for topics */
+    bool degraded; /* a sibling of the sender reaches more of its cluster */
     struct text_list patterns; /* as in subscriptions, in the names that cross the link */
 };
 

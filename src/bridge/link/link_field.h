@@ -89,6 +89,7 @@ enum link_tag_interest {
     LINK_TAG_INTEREST_EXPORTS,
     LINK_TAG_INTEREST_IMPORTS,
     LINK_TAG_INTEREST_PATTERN, /* repeated */
+    LINK_TAG_INTEREST_DEGRADED,
 };
 
 enum link_tag_publish {

@@ -8,6 +8,9 @@
 #define TAG_ABLE    ADVERTISEMENT_TAG_RESERVED "able"
 #define TAG_CARRIES ADVERTISEMENT_TAG_RESERVED "carries"
 
+/* In place of TAG_ABLE, so that a sibling of 0.4.0 does not wait for such a bridge. */
+#define TAG_DEGRADED ADVERTISEMENT_TAG_RESERVED "degraded"
+
 /* A bridge that has become able waits so long, so that siblings which became able with it have heard of each other. */
 #define START_DELAY_NS (100 * MS_NS)
 
@@ -18,9 +21,6 @@
 /* After an outage of all ways, the carrier's link is probably about to resume, with what has waited for it. */
 #define COMMON_OUTAGE_GRACE_NS (5 * SEC_NS)
 
-/* Siblings send or answer a STATUS every 5 s. Any message counts, since a STATUS comes only from a sibling that can dial us. */
-#define SILENCE_NS (15 * SEC_NS)
-
 /* Elections are held each second. A bridge that has missed them for so long was stopped, and may have been replaced. */
 #define STALL_NS (3 * SEC_NS)
 
@@ -28,6 +28,7 @@ struct claim {
     struct list in_carrier;
     const struct item *item;
     bool able;
+    bool degraded;
     bool carries;
     uint64_t instance; /* a hash; a claim outlives the process that made it */
     struct instant absent_since;
@@ -35,8 +36,9 @@ struct claim {
 
 /* The carrier state that the siblings advertise. */
 struct survey {
-    struct span carrier; /* the lowest URL, or empty */
-    struct span able;    /* likewise */
+    struct span carrier;   /* the lowest URL, or empty */
+    struct span able;      /* likewise */
+    struct span preferred; /* likewise, of the able ones that are not degraded */
 };
 
 /* ---- Carriers and claims ---- */
@@ -147,13 +149,21 @@ carriers_notice(
     }
     *claim = (struct claim){ .item = item, .absent_since = INSTANT_NEVER };
     for (uint32_t i = 0; i < tags.count; i++) {
-        claim->able = claim->able || span_is(tags.items[i], TAG_ABLE);
+        claim->degraded = claim->degraded || span_is(tags.items[i], TAG_DEGRADED);
+        claim->able = claim->able || claim->degraded || span_is(tags.items[i], TAG_ABLE);
         claim->carries = claim->carries || span_is(tags.items[i], TAG_CARRIES);
         if (!span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED))) {
             claim->instance = hash_bytes(&bridge->hash_key, tags.items[i]);
         }
     }
     list_push(&carrier->claims, &claim->in_carrier);
+}
+
+/* The bridge at one end reaches less of its cluster than a sibling does, so the session is the last choice. */
+static bool
+is_degraded(const struct bridge *bridge, const struct session *session)
+{
+    return bridge->health.defers || session->topics.heard.degraded;
 }
 
 static bool
@@ -163,7 +173,8 @@ advertise(struct bridge *bridge, struct carrier *carrier)
     struct span tags[3] = { bridge->config.member.instance_id };
     uint32_t count = 1;
     if (carrier->able_since.ns != INSTANT_NEVER.ns) {
-        tags[count++] = SPAN(TAG_ABLE);
+        tags[count++] =
+            is_degraded(bridge, carrier->candidate) ? SPAN(TAG_DEGRADED) : SPAN(TAG_ABLE);
     }
     if (carrier->session != NULL) {
         tags[count++] = SPAN(TAG_CARRIES);
@@ -196,8 +207,7 @@ survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct ins
     struct survey survey = { .carrier = SPAN_NONE };
     LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
         struct span url = claim->item->is.key.node_id;
-        bool is_present = member_connected(bridge->member, url) &&
-                          member_silence_ns(bridge->member, url) < SILENCE_NS;
+        bool is_present = member_is_present(bridge->member, url);
         if (is_present && claim->instance != hash_bytes(&bridge->hash_key,
                                                  member_instance_of(bridge->member, url))) {
             continue;
@@ -212,6 +222,9 @@ survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct ins
         }
         if (claim->able && is_present) {
             keep_lower(&survey.able, url);
+        }
+        if (claim->able && is_present && !claim->degraded) {
+            keep_lower(&survey.preferred, url);
         }
     }
     return survey;
@@ -257,6 +270,34 @@ gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *s
            instant_reached(carrier->handover_at, bridge->now.mono);
 }
 
+/* Whether a carrier's session works, but is degraded beside one that is not. */
+static bool
+is_outranked(
+    const struct bridge *bridge, const struct carrier *carrier, const struct survey *survey)
+{
+    return is_degraded(bridge, carrier->session) &&
+           (survey->preferred.size > 0 ||
+               (carrier->candidate != NULL && !is_degraded(bridge, carrier->candidate)));
+}
+
+/* Whether this bridge, which is able, comes before all able siblings. */
+static bool
+is_first_choice(
+    const struct bridge *bridge, const struct carrier *carrier, const struct survey *survey)
+{
+    return is_degraded(bridge, carrier->candidate)
+               ? survey->preferred.size == 0 && !is_below_us(bridge, survey->able)
+               : !is_below_us(bridge, survey->preferred);
+}
+
+static bool
+is_better_candidate(const struct bridge *bridge, const struct session *a, const struct session *b)
+{
+    return is_degraded(bridge, a) != is_degraded(bridge, b)
+               ? is_degraded(bridge, b)
+               : span_compare(session_name(a), session_name(b)) < 0;
+}
+
 static void
 change_session(struct bridge *bridge, struct carrier *carrier, struct session *session)
 {
@@ -284,7 +325,8 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct in
     struct session *session = carrier->session;
     if (session != NULL) {
         bool is_over = stalled || !has_joined || !session_is_established(session);
-        if (is_over || gives_way(bridge, carrier, &survey)) {
+        if (is_over || gives_way(bridge, carrier, &survey) ||
+            is_outranked(bridge, carrier, &survey)) {
             /* Queued publications would arrive after the next carrier's first ones. */
             if (survey.able.size > 0 || survey.carrier.size > 0 || able) {
                 feeds_drop(bridge->member, &session->topics.feed);
@@ -295,7 +337,7 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct in
     }
     *due = stalled ? bridge->now.mono : *due;
     if (able && carrier->session == NULL && survey.carrier.size == 0 &&
-        !is_below_us(bridge, survey.able)) {
+        is_first_choice(bridge, carrier, &survey)) {
         struct instant starts_at = instant_after(carrier->able_since, START_DELAY_NS);
         if (instant_reached(starts_at, bridge->now.mono)) {
             change_session(bridge, carrier, carrier->candidate);
@@ -323,7 +365,7 @@ carriers_elect(struct bridge *bridge, bool has_joined)
         }
         if (can_carry(bridge, session) &&
             (carrier->candidate == NULL ||
-                span_compare(session_name(session), session_name(carrier->candidate)) < 0)) {
+                is_better_candidate(bridge, session, carrier->candidate))) {
             carrier->candidate = session;
         }
     }

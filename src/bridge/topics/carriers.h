@@ -4,7 +4,8 @@
  *
  * Each bridge advertises a claim for each federation: a subscription without patterns, whose tags say whether it is able to
  * carry, and whether it does. If none carries, the able bridge with the lowest URL begins. A carrier stays until it is unable
- * and there is another way. Of two carriers, the higher URL stops.
+ * and there is another way. Of two carriers, the higher URL stops. A session with a deferring bridge at either end is *degraded*,
+ * and carries only while no other one can.
  */
 #ifndef BRIDGE_TOPICS_CARRIERS_H
 #define BRIDGE_TOPICS_CARRIERS_H

@@ -179,6 +179,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         .term = carrier != NULL && carrier->session == session ? topics->term : 0,
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
+        .degraded = bridge->health.defers,
     };
     if (!link_session_is_greeted(&session->protocol) ||
         !link_session_has_topics(&session->protocol) ||
@@ -220,7 +221,8 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
         }
         link_session_limit_publications(&session->protocol, bridge->now.mono);
     }
-    if (interest == NULL || fresh->exports != topics->heard.exports) {
+    if (interest == NULL || fresh->exports != topics->heard.exports ||
+        fresh->degraded != topics->heard.degraded) {
         topics_wake(&bridge->topics);
     }
     arena_destroy(&topics->heard_memory);

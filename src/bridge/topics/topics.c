@@ -157,7 +157,7 @@ topics_step(struct bridge *bridge)
     if (bridge->left || (!topics->follows_subscribers && list_empty(&topics->carriers))) {
         return;
     }
-    bool has_joined = member_ready(bridge->member);
+    bool has_joined = member_ready(bridge->member) && !bridge->health.is_cut_off;
     struct instant due = carriers_elect(bridge, has_joined && topics->knows_cluster);
     bool is_done = topics->knows_cluster || !has_joined;
     BRIDGE_EACH_SESSION (bridge, session) {

@@ -380,18 +380,6 @@ member_ready(const struct member *member)
 }
 
 bool
-member_has_provider(const struct member *member)
-{
-    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        const struct peer *peer = member->peers[slot];
-        if (peer_is_up(peer) && !member_is_bridge(member, peer_text_span(&peer->url))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool
 member_gone(const struct member *member)
 {
     bool gone = member->leaving;

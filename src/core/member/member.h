@@ -27,7 +27,9 @@
 #include "core/member/catalog/catalog.h"
 #include "core/member/catalog/items.h"
 #include "core/member/gossip/skipped.h"
+#include "core/member/peers/cluster_verdict.h"
 #include "core/member/peers/isolation.h"
+#include "core/member/peers/member_check.h"
 #include "core/member/peers/peer.h"
 #include "core/wire/delta.h"
 #include "core/wire/fabric.h"
@@ -79,6 +81,9 @@
 #define MEMBER_ERROR_OVERLOADED                                                                    \
     "{\"error\":\"" MEMBER_TEXT_OVERLOADED "\",\"error_type\":\"" FABRIC_TYPE_OVERLOADED "\","     \
     "\"details\":{\"executed\":false}}"
+
+/* The start of the request ids with which a bridge checks its members. */
+#define MEMBER_CHECK_ID_PREFIX "bridge-check-"
 
 /* The calling federation of a call from a bridge that is too old to name it. */
 #define MEMBER_FEDERATION_UNKNOWN "?"
@@ -334,6 +339,9 @@ bool member_connecting(const struct member *member, struct span node_id);
 /* For how long nothing was heard of this node; UINT64_MAX: no connection to it is up. */
 uint64_t member_silence_ns(const struct member *member, struct span node_id);
 
+/* Whether a sibling is connected, and has sent something within three of its STATUS intervals. */
+bool member_is_present(const struct member *member, struct span node_id);
+
 /* Whether a forwarded call has kept its id, so that its answer can reach the caller without us. */
 bool member_can_be_bypassed(const struct member *member, uint64_t ticket);
 
@@ -411,6 +419,9 @@ struct span member_next_bridge(
 /* Added to the load in our STATUS, by which reference servers and older nodes choose. */
 void member_set_load_penalty(struct member *member, uint32_t penalty);
 
+/* The status in our STATUS. Servers and nodes prefer any other provider to a degraded one. */
+void member_set_degraded(struct member *member, bool is_degraded);
+
 /* Our functions that should be called elsewhere for now; at most STATUS_UNAVAILABLE_MAX. The names are copied. */
 void member_set_unavailable(struct member *member, const struct text_list *names);
 
@@ -434,7 +445,10 @@ struct member_node {
     struct span cluster_id;
     bool dialed_up;
     bool inbound_up;
-    bool known_status; /* a STATUS was seen */
+    bool is_server;
+    enum member_check_result check; /* on a bridge */
+    struct span dial_error;         /* of our last dial, if that has failed */
+    bool known_status;              /* a STATUS was seen */
     struct wall status_at;
     bool status_ok;
     int64_t active_clients;

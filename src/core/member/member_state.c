@@ -167,12 +167,13 @@ member_send_notice(struct member *member, struct conn_id conn, struct span topic
 }
 
 void
-member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id)
+member_send_request(struct member *member, struct conn_id conn, struct span command,
+    struct span args, struct span request_id)
 {
     const struct fabric_request request = {
         .headers = { .correlation_id = request_id, .source_cluster = member->config.cluster_id },
         .request_id = request_id,
-        .command = SPAN("echos"),
+        .command = command,
         .reply_to = member->config.url,
     };
     struct fabric_request_split split;
@@ -180,11 +181,25 @@ member_ask_for_echo(struct member *member, struct conn_id conn, struct span requ
     fabric_request_encode(&member->out, &request, member->now->wall, &split);
     struct span text = member_composed(member);
     if (text.size > 0) {
-        const struct span parts[] = { span_part(text, 0, split.head_size), SPAN("[]"),
+        const struct span parts[] = { span_part(text, 0, split.head_size), args,
             span_part(text, split.head_size, split.middle_size), SPAN("{}"),
             span_after(text, split.head_size + split.middle_size) };
         actions_send_parts(member->actions, conn, parts, COUNT_OF(parts));
     }
+}
+
+void
+member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id)
+{
+    member_send_request(member, conn, SPAN("echos"), SPAN("[]"), request_id);
+}
+
+bool
+member_is_bridge(const struct member *member, struct span node_id)
+{
+    const struct catalog_node *node = catalog_find_node(member->catalog, node_id);
+    return node != NULL &&
+           text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
 }
 
 bool

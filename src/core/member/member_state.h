@@ -88,6 +88,8 @@ struct member {
     struct breakers breakers;
     struct admission admission;
     uint32_t load_penalty;
+    bool is_degraded;
+    struct cluster_rounds rounds;
     struct text_list unavailable; /* in `unavailable_memory` */
     struct arena unavailable_memory;
     bool status_changed; /* the next STATUS also goes to peers that dialed us */
@@ -136,6 +138,10 @@ void member_send_notice(struct member *member, struct conn_id conn, struct span 
 /* Dial a URL under a new ticket. NULL: no memory. */
 struct action *member_dial(struct member *member, struct span url);
 void member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason);
+
+/* Call a built-in command, without a ticket or deadline. `args` is a JSON array, borrowed until the next step. */
+void member_send_request(struct member *member, struct conn_id conn, struct span command,
+    struct span args, struct span request_id);
 
 /* Make a server send an answer that nobody waits for. */
 void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id);
@@ -371,6 +377,17 @@ void member_watch_stale_dial(struct member *member, struct peer *peer);
 /* An acknowledgement with this `u` has come. */
 void member_take_probe_answer(struct member *member, struct peer *peer, struct span u);
 void member_stale_dial_due(struct member *member);
+
+/* member_check.c */
+enum member_check_result member_check_result(
+    const struct member *member, const struct roster_node *node);
+void member_check_reset(struct member *member, struct roster_node *node);
+/* A new descriptor of the node has arrived. */
+void member_check_note_descriptor(struct member *member, struct roster_node *node);
+void member_check_round(struct member *member, struct roster_node *node, bool sends);
+/* true: the response answers a check. */
+bool member_check_receive(
+    struct member *member, const struct peer *peer, const struct fabric_response *response);
 
 /* member_invitation.c */
 /* Send our descriptor to all members. */

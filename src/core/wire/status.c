@@ -108,6 +108,8 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
             { FIELD_TEXTS("unavailable", &status->unavailable, STATUS_UNAVAILABLE_MAX),
                 FIELD_AS_FITS },
             { FIELD_FLAG("long_versions", &status->reads_long_versions) },
+            { FIELD_INTEGER("usable_members", &status->coverage),
+                FIELD_SEEN(&status->has_coverage) },
         };
         result = message_read(
             &reader, extensions, "mpreg_bridge", extension_fields, COUNT_OF(extension_fields));
@@ -179,6 +181,9 @@ status_encode(struct buf *out, const struct status *status, const struct functio
         message_write_list(&writer, "unavailable", &status->unavailable);
         if (status->reads_long_versions) {
             json_put_bool(&writer, "long_versions", true);
+        }
+        if (status->has_coverage) {
+            json_put_i64(&writer, "usable_members", status->coverage);
         }
         json_end_object(&writer);
     }

@@ -29,6 +29,8 @@ struct status {
     bool extended; /* it supports the extensions of cluster-protocol.md 11 */
     struct text_list unavailable; /* if so: names of functions whose worker is down */
     bool reads_long_versions;     /* if so: it accepts those for which version_is_long() */
+    bool has_coverage;            /* if so: it is a bridge, from 0.5.0 on */
+    int64_t coverage;             /* how many servers and nodes that bridge can use */
 };
 
 MUST_CHECK enum message_result status_decode(const struct envelope *envelope,

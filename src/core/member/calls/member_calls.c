@@ -401,7 +401,8 @@ member_take_response(
             admission_note_late_answer(
                 &member->admission, ticket, response->success, member->now->mono);
         }
-        if (!barrier_take_response(member, peer_text_span(&peer->url), response->request_id)) {
+        if (!barrier_take_response(member, peer_text_span(&peer->url), response->request_id) &&
+            !member_check_receive(member, peer, response)) {
             relay_response(member, peer, response);
         }
         return;

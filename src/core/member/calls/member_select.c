@@ -198,6 +198,15 @@ member_set_load_penalty(struct member *member, uint32_t penalty)
 }
 
 void
+member_set_degraded(struct member *member, bool is_degraded)
+{
+    if (is_degraded != member->is_degraded) {
+        member->is_degraded = is_degraded;
+        send_status_soon(member);
+    }
+}
+
+void
 member_set_unavailable(struct member *member, const struct text_list *names)
 {
     CHECK(names->count <= STATUS_UNAVAILABLE_MAX);

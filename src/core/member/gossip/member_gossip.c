@@ -243,6 +243,7 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
     node->distant = isolation_judge(&member->config.isolation, descriptor->key.cluster_id,
                         descriptor->key.node_id) != ISOLATION_NONE;
     node->told_by = peer->conn;
+    member_check_note_descriptor(member, node);
 }
 
 static bool
@@ -450,7 +451,7 @@ member_sync_roster(struct member *member)
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         node->described = node->described && known != NULL && known->described;
         if (node->is_awaited && instant_reached(node->awaited_until, member->now->mono)) {
-            node->is_awaited = !member_has_servers(member);
+            node->is_awaited = !member_has_provider(member);
         }
         roster_forget_if_idle(&member->roster, node, member->now->mono);
     }

@@ -14,6 +14,10 @@
 /* A server dials within 5 s. From 20 members on, it does not dial one that is connected to it. */
 #define INVITATION_WAIT_NS (30 * SEC_NS)
 
+/* A server that could not dial gets short further invitations, so that the bridge finds out when it can. */
+#define REPEAT_PAUSE_NS (30 * SEC_NS)
+#define REPEAT_WAIT_NS  (6 * SEC_NS)
+
 static struct node_key
 own_key(const struct member *member)
 {
@@ -39,8 +43,9 @@ invite(struct member *member, struct peer *server)
         .advertised_at = { .ns = member->now->wall.ns - (int64_t)INVITATION_AGE_NS },
         .ttl_ns = INVITATION_TTL_NS,
     };
+    server->invited_until =
+        instant_after(member->now->mono, server->invited ? REPEAT_WAIT_NS : INVITATION_WAIT_NS);
     server->invited = true;
-    server->invited_until = instant_after(member->now->mono, INVITATION_WAIT_NS);
     member_send_verbatim(member, server->conn,
         (struct delta){
             .sent_at = self.advertised_at, .has_sent_at = true, .nodes = &self, .node_count = 1 });
@@ -77,9 +82,12 @@ member_update_invitation(struct member *member, const struct roster_node *node)
     if (!peer_is_up(server) || !server->serial || !member_runs_bridge(member)) {
         return;
     }
+    bool is_due = !server->invited ||
+                  (member_check_result(member, node) == MEMBER_CHECK_CANNOT_DIAL &&
+                      instant_between(server->invited_until, member->now->mono) >= REPEAT_PAUSE_NS);
     if (has_dialed_us(member, server)) {
         server->invited = false;
-    } else if (!server->invited && !member->stopping && !member->leaving) {
+    } else if (is_due && !member->stopping && !member->leaving) {
         invite(member, server);
     }
     if (!server->invited || instant_reached(server->invited_until, member->now->mono)) {

@@ -52,13 +52,24 @@ member_silence_ns(const struct member *member, struct span node_id)
     return silence_ns;
 }
 
+/* Bridges that report their coverage do so each second. Any message counts, since an older one sends STATUS only if it can dial us. */
+bool
+member_is_present(const struct member *member, struct span node_id)
+{
+    const struct roster_node *node = roster_find(&member->roster, node_id);
+    uint64_t interval_ns =
+        node != NULL && node->status.has_coverage && !node->stops ? SEC_NS : MEMBER_STATUS_NS;
+    return member_connected(member, node_id) &&
+           member_silence_ns(member, node_id) < 3 * interval_ns;
+}
+
 /* A server that was removed from a working cluster is still dialed, but is not missing. */
 static bool
 is_shown(const struct member *member, const struct roster_node *node)
 {
     bool is_only_awaited = node->is_awaited && !node->seed && !node->described &&
                            !roster_departed(node, SPAN_NONE, member->now->mono);
-    return node->cluster_id.size > 0 && !(is_only_awaited && member_has_servers(member));
+    return node->cluster_id.size > 0 && !(is_only_awaited && member_has_provider(member));
 }
 
 bool
@@ -78,6 +89,9 @@ member_next_node(
         .cluster_id = peer_text_span(&node->cluster_id),
         .dialed_up = peer_is_up(member_peer(member, node->dialed)),
         .inbound_up = peer_is_up(member_peer(member, node->inbound)),
+        .is_server = status->is_server,
+        .check = member_check_result(member, node),
+        .dial_error = node->failures > 0 ? peer_text_span(&node->failure) : SPAN_NONE,
         .known_status = status->known,
         .status_at = status->timestamp,
         .status_ok = status->ok,
@@ -120,14 +134,6 @@ member_next_missing_seed(const struct member *member, size_t *cursor, struct mem
         .failures = node->failures,
     };
     return true;
-}
-
-bool
-member_is_bridge(const struct member *member, struct span node_id)
-{
-    const struct catalog_node *node = catalog_find_node(member->catalog, node_id);
-    return node != NULL &&
-           text_list_has(&node->descriptor.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
 }
 
 bool
@@ -189,6 +195,18 @@ member_has_servers(const struct member *member)
 {
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         if (peer_is_up(member->peers[slot]) && member->peers[slot]->serial) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+member_has_provider(const struct member *member)
+{
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        const struct peer *peer = member->peers[slot];
+        if (peer_is_up(peer) && !member_is_bridge(member, peer_text_span(&peer->url))) {
             return true;
         }
     }

@@ -238,7 +238,7 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
         .cluster_id = member->config.cluster_id,
         .instance_id = member->config.instance_id,
         .timestamp = member->now->wall,
-        .status = SPAN("ok"),
+        .status = member->is_degraded ? SPAN("degraded") : SPAN("ok"),
         /* Honest load: who reports 0 attracts every call (cluster-protocol.md 10). */
         .active_clients = (int64_t)member->inbound_count + member->load_penalty,
         .peer_count = (int64_t)catalog_node_count(member->catalog),
@@ -247,6 +247,8 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
         .advertised_urls = { .items = &member->config.url, .count = 1 },
         .extended = true,
         .reads_long_versions = true,
+        .has_coverage = member_runs_bridge(member),
+        .coverage = member->rounds.coverage,
         .unavailable = { member->unavailable.items, count > 0 ? member->unavailable.count : 0 },
         .messages_processed = (int64_t)member->stats.messages_received,
         .server_messages = (int64_t)member->stats.server_messages,
@@ -263,6 +265,9 @@ member_note_refusal(struct member *member, const struct peer *peer, struct span 
     struct roster_node *node = node_dialing(member, peer->dial_ticket);
     if (node != NULL) {
         node->was_refused = peer_text_set(&node->failure, text);
+        /* Another cluster has the address now, and would count each further dial as a breach. */
+        node->is_awaited &=
+            !span_starts_with(text, SPAN("Connection rejected: cluster_id mismatch"));
     }
 }
 
@@ -270,6 +275,10 @@ void
 member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
     const struct peer_claim *claim, struct span u)
 {
+    struct roster_node *dialed = node_dialing(member, peer->dial_ticket);
+    if (dialed != NULL && reason == ISOLATION_DIALED_FOREIGN) {
+        dialed->is_awaited = false;
+    }
     if (isolation_is_breach(reason)) {
         member->stats.isolation[reason]++;
     } else {
@@ -312,6 +321,8 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .is_server = status->serial,
         .extended = status->extended,
         .reads_long_versions = status->serial || status->reads_long_versions,
+        .has_coverage = status->has_coverage,
+        .coverage = status->coverage,
         .unavailable_count = status->unavailable.count,
     };
     for (uint32_t i = 0; i < status->unavailable.count; i++) {
@@ -394,6 +405,7 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
     if (before != NULL && target == node &&
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
         close_replaced(member, before);
+        member_check_reset(member, node);
     } else if (peer_is_up(before) && before->to_be_replaced) {
         member_close(member, before, CLOSE_NORMAL, SPAN("connected again"));
     } else if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
@@ -447,6 +459,9 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     peer->serial = status->serial;
     peer->extended = status->extended;
     node->is_awaited = false;
+    if (roster_connection(node).v == 0) {
+        member_check_reset(member, node);
+    }
     if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
         node->restart_grace_ns = 0;
         node->stops = false;

@@ -18,6 +18,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/prng.h"
+#include "core/member/peers/member_check.h"
 #include "core/member/peers/peer.h"
 #include "core/wire/status.h"
 
@@ -47,6 +48,8 @@ struct roster_status {
     bool is_server;
     bool extended;
     bool reads_long_versions;
+    bool has_coverage;
+    int64_t coverage;
     uint32_t unavailable_count;
     uint32_t unavailable[STATUS_UNAVAILABLE_MAX]; /* hashes of the names */
 };
@@ -69,7 +72,7 @@ struct roster_node {
     bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
     bool is_awaited;              /* a server that has gone, and that a bridge dials like a seed */
-    struct instant awaited_until; /* or later, while the bridge has no other server */
+    struct instant awaited_until; /* or later, while the bridge has no other server or node */
     bool described;               /* the catalog has its descriptor */
     bool distant;                 /* it may be no peer, and is called by way of others */
     bool has_message;             /* false outside of member_pass_on() */
@@ -108,6 +111,7 @@ struct roster_node {
     struct roster_barrier barrier;
     struct roster_status status;
     struct roster_clock clock;
+    struct member_check check;
 };
 
 #define ROSTER_HINT_BITS 9u
@@ -175,6 +179,13 @@ struct conn_id roster_connection(const struct roster_node *node);
 /* cluster-protocol.md 6.2: active_clients, +1000 not ok, +500 older than 15 s; 1000 when never seen. */
 uint64_t roster_load(const struct roster_node *node, struct instant now);
 bool roster_status_is_old(const struct roster_node *node, struct instant now);
+
+/* From 20 members on, a server is content with the connections of others. The invitations of four bridges count too. */
+static inline bool
+roster_dials_all_members(const struct roster_node *node)
+{
+    return node->status.is_server && node->status.peer_count <= 16;
+}
 
 /* Clocks that differ by more than this are worth a warning. */
 #define ROSTER_CLOCK_OFFSET_MAX_NS (5 * SEC_NS)

@@ -210,6 +210,21 @@ START_TEST(a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time)
 }
 END_TEST
 
+START_TEST(an_address_that_another_cluster_has_taken_is_not_dialed_again)
+{
+    start(true);
+    rig_end(&rig, meet_other());
+    (void)refuse_other_for(5 * SEC_NS);
+    struct conn_id conn = rig_open(&rig, OTHER);
+    rig_hear(&rig, conn, "%s",
+        _i == 0 ? STATUS_OF(OTHER, "other")
+                : "{\"r\":null,\"u\":\"u\",\"error\":{\"code\":1003,\"message\":\"Connection "
+                  "rejected: cluster_id mismatch. Local: other\"}}");
+    rig_end(&rig, conn);
+    ck_assert_uint_ge(refuse_other_for(40 * SEC_NS), 40 * SEC_NS);
+}
+END_TEST
+
 START_TEST(nodes_get_the_descriptor_beside_servers)
 {
     start(true);
@@ -254,6 +269,7 @@ main(void)
     tcase_add_test(tcase, a_bridge_without_servers_keeps_dialing_the_last_one);
     tcase_add_loop_test(
         tcase, a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time, 0, 2);
+    tcase_add_loop_test(tcase, an_address_that_another_cluster_has_taken_is_not_dialed_again, 0, 2);
     tcase_add_test(tcase, nodes_get_the_descriptor_beside_servers);
     tcase_add_test(tcase, a_server_of_another_cluster_is_told_to_forget_the_bridge);
     tcase_add_test(tcase, status_names_only_our_own_url);

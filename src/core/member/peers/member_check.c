@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* member_check.c - see member_check.h. */
+#include "core/member/peers/member_check.h"
+
+#include "core/json/json_put.h"
+#include "core/member/member_state.h"
+#include "core/wire/message_fields.h"
+
+#define ECHO_ID    MEMBER_CHECK_ID_PREFIX "echo"
+#define LISTING_ID MEMBER_CHECK_ID_PREFIX "listing"
+
+#define SILENT_ROUNDS 3u
+
+/* A server dials within 5 s, and the echoes before and after that are up to 5 s apart. */
+#define DIAL_WAIT_NS (12 * SEC_NS)
+
+#define LISTING_INTERVAL_NS (15 * SEC_NS)
+#define LISTING_MISSES_MAX  3u
+
+/* Members refresh their descriptors about every 10 s. The last one of a dead member can still arrive once. */
+#define RELAYED_MIN      2u
+#define RELAYED_FRESH_NS (30 * SEC_NS)
+
+#define DIAL_FAILURES_MAX 3u
+
+static bool
+is_checked(const struct member *member, const struct roster_node *node)
+{
+    return span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id) &&
+           !node->status.has_coverage && !member_is_bridge(member, peer_text_span(&node->url));
+}
+
+enum member_check_result
+member_check_result(const struct member *member, const struct roster_node *node)
+{
+    const struct member_check *check = &node->check;
+    if (!member_runs_bridge(member) || !is_checked(member, node)) {
+        return MEMBER_CHECK_ABSENT;
+    }
+    if (member_connection(member, node).v == 0) {
+        bool is_alive = check->relayed_descriptors >= RELAYED_MIN &&
+                        instant_between(check->relayed_at, member->now->mono) < RELAYED_FRESH_NS;
+        return is_alive ? MEMBER_CHECK_DISCONNECTED : MEMBER_CHECK_ABSENT;
+    }
+    /* A member of another implementation may never answer `echos`. Its STATUS is the only evidence then. */
+    if (check->unanswered_rounds > SILENT_ROUNDS &&
+        (check->has_answered || roster_status_is_old(node, member->now->mono))) {
+        return MEMBER_CHECK_SILENT;
+    }
+    if (check->cannot_dial) {
+        return MEMBER_CHECK_CANNOT_DIAL;
+    }
+    if (check->listing_misses >= LISTING_MISSES_MAX) {
+        return MEMBER_CHECK_NOT_LISTED;
+    }
+    return node->status.is_server && node->dialed.v == 0 && node->failures >= DIAL_FAILURES_MAX
+               ? MEMBER_CHECK_NOT_DIALED
+               : MEMBER_CHECK_PASSED;
+}
+
+void
+member_check_reset(struct member *member, struct roster_node *node)
+{
+    node->check = (struct member_check){
+        .listing_due = instant_after(member->now->mono, LISTING_INTERVAL_NS),
+    };
+}
+
+void
+member_check_note_descriptor(struct member *member, struct roster_node *node)
+{
+    if (roster_connection(node).v == 0) {
+        node->check.relayed_descriptors++;
+        node->check.relayed_at = member->now->mono;
+    }
+}
+
+static const struct catalog_entry *
+first_offer(const struct member *member)
+{
+    const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
+    return self == NULL ? NULL : catalog_next_of_node(self, NULL);
+}
+
+/* One name is cheap to look up, but a member may hide or drop just that one. So after a miss, any offer of ours will do. */
+static void
+request_listing(struct member *member, struct roster_node *node, const struct peer *peer)
+{
+    const struct catalog_entry *offer = first_offer(member);
+    node->check.listing_due = instant_after(member->now->mono, LISTING_INTERVAL_NS);
+    if (offer == NULL) {
+        node->check.listing_misses = 0;
+        return;
+    }
+    struct json_writer writer = json_write_anew(&member->out);
+    json_write_part(&writer, SPAN("[{"), false);
+    if (node->check.listing_misses == 0) {
+        json_put_string(&writer, "function_name", identity_name(offer->identity));
+    }
+    json_put_string(&writer, "node_id", member->config.url);
+    json_put_i64(&writer, "limit", 1);
+    json_write_part(&writer, SPAN("}]"), true);
+    struct span args = member_composed(member);
+    if (args.size > 0) {
+        member_send_request(member, peer->conn, SPAN("rpc_list"), args, SPAN(LISTING_ID));
+    }
+}
+
+void
+member_check_round(struct member *member, struct roster_node *node, bool sends)
+{
+    const struct peer *peer = member_peer(member, member_connection(member, node));
+    struct member_check *check = &node->check;
+    if (peer == NULL || node->stops || !is_checked(member, node)) {
+        return;
+    }
+    bool has_our_offers =
+        !member_has_unsent_offers(member) && !peer->behind && list_empty(&peer->in_snapshots);
+    bool lists = check->has_answered && check->unanswered_rounds == 0 && has_our_offers &&
+                 instant_reached(check->listing_due, member->now->mono);
+    check->unanswered_rounds += sends || check->unanswered_rounds > 0;
+    if (sends && lists) {
+        request_listing(member, node, peer);
+    }
+    if (sends) {
+        member_ask_for_echo(member, peer->conn, SPAN(ECHO_ID));
+    }
+}
+
+/* An error, as from a rate limit, is no evidence either way. */
+static void
+receive_listing(
+    struct member *member, struct member_check *check, const struct fabric_response *response)
+{
+    struct json_doc doc;
+    if (!response->success ||
+        json_scan(response->result, NULL, 0, &member->tape, &doc, NULL) != JSON_OK ||
+        json_kind_of(&doc, 0) != JSON_KIND_OBJECT) {
+        return;
+    }
+    uint32_t items = json_member(&doc, 0, SPAN("items"));
+    bool is_listed = items != 0 && json_kind_of(&doc, items) == JSON_KIND_ARRAY &&
+                     message_count_items(&doc, items) > 0;
+    check->listing_misses = is_listed ? 0 : check->listing_misses + 1;
+    if (!is_listed && check->listing_misses < LISTING_MISSES_MAX) {
+        check->listing_due = member->now->mono;
+    }
+}
+
+/* A server answers on the connection that it has dialed, and on ours only if it has none. It needs one only to call our offers. */
+static void
+receive_echo(struct member *member, struct roster_node *node, const struct peer *peer)
+{
+    struct member_check *check = &node->check;
+    if (!peer->dialed || !check->has_answered || !roster_dials_all_members(node) ||
+        first_offer(member) == NULL) {
+        check->dialed_us_at = member->now->mono;
+    }
+    check->cannot_dial = instant_between(check->dialed_us_at, member->now->mono) > DIAL_WAIT_NS;
+    check->unanswered_rounds = 0;
+    check->has_answered = true;
+}
+
+bool
+member_check_receive(
+    struct member *member, const struct peer *peer, const struct fabric_response *response)
+{
+    struct roster_node *node = span_starts_with(response->request_id, SPAN(MEMBER_CHECK_ID_PREFIX))
+                                   ? roster_find(&member->roster, peer_text_span(&peer->url))
+                                   : NULL;
+    if (node != NULL && span_is(response->request_id, LISTING_ID)) {
+        receive_listing(member, &node->check, response);
+    } else if (node != NULL) {
+        receive_echo(member, node, peer);
+    }
+    return node != NULL;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * member_check.h - a bridge's proof that one server or node of its cluster can use it (docs/adr/0054).
+ *
+ * The bridge calls the member's `echos`. The request takes the connection of the bridge's calls, and the answer takes that of the
+ * member's calls and publications. Less often, it asks `rpc_list` for one of its offers. Only member_check.c writes this state.
+ */
+#ifndef CORE_MEMBER_MEMBER_CHECK_H
+#define CORE_MEMBER_MEMBER_CHECK_H
+
+#include "base/instant.h"
+
+/* The first that applies. A member is *usable* from MEMBER_CHECK_NOT_DIALED on. */
+enum member_check_result {
+    MEMBER_CHECK_ABSENT = 0,   /* a bridge, a member of another cluster, or one that has gone */
+    MEMBER_CHECK_DISCONNECTED, /* no connection, although others relay its new descriptors */
+    MEMBER_CHECK_SILENT,       /* connected, but the echo is overdue */
+    MEMBER_CHECK_CANNOT_DIAL,  /* a server that has no connection of its own for its calls */
+    MEMBER_CHECK_NOT_LISTED,   /* its catalog lacks our offers */
+    MEMBER_CHECK_NOT_DIALED,   /* a server that we cannot dial, and that runs one call at a time */
+    MEMBER_CHECK_PASSED,
+};
+
+/* Reset when a member connects that had no connection. */
+struct member_check {
+    /* Rounds since the oldest unanswered echo, or 0. Rounds do not pass while this process is stalled. */
+    uint32_t unanswered_rounds;
+    bool has_answered;
+    struct instant
+        dialed_us_at; /* the last answer on a connection of its own, or the first answer */
+    bool cannot_dial;
+    uint32_t listing_misses; /* in a row */
+    struct instant listing_due;
+    uint32_t relayed_descriptors; /* since it was connected */
+    struct instant relayed_at;
+};
+
+#endif

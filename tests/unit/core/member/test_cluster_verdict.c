@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_cluster_verdict.c - a bridge checks its members, and defers only to a sibling that can do more. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "tests/support/check_failed.h"
+#include "tests/support/member_rig.h"
+
+#define SERVER  "ws://server:1"
+#define SIBLING "ws://sibling:1"
+#define STEP_NS (100 * MS_NS)
+
+static struct rig rig;
+
+/* How the server and the sibling behave. */
+static struct {
+    struct conn_id dialed;
+    struct conn_id answers_on; /* CONN_NONE: the server is silent */
+    const char *listing;
+    int peer_count;
+    struct conn_id sibling; /* CONN_NONE: there is none, or it is silent */
+    int sibling_members;
+    size_t echo_count;
+    size_t invitation_count;
+} world;
+
+static void
+send_server_status(struct conn_id conn)
+{
+    rig_hear(&rig, conn,
+        "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER
+        "\",\"cluster_id\":\"" RIG_CLUSTER
+        "\",\"peer_count\":%d,\"metrics\":{\"route_metrics\":{}}}}",
+        world.peer_count);
+}
+
+static void
+send_sibling_status(void)
+{
+    rig_hear(&rig, world.sibling,
+        "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SIBLING
+        "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"mpreg_bridge\":{\"usable_members\":%d}}}",
+        world.sibling_members);
+}
+
+static void
+answer(const char *request_id, const char *result)
+{
+    if (world.answers_on.v == 0 || rig_count(&rig, world.dialed, request_id) == 0) {
+        return;
+    }
+    rig_hear(&rig, world.answers_on,
+        "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\",\"topic\":\"mpreg.rpc."
+        "response\","
+        "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"c\",\"routing_path\":[\"" SERVER
+        "\"]},"
+        "\"payload\":{\"kind\":\"rpc-response\",\"request_id\":\"%s\",\"success\":true,\"result\":%"
+        "s}}}",
+        request_id, result);
+    send_server_status(world.dialed);
+}
+
+/* Returns whether the bridge has deferred at any time. */
+static bool
+run(uint64_t duration_ns)
+{
+    bool has_deferred = false;
+    for (uint64_t passed_ns = 0; passed_ns < duration_ns; passed_ns += STEP_NS) {
+        rig_forget(&rig);
+        rig_run(&rig, STEP_NS);
+        if (instant_reached(cluster_verdict_deadline(rig.member), rig.now.mono)) {
+            rig_begin(&rig);
+            cluster_verdict_round(rig.member);
+            rig_perform(&rig);
+        }
+        world.echo_count += rig_count(&rig, world.dialed, MEMBER_CHECK_ID_PREFIX "echo");
+        world.invitation_count += rig_count(&rig, world.dialed, "\"nodes\":[{");
+        answer(MEMBER_CHECK_ID_PREFIX "listing", world.listing);
+        answer(MEMBER_CHECK_ID_PREFIX "echo", "[]");
+        if (world.sibling.v != 0) {
+            send_sibling_status();
+        }
+        has_deferred = has_deferred || cluster_verdict(rig.member) == CLUSTER_DEFERRED;
+    }
+    return has_deferred;
+}
+
+static void
+server_dials(void)
+{
+    world.answers_on = rig_accept(&rig);
+    send_server_status(world.answers_on);
+}
+
+static void
+describe_server(struct conn_id conn, const char *sender)
+{
+    rig_gossip(&rig, conn, sender,
+        rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, SERVER, RIG_CLUSTER, 0)));
+}
+
+static void
+set_up(void)
+{
+    static const struct span seed = { (const uint8_t *)SERVER, sizeof(SERVER) - 1 };
+    static const struct span bridge = { (const uint8_t *)MEMBER_CAPABILITY_BRIDGE,
+        sizeof(MEMBER_CAPABILITY_BRIDGE) - 1 };
+    memset(&world, 0, sizeof(world));
+    rig_init(&rig);
+    rig.config.seeds = (struct text_list){ &seed, 1 };
+    rig.config.capabilities = (struct text_list){ &bridge, 1 };
+    rig_start(&rig);
+    ck_assert_int_eq(cluster_verdict(rig.member), CLUSTER_LOST);
+    world.answers_on = world.dialed = rig_open(&rig, SERVER);
+    world.listing = "{\"items\":[{}]}";
+    send_server_status(world.dialed);
+    describe_server(world.dialed, SERVER);
+    ck_assert_int_eq(rig_offer(&rig, "eu.f", &rig), CATALOG_OK);
+}
+
+static void
+add_sibling(void)
+{
+    server_dials();
+    world.sibling = rig_accept(&rig);
+    world.sibling_members = 1;
+    ck_assert(!run(6 * SEC_NS));
+}
+
+static void
+tear_down(void)
+{
+    rig_destroy(&rig);
+}
+
+static void
+expect(enum member_check_result result, enum cluster_verdict verdict)
+{
+    struct member_node node;
+    size_t cursor = 0;
+    do {
+        ck_assert(member_next_node(rig.member, &cursor, rig.now, &node));
+    } while (!span_is(node.url, SERVER));
+    ck_assert_int_eq(node.check, result);
+    ck_assert_int_eq(cluster_verdict(rig.member), verdict);
+}
+
+START_TEST(an_only_bridge_sends_one_echo_in_five_seconds)
+{
+    server_dials();
+    run(60 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+    ck_assert_uint_eq(world.echo_count, 12);
+}
+END_TEST
+
+START_TEST(a_server_that_cannot_dial_is_invited_until_it_can)
+{
+    run(12 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+    run(16 * SEC_NS);
+    expect(MEMBER_CHECK_CANNOT_DIAL, CLUSTER_ONE_WAY);
+    run(90 * SEC_NS);
+    ck_assert_uint_eq(world.invitation_count, 2);
+    server_dials();
+    run(8 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+}
+END_TEST
+
+START_TEST(a_server_need_not_dial_in_a_large_cluster_or_without_offers)
+{
+    if (_i == 0) {
+        world.peer_count = 20;
+    } else {
+        member_retire(rig.member);
+    }
+    run(120 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+    ck_assert_uint_eq(world.invitation_count, 0);
+}
+END_TEST
+
+START_TEST(a_server_that_lacks_the_offers_is_unusable_until_it_has_them)
+{
+    server_dials();
+    world.listing = _i == 0 ? "{\"items\":[]}" : "{\"generated_at\":1}";
+    run(20 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+    run(20 * SEC_NS);
+    expect(MEMBER_CHECK_NOT_LISTED, CLUSTER_ONE_WAY);
+    world.listing = "{\"items\":[{}]}";
+    run(20 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+}
+END_TEST
+
+START_TEST(a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling)
+{
+    add_sibling();
+    struct conn_id inbound = world.answers_on;
+    world.answers_on = CONN_NONE;
+    world.sibling = _i == 0 ? world.sibling : CONN_NONE;
+    run(4 * SEC_NS);
+    expect(MEMBER_CHECK_SILENT, _i == 0 ? CLUSTER_DEFERRED : CLUSTER_ISOLATED);
+    world.answers_on = inbound;
+    run(2 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+}
+END_TEST
+
+START_TEST(a_server_that_is_silent_for_both_bridges_moves_nothing)
+{
+    add_sibling();
+    run((uint64_t)_i * STEP_NS);
+    world.answers_on = CONN_NONE;
+    ck_assert(!run(2500 * MS_NS));
+    world.sibling_members = 0;
+    ck_assert(!run(10 * SEC_NS));
+    expect(MEMBER_CHECK_SILENT, CLUSTER_SILENT);
+}
+END_TEST
+
+START_TEST(a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers)
+{
+    add_sibling();
+    world.sibling_members = 2;
+    ck_assert(run(3 * SEC_NS));
+    world.sibling = CONN_NONE;
+    run(4 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+}
+END_TEST
+
+START_TEST(a_stall_of_the_bridge_makes_no_member_silent)
+{
+    add_sibling();
+    struct conn_id inbound = world.answers_on;
+    world.answers_on = CONN_NONE;
+    run(SEC_NS);
+    rig_run(&rig, 20 * SEC_NS);
+    run(STEP_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+    world.answers_on = inbound;
+    ck_assert(!run(5 * SEC_NS));
+}
+END_TEST
+
+START_TEST(only_new_descriptors_show_that_a_lost_member_runs)
+{
+    add_sibling();
+    rig_end(&rig, world.answers_on);
+    rig_end(&rig, world.dialed);
+    world.answers_on = CONN_NONE;
+    describe_server(world.sibling, SIBLING);
+    run(10 * SEC_NS);
+    expect(MEMBER_CHECK_ABSENT, CLUSTER_DEFERRED);
+    describe_server(world.sibling, SIBLING);
+    expect(MEMBER_CHECK_DISCONNECTED, CLUSTER_DEFERRED);
+    run(31 * SEC_NS);
+    expect(MEMBER_CHECK_ABSENT, CLUSTER_DEFERRED);
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("cluster_verdict");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, an_only_bridge_sends_one_echo_in_five_seconds);
+    tcase_add_test(tcase, a_server_that_cannot_dial_is_invited_until_it_can);
+    tcase_add_loop_test(tcase, a_server_need_not_dial_in_a_large_cluster_or_without_offers, 0, 2);
+    tcase_add_loop_test(tcase, a_server_that_lacks_the_offers_is_unusable_until_it_has_them, 0, 2);
+    tcase_add_loop_test(
+        tcase, a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling, 0, 2);
+    tcase_add_loop_test(tcase, a_server_that_is_silent_for_both_bridges_moves_nothing, 0, 10);
+    tcase_add_test(tcase, a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers);
+    tcase_add_test(tcase, a_stall_of_the_bridge_makes_no_member_silent);
+    tcase_add_test(tcase, only_new_descriptors_show_that_a_lost_member_runs);
+    Suite *suite = suite_create("cluster_verdict");
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
