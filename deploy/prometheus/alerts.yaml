@@ -142,7 +142,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls that it cannot carry in time
-          action: mpregctl links shows its throughput, mpregctl doctor what limits it
+          action: mpregctl links --wide shows its throughput, mpregctl doctor what limits it
           runbook: docs/runbook/symptoms.md#calls-are-slow
       - alert: MpregPublicationsLost
         expr: >-
@@ -276,11 +276,11 @@ groups:
           runbook: docs/runbook/symptoms.md#state-is-not-stored
       - alert: MpregBridgeFault
         # The other built-in alerts have rules of their own in this file.
-        expr: mpreg_builtin_alerts_firing{rule!~"function-lost|functions-dropped|state-not-stored|renewal-overdue"} > 0
+        expr: mpreg_builtin_alerts_firing{rule!~"function-lost|functions-dropped|state-not-stored|renewal-overdue|publications-lost"} > 0
         labels: {severity: error}
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.rule }}"
-          action: mpregctl alerts has the details
+          action: mpregctl doctor names the cause and the remedy
           runbook: docs/runbook/alerts.md
       - alert: MpregLogHasGaps
         expr: increase(mpreg_log_lines_dropped_total[5m]) > 0

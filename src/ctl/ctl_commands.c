@@ -135,6 +135,7 @@ static const struct command_option topics_options[] = { CTL_SHOW_ALL_OPTION,
     END };
 
 static const struct command_option events_options[] = {
+    CTL_SHOW_ALL_OPTION,
     { 'w', "watch", NULL, COMMAND_TEXT, NULL, "continue with new events, until Ctrl-C" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "begin with the last N events (100), at most 20000" },
     { 'k', "kind", "KIND", COMMAND_WORD, "rejected|pruned|link|call|reload|clock",
@@ -147,6 +148,7 @@ static const struct command_option events_options[] = {
 };
 
 static const struct command_option alerts_options[] = {
+    CTL_SHOW_ALL_OPTION,
     { 'A', "acknowledge", "ID", COMMAND_TEXT, NULL, "acknowledge this alert; needs the token" },
     { 'r', "resolved", NULL, COMMAND_TEXT, NULL, "include recently resolved alerts" },
     WATCH_OPTION,
@@ -205,6 +207,7 @@ static const struct command_option subscribe_options[] = { URL_OPTION,
 static const struct command_option call_options[] = { CALL_OPTIONS, END };
 
 static const struct command_option trace_options[] = {
+    CTL_SHOW_ALL_OPTION,
     { CTL_OPTION_ID, "id", "TRACE", COMMAND_TEXT, NULL,
         "show a recorded trace instead of calling: 32 hex digits, as in traceparent" },
     CALL_OPTIONS,
@@ -403,7 +406,8 @@ static const struct command verbs[] = {
         .usage = "",
         .summary = "the links of a bridge",
         .text =
-            "Shows the links of a bridge, one in each row.\n"
+            "Shows the links of a bridge, one in each row. A terminal gets the main columns; "
+            "--wide and a pipe get all.\n"
             "STATE\tsuspended: the connection broke; the session can resume within the time shown\n"
             "UP\tshare of the last 5 minutes, hour and day in which the link was up\n"
             "CLOCK\thow far the partner's clock is ahead (+) or behind (-)\n"

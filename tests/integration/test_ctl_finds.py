@@ -68,7 +68,7 @@ class FindsBridge(PartnersCase):
         await_that("the bridge misses the seed", lambda: bridge.get_json("/v1/status")["cluster"]["missing_seeds"])
         checks = json.loads(self.world.ctl("doctor", "-o", "json", bridge.config_file).stdout)["checks"]
         text, = (check["text"] for check in checks if check["group"] == "ports" and seed in check["text"])
-        self.assertRegex(text, f"^nobody answers at the seed {seed}: [^/]+$")
+        self.assertRegex(text, f"^this bridge has not joined the seed {seed}: [^/]+$")
 
     def test_errors_matter_only_if_they_hide_the_address(self):
         self.configure(keepalive="soon", policies=["missing.yaml"])

@@ -53,7 +53,7 @@ class DiagnosisTest(HostsCase):
 
     def test_a_bridge_without_its_cluster_fails_and_raises_an_alert(self):
         us = self.first_bridge("us", seed=absent_node()).start()
-        self.assertRegex(us.ctl("doctor", 1), "failed +no other node of the cluster is connected")
+        self.assertRegex(us.ctl("doctor", 1), "failed +No MPREG server or node of the cluster is connected")
         await_that("the alert begins", lambda: re.search("critical .* cluster-lost", us.shell("mpregctl alerts || true")))
 
     def test_siblings_that_have_only_each_other_raise_the_alert(self):
@@ -84,7 +84,7 @@ class DiagnosisTest(HostsCase):
     def test_a_sibling_that_is_not_ready_is_named(self):
         us, _ = self.linked()
         self.second_bridge(us).start()  # eu does not know its address
-        await_finding(us, "warning +us-2 is not ready: link 'eu' is down")
+        await_finding(us, "warning +on us-2: link eu is down")
 
     def test_the_listener_names_a_certificate_that_it_refuses(self):
         us, eu = self.linked()

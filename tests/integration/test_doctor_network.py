@@ -36,9 +36,6 @@ class DoctorNetwork(PartnersCase):
             counters.update(healthy, **changes)
             said = json.loads(self.world.ctl("--admin", f"127.0.0.1:{server.server_port}", "-o", "json", "doctor", hub.config_file).stdout)
             self.assertRegex("".join(one["help"] for one in said["checks"] if (one["group"], one["state"]) == ("network", "warning")), setting)
-        pages["/v1/links"]["links"][0]["session"].update(stalls=2, remedy="set links[].mss")
-        said = json.loads(self.world.ctl("--admin", f"127.0.0.1:{server.server_port}", "-o", "json", "doctor", hub.config_file).stdout)
-        self.assertEqual([(one["state"], one["help"]) for one in said["checks"] if "MTU" in one["text"]], [("failed", "set links[].mss")])
 
     def test_it_reports_a_failing_webhook(self):
         hub = self.hub(self.link("eu"), alerts={"webhook": {"url": f"http://127.0.0.1:{free_port()}/", "wait": "0s"},

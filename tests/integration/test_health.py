@@ -83,7 +83,7 @@ class HealthTest(StateTest):
         os.remove(self.database)
         self.post("/v1/links/ap/disable")
         await_that("the fault shows", lambda: self.state()["fault"])
-        self.assertRegex(complaints(self.world, self.bridge), "changes are not stored.* > stop the bridge")
+        self.assertRegex(complaints(self.world, self.bridge), "Changes and records are not stored.* > stop the bridge")
 
     def test_the_page_shows_milliseconds_below_a_second(self):
         self.start()

@@ -88,7 +88,9 @@ class PageTest(SharedTest):
         self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.token_file, "link", "disable", "ap")
         self.show(member=bridge)
         self.browser.await_text("Availability")
-        self.assertRegex(self.browser.text("main [role=status]"), r"Needs attention\s+Not ready: .*cluster")
+        self.assertRegex(self.browser.text("main [role=status]"), r"(?s)Needs attention.*No MPREG server or node of the cluster")
+        self.click("Findings")
+        self.browser.await_text("cluster-lost:lonely-1")
 
     def test_a_policy_is_compared_applied_and_confirmed(self):
         policy = ("policy: p\nlinks: ap\nexport:\n  rules:\n"
@@ -120,7 +122,8 @@ class PageTest(SharedTest):
         for _ in range(9):
             self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show(member=bridge)
-        self.browser.await_text("us.fail.now: 6 of 6 calls over link us failed", "main .worries")
+        self.browser.await_text("us.fail.now: of 6 recent calls over link us, 6 failed", "main .worries")
+        self.assertIn("6 failed", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
         self.click("Failures")
@@ -187,7 +190,7 @@ class PageTest(SharedTest):
         hub = self.start_another_bridge("hub-1", [], links)
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.token_file, "link", "disable", "fine")
         self.show(member=hub)
-        self.browser.await_text("3 more links, first in the table")
+        self.browser.await_text("2 more findings")
         self.assertIn("lost-4 is down", self.browser.text("main"))
         rows = self.browser.run("return [...document.querySelectorAll('main table')[0].querySelectorAll('tbody a')].map((a) => a.text)")
         self.assertEqual(rows, [*(f"lost-{i}" for i in range(8)), "fine"])

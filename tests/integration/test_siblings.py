@@ -133,7 +133,7 @@ class ViewsTest(SiblingsCase):
         browser.open(self.world.one.admin_url)
         browser.await_text("Partner eu is served by us-2, but blocked on us-1")
         self.assertRegex(browser.run("return document.querySelector('.federation').textContent"),
-                         r"2 bridges, 1 partner.*us-1: disabled.*us-2 to eu-1: up, [\d.]+ .bit/s")
+                         r"2 bridges, 1 partner.*us-1: disabled.*us-2 to eu-1: up, \d+ call")
         self.assertEqual(browser.complaints(), [])
 
     def test_link_names_and_comments_are_no_difference(self):

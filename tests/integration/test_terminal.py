@@ -43,13 +43,16 @@ class Terminal:
         return self.text.replace("\r\n", "\n")
 
 
+LINKS_COLUMNS = ["LINK", "STATE", "FOR", "FAILED", "REFUSED", "EXPORTED", "IMPORTED", "RTT"]
+
+
 class TerminalTest(SharedTest):
     def test_links_fit_80_columns(self):
         text = Terminal(self.world.us_bridge, "links", NO_COLOR="1").end()
         for line in text.splitlines():
             self.assertLessEqual(len(line), 80, text)
         self.assertRegex(text, r"(?m)^eu .* up ")
-        self.assertIn("(--wide)", text)
+        self.assertEqual(text.split("\n")[0].split(), LINKS_COLUMNS)
         whole = Terminal(self.world.us_bridge, "links", "--wide", NO_COLOR="1").end()
         self.assertIn("LAST END", whole)
         piped = self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "links")
@@ -60,14 +63,19 @@ class TerminalTest(SharedTest):
         await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")
         lines = Terminal(self.world.us_bridge, "links", NO_COLOR="1").end().splitlines()
         self.assertLessEqual(max(map(len, lines)), 80, lines)
-        self.assertRegex(lines[1][lines[0].index("LAST END"):], r"\w{4}")
+        self.assertEqual(lines[0].split(), LINKS_COLUMNS)
+        self.assertRegex(lines[2], "^eu: .*connect")
+        for command in (("doctor", self.world.us_bridge.config_file), ("events", "--kind", "link", "--limit", "5")):
+            text = Terminal(self.world.us_bridge, *command, NO_COLOR="1").end()
+            self.assertIn("connect", text)
+            self.assertLessEqual(max(map(len, text.splitlines())), 80, text)
 
     def test_120_columns_keep_state_round_trip_and_failures(self):
         self.kill(self.world.eu_bridge)
         await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")
         lines = Terminal(self.world.us_bridge, "links", NO_COLOR="1", size=(24, 120)).end().splitlines()
         self.assertLessEqual(max(map(len, lines)), 120, lines)
-        self.assertRegex(lines[0], "STATE .* RTT .* FAILED +REFUSED +LAST END")
+        self.assertEqual(lines[0].split(), LINKS_COLUMNS)
 
     def test_other_tables_fit_80_columns(self):
         policy = os.path.join(POLICIES, "us-eu.yaml")

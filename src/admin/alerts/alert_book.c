@@ -98,12 +98,12 @@ find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct n
     return alert;
 }
 
-void
+const struct alert *
 alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
     struct alert *alert = find_or_begin(book, fault, now);
     if (alert == NULL) {
-        return;
+        return NULL;
     }
     alert->is_found = true;
     alert->awaited_until.ns = 0;
@@ -118,6 +118,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
         LOG_WARN(book->log, "alert.firing", LOG_TEXT("alert", alert->id),
             LOG_TEXT("severity", alert->severity), LOG_TEXT("reason", alert->message));
     }
+    return alert;
 }
 
 void

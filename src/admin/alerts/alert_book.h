@@ -84,7 +84,9 @@ struct alert_book {
 void alert_book_init(struct alert_book *book, struct log *log);
 void alert_book_destroy(struct alert_book *book);
 
-void alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct now now);
+/* Returns the alert; NULL: no memory. */
+const struct alert *alert_book_tell(
+    struct alert_book *book, const struct alert_fault *fault, struct now now);
 void alert_book_end_round(struct alert_book *book, struct now now);
 
 /* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. */

@@ -9,13 +9,9 @@
 
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
-#include "config/policy_store.h"
 #include "host/link/link.h"
 
 #define PPM 1000000u
-
-/* How long an alert lasts after the last function was dropped. */
-#define DROPPED_ALERT_NS (UINT64_C(3600) * SEC_NS)
 
 /* One rule in one round. */
 struct round {
@@ -40,7 +36,15 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
         .value_billionths = value,
         .limit_billionths = limit,
         .message = message };
-    alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+    const struct alert *alert = alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+    /* The other conditions have findings of their own, whatever the rules are. */
+    enum config_condition when = round->rule->when;
+    if (when == CONDITION_AVAILABILITY || when == CONDITION_FAILURES || when == CONDITION_PRUNES) {
+        struct reason key;
+        reason_set(&key, "%.*s:%s", SPAN_ARGS(subject), round->rule->name);
+        findings_report(round->admin, &(struct finding){ FINDING_RULE, span_from_text(key.text),
+                                          .cause = message, .alert = alert });
+    }
 }
 
 /* ---- Links ---- */
@@ -210,79 +214,7 @@ judge_siblings(const struct round *round)
     }
 }
 
-/* ---- Built in, so that no set of rules misses them ---- */
-
-void
-admin_alerts_raise(struct admin_bridge *admin, const char *rule, const char *condition,
-    const char *what, const char *why, struct now now)
-{
-    struct reason message;
-    if (why == NULL || why[0] == '\0') {
-        return;
-    }
-    reason_set(&message, "%s: %s", what, why);
-    const struct alert_fault fault = { .rule = span_from_text(rule),
-        .subject = admin->name,
-        .condition = condition,
-        .severity = "error",
-        .message = message.text };
-    alert_book_tell(&admin->alerts.book, &fault, now);
-}
-
-static void
-judge_reloads(struct admin_bridge *admin, struct now now)
-{
-    const struct admin *base = &admin->admin;
-    admin_alerts_raise(admin, "reload-refused", "reload", "The last reload was refused",
-        base->reloader == NULL ? NULL : reloader_status(base->reloader)->refusal.text, now);
-    admin_alerts_raise(admin, "reload-refused", "reload",
-        "The last reload of the policies was refused",
-        admin->policies == NULL ? NULL : policy_store_status(admin->policies)->refusal.text, now);
-    for (enum runtime_certificate_use use = 0;
-         base->runtime != NULL && use < RUNTIME_CERTIFICATE_USE_COUNT; use++) {
-        admin_alerts_raise(admin, "certificate-refused", "certificate",
-            "New certificate files are refused", runtime_certificates_fault(base->runtime, use),
-            now);
-    }
-}
-
-/*
- * `mpregctl cert renew` renews when a third of the lifetime is left. Issuers of short certificates may wait longer; the rule
- * `certificate` watches those.
- */
-static void
-judge_renewal(void *owner, const struct tls_expiry *item)
-{
-    const struct round *round = owner;
-    struct reason message;
-    if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
-        return;
-    }
-    uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
-    if (lifetime_ns < TLS_WARNING_NS ||
-        round->now.wall.ns < item->end.ns - (int64_t)(lifetime_ns / 4)) {
-        return;
-    }
-    reason_set(&message,
-        "Certificate %s has not been renewed and expires at %s; run mpregctl cert renew",
-        item->name, value_write_time(item->end).text);
-    const struct alert_fault fault = { .rule = SPAN("renewal-overdue"),
-        .subject = round->admin->name,
-        .condition = "certificate",
-        .severity = "warning",
-        .message = message.text };
-    alert_book_tell(&round->admin->alerts.book, &fault, round->now);
-}
-
-static void
-judge_renewals(struct admin_bridge *admin, struct now now)
-{
-    const struct admin_source *source = &admin->admin.source;
-    struct round round = { .admin = admin, .now = now };
-    if (source->list_expiries != NULL) {
-        source->list_expiries(source->owner, RUNTIME_CERTIFICATE_LINKS, judge_renewal, &round);
-    }
-}
+/* ---- Links that are down ---- */
 
 static void
 strike_link(void *name, const struct tls_expiry *item)
@@ -328,91 +260,6 @@ keep_alerts(const struct round *round, const struct bridge_link_stats *link)
     }
 }
 
-static void
-judge_clones(struct admin_bridge *admin, struct now now)
-{
-    ADMIN_EACH_SESSION (admin, id) {
-        const struct bridge_link_stats link = bridge_session_stats(admin->bridge, id);
-        struct reason why;
-        if (!instant_reached(link.session->clone_until, now.mono)) {
-            reason_set(&why, "%.*s, %s bridge of link %.*s; give each its own name and certificate",
-                SPAN_ARGS(link.session->is_own_clone ? admin->name : link.last_far_bridge),
-                link.session->is_own_clone ? "this" : "the partner's", SPAN_ARGS(link.name));
-            admin_alerts_raise(admin, "bridge-cloned", "clone",
-                "Two processes displace each other as one bridge", why.text, now);
-        }
-    }
-}
-
-/* A link that cannot replace its connection works only until that connection breaks. */
-static void
-judge_move(const struct round *round, const struct bridge_link_stats *link)
-{
-    struct reason message;
-    if (!link->moves) {
-        return;
-    }
-    const char *refusal = admin_bridge_recent_alert(round->admin, round->now.mono);
-    reason_set(&message, "Link %.*s cannot replace its connection", SPAN_ARGS(link->name));
-    if (link->session->dial_refusal[0] != '\0') {
-        reason_add(&message, ": %s", link->session->dial_refusal);
-    } else if (refusal[0] != '\0') {
-        reason_add(&message, "; the last refused handshake, perhaps of another link: %s", refusal);
-    }
-    const struct alert_fault fault = { .rule = SPAN("reconnect-failing"),
-        .subject = session_name_link(link->name),
-        .condition = "connection",
-        .severity = "error",
-        .for_ns = 60 * SEC_NS,
-        .message = message.text };
-    alert_book_tell(&round->admin->alerts.book, &fault, round->now);
-}
-
-static void
-judge_memory(struct admin_bridge *admin, struct now now)
-{
-    struct admin_alerts *alerts = &admin->alerts;
-    struct reason message;
-    uint64_t dropped = bridge_stats(admin->bridge).functions_dropped;
-    if (dropped != alerts->functions_dropped) {
-        alerts->functions_dropped = dropped;
-        alerts->dropped_until = instant_after(now.mono, DROPPED_ALERT_NS);
-    }
-    if (instant_reached(alerts->dropped_until, now.mono)) {
-        return;
-    }
-    reason_set(
-        &message, "Functions dropped for lack of memory: %" PRIu64 "; raise memory_max", dropped);
-    const struct alert_fault fault = {
-        .rule = SPAN("functions-dropped"),
-        .subject = admin->name,
-        .condition = "memory",
-        .severity = "critical",
-        .value_billionths = (int64_t)(dropped * SEC_NS),
-        .message = message.text,
-    };
-    alert_book_tell(&alerts->book, &fault, now);
-}
-
-/* A cluster may consist of bridges alone, and a new sibling is not known as a bridge in its first moment. */
-static void
-judge_cluster(struct admin_bridge *admin, struct now now)
-{
-    const struct member *member = bridge_member(admin->bridge);
-    bool has_provider = member_has_provider(member);
-    admin->alerts.rounds_with_provider += has_provider;
-    if (member_ready(member) && (has_provider || admin->alerts.rounds_with_provider < 3)) {
-        return;
-    }
-    const struct alert_fault fault = { .rule = SPAN("cluster-lost"),
-        .subject = admin->name,
-        .condition = "cluster",
-        .severity = "critical",
-        .for_ns = 60 * SEC_NS,
-        .message = "No MPREG server or node of the cluster is connected" };
-    alert_book_tell(&admin->alerts.book, &fault, now);
-}
-
 /* ---- Rounds ---- */
 
 static void
@@ -444,34 +291,38 @@ judge(const struct round *round)
 }
 
 void
-admin_alerts_notice(struct admin_bridge *admin, struct now now)
+admin_alerts_run_round(struct admin_bridge *admin, struct now now)
 {
     struct admin_alerts *alerts = &admin->alerts;
-    if (!instant_reached(alerts->due, now.mono)) {
-        return;
-    }
     alerts->due = instant_after(now.mono, ADMIN_ALERTS_ROUND_NS);
+    findings_begin_round(&alerts->findings, now);
     for (size_t i = 0; alerts->config->enabled && i < alerts->config->rule_count; i++) {
         judge(&(struct round){ .admin = admin, .rule = &alerts->config->rules[i], .now = now });
     }
+    findings_check_process(admin);
+    findings_check_cluster(admin);
+    findings_check_links(admin);
+    if (alerts->judge_state != NULL) {
+        alerts->judge_state(admin, now);
+    }
+    admin_topics_notice(admin, now);
+    findings_end_round(admin);
     if (alerts->config->enabled) {
-        judge_memory(admin, now);
-        judge_cluster(admin, now);
-        judge_reloads(admin, now);
-        judge_renewals(admin, now);
-        judge_clones(admin, now);
         const struct round all_links = {
             .admin = admin, .rule = &(struct config_alert){ 0 }, .now = now
         };
-        judge_sessions(&all_links, judge_move);
         judge_links(&all_links, keep_alerts);
-        if (alerts->judge_state != NULL) {
-            alerts->judge_state(admin, now);
-        }
     }
-    admin_topics_notice(admin, now);
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);
+}
+
+void
+admin_alerts_notice(struct admin_bridge *admin, struct now now)
+{
+    if (instant_reached(admin->alerts.due, now.mono)) {
+        admin_alerts_run_round(admin, now);
+    }
 }
 
 /* ---- Life ---- */
@@ -508,6 +359,7 @@ void
 admin_alerts_end(struct admin_alerts *alerts)
 {
     json_decref(CONTAINER_OF(alerts, struct admin_bridge, alerts)->topic_counters);
+    findings_destroy(&alerts->findings);
     alert_sender_destroy(&alerts->sender);
     alert_book_destroy(&alerts->book);
 }

@@ -9,6 +9,7 @@
 #include "admin/alerts/alert_book.h"
 #include "admin/alerts/alert_sender.h"
 #include "admin/common/admin_metrics.h"
+#include "admin/findings/findings.h"
 #include "config/config_alerts.h"
 #include "host/loop/runtime_certificates.h"
 
@@ -24,7 +25,7 @@ struct admin_alerts {
     struct instant due;                                              /* of the next round */
     uint64_t functions_dropped;                                      /* as of the last round */
     struct instant dropped_until;                                    /* their alert lasts so long */
-    uint64_t rounds_with_provider; /* in which an MPREG server or node was connected */
+    struct findings findings;
 };
 
 /* `config` lives until admin_alerts_follow() is given another one; `admin` has its name and federation. */
@@ -35,9 +36,8 @@ void admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts
 /* After each step of the bridge. */
 void admin_alerts_notice(struct admin_bridge *admin, struct now now);
 
-/* In a round: an alert of severity error about the bridge itself, unless `why` is NULL or empty. */
-void admin_alerts_raise(struct admin_bridge *admin, const char *rule, const char *condition,
-    const char *what, const char *why, struct now now);
+/* A round at once, also of the findings. */
+void admin_alerts_run_round(struct admin_bridge *admin, struct now now);
 
 /* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);

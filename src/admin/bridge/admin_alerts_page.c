@@ -83,10 +83,6 @@ void
 admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alerts *alerts)
 {
     static const char *const severities[] = { "critical", "error", "warning", "info" };
-    static const char *const rules[] = { "function-lost", "function-failing", "reload-refused",
-        "certificate-refused", "renewal-overdue", "bridge-cloned", "functions-dropped",
-        "state-not-stored", "access-log-failing", "state-on-network", "publications-lost",
-        "cluster-lost", "reconnect-failing" };
     admin_metrics_family(
         metrics, "mpreg_alerts_firing", "Alerts of the bridge's own rules that fire, by severity.");
     for (size_t i = 0; i < COUNT_OF(severities); i++) {
@@ -95,9 +91,13 @@ admin_alerts_add_metrics(struct admin_metrics *metrics, const struct admin_alert
     }
     admin_metrics_family(
         metrics, "mpreg_builtin_alerts_firing", "Alerts of the built-in rules that fire, by rule.");
-    for (size_t i = 0; i < COUNT_OF(rules); i++) {
-        admin_metrics_by(metrics, "rule", rules[i], count_firing(&alerts->book, true, rules[i]));
+    for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
+        const struct finding_row *row = finding_row(kind);
+        if (row->condition != NULL) {
+            admin_metrics_by(metrics, "rule", row->id, count_firing(&alerts->book, true, row->id));
+        }
     }
+    findings_add_metrics(metrics, &alerts->findings);
     admin_metrics_family(
         metrics, "mpreg_alert_messages_total", "Messages about alerts to the webhook, by result.");
     admin_metrics_by(metrics, "result", "sent", alerts->sender.sent_count);

@@ -96,16 +96,27 @@ set_path(json_t *object, const char *path, json_t *value)
 
 /* Why the link's last dial for a further bridge has failed, or NULL. */
 static const char *
-search_error(const struct admin_link *link)
+search_error(const struct admin_bridge *admin, uint32_t link)
 {
-    ADMIN_EACH_SESSION_OF (link->admin, link->stats.index, id) {
-        const struct bridge_link_stats session = bridge_session_stats(link->admin->bridge, id);
+    ADMIN_EACH_SESSION_OF (admin, link, id) {
+        const struct bridge_link_stats session = bridge_session_stats(admin->bridge, id);
         const char *reason = session.session->last_reason;
         if (session.is_vacant && span_starts_with(span_from_text(reason), SPAN("cannot connect"))) {
             return reason;
         }
     }
     return NULL;
+}
+
+const char *
+admin_link_redial_error(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const char *error =
+        link->dials && admin->admin.runtime != NULL ? search_error(admin, link->index) : NULL;
+    return error != NULL &&
+                   runtime_link_is_stranded(admin->admin.runtime, session_name_link(link->name))
+               ? error
+               : NULL;
 }
 
 static json_t *
@@ -141,7 +152,9 @@ describe_row(const struct admin_link *link)
                                                                    : NULL));
     set_path(json, "link_closed", admin_bridge_describe_closed(stats));
     set_path(json, "max_bridges", admin_u64(stats->max_bridges));
-    set_path(json, "search_error", admin_string_or_null(search_error(link)));
+    set_path(json, "search_error", admin_string_or_null(search_error(link->admin, stats->index)));
+    set_path(
+        json, "redial_error", admin_string_or_null(admin_link_redial_error(link->admin, stats)));
     set_path(json, "health.rtt_band",
         json_string(link_rtt_band_name(link_health_rtt_band(&session->health))));
     return json;

@@ -42,6 +42,10 @@ struct admin_link admin_link_read(const struct admin_bridge *admin, uint32_t lin
 struct admin_link admin_session_read(
     const struct admin_bridge *admin, uint32_t session, struct now now);
 
+/* Why a connected link could not dial its partner again after a break; or NULL. */
+const char *admin_link_redial_error(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link);
+
 /* The sessions that a struct admin_link covers. */
 #define ADMIN_EACH_PART(link_, id_)                                                                \
     for (uint32_t id_ = (link_)->is_sum ? (link_)->stats.index : (link_)->stats.session_id;        \

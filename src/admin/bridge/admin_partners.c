@@ -50,9 +50,9 @@ describe_partners(const struct admin_bridge *admin)
 json_t *
 admin_partners_describe(const struct admin_bridge *admin)
 {
-    return json_pack("{s:o,s:s?,s:o,s:b,s:O*}", "bridge", admin_text(admin->name), "url",
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*}", "bridge", admin_text(admin->name), "url",
         admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks", true,
-        "blocks", admin->blocks.set);
+        "blocks", admin->blocks.set, "findings", admin->alerts.findings.list);
 }
 
 void

@@ -44,6 +44,7 @@ set_fault(json_t *entry, const char *fault)
 {
     (void)json_object_del(entry, "partners");
     (void)json_object_del(entry, "shares_blocks");
+    (void)json_object_del(entry, "findings");
     (void)json_object_set_new(entry, "error", admin_string(fault));
 }
 
@@ -278,6 +279,9 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         (void)json_object_set_new(sibling->entry, "shares_blocks",
             json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");
+        if (json_object_set(sibling->entry, "findings", json_object_get(answer, "findings")) != 0) {
+            (void)json_object_del(sibling->entry, "findings"); /* a bridge of 0.4.0 has none */
+        }
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;

@@ -5,6 +5,12 @@
 /* A loss is reported for this long. */
 #define LOSS_NS (300 * SEC_NS)
 
+/* A loss this recent is still going on. */
+#define ONGOING_NS (3 * SEC_NS)
+
+/* An obstacle is an outage if publications have passed within this time. */
+#define IN_USE_NS (3600 * SEC_NS)
+
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)
 
@@ -222,34 +228,76 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
 
 /* ---- Each second ---- */
 
+/* An obstacle has a remedy if it is a fault. */
+static void
+check_obstacle(struct admin_bridge *admin, const struct admin_link *link,
+    enum policy_direction direction, json_t *notes)
+{
+    uint64_t idle_ns = age_of(link, admin_topics_key(link, direction, "passed", SPAN("")),
+        admin_topic_counters(link, direction).results[TOPIC_PASSED], notes);
+    json_t *found = admin_topics_obstacle(link, direction);
+    struct reason cause;
+    const struct finding finding = {
+        .kind = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS ? FINDING_TOPICS_STOPPED
+                                                            : FINDING_TOPICS_BLOCKED,
+        .subject = link->stats.name,
+        .cause = cause.text,
+        .remedy = admin_get_text(found, "remedy"),
+    };
+    if (finding.remedy[0] != '\0') {
+        reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
+            admin_bridge_direction(direction), admin_get_text(found, "reason"));
+        findings_report(admin, &finding);
+    }
+    json_decref(found);
+}
+
+/* All losses of a link share one alert, whose message grows in `summary`. */
+static void
+check_losses(struct admin_bridge *admin, const struct admin_link *link,
+    enum policy_direction direction, json_t *notes, struct reason *summary)
+{
+    json_t *losses = admin_topics_losses(link, direction, notes);
+    for (size_t i = 0; i < json_array_size(losses); i++) {
+        const json_t *loss = json_array_get(losses, i);
+        const char *result = admin_get_text(loss, "result");
+        json_int_t count = json_integer_value(json_object_get(loss, "count"));
+        struct reason cause;
+        struct reason message;
+        reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,
+            admin_bridge_direction(direction));
+        reason_set(&message,
+            "Link %.*s has lost publications in the last 5m%s; see mpregctl doctor",
+            SPAN_ARGS(link->stats.name), summary->text);
+        reason_set(&cause,
+            "link %.*s: publications are lost on %s (%" JSON_INTEGER_FORMAT " since the start): %s",
+            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
+            admin_get_text(loss, "reason"));
+        const struct finding finding = {
+            .kind = FINDING_PUBLICATIONS_LOST,
+            .subject = link->stats.name,
+            .cause = cause.text,
+            .remedy = json_string_value(json_object_get(loss, "remedy")),
+            .alert_message = message.text,
+            .is_mild = age_of(link, admin_topics_key(link, direction, result, SPAN("")),
+                           (uint64_t)count, NULL) > ONGOING_NS,
+        };
+        findings_report(admin, &finding);
+    }
+    json_decref(losses);
+}
+
 static void
 note_link(struct admin_bridge *admin, const struct admin_link *link, json_t *notes)
 {
-    struct reason message;
-    size_t loss_count = 0;
-    reason_set(
-        &message, "Link %.*s has lost publications in the last 5m", SPAN_ARGS(link->stats.name));
+    struct reason summary = { "" };
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-        json_t *losses = admin_topics_losses(link, direction, notes);
-        for (size_t i = 0; i < json_array_size(losses); i++) {
-            reason_add(&message, "%s %s on %s", loss_count++ == 0 ? ":" : ",",
-                admin_get_text(json_array_get(losses, i), "result"),
-                admin_bridge_direction(direction));
-        }
-        json_decref(losses);
+        check_obstacle(admin, link, direction, notes);
+        check_losses(admin, link, direction, notes, &summary);
         for (uint32_t i = 0; i < side->rule_count; i++) {
             (void)admin_topics_rule_age(link, direction, &side->rules[i], notes);
         }
-    }
-    reason_add(&message, "; see mpregctl doctor");
-    const struct alert_fault fault = { .rule = SPAN("publications-lost"),
-        .subject = link->stats.name,
-        .condition = "publications",
-        .severity = "warning",
-        .message = message.text };
-    if (loss_count > 0 && admin->alerts.config->enabled) {
-        alert_book_tell(&admin->alerts.book, &fault, link->now);
     }
 }
 

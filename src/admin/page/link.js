@@ -2,6 +2,7 @@
 import { get, post, token } from "./api.js";
 import { chart, perSecond, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
+import { banner, openFindings } from "./findings.js";
 import { bitRate, count, duration, percent, rate } from "./format.js";
 import { history } from "./overview.js";
 import { badge, bridgesOf, choices, eventTable, remarks, stateOf } from "./parts.js";
@@ -9,14 +10,14 @@ import { badge, bridgesOf, choices, eventTable, remarks, stateOf } from "./parts
 /** Empty: what fits the time that is known. */
 let range = "";
 
-/** @param {string[]} names */
-export async function load([name = ""]) {
-  const [links, past, agreement, events] = await Promise.all([
+/** @param {string[]} names @param {any} status */
+export async function load([name = ""], status) {
+  const [links, past, agreement, events, findings] = await Promise.all([
     get("/v1/links", { view: "partners" }), history(range, name), get(`/v1/links/${encodeURIComponent(name)}/agreement`),
-    get("/v1/events", { link: name, limit: 20, fold: 1 }),
+    get("/v1/events", { link: name, limit: 20, fold: 1 }), openFindings(),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events };
+  return { link, past, agreement, events: events.events, status, findings: findings.filter((one) => one.subject.split(":")[0] === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -119,7 +120,7 @@ function topicsAndServices({ topics, services }) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ link, past, agreement, events }, page) {
+export function draw({ link, past, agreement, events, findings, status }, page) {
   if (link === undefined) {
     return [h("p", {}, "There is no such link.")];
   }
@@ -130,7 +131,8 @@ export function draw({ link, past, agreement, events }, page) {
     duration(one.seconds), one.seconds_ago === null ? "–" : `${duration(one.seconds_ago)} ago`]));
   return [
     h("h2", {}, `Link ${link.name} `, badge(stateOf(link))),
-    told.length > 0 && h("p", { class: "worries" }, told.join("; ")),
+    findings.length > 0 && banner(findings, status.bridge),
+    told.length > 0 && h("p", { class: "hint" }, told.join("; ")),
     actions(link, page),
     facts(link),
     topicsAndServices(link),

@@ -5,6 +5,7 @@ import * as certificates from "./certificates.js";
 import * as cluster from "./cluster.js";
 import { h, morph } from "./dom.js";
 import * as events from "./events.js";
+import * as findings from "./findings.js";
 import { duration } from "./format.js";
 import * as functions from "./functions.js";
 import * as link from "./link.js";
@@ -25,6 +26,7 @@ const EVERY_MS = 2000;
 /** @type {Record<string, { title: string, view: View, of: string[] }>} `of`: the programs that have it */
 const views = {
   links: { title: "Links", view: overview, of: ["mpreg-bridge"] },
+  findings: { title: "Findings", view: findings, of: ["mpreg-bridge"] },
   functions: { title: "Functions", view: functions, of: ["mpreg-bridge"] },
   usage: { title: "Usage", view: usage, of: ["mpreg-bridge"] },
   events: { title: "Events", view: events, of: ["mpreg-bridge"] },

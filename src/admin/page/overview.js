@@ -3,18 +3,13 @@ import { get } from "./api.js";
 import { spanOf, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { gather, itemsOf, picture } from "./federation.js";
-import { bitRate, count, duration, percent, some, time } from "./format.js";
-import { badge, bridgesOf, eventTable, linkTo, needsAttention, policyDiffers, remarks, stateOf } from "./parts.js";
+import { banner, openFindings } from "./findings.js";
+import { bitRate, count, duration, percent, some } from "./format.js";
+import { badge, bridgesOf, eventTable, linkTo, needsAttention, remarks, stateOf } from "./parts.js";
 import { isFailing, usesOf } from "./usage.js";
-
-/** Of the links that need attention, so many are named above the table. */
-const NAMED_LINKS = 5;
 
 /** The hour of so many links is small enough to be fetched often. */
 const FEW_LINKS = 32;
-
-/** What links, functions, siblings and certificates say by themselves needs no second line. */
-const SHOWN_ANYWAY = ["link_down", "divergence", "certificate", "function_failing", "siblings"];
 
 /** @type {{ at: number, range: string, link: string, answer: any }[]} */
 let kept = [];
@@ -43,76 +38,38 @@ export async function history(range, link = "") {
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
-  const [federation, past, events, certificates, alerts, usage] = await Promise.all([
-    gather("/v1/links", { view: "partners" }), history(""), get("/v1/events", { limit: 12, fold: 1 }), get("/v1/certificates"), get("/v1/alerts"),
+  const [federation, past, events, findings, usage] = await Promise.all([
+    gather("/v1/links", { view: "partners" }), history(""), get("/v1/events", { limit: 12, fold: 1 }), openFindings(),
     gather("/v1/usage/recent", { details: 0, view: "partners" }),
   ]);
-  return { links: itemsOf(federation.bridges, "links").filter((link) => !link.spare), federation,
-    past, events: events.events, certificates, alerts, usage, status };
+  const links = itemsOf(federation.bridges, "links").filter((link) => !link.spare);
+  addRecentCalls(links, usage.bridges);
+  return { links, federation, past, events: events.events, findings: [...findings, ...findingsOfOlderSiblings(links, federation.bridges)], status };
 }
 
-/** @param {any} certificates */
-function certificateWorries(certificates) {
-  return [
-    ...certificates.refused.map((/** @type {any} */ one) => `New certificate files are refused: ${one.reason}`),
-    ...certificates.ending.map((/** @type {any} */ one) => `${one.name}${one.link ? ` (link ${one.link})` : ""} ${
-      Date.parse(one.not_after) < Date.now() ? "expired" : "expires"} at ${time(one.not_after)} UTC`),
-  ];
+/** A sibling of 0.4.0 reports no findings, so its links speak for it. @param {any[]} links @param {any[]} bridges */
+const findingsOfOlderSiblings = (links, bridges) => links
+  .filter((link) => link.sibling && !bridges[link.from].findings && (needsAttention(link) || link.recent.isFailing))
+  .map((link) => ({ bridge: link.sibling, remedy: "run mpregctl doctor there",
+    cause: [`link ${link.name} is ${link.state}`, ...remarks(link), ...(link.recent.isFailing ? ["calls fail"] : [])].join("; ") }));
+
+/** Give each link `recent`: its calls and errors of the last minutes. @param {any[]} links @param {any[]} bridges */
+function addRecentCalls(links, bridges) {
+  const byKey = new Map(links.map((link) => [`${link.sibling} ${link.name}`, link.recent = { calls: 0, errors: 0, isFailing: false }]));
+  for (const use of usesOf(itemsOf(bridges, "functions"))) {
+    const recent = byKey.get(`${use.sibling} ${use.link}`);
+    if (recent !== undefined) {
+      recent.calls += use.calls;
+      recent.errors += use.failed + use.refused;
+      recent.isFailing ||= isFailing(use);
+    }
+  }
 }
-
-/** Alerts that nobody has acknowledged. A lost function shows at once. @param {any} alerts */
-function alertWorries({ alerts, webhook }) {
-  return [
-    ...alerts.filter((/** @type {any} */ one) =>
-      (one.state === "firing" || (one.state === "pending" && one.condition === "function_lost")) &&
-      one.acknowledged_at === null && !SHOWN_ANYWAY.includes(one.condition))
-      .map((/** @type {any} */ one) => one.message),
-    ...(webhook.fault === null ? [] : [`Alerts do not reach the webhook: ${webhook.fault}`]),
-  ];
-}
-
-/** @param {any[]} links */
-function linkWorries(links) {
-  const list = links.filter(needsAttention).map((link) => {
-    const told = remarks(link);
-    return h("li", {}, linkTo(link.name, link.sibling), ` is ${link.state}${told.length > 0 ? `: ${told.join("; ")}` : ""}`);
-  });
-  const more = list.length - NAMED_LINKS;
-  return more <= 1 ? list : [...list.slice(0, NAMED_LINKS), h("li", {}, `${more} more links, first in the table`)];
-}
-
-/** @param {{ bridges: any[], differences: any[] }} federation @returns {string[]} */
-const siblingWorries = ({ bridges, differences }) => [
-  ...bridges.filter((one) => one.error).map((one) => `${one.bridge} cannot be asked: ${one.error}`),
-  ...differences.slice(0, NAMED_LINKS).map((one) => one.message),
-  ...(differences.length > NAMED_LINKS ? [`${some(differences.length - NAMED_LINKS, "more difference")}: see mpregctl doctor`] : []),
-];
-
-/** @param {any} usage */
-function functionWorries(usage) {
-  const failing = usesOf(itemsOf(usage.bridges, "functions")).filter(isFailing).sort((a, b) => b.failed + b.refused - a.failed - a.refused);
-  return failing.slice(0, NAMED_LINKS).map((use) => h("li", {}, h("a", { href: "#/usage" }, use.name),
-    `: ${count(use.failed + use.refused)} of ${some(use.calls, "call")}${use.link && ` over link ${use.link}`}${
-      use.sibling ? ` on ${use.sibling}` : ""} ${
-      [use.failed > 0 && "failed", use.refused > 0 && "were refused"].filter(Boolean).join(" or ")} in the last ${duration(usage.bridges[0].answer.seconds)}`));
-}
-
-/** Why the bridge is not ready, apart from its links, which have lines of their own. @param {any} status @returns {string[]} */
-const readinessWorries = (status) => status.reasons.filter((/** @type {string} */ reason) => !reason.startsWith("link '"));
 
 /** @param {any} data */
-function worries({ links, federation, certificates, alerts, usage, status }) {
-  const list = [
-    ...readinessWorries(status).map((reason) => h("li", {}, `Not ready: ${reason}`)),
-    ...siblingWorries(federation).map((text) => h("li", {}, text)),
-    ...linkWorries(links),
-    ...functionWorries(usage),
-    ...(policyDiffers(status) ? [h("li", {}, policyDiffers(status))] : []),
-    ...certificateWorries(certificates).map((text) => h("li", {}, h("a", { href: "#/certificates" }, "Certificate"), `: ${text}`)),
-    ...alertWorries(alerts).map((text) => h("li", {}, text)),
-  ];
+function summary({ links, findings, status }) {
   const up = links.filter((/** @type {any} */ link) => link.state === "up").length;
-  return list.length > 0 ? h("section", { class: "worries", role: "status" }, h("h2", {}, "Needs attention"), h("ul", {}, list))
+  return findings.length > 0 ? banner(findings, status.bridge)
     : h("p", { class: "fine", role: "status" }, links.length === 0 ? "No link is configured: see mpregctl peer."
       : `All is well: ${up} of ${some(links.length, "link")} up.`);
 }
@@ -147,8 +104,8 @@ function linkRow(link, past) {
 export function draw(data) {
   const links = [...data.links].filter((link) => !link.sibling).sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
   return [
-    worries(data),
-    data.links.length > 0 && picture(data.federation.bridges, data.links),
+    summary(data),
+    data.links.length > 0 && picture(data.federation.bridges, data.links, data.findings),
     links.length > 0 && table(`Links of ${data.status.bridge}, ${spanOf(data.past)}`,
       ["Link", "State", "Availability", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       links.map((link) => linkRow(link, data.past)), ""),

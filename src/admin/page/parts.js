@@ -34,7 +34,6 @@ export function remarks(link) {
     link.table.stale > 0 && some(link.table.stale, "stale function"),
     !["up", "disabled", "drained"].includes(link.state) && link.session.last_reason,
     link.topics?.export.losses.length + link.topics?.import.losses.length > 0 && "publications are lost",
-    link.session.remedy && `remedy: ${link.session.remedy}`,
   ].filter((text) => typeof text === "string");
 }
 

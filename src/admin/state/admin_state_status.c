@@ -60,6 +60,40 @@ admin_state_add_metrics(struct admin_metrics *metrics, const struct admin_bridge
     json_decref(applied);
 }
 
+static void
+check_database(struct admin_bridge *admin, const char *error)
+{
+    struct reason cause;
+    struct finding finding = { .kind = FINDING_STATE_NOT_STORED, .cause = cause.text };
+    if (error[0] == '\0') {
+        return;
+    }
+    reason_set(&cause, "Changes and records are not stored: %s", error);
+    if (strstr(error, " is damaged") != NULL) {
+        finding.remedy = "stop the bridge, restore a backup or move state.db* away, and start it";
+    }
+    findings_report(admin, &finding);
+}
+
+static void
+check_policies(struct admin_bridge *admin)
+{
+    json_t *applied = list_applied(admin->policies);
+    for (size_t i = 0; i < json_array_size(applied); i++) {
+        const char *link = json_string_value(json_array_get(applied, i));
+        struct reason cause;
+        struct finding finding = { FINDING_POLICY_DIFFERS, span_from_text(link),
+            .cause = cause.text };
+        reason_set(&cause, "the policy in use on link %s differs from the files", link);
+        if (span_from_text(admin->state->directory).size == 0) {
+            finding.remedy = "put the change into the files: without state_dir the next reload or "
+                             "restart drops it";
+        }
+        findings_report(admin, &finding);
+    }
+    json_decref(applied);
+}
+
 void
 admin_state_judge(struct admin_bridge *admin, struct now now)
 {
@@ -68,12 +102,12 @@ admin_state_judge(struct admin_bridge *admin, struct now now)
         return;
     }
     const struct line_file_status log = access_log_status(&state->access_log);
-    admin_alerts_raise(admin, "state-not-stored", "disk", "Changes and records are not stored",
-        state->fault.text, now);
-    admin_alerts_raise(
-        admin, "access-log-failing", "disk", "The access log is not written", log.fault.text, now);
-    admin_alerts_raise(admin, "state-on-network", "disk",
+    check_database(admin, state->fault.text);
+    findings_report_error(
+        admin, FINDING_ACCESS_LOG_FAILING, "The access log is not written", log.fault.text);
+    findings_report_error(admin, FINDING_STATE_ON_NETWORK,
         "state_dir is on a network file system, which can damage its database",
-        state->is_remote ? state->directory : NULL, now);
+        state->is_remote ? state->directory : NULL);
+    check_policies(admin);
     lost_functions_judge(state, now);
 }

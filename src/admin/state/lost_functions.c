@@ -10,16 +10,15 @@
 #include "admin/state/usage_partner.h"
 #include "host/link/link.h"
 
-/* A node that restarts is back within this time. */
-#define LOST_FOR_NS (10 * SEC_NS)
-
 /* Lost functions per link that get an alert of their own. Further ones share one alert. */
 #define NAMED_MAX 5u
 
 /* A function fails if at least 5 of its recent calls, and more than 5 %, did not succeed. page/usage.js has the same rule. */
 #define FAILING_COUNT   5u
 #define FAILING_PERCENT 5u
-#define FAILING_FOR_NS  (300 * SEC_NS)
+
+/* From this share on, doctor fails. A total outage reaches it within 45 s, since recent calls cover 5 minutes. */
+#define OUTAGE_PERCENT 15u
 
 /* A link that is down or disabled explains the loss by itself. */
 static bool
@@ -48,13 +47,15 @@ is_lost(struct admin_state *state, struct usage_row *row)
     struct bridge *bridge = state->admin->bridge;
     bool is_withdrawn = usage_is_withdrawn(&state->usage, row);
     if (row->direction == POLICY_EXPORT) {
-        return is_withdrawn || is_rejected_there(bridge, usage_session(&state->usage, row), row);
+        /* The sibling that has taken over knows whether the cluster still has the function. */
+        return (is_withdrawn && cluster_verdict(bridge_member(bridge)) != CLUSTER_DEFERRED) ||
+               is_rejected_there(bridge, usage_session(&state->usage, row), row);
     }
     const struct rib_import *import =
         rib_route_over(bridge_rib(bridge), row->key.function, usage_session(&state->usage, row));
     return import == NULL
                ? catalog_named(member_catalog(bridge_member(bridge)), row->key.function) == NULL
-               : import->offer->chosen == import &&
+               : import->offer->chosen == import && import->offer->standing != RIB_WITHDRAWN &&
                      !rib_import_is_stale(bridge_rib(bridge), import) &&
                      rib_import_is_lost(bridge_rib(bridge), import);
 }
@@ -97,6 +98,8 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
     const char *origin = admin_get_text(facts, "origin");
     if (!row->is_withdrawn && is_export) {
         reason_add(message, "the partner rejects it");
+    } else if (!row->is_withdrawn && json_array_size(json_object_get(facts, "path")) <= 1) {
+        reason_add(message, "the partner's bridge is silent, or gets no answer from its cluster");
     } else if (!row->is_withdrawn) {
         reason_add(message, "a link on the way to federation %s is down", origin);
     } else if (event == NULL) {
@@ -136,18 +139,13 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
             SPAN_ARGS(row->key.function));
     }
-    const struct alert_fault fault = { .rule = SPAN("function-lost"),
-        .subject = span_from_text(subject.text),
-        .condition = "function_lost",
-        .severity = "warning",
-        .for_ns = LOST_FOR_NS,
-        .message = message.text };
-    alert_book_tell(&state->admin->alerts.book, &fault, now);
+    findings_report(state->admin, &(struct finding){ FINDING_FUNCTION_LOST,
+                                      span_from_text(subject.text), .cause = message.text });
 }
 
 /* false: the row's function does not fail. */
 static bool
-raise_failing(struct admin_state *state, const struct usage_row *row, struct now now)
+raise_failing(struct admin_state *state, const struct usage_row *row)
 {
     struct usage_group group;
     if (!usage_group_of(&state->usage, row, true, &group)) {
@@ -168,13 +166,9 @@ raise_failing(struct admin_state *state, const struct usage_row *row, struct now
         " were refused or timed out",
         SPAN_ARGS(name), sums.calls, row->key.link.size > 0 ? " over link " : "",
         SPAN_ARGS(group.link), sums.failed, sums.refused);
-    const struct alert_fault fault = { .rule = SPAN("function-failing"),
-        .subject = span_from_text(subject.text),
-        .condition = "function_failing",
-        .severity = "warning",
-        .for_ns = FAILING_FOR_NS,
-        .message = message.text };
-    alert_book_tell(&state->admin->alerts.book, &fault, now);
+    findings_report(state->admin,
+        &(struct finding){ FINDING_FUNCTION_FAILING, span_from_text(subject.text),
+            .cause = message.text, .is_mild = bad * 100 < sums.calls * OUTAGE_PERCENT });
     return true;
 }
 
@@ -186,7 +180,7 @@ lost_functions_judge(struct admin_state *state, struct now now)
     uint32_t failing_counts[RIB_LINKS_MAX + 1] = { 0 };
     LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
         if (row->level == USAGE_FUNCTION && failing_counts[row->link] < NAMED_MAX) {
-            failing_counts[row->link] += raise_failing(state, row, now);
+            failing_counts[row->link] += raise_failing(state, row);
         }
         uint32_t link = session_id_link(row->last_session);
         if (row->level != USAGE_ROUTE || !row->key.is_routed ||

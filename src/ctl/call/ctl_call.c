@@ -14,6 +14,7 @@
 #include "config/value/value.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/show/ctl_view.h"
 
@@ -225,9 +226,10 @@ print_traces(const json_t *answer)
 
 /* On stdout. The exit code. */
 static int
-show_trace(struct ctl *ctl, const char *trace_id)
+show_trace(struct ctl *ctl, void *owner)
 {
-    json_t *answer = ctl_get(ctl, "/v1/traces", ctl_cell("id=%s", trace_id).text);
+    const char *trace_id = ((const struct call *)owner)->ask.trace_id;
+    json_t *answer = ctl_gather(ctl, "/v1/traces", ctl_cell("id=%s", trace_id).text);
     bool found = json_array_size(json_object_get(answer, "traces")) > 0;
     if (ctl_present(ctl, answer, "traces", print_traces) != APP_OK || (ctl->json && !found)) {
         return APP_FAILED;
@@ -235,8 +237,10 @@ show_trace(struct ctl *ctl, const char *trace_id)
     return found ? APP_OK
                  : ctl_fail(ctl,
                        "the bridge knows no trace %s: the call did not go over one of its "
-                       "links; ask the other bridges of the cluster",
-                       trace_id);
+                       "links; %s",
+                       trace_id,
+                       ctl->all ? "no sibling knows it either"
+                                : "ask the other bridges of the cluster with --all");
 }
 
 /* ---- The verbs ---- */
@@ -252,7 +256,7 @@ ctl_call(struct ctl *ctl)
     if (read_options(ctl, &call)) {
         int code = call.ask.function == NULL ? APP_OK : ask(&call);
         ctl->quiet = code != APP_OK; /* that the call failed has been said */
-        int shown = traced ? show_trace(ctl, call.ask.trace_id) : APP_OK;
+        int shown = traced ? ctl_siblings_show(ctl, show_trace, &call) : APP_OK;
         ctl->exit_code = code == APP_OK ? shown : code;
     }
     buf_destroy(&call.shown);

@@ -4,6 +4,7 @@
  */
 #include "ctl/common/ctl_table.h"
 
+#include <stdarg.h>
 #include <string.h>
 
 #include "base/printable.h"
@@ -195,6 +196,30 @@ print_part(struct span *rest, size_t width, bool clips, FILE *out)
         *rest = span_after(*rest, 1);
     }
     return printable_width(part) + strlen(mark);
+}
+
+void
+ctl_print_wrapped(int indent, const char *format, ...)
+{
+    char text[8192];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    struct mem mem;
+    struct buf escaped;
+    mem_init(&mem, CTL_TABLE_MEMORY_MAX);
+    buf_init(&escaped, &mem, CTL_TABLE_MEMORY_MAX);
+    printable_add(&escaped, span_from_text(text), 0);
+    size_t width = ctl_screen_of(stdout).width;
+    width = width < (size_t)indent + LAST_WIDTH_MIN ? SIZE_MAX : width;
+    struct span rest = buf_span(&escaped);
+    for (int margin = 0; rest.size > 0; margin = indent) {
+        (void)printf("%*s", margin, "");
+        (void)print_part(&rest, width - (size_t)margin, false, stdout);
+        (void)putchar('\n');
+    }
+    buf_destroy(&escaped);
 }
 
 static void

@@ -31,6 +31,8 @@ examine(struct doctor *doctor)
     doctor->findings = doctor->ctl->json ? json_array() : NULL;
     if (doctor_look_at_files(doctor)) {
         doctor_look_at_access(doctor);
+        doctor_find_running(doctor);
+        doctor_show_findings(doctor);
         doctor_look_at_ports(doctor);
         doctor_look_at_names(doctor);
         doctor_look_at_clocks(doctor);
@@ -41,12 +43,12 @@ examine(struct doctor *doctor)
         doctor_look_at_state(doctor);
         doctor_look_at_siblings(doctor);
         doctor_look_at_paths(doctor);
-        doctor_look_at_alerts(doctor);
         doctor_look_at_calls(doctor);
     }
     int code = conclude(doctor);
     json_decref(doctor->findings);
     json_decref(doctor->links);
+    json_decref(doctor->siblings);
     json_decref(doctor->status);
     tls_context_unref(doctor->tls);
     config_bridge_free(doctor->config);

@@ -35,6 +35,7 @@ struct doctor {
     struct tls_context *tls; /* of the links; NULL: there are none, or their files are wrong */
     json_t *status;          /* of the running bridge; NULL: it does not run */
     json_t *links;           /* likewise: an array */
+    json_t *siblings;        /* likewise: /v1/siblings */
     bool is_blocked;         /* somebody has its port: perhaps itself, and does not tell us */
     const char *group;       /* "files"; printed with its first finding */
     bool group_is_printed;
@@ -80,6 +81,8 @@ MUST_CHECK bool doctor_look_at_files(struct doctor *doctor);
 void doctor_look_at_access(struct doctor *doctor);
 
 /* Finds out whether the bridge runs. */
+void doctor_find_running(struct doctor *doctor);
+void doctor_show_findings(struct doctor *doctor);
 void doctor_look_at_ports(struct doctor *doctor);
 void doctor_look_at_names(struct doctor *doctor);
 void doctor_look_at_clocks(struct doctor *doctor);
@@ -95,7 +98,6 @@ void doctor_look_at_topics(struct doctor *doctor);
 /* Whether a sibling, an item of /v1/siblings, carries the same topics as this bridge. */
 void doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling);
 void doctor_look_at_paths(struct doctor *doctor);
-void doctor_look_at_alerts(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);
 
 #endif

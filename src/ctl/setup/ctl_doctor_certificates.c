@@ -166,7 +166,6 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
 {
     struct wall end = { .ns = 0 };
     const json_t *state = doctor_link(doctor, link->name);
-    const char *reason = ctl_text(state, "session.last_reason");
     if (doctor_link_is_up(doctor, link->name) &&
         value_read_time(ctl_text(state, "session.far_certificate_ends_at"), &end) == VALUE_OK) {
         report_far(doctor, link, ctl_text(state, "far_bridge"), end);
@@ -177,25 +176,10 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
         report_closed(doctor, link->name, state);
         return;
     }
-    const struct value_address *listen = &doctor->config->link_listen;
-    const char *alert = ctl_text(doctor->status, "last_tls_alert");
-    struct reason help;
-    reason_set(&help, "%s",
-        state == NULL       ? "mpregctl reload"
-        : reason[0] != '\0' ? link_remedy(reason)
-        : link->connect_count > 0
-            ? "run this again when the first dial has ended"
-            : "run mpregctl doctor on the partner's host, which dials and is told what is wrong");
-    if (link->accept && alert[0] != '\0') {
-        reason_add(&help, "; but at a recent dial of this bridge, %s", alert);
-    } else if (link->connect_count == 0 && listen->port != 0 && config_is_numeric(listen->host) &&
-               strcmp(listen->host, "::") != 0) {
-        reason_add(&help, "; link_listen is on %s, so it must dial an %s address that leads there",
-            listen->host, listen->is_ipv6 ? "IPv6" : "IPv4");
+    if (state == NULL) {
+        doctor_find(doctor, DOCTOR_FAULT, "mpregctl reload",
+            "link %s is unknown to the running bridge", link->name);
     }
-    doctor_find(doctor, DOCTOR_FAULT, help.text, "link %s is %s%s%s", link->name,
-        state == NULL ? "unknown to the running bridge" : ctl_text(state, "state"),
-        reason[0] == '\0' ? "" : ": ", reason);
 }
 
 static void

@@ -43,9 +43,9 @@ print_finding(struct doctor *doctor, enum doctor_state state, const char *what, 
         (void)printf("%s\n", doctor->group);
         doctor->group_is_printed = true;
     }
-    ctl_print_line("  %-8s %s", state_name(state), what);
+    ctl_print_wrapped(11, "  %-8s %s", state_name(state), what);
     if (help != NULL) {
-        ctl_print_line("           > %s", help);
+        ctl_print_wrapped(13, "           > %s", help);
     }
     (void)fflush(stdout); /* the next one may take a while */
 }

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_doctor_network.c - what the running bridge has seen of the network: damped links, limits of TCP connections, and its alerts. */
+/* ctl_doctor_network.c - what the running bridge has seen of the network: limits of TCP connections, and its siblings. */
 #include <string.h>
 
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/setup/ctl_doctor.h"
-#include "host/link/link_remedy.h"
-#include "host/system/file_system.h"
 
 /* Less traffic than this says nothing about the path. */
 #define SEGMENTS_MIN     1000.0
@@ -72,26 +70,12 @@ look_at_buffers(struct doctor *doctor, const char *link, const json_t *socket)
 }
 
 static void
-look_at_damping(struct doctor *doctor, const json_t *link)
-{
-    if (ctl_flag(link, "damping.damped")) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "other links are preferred meanwhile; to see why it broke: mpregctl events --kind link",
-            "link %s is damped for %s: it broke too often", doctor_session_label(doctor, link).text,
-            ctl_seconds(link, "damping.seconds_left").text);
-    }
-}
-
-static void
 look_at_mtu(struct doctor *doctor, const struct config_link *link, const json_t *state)
 {
     double stalls = ctl_real(state, "session.stalls");
     double mss = ctl_real(state, "socket.mss");
-    if (stalls > 0) {
-        doctor_find(doctor, DOCTOR_FAULT, ctl_text(state, "session.remedy"),
-            "link %s connects but carries nothing (%.0f in a row), as with a wrong MTU",
-            doctor_session_label(doctor, state).text, stalls);
-    } else if (ctl_flag(state, "socket.mss_guessed") && (link->mss == 0 || link->mss > mss)) {
+    if (stalls == 0 && ctl_flag(state, "socket.mss_guessed") &&
+        (link->mss == 0 || link->mss > mss)) {
         struct reason help;
         reason_set(&help, "correct the MTU of the path, or write mss: %.0f in this link", mss);
         doctor_find(doctor, DOCTOR_WARNING, help.text,
@@ -105,9 +89,6 @@ void
 doctor_look_at_paths(struct doctor *doctor)
 {
     doctor_begin(doctor, "network");
-    CTL_EACH (link, doctor->links) {
-        look_at_damping(doctor, link);
-    }
     for (size_t i = 0; i < doctor->config->link_count; i++) {
         const struct config_link *link = &doctor->config->links[i];
         const json_t *socket = json_object_get(doctor_link(doctor, link->name), "socket");
@@ -124,56 +105,13 @@ doctor_look_at_paths(struct doctor *doctor)
     }
 }
 
-/* Other parts of the doctor report links, ending certificates, siblings and the disk. */
-static void
-look_at_alert(struct doctor *doctor, const json_t *alert)
-{
-    const char *condition = ctl_text(alert, "condition");
-    const char *rule = ctl_text(alert, "rule");
-    const char *directory = doctor->config->state_dir;
-    bool is_reported =
-        strcmp(rule, "state-on-network") == 0
-            ? directory != NULL && file_system_is_remote(directory)
-            : strcmp(condition, "link_down") == 0 || strcmp(condition, "disk") == 0 ||
-                  strcmp(condition, "siblings") == 0 || strcmp(condition, "publications") == 0 ||
-                  (strcmp(condition, "certificate") == 0 &&
-                      strcmp(rule, "certificate-refused") != 0);
-    /* These are pending for a moment after each start or renewal. */
-    bool is_usual = strcmp(condition, "cluster") == 0 || strcmp(condition, "connection") == 0;
-    is_reported = is_reported || (is_usual && ctl_is(alert, "state", "pending"));
-    struct reason help;
-    reason_set(&help,
-        "see docs/runbook/alerts.md; to acknowledge it: mpregctl alerts --acknowledge %s",
-        ctl_text(alert, "id"));
-    if (!is_reported && !ctl_is(alert, "state", "resolved") &&
-        ctl_text(alert, "acknowledged_at")[0] == '\0') {
-        doctor_find(doctor, DOCTOR_WARNING, help.text, "%s", ctl_text(alert, "message"));
-    }
-}
-
-void
-doctor_look_at_alerts(struct doctor *doctor)
-{
-    json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/alerts");
-    const json_t *webhook = json_object_get(answer, "webhook");
-    const json_t *alerts = json_object_get(answer, "alerts");
-    doctor_begin(doctor, "alerts");
-    CTL_EACH (item, alerts) {
-        look_at_alert(doctor, item);
-    }
-    if (ctl_flag(webhook, "enabled") && ctl_text(webhook, "fault")[0] != '\0') {
-        doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",
-            "alerts do not reach the webhook: %s", ctl_text(webhook, "fault"));
-    }
-    json_decref(answer);
-}
-
+/* A sibling of 0.4.0 has no findings. */
 static void
 look_at_readiness(struct doctor *doctor, const json_t *sibling)
 {
     struct reason page;
     reason_set(&page, "/v1/siblings/%s/v1/status", ctl_text(sibling, "address"));
-    json_t *status = doctor_ask(doctor, page.text);
+    json_t *status = ctl_at(sibling, "findings") == NULL ? doctor_ask(doctor, page.text) : NULL;
     CTL_EACH (reason, json_object_get(status, "reasons")) {
         doctor_find(doctor, DOCTOR_WARNING, "run mpregctl doctor there", "%s is not ready: %s",
             ctl_text(sibling, "bridge"), json_is_string(reason) ? json_string_value(reason) : "");
@@ -184,18 +122,16 @@ look_at_readiness(struct doctor *doctor, const json_t *sibling)
 void
 doctor_look_at_siblings(struct doctor *doctor)
 {
-    json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/siblings?fresh=1");
+    json_t *bridges = json_object_get(doctor->siblings, "bridges");
+    size_t known_count = json_array_size(bridges);
     doctor_begin(doctor, "siblings");
-    ctl_siblings_add_unmet(doctor->path, json_object_get(answer, "bridges"));
-    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
-        if (json_object_get(bridge, "error") != NULL) {
+    ctl_siblings_add_unmet(doctor->path, bridges);
+    CTL_EACH (bridge, bridges) {
+        if (bridge_at >= known_count) {
             doctor_find(doctor, DOCTOR_WARNING,
-                link_remedy_is_distrust(ctl_text(bridge, "error"))
-                    ? "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike; "
-                      "with a company's certificates, all siblings need the same issuing authority"
-                    : "if it is gone for good: mpregctl status --forget BRIDGE",
-                "%s cannot be asked: %s", ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
-        } else if (bridge_at > 0) {
+                "if it is gone for good: mpregctl status --forget BRIDGE", "%s cannot be asked: %s",
+                ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
+        } else if (bridge_at > 0 && json_object_get(bridge, "error") == NULL) {
             doctor_find(doctor, DOCTOR_OK, NULL, "%s answers", ctl_text(bridge, "bridge"));
             look_at_readiness(doctor, bridge);
         }
@@ -203,11 +139,4 @@ doctor_look_at_siblings(struct doctor *doctor)
             doctor_look_at_carriers(doctor, bridge);
         }
     }
-    CTL_EACH (item, json_object_get(answer, "differences")) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            "give all bridges the same files and reload them; for a block: mpregctl link "
-            "disable|enable NAME --all",
-            "%s", ctl_text(item, "message"));
-    }
-    json_decref(answer);
 }

@@ -11,7 +11,6 @@
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
 #include "ctl/setup/ctl_socket.h"
-#include "host/link/link_remedy.h"
 
 #define SEED_TIMEOUT_NS (3 * SEC_NS)
 
@@ -43,9 +42,10 @@ look_at_listener(struct doctor *doctor, const char *key, const struct value_addr
 
 /* ---- The running bridge ---- */
 
-static void
-find_running(struct doctor *doctor)
+void
+doctor_find_running(struct doctor *doctor)
 {
+    doctor_begin(doctor, "ports");
     struct reason refusal = { "" };
     doctor->ctl->refusal = &refusal;
     json_t *status = doctor_ask(doctor, "/v1/status");
@@ -75,7 +75,7 @@ find_running(struct doctor *doctor)
 
 /* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. */
 static void
-look_at_seed(struct doctor *doctor, const struct value_url *seed, json_t *silent)
+look_at_seed(struct doctor *doctor, const struct value_url *seed)
 {
     struct ctl_ask ask;
     doctor_prepare_ask(doctor, &ask, seed, "cluster_map");
@@ -85,14 +85,15 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed, json_t *silent
     const char *cluster_id = ctl_text(map, "cluster_id");
     if (result != CTL_ASK_VALUE && result != CTL_ASK_FAILURE) {
         const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
-        (void)json_object_set_new(silent, seed->text, json_true());
         doctor_find(doctor, DOCTOR_WARNING,
             "start that node, or correct `cluster.seeds` and `cluster.tls`",
             "nobody answers at the seed %s:%s", seed->text, after_url);
     } else if (doctor->status == NULL && cluster_id[0] != '\0' &&
                strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {
-        doctor_find(doctor, DOCTOR_WARNING, link_remedy("cluster_id mismatch"),
-            "the seed %s has the cluster_id %s", seed->text, cluster_id);
+        struct reason help;
+        reason_set(&help, "set cluster.cluster_id to %s", cluster_id);
+        doctor_find(doctor, DOCTOR_WARNING, help.text, "the seed %s has the cluster_id %s",
+            seed->text, cluster_id);
     } else {
         doctor_find(doctor, DOCTOR_OK, NULL, "the node %s answers", seed->text);
     }
@@ -104,24 +105,20 @@ static void
 look_at_seeds(struct doctor *doctor)
 {
     const struct config_cluster *cluster = &doctor->config->cluster;
-    json_t *silent = json_object(); /* the URLs of the seeds where nobody answers */
     if (cluster->seed_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING,
             "name some nodes under `cluster.seeds`, unless all nodes have this bridge as a seed",
             "the bridge connects to no node of its cluster");
     }
     for (size_t i = 0; i < cluster->seed_count; i++) {
-        look_at_seed(doctor, &cluster->seeds[i], silent);
-    }
-    /* A seed may answer and still refuse the bridge: a node of another cluster, for example. */
-    CTL_EACH (seed, ctl_at(doctor->status, "cluster.missing_seeds")) {
-        if (json_object_get(silent, ctl_text(seed, "url")) == NULL) {
-            doctor_find(doctor, DOCTOR_WARNING, link_remedy(ctl_text(seed, "reason")),
-                "this bridge has not joined the seed %s: %s", ctl_text(seed, "url"),
-                ctl_text(seed, "reason"));
+        bool has_finding = false;
+        CTL_EACH (missing, ctl_at(doctor->status, "cluster.missing_seeds")) {
+            has_finding = has_finding || ctl_is(missing, "url", cluster->seeds[i].text);
+        }
+        if (!has_finding) {
+            look_at_seed(doctor, &cluster->seeds[i]);
         }
     }
-    json_decref(silent);
 }
 
 static size_t
@@ -166,9 +163,8 @@ void
 doctor_look_at_ports(struct doctor *doctor)
 {
     const struct config_bridge *config = doctor->config;
-    doctor_begin(doctor, "ports");
-    find_running(doctor);
     if (doctor->status != NULL) {
+        doctor_begin(doctor, "ports");
         doctor_find(
             doctor, DOCTOR_OK, NULL, "bridge %s is running and listening", config->bridge.name);
     } else if (!doctor->is_blocked) {
@@ -183,13 +179,6 @@ doctor_look_at_ports(struct doctor *doctor)
     }
     look_at_seeds(doctor);
     look_at_members(doctor);
-    CTL_EACH (reason, json_object_get(doctor->status, "reasons")) {
-        if (json_is_string(reason) &&
-            strstr(json_string_value(reason), "of the cluster is connected") != NULL) {
-            doctor_find(
-                doctor, DOCTOR_FAULT, "see the seeds, above", "%s", json_string_value(reason));
-        }
-    }
 }
 
 /* ---- Names ---- */

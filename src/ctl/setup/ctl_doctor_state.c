@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_doctor_state.c - only the running bridge knows whether its user can write. */
+/* ctl_doctor_state.c - state_dir of a stopped bridge. A running one has findings for it. */
 #include "ctl/setup/ctl_doctor.h"
 
 #include "host/system/file_system.h"
 #include "state/state_db.h"
-
-#define DISK_HELP "check the free space and the permissions; the bridge tries again by itself"
 
 /* A bridge does not start with a database that it cannot read. */
 static void
@@ -26,34 +24,16 @@ doctor_look_at_state(struct doctor *doctor)
 {
     const json_t *state = json_object_get(doctor->status, "state");
     const char *directory = ctl_text(state, "directory");
-    const char *log_fault = ctl_text(state, "access_log.fault");
     doctor_begin(doctor, "state");
     if (doctor->status == NULL && !doctor->is_blocked) {
         look_at_database(doctor);
     }
-    if (doctor->config->state_dir != NULL && file_system_is_remote(doctor->config->state_dir)) {
+    if (doctor->status == NULL && doctor->config->state_dir != NULL &&
+        file_system_is_remote(doctor->config->state_dir)) {
         doctor_find(doctor, DOCTOR_WARNING, "move it to a local disk or a block volume",
             "state_dir is on a network file system, which can damage its database");
     }
-    if (ctl_text(state, "fault")[0] != '\0') {
-        doctor_find(doctor, DOCTOR_FAULT,
-            strstr(ctl_text(state, "fault"), " is damaged") == NULL
-                ? DISK_HELP
-                : "stop the bridge, restore a backup or move state.db* away, and start it",
-            "changes are not stored: %s", ctl_text(state, "fault"));
-    } else if (directory[0] != '\0') {
+    if (directory[0] != '\0' && ctl_text(state, "fault")[0] == '\0') {
         doctor_find(doctor, DOCTOR_OK, NULL, "changes are stored in %s", directory);
-    }
-    CTL_EACH (item, json_object_get(state, "policy_differs")) {
-        doctor_find(doctor, DOCTOR_WARNING,
-            directory[0] == '\0'
-                ? "put the change into the files: without state_dir the next reload or restart "
-                  "drops it"
-                : "put the change into the files, or return to them with mpregctl policy reload",
-            "the policy in use on link %s differs from the files", json_string_value(item));
-    }
-    if (log_fault[0] != '\0') {
-        doctor_find(
-            doctor, DOCTOR_FAULT, DISK_HELP, "the access log is not written: %s", log_fault);
     }
 }

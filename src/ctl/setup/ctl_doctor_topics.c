@@ -26,16 +26,6 @@ doctor_look_at_topics(struct doctor *doctor)
         const char *name = label.text;
         json_int_t held = ctl_integer(link, "services.import.local_name") +
                           ctl_integer(link, "services.import.other_partner");
-        for (int in = 0; in <= 1; in++) {
-            const json_t *side = ctl_at(link, in ? "topics.import" : "topics.export");
-            look_at_obstacle(doctor, name, in ? "topic is imported" : "topic is exported", side);
-            CTL_EACH (loss, ctl_at(side, "losses")) {
-                doctor_find(doctor, DOCTOR_WARNING, ctl_text(loss, "remedy"),
-                    "link %s: publications are lost on %s (%s since the start): %s", name,
-                    in ? "import" : "export", ctl_count(loss, "count").text,
-                    ctl_text(loss, "reason"));
-            }
-        }
         if (ctl_flag(link, "topics.carrying")) {
             doctor_find(doctor, DOCTOR_OK, NULL, "link %s carries the topics of %s", name,
                 ctl_text(link, "federation"));

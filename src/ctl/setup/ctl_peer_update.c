@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/setup/ctl_peer.h"
+#include "ctl/setup/ctl_socket.h"
 #include "host/tls/tls_export.h"
 #include "host/tls/tls_list.h"
 
@@ -191,6 +192,27 @@ print_changes(const struct peering *peer, const struct config_link *link, bool s
     }
 }
 
+/* The link keeps its connection, so a wrong address would show only after the next break. */
+static void
+try_addresses(const struct peering *peer, const char *name)
+{
+    struct config_bridge *config = peering_load_config(peer);
+    for (size_t i = 0; config != NULL && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        bool is_dialed = strcmp(link->name, name) == 0 && link->proxy == NULL;
+        for (size_t j = 0; is_dialed && j < link->connect_count; j++) {
+            const char *error = ctl_socket_try_connect(&link->connect[j]);
+            if (error != NULL) {
+                ctl_warn(peer->ctl,
+                    "nothing answers at %s port %u: %s. Without a working address the link stays "
+                    "down after its next break; ask the operator of %s to check it",
+                    link->connect[j].host, (unsigned)link->connect[j].port, error, name);
+            }
+        }
+    }
+    config_bridge_free(config);
+}
+
 int
 peering_accept_update(struct peering *peer)
 {
@@ -227,6 +249,9 @@ peering_accept_update(struct peering *peer)
     } else {
         print_changes(peer, link, sets_addresses && !is_repeat, sets_authority && !is_repeat);
         (void)printf("%s is updated.\n%s", name, peering_effect_text(peer, result));
+    }
+    if (sets_addresses && result == PEERING_RELOADED) {
+        try_addresses(peer, name);
     }
     peering_print_siblings(peer);
     return result == PEERING_RELOADED || peer->files_only ? APP_OK : APP_DIFFERENT;

@@ -9,31 +9,32 @@
 static int
 show(struct ctl *ctl, void *owner)
 {
-    static const uint8_t ranks[] = { 0, 0, 1, 3, 2, 0 };
+    static const uint8_t ranks[] = { 0, 0, 0, 1, 3, 2, 0 };
     (void)owner;
     bool fires = false;
     struct ctl_table table;
-    json_t *answer = ctl_get(ctl, "/v1/alerts", NULL);
+    json_t *answer = ctl_gather(ctl, "/v1/alerts", NULL);
     if (answer == NULL) {
         return APP_FAILED;
     }
-    CTL_TABLE(&table, "ID", "STATE", "SEVERITY", "SINCE", "RULE", "MESSAGE");
+    CTL_TABLE(&table, "BRIDGE", "ID", "STATE", "SEVERITY", "SINCE", "RULE", "MESSAGE");
     table.ranks = ranks;
+    table.omits_first = !ctl->all;
     CTL_EACH (alert, json_object_get(answer, "alerts")) {
         const char *state = ctl_text(alert, "state");
         bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
         fires = fires || (strcmp(state, "firing") == 0 && !is_known);
         if (ctl_option(ctl, 'r') != NULL || strcmp(state, "resolved") != 0) {
-            CTL_ROW(&table, ctl_text(alert, "id"), is_known ? "acknowledged" : state,
-                ctl_text(alert, "severity"), ctl_text(alert, "began_at"), ctl_text(alert, "rule"),
-                ctl_text(alert, "message"));
+            CTL_ROW(&table, ctl_text(alert, "bridge"), ctl_text(alert, "id"),
+                is_known ? "acknowledged" : state, ctl_text(alert, "severity"),
+                ctl_text(alert, "began_at"), ctl_text(alert, "rule"), ctl_text(alert, "message"));
         }
     }
     if (ctl->json) {
         ctl_print_answer(ctl, json_incref(answer), "alerts");
     } else if (table.row_count > 0) {
         ctl_table_print(&table, stdout);
-        (void)puts("What to do: docs/runbook/alerts.md");
+        (void)puts("What to do: mpregctl doctor, and docs/runbook/alerts.md");
     } else {
         (void)puts("no alert");
     }
@@ -56,6 +57,10 @@ ctl_alerts(struct ctl *ctl)
     }
     if (ctl_option(ctl, 'A') == NULL) {
         return ctl_show(ctl, show, NULL);
+    }
+    if (ctl->all) {
+        return options_fault(
+            &ctl->line, "--acknowledge takes no --all: run it on the bridge that has the alert");
     }
     json_t *body = json_pack("{s:s}", "alert_id", ctl_option(ctl, 'A'));
     return ctl_present(ctl, ctl_post(ctl, "/alerts/acknowledge", body), NULL, print_acknowledged);

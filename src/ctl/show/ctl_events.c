@@ -4,11 +4,13 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "config/value/suggest.h"
 #include "config/value/value.h"
 #include "core/member/prune.h"
+#include "ctl/common/ctl_siblings.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_view.h"
 
@@ -181,9 +183,49 @@ static void
 print_events(const json_t *answer)
 {
     CTL_EACH (item, json_object_get(answer, "events")) {
-        ctl_print_line(
-            "%s %-8s %s", ctl_text(item, "at"), ctl_text(item, "kind"), describe(item).text);
+        const char *bridge = ctl_at(answer, "bridges") == NULL ? "" : ctl_text(item, "bridge");
+        ctl_print_wrapped(4, "%s %s%s%-8s %s", ctl_text(item, "at"), bridge,
+            bridge[0] == '\0' ? "" : " ", ctl_text(item, "kind"), describe(item).text);
     }
+}
+
+static int
+compare_events(const void *a, const void *b)
+{
+    const json_t *first = *(json_t *const *)a;
+    const json_t *second = *(json_t *const *)b;
+    int order = strcmp(ctl_text(first, "at"), ctl_text(second, "at"));
+    json_int_t distance = ctl_integer(first, "number") - ctl_integer(second, "number");
+    return order != 0 ? order : (distance > 0) - (distance < 0);
+}
+
+/* Without memory the events stay grouped by bridge. */
+static void
+sort_by_time(json_t *events)
+{
+    size_t count = json_array_size(events);
+    json_t **sorted = count == 0 ? NULL : calloc(count, sizeof(json_t *));
+    if (sorted == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = json_incref(json_array_get(events, i));
+    }
+    qsort(sorted, count, sizeof(json_t *), compare_events);
+    for (size_t i = 0; i < count; i++) {
+        (void)json_array_set_new(events, i, sorted[i]);
+    }
+    free(sorted);
+}
+
+static int
+show(struct ctl *ctl, void *limit)
+{
+    json_t *answer = ask(ctl, 0, *(const uint64_t *)limit);
+    if (ctl->all) {
+        sort_by_time(json_object_get(answer, "events"));
+    }
+    return ctl_present(ctl, answer, "events", print_events);
 }
 
 /* Ends when the bridge does not answer. */
@@ -214,6 +256,8 @@ ctl_events(struct ctl *ctl)
     if (!ctl_read(ctl, take_option, &limit)) {
         return ctl->exit_code;
     }
-    return ctl->watch ? watch(ctl, limit)
-                      : ctl_present(ctl, ask(ctl, 0, limit), "events", print_events);
+    if (ctl->watch && ctl->all) {
+        return options_fault(&ctl->line, "--watch follows one bridge, so it takes no --all");
+    }
+    return ctl->watch ? watch(ctl, limit) : ctl_siblings_show(ctl, show, &limit);
 }

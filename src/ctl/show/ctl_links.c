@@ -2,17 +2,13 @@
 /*
  * ctl_links.c - `mpregctl links`: each link of a bridge in one row. A partner with several bridges has them beneath its sums.
  */
-#include <assert.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/reason.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_view.h"
-
-/* From this width on, round trip and failures are always shown, and LAST END is wrapped. */
-#define WIDE_SCREEN    120
-#define LAST_END_WIDTH 30
 
 /* "100/99.98/97.2%": of the last 5 minutes, 1 hour, 24 hours. */
 static struct ctl_cell
@@ -98,7 +94,7 @@ closed_as(const json_t *link)
 
 /* `parent` is the link of a session's row, or NULL. */
 static void
-add_row(struct ctl_table *table, const json_t *link, const json_t *parent)
+add_full_row(struct ctl_table *table, const json_t *link, const json_t *parent)
 {
     size_t bridge_count = json_array_size(json_object_get(link, "bridges"));
     const json_t *session = json_object_get(link, "session");
@@ -129,23 +125,68 @@ add_row(struct ctl_table *table, const json_t *link, const json_t *parent)
 }
 
 static void
+add_short_row(struct ctl_table *table, const json_t *link, const json_t *parent)
+{
+    const struct ctl_calls calls = ctl_calls_of(link);
+    const char *far_bridge = ctl_text(link, "far_bridge");
+    CTL_ROW(table, ctl_text(parent == NULL ? link : parent, "bridge"),
+        parent == NULL
+            ? ctl_text(link, "name")
+            : ctl_cell("- %s", far_bridge[0] != '\0' ? far_bridge : ctl_text(link, "name")).text,
+        state_of(link).text, ctl_seconds(link, "session.uptime_seconds").text,
+        ctl_cell("%.0f", fmin(fabs(calls.failed), 1e18)).text,
+        ctl_cell("%.0f", fmin(fabs(calls.refused), 1e18)).text,
+        closed_as(link)[0] != '\0' ? "0" : ctl_count(link, "functions.exported").text,
+        ctl_count(link, "functions.imported").text,
+        ctl_seconds(link, "health.rtt_smoothed_seconds").text);
+}
+
+/* Why a link carries nothing, and what to do. */
+static void
+print_note(const json_t *link, bool is_short)
+{
+    const char *bridge = ctl_text(link, "bridge");
+    struct reason name;
+    reason_set(&name, "%s%s%s", ctl_text(link, "name"), bridge[0] == '\0' ? "" : " on ", bridge);
+    if (closed_as(link)[0] != '\0') {
+        ctl_print_wrapped(
+            2, "%s: nothing is exported, because the link is %s", name.text, closed_as(link));
+        return;
+    }
+    if (is_short && has_reason_to_show(link)) {
+        ctl_print_wrapped(2, "%s: %s", name.text, ctl_text(link, "session.last_reason"));
+    }
+    if (ctl_text(link, "redial_error")[0] != '\0') {
+        ctl_print_wrapped(2, "%s: it will stay down after its next break: %s", name.text,
+            ctl_text(link, "redial_error"));
+    }
+    if (ctl_text(link, "session.remedy")[0] != '\0') {
+        ctl_print_wrapped(2, "%s: %s", name.text, ctl_text(link, "session.remedy"));
+    } else if (ctl_is(link, "state", "down")) {
+        ctl_print_wrapped(
+            2, "%s: no connection so far; run mpregctl doctor on the side that dials", name.text);
+    }
+}
+
+/* A terminal always gets the same few columns, which fit 80 characters. --wide and pipes get all. */
+static void
 print_links(const json_t *answer)
 {
-    static const char *const heads[] = { "BRIDGE", "LINK", "FEDERATION", "PARTNER BRIDGE", "STATE",
-        "FOR", "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
-        "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
-        "FAILED", "REFUSED", "LAST END" };
-    /* What an 80 column terminal keeps: name, state, availability, round trip, functions both ways. */
-    bool is_wide = ctl_screen_of(stdout).width >= WIDE_SCREEN;
-    uint8_t ranks[] = { 0, 0, 11, 12, 0, 9, 1, is_wide ? 0 : 2, 18, 14, 13, 0, 10, 0, 4, 3, 7, 8, 6,
-        17, 16, is_wide ? 0 : 15, is_wide ? 0 : 5, 15 };
-    static_assert(COUNT_OF(ranks) == COUNT_OF(heads), "one a column");
+    bool is_short = ctl_screen_of(stdout).width != SIZE_MAX;
+    void (*add_row)(struct ctl_table *, const json_t *, const json_t *) =
+        is_short ? add_short_row : add_full_row;
     struct ctl_table table;
-    ctl_table_init(&table, heads, COUNT_OF(heads));
-    table.ranks = ranks;
-    table.state_column = 5;
+    if (is_short) {
+        CTL_TABLE(&table, "BRIDGE", "LINK", "STATE", "FOR", "FAILED", "REFUSED", "EXPORTED",
+            "IMPORTED", "RTT");
+    } else {
+        CTL_TABLE(&table, "BRIDGE", "LINK", "FEDERATION", "PARTNER BRIDGE", "STATE", "FOR",
+            "UP 5m/1h/24h", "RTT", "CLOCK", "FLAPS", "DAMPED", "EXPORTED", "DENIED", "IMPORTED",
+            "STALE", "REJECTED", "OUT Mbit/s", "IN Mbit/s", "QUEUE ms", "COMPRESSION", "RETRANS",
+            "FAILED", "REFUSED", "LAST END");
+    }
+    table.state_column = is_short ? 3 : 5;
     table.omits_first = json_object_get(answer, "bridges") == NULL;
-    table.last_width = is_wide ? LAST_END_WIDTH : 0;
     CTL_EACH (link, json_object_get(answer, "links")) {
         if (strcmp(ctl_link_state(link), "unused") == 0) {
             continue;
@@ -154,19 +195,11 @@ print_links(const json_t *answer)
         CTL_EACH (session, lists_bridges(link) ? json_object_get(link, "bridges") : NULL) {
             add_row(&table, session, link);
         }
-        if (has_reason_to_show(link)) {
-            ranks[COUNT_OF(ranks) - 1] = 0;
-        }
     }
     ctl_table_show(&table);
     CTL_EACH (link, json_object_get(answer, "links")) {
-        const struct ctl_cell closed =
-            ctl_cell("nothing is exported, because the link is %s", closed_as(link));
-        const char *remedy =
-            closed_as(link)[0] != '\0' ? closed.text : ctl_text(link, "session.remedy");
-        if (remedy[0] != '\0' && strcmp(ctl_link_state(link), "unused") != 0) {
-            ctl_print_line("%s%s%s: %s", ctl_text(link, "name"), table.omits_first ? "" : " on ",
-                ctl_text(link, "bridge"), remedy);
+        if (strcmp(ctl_link_state(link), "unused") != 0) {
+            print_note(link, is_short);
         }
     }
 }

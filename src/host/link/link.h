@@ -198,7 +198,7 @@ enum link_handshake {
     LINK_HANDSHAKE_FAILED,  /* begun, never open: a stranger, a wrong certificate, a timeout */
     LINK_HANDSHAKE_LIMITED, /* turned away at the door: the rate */
     LINK_HANDSHAKE_BUSY,   /* the same: too many under way, no memory or too few file descriptors */
-    LINK_HANDSHAKE_SILENT, /* the peer closed without having sent a byte */
+    LINK_HANDSHAKE_SILENT, /* the peer closed without a byte, or a valid connection was not needed */
 };
 #define LINK_HANDSHAKE_COUNT 5u
 const char *link_handshake_name(enum link_handshake result);
@@ -229,6 +229,9 @@ void link_host_set_tls(struct link_host *host, struct tls_context *tls);
 void link_host_set_options(struct link_host *host, const struct link_options *links, size_t count);
 /* NULL: there is no such link. */
 const struct link_options *link_host_options(const struct link_host *host, struct span name);
+
+/* Whether a link with max_bridges is connected only at addresses that it would not dial again, while all that it dials fail. */
+bool link_host_is_stranded(const struct link_host *host, struct span link);
 
 /*
  * Call every second. Tells once of each connection whose peer's chain has expired, and closes it LINK_EXPIRED_GRACE_NS later. Also

@@ -49,11 +49,37 @@ link_claim_claim(struct link_conn *conn, const char *address)
         /* A session that dials while it is connected moves, and must reach the same bridge. */
         if (conn->setup.takes_many && is_sibling(conn, other) &&
             is_at(other, place) != is_same_member(conn, other)) {
+            conn->setup.has_skipped |= other->state == LINK_CONN_OPEN;
             return false;
         }
     }
     conn->setup.place = place;
     return true;
+}
+
+void
+link_claim_note_exhausted(const struct link_conn *conn)
+{
+    LIST_EACH (struct link_conn, other, &conn->host->conns, link) {
+        if (conn->setup.takes_many && is_sibling(conn, other) && other->state == LINK_CONN_OPEN) {
+            other->setup.is_stranded = other->dialed && !conn->setup.has_skipped;
+        }
+    }
+}
+
+bool
+link_host_is_stranded(const struct link_host *host, struct span link)
+{
+    bool is_connected = false;
+    LIST_EACH (const struct link_conn, conn, &host->conns, link) {
+        if (conn->state == LINK_CONN_OPEN && span_is(link, conn->setup.link)) {
+            if (!conn->setup.is_stranded) {
+                return false;
+            }
+            is_connected = true;
+        }
+    }
+    return is_connected;
 }
 
 static bool
@@ -95,6 +121,11 @@ link_claim_admit(struct link_conn *conn)
         return true;
     }
     conn->outcome = LINK_HANDSHAKE_SILENT;
-    link_conn_drop(conn, "");
+    if (conn->dialed) {
+        /* The listener needs the end of our handshake, or it takes us for a stranger. */
+        link_close(conn, "");
+    } else {
+        link_conn_drop(conn, "");
+    }
     return false;
 }

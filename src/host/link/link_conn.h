@@ -142,6 +142,9 @@ struct link_setup {
     uint64_t place;      /* a hash of the address that is dialed */
     uint64_t aliases[4]; /* other addresses that have led to the same bridge */
     size_t alias_count;
+    bool has_skipped; /* this dial has left an address to another session */
+    bool
+        is_stranded; /* open, but the link's last dial found neither its address nor a working one */
     struct instant
         expired_until; /* the peer's chain has expired: it is closed then; .ns == 0: it has not */
 };
@@ -330,5 +333,8 @@ bool link_claim_claim(struct link_conn *conn, const char *address);
 
 /* After the peer is identified, before READY. false: the connection is not needed, and has ended. */
 bool link_claim_admit(struct link_conn *conn);
+
+/* The dial has tried or skipped all addresses of its link. */
+void link_claim_note_exhausted(const struct link_conn *conn);
 
 #endif

@@ -88,6 +88,7 @@ static void
 leave_name(struct link_conn *conn)
 {
     if (!link_setup_aim_next(conn)) {
+        link_claim_note_exhausted(conn);
         link_conn_go(conn);
         return;
     }

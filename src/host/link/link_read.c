@@ -198,6 +198,8 @@ decrypt(struct link_conn *conn)
     }
     int error = SSL_get_error(conn->ssl, count);
     if (error == SSL_ERROR_ZERO_RETURN) {
+        conn->outcome =
+            LINK_HANDSHAKE_SILENT; /* it has shown a valid certificate, and refused nothing */
         link_conn_fail(conn, conn->state == LINK_CONN_OPEN
                                  ? "the other end closed the link"
                                  : "the other end closed the connection before it accepted it");

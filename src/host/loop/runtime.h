@@ -139,6 +139,9 @@ MUST_CHECK bool runtime_open_links(struct runtime *runtime, struct tls_context *
 /* Other settings of the links, for connections that open from now on. Borrowed until others are set. */
 void runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count);
 
+/* link_host_is_stranded(), if there are links. */
+bool runtime_link_is_stranded(const struct runtime *runtime, struct span link);
+
 /* link_host_pause() and link_host_resume(), if there are links. */
 void runtime_pause_links(const struct runtime *runtime);
 void runtime_resume_links(const struct runtime *runtime);

@@ -296,6 +296,12 @@ runtime_open_links(struct runtime *runtime, struct tls_context *tls,
            link_listen(runtime->links, config->address, config->port, reason) != NULL;
 }
 
+bool
+runtime_link_is_stranded(const struct runtime *runtime, struct span link)
+{
+    return runtime->links != NULL && link_host_is_stranded(runtime->links, link);
+}
+
 void
 runtime_pause_links(const struct runtime *runtime)
 {

@@ -69,8 +69,18 @@ static void
 judge_with_node(int rounds)
 {
     for (int i = 0; i < rounds; i++) {
-        rig_peer_offer(rig, us_node, (struct rib_facts){ .name = "alive" });
+        rig_peer_status(rig, us_node);
         judge();
+    }
+}
+
+/* Time without rounds, in which the node stays alive. */
+static void
+pass_with_node(int seconds)
+{
+    for (int passed = 0; passed < seconds; passed += 10) {
+        rig_pass(rig, 10 * SEC_NS);
+        rig_peer_status(rig, us_node);
     }
 }
 
@@ -147,6 +157,18 @@ START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
 }
 END_TEST
 
+START_TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    bridge_session(rig->bridges[US].bridge, 0)->protocol.stats.stalls = 2;
+    json_t *json = asked("/v1/findings", "fresh=1");
+    ck_assert_str_eq(text_at(json, "findings.0.severity"), "failed");
+    ck_assert_ptr_nonnull(strstr(text_at(json, "findings.0.cause"), "MTU"));
+    ck_assert_str_eq(text_at(json, "findings.0.remedy"), LINK_STALL_ADVICE);
+    json_decref(json);
+}
+END_TEST
+
 START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -171,11 +193,11 @@ START_TEST(a_link_that_was_down_for_too_long_is_not_available)
 {
     begin(CONDITION_AVAILABILITY, 990000, LINK_WINDOW_5_MINUTES);
     join_both();
-    rig_pass(rig, 300 * SEC_NS);
+    pass_with_node(300);
     judge();
     expect_state("(none)", "");
     cut_off_eu();
-    rig_pass(rig, 30 * SEC_NS);
+    pass_with_node(30);
     judge();
     expect_state("firing", "of the last 5m, less than 1%");
 }
@@ -208,7 +230,7 @@ START_TEST(functions_that_vanish_are_counted_by_reason)
     join_both();
     judge();
     cut_off_eu();
-    rig_pass(rig, 60 * SEC_NS);
+    pass_with_node(60);
     judge();
     expect_state("firing", "Functions of link eu removed in the last 1h: ");
     rule.reasons = reasons;
@@ -238,10 +260,10 @@ START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
         .of_peer = true,
         .start = rig->now.wall,
         .end = wall_after(rig->now.wall, 100 * SEC_NS) };
-    rig_pass(rig, 80 * SEC_NS);
+    pass_with_node(80);
     judge();
     expect_state("(none)", "");
-    rig_pass(rig, 10 * SEC_NS);
+    pass_with_node(10);
     judge();
     expect_state("firing", "the partner's side of link eu");
     char *text = metrics_text();
@@ -363,6 +385,7 @@ main(void)
     tcase_add_checked_fixture(tests, set_up, close_world);
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
     tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
+    tcase_add_test(tests, a_link_that_stalls_is_a_failure_with_a_remedy);
     tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
     tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
     tcase_add_test(tests, a_place_that_was_unused_does_not_make_its_link_unavailable);

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_cluster.c - findings about the members of the cluster, and about siblings. */
+#include "admin/bridge/admin_bridge.h"
+#include "admin/findings/findings.h"
+#include "host/link/link_remedy.h"
+
+/* The error of a dial begins with "URL: ", which the finding has named already. */
+static struct reason
+without_url(struct span error, struct span url)
+{
+    struct reason rest;
+    bool has_url = error.size > url.size + 2 && span_starts_with(error, url);
+    reason_set(&rest, "%.*s", SPAN_ARGS(span_after(error, has_url ? url.size + 2 : 0)));
+    return rest;
+}
+
+/* false: the member has no finding. */
+static bool
+describe_check(const struct member_node *node, struct span own_url, enum finding_kind *kind,
+    struct reason *cause)
+{
+    reason_set(cause, "%s %.*s ",
+        node->is_server      ? "Server"
+        : node->known_status ? "Node"
+                             : "Member",
+        SPAN_ARGS(node->url));
+    switch (node->check) {
+    case MEMBER_CHECK_ABSENT:
+    case MEMBER_CHECK_PASSED:
+        break;
+    case MEMBER_CHECK_DISCONNECTED:
+        *kind = FINDING_MEMBER_DISCONNECTED;
+        reason_add(cause, "runs, but has no connection with the bridge at %.*s: %s",
+            SPAN_ARGS(own_url), without_url(node->dial_error, node->url).text);
+        return true;
+    case MEMBER_CHECK_SILENT:
+        *kind = FINDING_MEMBER_SILENT;
+        reason_add(
+            cause, "is connected, but does not answer the bridge at %.*s", SPAN_ARGS(own_url));
+        return true;
+    case MEMBER_CHECK_CANNOT_DIAL:
+        *kind = FINDING_SERVER_CANNOT_DIAL;
+        reason_add(cause, "does not connect to %.*s, so it cannot call that bridge's imports",
+            SPAN_ARGS(own_url));
+        return true;
+    case MEMBER_CHECK_NOT_LISTED:
+        *kind = FINDING_OFFERS_NOT_LISTED;
+        reason_add(cause, "does not list the imports of the bridge at %.*s", SPAN_ARGS(own_url));
+        return true;
+    case MEMBER_CHECK_NOT_DIALED:
+        *kind = FINDING_SERVER_NOT_DIALED;
+        reason_add(cause, "cannot be dialed, so it runs one call at a time, of at most 1 MiB: %s",
+            without_url(node->dial_error, node->url).text);
+        return true;
+    }
+    return false;
+}
+
+/* true: a member has failed its check, which explains the verdict. */
+static bool
+check_members(struct admin_bridge *admin, bool is_deferred)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    struct member_node node;
+    bool has_failure = false;
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
+        struct reason cause;
+        struct finding finding = {
+            .subject = node.url, .cause = cause.text, .is_mild = is_deferred
+        };
+        if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
+            findings_report(admin, &finding);
+            has_failure = true;
+        }
+        if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
+            reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
+            findings_report_clock(admin, node.url, cause.text, node.clock_offset_ns);
+        }
+    }
+    return has_failure;
+}
+
+/* A seed of another cluster names its id in its refusal. */
+static struct reason
+seed_remedy(const char *error)
+{
+    static const char label[] = "cluster_id mismatch. Local: ";
+    const char *found = strstr(error, label);
+    const char *usual = link_remedy(error);
+    struct reason remedy;
+    if (found != NULL) {
+        const char *id = found + strlen(label);
+        reason_set(&remedy, "set cluster.cluster_id to %.*s, and restart the bridge",
+            (int)strcspn(id, ","), id);
+    } else {
+        reason_set(
+            &remedy, "%s", usual != NULL ? usual : finding_row(FINDING_SEED_NOT_JOINED)->remedy);
+    }
+    return remedy;
+}
+
+static void
+check_seeds(struct admin_bridge *admin)
+{
+    struct member_seed seed;
+    for (size_t cursor = 0;
+         member_next_missing_seed(bridge_member(admin->bridge), &cursor, &seed);) {
+        const struct reason error = without_url(seed.reason, seed.url);
+        const struct reason remedy = seed_remedy(error.text);
+        struct reason cause;
+        reason_set(&cause, "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
+            error.text);
+        findings_report(admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url,
+                                   .cause = cause.text, .remedy = remedy.text });
+    }
+}
+
+static void
+check_sibling(struct admin_bridge *admin, const json_t *entry)
+{
+    const char *name = admin_get_text(entry, "bridge");
+    const char *error = admin_get_text(entry, "error");
+    struct reason cause;
+    struct reason remedy = {
+        "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike; "
+        "with a company's certificates, all siblings need the same issuing authority"
+    };
+    if (error[0] == '\0') {
+        return;
+    }
+    if (!link_remedy_is_distrust(error)) {
+        reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",
+            finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, name);
+    }
+    reason_set(&cause, "%s cannot be asked: %s", name, error);
+    findings_report(admin, &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name),
+                               .cause = cause.text, .remedy = remedy.text });
+}
+
+void
+findings_check_cluster(struct admin_bridge *admin)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    enum cluster_verdict verdict = cluster_verdict(member);
+    bool is_deferred = verdict == CLUSTER_DEFERRED;
+    bool is_explained = check_members(admin, is_deferred);
+    check_seeds(admin);
+    if (!is_explained &&
+        (verdict == CLUSTER_LOST || (verdict != CLUSTER_USABLE && !member_has_provider(member)))) {
+        findings_report(admin, &(struct finding){ .kind = FINDING_CLUSTER_LOST,
+                                   .cause = "No MPREG server or node of the cluster is connected",
+                                   .is_mild = is_deferred });
+    }
+    if (is_deferred) {
+        findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
+                                   .cause = cluster_verdict_reason(verdict) });
+    }
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        check_sibling(admin, admin->siblings.slots[i].entry);
+    }
+    for (size_t i = 0; i < json_array_size(admin->siblings.differences); i++) {
+        const json_t *difference = json_array_get(admin->siblings.differences, i);
+        findings_report(admin,
+            &(struct finding){ FINDING_SIBLINGS_DIFFER, admin_get_span(difference, "partner"),
+                .cause = admin_get_text(difference, "message") });
+    }
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_route.c - /v1/findings: the findings of all bridges of the federation, in the order of the table. */
+#include "admin/bridge/admin_bridge.h"
+#include "admin/findings/findings.h"
+
+/* FINDING_KIND_COUNT: an id of a later version. */
+static uint32_t
+kind_of(const json_t *finding)
+{
+    uint32_t kind = 0;
+    const char *id = admin_get_text(finding, "id");
+    while (kind < FINDING_KIND_COUNT && strcmp(finding_row(kind)->id, id) != 0) {
+        kind++;
+    }
+    return kind;
+}
+
+static enum finding_severity
+severity_of(const json_t *finding)
+{
+    for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
+        if (span_is(admin_get_span(finding, "severity"), finding_severity_name(severity))) {
+            return severity;
+        }
+    }
+    return FINDING_SEVERITY_WARNING;
+}
+
+/* Whether another bridge has reported the same subject, at least as gravely. */
+static bool
+is_repetition(const json_t *of_kind, const json_t *finding)
+{
+    for (size_t i = 0; i < json_array_size(of_kind); i++) {
+        const json_t *listed = json_array_get(of_kind, i);
+        if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
+            !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
+            severity_of(listed) >= severity_of(finding)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* false: no memory. */
+static bool
+add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
+{
+    size_t count_max =
+        (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
+    bool is_whole = true;
+    for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
+        json_t *finding = json_copy(json_array_get(list, i));
+        uint32_t kind = kind_of(finding);
+        if (is_of_sibling && severity_of(finding) == FINDING_SEVERITY_FAILED &&
+            (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
+            is_whole &= json_object_set_new(finding, "severity", json_string("warning")) == 0;
+        }
+        if (!is_repetition(by_kind[kind], finding)) {
+            is_whole &= json_array_append(by_kind[kind], finding) == 0;
+        }
+        json_decref(finding);
+    }
+    return is_whole;
+}
+
+void
+findings_serve(void *self, const struct admin_call *call)
+{
+    struct admin_bridge *admin = self;
+    uint64_t fresh = 0;
+    if (!admin_query_number(call, "fresh", 1, &fresh)) {
+        return;
+    }
+    if (fresh == 1) {
+        admin_alerts_run_round(admin, call->now);
+    }
+    json_t *by_kind[FINDING_KIND_COUNT + 1];
+    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
+        by_kind[i] = json_array();
+    }
+    bool is_whole = add_findings(by_kind, admin->alerts.findings.list, false);
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        is_whole &= add_findings(
+            by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
+    }
+    json_t *all = json_array();
+    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
+        is_whole &= json_array_extend(all, by_kind[i]) == 0;
+        json_decref(by_kind[i]);
+    }
+    admin_reply_json(call->response, is_whole ? json_pack("{s:O}", "findings", all) : NULL);
+    json_decref(all);
+}

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_doctor_findings.c - the findings of the running bridge and of its siblings, which come before doctor's own checks. */
+#include <string.h>
+
+#include "ctl/setup/ctl_doctor.h"
+
+/* The files show why a partner's dials may not arrive. */
+static void
+add_listener_hint(const struct doctor *doctor, const char *name, struct reason *remedy)
+{
+    const struct value_address *listen = &doctor->config->link_listen;
+    const char *alert = ctl_text(doctor->status, "last_tls_alert");
+    for (size_t i = 0; i < doctor->config->link_count; i++) {
+        const struct config_link *link = &doctor->config->links[i];
+        if (strcmp(link->name, name) != 0) {
+            continue;
+        }
+        if (link->accept && alert[0] != '\0') {
+            reason_add(remedy, "; but at a recent dial of this bridge, %s", alert);
+        } else if (link->connect_count == 0 && listen->port != 0 &&
+                   config_is_numeric(listen->host) && strcmp(listen->host, "::") != 0) {
+            reason_add(remedy,
+                "; link_listen is on %s, so it must dial an %s address that leads there",
+                listen->host, listen->is_ipv6 ? "IPv6" : "IPv4");
+        }
+    }
+}
+
+static void
+show_finding(struct doctor *doctor, const json_t *finding)
+{
+    bool is_own = ctl_is(finding, "bridge", ctl_text(doctor->status, "bridge"));
+    enum doctor_state state = ctl_is(finding, "severity", "failed")         ? DOCTOR_FAULT
+                              : ctl_is(finding, "severity", "acknowledged") ? DOCTOR_SKIPPED
+                                                                            : DOCTOR_WARNING;
+    struct reason remedy;
+    struct reason prefix = { "" };
+    /* The section on certificates lists each of this bridge's with its end. */
+    if (is_own && ctl_is(finding, "id", "certificate-ending")) {
+        return;
+    }
+    reason_set(&remedy, "%s",
+        state == DOCTOR_SKIPPED ? "its alert is acknowledged" : ctl_text(finding, "remedy"));
+    if (!is_own) {
+        reason_set(&prefix, "on %s: ", ctl_text(finding, "bridge"));
+    } else if (ctl_is(finding, "id", "link-down")) {
+        add_listener_hint(doctor, ctl_text(finding, "subject"), &remedy);
+    }
+    if (doctor->ctl->json) {
+        doctor_begin(doctor, ctl_text(finding, "group"));
+    }
+    doctor_find(doctor, state, remedy.text, "%s%s", prefix.text, ctl_text(finding, "cause"));
+}
+
+/* A bridge before 0.5.0 has no findings. */
+static void
+show_older_bridge(struct doctor *doctor)
+{
+    json_t *answer = doctor_ask(doctor, "/v1/alerts");
+    doctor_find(doctor, answer == NULL ? DOCTOR_FAULT : DOCTOR_WARNING,
+        "if it is older than 0.5.0, upgrade and restart it, or use its own mpregctl",
+        "the bridge reports no findings, so several checks are missing");
+    CTL_EACH (reason, ctl_at(doctor->status, "reasons")) {
+        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s",
+            json_is_string(reason) ? json_string_value(reason) : "");
+    }
+    CTL_EACH (alert, ctl_at(answer, "alerts")) {
+        if (ctl_is(alert, "state", "firing") && ctl_text(alert, "acknowledged_at")[0] == '\0') {
+            doctor_find(doctor, ctl_is(alert, "condition", "disk") ? DOCTOR_FAULT : DOCTOR_WARNING,
+                "see docs/runbook/alerts.md", "%s", ctl_text(alert, "message"));
+        }
+    }
+    json_decref(answer);
+}
+
+void
+doctor_show_findings(struct doctor *doctor)
+{
+    if (doctor->status == NULL) {
+        return;
+    }
+    /* A frozen sibling delays a fresh round for longer than doctor waits. */
+    doctor->siblings = doctor_ask(doctor, "/v1/siblings?fresh=1");
+    if (doctor->siblings == NULL) {
+        doctor->siblings = doctor_ask(doctor, "/v1/siblings");
+    }
+    json_t *answer = doctor_ask(doctor, "/v1/findings?fresh=1");
+    doctor_begin(doctor, "findings");
+    if (answer == NULL) {
+        show_older_bridge(doctor);
+    }
+    CTL_EACH (finding, ctl_at(answer, "findings")) {
+        show_finding(doctor, finding);
+    }
+    doctor_begin(doctor, "findings"); /* the last group's name is freed with the answer */
+    json_decref(answer);
+}

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What the tools say of faults and changes: findings, also those of siblings, and the words of reload, events and peer."""
+import os
+import pathlib
+import re
+
+from hosts import HostsCase
+from world import ROOT, await_that, free_port
+
+POLICY = "peers/eu.d/policy.yaml"
+
+
+def findings(bridge):
+    return bridge.get_json("/v1/findings?fresh=1")["findings"]
+
+
+def replace(host, name, old, new):
+    pathlib.Path(host.path(name)).write_text(host.read(name).replace(old, new), encoding="utf-8")
+
+
+class FindingsTest(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(self.eu, self.us, "--export 'math.*'", "--import 'math.*' --prefix eu.")
+        self.us.node.await_knows("eu.math.add")
+
+    def test_any_bridge_shows_the_findings_alerts_events_and_traces_of_its_sibling(self):
+        trace = re.search(r"trace (\w{32})", self.us.ctl("trace eu.math.add 1 2"))[1]
+        second = self.second_bridge(self.us).start()
+        self.addCleanup(second.kill)
+        second.await_far("eu-1")
+        os.truncate(self.us.path("us-1.pem"), 200)
+        await_that("only that finding", lambda: [(one["id"], one["bridge"]) for one in findings(second)] == [("certificate-refused", "us-1")])
+        self.assertRegex(second.ctl("doctor", 2), r"warning +on us-1: New certificate files are refused.*\n +> put a whole certificate")
+        self.assertEqual([bridge.metric("mpreg_findings") for bridge in (self.us, second)], [1, 0])
+        self.assertEqual(second.ctl("alerts"), "no alert\n")
+        self.assertRegex(second.ctl("alerts --all", 2), r"us-1 +certificate-refused:us-1:\d+ +firing")
+        events = second.json("events --all")["events"]
+        self.assertEqual({event["bridge"] for event in events}, {"us-1", "us-2"})
+        self.assertEqual([event["at"] for event in events], sorted(event["at"] for event in events))
+        self.assertIn("--all", second.ctl(f"trace --id {trace}", 1))
+        self.assertIn("eu.math.add: ok", second.ctl(f"trace --id {trace} --all"))
+
+    def test_a_cause_comes_before_its_symptom_also_without_alerts(self):
+        self.eu.append("bridge.yaml", "alerts: {enabled: false}\n")
+        self.eu.ctl("reload")
+        self.assertEqual(self.us.node.call("eu.math.add", 1, 2), 3)
+        self.eu.node.kill()
+        await_that("both findings", lambda: [one["id"] for one in findings(self.eu)] == ["cluster-lost", "function-lost"])
+        self.assertEqual(self.eu.get_json("/v1/alerts")["alerts"], [])
+        for finding in findings(self.eu):
+            page, section = finding["runbook"].split("#")
+            self.assertIn(f"## {section.replace('-', ' ')}\n", pathlib.Path(ROOT, page).read_text(encoding="utf-8").lower())
+
+    def test_the_runbook_has_each_kind_of_finding(self):
+        runbook = pathlib.Path(ROOT, "docs/runbook/alerts.md").read_text(encoding="utf-8")
+        kinds = re.findall(r'mpreg_findings\{id="(.*)"\}', self.us.get("/metrics"))
+        self.assertIn("member-silent", kinds)
+        self.assertEqual([kind for kind in kinds if f"`{kind}`" not in runbook], [])
+
+    def test_a_renamed_import_has_an_event_and_reload_names_a_rollback(self):
+        replace(self.us, POLICY, "'eu.math", "'ue.math")
+        self.assertIn("everything is in use", self.us.ctl("reload"))
+        self.us.node.await_knows("ue.math.add")
+        self.assertIn("import math.add renamed to ue.math.add", self.us.ctl("events --kind pruned"))
+        self.us.ctl("policy rollback")
+        said = self.us.ctl("reload")
+        self.assertNotIn("everything", said)
+        self.assertRegex(said, "link eu keeps .*mpregctl policy reload")
+
+    def test_an_address_at_which_nothing_answers_is_named_until_it_is_corrected(self):
+        def announce(port):
+            code = self.eu.json(f"peer update us --address {self.eu.address}:{port} --out ../{port}.update")["code"]
+            return self.us.ctl(f"peer accept ../{port}.update --code {code}")
+        self.assertIn("nothing answers at", announce(free_port()))
+        await_that("the link knows", lambda: self.us.link("eu")["redial_error"])
+        self.assertIn("will stay down after its next break", self.us.ctl("links"))
+        self.assertNotIn("nothing answers at", announce(9443))
+        await_that("the link has recovered", lambda: not self.us.link("eu")["redial_error"], 60)
