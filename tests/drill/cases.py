@@ -67,6 +67,7 @@ MEMBER = r"(server|node|member) ws://|No MPREG server or node"
 
 
 def add_connection_cases(how):
+    # A node needs only one of its two connections.
     @case(f"member-to-bridge-{how}", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
     def _(world):
         world.block(world.members["us"][-1], victim(world), how)

@@ -70,7 +70,8 @@ describe_node(const struct member_node *node, struct span own_cluster)
         .node_id = node->url,
         .cluster_id = span_equal(node->cluster_id, own_cluster) ? SPAN_NONE : node->cluster_id,
         .is_up = is_up,
-        .is_doubted = node->clock_differs,
+        .is_doubted = node->clock_differs ||
+                      (node->check != MEMBER_CHECK_ABSENT && node->check != MEMBER_CHECK_PASSED),
         .up_ppm = is_up ? PPM : 0,
         .heard_at = node->known_status ? node->status_at : (struct wall){ .ns = 0 },
     };

@@ -49,7 +49,7 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         return true;
     case MEMBER_CHECK_NOT_DIALED:
         *kind = FINDING_SERVER_NOT_DIALED;
-        reason_add(cause, "cannot be dialed, so it runs one call at a time, of at most 1 MiB: %s",
+        reason_add(cause, "cannot be dialed, so it gets no publications and one call at a time: %s",
             without_url(node->dial_error, node->url).text);
         return true;
     }

@@ -83,5 +83,6 @@ export function picture(bridges, links, findings) {
       svg("text", { x: 14, y: middle(index) + 16, class: "faint" }, one.error ? "cannot be asked"
         : failing.has(one.bridge) ? "needs attention" : traffic(links.filter((link) => link.from === index))))))),
     h("ul", { class: "tiles" }, partners.map(({ name, own }, index) => h("li", { title: own.map(label).join("\n"), class: index < drawn.length && "drawn" }, name,
-      h("small", {}, own.map((link) => h("span", { class: `mark-${toneOfLink(link)}` }, `${link.state} `)), traffic(own))))));
+      index < drawn.length ? own.map((link) => h("small", { class: `mark-${toneOfLink(link)}` }, label(link)))
+        : h("small", {}, own.map((link) => h("span", { class: `mark-${toneOfLink(link)}` }, `${link.state} `)), traffic(own))))));
 }

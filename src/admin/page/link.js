@@ -92,7 +92,7 @@ function facts(link) {
     ["Partner's bridges", bridgesOf(link) || "none is connected"],
     ["Up for", duration(link.session.uptime_seconds)],
     ["Up in 5 min, 1 h, 24 h", ["5m", "1h", "24h"].map((window) => percent(link.health.availability[window])).join(", ")],
-    ["Round trip", `${duration(link.health.rtt_smoothed_seconds)}, ${link.health.rtt_band}`],
+    ["Round trip", `${duration(link.health.rtt_smoothed_seconds)} (routing band ${link.health.rtt_band})`],
     ["Clock of the partner", link.health.clock_offset_seconds === null ? "unknown"
       : `${duration(Math.abs(link.health.clock_offset_seconds))} ${link.health.clock_offset_seconds < 0 ? "behind" : "ahead"}`],
     ["Throughput", `${bitRate(link.traffic.send_bytes_per_second)} out, ${bitRate(link.traffic.receive_bytes_per_second)} in`],

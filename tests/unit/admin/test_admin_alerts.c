@@ -160,6 +160,7 @@ END_TEST
 START_TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
     bridge_session(rig->bridges[US].bridge, 0)->protocol.stats.stalls = 2;
     json_t *json = asked("/v1/findings", "fresh=1");
     ck_assert_str_eq(text_at(json, "findings.0.severity"), "failed");

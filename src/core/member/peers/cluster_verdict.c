@@ -60,13 +60,14 @@ is_sibling(const struct member *member, const struct roster_node *node)
            span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id);
 }
 
-/* Returns how many members are usable. */
+/* Returns how many members have passed. */
 static uint32_t
 check_members(struct member *member, bool sends)
 {
     struct cluster_rounds *rounds = &member->rounds;
     uint32_t connected_count = 0;
     uint32_t usable_count = 0;
+    uint32_t passed_count = 0;
     rounds->answering_count = 0;
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         member_check_round(member, node, sends);
@@ -74,6 +75,7 @@ check_members(struct member *member, bool sends)
         connected_count += result >= MEMBER_CHECK_SILENT;
         rounds->answering_count += result > MEMBER_CHECK_SILENT;
         usable_count += result >= MEMBER_CHECK_NOT_DIALED;
+        passed_count += result == MEMBER_CHECK_PASSED;
         /* A bridge before 0.5.0 looks like a node until its descriptor has come. */
         rounds->had_member |= result >= MEMBER_CHECK_SILENT && node->described;
     }
@@ -82,7 +84,7 @@ check_members(struct member *member, bool sends)
         rounds->usable_at = member->now->mono;
     }
     rounds->is_unusable = instant_between(rounds->usable_at, member->now->mono) > UNUSABLE_NS;
-    return usable_count;
+    return passed_count;
 }
 
 void
@@ -90,18 +92,18 @@ cluster_verdict_round(struct member *member)
 {
     struct cluster_rounds *rounds = &member->rounds;
     bool sends = ++rounds->count % 2 == 0;
-    uint32_t usable_count = check_members(member, sends);
-    bool reports = sends || usable_count != rounds->coverage;
+    uint32_t coverage = check_members(member, sends);
+    bool reports = sends || coverage != rounds->coverage;
     bool has_sibling = false;
     bool is_behind = false;
-    rounds->coverage = usable_count;
+    rounds->coverage = coverage;
     rounds->is_covered = false;
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         if (!is_sibling(member, node)) {
             continue;
         }
         has_sibling = true;
-        if (node->status.coverage > usable_count) {
+        if (node->status.coverage > coverage) {
             rounds->is_covered |= member_is_present(member, peer_text_span(&node->url));
             /* A bridge that no member answers has nothing to lose, so it trusts even a silent sibling's last report. */
             is_behind = rounds->is_covered || rounds->answering_count == 0;

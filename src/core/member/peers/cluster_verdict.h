@@ -3,8 +3,8 @@
  * cluster_verdict.h - whether a bridge's cluster can use it (docs/adr/0054). Readiness, the election of carriers, the routes that
  * partners get, and findings all follow this verdict.
  *
- * Each round checks all members (member_check.h). Bridges report their *coverage* to each other in STATUS: how many members they can
- * use. A bridge whose sibling covers more *defers* to it, and stays only as a last resort.
+ * Each round checks all members (member_check.h). Bridges report their *coverage* to each other in STATUS: how many members have
+ * passed. A bridge whose sibling covers more *defers* to it, and stays only as a last resort.
  */
 #ifndef CORE_MEMBER_CLUSTER_VERDICT_H
 #define CORE_MEMBER_CLUSTER_VERDICT_H

@@ -69,7 +69,7 @@ member_check_reset(struct member *member, struct roster_node *node)
 void
 member_check_note_descriptor(struct member *member, struct roster_node *node)
 {
-    if (roster_connection(node).v == 0) {
+    if (roster_connection(node).v == 0 || node->check.unanswered_rounds > SILENT_ROUNDS) {
         node->check.relayed_descriptors++;
         node->check.relayed_at = member->now->mono;
     }
@@ -158,6 +158,7 @@ receive_echo(struct member *member, struct roster_node *node, const struct peer 
     }
     check->cannot_dial = instant_between(check->dialed_us_at, member->now->mono) > DIAL_WAIT_NS;
     check->unanswered_rounds = 0;
+    check->relayed_descriptors = 0;
     check->has_answered = true;
 }
 

@@ -17,7 +17,7 @@ enum member_check_result {
     MEMBER_CHECK_SILENT,       /* connected, but the echo is overdue */
     MEMBER_CHECK_CANNOT_DIAL,  /* a server that has no connection of its own for its calls */
     MEMBER_CHECK_NOT_LISTED,   /* its catalog lacks our offers */
-    MEMBER_CHECK_NOT_DIALED,   /* a server that we cannot dial, and that runs one call at a time */
+    MEMBER_CHECK_NOT_DIALED, /* a server that we cannot dial: calls work, publications to it do not */
     MEMBER_CHECK_PASSED,
 };
 
@@ -31,7 +31,7 @@ struct member_check {
     bool cannot_dial;
     uint32_t listing_misses; /* in a row */
     struct instant listing_due;
-    uint32_t relayed_descriptors; /* since it was connected */
+    uint32_t relayed_descriptors; /* since it has last answered */
     struct instant relayed_at;
 };
 

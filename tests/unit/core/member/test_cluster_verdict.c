@@ -232,6 +232,22 @@ START_TEST(a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers)
 }
 END_TEST
 
+START_TEST(a_server_that_cannot_be_dialed_is_left_to_a_sibling)
+{
+    add_sibling();
+    rig_end(&rig, world.dialed);
+    world.dialed = world.answers_on;
+    for (int i = 0; i < 3; i++) {
+        rig_refuse(&rig, SERVER);
+    }
+    run(10 * SEC_NS);
+    expect(MEMBER_CHECK_NOT_DIALED, CLUSTER_DEFERRED);
+    world.sibling_members = 0;
+    run(SEC_NS);
+    expect(MEMBER_CHECK_NOT_DIALED, CLUSTER_USABLE);
+}
+END_TEST
+
 START_TEST(a_stall_of_the_bridge_makes_no_member_silent)
 {
     add_sibling();
@@ -275,6 +291,7 @@ main(void)
         tcase, a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling, 0, 2);
     tcase_add_loop_test(tcase, a_server_that_is_silent_for_both_bridges_moves_nothing, 0, 10);
     tcase_add_test(tcase, a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers);
+    tcase_add_test(tcase, a_server_that_cannot_be_dialed_is_left_to_a_sibling);
     tcase_add_test(tcase, a_stall_of_the_bridge_makes_no_member_silent);
     tcase_add_test(tcase, only_new_descriptors_show_that_a_lost_member_runs);
     Suite *suite = suite_create("cluster_verdict");
