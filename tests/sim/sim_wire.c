@@ -4,6 +4,8 @@
 
 #include <stdio.h>
 
+#include "bridge/calls/call_error.h"
+
 /* Offsets from the frame's first byte. */
 #define HEAD_SIZE       8
 #define TYPE_CALL       6
@@ -99,6 +101,27 @@ judge_call(struct sim_world *world, const struct sim_stream *stream, uint32_t to
     }
 }
 
+static void
+clear(uint64_t *bits, uint64_t number)
+{
+    bits[number / 64] &= ~(UINT64_C(1) << number % 64);
+}
+
+/* A call that a hub has declined may come again, and gets another reply then. false: it was not declined. */
+static bool
+note_repeat(struct sim_world *world, struct sim_stream *stream, uint32_t caller, uint64_t call)
+{
+    struct sim_host *host = &world->hosts[stream->ends[caller].host];
+    uint64_t *declined =
+        host->declined[sim_world_link_to(host, &world->hosts[stream->ends[1 - caller].host])];
+    if (!is_set(declined, call)) {
+        return false;
+    }
+    clear(declined, call);
+    clear(stream->replied[caller], call);
+    return true;
+}
+
 /* A call in segments may be compressed, so only its id is read. */
 static void
 note_segment(struct sim_world *world, struct sim_stream *stream, uint32_t to, struct span bytes)
@@ -109,23 +132,23 @@ note_segment(struct sim_world *world, struct sim_stream *stream, uint32_t to, st
     if (frame.segment.message_type == LINK_FRAME_CALL) {
         struct sim_host *host = &world->hosts[stream->ends[1 - to].host];
         CHECK(frame.segment.call_id < SIM_WIRE_CALLS_MAX);
+        if (frame.segment.kind != LINK_SEGMENT_ABORT) {
+            (void)note_repeat(world, stream, 1 - to, frame.segment.call_id);
+        }
         set(stream->asked[1 - to], frame.segment.call_id);
         set(host->asked[sim_world_link_to(host, &world->hosts[stream->ends[to].host])],
             frame.segment.call_id);
     }
 }
 
-static void
-clear(uint64_t *bits, uint64_t number)
-{
-    bits[number / 64] &= ~(UINT64_C(1) << number % 64);
-}
-
+/* Other refusals allow no repeat on this link. Some of them precede the last segment of their call. */
 static bool
-is_not_run(struct span reply)
+is_declined(struct span reply)
 {
     struct link_frame frame;
-    return link_decode(reply, NULL, &frame) == LINK_OK && frame.reply.not_run;
+    return link_decode(reply, NULL, &frame) == LINK_OK && frame.reply.not_run &&
+           (call_code_from_wire(frame.reply.code) == CALL_LINK_DOWN ||
+               call_code_from_wire(frame.reply.code) == CALL_DRAINING);
 }
 
 void
@@ -152,14 +175,10 @@ sim_wire_sent(struct sim_world *world, struct sim_stream *stream, uint32_t to, s
     bool again = is_set(stream->asked[caller], call);
     bool asked = is_set(stream->asked[caller], call) || (resumes && (!lives || is_set(ever, call)));
     bool replied = is_set(stream->replied[caller], call);
-    uint64_t *declined = host->declined[sim_world_link_to(host, other)];
-    if (type == TYPE_CALL && is_set(declined, call)) {
-        /* A call that a hub has refused without running it may come again. */
-        clear(declined, call);
-        clear(stream->replied[caller], call);
+    if (type == TYPE_CALL && note_repeat(world, stream, caller, call)) {
         again = false;
-    } else if (type == TYPE_REPLY && is_not_run(frame)) {
-        set(declined, call);
+    } else if (type == TYPE_REPLY && is_declined(frame)) {
+        set(host->declined[sim_world_link_to(host, other)], call);
     }
     if (type == TYPE_CALL) {
         set(stream->asked[caller], call);

@@ -269,7 +269,8 @@ struct sim_host {
     struct wall stepped_at; /* by its clock */
     uint64_t asked[SIM_LINKS_MAX]
                   [SIM_WIRE_CALLS_MAX / 64]; /* in this life, by link; see sim_wire.c */
-    uint64_t declined[SIM_LINKS_MAX][SIM_WIRE_CALLS_MAX / 64]; /* of those, answered with not_run */
+    uint64_t declined[SIM_LINKS_MAX]
+                     [SIM_WIRE_CALLS_MAX / 64]; /* of those, refused for lack of a way */
     uint32_t conn_generation[SIM_STREAMS_MAX];
     struct sim_stream *conn_stream[SIM_STREAMS_MAX];
     uint64_t deadline;
