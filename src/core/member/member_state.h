@@ -383,7 +383,8 @@ enum member_check_result member_check_result(
     const struct member *member, const struct roster_node *node);
 void member_check_reset(struct member *member, struct roster_node *node);
 /* A new descriptor of the node has arrived. */
-void member_check_note_descriptor(struct member *member, struct roster_node *node);
+void member_check_note_descriptor(
+    struct member *member, struct roster_node *node, struct wall advertised_at);
 void member_check_round(struct member *member, struct roster_node *node, bool sends);
 /* true: the response answers a check. */
 bool member_check_receive(

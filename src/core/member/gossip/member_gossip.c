@@ -243,7 +243,7 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
     node->distant = isolation_judge(&member->config.isolation, descriptor->key.cluster_id,
                         descriptor->key.node_id) != ISOLATION_NONE;
     node->told_by = peer->conn;
-    member_check_note_descriptor(member, node);
+    member_check_note_descriptor(member, node, descriptor->advertised_at);
 }
 
 static bool

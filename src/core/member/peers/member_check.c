@@ -21,6 +21,9 @@
 #define RELAYED_MIN      2u
 #define RELAYED_FRESH_NS (30 * SEC_NS)
 
+/* A starting server announces itself several times, which counts as one descriptor. */
+#define RELAYED_GAP_NS (5 * SEC_NS)
+
 #define DIAL_FAILURES_MAX 3u
 
 static bool
@@ -67,9 +70,14 @@ member_check_reset(struct member *member, struct roster_node *node)
 }
 
 void
-member_check_note_descriptor(struct member *member, struct roster_node *node)
+member_check_note_descriptor(
+    struct member *member, struct roster_node *node, struct wall advertised_at)
 {
-    if (roster_connection(node).v == 0 || node->check.unanswered_rounds > SILENT_ROUNDS) {
+    bool is_new = node->check.relayed_descriptors == 0 ||
+                  advertised_at.ns >= wall_after(node->check.advertised_at, RELAYED_GAP_NS).ns;
+    if (is_new &&
+        (roster_connection(node).v == 0 || node->check.unanswered_rounds > SILENT_ROUNDS)) {
+        node->check.advertised_at = advertised_at;
         node->check.relayed_descriptors++;
         node->check.relayed_at = member->now->mono;
     }

@@ -33,6 +33,7 @@ struct member_check {
     struct instant listing_due;
     uint32_t relayed_descriptors; /* since it has last answered */
     struct instant relayed_at;
+    struct wall advertised_at; /* of the last one that counted */
 };
 
 #endif

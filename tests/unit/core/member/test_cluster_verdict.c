@@ -278,6 +278,20 @@ START_TEST(only_new_descriptors_show_that_a_lost_member_runs)
 }
 END_TEST
 
+START_TEST(the_announcements_of_one_start_do_not_show_that_a_member_still_runs)
+{
+    add_sibling();
+    rig_end(&rig, world.answers_on);
+    rig_end(&rig, world.dialed);
+    world.answers_on = CONN_NONE;
+    for (int i = 0; i < 3; i++) {
+        describe_server(world.sibling, SIBLING);
+        run(SEC_NS);
+    }
+    expect(MEMBER_CHECK_ABSENT, CLUSTER_DEFERRED);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -294,6 +308,7 @@ main(void)
     tcase_add_test(tcase, a_server_that_cannot_be_dialed_is_left_to_a_sibling);
     tcase_add_test(tcase, a_stall_of_the_bridge_makes_no_member_silent);
     tcase_add_test(tcase, only_new_descriptors_show_that_a_lost_member_runs);
+    tcase_add_test(tcase, the_announcements_of_one_start_do_not_show_that_a_member_still_runs);
     Suite *suite = suite_create("cluster_verdict");
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
