@@ -10,7 +10,7 @@ from world import await_that, free_port
 
 class DoctorNetwork(PartnersCase):
     def test_it_names_what_limits_a_path_and_the_setting(self):
-        """The pages are those of a real bridge; only the kernel's counters are replaced."""
+        """The pages are those of a real bridge; it has no findings, as in 0.4.0, and its counters are replaced."""
         hub = self.hub(self.link("eu"))
         self.partner("eu-1")
         hub.await_link("eu")
@@ -18,7 +18,7 @@ class DoctorNetwork(PartnersCase):
 
         class Pages(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                self.send_response_only(200)
+                self.send_response_only(404 if self.path.startswith("/v1/findings") else 200)
                 self.end_headers()
                 self.wfile.write(json.dumps(pages.get(self.path, {})).encode())
 
@@ -36,6 +36,13 @@ class DoctorNetwork(PartnersCase):
             counters.update(healthy, **changes)
             said = json.loads(self.world.ctl("--admin", f"127.0.0.1:{server.server_port}", "-o", "json", "doctor", hub.config_file).stdout)
             self.assertRegex("".join(one["help"] for one in said["checks"] if (one["group"], one["state"]) == ("network", "warning")), setting)
+        pages["/v1/links"]["links"][0]["session"].update(stalls=2, remedy="set links[].mss")
+        pages["/v1/links"]["links"][0]["probes"] = [{"function": "ping", "failing": True, "result": "timeout"}]
+        pages["/v1/alerts"] = {"webhook": {"enabled": True, "fault": "refused"}}
+        said = json.loads(self.world.ctl("--admin", f"127.0.0.1:{server.server_port}", "-o", "json", "doctor", hub.config_file).stdout)
+        self.assertEqual([(one["state"], one["help"]) for one in said["checks"] if "MTU" in one["text"]], [("failed", "set links[].mss")])
+        for subject in ("the probe ping", "the webhook"):
+            self.assertEqual([one["state"] for one in said["checks"] if subject in one["text"]], ["failed"])
 
     def test_it_reports_a_failing_webhook(self):
         hub = self.hub(self.link("eu"), alerts={"webhook": {"url": f"http://127.0.0.1:{free_port()}/", "wait": "0s"},

@@ -52,6 +52,23 @@ show_finding(struct doctor *doctor, const json_t *finding)
     doctor_find(doctor, state, remedy.text, "%s%s", prefix.text, ctl_text(finding, "cause"));
 }
 
+static void
+show_older_link(struct doctor *doctor, const json_t *link)
+{
+    if (ctl_real(link, "session.stalls") > 0) {
+        doctor_find(doctor, DOCTOR_FAULT, ctl_text(link, "session.remedy"),
+            "link %s connects but carries nothing, as with a wrong MTU",
+            doctor_session_label(doctor, link).text);
+    }
+    CTL_EACH (probe, ctl_at(link, "probes")) {
+        if (ctl_flag(probe, "failing") && ctl_is(link, "state", "up")) {
+            doctor_find(doctor, DOCTOR_FAULT, "mpregctl events --kind call",
+                "link %s: the probe %s says: %s", doctor_session_label(doctor, link).text,
+                ctl_text(probe, "function"), ctl_text(probe, "result"));
+        }
+    }
+}
+
 /* A bridge before 0.5.0 has no findings. */
 static void
 show_older_bridge(struct doctor *doctor)
@@ -63,6 +80,13 @@ show_older_bridge(struct doctor *doctor)
     CTL_EACH (reason, ctl_at(doctor->status, "reasons")) {
         doctor_find(doctor, DOCTOR_FAULT, NULL, "%s",
             json_is_string(reason) ? json_string_value(reason) : "");
+    }
+    CTL_EACH (link, doctor->links) {
+        show_older_link(doctor, link);
+    }
+    if (ctl_flag(answer, "webhook.enabled") && ctl_text(answer, "webhook.fault")[0] != '\0') {
+        doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",
+            "alerts do not reach the webhook: %s", ctl_text(answer, "webhook.fault"));
     }
     CTL_EACH (alert, ctl_at(answer, "alerts")) {
         if (ctl_is(alert, "state", "firing") && ctl_text(alert, "acknowledged_at")[0] == '\0') {
