@@ -46,13 +46,13 @@ class Traffic:
             pubsub.publish(self.members[side], TOPIC, attempt)
 
     def run(self):
-        time.sleep(SUBSCRIPTION_SECONDS)
+        time.sleep(SUBSCRIPTION_SECONDS)  # a trial publication would fill that cache itself
         while True:
             for side in PARTNER:
                 for kind, send in (("calls", self.call), ("publications", self.publish)):
                     self.attempts.append((f"{kind} from {side}", time.monotonic()))
                     spawn(send, side, self.attempts[-1])
-            time.sleep(PACE_SECONDS)
+            time.sleep(PACE_SECONDS)  # sets the rate of the traffic
 
     def flows(self):
         recent = time.monotonic() - LATE_SECONDS

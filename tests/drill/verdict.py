@@ -65,7 +65,7 @@ def watch_fault(world, case):
     shortest_watch = (allowed if must_recover else FAILOVER_SECONDS) + STEADY_SECONDS + LATE_SECONDS
     named_at = None
     while True:
-        time.sleep(POLL_SECONDS)
+        time.sleep(POLL_SECONDS)  # each sample runs doctor on all bridges of the side
         elapsed, outages = time.monotonic() - began, world.traffic.outages(began)
         longest = max(outages.values(), default=0)
         is_harmed = bool(outages) and longest > elapsed - LATE_SECONDS - STEADY_SECONDS

@@ -5,8 +5,9 @@
 #include <inttypes.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "core/member/peers/roster.h"
 
-#define CLOCK_OFFSET_MAX_NS ((int64_t)(5 * SEC_NS))
+#define CLOCK_OFFSET_MAX_NS ((int64_t)ROSTER_CLOCK_OFFSET_MAX_NS)
 
 void
 findings_begin_round(struct findings *findings, struct now now)

@@ -341,10 +341,10 @@ uint32_t rib_compare_service(struct rib *rib, uint32_t link, const struct rib_se
 void rib_note_event(struct rib *rib, const struct rib_event *event);
 /* A function was lost for lack of memory: count it, and warn at most once a second. `link` may be RIB_LINKS_MAX: all links. */
 void rib_note_dropped(struct rib *rib, uint32_t link, struct span function);
-/* An import goes: if it had been let through, it is not any more. */
 /* Note the end of the import's name, if the verdict accepts it under another one. */
 void rib_note_renamed(
     struct rib *rib, const struct rib_import *import, const struct policy_verdict *verdict);
+/* An import goes: if it had been let through, it is not any more. */
 void rib_note_pruned(struct rib *rib, const struct rib_import *import, enum prune_reason reason);
 
 /* rib_limits.c */

@@ -179,7 +179,7 @@ class Join(History):
         self.world.functions[spare].append({"name": own_function})
         self.world.signal(self.consumer, signal.SIGSTOP)
         starting = asyncio.create_task(self.world.start(spare))
-        await asyncio.sleep(self.plan["seed_busy_seconds"])
+        await asyncio.sleep(self.plan["seed_busy_seconds"])  # the length of the injected stall
         self.world.signal(self.consumer, signal.SIGCONT)
         await starting
         began = time.monotonic()
