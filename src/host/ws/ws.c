@@ -193,7 +193,11 @@ ws_host_stop(struct ws_host *host)
     }
     LIST_EACH (struct ws_conn, conn, &host->conns, link) {
         ws_close(conn, WS_CODE_GOING_AWAY, "shutting down");
-        if (!conn->was_open && conn->dial == NULL) {
+        /* The answer to its upgrade may be read in this turn, and nothing would close the connection then. */
+        if (conn->dial != NULL) {
+            ws_dial_fail(conn->dial);
+        }
+        if (!conn->was_open) {
             ws_conn_give_up(conn);
         }
     }

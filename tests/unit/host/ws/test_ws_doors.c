@@ -357,6 +357,34 @@ START_TEST(stop_refuses_dials_and_says_goodbye)
 END_TEST
 
 static void
+stop_when_opened(void *owner, struct ws_conn *conn)
+{
+    end_on_opened(owner, conn);
+    ws_host_stop(((struct end *)owner)->data);
+}
+
+START_TEST(no_dial_opens_in_the_turn_of_the_stop)
+{
+    struct world world;
+    struct reason reason;
+    world_init(&world);
+    struct end server = { .echoes = true };
+    struct end client = { .data = world.host };
+    struct ws_dialer_config config = { .events = end_events(&client) };
+    config.events.on_opened = stop_when_opened;
+    struct ws_dialer *dialer = ws_dialer_open(world.host, &config, &reason);
+    uint16_t port = ws_listener_port(world_listen(&world, &server, no_limits));
+    for (size_t i = 0; i < 4; i++) {
+        (void)world_dial(dialer, port);
+    }
+    WORLD_WAIT(&world, world.stopped);
+    ck_assert_uint_eq(client.opened_count, 1);
+    ck_assert_uint_eq(client.refused_count, 3);
+    world_destroy(&world);
+}
+END_TEST
+
+static void
 close_dialer(struct end *end)
 {
     if (end->data != NULL) {
@@ -416,6 +444,7 @@ main(void)
     tcase_add_test(tcase, cancelled_dial_is_silent);
     tcase_add_test(tcase, dialer_may_close_when_a_dial_is_refused);
     tcase_add_test(tcase, stop_refuses_dials_and_says_goodbye);
+    tcase_add_test(tcase, no_dial_opens_in_the_turn_of_the_stop);
     tcase_add_test(tcase, ordinary_life_has_no_warnings);
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);
