@@ -11,21 +11,35 @@
 /* Held calls that one step dispatches, so that other calls do not wait for them. */
 #define BATCH_MAX 512u
 
+/* A sibling that stops leaves its offers to those of our previous process, and a link of that sibling may move here. */
+static struct instant
+tables_deadline(const struct bridge *bridge)
+{
+    uint64_t grace_ns = bridge->config.restart_grace_ns;
+    const struct instant usual = instant_after(bridge->started_at, grace_ns);
+    const struct instant for_sibling =
+        instant_earlier(member_bridge_stops_until(bridge->member), instant_after(usual, grace_ns));
+    return for_sibling.ns > usual.ns ? for_sibling : usual;
+}
+
 /* Whether this process is new and some link may yet bring a function that the previous one offered. */
 static bool
 awaits_tables(const struct bridge *bridge)
 {
-    if (instant_between(bridge->started_at, bridge->now.mono) >= bridge->config.restart_grace_ns) {
+    if (instant_reached(tables_deadline(bridge), bridge->now.mono)) {
         return false;
     }
     BRIDGE_EACH_LINK (bridge, link) {
         bool is_enabled = false;
         bool is_synced = false;
+        bool is_syncing = false; /* the bridges of a hub may have different routes in transit */
         LINK_EACH_SESSION (link, session) {
             is_enabled = is_enabled || session_is_enabled(session);
             is_synced = is_synced || session->protocol.far_synced;
+            is_syncing = is_syncing || (link_session_is_greeted(&session->protocol) &&
+                                           !session->protocol.far_synced);
         }
-        if (is_enabled && !is_synced) {
+        if (is_enabled && (!is_synced || is_syncing)) {
             return true;
         }
     }
@@ -95,7 +109,5 @@ struct instant
 hold_deadline(const struct bridge *bridge)
 {
     struct instant at = instant_earlier(next_pass(bridge), heap_deadline(&bridge->calls.timers));
-    return bridge->hold.has_tables ? at
-                                   : instant_earlier(at, instant_after(bridge->started_at,
-                                                             bridge->config.restart_grace_ns));
+    return bridge->hold.has_tables ? at : instant_earlier(at, tables_deadline(bridge));
 }

@@ -391,6 +391,9 @@ struct span member_instance_of(const struct member *member, struct span node_id)
 /* Whether the node has announced a restart, and is still awaited. It is then member_connecting(). */
 bool member_is_restarting(const struct member *member, struct span node_id);
 
+/* The end of the last stop that another bridge has announced; .ns 0: there was none. */
+struct instant member_bridge_stops_until(const struct member *member);
+
 /* Whether a call could reach the entry's node now, and its worker is not known to be down. */
 bool member_is_usable(const struct member *member, const struct catalog_entry *entry);
 

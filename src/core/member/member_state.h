@@ -111,6 +111,8 @@ struct member {
     bool leaving;
     bool stopping; /* member_announce_stop() */
     uint64_t restart_grace_ns;
+    struct instant
+        bridge_stops_until;       /* the end of the last stop that another bridge has announced */
     struct instant confirm_until; /* of the stop; .ns 0: withdrawals are still being sent */
     struct instant plain_call_at; /* the last call of a peer without our extensions */
     uint32_t hung_up_count;       /* of peers */

@@ -92,6 +92,12 @@ member_announce_stop(struct member *member, uint64_t grace_ns)
     member_stop_due(member);
 }
 
+struct instant
+member_bridge_stops_until(const struct member *member)
+{
+    return member->bridge_stops_until;
+}
+
 void
 member_take_stop_notice(struct member *member, const struct peer *peer, const struct fabric *notice)
 {
@@ -108,6 +114,9 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
         node->restart_until = instant_after(member->now->mono, node->restart_grace_ns + DRAIN_NS);
         node->restart_instance = peer->instance_id;
         node->stops = true;
+        if (node->status.has_coverage) {
+            member->bridge_stops_until = node->restart_until;
+        }
         member_send_notice(
             member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM), &confirmation);
         member_tell_reached(member, node);
