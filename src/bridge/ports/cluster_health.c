@@ -34,7 +34,7 @@ cluster_health_tick(struct bridge *bridge)
     if (!instant_reached(cluster_verdict_deadline(bridge->member), bridge->now.mono)) {
         return;
     }
-    cluster_verdict_round(bridge->member);
+    cluster_verdict_round(bridge->member, bridge->topics.subscription_digest != 0);
     const struct cluster_rounds *rounds = cluster_verdict_rounds(bridge->member);
     const struct cluster_health before = bridge->health;
     struct cluster_health health = { .verdict = cluster_verdict(bridge->member) };

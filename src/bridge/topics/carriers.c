@@ -21,6 +21,9 @@
 /* After an outage of all ways, the carrier's link is probably about to resume, with what has waited for it. */
 #define COMMON_OUTAGE_GRACE_NS (5 * SEC_NS)
 
+/* A partner's bridge tells all siblings that it is degraded, and their changed claims follow a moment later. */
+#define CLAIM_LAG_NS (500 * MS_NS)
+
 /* Elections are held each second. A bridge that has missed them for so long was stopped, and may have been replaced. */
 #define STALL_NS (3 * SEC_NS)
 
@@ -272,12 +275,19 @@ gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *s
 
 /* Whether a carrier's session works, but is degraded beside one that is not. */
 static bool
-is_outranked(
-    const struct bridge *bridge, const struct carrier *carrier, const struct survey *survey)
+is_outranked(struct bridge *bridge, struct carrier *carrier, const struct survey *survey)
 {
-    return is_degraded(bridge, carrier->session) &&
-           (survey->preferred.size > 0 ||
-               (carrier->candidate != NULL && !is_degraded(bridge, carrier->candidate)));
+    if (!is_degraded(bridge, carrier->session)) {
+        carrier->outranked_at = INSTANT_NEVER;
+        return false;
+    }
+    carrier->outranked_at =
+        survey->preferred.size == 0
+            ? INSTANT_NEVER
+            : instant_earlier(carrier->outranked_at,
+                  instant_after(bridge->now.mono, bridge->health.defers ? 0 : CLAIM_LAG_NS));
+    return instant_reached(carrier->outranked_at, bridge->now.mono) ||
+           (carrier->candidate != NULL && !is_degraded(bridge, carrier->candidate));
 }
 
 /* Whether this bridge, which is able, comes before all able siblings. */
@@ -310,6 +320,7 @@ change_session(struct bridge *bridge, struct carrier *carrier, struct session *s
     }
     carrier->session = session;
     carrier->handover_at = INSTANT_NEVER;
+    carrier->outranked_at = INSTANT_NEVER;
     carrier->was_alone = false;
 }
 
@@ -333,7 +344,7 @@ elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct in
             }
             change_session(bridge, carrier, NULL);
         }
-        *due = instant_earlier(*due, carrier->handover_at);
+        *due = instant_earlier(*due, instant_earlier(carrier->handover_at, carrier->outranked_at));
     }
     *due = stalled ? bridge->now.mono : *due;
     if (able && carrier->session == NULL && survey.carrier.size == 0 &&

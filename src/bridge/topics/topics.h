@@ -81,11 +81,12 @@ struct carrier {
     struct session *session; /* that carries; NULL: this bridge does not */
     struct span sibling;     /* that carries, or empty; borrowed from its claim */
     /* Private to carriers.c. */
-    uint32_t link_count;        /* of ours that import topics from the federation */
-    struct session *candidate;  /* a session that could carry */
-    struct instant able_since;  /* INSTANT_NEVER: this bridge could not carry */
-    struct instant handover_at; /* while `session` is interrupted; INSTANT_NEVER: no timer */
-    bool was_alone;             /* during this interruption there was no other way either */
+    uint32_t link_count;         /* of ours that import topics from the federation */
+    struct session *candidate;   /* a session that could carry */
+    struct instant able_since;   /* INSTANT_NEVER: this bridge could not carry */
+    struct instant handover_at;  /* while `session` is interrupted; INSTANT_NEVER: no timer */
+    struct instant outranked_at; /* while `session` is degraded and a sibling is not; likewise */
+    bool was_alone;              /* during this interruption there was no other way either */
     uint64_t told_digest;
 };
 

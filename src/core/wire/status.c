@@ -110,6 +110,7 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
             { FIELD_FLAG("long_versions", &status->reads_long_versions) },
             { FIELD_INTEGER("usable_members", &status->coverage),
                 FIELD_SEEN(&status->has_coverage) },
+            { FIELD_INTEGER("answering_members", &status->answering_members) },
         };
         result = message_read(
             &reader, extensions, "mpreg_bridge", extension_fields, COUNT_OF(extension_fields));
@@ -184,6 +185,7 @@ status_encode(struct buf *out, const struct status *status, const struct functio
         }
         if (status->has_coverage) {
             json_put_i64(&writer, "usable_members", status->coverage);
+            json_put_i64(&writer, "answering_members", status->answering_members);
         }
         json_end_object(&writer);
     }

@@ -31,6 +31,7 @@ struct status {
     bool reads_long_versions;     /* if so: it accepts those for which version_is_long() */
     bool has_coverage;            /* if so: it is a bridge, from 0.5.0 on */
     int64_t coverage;             /* how many servers and nodes that bridge can use */
+    int64_t answering_members;    /* how many answer it */
 };
 
 MUST_CHECK enum message_result status_decode(const struct envelope *envelope,

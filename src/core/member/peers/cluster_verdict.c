@@ -60,6 +60,15 @@ is_sibling(const struct member *member, const struct roster_node *node)
            span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id);
 }
 
+/* Calls to a silent member hang, which is worse than any fault of a member that answers. */
+static bool
+covers_more(const struct roster_node *sibling, const struct cluster_rounds *own)
+{
+    return sibling->status.answering_members != own->answering_count
+               ? sibling->status.answering_members > own->answering_count
+               : sibling->status.coverage > own->coverage;
+}
+
 /* Returns how many members have passed. */
 static uint32_t
 check_members(struct member *member, bool sends)
@@ -88,12 +97,15 @@ check_members(struct member *member, bool sends)
 }
 
 void
-cluster_verdict_round(struct member *member)
+cluster_verdict_round(struct member *member, bool has_subscription)
 {
     struct cluster_rounds *rounds = &member->rounds;
     bool sends = ++rounds->count % 2 == 0;
+    uint32_t answered_before = rounds->answering_count;
+    rounds->has_subscription = has_subscription;
     uint32_t coverage = check_members(member, sends);
-    bool reports = sends || coverage != rounds->coverage;
+    bool reports =
+        sends || coverage != rounds->coverage || answered_before != rounds->answering_count;
     bool has_sibling = false;
     bool is_behind = false;
     rounds->coverage = coverage;
@@ -103,7 +115,7 @@ cluster_verdict_round(struct member *member)
             continue;
         }
         has_sibling = true;
-        if (node->status.coverage > coverage) {
+        if (covers_more(node, rounds)) {
             rounds->is_covered |= member_is_present(member, peer_text_span(&node->url));
             /* A bridge that no member answers has nothing to lose, so it trusts even a silent sibling's last report. */
             is_behind = rounds->is_covered || rounds->answering_count == 0;

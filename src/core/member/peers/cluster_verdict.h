@@ -3,8 +3,8 @@
  * cluster_verdict.h - whether a bridge's cluster can use it (docs/adr/0054). Readiness, the election of carriers, the routes that
  * partners get, and findings all follow this verdict.
  *
- * Each round checks all members (member_check.h). Bridges report their *coverage* to each other in STATUS: how many members have
- * passed. A bridge whose sibling covers more *defers* to it, and stays only as a last resort.
+ * Each round checks all members (member_check.h). Bridges report their *coverage* to each other in STATUS: how many members
+ * answer, and how many have passed. A bridge whose sibling covers more *defers* to it, and stays only as a last resort.
  */
 #ifndef CORE_MEMBER_CLUSTER_VERDICT_H
 #define CORE_MEMBER_CLUSTER_VERDICT_H
@@ -34,6 +34,7 @@ struct cluster_rounds {
     bool is_covered;          /* that sibling is present */
     bool is_unusable;
     bool had_member;
+    bool has_subscription;
 };
 
 enum cluster_verdict cluster_verdict(const struct member *member);
@@ -44,8 +45,8 @@ const char *cluster_verdict_reason(enum cluster_verdict verdict);
 /* The counts of the last round. */
 const struct cluster_rounds *cluster_verdict_rounds(const struct member *member);
 
-/* The bridge calls this by cluster_verdict_deadline(). */
-void cluster_verdict_round(struct member *member);
+/* The bridge calls this by cluster_verdict_deadline(). `has_subscription`: it needs the members' publications. */
+void cluster_verdict_round(struct member *member, bool has_subscription);
 struct instant cluster_verdict_deadline(const struct member *member);
 
 #endif

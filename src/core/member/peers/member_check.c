@@ -6,8 +6,9 @@
 #include "core/member/member_state.h"
 #include "core/wire/message_fields.h"
 
-#define ECHO_ID    MEMBER_CHECK_ID_PREFIX "echo"
-#define LISTING_ID MEMBER_CHECK_ID_PREFIX "listing"
+#define ECHO_ID       MEMBER_CHECK_ID_PREFIX "echo"
+#define LISTING_ID    MEMBER_CHECK_ID_PREFIX "listing"
+#define VISIBILITY_ID MEMBER_CHECK_ID_PREFIX "visibility"
 
 #define SILENT_ROUNDS 3u
 
@@ -16,6 +17,9 @@
 
 #define LISTING_INTERVAL_NS (15 * SEC_NS)
 #define LISTING_MISSES_MAX  3u
+
+/* A server audits each listing that its namespace policy denies. */
+#define HIDDEN_INTERVAL_NS (300 * SEC_NS)
 
 /* Members refresh their descriptors about every 10 s. The last one of a dead member can still arrive once. */
 #define RELAYED_MIN      2u
@@ -90,28 +94,58 @@ first_offer(const struct member *member)
     return self == NULL ? NULL : catalog_next_of_node(self, NULL);
 }
 
-/* One name is cheap to look up, but a member may hide or drop just that one. So after a miss, any offer of ours will do. */
+static void
+send_composed(struct member *member, struct conn_id conn, struct span command, struct span id)
+{
+    struct span args = member_composed(member);
+    if (args.size > 0) {
+        member_send_request(member, conn, command, args, id);
+    }
+}
+
+/* Offers and the subscription take turns, but a miss is repeated. Nodes before 0.5.0 may not list subscriptions. */
 static void
 request_listing(struct member *member, struct roster_node *node, const struct peer *peer)
 {
+    struct member_check *check = &node->check;
     const struct catalog_entry *offer = first_offer(member);
-    node->check.listing_due = instant_after(member->now->mono, LISTING_INTERVAL_NS);
-    if (offer == NULL) {
-        node->check.listing_misses = 0;
+    bool has_subscription = member->rounds.has_subscription &&
+                            (node->status.is_server || node->status.reads_long_versions);
+    bool wants_subscription =
+        check->listing_misses > 0 ? check->lists_subscription : !check->lists_subscription;
+    check->lists_subscription = has_subscription && (wants_subscription || offer == NULL);
+    check->listing_due = instant_after(member->now->mono, LISTING_INTERVAL_NS);
+    if (offer == NULL && !has_subscription) {
+        check->listing_misses = 0;
         return;
     }
     struct json_writer writer = json_write_anew(&member->out);
     json_write_part(&writer, SPAN("[{"), false);
-    if (node->check.listing_misses == 0) {
+    if (check->lists_subscription) {
+        json_put_text(&writer, "entry_type", "topics");
+    } else if (offer != NULL && check->listing_misses == 0) {
+        /* One name is cheap to look up, but a member may hide or drop just that one. So after a miss, any offer will do. */
         json_put_string(&writer, "function_name", identity_name(offer->identity));
     }
     json_put_string(&writer, "node_id", member->config.url);
     json_put_i64(&writer, "limit", 1);
     json_write_part(&writer, SPAN("}]"), true);
-    struct span args = member_composed(member);
-    if (args.size > 0) {
-        member_send_request(member, peer->conn, SPAN("rpc_list"), args, SPAN(LISTING_ID));
-    }
+    send_composed(member, peer->conn,
+        check->lists_subscription ? SPAN("catalog_query") : SPAN("rpc_list"), SPAN(LISTING_ID));
+}
+
+/* A namespace policy can hide entries from listings, while calls and publications still reach them. */
+static void
+request_visibility(struct member *member, const struct roster_node *node)
+{
+    const struct catalog_entry *offer = node->check.lists_subscription ? NULL : first_offer(member);
+    struct json_writer writer = json_write_anew(&member->out);
+    json_write_part(&writer, SPAN("[{"), false);
+    json_put_string(&writer, "namespace",
+        offer == NULL ? SPAN("mpreg-bridge") : identity_name(offer->identity));
+    json_write_part(&writer, SPAN("}]"), true);
+    send_composed(
+        member, member_connection(member, node), SPAN("namespace_status"), SPAN(VISIBILITY_ID));
 }
 
 void
@@ -135,23 +169,51 @@ member_check_round(struct member *member, struct roster_node *node, bool sends)
     }
 }
 
+/* false: the response is an error, or its result is no object. */
+static bool
+scan_result(struct member *member, const struct fabric_response *response, struct json_doc *doc)
+{
+    return response->success &&
+           json_scan(response->result, NULL, 0, &member->tape, doc, NULL) == JSON_OK &&
+           json_kind_of(doc, 0) == JSON_KIND_OBJECT;
+}
+
 /* An error, as from a rate limit, is no evidence either way. */
 static void
 receive_listing(
-    struct member *member, struct member_check *check, const struct fabric_response *response)
+    struct member *member, struct roster_node *node, const struct fabric_response *response)
 {
+    struct member_check *check = &node->check;
     struct json_doc doc;
-    if (!response->success ||
-        json_scan(response->result, NULL, 0, &member->tape, &doc, NULL) != JSON_OK ||
-        json_kind_of(&doc, 0) != JSON_KIND_OBJECT) {
+    if (!scan_result(member, response, &doc)) {
         return;
     }
     uint32_t items = json_member(&doc, 0, SPAN("items"));
-    bool is_listed = items != 0 && json_kind_of(&doc, items) == JSON_KIND_ARRAY &&
-                     message_count_items(&doc, items) > 0;
-    check->listing_misses = is_listed ? 0 : check->listing_misses + 1;
-    if (!is_listed && check->listing_misses < LISTING_MISSES_MAX) {
+    if (items != 0 && json_kind_of(&doc, items) == JSON_KIND_ARRAY &&
+        message_count_items(&doc, items) > 0) {
+        check->listing_misses = 0;
+    } else if (check->listing_misses + 1 < LISTING_MISSES_MAX) {
+        check->listing_misses++;
         check->listing_due = member->now->mono;
+    } else if (member_connection(member, node).v != 0) {
+        request_visibility(member, node);
+    }
+}
+
+/* The last miss counts unless the member says that it hides the entry. */
+static void
+receive_visibility(
+    struct member *member, struct member_check *check, const struct fabric_response *response)
+{
+    struct json_doc doc;
+    bool is_hidden = false;
+    if (scan_result(member, response, &doc)) {
+        uint32_t allowed = json_member(&doc, 0, SPAN("allowed"));
+        is_hidden = allowed != 0 && json_kind_of(&doc, allowed) == JSON_KIND_FALSE;
+    }
+    check->listing_misses = is_hidden ? 0 : LISTING_MISSES_MAX;
+    if (is_hidden) {
+        check->listing_due = instant_after(member->now->mono, HIDDEN_INTERVAL_NS);
     }
 }
 
@@ -178,7 +240,9 @@ member_check_receive(
                                    ? roster_find(&member->roster, peer_text_span(&peer->url))
                                    : NULL;
     if (node != NULL && span_is(response->request_id, LISTING_ID)) {
-        receive_listing(member, &node->check, response);
+        receive_listing(member, node, response);
+    } else if (node != NULL && span_is(response->request_id, VISIBILITY_ID)) {
+        receive_visibility(member, &node->check, response);
     } else if (node != NULL) {
         receive_echo(member, node, peer);
     }

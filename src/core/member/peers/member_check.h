@@ -3,7 +3,8 @@
  * member_check.h - a bridge's proof that one server or node of its cluster can use it (docs/adr/0054).
  *
  * The bridge calls the member's `echos`. The request takes the connection of the bridge's calls, and the answer takes that of the
- * member's calls and publications. Less often, it asks `rpc_list` for one of its offers. Only member_check.c writes this state.
+ * member's calls and publications. Less often, it asks `rpc_list` for one of its offers, or `catalog_query` for its
+ * subscription. Only member_check.c writes this state.
  */
 #ifndef CORE_MEMBER_MEMBER_CHECK_H
 #define CORE_MEMBER_MEMBER_CHECK_H
@@ -16,7 +17,7 @@ enum member_check_result {
     MEMBER_CHECK_DISCONNECTED, /* no connection, although others relay its new descriptors */
     MEMBER_CHECK_SILENT,       /* connected, but the echo is overdue */
     MEMBER_CHECK_CANNOT_DIAL,  /* a server that has no connection of its own for its calls */
-    MEMBER_CHECK_NOT_LISTED,   /* its catalog lacks our offers */
+    MEMBER_CHECK_NOT_LISTED,   /* its catalog lacks our offers or our subscription */
     MEMBER_CHECK_NOT_DIALED, /* a server that we cannot dial: calls work, publications to it do not */
     MEMBER_CHECK_PASSED,
 };
@@ -30,6 +31,7 @@ struct member_check {
         dialed_us_at; /* the last answer on a connection of its own, or the first answer */
     bool cannot_dial;
     uint32_t listing_misses; /* in a row */
+    bool lists_subscription; /* the last listing was for it, and not for an offer */
     struct instant listing_due;
     uint32_t relayed_descriptors; /* since it has last answered */
     struct instant relayed_at;

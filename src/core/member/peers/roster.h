@@ -50,6 +50,7 @@ struct roster_status {
     bool reads_long_versions;
     bool has_coverage;
     int64_t coverage;
+    int64_t answering_members;
     uint32_t unavailable_count;
     uint32_t unavailable[STATUS_UNAVAILABLE_MAX]; /* hashes of the names */
 };

@@ -17,9 +17,13 @@ static struct {
     struct conn_id dialed;
     struct conn_id answers_on; /* CONN_NONE: the server is silent */
     const char *listing;
+    const char *subscriptions; /* the answer of catalog_query */
+    bool hides_entries;
+    bool has_subscription;
     int peer_count;
     struct conn_id sibling; /* CONN_NONE: there is none, or it is silent */
     int sibling_members;
+    int sibling_faulty_members; /* that answer it, but have not passed */
     size_t echo_count;
     size_t invitation_count;
 } world;
@@ -39,8 +43,9 @@ send_sibling_status(void)
 {
     rig_hear(&rig, world.sibling,
         "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SIBLING
-        "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"mpreg_bridge\":{\"usable_members\":%d}}}",
-        world.sibling_members);
+        "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"mpreg_bridge\":{\"usable_members\":%d,"
+        "\"answering_members\":%d}}}",
+        world.sibling_members, world.sibling_members + world.sibling_faulty_members);
 }
 
 static void
@@ -70,12 +75,16 @@ run(uint64_t duration_ns)
         rig_run(&rig, STEP_NS);
         if (instant_reached(cluster_verdict_deadline(rig.member), rig.now.mono)) {
             rig_begin(&rig);
-            cluster_verdict_round(rig.member);
+            cluster_verdict_round(rig.member, world.has_subscription);
             rig_perform(&rig);
         }
         world.echo_count += rig_count(&rig, world.dialed, MEMBER_CHECK_ID_PREFIX "echo");
         world.invitation_count += rig_count(&rig, world.dialed, "\"nodes\":[{");
-        answer(MEMBER_CHECK_ID_PREFIX "listing", world.listing);
+        answer(MEMBER_CHECK_ID_PREFIX "listing", rig_count(&rig, world.dialed, "catalog_query") > 0
+                                                     ? world.subscriptions
+                                                     : world.listing);
+        answer(MEMBER_CHECK_ID_PREFIX "visibility",
+            world.hides_entries ? "{\"allowed\":false}" : "{\"allowed\":true}");
         answer(MEMBER_CHECK_ID_PREFIX "echo", "[]");
         if (world.sibling.v != 0) {
             send_sibling_status();
@@ -195,6 +204,46 @@ START_TEST(a_server_that_lacks_the_offers_is_unusable_until_it_has_them)
 }
 END_TEST
 
+START_TEST(a_server_that_lacks_the_subscription_is_unusable_with_and_without_offers)
+{
+    server_dials();
+    if (_i == 1) {
+        member_retire(rig.member);
+    }
+    world.has_subscription = true;
+    world.subscriptions = "{\"items\":[]}";
+    run(55 * SEC_NS);
+    expect(MEMBER_CHECK_NOT_LISTED, CLUSTER_ONE_WAY);
+    world.subscriptions = "{\"items\":[{}]}";
+    run(20 * SEC_NS);
+    expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+}
+END_TEST
+
+START_TEST(offers_that_a_namespace_policy_hides_are_not_missed)
+{
+    server_dials();
+    world.listing = "{\"items\":[]}";
+    world.hides_entries = true;
+    for (int i = 0; i < 80; i++) {
+        run(5 * SEC_NS);
+        expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
+    }
+}
+END_TEST
+
+START_TEST(a_silent_path_is_worse_than_a_siblings_faulty_member)
+{
+    add_sibling();
+    world.sibling_members = 0;
+    world.sibling_faulty_members = 1;
+    ck_assert(!run(5 * SEC_NS));
+    world.answers_on = CONN_NONE;
+    run(4 * SEC_NS);
+    expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
+}
+END_TEST
+
 START_TEST(a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling)
 {
     add_sibling();
@@ -301,6 +350,10 @@ main(void)
     tcase_add_test(tcase, a_server_that_cannot_dial_is_invited_until_it_can);
     tcase_add_loop_test(tcase, a_server_need_not_dial_in_a_large_cluster_or_without_offers, 0, 2);
     tcase_add_loop_test(tcase, a_server_that_lacks_the_offers_is_unusable_until_it_has_them, 0, 2);
+    tcase_add_loop_test(
+        tcase, a_server_that_lacks_the_subscription_is_unusable_with_and_without_offers, 0, 2);
+    tcase_add_test(tcase, offers_that_a_namespace_policy_hides_are_not_missed);
+    tcase_add_test(tcase, a_silent_path_is_worse_than_a_siblings_faulty_member);
     tcase_add_loop_test(
         tcase, a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling, 0, 2);
     tcase_add_loop_test(tcase, a_server_that_is_silent_for_both_bridges_moves_nothing, 0, 10);
