@@ -7,34 +7,30 @@ tests:
   - name: everything is wrong
     interval: 1m
     input_series:
-      - {series: 'mpreg_link_up{instance="us-1", link="eu"}', values: "0x20"}
-      - {series: 'mpreg_link_state{instance="us-1", link="eu"}', values: "0x20"}
-      - {series: 'mpreg_link_flaps_total{instance="us-1", link="eu"}', values: "0+1x20"}
-      - {series: 'mpreg_link_availability_ratio{instance="us-1", link="eu", window="24h"}', values: "0.99x20"}
-      - {series: 'mpreg_link_divergence_seconds{instance="us-1", link="eu"}', values: "0+60x20"}
-      - {series: 'mpreg_link_clock_offset_seconds{instance="us-1", link="eu"}', values: "-6x20"}
-      - {series: 'mpreg_probe_success{instance="us-1", link="eu", function="eu.text.upper"}', values: "0x20"}
-      - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="certificate"}', values: "600000x20"}
-      - {series: 'mpreg_state_failing{instance="us-1"}', values: "1x20"}
-      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="renewal-overdue"}', values: "1x20"}
-      - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
-      - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
-      - {series: 'mpreg_link_calls_refused_total{instance="us-1", link="eu"}', values: "0+1x20"}
-      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="queue_full"}', values: "0+1x20"}
-      - {series: 'mpreg_functions_dropped_total{instance="us-1"}', values: "5x20"}
-      - {series: 'process_start_time_seconds{instance="us-1"}', values: "0x20"}
-      - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
-      - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="link_down"}', values: "0+10x20"}
-      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="ok"}', values: "0+4x20"}
-      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="failed"}', values: "0+3x20"}
-      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="refused"}', values: "0+3x20"}
-      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "1x20"}
-      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "1x20"}
-      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="state-on-network"}', values: "1x20"}
-      - {series: 'mpreg_sibling_differences{instance="us-1"}', values: "1x20"}
-      - {series: 'mpreg_link_handshakes_total{instance="us-1", result="failed"}', values: "0+1x20"}
-      - {series: 'mpreg_link_handshakes_total{instance="us-1", result="limited"}', values: "0+1x20"}
-      - {series: 'mpreg_alert_messages_total{instance="us-1", result="failed"}', values: "0+1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-flaps", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="table-diverged", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="clock-differs", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="probe-failing", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-lost", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-overloaded", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="publications-lost", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="calls-refused", link="ap", subject="ap"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="ap", subject="ap"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="siblings-differ"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="renewal-overdue"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="functions-dropped"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="handshakes-failed"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="handshakes-limited"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="webhook-failing"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="state-not-stored"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="bridge-cloned"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="state-on-network"}', values: "1x20"}
+      - {series: 'mpreg_link_up{instance="us-1", link="sa"}', values: "0x5 1x14"}
+      - {series: 'mpreg_build_info{instance="us-old", program="mpreg-bridge"}', values: "1x20"}
+      - {series: 'mpreg_chain_expiry_seconds{instance="us-node", kind="certificate"}', values: "600000x20"}
+      - {series: 'mpreg_chain_lifetime_seconds{instance="us-node", kind="certificate"}', values: "31536000x20"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "0x20"}
       - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x20"}
       - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0+10x20"}
@@ -55,7 +51,7 @@ tests:
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
           - {labels: '{alertname="MpregPublicationsLost"}', value: 1}
           - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}
-          - {labels: '{alertname="MpregAbsent"}', value: 1}
+          - {labels: '{alertname="MpregBridgeTooOld"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}
           - {labels: '{alertname="MpregLinkFlaps"}', value: 1}
           - {labels: '{alertname="MpregLinkUnavailable"}', value: 1}
@@ -90,35 +86,20 @@ tests:
       - {series: 'mpreg_link_state{instance="us-1", link="eu"}', values: "3x20"}
       - {series: 'mpreg_link_up{instance="us-1", link="ap"}', values: "0x20"}
       - {series: 'mpreg_link_state{instance="us-1", link="ap"}', values: "7x20"}
-      - {series: 'mpreg_link_flaps_total{instance="us-1", link="eu"}', values: "1x20"}
-      - {series: 'mpreg_link_availability_ratio{instance="us-1", link="eu", window="24h"}', values: "1x20"}
-      - {series: 'mpreg_link_availability_ratio{instance="us-1", link="eu", window="5m"}', values: "0.9x20"}
-      - {series: 'mpreg_link_divergence_seconds{instance="us-1", link="eu"}', values: "0x20"}
-      - {series: 'mpreg_link_clock_offset_seconds{instance="us-1", link="eu"}', values: "0.01x20"}
-      - {series: 'mpreg_probe_success{instance="us-1", link="eu", function="eu.text.upper"}', values: "1x20"}
-      - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="certificate"}', values: "700000x20"}
-      - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="certificate"}', values: "31536000x20"}
-      - {series: 'mpreg_chain_expiry_seconds{instance="us-1", kind="authority"}', values: "1200x20"}
-      - {series: 'mpreg_chain_lifetime_seconds{instance="us-1", kind="authority"}', values: "3600x20"}
-      - {series: 'mpreg_build_info{instance="us-1"}', values: "1x20"}
+      - {series: 'mpreg_chain_expiry_seconds{instance="us-node", kind="certificate"}', values: "700000x20"}
+      - {series: 'mpreg_chain_lifetime_seconds{instance="us-node", kind="certificate"}', values: "31536000x20"}
+      - {series: 'mpreg_chain_expiry_seconds{instance="us-node", kind="authority"}', values: "1200x20"}
+      - {series: 'mpreg_chain_lifetime_seconds{instance="us-node", kind="authority"}', values: "3600x20"}
+      - {series: 'mpreg_build_info{instance="us-1", program="mpreg-bridge"}', values: "1x20"}
       - {series: 'mpreg_link_up{instance="us-1", link="spare"}', values: "0x20"}
       - {series: 'mpreg_link_spare{instance="us-1", link="spare"}', values: "1x20"}
       # Restarted: down at one scrape.
       - {series: 'mpreg_link_up{instance="us-1", link="sa"}', values: "1 1 0 1x17"}
-      - {series: 'mpreg_link_availability_ratio{instance="us-1", link="sa", window="24h"}', values: "0.9x20"}
-      - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="ok"}', values: "0+90x20"}
-      - {series: 'mpreg_calls_total{instance="us-1", port="eu", direction="out", result="failed"}', values: "0+90x20"}
-      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="ok"}', values: "0+90x20"}
-      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="f", result="failed"}', values: "0+10x20"}
-      - {series: 'mpreg_function_calls_total{instance="us-1", link="eu", direction="import", function="rare", result="failed"}', values: "0+1x20"}
-      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="function-lost"}', values: "0x20"}
-      - {series: 'mpreg_builtin_alerts_firing{instance="us-1", rule="bridge-cloned"}', values: "0x20"}
-      - {series: 'mpreg_sibling_differences{instance="us-1"}', values: "0x9 1x2 0x8"}
-      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="passed"}', values: "0+1x20"}
-      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="denied"}', values: "0+1x20"}
-      - {series: 'mpreg_publications_total{instance="us-1", link="eu", direction="export", result="no_interest"}', values: "0+1x20"}
-      - {series: 'mpreg_link_handshakes_total{instance="us-1", result="opened"}', values: "0+1x20"}
-      - {series: 'mpreg_alert_messages_total{instance="us-1", result="sent"}', values: "0+1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down"}', values: "0x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-closed", link="ap", subject="ap"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="dialer-without-link"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down", link="sa", subject="sa"}', values: "_ _ 1 stale"}
+      - {series: 'mpreg_findings{instance="us-1", id="siblings-differ", subject="eu"}', values: "_x9 1x2 stale"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "1x20"}
       - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x20"}
       - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0+1x20"}
@@ -153,18 +134,46 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{job="a"}', value: 1}]
 
-  - name: a partner with two bridges raises one alert of each kind, and is judged by its sums
+  - name: an outage raises one alert, whatever its symptoms
     interval: 1m
     input_series:
-      - {series: 'mpreg_link_flaps_total{instance="us-1", link="eu"}', values: "0+1x20"}
-      - {series: 'mpreg_link_flaps_total{instance="us-1", link="eu~2"}', values: "0+1x20"}
-      - {series: 'mpreg_breakers_open{instance="us-1", port="eu"}', values: "1x20"}
-      - {series: 'mpreg_breakers_open{instance="us-1", port="eu~2"}', values: "1x20"}
-      - {series: 'mpreg_calls_total{instance="us-1", port="eu", result="ok"}', values: "0+1000x20"}
-      - {series: 'mpreg_calls_total{instance="us-1", port="eu~2", result="link_down"}', values: "0+1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="member-silent", subject="ws://10.0.0.2:9001"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-lost", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="calls-refused", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="probe-failing", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="topics-stopped", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="publications-lost", link="eu", subject="eu", explained_by="member-silent"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "0x20"}
+      - {series: 'mpreg_findings{instance="eu-1", id="link-down", link="us", subject="us"}', values: "1x20"}
+      - {series: 'mpreg_link_up{instance="eu-1", link="us"}', values: "0x20"}
+      - {series: 'mpreg_ready{instance="eu-1"}', values: "0x20"}
     promql_expr_test:
-      - expr: count by (alertname, link, port) (ALERTS{alertname!="MpregAbsent"})
+      - expr: count by (alertname, instance, rule) (ALERTS{alertstate="firing"})
         eval_time: 15m
         exp_samples:
-          - {labels: '{alertname="MpregLinkFlaps", link="eu"}', value: 1}
-          - {labels: '{alertname="MpregBreakersOpen", port="eu"}', value: 1}
+          - {labels: '{alertname="MpregBridgeFault", instance="us-1", rule="member-silent"}', value: 1}
+          - {labels: '{alertname="MpregLinkDown", instance="eu-1"}', value: 1}
+          - {labels: '{alertname="MpregAbsent"}', value: 1}
+
+  - name: a broken provider raises one alert, with the label port
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="breakers-open", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="calls-refused", link="eu", subject="eu:import:f"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="eu:import:g"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, port) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="MpregBreakersOpen", port="eu"}', value: 1}]
+
+  - name: a bridge's counter does not repeat its finding
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="reload-refused"}', values: "1x20"}
+      - {series: 'mpreg_reloads_total{instance="us-1", result="invalid"}', values: "0+1x20"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="MpregReloadFails"}', value: 1}]

@@ -344,6 +344,7 @@ static void
 set_current(struct bridge_settings *settings, const struct config_bridge *config)
 {
     settings->current = config;
+    settings->admin->config = config;
     sha256_write(text_of(config), settings->admin->config_digest);
 }
 

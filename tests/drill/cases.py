@@ -6,10 +6,12 @@ import os
 from collections.abc import Callable
 
 from installation import LINK_PORT, PARTNER
-from world import await_that
+from world import ROOT, await_that
 
 CASES = {}
 DAY_SECONDS = 86400
+RELEASE = "c670eda"  # from which bridges are upgraded
+RELEASED = os.path.join(ROOT, "build-released", RELEASE, "programs")
 POLICY = "peers/eu.d/policy.yaml"
 
 
@@ -278,6 +280,17 @@ def _(world):
             world.restart(bridge)
             bridge.await_far(*(other.name for other in world.bridges[far]))
             world.await_import(side)
+
+
+@case("upgrade")
+def _(world):
+    for programs in (RELEASED, None):
+        for side, far in PARTNER.items():
+            for bridge in world.bridges[side]:
+                bridge.programs = programs
+                world.restart(bridge)
+                bridge.await_far(*(other.name for other in world.bridges[far]))
+                world.await_import(side)
 
 
 case("member-restarts", member_count=2)(lambda world: world.restart(world.members["us"][0]))

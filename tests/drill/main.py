@@ -8,7 +8,7 @@ import pathlib
 import subprocess
 import sys
 
-from cases import CASES
+from cases import CASES, RELEASE
 
 SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes", "bridge-and-one-of-two-members-refused/2/nodes",
          "bridge-frozen/2/nodes", "member-frozen/1/nodes", "partner-address-wrong/1/nodes", "disk-full/2/nodes", "renewal/2/nodes",
@@ -47,6 +47,8 @@ def main():
     if options.list:
         print(*rows, sep="\n")
         return 0
+    if any(row.startswith("upgrade/") for row in rows):
+        subprocess.run(["script/released", "--build", RELEASE], stdout=subprocess.DEVNULL, check=True)
     print(f"{'':4}  {'CASE/BRIDGES/MEMBERS':48} {'OUTAGE':>7} {'NAMED':>5}  FIRST FINDING", flush=True)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         passed = sum(pool.map(lambda row: run_row(row, options), rows))

@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import os
+import pathlib
 import re
 import sys
 import time
@@ -10,7 +11,7 @@ import time
 from cases import CASES
 from installation import SETUP_SECONDS, Installation
 from traffic import LATE_SECONDS, Traffic
-from world import NotYet, await_that
+from world import ROOT, NotYet, await_that
 
 NOTICE_SECONDS = 60
 FAILOVER_SECONDS = 5 + int(os.environ["DRILL_SLACK_SECONDS"])
@@ -18,6 +19,7 @@ SERVER_FAILOVER_SECONDS = 45  # a server prefers another provider once a STATUS 
 STEADY_SECONDS = 5  # without a failure, after which traffic counts as unharmed
 POLL_SECONDS = 3
 DOCTOR_FAILED = 1
+PROMETHEUS_RULES = pathlib.Path(ROOT, "deploy/prometheus/alerts.yaml").read_text(encoding="utf-8")
 
 
 def complaints(world, bridge):
@@ -54,6 +56,11 @@ def find_omission(world, case, is_harmed):
             return f"the page of {bridge.name} has no finding", texts[0]
     if is_harmed and not any(alert["state"] != "resolved" for bridge in bridges for alert in bridge.get_json("/v1/alerts")["alerts"]):
         return "no alert is pending", texts[0]
+    if is_harmed and all(bridge.get_json("/health")["federation_health"]["overall_status"] == "healthy" for bridge in bridges):
+        return "/health says healthy", texts[0]
+    for bridge in bridges:
+        if len(rules := {alert["rule"] for alert in bridge.get_json("/v1/alerts")["alerts"] if alert["state"] == "firing"}) > 1:
+            return f"{bridge.name} fires several alerts: {sorted(rules)}", texts[0]
     return None, texts[0]
 
 
@@ -93,6 +100,8 @@ def watch_routine(world, case):
     problems = [f"{bridge.name}: {alert['message']}" for bridge in world.all_bridges() for alert in bridge.get_json("/v1/alerts")["alerts"]]
     if count_failed_handshakes(world) > failed_before:
         problems.append("a handshake counts as failed")
+    problems += [f"{bridge.name}: Prometheus alerts for {finding['id']}" for bridge in world.all_bridges()
+                 for finding in bridge.get_json("/v1/findings")["findings"] if re.search(f'["|]{finding["id"]}["|]', PROMETHEUS_RULES)]
     return {"problem": "; ".join(problems), "outage": f"{max(world.traffic.outages(began).values(), default=0):.1f} s"}
 
 

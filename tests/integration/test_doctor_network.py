@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""mpregctl doctor: a path that TCP limits, and a webhook that fails."""
+"""mpregctl doctor: a bridge before 0.5.0, and a webhook that fails. test_admin_alerts.c has the paths that TCP limits."""
 import http.server
 import json
 import threading
@@ -9,7 +9,7 @@ from world import await_that, free_port
 
 
 class DoctorNetwork(PartnersCase):
-    def test_it_names_what_limits_a_path_and_the_setting(self):
+    def test_it_checks_a_bridge_without_findings_itself(self):
         """The pages are those of a real bridge; it has no findings, as in 0.4.0, and its counters are replaced."""
         hub = self.hub(self.link("eu"))
         self.partner("eu-1")
@@ -26,16 +26,6 @@ class DoctorNetwork(PartnersCase):
         threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        counters = pages["/v1/links"]["links"][0]["socket"]
-        healthy = {"congestion_control": "cubic", "segments_sent": 10000, "retransmissions": 1, "busy_seconds": 10,
-                   "send_buffer_limited_seconds": 0.1, "receive_window_limited_seconds": 0.1}
-        self.assertLessEqual(healthy.keys(), counters.keys())
-        for changes, setting in (({}, "^$"), ({"retransmissions": 100}, "tcp_allowed_congestion_control"),
-                                 ({"retransmissions": 100, "congestion_control": "bbr"}, "^$"),
-                                 ({"send_buffer_limited_seconds": 6}, "tcp_wmem"), ({"receive_window_limited_seconds": 6}, "tcp_rmem")):
-            counters.update(healthy, **changes)
-            said = json.loads(self.world.ctl("--admin", f"127.0.0.1:{server.server_port}", "-o", "json", "doctor", hub.config_file).stdout)
-            self.assertRegex("".join(one["help"] for one in said["checks"] if (one["group"], one["state"]) == ("network", "warning")), setting)
         pages["/v1/links"]["links"][0]["session"].update(stalls=2, remedy="set links[].mss")
         pages["/v1/links"]["links"][0]["probes"] = [{"function": "ping", "failing": True, "result": "timeout"}]
         pages["/v1/alerts"] = {"webhook": {"enabled": True, "fault": "refused"}}

@@ -10,8 +10,8 @@ from world import ROOT, await_that, free_port
 POLICY = "peers/eu.d/policy.yaml"
 
 
-def findings(bridge):
-    return bridge.get_json("/v1/findings?fresh=1")["findings"]
+def findings(bridge, notes=False):
+    return [one for one in bridge.get_json("/v1/findings?fresh=1")["findings"] if (one["severity"] == "note") == notes]
 
 
 def replace(host, name, old, new):
@@ -55,9 +55,34 @@ class FindingsTest(HostsCase):
 
     def test_the_runbook_has_each_kind_of_finding(self):
         runbook = pathlib.Path(ROOT, "docs/runbook/alerts.md").read_text(encoding="utf-8")
-        kinds = re.findall(r'mpreg_findings\{id="(.*)"\}', self.us.get("/metrics"))
+        kinds = re.findall(r'mpreg_findings\{id="([^"]*)"', self.us.get("/metrics"))
         self.assertIn("member-silent", kinds)
         self.assertEqual([kind for kind in kinds if f"`{kind}`" not in runbook], [])
+        rules = pathlib.Path(ROOT, "deploy/prometheus/alerts.yaml").read_text(encoding="utf-8")
+        alerted = {kind for match in re.findall(r'mpreg_findings\{id=~?"([^"]*)"', rules) for kind in match.split("|")}
+        silent = set(re.findall(r"`([a-z-]+)`", re.search("These findings have no Prometheus rule: (.*)", runbook)[1]))
+        self.assertEqual(sorted([*alerted, *silent]), sorted(set(kinds)))
+
+    def test_a_partner_that_dials_before_its_reply_is_accepted_is_only_a_note(self):
+        ap = self.first_bridge("ap").start()
+        refused_before = self.eu.metric("mpreg_link_handshakes_total", result="no_link")
+        self.eu.ctl("peer invite ap --export 'math.*' --out ../ap.invitation")
+        ap.ctl("peer accept ../ap.invitation --import 'math.*' --out ../ap.reply")
+        await_that("a refused dial", lambda: self.eu.metric("mpreg_link_handshakes_total", result="no_link") > refused_before)
+        self.assertEqual(([one["id"] for one in findings(self.eu, notes=True)], findings(self.eu)), (["dialer-without-link"], []))
+        self.assertEqual(self.eu.metric("mpreg_link_handshakes_total", result="failed"), 0)
+        self.assertIn("whose federation has no link here", self.eu.ctl("doctor"))
+
+    def test_bridges_that_meet_only_each_other_miss_their_cluster(self):
+        second = self.second_bridge(self.us).start()
+        self.addCleanup(second.kill)
+        second.await_far("eu-1")
+        self.us.node.kill()
+        second.kill()
+        replace(second, "bridge.yaml", self.us.node.url, f"{self.us.node.url}', '{self.us.url}")
+        second.start()
+        await_that("the bridges have met", lambda: second.get_json("/v1/status")["ready"])
+        await_that("the failure", lambda: ("cluster-lost", "us-2", "failed") in [(one["id"], one["bridge"], one["severity"]) for one in findings(second)])
 
     def test_a_renamed_import_has_an_event_and_reload_names_a_rollback(self):
         replace(self.us, POLICY, "'eu.math", "'ue.math")

@@ -190,7 +190,7 @@ class PageTest(SharedTest):
         hub = self.start_another_bridge("hub-1", [], links)
         self.world.ctl_ok("--admin", hub.admin_url, "--token-file", self.world.token_file, "link", "disable", "fine")
         self.show(member=hub)
-        self.browser.await_text("2 more findings")
+        self.browser.await_text("3 more findings")
         self.assertIn("lost-4 is down", self.browser.text("main"))
         rows = self.browser.run("return [...document.querySelectorAll('main table')[0].querySelectorAll('tbody a')].map((a) => a.text)")
         self.assertEqual(rows, [*(f"lost-{i}" for i in range(8)), "fine"])

@@ -224,13 +224,16 @@ class TwoPairsTest(Tools):
 
     def test_doctor_reports_a_sibling_that_cannot_be_reached(self):
         self.kill(self.standby)
-        self.assertIn(f"warning if {self.standby.name} runs, it may carry the topics of us too", self.findings(self.carrier, "siblings"))
+        self.assertRegex(self.findings(self.carrier, "siblings"),
+                         f"warning {self.standby.name} cannot be asked: .*if it runs, it may carry the topics of us too")
 
-    def test_doctor_reports_two_carriers(self):
+    def test_doctor_reports_a_second_carrier_before_0_5_0(self):
         """Siblings that answer each other agree within moments, so the test alters the sibling's answer."""
         def change(path, answer):
             if path.endswith("/v1/links"):
                 answer["links"][0]["topics"]["carrying"] = True
+            if path.startswith("/v1/siblings?"):
+                del answer["bridges"][1]["findings"]
         with altered(self.carrier, change) as admin:
             self.assertIn(f"failed {self.standby.name} carries the topics of us too", self.findings(self.carrier, "siblings", admin))
 

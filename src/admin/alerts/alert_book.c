@@ -69,17 +69,35 @@ copy_text(char *to, size_t size, struct span text)
     (void)snprintf(to, size, "%.*s", SPAN_ARGS(printable_cut(text, size - 1)));
 }
 
+/* An alert with only the members by which the index finds it. */
+static struct alert
+key_of(const struct alert_fault *fault)
+{
+    static const struct hash_key key = { 0 };
+    struct alert alert = { .state = ALERT_PENDING };
+    copy_text(alert.condition, sizeof(alert.condition), span_from_text(fault->condition));
+    copy_text(alert.rule, sizeof(alert.rule), fault->rule);
+    copy_text(alert.subject, sizeof(alert.subject), fault->subject);
+    alert.hash = hash_fold(
+        &key, hash_fold(&key, 0, span_from_text(alert.rule)), span_from_text(alert.subject));
+    return alert;
+}
+
+bool
+alert_book_is_firing(const struct alert_book *book, const struct alert_fault *fault)
+{
+    const struct alert key = key_of(fault);
+    const struct alert *alert = map_find(&book->index, key.hash, &key);
+    return alert != NULL && alert->state == ALERT_FIRING;
+}
+
 /* NULL: no memory. */
 static struct alert *
 find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
-    static const struct hash_key key = { 0 };
-    struct alert fresh = { .since = now.mono, .began_at = now.wall };
-    copy_text(fresh.condition, sizeof(fresh.condition), span_from_text(fault->condition));
-    copy_text(fresh.rule, sizeof(fresh.rule), fault->rule);
-    copy_text(fresh.subject, sizeof(fresh.subject), fault->subject);
-    fresh.hash = hash_fold(
-        &key, hash_fold(&key, 0, span_from_text(fresh.rule)), span_from_text(fresh.subject));
+    struct alert fresh = key_of(fault);
+    fresh.since = now.mono;
+    fresh.began_at = now.wall;
     struct alert *alert = map_find(&book->index, fresh.hash, &fresh);
     if (alert != NULL) {
         return alert;

@@ -18,6 +18,7 @@ struct round {
     struct admin_bridge *admin;
     const struct config_alert *rule;
     struct now now;
+    bool has_recovered; /* the rule's window still has the fault, but the link works again */
 };
 
 static PRINTF(5) void tell(const struct round *round, struct span subject, int64_t value,
@@ -36,15 +37,23 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
         .value_billionths = value,
         .limit_billionths = limit,
         .message = message };
-    const struct alert *alert = alert_book_tell(&round->admin->alerts.book, &fault, round->now);
-    /* The other conditions have findings of their own, whatever the rules are. */
     enum config_condition when = round->rule->when;
-    if (when == CONDITION_AVAILABILITY || when == CONDITION_FAILURES || when == CONDITION_PRUNES) {
-        struct reason key;
-        reason_set(&key, "%.*s:%s", SPAN_ARGS(subject), round->rule->name);
-        findings_report(round->admin, &(struct finding){ FINDING_RULE, span_from_text(key.text),
-                                          .cause = message, .alert = alert });
+    /* The other conditions have findings of their own, whatever the rules are. */
+    if (when != CONDITION_AVAILABILITY && when != CONDITION_FAILURES && when != CONDITION_PRUNES) {
+        (void)alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+        return;
     }
+    struct reason key;
+    reason_set(&key, "%.*s:%s", SPAN_ARGS(subject), round->rule->name);
+    const struct finding finding = {
+        .kind = when == CONDITION_FAILURES ? FINDING_FAILURES : FINDING_RULE,
+        .subject = span_from_text(key.text),
+        .cause = message,
+        .link = subject,
+        .has_ended = round->has_recovered,
+        .rule = &fault,
+    };
+    findings_report(round->admin, &finding);
 }
 
 /* ---- Links ---- */
@@ -89,7 +98,13 @@ judge_calls(const struct round *round, const struct bridge_link_stats *link)
         round->admin, link->index, round->rule->window_value, round->now.mono);
     uint64_t limit_ppm = round->rule->limit_value;
     if (past.calls > 0 && past.lost * PPM > past.calls * limit_ppm) {
-        tell(round, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
+        const struct bridge_call_stats *out = &link->counters.to_link;
+        const struct bridge_call_stats *in = &link->counters.from_link;
+        struct round with_state = *round;
+        with_state.has_recovered = findings_has_recovered(&round->admin->alerts.findings,
+            link->name, out->by_result[CALL_RESULT_OK] + in->by_result[CALL_RESULT_OK],
+            admin_bridge_refused(out) + admin_bridge_refused(in));
+        tell(&with_state, link->name, (int64_t)(past.lost * SEC_NS / past.calls),
             (int64_t)limit_ppm * 1000,
             "%" PRIu64 " of %" PRIu64
             " calls over link %.*s in the last %s were refused or timed out, more than %s",
@@ -295,13 +310,16 @@ admin_alerts_run_round(struct admin_bridge *admin, struct now now)
 {
     struct admin_alerts *alerts = &admin->alerts;
     alerts->due = instant_after(now.mono, ADMIN_ALERTS_ROUND_NS);
+    alerts->is_outdated = false;
     findings_begin_round(&alerts->findings, now);
+    findings_check_cluster(admin);
+    findings_check_links(admin);
+    findings_check_process(admin);
+    findings_check_certificates(admin);
+    findings_check_counters(admin);
     for (size_t i = 0; alerts->config->enabled && i < alerts->config->rule_count; i++) {
         judge(&(struct round){ .admin = admin, .rule = &alerts->config->rules[i], .now = now });
     }
-    findings_check_process(admin);
-    findings_check_cluster(admin);
-    findings_check_links(admin);
     if (alerts->judge_state != NULL) {
         alerts->judge_state(admin, now);
     }
@@ -325,6 +343,14 @@ admin_alerts_notice(struct admin_bridge *admin, struct now now)
     }
 }
 
+void
+admin_alerts_refresh(struct admin_bridge *admin, struct now now)
+{
+    if (admin->alerts.is_outdated) {
+        admin_alerts_run_round(admin, now);
+    }
+}
+
 /* ---- Life ---- */
 
 void
@@ -336,6 +362,7 @@ admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts *con
         .format = config->webhook.format,
         .wait_ns = config->webhook.wait_ns,
     };
+    alerts->is_outdated = alerts->config != NULL;
     alerts->config = config;
     alert_sender_change_target(&alerts->sender, &target);
 }
@@ -358,7 +385,6 @@ admin_alerts_begin(struct admin_bridge *admin, const struct config_alerts *confi
 void
 admin_alerts_end(struct admin_alerts *alerts)
 {
-    json_decref(CONTAINER_OF(alerts, struct admin_bridge, alerts)->topic_counters);
     findings_destroy(&alerts->findings);
     alert_sender_destroy(&alerts->sender);
     alert_book_destroy(&alerts->book);

@@ -23,8 +23,7 @@ struct admin_alerts {
     const struct config_alerts *config;
     void (*judge_state)(struct admin_bridge *admin, struct now now); /* of the records; or NULL */
     struct instant due;                                              /* of the next round */
-    uint64_t functions_dropped;                                      /* as of the last round */
-    struct instant dropped_until;                                    /* their alert lasts so long */
+    bool is_outdated; /* the configuration has changed since the last round */
     struct findings findings;
 };
 
@@ -38,6 +37,9 @@ void admin_alerts_notice(struct admin_bridge *admin, struct now now);
 
 /* A round at once, also of the findings. */
 void admin_alerts_run_round(struct admin_bridge *admin, struct now now);
+
+/* A round at once if the configuration has changed since the last one, whose findings may name a removed link. */
+void admin_alerts_refresh(struct admin_bridge *admin, struct now now);
 
 /* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);

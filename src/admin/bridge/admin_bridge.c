@@ -97,3 +97,14 @@ admin_bridge_refused(const struct bridge_call_stats *calls)
     return admin_sum(calls->by_result, CALL_RESULT_COUNT) - calls->by_result[CALL_RESULT_OK] -
            calls->by_result[CALL_RESULT_FAILED];
 }
+
+const struct config_link *
+admin_bridge_link_config(const struct admin_bridge *admin, uint32_t link)
+{
+    for (size_t i = 0; admin->config != NULL && i < admin->config->link_count; i++) {
+        if (admin->config->links[i].index == link) {
+            return &admin->config->links[i];
+        }
+    }
+    return NULL;
+}

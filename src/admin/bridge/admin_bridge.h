@@ -11,6 +11,7 @@
 #include "admin/common/admin_monitor.h"
 #include "admin/common/admin_stream.h"
 #include "bridge/bridge.h"
+#include "config/config_bridge.h"
 #include "config/policy_store.h"
 
 struct admin_state;
@@ -23,7 +24,8 @@ struct admin_bridge {
     struct bridge *bridge;
     struct span name;
     struct span federation;
-    const struct tls_context *tls; /* NULL: there are no links */
+    const struct tls_context *tls;      /* NULL: there are no links */
+    const struct config_bridge *config; /* in use; or NULL */
     struct policy_store *policies;
     enum policy_deferral deferral;            /* for admin_state_start() */
     char config_digest[SHA256_TEXT_SIZE + 1]; /* of the text of bridge.yaml that is in use */
@@ -32,7 +34,6 @@ struct admin_bridge {
     struct admin_alerts alerts;
     struct admin_siblings siblings;
     struct admin_blocks blocks;
-    json_t *topic_counters; /* {key: [count, time of its last change]}; see admin_topics_notice() */
     struct reason
         last_alert; /* the last TLS alert from a far bridge that dialed; its link is unknown */
     struct instant last_alert_at;
@@ -55,6 +56,9 @@ struct admin_link_stream {
 /* Advance *link to the first existing link at or after it. false: there is none. */
 bool admin_bridge_seek_link(const struct admin_bridge *admin, uint32_t *link);
 
+/* A linear search. NULL: the configuration in use has no such link. */
+const struct config_link *admin_bridge_link_config(const struct admin_bridge *admin, uint32_t link);
+
 /* The sessions that are in use, link by link. *cursor starts as 0. Returns an id, or SESSION_NONE at the end. */
 uint32_t admin_bridge_each_session(const struct admin_bridge *admin, uint32_t *cursor);
 #define ADMIN_EACH_SESSION(admin_, id_)                                                            \
@@ -71,6 +75,14 @@ admin_bridge_session_after(const struct admin_bridge *admin, uint32_t id)
 #define ADMIN_EACH_SESSION_OF(admin_, link_, id_)                                                  \
     for (uint32_t id_ = (link_); (id_) != SESSION_NONE;                                            \
          (id_) = admin_bridge_session_after(admin_, id_))
+
+/* Whether this link imports the publications of its federation. */
+static inline bool
+admin_bridge_is_carrying(const struct admin_bridge *admin, uint32_t link)
+{
+    uint32_t id = bridge_carrying_session(admin->bridge, link);
+    return id != SESSION_NONE && session_id_link(id) == link;
+}
 
 /* A session that has no bridge, and nothing left of one. */
 bool admin_bridge_is_unused(const struct admin_bridge *admin, uint32_t session);

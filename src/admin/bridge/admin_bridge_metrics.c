@@ -91,6 +91,7 @@ admin_bridge_serve_metrics(void *self, const struct admin_call *call)
 {
     if (admin_stream_create(self, call, sizeof(struct scrape), step) != NULL) {
         struct admin_metrics metrics = admin_metrics_begin(call->response);
+        admin_alerts_refresh(self, call->now);
         add_bridge(&metrics, self, call->now);
     }
 }

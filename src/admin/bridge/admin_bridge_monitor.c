@@ -83,6 +83,42 @@ add_links(const struct admin_bridge *admin, struct monitor_view *view)
         monitor_share(view->configuration.policies_active, count, 100);
 }
 
+static struct span
+federation_of(const struct monitor_view *view, struct span link)
+{
+    for (size_t i = 0; link.size > 0 && i < view->connection_count; i++) {
+        if (span_equal(view->connections[i].endpoint, link)) {
+            return view->connections[i].cluster_id;
+        }
+    }
+    return view->cluster_id;
+}
+
+/* The texts borrow from the list of the last round. false: no memory. */
+static bool
+add_findings(const struct admin_bridge *admin, struct arena *arena, struct monitor_view *view)
+{
+    const json_t *list = admin->alerts.findings.list;
+    struct monitor_alerts *found = &view->findings;
+    found->list = arena_take(arena, json_array_size(list) * sizeof(*found->list));
+    for (size_t i = 0; found->list != NULL && i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        const struct span severity = admin_get_span(finding, "severity");
+        if (span_is(severity, "failed") || span_is(severity, "warning")) {
+            found->list[found->count++] = (struct monitor_alert){
+                .id = admin_get_span(finding, "alert"),
+                .severity = span_is(severity, "failed") ? SPAN("critical") : severity,
+                .metric = admin_get_span(finding, "id"),
+                .cluster_id = federation_of(view, admin_get_span(finding, "link")),
+                .node_id = admin->name,
+                .at = admin->alerts.findings.now.wall,
+                .message = admin_get_span(finding, "cause"),
+            };
+        }
+    }
+    return found->list != NULL;
+}
+
 static bool
 fill(void *owner, struct arena *arena, struct monitor_view *view)
 {
@@ -94,7 +130,7 @@ fill(void *owner, struct arena *arena, struct monitor_view *view)
     view->cluster_id = admin->federation;
     view->system = "federation";
     add_links(admin, view);
-    return true;
+    return add_findings(admin, arena, view);
 }
 
 /* ---- Paths and routes ---- */

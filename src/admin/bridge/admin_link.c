@@ -94,9 +94,8 @@ set_path(json_t *object, const char *path, json_t *value)
     (void)json_object_set_new(object, path, value);
 }
 
-/* Why the link's last dial for a further bridge has failed, or NULL. */
-static const char *
-search_error(const struct admin_bridge *admin, uint32_t link)
+const char *
+admin_link_search_error(const struct admin_bridge *admin, uint32_t link)
 {
     ADMIN_EACH_SESSION_OF (admin, link, id) {
         const struct bridge_link_stats session = bridge_session_stats(admin->bridge, id);
@@ -111,8 +110,9 @@ search_error(const struct admin_bridge *admin, uint32_t link)
 const char *
 admin_link_redial_error(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    const char *error =
-        link->dials && admin->admin.runtime != NULL ? search_error(admin, link->index) : NULL;
+    const char *error = link->dials && admin->admin.runtime != NULL
+                            ? admin_link_search_error(admin, link->index)
+                            : NULL;
     return error != NULL &&
                    runtime_link_is_stranded(admin->admin.runtime, session_name_link(link->name))
                ? error
@@ -152,7 +152,8 @@ describe_row(const struct admin_link *link)
                                                                    : NULL));
     set_path(json, "link_closed", admin_bridge_describe_closed(stats));
     set_path(json, "max_bridges", admin_u64(stats->max_bridges));
-    set_path(json, "search_error", admin_string_or_null(search_error(link->admin, stats->index)));
+    set_path(json, "search_error",
+        admin_string_or_null(admin_link_search_error(link->admin, stats->index)));
     set_path(
         json, "redial_error", admin_string_or_null(admin_link_redial_error(link->admin, stats)));
     set_path(json, "health.rtt_band",

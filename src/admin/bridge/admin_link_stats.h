@@ -42,6 +42,9 @@ struct admin_link admin_link_read(const struct admin_bridge *admin, uint32_t lin
 struct admin_link admin_session_read(
     const struct admin_bridge *admin, uint32_t session, struct now now);
 
+/* Why the link's last dial for a further bridge has failed, or NULL. */
+const char *admin_link_search_error(const struct admin_bridge *admin, uint32_t link);
+
 /* Why a connected link could not dial its partner again after a break; or NULL. */
 const char *admin_link_redial_error(
     const struct admin_bridge *admin, const struct bridge_link_stats *link);

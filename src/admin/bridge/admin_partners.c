@@ -47,12 +47,27 @@ describe_partners(const struct admin_bridge *admin)
     return partners;
 }
 
+/* The federations whose topics this bridge imports, as a set. */
+static json_t *
+describe_carried(const struct admin_bridge *admin)
+{
+    json_t *carried = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (admin_bridge_is_carrying(admin, i)) {
+            const struct span name = bridge_link_stats(admin->bridge, i).federation;
+            (void)json_object_setn_new(carried, (const char *)name.data, name.size, json_true());
+        }
+    }
+    return carried;
+}
+
 json_t *
 admin_partners_describe(const struct admin_bridge *admin)
 {
-    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*}", "bridge", admin_text(admin->name), "url",
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*,s:o}", "bridge", admin_text(admin->name), "url",
         admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks", true,
-        "blocks", admin->blocks.set, "findings", admin->alerts.findings.list);
+        "blocks", admin->blocks.set, "findings", admin->alerts.findings.list, "carries",
+        describe_carried(admin));
 }
 
 void

@@ -267,10 +267,9 @@ use_of(const struct admin_link *link, enum policy_subject subject, enum policy_d
         use.last_hit.ns = use.hits == 0 ? 0 : link->now.wall.ns;
     } else if (rule < side->rule_count) {
         use.hits = side->rules[rule].use.passed + side->rules[rule].use.dropped;
-        use.last_hit.ns = use.hits == 0
-                              ? 0
-                              : link->now.wall.ns - (int64_t)admin_topics_rule_age(
-                                                        link, direction, &side->rules[rule], NULL);
+        use.last_hit.ns = use.hits == 0 ? 0
+                                        : link->now.wall.ns - (int64_t)admin_topics_rule_age(link,
+                                                                  direction, &side->rules[rule]);
     }
     return use;
 }

@@ -45,6 +45,7 @@ set_fault(json_t *entry, const char *fault)
     (void)json_object_del(entry, "partners");
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
+    (void)json_object_del(entry, "carries");
     (void)json_object_set_new(entry, "error", admin_string(fault));
 }
 
@@ -266,6 +267,15 @@ begin_round(struct admin_bridge *admin, struct instant now)
     }
 }
 
+/* For a member that the answer of 0.4.0 lacks. */
+static void
+copy_optional(json_t *entry, const json_t *answer, const char *key)
+{
+    if (json_object_set(entry, key, json_object_get(answer, key)) != 0) {
+        (void)json_object_del(entry, key);
+    }
+}
+
 static void
 take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct instant now)
 {
@@ -279,9 +289,8 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         (void)json_object_set_new(sibling->entry, "shares_blocks",
             json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");
-        if (json_object_set(sibling->entry, "findings", json_object_get(answer, "findings")) != 0) {
-            (void)json_object_del(sibling->entry, "findings"); /* a bridge of 0.4.0 has none */
-        }
+        copy_optional(sibling->entry, answer, "findings");
+        copy_optional(sibling->entry, answer, "carries");
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;

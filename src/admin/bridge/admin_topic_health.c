@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_topic_health.c - why publications do not pass or are lost. mpregctl, the page and the alert all show these texts. */
+#include <inttypes.h>
+
 #include "admin/bridge/admin_topics.h"
 
 /* A loss is reported for this long. */
@@ -163,32 +165,24 @@ admin_topics_key(const struct admin_link *link, enum policy_direction direction,
     return key;
 }
 
-/* The time since a counter last changed; UINT64_MAX if it is 0. `notes` gets the counter, unless it is NULL. */
+/* The time since a counter last changed; UINT64_MAX if it is 0. */
 static uint64_t
-age_of(const struct admin_link *link, struct reason key, uint64_t count, json_t *notes)
+age_of(const struct admin_link *link, struct reason key, uint64_t count)
 {
-    if (count == 0) {
-        return UINT64_MAX;
-    }
-    const json_t *old = json_object_get(link->admin->topic_counters, key.text);
-    bool is_same = (uint64_t)json_integer_value(json_array_get(old, 0)) == count;
-    const struct instant at = { is_same ? (uint64_t)json_integer_value(json_array_get(old, 1))
-                                        : link->now.mono.ns };
-    (void)json_object_set_new(
-        notes, key.text, json_pack("[I,I]", (json_int_t)count, (json_int_t)at.ns));
-    return instant_between(at, link->now.mono);
+    const struct counter_log *log = &link->admin->alerts.findings.counters;
+    return counter_log_read(log, key.text, count, 0, link->now.mono).age_ns;
 }
 
 uint64_t
-admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
-    const struct topic_rule *rule, json_t *notes)
+admin_topics_rule_age(
+    const struct admin_link *link, enum policy_direction direction, const struct topic_rule *rule)
 {
     return age_of(link, admin_topics_key(link, direction, "rule", rule->id),
-        rule->use.passed + rule->use.dropped, notes);
+        rule->use.passed + rule->use.dropped);
 }
 
 json_t *
-admin_topics_losses(const struct admin_link *link, enum policy_direction direction, json_t *notes)
+admin_topics_losses(const struct admin_link *link, enum policy_direction direction)
 {
     static const char slow[] = "publish less; mpregctl links shows a slow link, and the log a "
                                "server whose subscriber does not read (feed.interrupted)";
@@ -216,8 +210,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
     for (enum topic_result i = TOPIC_RATE_LIMITED; i < TOPIC_RESULT_COUNT; i++) {
         const char *name = topic_result_name(i);
         uint64_t count = counters.results[i];
-        if (count > 0 && age_of(link, admin_topics_key(link, direction, name, SPAN("")), count,
-                             notes) < LOSS_NS) {
+        if (count > 0 &&
+            age_of(link, admin_topics_key(link, direction, name, SPAN("")), count) < LOSS_NS) {
             (void)json_array_append_new(
                 list, json_pack("{s:s,s:o,s:s,s:s?}", "result", name, "count", admin_u64(count),
                           "reason", topic_result_text(i), "remedy", remedies[i]));
@@ -230,17 +224,18 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
 
 /* An obstacle has a remedy if it is a fault. */
 static void
-check_obstacle(struct admin_bridge *admin, const struct admin_link *link,
-    enum policy_direction direction, json_t *notes)
+check_obstacle(
+    struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
 {
     uint64_t idle_ns = age_of(link, admin_topics_key(link, direction, "passed", SPAN("")),
-        admin_topic_counters(link, direction).results[TOPIC_PASSED], notes);
+        admin_topic_counters(link, direction).results[TOPIC_PASSED]);
     json_t *found = admin_topics_obstacle(link, direction);
     struct reason cause;
     const struct finding finding = {
         .kind = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS ? FINDING_TOPICS_STOPPED
                                                             : FINDING_TOPICS_BLOCKED,
         .subject = link->stats.name,
+        .link = link->stats.name,
         .cause = cause.text,
         .remedy = admin_get_text(found, "remedy"),
     };
@@ -255,9 +250,9 @@ check_obstacle(struct admin_bridge *admin, const struct admin_link *link,
 /* All losses of a link share one alert, whose message grows in `summary`. */
 static void
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
-    enum policy_direction direction, json_t *notes, struct reason *summary)
+    enum policy_direction direction, struct reason *summary)
 {
-    json_t *losses = admin_topics_losses(link, direction, notes);
+    json_t *losses = admin_topics_losses(link, direction);
     for (size_t i = 0; i < json_array_size(losses); i++) {
         const json_t *loss = json_array_get(losses, i);
         const char *result = admin_get_text(loss, "result");
@@ -276,11 +271,12 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         const struct finding finding = {
             .kind = FINDING_PUBLICATIONS_LOST,
             .subject = link->stats.name,
+            .link = link->stats.name,
             .cause = cause.text,
             .remedy = json_string_value(json_object_get(loss, "remedy")),
             .alert_message = message.text,
-            .is_mild = age_of(link, admin_topics_key(link, direction, result, SPAN("")),
-                           (uint64_t)count, NULL) > ONGOING_NS,
+            .has_ended = age_of(link, admin_topics_key(link, direction, result, SPAN("")),
+                             (uint64_t)count) > ONGOING_NS,
         };
         findings_report(admin, &finding);
     }
@@ -288,15 +284,40 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
 }
 
 static void
-note_link(struct admin_bridge *admin, const struct admin_link *link, json_t *notes)
+check_services(struct admin_bridge *admin, uint32_t index, struct now now)
+{
+    const struct admin_link link = admin_link_read(admin, index, now);
+    const uint64_t *counts =
+        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_IMPORT)->counts;
+    uint64_t held = counts[SERVICE_LOCAL_NAME] + counts[SERVICE_OTHER_PARTNER];
+    json_t *found = admin_link_obstacle(&link);
+    struct reason cause;
+    struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .cause = cause.text,
+        .link = link.stats.name };
+    if (held > 0) {
+        reason_set(&cause, "link %.*s: service records held back for a name conflict: %" PRIu64,
+            SPAN_ARGS(link.stats.name), held);
+        findings_report(admin, &finding);
+    }
+    finding.remedy = admin_get_text(found, "remedy");
+    if (finding.remedy[0] != '\0') {
+        reason_set(&cause, "link %.*s: no service record passes: %s", SPAN_ARGS(link.stats.name),
+            admin_get_text(found, "reason"));
+        findings_report(admin, &finding);
+    }
+    json_decref(found);
+}
+
+static void
+note_link(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason summary = { "" };
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-        check_obstacle(admin, link, direction, notes);
-        check_losses(admin, link, direction, notes, &summary);
+        check_obstacle(admin, link, direction);
+        check_losses(admin, link, direction, &summary);
         for (uint32_t i = 0; i < side->rule_count; i++) {
-            (void)admin_topics_rule_age(link, direction, &side->rules[i], notes);
+            (void)admin_topics_rule_age(link, direction, &side->rules[i]);
         }
     }
 }
@@ -304,16 +325,16 @@ note_link(struct admin_bridge *admin, const struct admin_link *link, json_t *not
 void
 admin_topics_notice(struct admin_bridge *admin, struct now now)
 {
-    json_t *notes = json_object();
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true
         };
         if (admin_topics_is_used(&link)) {
             link = admin_link_read(admin, i, now);
-            note_link(admin, &link, notes);
+            note_link(admin, &link);
+        }
+        if (admin_section_of(&link, POLICY_SERVICES) != NULL) {
+            check_services(admin, i, now);
         }
     }
-    json_decref(admin->topic_counters);
-    admin->topic_counters = notes;
 }

@@ -91,9 +91,8 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
         queued += bridge_topics_queued(bridge, id, direction);
     }
     return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side->accepts, "obstacle",
-        admin_topics_obstacle(link, direction), "losses",
-        admin_topics_losses(link, direction, NULL), "results",
-        admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
+        admin_topics_obstacle(link, direction), "losses", admin_topics_losses(link, direction),
+        "results", admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
         admin_u64(lost), "bytes", admin_u64(counters.bytes), "queued_bytes", admin_u64(queued));
 }
 

@@ -60,15 +60,14 @@ void admin_services_add_counts(struct admin_metrics *metrics, const struct admin
 json_t *admin_link_obstacle(const struct admin_link *link);
 json_t *admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction);
 
-/* Each second: note when the counters last grew, and raise the alert publications-lost. */
+/* Each second: note when the counters last grew, and report the findings about topics and services. */
 void admin_topics_notice(struct admin_bridge *admin, struct now now);
 struct reason admin_topics_key(const struct admin_link *link, enum policy_direction direction,
     const char *kind, struct span name);
 
-/* The losses of the last 5 minutes; the time since a rule's last publication, or UINT64_MAX. Readers pass NULL for `notes`. */
-json_t *admin_topics_losses(
-    const struct admin_link *link, enum policy_direction direction, json_t *notes);
-uint64_t admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
-    const struct topic_rule *rule, json_t *notes);
+/* The losses of the last 5 minutes; the time since a rule's last publication, or UINT64_MAX. */
+json_t *admin_topics_losses(const struct admin_link *link, enum policy_direction direction);
+uint64_t admin_topics_rule_age(
+    const struct admin_link *link, enum policy_direction direction, const struct topic_rule *rule);
 
 #endif

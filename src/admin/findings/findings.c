@@ -12,25 +12,32 @@
 void
 findings_begin_round(struct findings *findings, struct now now)
 {
-    json_t *since = json_incref(findings->since);
-    findings_destroy(findings);
+    json_decref(findings->list);
+    json_decref(findings->series);
     *findings = (struct findings){
-        .list = json_array(), .since = json_object(), .since_before = since, .now = now
+        .list = json_array(),
+        .series = json_object(),
+        .notes = json_object(),
+        .notes_before = findings->notes,
+        .counters = findings->counters,
+        .now = now,
     };
+    counter_log_begin_round(&findings->counters);
 }
 
 void
 findings_destroy(struct findings *findings)
 {
     json_decref(findings->list);
-    json_decref(findings->since);
-    json_decref(findings->since_before);
+    json_decref(findings->series);
+    json_decref(findings->notes);
+    counter_log_destroy(&findings->counters);
 }
 
 const char *
 finding_severity_name(enum finding_severity severity)
 {
-    static const char *const names[FINDING_SEVERITY_COUNT] = { "acknowledged", "warning",
+    static const char *const names[FINDING_SEVERITY_COUNT] = { "note", "acknowledged", "warning",
         "failed" };
     return names[severity];
 }
@@ -43,14 +50,14 @@ subject_of(const struct admin_bridge *admin, const struct finding *finding)
 
 /* NULL: the finding has no alert. */
 static const struct alert *
-raise_alert(struct admin_bridge *admin, const struct finding *finding)
+raise_alert(struct admin_bridge *admin, const struct finding *finding, bool is_inhibited)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    if (row->condition == NULL || !admin->alerts.config->enabled) {
-        return finding->alert;
+    if (!admin->alerts.config->enabled || (row->condition == NULL && finding->rule == NULL)) {
+        return NULL;
     }
-    const struct alert_fault fault = {
-        .rule = span_from_text(row->id),
+    const struct alert_fault built_in = {
+        .rule = span_from_text(row->alert != NULL ? row->alert : row->id),
         .subject = subject_of(admin, finding),
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
@@ -58,68 +65,62 @@ raise_alert(struct admin_bridge *admin, const struct finding *finding)
         .value_billionths = finding->value_billionths,
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
-    return alert_book_tell(&admin->alerts.book, &fault, admin->alerts.findings.now);
-}
-
-/* Whether each round of the last `seconds` has asked this for the finding. `phase` tells its timers apart. */
-static bool
-has_lasted(
-    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds)
-{
-    struct reason key;
-    if (seconds == 0) {
-        return true;
-    }
-    reason_set(&key, "%d %s %.*s", (int)finding->kind, phase, SPAN_ARGS(finding->subject));
-    const json_t *known = json_object_get(findings->since_before, key.text);
-    const struct instant since = { known == NULL ? findings->now.mono.ns
-                                                 : (uint64_t)json_integer_value(known) };
-    /* Without memory for its timer, a finding is shown early rather than never. */
-    return json_object_set_new_nocheck(
-               findings->since, key.text, json_integer((json_int_t)since.ns)) != 0 ||
-           instant_between(since, findings->now.mono) >= seconds * SEC_NS;
+    const struct alert_fault *fault = finding->rule != NULL ? finding->rule : &built_in;
+    struct alert_book *book = &admin->alerts.book;
+    /* An alert that fires already must not look resolved. */
+    return is_inhibited && !alert_book_is_firing(book, fault)
+               ? NULL
+               : alert_book_tell(book, fault, admin->alerts.findings.now);
 }
 
 static enum finding_severity
 severity_of(struct findings *findings, const struct finding *finding, const struct alert *alert)
 {
     const struct finding_row *row = finding_row(finding->kind);
+    if (row->impact == FINDING_NOTE) {
+        return FINDING_SEVERITY_NOTE;
+    }
     /* An acknowledgement cannot make a broken bridge look healthy. */
     if (alert != NULL && alert->acknowledged_at.ns != 0 && row->impact != FINDING_BRIDGE_FAILS) {
         return FINDING_SEVERITY_ACKNOWLEDGED;
     }
-    bool fails = row->impact != FINDING_WARNING && !finding->is_mild &&
-                 has_lasted(findings, finding, "grave", row->fails_after_s);
+    bool fails = row->impact != FINDING_WARNING && !finding->is_mild && !finding->has_ended &&
+                 findings_has_lasted(findings, finding, "grave", row->fails_after_s);
     return fails ? FINDING_SEVERITY_FAILED : FINDING_SEVERITY_WARNING;
 }
 
 static void
 append(struct admin_bridge *admin, const struct finding *finding, const struct alert *alert,
-    enum finding_severity severity)
+    enum finding_severity severity, const char *explained_by)
 {
     const struct finding_row *row = finding_row(finding->kind);
+    struct reason cause;
+    reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
     (void)json_array_append_new(admin->alerts.findings.list,
-        json_pack("{s:s,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o}", "id", row->id, "bridge",
-            admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)), "severity",
-            finding_severity_name(severity), "group", row->group, "cause",
-            admin_string(finding->cause), "remedy",
+        json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?}", "id", row->id, "bridge",
+            admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)), "link",
+            admin_text_or_null(finding->link), "severity", finding_severity_name(severity), "group",
+            row->group, "cause", admin_string(cause.text), "remedy",
             admin_string(finding->remedy != NULL ? finding->remedy : row->remedy), "runbook",
             "docs/runbook/symptoms.md#", row->runbook, "alert",
-            admin_string_or_null(alert == NULL ? NULL : alert->id)));
+            admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by));
 }
 
 void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
     struct findings *findings = &admin->alerts.findings;
-    const struct alert *alert = raise_alert(admin, finding);
-    if (!has_lasted(findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
+    const char *explained_by = findings_explain(findings, finding);
+    const struct alert *alert = raise_alert(
+        admin, finding, explained_by != NULL || findings_has_rule_alert(findings, finding));
+    if (!findings_has_lasted(
+            findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
         return;
     }
     enum finding_severity severity = severity_of(findings, finding, alert);
-    findings->counts[finding->kind]++;
-    if (findings->counts_by_severity[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
-        append(admin, finding, alert, severity);
+    findings_count_series(findings, finding, explained_by);
+    if (findings->counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
+        append(admin, finding, alert, severity, explained_by);
     }
 }
 
@@ -136,21 +137,22 @@ findings_report_error(
 
 void
 findings_report_clock(
-    struct admin_bridge *admin, struct span subject, const char *whose, int64_t offset_ns)
+    struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns)
 {
     struct reason cause;
     if (offset_ns > CLOCK_OFFSET_MAX_NS || offset_ns < -CLOCK_OFFSET_MAX_NS) {
         reason_set(&cause, "the clock of %s is %.0f s %s", whose,
             (double)offset_ns / (offset_ns > 0 ? 1e9 : -1e9), offset_ns > 0 ? "ahead" : "behind");
-        findings_report(
-            admin, &(struct finding){ FINDING_CLOCK_DIFFERS, subject, .cause = cause.text });
+        about.kind = FINDING_CLOCK_DIFFERS;
+        about.cause = cause.text;
+        findings_report(admin, &about);
     }
 }
 
 static void
 append_rest(struct admin_bridge *admin, enum finding_kind kind, enum finding_severity severity)
 {
-    uint32_t count = admin->alerts.findings.counts_by_severity[kind][severity];
+    uint32_t count = admin->alerts.findings.counts[kind][severity];
     struct reason cause;
     if (count > FINDINGS_OF_KIND_MAX) {
         reason_set(&cause, "Further findings of the kind %s: %" PRIu32, finding_row(kind)->id,
@@ -158,25 +160,20 @@ append_rest(struct admin_bridge *admin, enum finding_kind kind, enum finding_sev
         const struct finding rest = { .kind = kind,
             .cause = cause.text,
             .remedy = "mpregctl links, status and alerts list all" };
-        append(admin, &rest, NULL, severity);
+        append(admin, &rest, NULL, severity, NULL);
     }
 }
 
 void
 findings_end_round(struct admin_bridge *admin)
 {
+    struct findings *findings = &admin->alerts.findings;
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
             append_rest(admin, kind, severity);
         }
     }
-}
-
-void
-findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings)
-{
-    admin_metrics_family(metrics, "mpreg_findings", "Present findings of this bridge, by id.");
-    for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
-        admin_metrics_by(metrics, "id", finding_row(kind)->id, findings->counts[kind]);
-    }
+    json_decref(findings->notes_before);
+    findings->notes_before = NULL;
+    counter_log_end_round(&findings->counters);
 }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * findings.h - what is wrong with a running bridge: the list that doctor, the web page, the built-in alerts and a metric show.
+ * findings.h - what is wrong with a running bridge: the list that doctor, the web page, the built-in alerts, the monitoring pages
+ * and Prometheus show.
  *
  * Each round of the alerts builds the list anew. findings_table.c has one row for each kind. To add a kind, add its enum value and
- * its row, call findings_report() in a round, and list it in docs/runbook/alerts.md.
+ * its row, call findings_report() in a round, and list it in docs/runbook/alerts.md. To page for it, add it to a rule of
+ * deploy/prometheus/alerts.yaml.
  */
 #ifndef ADMIN_FINDINGS_FINDINGS_H
 #define ADMIN_FINDINGS_FINDINGS_H
@@ -11,8 +13,10 @@
 #include "admin/admin.h"
 #include "admin/alerts/alert_book.h"
 #include "admin/common/admin_metrics.h"
+#include "admin/findings/counter_log.h"
 
 struct admin_bridge;
+struct bridge_link_stats;
 
 /* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
 enum finding_kind {
@@ -26,37 +30,66 @@ enum finding_kind {
     FINDING_CLUSTER_LOST,
     FINDING_DEFERRED,
     FINDING_SIBLING_UNREACHABLE,
+    FINDING_TWO_CARRIERS,
     FINDING_BRIDGE_CLONED,
     FINDING_FUNCTIONS_DROPPED,
+    FINDING_MESSAGES_DROPPED,
+    FINDING_CONNECTIONS_TURNED_AWAY,
     FINDING_LINK_STALLS,
     FINDING_LINK_DOWN,
+    FINDING_CERTIFICATE_NOT_ACCEPTED,
     FINDING_RECONNECT_FAILING,
+    FINDING_ADDRESS_FAILING,
     FINDING_LINK_DAMPED,
+    FINDING_LINK_FLAPS,
     FINDING_TABLE_DIVERGED,
     FINDING_FUNCTION_LOST,
+    FINDING_LINK_OVERLOADED,
     FINDING_FUNCTION_FAILING,
+    FINDING_CALLS_REFUSED,
+    FINDING_BREAKERS_OPEN,
     FINDING_PROBE_FAILING,
     FINDING_TOPICS_STOPPED,
     FINDING_PUBLICATIONS_LOST,
     FINDING_TOPICS_BLOCKED,
+    FINDING_SERVICES_BLOCKED,
+    FINDING_FAILURES,
     FINDING_RULE,
     FINDING_STATE_NOT_STORED,
     FINDING_ACCESS_LOG_FAILING,
     FINDING_WEBHOOK_FAILING,
     FINDING_RELOAD_REFUSED,
     FINDING_CERTIFICATE_REFUSED,
+    FINDING_CERTIFICATE_EXPIRING,
     FINDING_CERTIFICATE_ENDING,
     FINDING_RENEWAL_OVERDUE,
     FINDING_SIBLINGS_DIFFER,
     FINDING_POLICY_DIFFERS,
     FINDING_STATE_ON_NETWORK,
+    FINDING_ADVERTISEMENTS_SKIPPED,
+    FINDING_PATH_LIMITED,
+    FINDING_HANDSHAKES_LIMITED,
+    FINDING_LINK_CLOSED,
+    FINDING_DIALER_WITHOUT_LINK,
+    FINDING_HANDSHAKES_FAILED,
+    FINDING_STRANGERS_REFUSED,
+    FINDING_CLOCK_STEPPED,
+    FINDING_LOG_LINES_DROPPED,
 };
-#define FINDING_KIND_COUNT (FINDING_STATE_ON_NETWORK + 1)
+#define FINDING_KIND_COUNT (FINDING_LOG_LINES_DROPPED + 1)
 
 enum finding_impact {
-    FINDING_WARNING = 0,
+    FINDING_NOTE = 0, /* worth knowing, but nothing is harmed */
+    FINDING_WARNING,
     FINDING_BRIDGE_FAILS,  /* a failure on this bridge, and a warning on its siblings */
     FINDING_TRAFFIC_FAILS, /* a failure on all bridges of the federation */
+};
+
+/* One event raises one alert: a symptom raises none while an outage explains it (finding_causes.c). */
+enum finding_role {
+    FINDING_INDEPENDENT = 0,
+    FINDING_OUTAGE, /* of its link, or without a link of all */
+    FINDING_SYMPTOM,
 };
 
 struct finding_row {
@@ -65,7 +98,9 @@ struct finding_row {
     enum finding_impact impact;
     const char *runbook; /* a section of docs/runbook/symptoms.md */
     const char *remedy;  /* for a finding without its own */
-    /* The built-in alert with the name `id`; without a condition there is none. */
+    enum finding_role role;
+    /* The built-in alert; without a condition there is none. */
+    const char *alert; /* NULL: its name is `id` */
     const char *condition;
     const char *severity;
     uint32_t fires_after_s;
@@ -81,14 +116,17 @@ struct finding {
     struct span subject; /* empty: this bridge */
     const char *cause;
     const char *remedy; /* NULL: that of the row */
+    struct span link;   /* empty: it concerns no single link */
     bool is_mild;       /* a warning whatever its row says, as when a sibling has taken over */
-    const char *alert_message; /* where several findings share an alert; NULL: `cause` */
-    int64_t value_billionths;  /* of the alert */
-    const struct alert *alert; /* FINDING_RULE: the alert of the configured rule */
+    bool has_ended;     /* it counts the last minutes, but the harm has stopped */
+    const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
+    int64_t value_billionths;       /* of the alert */
+    const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
 };
 
 enum finding_severity {
-    FINDING_SEVERITY_ACKNOWLEDGED = 0,
+    FINDING_SEVERITY_NOTE = 0,
+    FINDING_SEVERITY_ACKNOWLEDGED,
     FINDING_SEVERITY_WARNING,
     FINDING_SEVERITY_FAILED,
 };
@@ -100,12 +138,13 @@ const char *finding_severity_name(enum finding_severity severity);
 #define FINDINGS_OF_KIND_MAX 20u
 
 struct findings {
-    json_t *list; /* the items of /v1/findings that are about this bridge */
-    uint32_t counts[FINDING_KIND_COUNT];
-    uint32_t counts_by_severity[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
-    json_t *since;        /* when each delayed finding began, in monotonic ns */
-    json_t *since_before; /* the same of the previous round */
-    struct now now;       /* of the round */
+    json_t *list;   /* the items of /v1/findings that are about this bridge */
+    json_t *series; /* of mpreg_findings; findings_metrics.c */
+    uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
+    json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
+    json_t *notes_before; /* the same of the previous round */
+    struct counter_log counters;
+    struct now now; /* of the round */
 };
 
 void findings_begin_round(struct findings *findings, struct now now);
@@ -116,17 +155,39 @@ void findings_report_error(
 void findings_end_round(struct admin_bridge *admin);
 void findings_destroy(struct findings *findings);
 
+/* finding_timers.c: whether each round of the last `seconds` has asked this for the finding. `phase` tells its timers apart. */
+bool findings_has_lasted(
+    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
+
+/* Whether calls that failed have stopped doing so: the last failure is some seconds old, and a success has followed. */
+bool findings_has_recovered(
+    const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures);
+
+/* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL. */
+const char *findings_explain(struct findings *findings, const struct finding *finding);
+
+/* Whether a configured rule of this round already alerts for the same calls. */
+bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);
+
 /* The checks of a round, each in the file of its name. Topics and stored state have theirs beside their data. */
 void findings_check_cluster(struct admin_bridge *admin);
 void findings_check_links(struct admin_bridge *admin);
+void findings_check_path(
+    struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
 void findings_check_process(struct admin_bridge *admin);
+void findings_check_certificates(struct admin_bridge *admin);
+void findings_check_counters(struct admin_bridge *admin);
 
-/* Report a clock that differs by more than 5 s. `whose` follows "the clock of". */
+/* Report a clock that differs by more than 5 s. `about` has the subject and the link; `whose` follows "the clock of". */
 void findings_report_clock(
-    struct admin_bridge *admin, struct span subject, const char *whose, int64_t offset_ns);
+    struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns);
 
 /* /v1/findings, with those of siblings; `self` is a struct admin_bridge. */
 void findings_serve(void *self, const struct admin_call *call);
+
+/* findings_metrics.c */
+void findings_count_series(
+    struct findings *findings, const struct finding *finding, const char *explained_by);
 void findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings);
 
 #endif

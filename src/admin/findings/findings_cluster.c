@@ -45,7 +45,8 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         return true;
     case MEMBER_CHECK_NOT_LISTED:
         *kind = FINDING_OFFERS_NOT_LISTED;
-        reason_add(cause, "does not list the imports of the bridge at %.*s", SPAN_ARGS(own_url));
+        reason_add(cause, "does not list the imports or the subscription of the bridge at %.*s",
+            SPAN_ARGS(own_url));
         return true;
     case MEMBER_CHECK_NOT_DIALED:
         *kind = FINDING_SERVER_NOT_DIALED;
@@ -56,9 +57,24 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
     return false;
 }
 
+/* Whether a sibling that has taken over also has this bridge's imports: the same partners and policies, and their links up. */
+static bool
+siblings_have_imports(const struct admin_bridge *admin)
+{
+    bool has_all = json_array_size(admin->siblings.differences) == 0;
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
+        for (size_t k = 0; k < json_array_size(list); k++) {
+            has_all = has_all && strcmp(admin_get_text(json_array_get(list, k), "id"),
+                                     finding_row(FINDING_LINK_DOWN)->id) != 0;
+        }
+    }
+    return has_all;
+}
+
 /* true: a member has failed its check, which explains the verdict. */
 static bool
-check_members(struct admin_bridge *admin, bool is_deferred)
+check_members(struct admin_bridge *admin, bool is_covered)
 {
     const struct member *member = bridge_member(admin->bridge);
     struct member_node node;
@@ -66,7 +82,7 @@ check_members(struct admin_bridge *admin, bool is_deferred)
     for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
         struct reason cause;
         struct finding finding = {
-            .subject = node.url, .cause = cause.text, .is_mild = is_deferred
+            .subject = node.url, .cause = cause.text, .is_mild = is_covered
         };
         if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
             findings_report(admin, &finding);
@@ -74,7 +90,8 @@ check_members(struct admin_bridge *admin, bool is_deferred)
         }
         if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
             reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
-            findings_report_clock(admin, node.url, cause.text, node.clock_offset_ns);
+            findings_report_clock(
+                admin, (struct finding){ .subject = node.url }, cause.text, node.clock_offset_ns);
         }
     }
     return has_failure;
@@ -99,6 +116,36 @@ seed_remedy(const char *error)
     return remedy;
 }
 
+static bool
+is_sibling_url(const struct admin_bridge *admin, struct span url)
+{
+    bool found = false;
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX && !found; i++) {
+        found = span_equal(admin_get_span(admin->siblings.slots[i].entry, "url"), url);
+    }
+    return found;
+}
+
+/* Whether the cluster is meant to have a server or node: a seed that does not answer is no known sibling. */
+static bool
+expects_member(const struct admin_bridge *admin)
+{
+    const struct member *member = bridge_member(admin->bridge);
+    const struct text_list *seeds = &member_config_of(member)->seeds;
+    struct member_seed seed;
+    struct member_node node;
+    bool expects = false;
+    for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
+        expects = expects || !is_sibling_url(admin, seed.url);
+    }
+    for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
+        expects =
+            expects || (text_list_has(seeds, node.url) && !node.dialed_up && !node.inbound_up &&
+                           !member_is_bridge(member, node.url) && !is_sibling_url(admin, node.url));
+    }
+    return expects;
+}
+
 static void
 check_seeds(struct admin_bridge *admin)
 {
@@ -116,6 +163,57 @@ check_seeds(struct admin_bridge *admin)
 }
 
 static void
+check_skipped(struct admin_bridge *admin)
+{
+    const struct skipped_entry *first = NULL;
+    size_t count = 0;
+    struct reason cause;
+    LIST_EACH (const struct skipped_entry, entry,
+        &member_skipped(bridge_member(admin->bridge))->entries, link) {
+        first = count++ == 0 ? entry : first;
+    }
+    if (first != NULL) {
+        reason_set(&cause,
+            "advertisements that the bridge cannot read: %zu, such as %s of %s (%s: %s)", count,
+            reason_escape(first->is.name).text, reason_escape(first->is.node.node_id).text,
+            first->is.fault.key, message_result_name(first->is.fault.result));
+        findings_report(admin,
+            &(struct finding){ .kind = FINDING_ADVERTISEMENTS_SKIPPED, .cause = cause.text });
+    }
+}
+
+/* The first federation whose topics this bridge imports, and that `entry` lists too unless it is NULL. Empty: there is none. */
+static struct span
+find_carried(const struct admin_bridge *admin, const json_t *entry)
+{
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        if (!admin_bridge_is_carrying(admin, i)) {
+            continue;
+        }
+        const struct span name = bridge_link_stats(admin->bridge, i).federation;
+        if (entry == NULL || json_object_getn(json_object_get(entry, "carries"),
+                                 (const char *)name.data, name.size) != NULL) {
+            return name;
+        }
+    }
+    return SPAN_NONE;
+}
+
+static void
+check_carriers(struct admin_bridge *admin, const json_t *entry)
+{
+    const char *name = admin_get_text(entry, "bridge");
+    const struct span federation = find_carried(admin, entry);
+    struct reason cause;
+    if (federation.size > 0) {
+        reason_set(&cause, "%s carries the topics of %.*s too, so subscribers get two copies", name,
+            SPAN_ARGS(federation));
+        findings_report(admin,
+            &(struct finding){ FINDING_TWO_CARRIERS, span_from_text(name), .cause = cause.text });
+    }
+}
+
+static void
 check_sibling(struct admin_bridge *admin, const json_t *entry)
 {
     const char *name = admin_get_text(entry, "bridge");
@@ -125,6 +223,9 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
         "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike; "
         "with a company's certificates, all siblings need the same issuing authority"
     };
+    if (json_object_size(json_object_get(entry, "carries")) > 0) {
+        check_carriers(admin, entry);
+    }
     if (error[0] == '\0') {
         return;
     }
@@ -133,6 +234,12 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
             finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, name);
     }
     reason_set(&cause, "%s cannot be asked: %s", name, error);
+    const struct span carried = find_carried(admin, NULL);
+    if (carried.size > 0) {
+        reason_add(&cause,
+            "; if it runs, it may carry the topics of %.*s too, and subscribers get two copies",
+            SPAN_ARGS(carried));
+    }
     findings_report(admin, &(struct finding){ FINDING_SIBLING_UNREACHABLE, span_from_text(name),
                                .cause = cause.text, .remedy = remedy.text });
 }
@@ -143,13 +250,16 @@ findings_check_cluster(struct admin_bridge *admin)
     const struct member *member = bridge_member(admin->bridge);
     enum cluster_verdict verdict = cluster_verdict(member);
     bool is_deferred = verdict == CLUSTER_DEFERRED;
-    bool is_explained = check_members(admin, is_deferred);
+    bool is_covered = is_deferred && siblings_have_imports(admin);
+    bool is_explained = check_members(admin, is_covered);
+    bool lacks_member =
+        !member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin));
     check_seeds(admin);
-    if (!is_explained &&
-        (verdict == CLUSTER_LOST || (verdict != CLUSTER_USABLE && !member_has_provider(member)))) {
+    check_skipped(admin);
+    if (!is_explained && (verdict == CLUSTER_LOST || lacks_member)) {
         findings_report(admin, &(struct finding){ .kind = FINDING_CLUSTER_LOST,
                                    .cause = "No MPREG server or node of the cluster is connected",
-                                   .is_mild = is_deferred });
+                                   .is_mild = is_covered });
     }
     if (is_deferred) {
         findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_links.c - findings about links and their sessions. A link that its operator has closed has none. */
+/* findings_links.c - findings about links and their sessions. A link that its operator has closed has only that one. */
 #include <inttypes.h>
 
 #include "admin/bridge/admin_bridge.h"
@@ -7,12 +7,44 @@
 #include "admin/findings/findings.h"
 #include "host/link/link_remedy.h"
 
+/* A session flaps if it has broken more often than this, with less than the quiet time between the breaks. */
+#define FLAPS_MAX      3u
+#define FLAPS_QUIET_NS (600 * SEC_NS)
+
+/* A link counts as overloaded for so long after it has refused a call. */
+#define OVERLOADED_NS (60 * SEC_NS)
+
 static void
 report(struct admin_bridge *admin, enum finding_kind kind, const struct bridge_link_stats *link,
     const char *cause, const char *remedy)
 {
-    findings_report(admin,
-        &(struct finding){ kind, session_name_link(link->name), .cause = cause, .remedy = remedy });
+    const struct span name = session_name_link(link->name);
+    findings_report(
+        admin, &(struct finding){ kind, name, .cause = cause, .remedy = remedy, .link = name });
+}
+
+static void
+report_closed(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    struct reason cause;
+    struct reason remedy = { "to reopen it, remove that line and reload" };
+    switch (link->block) {
+    case LINK_BLOCK_FILES:
+        reason_set(
+            &cause, "link %.*s is disabled by enabled: false in its file", SPAN_ARGS(link->name));
+        break;
+    case LINK_BLOCK_FEDERATION:
+        reason_set(&cause, "partner %.*s is blocked on all bridges", SPAN_ARGS(link->federation));
+        reason_set(
+            &remedy, "to end the block: mpregctl link enable %.*s --all", SPAN_ARGS(link->name));
+        break;
+    case LINK_BLOCK_NONE:
+        reason_set(&cause, "link %.*s is %s on this bridge", SPAN_ARGS(link->name),
+            link->disabled ? "disabled" : "drained");
+        reason_set(&remedy, "to reopen it: mpregctl link enable %.*s", SPAN_ARGS(link->name));
+        break;
+    }
+    report(admin, FINDING_LINK_CLOSED, link, cause.text, remedy.text);
 }
 
 static void
@@ -27,15 +59,30 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
                                         : link_remedy(error));
 }
 
+/*
+ * A link with max_bridges dials the addresses that have no connection. With a connection for each item of `connect`, a failure is
+ * probably only that of a name's other address family.
+ */
+static bool
+has_unconnected_address(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const struct config_link *config = admin_bridge_link_config(admin, link->index);
+    return config != NULL && link->bridges_up < config->connect_count;
+}
+
 static void
 check_addresses(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    const char *error = admin_link_redial_error(admin, link);
+    const char *error = admin_link_search_error(admin, link->index);
     struct reason cause;
-    if (error != NULL) {
+    if (error != NULL && admin_link_redial_error(admin, link) != NULL) {
         reason_set(&cause, "Link %.*s will stay down after its next break: %s",
             SPAN_ARGS(link->name), error);
         report(admin, FINDING_RECONNECT_FAILING, link, cause.text, link_remedy(error));
+    } else if (error != NULL && has_unconnected_address(admin, link)) {
+        reason_set(&cause, "link %.*s: another of the partner's addresses fails: %s",
+            SPAN_ARGS(link->name), error);
+        report(admin, FINDING_ADDRESS_FAILING, link, cause.text, link_remedy(error));
     }
 }
 
@@ -80,6 +127,54 @@ label_of(const struct admin_bridge *admin, const struct bridge_link_stats *sessi
     return label;
 }
 
+static struct counter_growth
+read_counter(const struct admin_bridge *admin, const struct bridge_link_stats *session,
+    const char *name, uint64_t count, uint64_t quiet_ns)
+{
+    const struct findings *findings = &admin->alerts.findings;
+    struct reason key = { "" };
+    if (count > 0) {
+        reason_set(&key, "%s of %.*s", name, SPAN_ARGS(session->name));
+    }
+    return counter_log_read(&findings->counters, key.text, count, quiet_ns, findings->now.mono);
+}
+
+/* A closed session's counters are read too, so that its old events are not new when it reopens. */
+static void
+check_counters(struct admin_bridge *admin, const struct bridge_link_stats *session, bool is_open)
+{
+    const struct counter_growth flaps =
+        read_counter(admin, session, "flaps", session->session->flaps, FLAPS_QUIET_NS);
+    const struct counter_growth refusals = read_counter(
+        admin, session, "refusals", session->session->traffic.calls_refused, OVERLOADED_NS);
+    struct reason cause;
+    if (is_open && flaps.age_ns < FLAPS_QUIET_NS && flaps.burst > FLAPS_MAX) {
+        reason_set(&cause, "link %s has broken %" PRIu64 " times, the last %" PRIu64 " s ago",
+            label_of(admin, session).text, flaps.burst, flaps.age_ns / SEC_NS);
+        report(admin, FINDING_LINK_FLAPS, session, cause.text, NULL);
+    }
+    if (is_open && refusals.age_ns < OVERLOADED_NS) {
+        reason_set(&cause, "link %s refuses calls that it cannot carry in time: %" PRIu64 " so far",
+            label_of(admin, session).text, refusals.burst);
+        report(admin, FINDING_LINK_OVERLOADED, session, cause.text, NULL);
+    }
+}
+
+static void
+check_breakers(
+    struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label)
+{
+    uint32_t count = session->counters.breakers_opened == 0
+                         ? 0
+                         : bridge_open_breakers(admin->bridge, session->session_id);
+    struct reason cause;
+    if (count > 0) {
+        reason_set(
+            &cause, "link %s: providers that keep failing and are avoided: %" PRIu32, label, count);
+        report(admin, FINDING_BREAKERS_OPEN, session, cause.text, NULL);
+    }
+}
+
 static void
 check_session(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
@@ -89,8 +184,12 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
     if (session->state == LINK_UP &&
         link_health_clock_offset(&session->session->health, &offset_ns)) {
         reason_set(&cause, "the partner's bridge of link %s", label.text);
-        findings_report_clock(admin, session_name_link(session->name), cause.text, offset_ns);
+        const struct span link = session_name_link(session->name);
+        findings_report_clock(
+            admin, (struct finding){ .subject = link, .link = link }, cause.text, offset_ns);
     }
+    findings_check_path(admin, session, label.text);
+    check_breakers(admin, session, label.text);
     if (session->session->stalls > 0) {
         reason_set(&cause,
             "link %s connects but carries nothing (%" PRIu64 " in a row), as with a wrong MTU",
@@ -126,7 +225,9 @@ findings_check_links(struct admin_bridge *admin)
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         if (link.state == LINK_UP) {
             check_addresses(admin, &link);
-        } else if (!link.disabled && !link.drained) {
+        } else if (link.disabled || link.drained) {
+            report_closed(admin, &link);
+        } else {
             report_down(admin, &link);
         }
     }
@@ -135,6 +236,7 @@ findings_check_links(struct admin_bridge *admin)
         if (!instant_reached(session.session->clone_until, admin->alerts.findings.now.mono)) {
             report_clone(admin, &session);
         }
+        check_counters(admin, &session, !session.disabled && !session.drained);
         if (!session.disabled && !session.drained) {
             check_session(admin, &session);
         }

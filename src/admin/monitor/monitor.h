@@ -122,6 +122,7 @@ struct monitor_view {
     struct monitor_number memory_percent; /* of memory_max */
     uint64_t caller_count;                /* who make them: clients, or links */
     struct monitor_configuration configuration;
+    struct monitor_alerts findings; /* of a bridge: "critical" for a failure, else "warning" */
 };
 
 struct json_writer;

@@ -157,6 +157,26 @@ conclude_all(struct monitor_clusters *clusters)
     clusters->health = judge(clusters->score_ppm, ALL_HEALTHY_PPM, ALL_DEGRADED_PPM);
 }
 
+/* Open connections do not make a cluster healthy while the bridge has a finding about it. Returns the same bound for all. */
+static enum monitor_health
+apply_findings(const struct monitor_view *view, struct monitor_clusters *clusters)
+{
+    enum monitor_health overall = MONITOR_HEALTHY;
+    for (size_t i = 0; i < view->findings.count; i++) {
+        const struct monitor_alert *finding = &view->findings.list[i];
+        struct monitor_cluster *cluster = ensure(clusters, finding->cluster_id);
+        bool is_failure = span_is(finding->severity, "critical");
+        enum monitor_health health = is_failure ? MONITOR_CRITICAL : MONITOR_DEGRADED;
+        if (cluster != NULL && cluster->health < health) {
+            cluster->health = health;
+        }
+        if (is_failure && overall < MONITOR_CRITICAL) {
+            overall = cluster == clusters->list ? MONITOR_CRITICAL : MONITOR_DEGRADED;
+        }
+    }
+    return overall;
+}
+
 static struct monitor_number
 connected_percent(const struct monitor_view *view)
 {
@@ -204,7 +224,9 @@ monitor_clusters_make(
             cluster->health = MONITOR_UNAVAILABLE;
         }
     }
+    enum monitor_health by_findings = apply_findings(view, clusters);
     conclude_all(clusters);
+    clusters->health = by_findings > clusters->health ? by_findings : clusters->health;
     clusters->connected_percent = connected_percent(view);
     return true;
 }

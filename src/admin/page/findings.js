@@ -5,7 +5,7 @@ import { gather, itemsOf } from "./federation.js";
 import { time } from "./format.js";
 import { badge } from "./parts.js";
 
-/** @typedef {{ id: string, bridge: string, subject: string, severity: string, cause: string, remedy: string, runbook: string }} Finding */
+/** @typedef {{ id: string, bridge: string, subject: string, link: string | null, severity: string, cause: string, remedy: string, runbook: string }} Finding */
 
 /** A banner names so many findings. */
 const BANNER_MAX = 6;
@@ -13,9 +13,9 @@ const BANNER_MAX = 6;
 /** @type {Record<string, string>} */
 const tones = { failed: "bad", warning: "part", firing: "bad", pending: "part" };
 
-/** The findings that nobody has acknowledged. @returns {Promise<Finding[]>} */
+/** The failures and warnings that nobody has acknowledged. @returns {Promise<Finding[]>} */
 export const openFindings = async () => (await get("/v1/findings", { fresh: 1 })).findings
-  .filter((/** @type {Finding} */ one) => one.severity !== "acknowledged");
+  .filter((/** @type {Finding} */ one) => one.severity === "failed" || one.severity === "warning");
 
 /** @param {Finding[]} findings @param {string} bridge the one that serves the page */
 export const banner = (findings, bridge) => h("section", { class: "worries", role: "status" },

@@ -17,7 +17,7 @@ export async function load([name = ""], status) {
     get("/v1/events", { link: name, limit: 20, fold: 1 }), openFindings(),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events, status, findings: findings.filter((one) => one.subject.split(":")[0] === link?.name) };
+  return { link, past, agreement, events: events.events, status, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */

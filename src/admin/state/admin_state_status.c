@@ -83,7 +83,7 @@ check_policies(struct admin_bridge *admin)
         const char *link = json_string_value(json_array_get(applied, i));
         struct reason cause;
         struct finding finding = { FINDING_POLICY_DIFFERS, span_from_text(link),
-            .cause = cause.text };
+            .cause = cause.text, .link = span_from_text(link) };
         reason_set(&cause, "the policy in use on link %s differs from the files", link);
         if (span_from_text(admin->state->directory).size == 0) {
             finding.remedy = "put the change into the files: without state_dir the next reload or "

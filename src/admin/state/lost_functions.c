@@ -139,8 +139,20 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
             SPAN_ARGS(row->key.function));
     }
-    findings_report(state->admin, &(struct finding){ FINDING_FUNCTION_LOST,
-                                      span_from_text(subject.text), .cause = message.text });
+    findings_report(
+        state->admin, &(struct finding){ FINDING_FUNCTION_LOST, span_from_text(subject.text),
+                          .cause = message.text, .link = session_name_link(row->key.link) });
+}
+
+static bool
+has_recovered(const struct admin_state *state, const struct usage_group *group, struct span subject)
+{
+    uint64_t failures = 0;
+    for (size_t i = 0; i < group->count; i++) {
+        failures += group->rows[i]->total.failed + group->rows[i]->total.refused;
+    }
+    return findings_has_recovered(
+        &state->admin->alerts.findings, subject, group->total_calls - failures, failures);
 }
 
 /* false: the row's function does not fail. */
@@ -166,9 +178,15 @@ raise_failing(struct admin_state *state, const struct usage_row *row)
         " were refused or timed out",
         SPAN_ARGS(name), sums.calls, row->key.link.size > 0 ? " over link " : "",
         SPAN_ARGS(group.link), sums.failed, sums.refused);
-    findings_report(state->admin,
-        &(struct finding){ FINDING_FUNCTION_FAILING, span_from_text(subject.text),
-            .cause = message.text, .is_mild = bad * 100 < sums.calls * OUTAGE_PERCENT });
+    const struct finding finding = {
+        .kind = sums.refused > sums.failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING,
+        .subject = span_from_text(subject.text),
+        .cause = message.text,
+        .link = group.link,
+        .has_ended = has_recovered(state, &group, span_from_text(subject.text)),
+        .is_mild = bad * 100 < sums.calls * OUTAGE_PERCENT,
+    };
+    findings_report(state->admin, &finding);
     return true;
 }
 

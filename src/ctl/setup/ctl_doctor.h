@@ -36,6 +36,7 @@ struct doctor {
     json_t *status;          /* of the running bridge; NULL: it does not run */
     json_t *links;           /* likewise: an array */
     json_t *siblings;        /* likewise: /v1/siblings */
+    bool has_findings;       /* the running bridge has listed them */
     bool is_blocked;         /* somebody has its port: perhaps itself, and does not tell us */
     const char *group;       /* "files"; printed with its first finding */
     bool group_is_printed;
@@ -67,9 +68,10 @@ const json_t *doctor_link(const struct doctor *doctor, const char *name);
 /* Whether calls can go over it now. */
 bool doctor_link_is_up(const struct doctor *doctor, const char *name);
 
-/* Whether an operator of this bridge has disabled or drained a link of doctor_link(). */
 /* How findings name an item of `links`: "eu", or "eu (bridge eu-2)" if the link has several sessions. */
 struct reason doctor_session_label(const struct doctor *doctor, const json_t *session);
+
+/* Whether an operator of this bridge has disabled or drained a link of doctor_link(). */
 bool doctor_link_is_closed(const json_t *link);
 
 /* ---- The parts ---- */
@@ -94,10 +96,11 @@ void doctor_look_at_exports(struct doctor *doctor);
 void doctor_look_at_state(struct doctor *doctor);
 void doctor_look_at_siblings(struct doctor *doctor);
 void doctor_look_at_topics(struct doctor *doctor);
-
-/* Whether a sibling, an item of /v1/siblings, carries the same topics as this bridge. */
-void doctor_look_at_carriers(struct doctor *doctor, const json_t *sibling);
 void doctor_look_at_paths(struct doctor *doctor);
 void doctor_look_at_calls(struct doctor *doctor);
+
+/* For programs before 0.5.0. `sibling` is an item of /v1/siblings. */
+void doctor_look_at_older_bridge(struct doctor *doctor);
+void doctor_look_at_older_sibling(struct doctor *doctor, const json_t *sibling);
 
 #endif

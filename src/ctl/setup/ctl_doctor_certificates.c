@@ -38,16 +38,20 @@ say_end(struct wall end)
 static void
 look_at_expiry(void *owner, const struct tls_expiry *item)
 {
+    struct doctor *doctor = owner;
     struct reason link = { "" };
     bool soon = tls_ends_soon(item->start, item->end, log_sink_now().wall, TLS_WARNING_NS);
     const char *help = item->of_peer
                            ? "tell the partner"
                            : "run mpregctl cert renew, or write a new one over it: a running "
                              "bridge takes it by itself (docs/tasks/certificates.md)";
+    if (soon && doctor->has_findings) {
+        return;
+    }
     if (item->link != NULL) {
         reason_set(&link, "link %s: ", item->link);
     }
-    doctor_find(owner, soon ? DOCTOR_WARNING : DOCTOR_OK, soon ? help : NULL, "%s%s %s %s",
+    doctor_find(doctor, soon ? DOCTOR_WARNING : DOCTOR_OK, soon ? help : NULL, "%s%s %s %s",
         link.text, tls_item_kind_name(item->kind), item->name, say_end(item->end).text);
 }
 
@@ -68,34 +72,6 @@ report_far(
     doctor_find(doctor, DOCTOR_OK, NULL,
         "link %s: bridge %s and this one accept each other; its certificate %s", link->name, bridge,
         say_end(end).text);
-}
-
-/* Only the running bridge has seen the chains of its peers. */
-static void
-look_at_far_chains(struct doctor *doctor)
-{
-    struct wall end;
-    json_t *answer = doctor->status == NULL ? NULL : doctor_ask(doctor, "/v1/certificates");
-    CTL_EACH (item, json_object_get(answer, "far_bridges")) {
-        /* Without a resume window, a session never moves to a new connection. */
-        if (ctl_flag(item, "outdated") && doctor->config->resume_window_ns > 0) {
-            doctor_find(doctor, DOCTOR_WARNING,
-                "the link fails at its next connection if the partner lacks the authority: send it "
-                "mpregctl peer update NAME --authority FILE. With resume_window: 0s at the "
-                "partner, this warning is normal",
-                "link %s: bridge %s has not accepted our new certificate", ctl_text(item, "link"),
-                ctl_text(item, "far_bridge"));
-        }
-    }
-    CTL_EACH (item, json_object_get(answer, "ending")) {
-        if (ctl_flag(item, "of_peer") && doctor_link_is_up(doctor, ctl_text(item, "link")) &&
-            value_read_time(ctl_text(item, "not_after"), &end) == VALUE_OK) {
-            doctor_find(doctor, DOCTOR_WARNING, "tell the partner", "link %s: %s %s %s",
-                ctl_text(item, "link"), ctl_text(item, "kind"), ctl_text(item, "name"),
-                say_end(end).text);
-        }
-    }
-    json_decref(answer);
 }
 
 static void
@@ -120,46 +96,6 @@ visit(struct doctor *doctor, const struct config_link *link, const struct value_
         (unsigned)address->port, reason.text);
 }
 
-/*
- * A link with max_bridges dials the addresses that have no connection. With a connection for each
- * item of `connect`, a failure is probably only that of a name's other address family.
- */
-static void
-look_at_free_place(struct doctor *doctor, const struct config_link *link)
-{
-    const char *reason = "";
-    size_t connected = 0;
-    CTL_EACH (place, doctor->links) {
-        if (span_is(session_name_link(span_from_text(ctl_text(place, "name"))), link->name)) {
-            connected += !ctl_flag(place, "spare");
-            reason = ctl_text(place, "search_error");
-        }
-    }
-    if (connected < link->connect_count &&
-        span_starts_with(span_from_text(reason), SPAN("cannot connect"))) {
-        doctor_find(doctor, DOCTOR_WARNING, link_remedy(reason),
-            "link %s: another of the partner's addresses fails: %s", link->name, reason);
-    }
-}
-
-static void
-report_closed(struct doctor *doctor, const char *name, const json_t *state)
-{
-    struct reason help;
-    if (ctl_is(state, "blocked_by", "files")) {
-        doctor_find(doctor, DOCTOR_WARNING, "to reopen it, remove that line and reload",
-            "link %s is disabled by enabled: false in its file", name);
-    } else if (ctl_is(state, "blocked_by", "federation")) {
-        reason_set(&help, "to end the block: mpregctl link enable %s --all", name);
-        doctor_find(doctor, DOCTOR_WARNING, help.text, "partner %s is blocked on all bridges",
-            ctl_text(state, "federation"));
-    } else {
-        reason_set(&help, "to reopen it: mpregctl link enable %s", name);
-        doctor_find(doctor, DOCTOR_WARNING, help.text, "link %s is %s on this bridge", name,
-            ctl_text(state, "state"));
-    }
-}
-
 /* The running bridge knows: a visitor with its certificate would take the place of its connection. */
 static void
 look_at_running(struct doctor *doctor, const struct config_link *link)
@@ -169,14 +105,7 @@ look_at_running(struct doctor *doctor, const struct config_link *link)
     if (doctor_link_is_up(doctor, link->name) &&
         value_read_time(ctl_text(state, "session.far_certificate_ends_at"), &end) == VALUE_OK) {
         report_far(doctor, link, ctl_text(state, "far_bridge"), end);
-        look_at_free_place(doctor, link);
-        return;
-    }
-    if (doctor_link_is_closed(state)) {
-        report_closed(doctor, link->name, state);
-        return;
-    }
-    if (state == NULL) {
+    } else if (state == NULL) {
         doctor_find(doctor, DOCTOR_FAULT, "mpregctl reload",
             "link %s is unknown to the running bridge", link->name);
     }
@@ -213,5 +142,4 @@ doctor_look_at_certificates(struct doctor *doctor)
     for (size_t i = 0; i < config->link_count; i++) {
         look_at_far(doctor, &config->links[i]);
     }
-    look_at_far_chains(doctor);
 }

@@ -32,13 +32,10 @@ show_finding(struct doctor *doctor, const json_t *finding)
     bool is_own = ctl_is(finding, "bridge", ctl_text(doctor->status, "bridge"));
     enum doctor_state state = ctl_is(finding, "severity", "failed")         ? DOCTOR_FAULT
                               : ctl_is(finding, "severity", "acknowledged") ? DOCTOR_SKIPPED
+                              : ctl_is(finding, "severity", "note")         ? DOCTOR_OK
                                                                             : DOCTOR_WARNING;
     struct reason remedy;
     struct reason prefix = { "" };
-    /* The section on certificates lists each of this bridge's with its end. */
-    if (is_own && ctl_is(finding, "id", "certificate-ending")) {
-        return;
-    }
     reason_set(&remedy, "%s",
         state == DOCTOR_SKIPPED ? "its alert is acknowledged" : ctl_text(finding, "remedy"));
     if (!is_own) {
@@ -50,51 +47,6 @@ show_finding(struct doctor *doctor, const json_t *finding)
         doctor_begin(doctor, ctl_text(finding, "group"));
     }
     doctor_find(doctor, state, remedy.text, "%s%s", prefix.text, ctl_text(finding, "cause"));
-}
-
-static void
-show_older_link(struct doctor *doctor, const json_t *link)
-{
-    if (ctl_real(link, "session.stalls") > 0) {
-        doctor_find(doctor, DOCTOR_FAULT, ctl_text(link, "session.remedy"),
-            "link %s connects but carries nothing, as with a wrong MTU",
-            doctor_session_label(doctor, link).text);
-    }
-    CTL_EACH (probe, ctl_at(link, "probes")) {
-        if (ctl_flag(probe, "failing") && ctl_is(link, "state", "up")) {
-            doctor_find(doctor, DOCTOR_FAULT, "mpregctl events --kind call",
-                "link %s: the probe %s says: %s", doctor_session_label(doctor, link).text,
-                ctl_text(probe, "function"), ctl_text(probe, "result"));
-        }
-    }
-}
-
-/* A bridge before 0.5.0 has no findings. */
-static void
-show_older_bridge(struct doctor *doctor)
-{
-    json_t *answer = doctor_ask(doctor, "/v1/alerts");
-    doctor_find(doctor, answer == NULL ? DOCTOR_FAULT : DOCTOR_WARNING,
-        "if it is older than 0.5.0, upgrade and restart it, or use its own mpregctl",
-        "the bridge reports no findings, so several checks are missing");
-    CTL_EACH (reason, ctl_at(doctor->status, "reasons")) {
-        doctor_find(doctor, DOCTOR_FAULT, NULL, "%s",
-            json_is_string(reason) ? json_string_value(reason) : "");
-    }
-    CTL_EACH (link, doctor->links) {
-        show_older_link(doctor, link);
-    }
-    if (ctl_flag(answer, "webhook.enabled") && ctl_text(answer, "webhook.fault")[0] != '\0') {
-        doctor_find(doctor, DOCTOR_FAULT, "correct alerts.webhook, or start its receiver",
-            "alerts do not reach the webhook: %s", ctl_text(answer, "webhook.fault"));
-    }
-    CTL_EACH (alert, ctl_at(answer, "alerts")) {
-        if (ctl_is(alert, "state", "firing") && ctl_text(alert, "acknowledged_at")[0] == '\0') {
-            doctor_find(doctor, ctl_is(alert, "condition", "disk") ? DOCTOR_FAULT : DOCTOR_WARNING,
-                "see docs/runbook/alerts.md", "%s", ctl_text(alert, "message"));
-        }
-    }
-    json_decref(answer);
 }
 
 void
@@ -109,9 +61,10 @@ doctor_show_findings(struct doctor *doctor)
         doctor->siblings = doctor_ask(doctor, "/v1/siblings");
     }
     json_t *answer = doctor_ask(doctor, "/v1/findings?fresh=1");
+    doctor->has_findings = answer != NULL;
     doctor_begin(doctor, "findings");
     if (answer == NULL) {
-        show_older_bridge(doctor);
+        doctor_look_at_older_bridge(doctor);
     }
     CTL_EACH (finding, ctl_at(answer, "findings")) {
         show_finding(doctor, finding);

@@ -136,15 +136,6 @@ static void
 look_at_members(struct doctor *doctor)
 {
     const json_t *cluster = ctl_at(doctor->status, "cluster");
-    const json_t *skipped = ctl_at(cluster, "skipped");
-    if (json_array_size(skipped) > 0) {
-        const json_t *first = json_array_get(skipped, 0);
-        doctor_find(doctor, DOCTOR_WARNING,
-            "see SKIPPED in mpregctl functions, topics and services",
-            "advertisements that the bridge cannot read: %zu, such as %s of %s (%s: %s)",
-            json_array_size(skipped), ctl_text(first, "name"), ctl_text(first, "node"),
-            ctl_text(first, "key"), ctl_text(first, "fault"));
-    }
     if (!json_is_true(ctl_at(cluster, "has_servers"))) {
         return;
     }

@@ -376,6 +376,8 @@ link_handshake_name(enum link_handshake result)
         return "busy";
     case LINK_HANDSHAKE_SILENT:
         return "silent";
+    case LINK_HANDSHAKE_NO_LINK:
+        return "no_link";
     }
     return "unknown";
 }

@@ -199,8 +199,9 @@ enum link_handshake {
     LINK_HANDSHAKE_LIMITED, /* turned away at the door: the rate */
     LINK_HANDSHAKE_BUSY,   /* the same: too many under way, no memory or too few file descriptors */
     LINK_HANDSHAKE_SILENT, /* the peer closed without a byte, or a valid connection was not needed */
+    LINK_HANDSHAKE_NO_LINK, /* a bridge of a federation without a link here: a future or former partner */
 };
-#define LINK_HANDSHAKE_COUNT 5u
+#define LINK_HANDSHAKE_COUNT 6u
 const char *link_handshake_name(enum link_handshake result);
 
 /* Counts since the connection was made. */
@@ -246,6 +247,9 @@ void link_host_list_expiries(const struct link_host *host, tls_visit_expiry visi
 /* Each connected bridge of a link, which is an index into the TLS settings, with the authority that vouches for it. */
 void link_host_list_anchors(
     const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner);
+
+/* Each connected bridge whose connection was made with a certificate of ours that has been replaced since. */
+void link_host_list_outdated(const struct link_host *host, tls_visit_peer visit, void *owner);
 
 /* Close listeners and connections (each with its callback, reason "shutting down"), then on_stopped. */
 void link_host_stop(struct link_host *host);

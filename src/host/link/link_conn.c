@@ -247,7 +247,9 @@ report(struct link_conn *conn)
         callbacks->on_refused(
             callbacks->owner, conn->user, conn->reason.text, conn->retry_after_ns, conn->stalled);
     } else {
-        conn->host->handshakes[conn->outcome]++;
+        bool lacks_link = conn->outcome == LINK_HANDSHAKE_FAILED && conn->ssl != NULL &&
+                          tls_session_lacks_link(conn->ssl);
+        conn->host->handshakes[lacks_link ? LINK_HANDSHAKE_NO_LINK : conn->outcome]++;
         if (conn->outcome != LINK_HANDSHAKE_SILENT) {
             callbacks->on_rejected(callbacks->owner, conn->address, conn->reason.text);
         }

@@ -122,3 +122,15 @@ link_host_list_anchors(
         }
     }
 }
+
+void
+link_host_list_outdated(const struct link_host *host, tls_visit_peer visit, void *owner)
+{
+    const struct tls_settings *settings = tls_context_settings(host->tls);
+    LIST_EACH (const struct link_conn, conn, &host->conns, link) {
+        if (conn->state == LINK_CONN_OPEN && conn->is_outdated &&
+            tls_session_link(conn->ssl) < settings->link_count) {
+            visit(owner, settings->links[tls_session_link(conn->ssl)].name, conn->identity.bridge);
+        }
+    }
+}

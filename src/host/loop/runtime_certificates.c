@@ -111,6 +111,14 @@ runtime_list_anchors(
 }
 
 void
+runtime_list_outdated(const struct runtime *runtime, tls_visit_peer visit, void *owner)
+{
+    if (is_links(runtime, RUNTIME_CERTIFICATE_LINKS)) {
+        link_host_list_outdated(runtime->links, visit, owner);
+    }
+}
+
+void
 runtime_list_expiries(const struct runtime *runtime, enum runtime_certificate_use use,
     tls_visit_expiry visit, void *owner)
 {

@@ -61,6 +61,9 @@ void runtime_list_expiries(const struct runtime *runtime, enum runtime_certifica
 void runtime_list_anchors(
     const struct runtime *runtime, size_t link, tls_visit_anchor visit, void *owner);
 
+/* As link_host_list_outdated(). */
+void runtime_list_outdated(const struct runtime *runtime, tls_visit_peer visit, void *owner);
+
 /* What is loaded now, but for the files of single links. Nothing when there is none. */
 void runtime_list_certificates(
     const struct runtime *runtime, enum runtime_certificate_use use, tls_visit visit, void *owner);

@@ -147,6 +147,9 @@ MUST_CHECK bool tls_session_set_link(struct ssl_st *ssl, struct span link, struc
 /* The link whose authorities have verified the peer, in the session's context. SIZE_MAX: none. */
 size_t tls_session_link(const struct ssl_st *ssl);
 
+/* Whether the peer has named itself as a bridge of a federation that has no link here. Nothing proves that name. */
+bool tls_session_lacks_link(const struct ssl_st *ssl);
+
 /*
  * After the handshake: who is the peer? `expected` is the federation it must name, empty: any.
  *

@@ -31,6 +31,8 @@ struct tls_expiries {
 typedef void (*tls_visit_anchor)(
     void *owner, const char *bridge, const struct tls_expiry *anchor, bool is_outdated);
 
+typedef void (*tls_visit_peer)(void *owner, const char *link, const char *bridge);
+
 /* Two tls_visit functions for a struct tls_expiries: keep the item of each kind that ends first, or last. */
 void tls_expiries_keep_first(void *expiries, const struct tls_item *item);
 void tls_expiries_keep_last(void *expiries, const struct tls_item *item);

@@ -29,6 +29,7 @@ struct session {
     const struct tls_link *link; /* in `context`; NULL: none, or not known yet */
     bool is_verified;
     bool is_sibling;
+    bool lacks_link;
     struct reason_escaped sibling_issuer; /* of the certificate that a sibling has presented */
     struct tls_identity claim;            /* of the peer; empty texts: it has made none */
     char own_claim[2 * (TLS_IDENTITY_NAME_MAX + 1)];
@@ -261,8 +262,10 @@ find_and_verify(struct session *session, const struct tls_presented *peer)
     }
     if (session->link == NULL) {
         /* It is refused in any case, but a peer with a trusted chain is told why. */
-        session->link = find_link_to(
-            context, names.by_pattern.federation[0] != '\0' ? &names.by_pattern : &session->claim);
+        const struct tls_identity *named =
+            names.by_pattern.federation[0] != '\0' ? &names.by_pattern : &session->claim;
+        session->link = find_link_to(context, named);
+        session->lacks_link = session->link == NULL && named->federation[0] != '\0';
         verdict = verify_for_link(session, session->link, peer);
     }
     GENERAL_NAMES_free(names.alternative);
@@ -497,6 +500,13 @@ tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl
     CHECK(session_of(ssl)->context == context);
     CHECK(session_of(ssl)->is_verified);
     return identify_peer(ssl, expected, identity, reason);
+}
+
+bool
+tls_session_lacks_link(const struct ssl_st *ssl)
+{
+    const struct session *session = session_of(ssl);
+    return session != NULL && session->lacks_link;
 }
 
 /* `session` is NULL on a connection of the cluster. */

@@ -170,6 +170,175 @@ START_TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
 }
 END_TEST
 
+static const struct {
+    const char *name;
+    struct link_progress socket;
+    const char *remedy; /* NULL: there is no finding */
+} paths[] = {
+    { "healthy", { "cubic", 10000, 1, .busy_us = 10000000, .send_buffer_limited_us = 100000 },
+        NULL },
+    { "losses", { "cubic", 10000, 100, .busy_us = 1 }, "tcp_allowed_congestion_control" },
+    { "losses with bbr", { "bbr", 10000, 100, .busy_us = 1 }, NULL },
+    { "send buffer", { "bbr", .busy_us = 10000000, .send_buffer_limited_us = 6000000 },
+        "tcp_wmem" },
+    { "receive window", { "bbr", .busy_us = 10000000, .receive_window_limited_us = 6000000 },
+        "tcp_rmem" },
+};
+
+START_TEST(a_path_that_tcp_limits_is_a_warning_that_names_the_setting)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    bridge_session(rig->bridges[US].bridge, 0)->protocol.stats.socket = paths[_i].socket;
+    json_t *json = asked("/v1/findings", "fresh=1");
+    bool is_found = strcmp(text_at(json, "findings.0.id"), "path-limited") == 0;
+    ck_assert_msg(is_found == (paths[_i].remedy != NULL), "%s", paths[_i].name);
+    if (paths[_i].remedy != NULL) {
+        ck_assert_str_eq(text_at(json, "findings.0.severity"), "warning");
+        ck_assert_ptr_nonnull(strstr(text_at(json, "findings.0.remedy"), paths[_i].remedy));
+    }
+    json_decref(json);
+}
+END_TEST
+
+/* One round with only these findings. Returns whether the symptom has an alert. */
+static bool
+symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t after_s)
+{
+    struct findings *findings = &admin_us.alerts.findings;
+    struct now now = findings->now;
+    now.mono = instant_after(now.mono, after_s * SEC_NS);
+    findings_begin_round(findings, now);
+    if (outage != NULL) {
+        findings_report(&admin_us, outage);
+    }
+    if (symptom.cause != NULL) {
+        findings_report(&admin_us, &symptom);
+    }
+    findings_end_round(&admin_us);
+    alert_book_end_round(&admin_us.alerts.book, now);
+    const json_t *last = json_array_get(findings->list, json_array_size(findings->list) - 1);
+    return symptom.cause != NULL && json_is_string(json_object_get(last, "alert"));
+}
+
+#define ON_LINK(kind_, link_)                                                                      \
+    ((struct finding){ kind_, SPAN(link_), .cause = "test", .link = SPAN(link_) })
+#define LOSSES     ON_LINK(FINDING_PUBLICATIONS_LOST, "eu")
+#define NO_SYMPTOM ((struct finding){ .cause = NULL })
+
+static const struct finding cluster_lost = { .kind = FINDING_CLUSTER_LOST, .cause = "test" };
+
+START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    judge();
+    struct finding ended = LOSSES;
+    ended.has_ended = true;
+    ck_assert(!symptom_alerts(&cluster_lost, LOSSES, 1));
+    char *text = metrics_text();
+    ck_assert(has_line(text, "mpreg_findings{id=\"publications-lost\",link=\"eu\",subject=\"eu\","
+                             "explained_by=\"cluster-lost\"} 1"));
+    free(text);
+    ck_assert(!symptom_alerts(&cluster_lost, LOSSES, 3600));
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    ck_assert(!symptom_alerts(NULL, ended, 200));
+    ck_assert_msg(symptom_alerts(NULL, LOSSES, 1), "new losses are another event");
+}
+END_TEST
+
+START_TEST(an_outage_hides_neither_older_nor_later_alerts_nor_other_links)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    judge();
+    ck_assert(symptom_alerts(NULL, LOSSES, 1));
+    ck_assert_msg(symptom_alerts(&cluster_lost, LOSSES, 1), "an alert that fires stays");
+    ck_assert(!symptom_alerts(&cluster_lost, NO_SYMPTOM, 1));
+    ck_assert_msg(symptom_alerts(&cluster_lost, LOSSES, 600), "an old outage explains nothing new");
+    ck_assert(!symptom_alerts(NULL, NO_SYMPTOM, 1));
+    ck_assert(symptom_alerts(&ON_LINK(FINDING_LINK_DOWN, "ap"), LOSSES, 1));
+}
+END_TEST
+
+START_TEST(refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    judge();
+    const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
+    ck_assert(!symptom_alerts(&ON_LINK(FINDING_FAILURES, "eu"), refused, 1));
+    ck_assert(symptom_alerts(NULL, refused, 1));
+    ck_assert_str_eq(alert_next(&admin_us.alerts.book.now, NULL)->rule, "function-failing");
+}
+END_TEST
+
+START_TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
+{
+    static const struct {
+        uint64_t after_s, successes, failures;
+        bool has_recovered;
+    } steps[] = { { 1, 5, 9, false }, { 60, 5, 9, false }, { 1, 6, 9, true }, { 1, 6, 10, false },
+        { 9, 7, 10, false }, { 1, 7, 10, true } };
+    struct findings findings = { .now = rig->now };
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    for (size_t i = 0; i < COUNT_OF(steps); i++) {
+        findings.now.mono = instant_after(findings.now.mono, steps[i].after_s * SEC_NS);
+        counter_log_begin_round(&findings.counters);
+        ck_assert_msg(findings_has_recovered(&findings, SPAN("f"), steps[i].successes,
+                          steps[i].failures) == steps[i].has_recovered,
+            "step %zu", i);
+        counter_log_end_round(&findings.counters);
+    }
+    findings_destroy(&findings);
+}
+END_TEST
+
+static void
+expect_first_finding(const char *id, const char *severity)
+{
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "findings.0.id"), id);
+    ck_assert_str_eq(text_at(json, "findings.0.severity"), severity);
+    json_decref(json);
+}
+
+START_TEST(a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    uint64_t *flaps = &bridge_session(rig->bridges[US].bridge, 0)->protocol.stats.flaps;
+    *flaps = 3;
+    judge_with_node(1);
+    pass_with_node(610);
+    *flaps = 6;
+    judge_with_node(1);
+    expect_first_finding("(none)", "(none)");
+    *flaps = 7;
+    judge_with_node(1);
+    expect_first_finding("link-flaps", "note");
+    pass_with_node(610);
+    judge_with_node(1);
+    expect_first_finding("(none)", "(none)");
+}
+END_TEST
+
+START_TEST(the_health_page_follows_the_findings)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_bridge_begin_monitor(&admin_us);
+    join_both();
+    static const char *const expected[] = { "healthy", "degraded", "critical" };
+    const struct finding stalls = ON_LINK(FINDING_LINK_STALLS, "eu");
+    const struct finding *const findings[] = { NULL, &stalls, &cluster_lost };
+    judge();
+    (void)symptom_alerts(findings[_i], NO_SYMPTOM, 1);
+    json_t *json = asked("/health", "");
+    ck_assert_str_eq(text_at(json, "federation_health.overall_status"), expected[_i]);
+    ck_assert_int_eq(number_at(json, "federation_health.critical_clusters"), _i > 0);
+    ck_assert_uint_eq(json_array_size(at(json, "findings")), _i > 0);
+    json_decref(json);
+    monitor_past_free(&admin_us.monitor.monitor.past);
+}
+END_TEST
+
 START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -387,6 +556,14 @@ main(void)
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
     tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
     tcase_add_test(tests, a_link_that_stalls_is_a_failure_with_a_remedy);
+    tcase_add_loop_test(
+        tests, a_path_that_tcp_limits_is_a_warning_that_names_the_setting, 0, COUNT_OF(paths));
+    tcase_add_test(tests, a_symptom_raises_no_alert_during_or_after_its_outage);
+    tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
+    tcase_add_test(tests, refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one);
+    tcase_add_test(tests, calls_have_recovered_only_after_a_success_and_ten_quiet_seconds);
+    tcase_add_test(tests, a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them);
+    tcase_add_loop_test(tests, the_health_page_follows_the_findings, 0, 3);
     tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
     tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
     tcase_add_test(tests, a_place_that_was_unused_does_not_make_its_link_unavailable);

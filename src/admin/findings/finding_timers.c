@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* finding_timers.c - how long a finding has lasted, and whether its harm has stopped. */
+#include "admin/findings/findings.h"
+
+#define RECOVERED_NS (10 * SEC_NS)
+
+bool
+findings_has_lasted(
+    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds)
+{
+    struct reason key;
+    if (seconds == 0) {
+        return true;
+    }
+    reason_set(&key, "%d %s %.*s", (int)finding->kind, phase, SPAN_ARGS(finding->subject));
+    const json_t *known = json_object_get(findings->notes_before, key.text);
+    const struct instant since = { known == NULL ? findings->now.mono.ns
+                                                 : (uint64_t)json_integer_value(known) };
+    /* Without memory for its timer, a finding is shown early rather than never. */
+    return json_object_set_new_nocheck(
+               findings->notes, key.text, json_integer((json_int_t)since.ns)) != 0 ||
+           instant_between(since, findings->now.mono) >= seconds * SEC_NS;
+}
+
+bool
+findings_has_recovered(
+    const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures)
+{
+    struct reason key;
+    reason_set(&key, "successes of %.*s", SPAN_ARGS(subject));
+    uint64_t success_age_ns =
+        counter_log_read(&findings->counters, key.text, successes, 0, findings->now.mono).age_ns;
+    reason_set(&key, "failures of %.*s", SPAN_ARGS(subject));
+    uint64_t failure_age_ns =
+        counter_log_read(&findings->counters, key.text, failures, 0, findings->now.mono).age_ns;
+    return failure_age_ns >= RECOVERED_NS && success_age_ns < failure_age_ns;
+}

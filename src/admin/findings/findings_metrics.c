@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_metrics.c - mpreg_findings, the metric that carries the findings to Prometheus. */
+#include "admin/common/admin_json.h"
+#include "admin/findings/findings.h"
+
+void
+findings_count_series(
+    struct findings *findings, const struct finding *finding, const char *explained_by)
+{
+    const char *id = finding_row(finding->kind)->id;
+    struct reason key;
+    reason_set(&key, "%s %s %.*s", id, explained_by == NULL ? "" : explained_by,
+        SPAN_ARGS(finding->subject));
+    if (json_object_get(findings->series, key.text) == NULL) {
+        (void)json_object_set_new_nocheck(findings->series, key.text,
+            json_pack("{s:s,s:o,s:o,s:s?}", "id", id, "link", admin_text(finding->link), "subject",
+                admin_text(finding->subject), "explained_by", explained_by));
+    }
+}
+
+static bool
+is_present(const struct findings *findings, enum finding_kind kind)
+{
+    uint32_t count = 0;
+    for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
+        count += findings->counts[kind][severity];
+    }
+    return count > 0;
+}
+
+static void
+add_sample(struct admin_metrics *metrics, struct span id, const json_t *series)
+{
+    admin_metrics_sample(metrics,
+        ADMIN_LABELS({ "id", id }, { "link", admin_get_span(series, "link") },
+            { "subject", admin_get_span(series, "subject") },
+            { "explained_by", admin_get_span(series, "explained_by") }),
+        series != NULL);
+}
+
+/* An absent kind has a sample of 0, so that a bridge without findings differs from a program that has no such metric. */
+void
+findings_add_metrics(struct admin_metrics *metrics, const struct findings *findings)
+{
+    const char *key = NULL;
+    const json_t *series = NULL;
+    admin_metrics_family(metrics, "mpreg_findings", "1 for each present finding of this bridge.");
+    for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
+        if (!is_present(findings, kind)) {
+            add_sample(metrics, span_from_text(finding_row(kind)->id), NULL);
+        }
+    }
+    json_object_foreach(findings->series, key, series)
+    {
+        add_sample(metrics, admin_get_span(series, "id"), series);
+    }
+}
