@@ -437,7 +437,8 @@ expects_route(struct search *search, const struct options *options, struct insta
     const struct bridge *bridge = search->bridge;
     const struct hop *route = &options->route;
     bool is_closed = route->rank == HOP_CLOSED;
-    if (route->rank == HOP_EXPECTED || (is_closed && awaits_sibling_route(bridge, search->call))) {
+    if (route->rank == HOP_EXPECTED ||
+        (route->rank >= HOP_UNREACHABLE && awaits_sibling_route(bridge, search->call))) {
         const struct session *session =
             route->session == SESSION_NONE ? NULL : bridge_session(bridge, route->session);
         if (session != NULL && session_awaits_restart(session, bridge->now.mono)) {
