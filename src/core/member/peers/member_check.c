@@ -60,7 +60,8 @@ member_check_result(const struct member *member, const struct roster_node *node)
     if (check->listing_misses >= LISTING_MISSES_MAX) {
         return MEMBER_CHECK_NOT_LISTED;
     }
-    return node->status.is_server && node->dialed.v == 0 && node->failures >= DIAL_FAILURES_MAX
+    return node->status.is_server && node->dialed.v == 0 &&
+                   (node->failures >= DIAL_FAILURES_MAX || check->was_silent)
                ? MEMBER_CHECK_NOT_DIALED
                : MEMBER_CHECK_PASSED;
 }
@@ -227,6 +228,8 @@ receive_echo(struct member *member, struct roster_node *node, const struct peer 
         check->dialed_us_at = member->now->mono;
     }
     check->cannot_dial = instant_between(check->dialed_us_at, member->now->mono) > DIAL_WAIT_NS;
+    check->was_silent =
+        node->dialed.v == 0 && (check->was_silent || check->unanswered_rounds > SILENT_ROUNDS);
     check->unanswered_rounds = 0;
     check->relayed_descriptors = 0;
     check->has_answered = true;

@@ -27,6 +27,7 @@ struct member_check {
     /* Rounds since the oldest unanswered echo, or 0. Rounds do not pass while this process is stalled. */
     uint32_t unanswered_rounds;
     bool has_answered;
+    bool was_silent; /* until our connection to it closed, and no dial has succeeded since */
     struct instant
         dialed_us_at; /* the last answer on a connection of its own, or the first answer */
     bool cannot_dial;
