@@ -13,8 +13,8 @@ from authority import DAY
 from browser import Browser
 from partners import PartnersCase
 from state_world import BLOCK, POLICY, StateTest
+from terminal import Terminal
 from test_alerts import Webhook
-from test_terminal import Terminal
 from world import await_that, free_port, programs_folder
 
 

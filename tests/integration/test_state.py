@@ -13,6 +13,7 @@ import time
 from pathlib import Path
 
 from state_world import BLOCK, NEVER, POLICY, StateTest
+from terminal import Terminal
 from world import HERE, PATIENCE_SECONDS, Process, await_that, free_port
 
 
@@ -184,6 +185,14 @@ class StateKeptTest(StateTest):
             series = self.bridge.get_json("/v1/history?link=eu&range=month")["links"][0]["series"]
             self.assertEqual(sum(filter(None, series["prunes"]["operator"])), 4)
             self.assertEqual(self.bridge.stop(), 0)
+
+    def test_a_terminal_gets_a_short_audit(self):
+        self.start()
+        self.apply(POLICY + "".join(f"# {number} {'long ' * 30}\n" for number in range(9)))
+        short, whole = (Terminal(self.bridge, "audit", *wide).end().splitlines() for wide in ((), ("--wide",)))
+        self.assertLessEqual(max(map(len, short)), 80, short)
+        self.assertRegex(short[-1], r"\d+ more lines \(--wide\)")
+        self.assertIn("# 8 " + "long " * 29, whole[-1])
 
     def test_a_database_of_schema_1_is_read(self):
         with contextlib.closing(sqlite3.connect(self.database)) as database:

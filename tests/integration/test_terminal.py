@@ -1,47 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl on a terminal: what fits, colours, and pictures that follow each other."""
-import fcntl
 import json
 import os
-import pty
 import re
 import signal
-import struct
-import subprocess
-import termios
 
 from case import SharedTest
-from world import POLICIES, ThreeFederations, await_that, program
-
-
-class Terminal:
-    """mpregctl with a terminal of that size for its output."""
-
-    def __init__(self, member, *arguments, size=(24, 80), **environment):
-        self.master, slave = pty.openpty()
-        fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", *size, 0, 0))
-        environment = {**os.environ, "TERM": "xterm", **environment}
-        self.popen = subprocess.Popen([program("mpregctl"), "--admin", member.admin_url, *arguments], stdout=slave, stderr=slave,
-                                      stdin=subprocess.DEVNULL, env=environment)
-        os.close(slave)
-        os.set_blocking(self.master, False)
-        self.text = ""
-
-    def read(self):
-        """Everything so far."""
-        try:
-            while data := os.read(self.master, 65536):
-                self.text += data.decode()
-        except OSError:
-            pass  # nothing more for now, or the end
-        return self.text
-
-    def end(self):
-        self.popen.wait(30)
-        self.read()
-        os.close(self.master)
-        return self.text.replace("\r\n", "\n")
-
+from terminal import Terminal
+from world import POLICIES, ThreeFederations, await_that
 
 LINKS_COLUMNS = ["LINK", "STATE", "FOR", "FAILED", "REFUSED", "EXPORTED", "IMPORTED", "RTT"]
 

@@ -10,7 +10,7 @@ static const struct admin_page pages[] = {
     { .path = "/readyz/rollout", .serve = admin_bridge_serve_rollout, .is_open = true },
     { .path = "/metrics", .serve = admin_bridge_serve_metrics },
     { .path = "/v1/status", .serve = admin_bridge_serve_status, .for_siblings = true },
-    { .path = "/v1/history", .serve = admin_bridge_serve_history },
+    { .path = "/v1/history", .serve = admin_bridge_serve_history, .for_siblings = true },
     { .path = "/v1/certificates", .serve = admin_serve_certificates, .for_siblings = true },
     ADMIN_RELOAD_PAGE,
     { .path = "/v1/links", .serve = admin_bridge_serve_links, .for_siblings = true },

@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { h, svg } from "./dom.js";
 import { count, some } from "./format.js";
-import { bridgesOf, needsAttention, stateOf, toneOf } from "./parts.js";
+import { addressOfLink, bridgesOf, needsAttention, stateOf, toneOf } from "./parts.js";
 
 /** Lines are drawn for about so many links; further partners are tiles. */
 const LINES_MAX = 12;
@@ -67,14 +67,14 @@ export function picture(bridges, links, findings) {
   const middle = (index) => ((index + 0.5) * height) / bridges.length;
   return h("figure", { class: "federation" },
     h("figcaption", {}, `${some(bridges.length, "bridge")}, ${some(partners.length, "partner")}; calls of the last 5 minutes`),
-    h("div", { class: "scroll" }, svg("svg", { class: "map", viewBox: `0 0 1000 ${height}`, role: "img",
+    h("div", { class: "scroll" }, svg("svg", { class: "map", viewBox: `0 0 1000 ${height}`, role: "group",
       "aria-label": drawn.map(({ name, own }) => `${name}: ${own.map(label).join("; ")}`).join(". ") },
     drawn.map(({ name, own, top }) => svg("g", {}, own.map((/** @type {any} */ link, /** @type {number} */ row) => {
       const [from, to] = [middle(link.from), top + (row + 1) * ROW];
       return svg("g", { class: `mark-${toneOfLink(link)}` },
         svg("path", { d: `M210 ${from}C320 ${from} 320 ${to} 430 ${to}H820`, "stroke-dasharray": link.state !== "up" && "5 4",
           "stroke-width": Math.max(1.5, Math.log10(link.recent.calls + 1)) }),
-        svg("text", { x: 435, y: to - 6 }, label(link)));
+        svg("a", { href: addressOfLink(link.name, link.sibling) }, svg("text", { x: 435, y: to - 6 }, label(link))));
     }), svg("rect", { x: 820, y: top + 4, width: 178, height: own.length * ROW + 8, rx: 8 }),
     svg("text", { x: 832, y: top + (own.length * ROW) / 2 + 13 }, svg("title", {}, name), cut(name, 18)))),
     bridges.map((one, index) => svg("g", {}, svg("title", {}, one.bridge),
@@ -83,6 +83,7 @@ export function picture(bridges, links, findings) {
       svg("text", { x: 14, y: middle(index) + 16, class: "faint" }, one.error ? "cannot be asked"
         : failing.has(one.bridge) ? "needs attention" : traffic(links.filter((link) => link.from === index))))))),
     h("ul", { class: "tiles" }, partners.map(({ name, own }, index) => h("li", { title: own.map(label).join("\n"), class: index < drawn.length && "drawn" }, name,
-      index < drawn.length ? own.map((link) => h("small", { class: `mark-${toneOfLink(link)}` }, label(link)))
+      index < drawn.length ? own.map((link) => h("small", {},
+        h("a", { class: `mark-${toneOfLink(link)}`, href: addressOfLink(link.name, link.sibling) }, label(link))))
         : h("small", {}, own.map((link) => h("span", { class: `mark-${toneOfLink(link)}` }, `${link.state} `)), traffic(own))))));
 }

@@ -10,14 +10,24 @@ import { badge, bridgesOf, choices, eventTable, remarks, stateOf } from "./parts
 /** Empty: what fits the time that is known. */
 let range = "";
 
+/** The path under which a sibling's routes are served; empty for this bridge. @param {string} sibling */
+async function prefixOf(sibling) {
+  if (sibling === "") {
+    return "";
+  }
+  const { bridges } = await get("/v1/siblings");
+  return `/v1/siblings/${bridges.find((/** @type {any} */ one) => one.bridge === sibling)?.address ?? "unknown"}`;
+}
+
 /** @param {string[]} names @param {any} status */
-export async function load([name = ""], status) {
+export async function load([name = "", sibling = ""], status) {
+  const prefix = await prefixOf(sibling);
   const [links, past, agreement, events, findings] = await Promise.all([
-    get("/v1/links", { view: "partners" }), history(range, name), get(`/v1/links/${encodeURIComponent(name)}/agreement`),
-    get("/v1/events", { link: name, limit: 20, fold: 1 }), openFindings(),
+    get(`${prefix}/v1/links`, { view: "partners" }), history(range, name, prefix), get(`${prefix}/v1/links/${encodeURIComponent(name)}/agreement`),
+    get(`${prefix}/v1/events`, { link: name, limit: 20, fold: 1 }), openFindings(),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events, status, findings: findings.filter((one) => one.link === link?.name) };
+  return { link, past, agreement, events: events.events, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -120,7 +130,7 @@ function topicsAndServices({ topics, services }) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ link, past, agreement, events, findings, status }, page) {
+export function draw({ link, past, agreement, events, findings, status, sibling }, page) {
   if (link === undefined) {
     return [h("p", {}, "There is no such link.")];
   }
@@ -130,10 +140,10 @@ export function draw({ link, past, agreement, events, findings, status }, page) 
     one.function, badge(one.failing ? "failing" : "well", one.failing ? "bad" : "good"), one.result ?? "–",
     duration(one.seconds), one.seconds_ago === null ? "–" : `${duration(one.seconds_ago)} ago`]));
   return [
-    h("h2", {}, `Link ${link.name} `, badge(stateOf(link))),
+    h("h2", {}, `Link ${link.name}${sibling && ` on ${sibling}`} `, badge(stateOf(link))),
     findings.length > 0 && banner(findings, status.bridge),
     told.length > 0 && h("p", { class: "hint" }, told.join("; ")),
-    actions(link, page),
+    sibling ? h("p", { class: "hint" }, `To change this link, use the page of ${sibling}, or mpregctl link with --all.`) : actions(link, page),
     facts(link),
     topicsAndServices(link),
     h("h3", {}, "Past"),
@@ -143,7 +153,7 @@ export function draw({ link, past, agreement, events, findings, status }, page) 
     h("h3", {}, "Agreement"),
     h("ul", {}, agreementOf("The partner was offered", "our functions", agreement.export),
       agreementOf("We were offered", "its functions", agreement.import)),
-    h("p", {}, h("a", { href: `#/functions/${encodeURIComponent(link.name)}` }, "Functions of this link")),
+    !sibling && h("p", {}, h("a", { href: `#/functions/${encodeURIComponent(link.name)}` }, "Functions of this link")),
     probes.length > 0 && table("Probes", ["Function", "State", "Result", "Took", "When"], probes, ""),
     eventTable(events, "Nothing has happened on this link."),
   ];

@@ -11,26 +11,27 @@ import { isFailing, usesOf } from "./usage.js";
 /** The hour of so many links is small enough to be fetched often. */
 const FEW_LINKS = 32;
 
-/** @type {{ at: number, range: string, link: string, answer: any }[]} */
+/** @type {{ at: number, range: string, link: string, prefix: string, answer: any }[]} */
 let kept = [];
 
 /**
  * The past, which is long and changes slowly: asked again after half a minute.
  * @param {string} range "hour", "day", "month", or empty: the day, or the hour if no more is known
  * @param {string} link empty: all
+ * @param {string} prefix of a sibling's routes
  * @returns {Promise<any>}
  */
-export async function history(range, link = "") {
+export async function history(range, link = "", prefix = "") {
   if (range === "") {
-    const day = await history("day", link);
-    return day.slots * day.step_seconds > 3600 ? day : history("hour", link);
+    const day = await history("day", link, prefix);
+    return day.slots * day.step_seconds > 3600 ? day : history("hour", link, prefix);
   }
   const now = Date.now();
   kept = kept.filter((one) => now - one.at < (one.range === "hour" && (one.answer.links?.length ?? 0) <= FEW_LINKS ? 5000 : 30000));
-  let found = kept.find((one) => one.range === range && one.link === link);
+  let found = kept.find((one) => one.range === range && one.link === link && one.prefix === prefix);
   if (found === undefined) {
-    const answer = await get("/v1/history", { range, link });
-    found = { at: now, range, link, answer: { ...answer, known: answer.cluster.seconds } };
+    const answer = await get(`${prefix}/v1/history`, { range, link });
+    found = { at: now, range, link, prefix, answer: { ...answer, known: answer.cluster.seconds } };
     kept.push(found);
   }
   return found.answer;

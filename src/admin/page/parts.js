@@ -45,9 +45,10 @@ export const needsAttention = (link) => !["up", "disabled", "drained"].includes(
  * @param {any} event an item of /v1/events
  */
 function describe(event) {
-  const reason = event.renamed_to ? `renamed to ${event.renamed_to}` : String(event.reason ?? "").replaceAll("_", " ");
+  const reason = event.renamed_to ? `renamed to ${event.renamed_to}`
+    : event.reason === "operator" ? "removed by an operator's command, a reload or a stop" : String(event.reason ?? "").replaceAll("_", " ");
   if (event.function) {
-    return [event.function, [reason, event.rule && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
+    return [event.function, [reason, event.rule && event.reason !== "operator" && [" (rule ", h("code", {}, event.rule), ")"], event.text && `: ${event.text}`]];
   }
   if (event.kind === "call" && event.calls) {
     return [`${some(event.calls, "more call")} refused`, ""];
@@ -70,8 +71,11 @@ export function eventTable(events, empty) {
     ])), empty);
 }
 
-/** A link of a sibling has no view here. @param {string} name @param {string | false} sibling */
-export const linkTo = (name, sibling = false) => sibling ? `${name} on ${sibling}` : h("a", { href: `#/link/${encodeURIComponent(name)}` }, name);
+/** @param {string} name @param {string | false} sibling */
+export const addressOfLink = (name, sibling) => `#/link/${encodeURIComponent(name)}${sibling ? `/${encodeURIComponent(sibling)}` : ""}`;
+
+/** @param {string} name @param {string | false} sibling */
+export const linkTo = (name, sibling = false) => h("a", { href: addressOfLink(name, sibling) }, sibling ? `${name} on ${sibling}` : name);
 
 /** Buttons of which one is pressed. @param {Record<string, string>} labels @param {string} chosen @param {(value: string) => void} choose */
 export const choices = (labels, chosen, choose) => h("p", { class: "actions" }, Object.entries(labels).map(([value, label]) =>

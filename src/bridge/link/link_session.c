@@ -69,7 +69,7 @@ keep_alive(struct link_session *session, const struct link_turn *turn)
 {
     if (instant_reached(session->silent_at, turn->now.mono)) {
         link_session_break_off(session, turn, LINK_ERROR_SILENT,
-            SPAN("nothing heard within the hold time"), SPAN_NONE);
+            SPAN("nothing heard for three keepalive intervals"), SPAN_NONE);
         return;
     }
     if (instant_reached(session->ping_at, turn->now.mono)) {

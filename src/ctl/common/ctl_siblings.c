@@ -155,6 +155,7 @@ ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), vo
         (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "partners");
         (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "blocks");
         (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "findings");
+        (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "carries");
     }
     int code = ctl->all && ctl->bridges == NULL ? APP_FAILED : show(ctl, owner);
     CTL_EACH (bridge, code == APP_FAILED ? NULL : ctl->bridges) {

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_audit.c - `mpregctl audit` and `mpregctl audit verify`. */
+#include "base/printable.h"
 #include "ctl/show/ctl_records.h"
+
+#define INDENT    "     "
+#define LINES_MAX 3u
 
 static void
 print_member(const json_t *record, const char *label, const char *key)
@@ -8,6 +12,28 @@ print_member(const json_t *record, const char *label, const char *key)
     if (ctl_text(record, key)[0] != '\0') {
         (void)fputs(label, stdout);
         ctl_print_text(ctl_text(record, key));
+    }
+}
+
+/* A terminal gets the beginning of a difference. --wide and pipes get all. */
+static void
+print_difference(const json_t *lines)
+{
+    size_t width = ctl_screen_of(stdout).width;
+    if (width == SIZE_MAX) {
+        ctl_records_print_lines(INDENT, lines);
+        return;
+    }
+    size_t count = json_array_size(lines);
+    size_t shown = count > LINES_MAX + 1 ? LINES_MAX : count;
+    size_t size_max = width > 2 * sizeof(INDENT) ? width - sizeof(INDENT) : width;
+    for (size_t i = 0; i < shown; i++) {
+        const struct span line = span_from_text(json_string_value(json_array_get(lines, i)));
+        const struct span part = printable_cut(line, size_max);
+        ctl_print_line(INDENT "%.*s%s", SPAN_ARGS(part), part.size < line.size ? "…" : "");
+    }
+    if (shown < count) {
+        ctl_print_line(INDENT "… %zu more lines (--wide)", count - shown);
     }
 }
 
@@ -19,6 +45,10 @@ print_record(const json_t *record)
     print_member(record, "  ", "action");
     print_member(record, " ", "subject");
     print_member(record, ": ", "outcome");
+    bool is_long = ctl_text(record, "token")[0] != '\0' || ctl_text(record, "address")[0] != '\0';
+    if (is_long && ctl_screen_of(stdout).width != SIZE_MAX) {
+        (void)fputs("\n   ", stdout);
+    }
     print_member(record, "  token=", "token");
     print_member(record, "  certificate=", "certificate");
     print_member(record, "  address=", "address");
@@ -27,7 +57,7 @@ print_record(const json_t *record)
     print_member(record, "\n     author: ", "author");
     print_member(record, "\n     reason: ", "reason");
     (void)putchar('\n');
-    ctl_records_print_lines("     ", json_object_get(record, "difference"));
+    print_difference(json_object_get(record, "difference"));
 }
 
 static void

@@ -53,6 +53,7 @@ static const struct {
     { "no room to keep what the partner has not received", "memory_max" },
     { "Connection rejected: cluster_id mismatch. Local: us, Remote: xx.", "cluster_id" },
     { "nothing heard within the hold time", "loss" },
+    { "nothing heard for three keepalive intervals", "firewalls" },
     { DIAL "connection refused", "start the program" },
     { DIAL "no answer within 5000 ms", "firewalls" },
     { "an invalid frame: truncated", "report it" },
