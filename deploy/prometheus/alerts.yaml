@@ -77,8 +77,8 @@ groups:
           action: mpregctl events --kind call names the functions
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregLinkOverloaded
-        expr: mpreg_findings{id="link-overloaded", explained_by=""} > 0
-        for: 5m
+        expr: max_over_time(mpreg_findings{id="link-overloaded", explained_by=""}[3m]) > 0
+        for: 270s
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} refuses calls that it cannot carry in time
@@ -87,7 +87,7 @@ groups:
       - alert: MpregCallsNotDelivered
         expr: >-
           label_replace(max without (subject) (mpreg_findings{id="calls-refused", explained_by=""} > 0), "port", "$1", "link", "(.*)")
-          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails"}
+          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -97,7 +97,7 @@ groups:
       - alert: MpregFunctionFails
         expr: >-
           mpreg_findings{id="function-failing", explained_by=""} > 0
-          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails"}
+          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkOverloaded|MpregBreakersOpen|MpregProbeFails", alertstate="firing"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -106,6 +106,7 @@ groups:
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregPublicationsLost
         expr: mpreg_findings{id="publications-lost", explained_by=""} > 0
+        for: 30s
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} loses publications
@@ -273,7 +274,7 @@ groups:
           action: check the targets and their service discovery
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregNotReady
-        expr: mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregBridgeFault"}
+        expr: mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregBridgeFault", alertstate="firing"}
         for: 5m
         labels: {severity: error}
         annotations:

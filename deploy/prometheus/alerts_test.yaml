@@ -177,3 +177,13 @@ tests:
       - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent"})
         eval_time: 15m
         exp_samples: [{labels: '{alertname="MpregReloadFails"}', value: 1}]
+
+  - name: an overload that never fires does not hold back the alert of a failing function
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_findings{instance="us-1", id="link-overloaded", link="eu", subject="eu"}', values: "1 stale _x3 1 stale _x3 1 stale _x3"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-failing", link="eu", subject="eu:import:f"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="MpregFunctionFails"}', value: 1}]

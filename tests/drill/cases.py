@@ -25,6 +25,7 @@ class Case:
     may_pass_unnoticed: bool = False  # while traffic is unharmed, since no redundancy is lost
     bridge_counts: tuple = (1, 2)
     member_count: int = 1
+    event_count: int = 1  # each may raise an alert
 
 
 def case(name, *arguments, **options):
@@ -105,7 +106,7 @@ add_connection_cases("refused")
 add_connection_cases("silent")
 
 
-@case("partner-only-on-deferring-bridge", MEMBER, is_covered=True, bridge_counts=(2,), member_count=2)
+@case("partner-only-on-deferring-bridge", MEMBER, is_covered=True, bridge_counts=(2,), member_count=2, event_count=2)
 def _(world):
     bridge = victim(world)
     for sibling in {*world.bridges["us"]} - {bridge}:
@@ -196,7 +197,8 @@ def _(world):
     os.truncate(bridge.path(f"{bridge.name}.pem"), 200)
 
 
-@case("certificates-expire", "expired")
+# The jump passes the missed renewal, the last week and the expiry at once.
+@case("certificates-expire", "expired", event_count=3)
 def _(world):
     for process in world.processes:
         world.set_clock(process, 400 * DAY_SECONDS)

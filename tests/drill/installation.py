@@ -34,7 +34,7 @@ class Installation(World):
         super().__init__()
         self.bridge_count, self.has_servers, self.member_count = bridge_count, has_servers, member_count
         self.members, self.bridges = {side: [] for side in PARTNER}, {side: [] for side in PARTNER}
-        self.frozen, self.mounts = [], []
+        self.frozen, self.mounts, self.traffic = [], [], None
 
     def start(self):
         run("ip", "link", "set", "lo", "up")

@@ -62,3 +62,11 @@ class Traffic:
         """For each stream with failures: the seconds from `since` to the start of its last failed attempt."""
         decided = time.monotonic() - LATE_SECONDS
         return {stream: began - since for stream, began in [*self.attempts] if since <= began < decided and (stream, began) not in self.successes}
+
+    def list_failures(self):
+        """For the log: each stream's failed attempts, in seconds since the first attempt."""
+        decided, lines = time.monotonic() - LATE_SECONDS, {}
+        for stream, began in [*self.attempts]:
+            if began < decided and (stream, began) not in self.successes:
+                lines[stream] = lines.get(stream, f"failed {stream}:") + f" {began - self.attempts[0][1]:.1f}"
+        return "\n".join(lines.values())

@@ -52,15 +52,15 @@ def find_omission(world, case, is_harmed):
             return f"doctor on {bridge.name} does not begin with the cause", texts[0]
         if is_harmed and code != DOCTOR_FAILED:
             return f"doctor on {bridge.name} does not fail", texts[0]
-        if is_harmed and not bridge.get_json("/v1/findings")["findings"]:
+        if is_harmed and not any(finding["severity"] in ("warning", "failed") for finding in bridge.get_json("/v1/findings")["findings"]):
             return f"the page of {bridge.name} has no finding", texts[0]
     if is_harmed and not any(alert["state"] != "resolved" for bridge in bridges for alert in bridge.get_json("/v1/alerts")["alerts"]):
         return "no alert is pending", texts[0]
     if is_harmed and all(bridge.get_json("/health")["federation_health"]["overall_status"] == "healthy" for bridge in bridges):
         return "/health says healthy", texts[0]
     for bridge in bridges:
-        if len(rules := {alert["rule"] for alert in bridge.get_json("/v1/alerts")["alerts"] if alert["state"] == "firing"}) > 1:
-            return f"{bridge.name} fires several alerts: {sorted(rules)}", texts[0]
+        if len(rules := {alert["rule"] for alert in bridge.get_json("/v1/alerts")["alerts"] if alert["state"] != "resolved"}) > case.event_count:
+            return f"{bridge.name} has several alerts: {sorted(rules)}", texts[0]
     return None, texts[0]
 
 
@@ -115,7 +115,7 @@ def main(name, bridge_count, members):
         await_that("the installation is healthy", lambda: is_healthy(world), SETUP_SECONDS)
         print(json.dumps((watch_fault if case.cause else watch_routine)(world, case)))
     finally:
-        print(world.tell(), file=sys.stderr)
+        print(world.tell(), world.traffic and world.traffic.list_failures(), sep="\n", file=sys.stderr)
         world.close()
 
 

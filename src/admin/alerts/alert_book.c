@@ -125,6 +125,12 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     }
     alert->is_found = true;
     alert->awaited_until.ns = 0;
+    /* A warning that has become an outage is news, whoever has seen the warning. */
+    if (strcmp(alert->severity, "warning") == 0 && strcmp(fault->severity, "critical") == 0) {
+        alert->message_state = ALERT_PENDING;
+        alert->is_sent = false;
+        alert->acknowledged_at.ns = 0;
+    }
     copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;

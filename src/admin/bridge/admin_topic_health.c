@@ -10,8 +10,11 @@
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
 
-/* An obstacle is an outage if publications have passed within this time. */
+/* An obstacle is an outage if publications have passed within this time before it. */
 #define IN_USE_NS (3600 * SEC_NS)
+
+/* The bridge needs about this long to name a member that has no connection. */
+#define CLUSTER_CHECK_S 30u
 
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)
@@ -140,8 +143,8 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
     if (!(is_export ? session->heard.imports : session->heard.exports)) {
         return obstacle("partner_has_no_rules",
             is_export ? "the partner imports no topics" : "the partner exports no topics",
-            "ask the partner to check the section topics of the policy, and that the bridge is "
-            "ready");
+            "ask the partner to run mpregctl doctor: its bridge is not ready, or its policy has no "
+            "rule for these topics");
     }
     if (is_export && session->heard.term == 0) {
         return obstacle("not_carrier", "the partner does not carry over this link", NULL);
@@ -231,20 +234,28 @@ check_obstacle(
         admin_topic_counters(link, direction).results[TOPIC_PASSED]);
     json_t *found = admin_topics_obstacle(link, direction);
     struct reason cause;
-    const struct finding finding = {
-        .kind = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS ? FINDING_TOPICS_STOPPED
-                                                            : FINDING_TOPICS_BLOCKED,
+    struct finding finding = {
         .subject = link->stats.name,
         .link = link->stats.name,
         .cause = cause.text,
         .remedy = admin_get_text(found, "remedy"),
     };
     if (finding.remedy[0] != '\0') {
+        bool is_outage = findings_latch(&admin->alerts.findings,
+            admin_topics_key(link, direction, "stopped", SPAN("")).text,
+            idle_ns > ONGOING_NS && idle_ns < IN_USE_NS);
+        finding.kind = is_outage ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED;
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
             admin_bridge_direction(direction), admin_get_text(found, "reason"));
         findings_report(admin, &finding);
     }
     json_decref(found);
+}
+
+static bool
+is_of_lost_member(const char *result)
+{
+    return strcmp(result, topic_result_name(TOPIC_NODE_DOWN)) == 0;
 }
 
 /* All losses of a link share one alert, whose message grows in `summary`. */
@@ -275,6 +286,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .cause = cause.text,
             .remedy = json_string_value(json_object_get(loss, "remedy")),
             .alert_message = message.text,
+            .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
             .has_ended = age_of(link, admin_topics_key(link, direction, result, SPAN("")),
                              (uint64_t)count) > ONGOING_NS,
         };

@@ -23,6 +23,17 @@ findings_has_lasted(
 }
 
 bool
+findings_latch(struct findings *findings, const char *key, bool is_set)
+{
+    is_set = is_set || json_object_get(findings->notes_before, key) != NULL;
+    if (is_set) {
+        /* Without memory for the note, the latch opens. */
+        (void)json_object_set_new_nocheck(findings->notes, key, json_true());
+    }
+    return is_set;
+}
+
+bool
 findings_has_recovered(
     const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures)
 {

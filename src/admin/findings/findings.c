@@ -48,29 +48,23 @@ subject_of(const struct admin_bridge *admin, const struct finding *finding)
     return finding->subject.size > 0 ? finding->subject : admin->name;
 }
 
-/* NULL: the finding has no alert. */
-static const struct alert *
-raise_alert(struct admin_bridge *admin, const struct finding *finding, bool is_inhibited)
+/* false: the finding has no alert. */
+static bool
+describe_alert(
+    const struct admin_bridge *admin, const struct finding *finding, struct alert_fault *fault)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    if (!admin->alerts.config->enabled || (row->condition == NULL && finding->rule == NULL)) {
-        return NULL;
-    }
     const struct alert_fault built_in = {
         .rule = span_from_text(row->alert != NULL ? row->alert : row->id),
         .subject = subject_of(admin, finding),
         .condition = row->condition,
         .severity = finding->is_mild ? "warning" : row->severity,
-        .for_ns = row->fires_after_s * SEC_NS,
+        .for_ns = (row->fires_after_s + finding->alert_delay_s) * SEC_NS,
         .value_billionths = finding->value_billionths,
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
-    const struct alert_fault *fault = finding->rule != NULL ? finding->rule : &built_in;
-    struct alert_book *book = &admin->alerts.book;
-    /* An alert that fires already must not look resolved. */
-    return is_inhibited && !alert_book_is_firing(book, fault)
-               ? NULL
-               : alert_book_tell(book, fault, admin->alerts.findings.now);
+    *fault = finding->rule != NULL ? *finding->rule : built_in;
+    return admin->alerts.config->enabled && fault->condition != NULL;
 }
 
 static enum finding_severity
@@ -110,9 +104,15 @@ void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
     struct findings *findings = &admin->alerts.findings;
-    const char *explained_by = findings_explain(findings, finding);
-    const struct alert *alert = raise_alert(
-        admin, finding, explained_by != NULL || findings_has_rule_alert(findings, finding));
+    struct alert_fault fault;
+    bool has_alert = describe_alert(admin, finding, &fault);
+    bool is_firing = has_alert && alert_book_is_firing(&admin->alerts.book, &fault);
+    const char *explained_by = findings_explain(findings, finding, is_firing);
+    bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
+    /* An alert that fires already must not look resolved. */
+    const struct alert *alert = is_firing || (has_alert && !is_inhibited)
+                                    ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
+                                    : NULL;
     if (!findings_has_lasted(
             findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
         return;

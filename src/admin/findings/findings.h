@@ -85,20 +85,15 @@ enum finding_impact {
     FINDING_TRAFFIC_FAILS, /* a failure on all bridges of the federation */
 };
 
-/* One event raises one alert: a symptom raises none while an outage explains it (finding_causes.c). */
-enum finding_role {
-    FINDING_INDEPENDENT = 0,
-    FINDING_OUTAGE, /* of its link, or without a link of all */
-    FINDING_SYMPTOM,
-};
-
 struct finding_row {
     const char *id;
     const char *group; /* of doctor's checks */
     enum finding_impact impact;
     const char *runbook; /* a section of docs/runbook/symptoms.md */
     const char *remedy;  /* for a finding without its own */
-    enum finding_role role;
+    /* A symptom raises no alert while an outage of an earlier kind explains it (finding_causes.c). */
+    bool is_outage; /* of its link, or without a link of all */
+    bool is_symptom;
     /* The built-in alert; without a condition there is none. */
     const char *alert; /* NULL: its name is `id` */
     const char *condition;
@@ -115,10 +110,11 @@ struct finding {
     enum finding_kind kind;
     struct span subject; /* empty: this bridge */
     const char *cause;
-    const char *remedy; /* NULL: that of the row */
-    struct span link;   /* empty: it concerns no single link */
-    bool is_mild;       /* a warning whatever its row says, as when a sibling has taken over */
-    bool has_ended;     /* it counts the last minutes, but the harm has stopped */
+    const char *remedy;     /* NULL: that of the row */
+    struct span link;       /* empty: it concerns no single link */
+    bool is_mild;           /* a warning whatever its row says, as when a sibling has taken over */
+    bool has_ended;         /* it counts the last minutes, but the harm has stopped */
+    uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
     const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
     int64_t value_billionths;       /* of the alert */
     const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
@@ -159,12 +155,16 @@ void findings_destroy(struct findings *findings);
 bool findings_has_lasted(
     struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
 
+/* Whether `is_set` has been true in a round since which each round has asked for this key. */
+bool findings_latch(struct findings *findings, const char *key, bool is_set);
+
 /* Whether calls that failed have stopped doing so: the last failure is some seconds old, and a success has followed. */
 bool findings_has_recovered(
     const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures);
 
 /* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL. */
-const char *findings_explain(struct findings *findings, const struct finding *finding);
+const char *findings_explain(
+    struct findings *findings, const struct finding *finding, bool is_firing);
 
 /* Whether a configured rule of this round already alerts for the same calls. */
 bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);

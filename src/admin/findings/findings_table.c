@@ -13,8 +13,8 @@
 #define CHECK_DISK   "check the free space and the permissions; the bridge tries again by itself"
 #define RENEW        "run mpregctl cert renew, or write a new one over it; the bridge takes it by itself"
 #define REMEDY(text) .remedy = (text)
-#define OUTAGE       .role = FINDING_OUTAGE
-#define SYMPTOM      .role = FINDING_SYMPTOM
+#define OUTAGE       .is_outage = true
+#define SYMPTOM      .is_symptom = true
 #define ALERT(condition_, severity_, after_s_)                                                     \
     .condition = (condition_), .severity = (severity_), .fires_after_s = (after_s_)
 
@@ -43,7 +43,8 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("start the cluster's servers or nodes, or let this bridge reach them; mpregctl status lists them"),
         OUTAGE, ALERT("cluster", "critical", 60) },
     [FINDING_DEFERRED] = { "deferred", "ports", FINDING_WARNING, CLUSTER,
-        REMEDY("compare the members in mpregctl status on both bridges") },
+        REMEDY("compare the members in mpregctl status on both bridges"),
+        OUTAGE },
     [FINDING_SIBLING_UNREACHABLE] = { "sibling-unreachable", "siblings", FINDING_WARNING, NOT_READY,
         REMEDY("start it, or let both bridges reach each other at cluster.listen") },
     [FINDING_TWO_CARRIERS] = { "two-carriers", "siblings", FINDING_TRAFFIC_FAILS, TOPICS,
@@ -81,7 +82,7 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("if it stays: mpregctl link refresh LINK") },
     [FINDING_FUNCTION_LOST] = { "function-lost", "alerts", FINDING_TRAFFIC_FAILS, "a-function-is-not-found",
         REMEDY("mpregctl events --kind pruned shows when it went; if that was intended, acknowledge the alert"),
-        SYMPTOM, ALERT("function_lost", "warning", 10), .fails_after_s = 10 },
+        OUTAGE, SYMPTOM, ALERT("function_lost", "warning", 10), .fails_after_s = 10 },
     [FINDING_LINK_OVERLOADED] = { "link-overloaded", "network", FINDING_WARNING, SLOW,
         REMEDY("send less, or give the link more bandwidth; mpregctl links --wide shows its throughput"),
         SYMPTOM },

@@ -85,7 +85,8 @@ find_event(const struct rib *rib, const struct usage_row *row, enum rib_event_ki
     return event;
 }
 
-static void
+/* Returns a remedy; NULL: the usual one. */
+static const char *
 add_cause(struct reason *message, const struct bridge *bridge, const struct usage_row *row)
 {
     bool is_export = row->direction == POLICY_EXPORT;
@@ -118,6 +119,7 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
         reason_add(message, "%s", prune_reason_name(event->reason));
     }
     json_decref(key);
+    return row->is_withdrawn || is_export ? NULL : "ask the partner to run mpregctl doctor";
 }
 
 static void
@@ -125,23 +127,26 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
 {
     struct reason subject;
     struct reason message;
+    const char *remedy = NULL;
+    uint64_t age_ns = now.mono.ns - row->parent->since_ns;
+    bool spans_restart = age_ns > instant_between(state->admin->admin.started.mono, now.mono);
     reason_set(&subject, "%.*s", SPAN_ARGS(session_name_link(row->key.link)));
     reason_set(&message, "More than %u functions of link %s that were in use are gone", NAMED_MAX,
         subject.text);
     if (is_named) {
         reason_set(&message,
-            "%s %.*s of link %.*s is gone after %" PRIu64 " call%s in the last %" PRIu64 " min: ",
+            "%s %.*s of link %.*s is gone after %" PRIu64 " call%s in the last %" PRIu64 " min%s: ",
             row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
             SPAN_ARGS(session_name_link(row->key.link)), row->parent->total.calls,
-            row->parent->total.calls == 1 ? "" : "s",
-            (now.mono.ns - row->parent->since_ns) / (60 * SEC_NS) + 1);
-        add_cause(&message, state->admin->bridge, row);
+            row->parent->total.calls == 1 ? "" : "s", age_ns / (60 * SEC_NS) + 1,
+            spans_restart ? ", also before a restart" : "");
+        remedy = add_cause(&message, state->admin->bridge, row);
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
             SPAN_ARGS(row->key.function));
     }
-    findings_report(
-        state->admin, &(struct finding){ FINDING_FUNCTION_LOST, span_from_text(subject.text),
-                          .cause = message.text, .link = session_name_link(row->key.link) });
+    findings_report(state->admin,
+        &(struct finding){ FINDING_FUNCTION_LOST, span_from_text(subject.text),
+            .cause = message.text, .remedy = remedy, .link = session_name_link(row->key.link) });
 }
 
 static bool

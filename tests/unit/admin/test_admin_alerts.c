@@ -228,10 +228,18 @@ symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t af
 
 static const struct finding cluster_lost = { .kind = FINDING_CLUSTER_LOST, .cause = "test" };
 
-START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
+/* The second round forgets that the link of the first one was down. */
+static void
+begin_rounds(void)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     judge();
+    (void)symptom_alerts(NULL, NO_SYMPTOM, 1);
+}
+
+START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
+{
+    begin_rounds();
     struct finding ended = LOSSES;
     ended.has_ended = true;
     ck_assert(!symptom_alerts(&cluster_lost, LOSSES, 1));
@@ -241,6 +249,7 @@ START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
     free(text);
     ck_assert(!symptom_alerts(&cluster_lost, LOSSES, 3600));
     ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
     ck_assert(!symptom_alerts(NULL, ended, 200));
     ck_assert_msg(symptom_alerts(NULL, LOSSES, 1), "new losses are another event");
 }
@@ -248,21 +257,62 @@ END_TEST
 
 START_TEST(an_outage_hides_neither_older_nor_later_alerts_nor_other_links)
 {
-    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
-    judge();
+    begin_rounds();
     ck_assert(symptom_alerts(NULL, LOSSES, 1));
     ck_assert_msg(symptom_alerts(&cluster_lost, LOSSES, 1), "an alert that fires stays");
     ck_assert(!symptom_alerts(&cluster_lost, NO_SYMPTOM, 1));
-    ck_assert_msg(symptom_alerts(&cluster_lost, LOSSES, 600), "an old outage explains nothing new");
+    ck_assert(!symptom_alerts(&cluster_lost, NO_SYMPTOM, 600));
+    ck_assert_msg(symptom_alerts(&cluster_lost, LOSSES, 1), "an old outage explains nothing new");
     ck_assert(!symptom_alerts(NULL, NO_SYMPTOM, 1));
     ck_assert(symptom_alerts(&ON_LINK(FINDING_LINK_DOWN, "ap"), LOSSES, 1));
 }
 END_TEST
 
+START_TEST(short_outages_hold_back_no_alert)
+{
+    begin_rounds();
+    const struct finding failing = ON_LINK(FINDING_FUNCTION_FAILING, "eu");
+    ck_assert(!symptom_alerts(&cluster_lost, failing, 1));
+    ck_assert(!symptom_alerts(NULL, failing, 1));
+    for (int i = 0; i < 20; i++) {
+        ck_assert(symptom_alerts(NULL, failing, 10));
+        ck_assert(symptom_alerts(&cluster_lost, failing, 10));
+    }
+    ck_assert_int_eq(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
+}
+END_TEST
+
+START_TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function)
+{
+    begin_rounds();
+    const struct finding lost = ON_LINK(FINDING_FUNCTION_LOST, "eu");
+    struct finding other = lost;
+    other.subject = SPAN("eu:import:g");
+    ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
+    ck_assert(symptom_alerts(&lost, other, 1));
+}
+END_TEST
+
+START_TEST(a_warning_that_becomes_critical_is_sent_again)
+{
+    begin_rounds();
+    struct finding outage = cluster_lost;
+    outage.is_mild = true;
+    (void)symptom_alerts(&outage, NO_SYMPTOM, 1);
+    (void)symptom_alerts(&outage, NO_SYMPTOM, 61);
+    struct alert *alert = alert_next(&admin_us.alerts.book.now, NULL);
+    ck_assert_int_eq(alert->state, ALERT_FIRING);
+    alert->is_sent = true;
+    alert->acknowledged_at = rig->now.wall;
+    (void)symptom_alerts(&cluster_lost, NO_SYMPTOM, 1);
+    ck_assert_str_eq(alert->severity, "critical");
+    ck_assert(!alert->is_sent && alert->acknowledged_at.ns == 0);
+}
+END_TEST
+
 START_TEST(refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one)
 {
-    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
-    judge();
+    begin_rounds();
     const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
     ck_assert(!symptom_alerts(&ON_LINK(FINDING_FAILURES, "eu"), refused, 1));
     ck_assert(symptom_alerts(NULL, refused, 1));
@@ -560,6 +610,10 @@ main(void)
         tests, a_path_that_tcp_limits_is_a_warning_that_names_the_setting, 0, COUNT_OF(paths));
     tcase_add_test(tests, a_symptom_raises_no_alert_during_or_after_its_outage);
     tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
+    tcase_add_test(tests, short_outages_hold_back_no_alert);
+    tcase_add_test(
+        tests, a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function);
+    tcase_add_test(tests, a_warning_that_becomes_critical_is_sent_again);
     tcase_add_test(tests, refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one);
     tcase_add_test(tests, calls_have_recovered_only_after_a_success_and_ten_quiet_seconds);
     tcase_add_test(tests, a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them);
