@@ -59,7 +59,7 @@ def find_omission(world, case, is_harmed):
     if is_harmed and all(bridge.get_json("/health")["federation_health"]["overall_status"] == "healthy" for bridge in bridges):
         return "/health says healthy", texts[0]
     for bridge in bridges:
-        if len(rules := {alert["rule"] for alert in bridge.get_json("/v1/alerts")["alerts"] if alert["state"] != "resolved"}) > case.event_count:
+        if len(rules := {alert["rule"] for alert in bridge.get_json("/v1/alerts")["alerts"]}) > case.event_count:
             return f"{bridge.name} has several alerts: {sorted(rules)}", texts[0]
     return None, texts[0]
 
@@ -77,6 +77,7 @@ def watch_fault(world, case):
         longest = max(outages.values(), default=0)
         is_harmed = bool(outages) and longest > elapsed - LATE_SECONDS - STEADY_SECONDS
         omission, text = find_omission(world, case, is_harmed and not must_recover)
+        print(f"{elapsed:.0f} s: {omission or 'named'}: {text}", file=sys.stderr)
         named_at = None if omission else named_at or time.monotonic() - began
         if not is_harmed and case.may_pass_unnoticed:
             omission = None

@@ -241,10 +241,10 @@ check_obstacle(
         .remedy = admin_get_text(found, "remedy"),
     };
     if (finding.remedy[0] != '\0') {
-        bool is_outage = findings_latch(&admin->alerts.findings,
-            admin_topics_key(link, direction, "stopped", SPAN("")).text,
-            idle_ns > ONGOING_NS && idle_ns < IN_USE_NS);
-        finding.kind = is_outage ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED;
+        bool was_in_use = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS;
+        finding.kind = findings_keep_kind(&admin->alerts.findings,
+            admin_topics_key(link, direction, "obstacle", SPAN("")).text,
+            was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED, FINDING_TOPICS_STOPPED);
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
             admin_bridge_direction(direction), admin_get_text(found, "reason"));
         findings_report(admin, &finding);

@@ -22,15 +22,17 @@ findings_has_lasted(
            instant_between(since, findings->now.mono) >= seconds * SEC_NS;
 }
 
-bool
-findings_latch(struct findings *findings, const char *key, bool is_set)
+enum finding_kind
+findings_keep_kind(
+    struct findings *findings, const char *key, enum finding_kind kind, enum finding_kind last_kept)
 {
-    is_set = is_set || json_object_get(findings->notes_before, key) != NULL;
-    if (is_set) {
-        /* Without memory for the note, the latch opens. */
-        (void)json_object_set_new_nocheck(findings->notes, key, json_true());
+    const json_t *before = json_object_get(findings->notes_before, key);
+    if (before != NULL && json_integer_value(before) <= last_kept) {
+        kind = (enum finding_kind)json_integer_value(before);
     }
-    return is_set;
+    /* Without memory for the note, the next round has the present kind. */
+    (void)json_object_set_new_nocheck(findings->notes, key, json_integer(kind));
+    return kind;
 }
 
 bool

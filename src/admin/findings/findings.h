@@ -155,8 +155,10 @@ void findings_destroy(struct findings *findings);
 bool findings_has_lasted(
     struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
 
-/* Whether `is_set` has been true in a round since which each round has asked for this key. */
-bool findings_latch(struct findings *findings, const char *key, bool is_set);
+/* The kind that this key had in the previous round, if that is at most `last_kept`; else `kind`. So the alert of a
+ * lasting fault does not resolve when its form changes. A round forgets the keys that it does not use. */
+enum finding_kind findings_keep_kind(struct findings *findings, const char *key,
+    enum finding_kind kind, enum finding_kind last_kept);
 
 /* Whether calls that failed have stopped doing so: the last failure is some seconds old, and a success has followed. */
 bool findings_has_recovered(

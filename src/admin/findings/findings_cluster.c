@@ -85,6 +85,12 @@ check_members(struct admin_bridge *admin, bool is_covered)
             .subject = node.url, .cause = cause.text, .is_mild = is_covered
         };
         if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
+            /* A silent connection times out after 40 s, and then the same fault has another form. */
+            struct reason key;
+            reason_set(&key, "member %.*s", SPAN_ARGS(node.url));
+            finding.remedy = finding_row(finding.kind)->remedy;
+            finding.kind = findings_keep_kind(
+                &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
             findings_report(admin, &finding);
             has_failure = true;
         }

@@ -14,6 +14,18 @@
 /* A function that blocks the only server for a few seconds leaves the bridge ready. */
 #define UNUSABLE_NS (5 * SEC_NS)
 
+/* Only a connection that the checks use counts. Others, such as those of the pool, can outlast it. */
+static bool
+has_connected_member(const struct member *member)
+{
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        if (member_check_result(member, node) >= MEMBER_CHECK_SILENT) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum cluster_verdict
 cluster_verdict(const struct member *member)
 {
@@ -24,7 +36,7 @@ cluster_verdict(const struct member *member)
     if (rounds->rounds_behind > DEFER_ROUNDS) {
         return rounds->is_covered ? CLUSTER_DEFERRED : CLUSTER_ISOLATED;
     }
-    if (rounds->had_member && !member_has_provider(member)) {
+    if (rounds->had_member && !has_connected_member(member)) {
         return CLUSTER_LOST;
     }
     if (rounds->is_unusable) {
