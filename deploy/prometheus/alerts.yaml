@@ -61,7 +61,7 @@ groups:
           action: mpregctl cert renew says why; check mpreg-bridge-renew.timer
           runbook: docs/runbook/symptoms.md#a-certificate-expires-or-is-refused
       - alert: MpregFunctionLost
-        expr: max without (subject) (mpreg_findings{id="function-lost", explained_by=""} > 0)
+        expr: max without (subject) (mpreg_findings{id=~"function-lost|partner-unreachable", explained_by=""} > 0)
         for: 10s
         labels: {severity: warning}
         annotations:
@@ -74,7 +74,7 @@ groups:
         labels: {severity: error}
         annotations:
           summary: Calls over link {{ $labels.link }} of {{ $labels.instance }} avoid a provider that keeps failing
-          action: mpregctl events --kind call names the functions
+          action: mpregctl usage shows the failing functions, and the log the provider (breaker.opened)
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregLinkOverloaded
         expr: max_over_time(mpreg_findings{id="link-overloaded", explained_by=""}[3m]) > 0
@@ -105,12 +105,12 @@ groups:
           action: mpregctl usage counts them; ask the function's owner
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregPublicationsLost
-        expr: mpreg_findings{id="publications-lost", explained_by=""} > 0
+        expr: mpreg_findings{id=~"publications-lost|partner-topics-failing", explained_by=""} > 0
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} loses publications
-          action: mpregctl topics names the topics and the remedy
+          action: mpregctl doctor names the side and the remedy
           runbook: docs/runbook/symptoms.md#a-publication-or-service-does-not-arrive
       - alert: MpregFunctionsDropped
         expr: mpreg_findings{id="functions-dropped"} > 0
@@ -169,7 +169,7 @@ groups:
       - alert: MpregCertificateEnds
         expr: >-
           mpreg_findings{id="certificate-expiring"} > 0
-          or (mpreg_chain_expiry_seconds < clamp_max(mpreg_chain_lifetime_seconds / 10, 7 * 86400) unless on (job, instance) mpreg_findings)
+          or (mpreg_chain_expiry_seconds < clamp_max(mpreg_chain_lifetime_seconds / 10, 7 * 86400) and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: error}
         annotations:
           summary: A certificate that {{ $labels.instance }} uses expires soon
@@ -178,7 +178,7 @@ groups:
       - alert: MpregStrangersInCluster
         expr: >-
           mpreg_findings{id="strangers-refused"} > 0
-          or (increase(mpreg_isolation_rejects_total[5m]) > 0 unless on (job, instance) mpreg_findings)
+          or (increase(mpreg_isolation_rejects_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
           summary: A foreign or misconfigured node tries to connect to {{ $labels.instance }}
@@ -187,7 +187,7 @@ groups:
       - alert: MpregPeerClockDiffers
         expr: >-
           label_replace(mpreg_findings{id="clock-differs", link=""} > 0, "node", "$1", "subject", "(.*)")
-          or (abs(mpreg_peer_clock_offset_seconds) > 5 unless on (job, instance) mpreg_findings)
+          or (abs(mpreg_peer_clock_offset_seconds) > 5 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
           summary: The clocks of {{ $labels.instance }} and of node {{ $labels.node }} differ
@@ -196,7 +196,7 @@ groups:
       - alert: MpregClockStepped
         expr: >-
           mpreg_findings{id="clock-stepped"} > 0
-          or (increase(mpreg_clock_steps_total[1h]) > 0 unless on (job, instance) mpreg_findings)
+          or (increase(mpreg_clock_steps_total[1h]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: info}
         annotations:
           summary: The clock of the machine of {{ $labels.instance }} was set
@@ -205,7 +205,7 @@ groups:
       - alert: MpregMemoryFull
         expr: >-
           mpreg_findings{id="messages-dropped"} > 0
-          or (increase(mpreg_actions_lost_total[5m]) > 0 unless on (job, instance) mpreg_findings)
+          or (increase(mpreg_actions_lost_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} loses messages for want of memory"
@@ -214,7 +214,7 @@ groups:
       - alert: MpregConnectionsTurnedAway
         expr: >-
           mpreg_findings{id="connections-turned-away"} > 0
-          or (increase(mpreg_connections_turned_away_total[5m]) > 0 unless on (job, instance) mpreg_findings)
+          or (increase(mpreg_connections_turned_away_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: error}
         annotations:
           summary: Clients cannot connect to {{ $labels.instance }}
@@ -223,7 +223,7 @@ groups:
       - alert: MpregReloadFails
         expr: >-
           mpreg_findings{id="reload-refused"} > 0
-          or (increase(mpreg_reloads_total{result=~"invalid|refused"}[10m]) > 0 unless on (job, instance) mpreg_findings)
+          or (increase(mpreg_reloads_total{result=~"invalid|refused"}[10m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} did not take its new configuration"
@@ -232,7 +232,7 @@ groups:
       - alert: MpregLogHasGaps
         expr: >-
           mpreg_findings{id="log-lines-dropped"} > 0
-          or (increase(mpreg_log_lines_dropped_total[5m]) > 0 unless on (job, instance) mpreg_findings)
+          or (increase(mpreg_log_lines_dropped_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
           summary: Lines of the log of {{ $labels.instance }} are lost

@@ -31,6 +31,7 @@ tests:
       - {series: 'mpreg_build_info{instance="us-old", program="mpreg-bridge"}', values: "1x20"}
       - {series: 'mpreg_chain_expiry_seconds{instance="us-node", kind="certificate"}', values: "600000x20"}
       - {series: 'mpreg_chain_lifetime_seconds{instance="us-node", kind="certificate"}', values: "31536000x20"}
+      - {series: 'mpreg_build_info{instance="us-node", program="mpreg-node"}', values: "1x20"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "0x20"}
       - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x20"}
       - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0+10x20"}
@@ -100,6 +101,7 @@ tests:
       - {series: 'mpreg_findings{instance="us-1", id="dialer-without-link"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="link-down", link="sa", subject="sa"}', values: "_ _ 1 stale"}
       - {series: 'mpreg_findings{instance="us-1", id="siblings-differ", subject="eu"}', values: "_x9 1x2 stale"}
+      - {series: 'mpreg_build_info{instance="us-node", program="mpreg-node"}', values: "1x20"}
       - {series: 'mpreg_ready{instance="us-node"}', values: "1x20"}
       - {series: 'mpreg_requests_total{instance="us-node"}', values: "0+100x20"}
       - {series: 'mpreg_requests_failed_total{instance="us-node"}', values: "0+1x20"}
@@ -127,12 +129,16 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{instance="us-1", job="a"}', values: "1 1 0x18"}
+      - {series: 'mpreg_reloads_total{instance="us-1", job="a", result="invalid"}', values: "0 1 stale"}
       - {series: 'mpreg_build_info{instance="us-1", job="a"}', values: "1 1 stale"}
       - {series: 'up{instance="us-1", job="b"}', values: "0x20"}
     promql_expr_test:
       - expr: count by (job) (ALERTS{alertname="MpregDown", alertstate="firing"})
         eval_time: 15m
         exp_samples: [{labels: '{job="a"}', value: 1}]
+      - expr: ALERTS{alertname="MpregReloadFails"}
+        eval_time: 5m
+        exp_samples: []
 
   - name: an outage raises one alert, whatever its symptoms
     interval: 1m

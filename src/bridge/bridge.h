@@ -308,6 +308,9 @@ const struct link_report *bridge_link_told(
 
 /* Our callers miss the import with this name in the session. If we reject it, reports name it to the far bridge. Between two steps. */
 void bridge_report_missed(struct bridge *bridge, uint32_t session, struct span name);
+
+/* Let the partner know whether its publications are lost or stopped here, which it cannot see itself. */
+void bridge_report_export_fault(struct bridge *bridge, uint32_t link, bool fails);
 const struct rib *bridge_rib(const struct bridge *bridge);
 struct member *bridge_member(struct bridge *bridge);
 

@@ -25,6 +25,7 @@ class Case:
     may_pass_unnoticed: bool = False  # while traffic is unharmed, since no redundancy is lost
     bridge_counts: tuple = (1, 2)
     member_count: int = 1
+    watch_seconds: int = 0  # for a fault that changes its form when its connections time out
     event_count: int = 1  # each may raise an alert
 
 
@@ -176,9 +177,9 @@ def _(world):
 case("bridge-frozen", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: world.freeze(victim(world)))
 case("bridge-killed", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: victim(world).kill())
 case("partner-bridge-frozen", "link eu", is_covered=True, may_pass_unnoticed=True)(lambda world: world.freeze(victim(world, "eu")))
-case("member-frozen", MEMBER)(lambda world: world.freeze(world.members["us"][-1]))
+case("member-frozen", MEMBER, watch_seconds=55)(lambda world: world.freeze(world.members["us"][-1]))
 case("member-killed", MEMBER)(lambda world: world.members["us"][-1].kill())
-case("partner-member-frozen", "link eu")(lambda world: world.freeze(world.members["eu"][-1]))
+case("partner-member-frozen", "link eu: the partner's bridge is silent", watch_seconds=55)(lambda world: world.freeze(world.members["eu"][-1]))
 case("partner-member-killed", "withdrawn by the partner")(lambda world: world.members["eu"][-1].kill())
 
 
@@ -247,14 +248,27 @@ def _(world):
     edit_and_reload(world, "us", POLICY, "'news.*", "'nwes.*")
 
 
+@case("topic-prefix-misspelt", "no rule makes a topic that has a subscriber")
+def _(world):
+    edit_and_reload(world, "us", POLICY, "'eu.news", "'ue.news")
+
+
+@case("partner-topic-pattern-misspelt", "link eu: the partner's bridge")
+def _(world):
+    edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'news.*", "'nwes.*")
+
+
 @case("partner-limits-calls", "refused")
 def _(world):
     edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'text.*'}", "'text.*'}\n      limits: {rate: 1/m}")
 
 
-@case("partner-limits-publications", "publications", "eu")
-def _(world):
+def limit_publications(world):
     edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'news.*'}", "'news.*'}\n        limits: {rate: 1/m}")
+
+
+case("we-limit-publications", "publications", "eu")(limit_publications)
+case("partner-limits-publications", "link eu: the partner's bridge loses publications")(limit_publications)
 
 
 @case("partner-blocks-us", "link eu.*disabled")

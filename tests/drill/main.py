@@ -12,7 +12,8 @@ from cases import CASES, RELEASE
 
 SHORT = ("member-to-bridge-refused/1/servers", "bridge-and-member-silent/2/nodes", "bridge-and-one-of-two-members-refused/2/nodes",
          "bridge-frozen/2/nodes", "member-frozen/1/nodes", "partner-address-wrong/1/nodes", "disk-full/2/nodes", "renewal/2/nodes",
-         "partner-only-on-deferring-bridge/2/nodes")
+         "partner-only-on-deferring-bridge/2/nodes", "topic-prefix-misspelt/1/nodes", "partner-limits-publications/1/nodes",
+         "partner-member-frozen/1/nodes")
 
 
 def parse_arguments():

@@ -69,7 +69,7 @@ def watch_fault(world, case):
     began = time.monotonic()
     allowed = SERVER_FAILOVER_SECONDS if world.has_servers else FAILOVER_SECONDS
     must_recover = case.is_covered and world.bridge_count > 1
-    shortest_watch = (allowed if must_recover else FAILOVER_SECONDS) + STEADY_SECONDS + LATE_SECONDS
+    shortest_watch = max(case.watch_seconds, (allowed if must_recover else FAILOVER_SECONDS) + STEADY_SECONDS + LATE_SECONDS)
     named_at = None
     while True:
         time.sleep(POLL_SECONDS)  # each sample runs doctor on all bridges of the side

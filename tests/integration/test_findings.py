@@ -3,6 +3,7 @@
 import os
 import pathlib
 import re
+import signal
 
 from hosts import HostsCase
 from world import ROOT, await_that, free_port
@@ -41,6 +42,16 @@ class FindingsTest(HostsCase):
         self.assertEqual([event["at"] for event in events], sorted(event["at"] for event in events))
         self.assertIn("--all", second.ctl(f"trace --id {trace}", 1))
         self.assertIn("eu.math.add: ok", second.ctl(f"trace --id {trace} --all"))
+
+    def test_doctor_shows_findings_beside_a_broken_file_and_names_a_frozen_bridge(self):
+        self.eu.kill()
+        replace(self.us, POLICY, "accept", "acept")
+        await_that("the link is down", lambda: findings(self.us))
+        self.assertRegex(self.us.ctl("doctor", 1), r"(?s)acept.*failed +link eu is")
+        replace(self.us, POLICY, "acept", "accept")
+        self.us.popen.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.us.kill)
+        self.assertRegex(self.us.ctl("doctor", 1), r"ports\n +failed +a program has the admin address, but does not answer")
 
     def test_a_cause_comes_before_its_symptom_also_without_alerts(self):
         self.eu.append("bridge.yaml", "alerts: {enabled: false}\n")

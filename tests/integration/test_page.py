@@ -123,7 +123,7 @@ class PageTest(SharedTest):
             self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show(member=bridge)
         self.browser.await_text("us.fail.now: of 6 recent calls over link us, 6 failed", "main .worries")
-        self.assertIn("6 failed", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
+        self.assertIn("6 errors", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
         self.click("Failures")

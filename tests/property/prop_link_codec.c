@@ -268,6 +268,7 @@ draw_interest(struct world *world, struct link_interest *interest)
 {
     interest->term = draw_number(world);
     interest->degraded = prng_chance(&world->prng, 500);
+    interest->export_fails = prng_chance(&world->prng, 500);
     interest->exports = prng_chance(&world->prng, 500);
     interest->imports = prng_chance(&world->prng, 500);
     interest->patterns = draw_list(world, 0, 8, 1);

@@ -238,6 +238,7 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_INTEREST:
         return a->interest.term == b->interest.term && a->interest.exports == b->interest.exports &&
                a->interest.degraded == b->interest.degraded &&
+               a->interest.export_fails == b->interest.export_fails &&
                a->interest.imports == b->interest.imports &&
                text_list_equal(&a->interest.patterns, &b->interest.patterns);
     case LINK_FRAME_PUBLISH:

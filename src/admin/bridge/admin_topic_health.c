@@ -10,6 +10,9 @@
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
 
+/* The partner is told of a loss for this long. */
+#define REPORTED_NS (10 * SEC_NS)
+
 /* An obstacle is an outage if publications have passed within this time before it. */
 #define IN_USE_NS (3600 * SEC_NS)
 
@@ -225,14 +228,37 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
 
 /* ---- Each second ---- */
 
-/* An obstacle has a remedy if it is a fault. */
-static void
+/* Subscribers come and go. But if all go with a new policy, its rules have stopped making their topics. */
+static bool
+has_lost_subscribers(
+    struct admin_bridge *admin, const struct admin_link *link, const json_t *obstacle)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct reason key = admin_topics_key(link, POLICY_IMPORT, "unwanted", SPAN(""));
+    uint64_t policy_age_ns = age_of(link, admin_topics_key(link, POLICY_IMPORT, "policy", SPAN("")),
+        rib_policy_number(bridge_rib(admin->bridge), link->stats.index) + UINT64_C(1));
+    bool is_unwanted = strcmp(admin_get_text(obstacle, "name"), "no_interest") == 0;
+    uint64_t wanted_age_ns = age_of(
+        link, admin_topics_key(link, POLICY_IMPORT, "wanted", SPAN("")), is_unwanted ? 1 : 2);
+    bool has_lost =
+        is_unwanted && (findings_had_key(findings, key.text) ||
+                           (policy_age_ns < ONGOING_NS && wanted_age_ns <= policy_age_ns));
+    if (has_lost) {
+        findings_add_key(findings, key.text);
+    }
+    return has_lost;
+}
+
+/* An obstacle has a remedy if it is a fault. true: it has stopped publications that used to pass. */
+static bool
 check_obstacle(
     struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
 {
     uint64_t idle_ns = age_of(link, admin_topics_key(link, direction, "passed", SPAN("")),
         admin_topic_counters(link, direction).results[TOPIC_PASSED]);
     json_t *found = admin_topics_obstacle(link, direction);
+    const struct reason key = admin_topics_key(link, direction, "obstacle", SPAN(""));
+    const char *reason = admin_get_text(found, "reason");
     struct reason cause;
     struct finding finding = {
         .subject = link->stats.name,
@@ -240,16 +266,36 @@ check_obstacle(
         .cause = cause.text,
         .remedy = admin_get_text(found, "remedy"),
     };
+    if (direction == POLICY_IMPORT && idle_ns != UINT64_MAX &&
+        has_lost_subscribers(admin, link, found)) {
+        reason = "since the last change of the policy, no rule makes a topic that has a subscriber";
+        finding.remedy = "compare the import rules in mpregctl topics with the subscriptions";
+    }
     if (finding.remedy[0] != '\0') {
         bool was_in_use = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS;
-        finding.kind = findings_keep_kind(&admin->alerts.findings,
-            admin_topics_key(link, direction, "obstacle", SPAN("")).text,
+        finding.kind = findings_keep_kind(&admin->alerts.findings, key.text,
             was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED, FINDING_TOPICS_STOPPED);
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
-            admin_bridge_direction(direction), admin_get_text(found, "reason"));
+            admin_bridge_direction(direction), reason);
         findings_report(admin, &finding);
     }
     json_decref(found);
+    return finding.kind == FINDING_TOPICS_STOPPED;
+}
+
+static void
+check_partner(struct admin_bridge *admin, const struct admin_link *link)
+{
+    struct reason cause;
+    if (link->is_up && admin_topics_is_carrying(link) &&
+        admin_session_topics(link, POLICY_IMPORT)->heard.export_fails) {
+        reason_set(&cause,
+            "link %.*s: the partner's bridge loses publications for us, or its policy has stopped "
+            "them",
+            SPAN_ARGS(link->stats.name));
+        findings_report(admin, &(struct finding){ FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
+                                   .cause = cause.text, .link = link->stats.name });
+    }
 }
 
 static bool
@@ -258,18 +304,22 @@ is_of_lost_member(const char *result)
     return strcmp(result, topic_result_name(TOPIC_NODE_DOWN)) == 0;
 }
 
-/* All losses of a link share one alert, whose message grows in `summary`. */
-static void
+/* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent. */
+static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
     enum policy_direction direction, struct reason *summary)
 {
     json_t *losses = admin_topics_losses(link, direction);
+    bool is_recent = false;
     for (size_t i = 0; i < json_array_size(losses); i++) {
         const json_t *loss = json_array_get(losses, i);
         const char *result = admin_get_text(loss, "result");
         json_int_t count = json_integer_value(json_object_get(loss, "count"));
         struct reason cause;
         struct reason message;
+        uint64_t age_ns =
+            age_of(link, admin_topics_key(link, direction, result, SPAN("")), (uint64_t)count);
+        is_recent = is_recent || age_ns < REPORTED_NS;
         reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,
             admin_bridge_direction(direction));
         reason_set(&message,
@@ -287,12 +337,12 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .remedy = json_string_value(json_object_get(loss, "remedy")),
             .alert_message = message.text,
             .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
-            .has_ended = age_of(link, admin_topics_key(link, direction, result, SPAN("")),
-                             (uint64_t)count) > ONGOING_NS,
+            .has_ended = age_ns > ONGOING_NS,
         };
         findings_report(admin, &finding);
     }
     json_decref(losses);
+    return is_recent;
 }
 
 static void
@@ -324,10 +374,14 @@ static void
 note_link(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason summary = { "" };
+    check_partner(admin, link);
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-        check_obstacle(admin, link, direction);
-        check_losses(admin, link, direction, &summary);
+        bool has_stopped = check_obstacle(admin, link, direction);
+        bool loses = check_losses(admin, link, direction, &summary);
+        if (direction == POLICY_EXPORT) {
+            bridge_report_export_fault(admin->bridge, link->stats.index, has_stopped || loses);
+        }
         for (uint32_t i = 0; i < side->rule_count; i++) {
             (void)admin_topics_rule_age(link, direction, &side->rules[i]);
         }

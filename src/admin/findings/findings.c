@@ -64,6 +64,10 @@ describe_alert(
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
     *fault = finding->rule != NULL ? *finding->rule : built_in;
+    /* An alert for lasting harm stays pending once the harm has stopped. It fires if the harm returns. */
+    if (finding->has_ended && (finding->rule != NULL || row->fires_after_s > 0)) {
+        fault->for_ns = UINT64_MAX;
+    }
     return admin->alerts.config->enabled && fault->condition != NULL;
 }
 
@@ -71,7 +75,8 @@ static enum finding_severity
 severity_of(struct findings *findings, const struct finding *finding, const struct alert *alert)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    if (row->impact == FINDING_NOTE) {
+    if (row->impact == FINDING_NOTE ||
+        (finding->has_ended && (alert == NULL || alert->state != ALERT_FIRING))) {
         return FINDING_SEVERITY_NOTE;
     }
     /* An acknowledgement cannot make a broken bridge look healthy. */

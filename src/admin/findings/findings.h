@@ -43,6 +43,7 @@ enum finding_kind {
     FINDING_LINK_DAMPED,
     FINDING_LINK_FLAPS,
     FINDING_TABLE_DIVERGED,
+    FINDING_PARTNER_UNREACHABLE,
     FINDING_FUNCTION_LOST,
     FINDING_LINK_OVERLOADED,
     FINDING_FUNCTION_FAILING,
@@ -51,6 +52,7 @@ enum finding_kind {
     FINDING_PROBE_FAILING,
     FINDING_TOPICS_STOPPED,
     FINDING_PUBLICATIONS_LOST,
+    FINDING_PARTNER_TOPICS_FAILING,
     FINDING_TOPICS_BLOCKED,
     FINDING_SERVICES_BLOCKED,
     FINDING_FAILURES,
@@ -151,9 +153,14 @@ void findings_report_error(
 void findings_end_round(struct admin_bridge *admin);
 void findings_destroy(struct findings *findings);
 
-/* finding_timers.c: whether each round of the last `seconds` has asked this for the finding. `phase` tells its timers apart. */
+/* finding_memory.c: whether each round of the last `seconds` has asked this for the finding. `phase` tells its timers apart. */
 bool findings_has_lasted(
     struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
+
+/* A round remembers the keys that it adds, also through findings_keep_kind(). `had` asks the previous round, `has` this one. */
+void findings_add_key(struct findings *findings, const char *key);
+bool findings_had_key(const struct findings *findings, const char *key);
+bool findings_has_key(const struct findings *findings, const char *key);
 
 /* The kind that this key had in the previous round, if that is at most `last_kept`; else `kind`. So the alert of a
  * lasting fault does not resolve when its form changes. A round forgets the keys that it does not use. */

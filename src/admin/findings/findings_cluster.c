@@ -72,28 +72,45 @@ siblings_have_imports(const struct admin_bridge *admin)
     return has_all;
 }
 
+/*
+ * A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind, and
+ * stands for the loss of the cluster if that follows. false: the member has no finding.
+ */
+static bool
+check_member(struct admin_bridge *admin, const struct member_node *node, struct finding finding,
+    bool lacks_member)
+{
+    struct findings *findings = &admin->alerts.findings;
+    struct reason cause;
+    struct reason key;
+    reason_set(&key, "member %.*s", SPAN_ARGS(node->url));
+    if (!describe_check(
+            node, member_config_of(bridge_member(admin->bridge))->url, &finding.kind, &cause)) {
+        if (!lacks_member || !findings_had_key(findings, key.text)) {
+            return false;
+        }
+        finding.kind = FINDING_MEMBER_SILENT;
+        reason_add(&cause, "has stopped answering, and no MPREG server or node is connected");
+    }
+    finding.subject = node->url;
+    finding.cause = cause.text;
+    finding.remedy = finding_row(finding.kind)->remedy;
+    finding.kind = findings_keep_kind(findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
+    findings_report(admin, &finding);
+    return true;
+}
+
 /* true: a member has failed its check, which explains the verdict. */
 static bool
-check_members(struct admin_bridge *admin, bool is_covered)
+check_members(struct admin_bridge *admin, bool is_covered, bool lacks_member)
 {
     const struct member *member = bridge_member(admin->bridge);
     struct member_node node;
     bool has_failure = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
         struct reason cause;
-        struct finding finding = {
-            .subject = node.url, .cause = cause.text, .is_mild = is_covered
-        };
-        if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
-            /* A silent connection times out after 40 s, and then the same fault has another form. */
-            struct reason key;
-            reason_set(&key, "member %.*s", SPAN_ARGS(node.url));
-            finding.remedy = finding_row(finding.kind)->remedy;
-            finding.kind = findings_keep_kind(
-                &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
-            findings_report(admin, &finding);
-            has_failure = true;
-        }
+        has_failure |=
+            check_member(admin, &node, (struct finding){ .is_mild = is_covered }, lacks_member);
         if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
             reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
             findings_report_clock(
@@ -257,12 +274,13 @@ findings_check_cluster(struct admin_bridge *admin)
     enum cluster_verdict verdict = cluster_verdict(member);
     bool is_deferred = verdict == CLUSTER_DEFERRED;
     bool is_covered = is_deferred && siblings_have_imports(admin);
-    bool is_explained = check_members(admin, is_covered);
     bool lacks_member =
-        !member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin));
+        verdict == CLUSTER_LOST ||
+        (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
+    bool is_explained = check_members(admin, is_covered, lacks_member);
     check_seeds(admin);
     check_skipped(admin);
-    if (!is_explained && (verdict == CLUSTER_LOST || lacks_member)) {
+    if (lacks_member && !is_explained) {
         findings_report(admin, &(struct finding){ .kind = FINDING_CLUSTER_LOST,
                                    .cause = "No MPREG server or node of the cluster is connected",
                                    .is_mild = is_covered });

@@ -26,19 +26,19 @@ severity_of(const json_t *finding)
     return FINDING_SEVERITY_WARNING;
 }
 
-/* Whether another bridge has reported the same subject, at least as gravely. */
-static bool
-is_repetition(const json_t *of_kind, const json_t *finding)
+/* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
+static json_t *
+find_original(const json_t *of_kind, const json_t *finding)
 {
     for (size_t i = 0; i < json_array_size(of_kind); i++) {
-        const json_t *listed = json_array_get(of_kind, i);
+        json_t *listed = json_array_get(of_kind, i);
         if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
             !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
             severity_of(listed) >= severity_of(finding)) {
-            return true;
+            return listed;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* false: no memory. */
@@ -55,8 +55,13 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
             (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
             is_whole &= json_object_set_new(finding, "severity", json_string("warning")) == 0;
         }
-        if (!is_repetition(by_kind[kind], finding)) {
-            is_whole &= json_array_append(by_kind[kind], finding) == 0;
+        json_t *original = find_original(by_kind[kind], finding);
+        if (original == NULL) {
+            is_whole &= json_object_set_new(finding, "also_on", json_array()) == 0 &&
+                        json_array_append(by_kind[kind], finding) == 0;
+        } else {
+            is_whole &= json_array_append_new(json_object_get(original, "also_on"),
+                            admin_text(admin_get_span(finding, "bridge"))) == 0;
         }
         json_decref(finding);
     }

@@ -32,11 +32,8 @@ export const itemsOf = (bridges, list) => bridges.flatMap((one, index) =>
 /** @param {any[]} links */
 function traffic(links) {
   const errors = links.reduce((sum, link) => sum + link.recent.errors, 0);
-  return `${some(links.reduce((sum, link) => sum + link.recent.calls, 0), "call")}${errors > 0 ? `, ${count(errors)} failed` : ""}`;
+  return `${some(links.reduce((sum, link) => sum + link.recent.calls, 0), "call")}${errors > 0 ? `, ${some(errors, "error")}` : ""}`;
 }
-
-/** @param {any} link */
-const toneOfLink = (link) => (link.state === "up" && link.recent.isFailing ? "bad" : toneOf(link.state));
 
 /** @param {string} text @param {number} size */
 const cut = (text, size) => (text.length > size ? `${text.slice(0, size - 1)}…` : text);
@@ -54,7 +51,10 @@ function partnersOf(links) {
  * @param {any[]} bridges @param {any[]} links @param {any[]} findings
  */
 export function picture(bridges, links, findings) {
-  const failing = new Set(findings.filter((one) => one.severity === "failed" || one.id === "deferred").map((one) => one.bridge));
+  const failing = new Set(findings.filter((one) => one.severity === "failed" || one.id === "deferred").flatMap((one) => [one.bridge, ...one.also_on ?? []]));
+  const failingLinks = new Set(findings.filter((one) => one.severity === "failed").map((one) => one.link));
+  /** @param {any} link */
+  const toneOfLink = (link) => (link.state === "up" && (link.recent.isFailing || failingLinks.has(link.name)) ? "bad" : toneOf(link.state));
   const partners = partnersOf(links);
   /** @param {any} link */
   const label = (link) => `${cut(bridges[link.from].bridge, 16)}${bridgesOf(link) && ` to ${cut(bridgesOf(link), 24)}`}: ${stateOf(link)}${

@@ -43,6 +43,7 @@ struct admin_state {
     struct log *log;
     struct mem mem;
     struct usage usage;
+    struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
     const char *directory;

@@ -20,6 +20,9 @@
 /* From this share on, doctor fails. A total outage reaches it within 45 s, since recent calls cover 5 minutes. */
 #define OUTAGE_PERCENT 15u
 
+/* A partner counts as unreachable for so long after its last lost import. */
+#define UNREACHABLE_NS (5 * SEC_NS)
+
 /* A link that is down or disabled explains the loss by itself. */
 static bool
 link_carries(const struct admin_bridge *admin, uint32_t link)
@@ -119,7 +122,69 @@ add_cause(struct reason *message, const struct bridge *bridge, const struct usag
         reason_add(message, "%s", prune_reason_name(event->reason));
     }
     json_decref(key);
+    if (row->is_withdrawn && event != NULL && event->reason == PRUNE_POLICY_REJECTED) {
+        return is_export ? "mpregctl functions --side denied names the rule; correct it, or "
+                           "acknowledge the alert"
+                         : "mpregctl functions --side rejected names the rule; correct it, or "
+                           "acknowledge the alert";
+    }
     return row->is_withdrawn || is_export ? NULL : "ask the partner to run mpregctl doctor";
+}
+
+/* Whether the partner itself serves the import, and says that it cannot reach it. */
+static bool
+is_unreachable_at_partner(const struct admin_state *state, const struct usage_row *row)
+{
+    const struct rib_import *import =
+        row->direction == POLICY_EXPORT ? NULL
+                                        : rib_route_over(bridge_rib(state->admin->bridge),
+                                              row->key.function, usage_session(&state->usage, row));
+    return import != NULL && kept_attributes(&import->in)->path.count <= 1;
+}
+
+/*
+ * One finding for all of a partner's functions. It stays when the partner withdraws them, as it does once its connections time
+ * out. A sibling's offer can then hide the loss for a moment.
+ */
+static void
+note_partner(struct admin_state *state, const struct usage_row *row, struct now now)
+{
+    struct instant *until = &state->unreachable_until[session_id_link(row->last_session)];
+    if (row->direction == POLICY_IMPORT &&
+        (!instant_reached(*until, now.mono) || is_unreachable_at_partner(state, row))) {
+        *until = instant_after(now.mono, UNREACHABLE_NS);
+    }
+}
+
+static void
+report_partners(struct admin_state *state, struct now now)
+{
+    for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
+        uint64_t left_ns = instant_between(now.mono, state->unreachable_until[link]);
+        if (left_ns == 0 || !link_carries(state->admin, link)) {
+            continue;
+        }
+        const struct span name = bridge_link_stats(state->admin->bridge, link).name;
+        struct reason cause;
+        reason_set(&cause,
+            "link %.*s: the partner's bridge is silent, or gets no answer from its cluster",
+            SPAN_ARGS(name));
+        findings_report(
+            state->admin, &(struct finding){ FINDING_PARTNER_UNREACHABLE, name, .cause = cause.text,
+                              .link = name, .has_ended = left_ns < UNREACHABLE_NS });
+    }
+}
+
+/* A function has a row for each of its rules, versions and sessions, but one finding. */
+static bool
+is_first_row(struct findings *findings, const struct usage_row *row)
+{
+    struct reason key;
+    reason_set(&key, "lost %.*s %d %.*s", SPAN_ARGS(session_name_link(row->key.link)),
+        (int)row->direction, SPAN_ARGS(row->key.function));
+    bool is_first = !findings_has_key(findings, key.text);
+    findings_add_key(findings, key.text);
+    return is_first;
 }
 
 static void
@@ -215,13 +280,13 @@ lost_functions_judge(struct admin_state *state, struct now now)
             counts[link] = NAMED_MAX + 1; /* skips the link's other rows */
             continue;
         }
-        /* A function has a row for each of its rules and versions, but one alert. */
-        if (row->parent->alerted_at.ns != now.mono.ns) {
-            row->parent->alerted_at = now.mono;
+        note_partner(state, row, now);
+        if (is_first_row(&state->admin->alerts.findings, row)) {
             raise_alert(state, row, counts[link]++ < NAMED_MAX, now);
         }
         tell_far_side(bridge, usage_session(&state->usage, row), row);
     }
+    report_partners(state, now);
 }
 
 static void

@@ -294,6 +294,8 @@ struct link_interest {
     bool exports;  /* the sender has export rules for topics, and has joined its cluster */
     bool imports;  /* the sender has import rules for topics */
     bool degraded; /* a sibling of the sender reaches more of its cluster */
+    bool
+        export_fails; /* the sender loses publications for the receiver, or its rules have stopped them */
     struct text_list patterns; /* as in subscriptions, in the names that cross the link */
 };
 

@@ -670,12 +670,13 @@ static enum link_result
 decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
 {
     struct fields fields;
-    read_fields(
-        &fields, payload, TAGS_TO(LINK_TAG_INTEREST_DEGRADED), TAG_BIT(LINK_TAG_INTEREST_PATTERN));
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_EXPORT_FAILS),
+        TAG_BIT(LINK_TAG_INTEREST_PATTERN));
     interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
     interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
     interest->imports = has(&fields, LINK_TAG_INTEREST_IMPORTS);
     interest->degraded = has(&fields, LINK_TAG_INTEREST_DEGRADED);
+    interest->export_fails = has(&fields, LINK_TAG_INTEREST_EXPORT_FAILS);
     interest->patterns = take_list(
         &fields, LINK_TAG_INTEREST_PATTERN, LINK_TEXT_NOT_EMPTY, LINK_INTEREST_COUNT_MAX, arena);
     if (text_list_text_size(&interest->patterns) > LINK_INTEREST_SIZE_MAX) {

@@ -431,6 +431,7 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
     add_flag(out, LINK_TAG_INTEREST_IMPORTS, interest->imports);
     add_list(out, LINK_TAG_INTEREST_PATTERN, &interest->patterns);
     add_flag(out, LINK_TAG_INTEREST_DEGRADED, interest->degraded);
+    add_flag(out, LINK_TAG_INTEREST_EXPORT_FAILS, interest->export_fails);
     end_frame(out, start, 0);
 }
 

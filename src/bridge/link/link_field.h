@@ -90,6 +90,7 @@ enum link_tag_interest {
     LINK_TAG_INTEREST_IMPORTS,
     LINK_TAG_INTEREST_PATTERN, /* repeated */
     LINK_TAG_INTEREST_DEGRADED,
+    LINK_TAG_INTEREST_EXPORT_FAILS,
 };
 
 enum link_tag_publish {

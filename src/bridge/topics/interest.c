@@ -180,6 +180,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
         .degraded = bridge->health.defers,
+        .export_fails = session->link->topics.export_fails,
     };
     if (!link_session_is_greeted(&session->protocol) ||
         !link_session_has_topics(&session->protocol) ||

@@ -97,6 +97,7 @@ struct link_topics {
     struct call_limits limits;
     struct carrier *carrier; /* NULL: the link imports no topics */
     struct instant warn_at;
+    bool export_fails; /* bridge_report_export_fault() */
 };
 
 /* One direction of one session. An export that no session takes counts for the link's first one. */

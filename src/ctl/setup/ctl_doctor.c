@@ -44,6 +44,8 @@ examine(struct doctor *doctor)
         doctor_look_at_siblings(doctor);
         doctor_look_at_paths(doctor);
         doctor_look_at_calls(doctor);
+    } else {
+        doctor_show_findings_without_files(doctor);
     }
     int code = conclude(doctor);
     json_decref(doctor->findings);

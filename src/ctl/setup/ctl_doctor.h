@@ -32,6 +32,8 @@ struct doctor {
     const char
         *user; /* as whom the bridge runs; NULL: the packaged service's, if these are its files */
     struct config_bridge *config;
+    const struct config_bridge
+        *broken_config;      /* what could be read, if `config` is NULL; or NULL */
     struct tls_context *tls; /* of the links; NULL: there are none, or their files are wrong */
     json_t *status;          /* of the running bridge; NULL: it does not run */
     json_t *links;           /* likewise: an array */
@@ -85,6 +87,9 @@ void doctor_look_at_access(struct doctor *doctor);
 /* Finds out whether the bridge runs. */
 void doctor_find_running(struct doctor *doctor);
 void doctor_show_findings(struct doctor *doctor);
+
+/* The files have errors, but the bridge may run with their previous version. */
+void doctor_show_findings_without_files(struct doctor *doctor);
 void doctor_look_at_ports(struct doctor *doctor);
 void doctor_look_at_names(struct doctor *doctor);
 void doctor_look_at_clocks(struct doctor *doctor);

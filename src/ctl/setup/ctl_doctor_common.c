@@ -76,7 +76,10 @@ json_t *
 doctor_ask(const struct doctor *doctor, const char *page)
 {
     struct ctl_local local;
-    if (!ctl_local_init(&local, doctor->ctl, &doctor->config->admin)) {
+    static const struct config_admin none = { .token = NULL };
+    const struct config_bridge *config =
+        doctor->config != NULL ? doctor->config : doctor->broken_config;
+    if (!ctl_local_init(&local, doctor->ctl, config == NULL ? &none : &config->admin)) {
         return NULL;
     }
     local.ctl.quiet = true;

@@ -2,6 +2,7 @@
 /* ctl_doctor_findings.c - the findings of the running bridge and of its siblings, which come before doctor's own checks. */
 #include <string.h>
 
+#include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
 
 /* The files show why a partner's dials may not arrive. */
@@ -18,6 +19,7 @@ add_listener_hint(const struct doctor *doctor, const char *name, struct reason *
         if (link->accept && alert[0] != '\0') {
             reason_add(remedy, "; but at a recent dial of this bridge, %s", alert);
         } else if (link->connect_count == 0 && listen->port != 0 &&
+                   ctl_integer(doctor_link(doctor, name), "session.count") == 0 &&
                    config_is_numeric(listen->host) && strcmp(listen->host, "::") != 0) {
             reason_add(remedy,
                 "; link_listen is on %s, so it must dial an %s address that leads there",
@@ -40,7 +42,7 @@ show_finding(struct doctor *doctor, const json_t *finding)
         state == DOCTOR_SKIPPED ? "its alert is acknowledged" : ctl_text(finding, "remedy"));
     if (!is_own) {
         reason_set(&prefix, "on %s: ", ctl_text(finding, "bridge"));
-    } else if (ctl_is(finding, "id", "link-down")) {
+    } else if (doctor->config != NULL && ctl_is(finding, "id", "link-down")) {
         add_listener_hint(doctor, ctl_text(finding, "subject"), &remedy);
     }
     if (doctor->ctl->json) {
@@ -71,4 +73,23 @@ doctor_show_findings(struct doctor *doctor)
     }
     doctor_begin(doctor, "findings"); /* the last group's name is freed with the answer */
     json_decref(answer);
+}
+
+void
+doctor_show_findings_without_files(struct doctor *doctor)
+{
+    struct ctl quiet = *doctor->ctl;
+    quiet.quiet = true;
+    if (!ctl_local_find(&quiet, &doctor->broken_config) ||
+        (doctor->broken_config == NULL && doctor->ctl->admin == NULL)) {
+        return;
+    }
+    const struct config_bridge *config = doctor->broken_config;
+    if (config != NULL && (config->bridge.name == NULL || config->bridge.federation == NULL)) {
+        return;
+    }
+    doctor->status = doctor_ask(doctor, "/v1/status");
+    if (doctor->status != NULL && (config == NULL || ctl_local_is_ours(config, doctor->status))) {
+        doctor_show_findings(doctor);
+    }
 }

@@ -55,6 +55,13 @@ doctor_find_running(struct doctor *doctor)
             "a program runs at the admin address, but cannot be asked: %s", refusal.text);
         doctor->is_blocked = true;
     }
+    const struct value_address *admin = &doctor->config->admin.listen;
+    if (status == NULL && !doctor->is_blocked && admin->port != 0 &&
+        ctl_socket_try_listen(admin) == EADDRINUSE) {
+        doctor_find(doctor, DOCTOR_FAULT,
+            "if it is this bridge, it is frozen or overloaded: systemctl restart mpreg-bridge",
+            "a program has the admin address, but does not answer");
+    }
     if (status != NULL && ctl_local_is_ours(doctor->config, status)) {
         json_t *links = doctor_ask(doctor, "/v1/links");
         doctor->status = status;

@@ -5,26 +5,43 @@
 
 #include "ctl/show/ctl_view.h"
 
+/* A terminal gets no table, which would break the id that --acknowledge needs. */
+static void
+print_alert(const json_t *alert, const char *state)
+{
+    const char *bridge = ctl_text(alert, "bridge");
+    ctl_print_line("%s", ctl_text(alert, "id"));
+    ctl_print_wrapped(2, "  %s%s%s, %s, since %s", state, bridge[0] == '\0' ? "" : " on ", bridge,
+        ctl_text(alert, "severity"), ctl_text(alert, "began_at"));
+    ctl_print_wrapped(2, "  %s", ctl_text(alert, "message"));
+}
+
 /* 2: something fires that nobody has acknowledged. */
 static int
 show(struct ctl *ctl, void *owner)
 {
-    static const uint8_t ranks[] = { 0, 0, 0, 1, 3, 2, 0 };
     (void)owner;
     bool fires = false;
+    bool is_narrow = !ctl->json && ctl_screen_of(stdout).width != SIZE_MAX;
+    size_t count = 0;
     struct ctl_table table;
     json_t *answer = ctl_gather(ctl, "/v1/alerts", NULL);
     if (answer == NULL) {
         return APP_FAILED;
     }
     CTL_TABLE(&table, "BRIDGE", "ID", "STATE", "SEVERITY", "SINCE", "RULE", "MESSAGE");
-    table.ranks = ranks;
     table.omits_first = !ctl->all;
     CTL_EACH (alert, json_object_get(answer, "alerts")) {
         const char *state = ctl_text(alert, "state");
         bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
         fires = fires || (strcmp(state, "firing") == 0 && !is_known);
-        if (ctl_option(ctl, 'r') != NULL || strcmp(state, "resolved") != 0) {
+        if (ctl_option(ctl, 'r') == NULL && strcmp(state, "resolved") == 0) {
+            continue;
+        }
+        count++;
+        if (is_narrow) {
+            print_alert(alert, is_known ? "acknowledged" : state);
+        } else {
             CTL_ROW(&table, ctl_text(alert, "bridge"), ctl_text(alert, "id"),
                 is_known ? "acknowledged" : state, ctl_text(alert, "severity"),
                 ctl_text(alert, "began_at"), ctl_text(alert, "rule"), ctl_text(alert, "message"));
@@ -32,8 +49,10 @@ show(struct ctl *ctl, void *owner)
     }
     if (ctl->json) {
         ctl_print_answer(ctl, json_incref(answer), "alerts");
-    } else if (table.row_count > 0) {
-        ctl_table_print(&table, stdout);
+    } else if (count > 0) {
+        if (!is_narrow) {
+            ctl_table_print(&table, stdout);
+        }
         (void)puts("What to do: mpregctl doctor, and docs/runbook/alerts.md");
     } else {
         (void)puts("no alert");

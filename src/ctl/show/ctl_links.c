@@ -138,7 +138,7 @@ add_short_row(struct ctl_table *table, const json_t *link, const json_t *parent)
         ctl_cell("%.0f", fmin(fabs(calls.refused), 1e18)).text,
         closed_as(link)[0] != '\0' ? "0" : ctl_count(link, "functions.exported").text,
         ctl_count(link, "functions.imported").text,
-        ctl_seconds(link, "health.rtt_smoothed_seconds").text);
+        ctl_is(link, "state", "up") ? ctl_seconds(link, "health.rtt_smoothed_seconds").text : "-");
 }
 
 /* Why a link carries nothing, and what to do. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* finding_timers.c - how long a finding has lasted, and whether its harm has stopped. */
+/* finding_memory.c - what a round remembers of the previous ones: how long a finding has lasted, and whether its harm has stopped. */
 #include "admin/findings/findings.h"
 
 #define RECOVERED_NS (10 * SEC_NS)
@@ -20,6 +20,25 @@ findings_has_lasted(
     return json_object_set_new_nocheck(
                findings->notes, key.text, json_integer((json_int_t)since.ns)) != 0 ||
            instant_between(since, findings->now.mono) >= seconds * SEC_NS;
+}
+
+void
+findings_add_key(struct findings *findings, const char *key)
+{
+    /* Without memory the key is forgotten, as if its condition had ended. */
+    (void)json_object_set_new_nocheck(findings->notes, key, json_true());
+}
+
+bool
+findings_had_key(const struct findings *findings, const char *key)
+{
+    return json_object_get(findings->notes_before, key) != NULL;
+}
+
+bool
+findings_has_key(const struct findings *findings, const char *key)
+{
+    return json_object_get(findings->notes, key) != NULL;
 }
 
 enum finding_kind
