@@ -147,12 +147,12 @@ is_unreachable_at_partner(const struct admin_state *state, const struct usage_ro
  * out. A sibling's offer can then hide the loss for a moment.
  */
 static void
-note_partner(struct admin_state *state, const struct usage_row *row, struct now now)
+note_partner(struct admin_state *state, struct usage_row *row, struct now now)
 {
-    struct instant *until = &state->unreachable_until[session_id_link(row->last_session)];
-    if (row->direction == POLICY_IMPORT &&
-        (!instant_reached(*until, now.mono) || is_unreachable_at_partner(state, row))) {
-        *until = instant_after(now.mono, UNREACHABLE_NS);
+    if (!instant_reached(row->unreachable_until, now.mono) ||
+        is_unreachable_at_partner(state, row)) {
+        row->unreachable_until = instant_after(now.mono, UNREACHABLE_NS);
+        state->unreachable_until[session_id_link(row->last_session)] = row->unreachable_until;
     }
 }
 

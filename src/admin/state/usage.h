@@ -79,6 +79,7 @@ struct usage_row {
     uint64_t reported;        /* rib_report_version() when the far side was told of its loss */
     uint64_t checked_changes; /* rib_changes() when is_withdrawn was set */
     bool is_withdrawn;
+    struct instant unreachable_until; /* its loss counts as that of the partner; lost_functions.c */
     /* The total, and its value at earlier times. */
     struct usage_sums total;
     struct usage_sums saved;
