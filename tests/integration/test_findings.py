@@ -4,9 +4,10 @@ import os
 import pathlib
 import re
 import signal
+import socket
 
 from hosts import HostsCase
-from world import ROOT, await_that, free_port
+from world import PATIENCE_SECONDS, ROOT, await_that, free_port
 
 POLICY = "peers/eu.d/policy.yaml"
 
@@ -83,6 +84,22 @@ class FindingsTest(HostsCase):
         self.assertEqual(([one["id"] for one in findings(self.eu, notes=True)], findings(self.eu)), (["dialer-without-link"], []))
         self.assertEqual(self.eu.metric("mpreg_link_handshakes_total", result="failed"), 0)
         self.assertIn("whose federation has no link here", self.eu.ctl("doctor"))
+
+    def test_a_partner_that_gives_up_its_handshake_is_no_stranger(self):
+        def counts():
+            return [self.eu.metric("mpreg_link_handshakes_total", result=result) for result in ("silent", "failed")]
+        with socket.create_server((self.eu.address, free_port())) as trap:
+            trap.settimeout(PATIENCE_SECONDS)
+            replace(self.us, "peers/eu.yaml", ":9443", f":{trap.getsockname()[1]}")
+            self.us.ctl("reload")
+            with trap.accept()[0] as dial:
+                hello = dial.recv(65536)
+        silent, failed = counts()
+        with socket.create_connection((self.eu.address, 9443)) as dial:
+            dial.sendall(hello)
+            dial.recv(1)
+        await_that("the dial is counted", lambda: counts() != [silent, failed])
+        self.assertEqual(counts(), [silent + 1, failed])
 
     def test_bridges_that_meet_only_each_other_miss_their_cluster(self):
         second = self.second_bridge(self.us).start()

@@ -198,7 +198,7 @@ enum link_handshake {
     LINK_HANDSHAKE_FAILED,  /* begun, never open: a stranger, a wrong certificate, a timeout */
     LINK_HANDSHAKE_LIMITED, /* turned away at the door: the rate */
     LINK_HANDSHAKE_BUSY,   /* the same: too many under way, no memory or too few file descriptors */
-    LINK_HANDSHAKE_SILENT, /* the peer closed without a byte, or a valid connection was not needed */
+    LINK_HANDSHAKE_SILENT, /* the peer closed without a byte, or a partner gave up its dial */
     LINK_HANDSHAKE_NO_LINK, /* a bridge of a federation without a link here: a future or former partner */
 };
 #define LINK_HANDSHAKE_COUNT 6u

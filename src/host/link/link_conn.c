@@ -235,6 +235,19 @@ on_timer(uv_timer_t *timer)
     }
 }
 
+/* A bridge that restarts, or one of 0.4.0 that finds its dial unneeded, closes in the middle of the handshake. It is no stranger. */
+static enum link_handshake
+counted_outcome(const struct link_conn *conn)
+{
+    if (conn->outcome != LINK_HANDSHAKE_FAILED || conn->ssl == NULL) {
+        return conn->outcome;
+    }
+    if (conn->was_closed_by_peer && tls_session_claims_link(conn->ssl)) {
+        return LINK_HANDSHAKE_SILENT;
+    }
+    return tls_session_lacks_link(conn->ssl) ? LINK_HANDSHAKE_NO_LINK : LINK_HANDSHAKE_FAILED;
+}
+
 static void
 report(struct link_conn *conn)
 {
@@ -247,9 +260,7 @@ report(struct link_conn *conn)
         callbacks->on_refused(
             callbacks->owner, conn->user, conn->reason.text, conn->retry_after_ns, conn->stalled);
     } else {
-        bool lacks_link = conn->outcome == LINK_HANDSHAKE_FAILED && conn->ssl != NULL &&
-                          tls_session_lacks_link(conn->ssl);
-        conn->host->handshakes[lacks_link ? LINK_HANDSHAKE_NO_LINK : conn->outcome]++;
+        conn->host->handshakes[counted_outcome(conn)]++;
         if (conn->outcome != LINK_HANDSHAKE_SILENT) {
             callbacks->on_rejected(callbacks->owner, conn->address, conn->reason.text);
         }

@@ -165,6 +165,7 @@ struct link_conn {
     bool goodbye;     /* close_notify is in `wire` or sent */
     bool finished;    /* the end of the stream is sent */
     bool reported;    /* on_refused, on_rejected or on_closed was called, or it ended silently */
+    bool was_closed_by_peer;     /* before this end had refused it */
     enum link_handshake outcome; /* accepted: how it is counted if it ends before it is open */
     bool paused;  /* link_pause(): nothing is read and nothing delivered until the timer says so */
     bool waits;   /* something that has arrived is left over, or may be */

@@ -293,7 +293,9 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
         return;
     }
     if (count < 0) {
-        bool is_silent = conn->stats.bytes_in == 0 && (count == UV_EOF || count == UV_ECONNRESET);
+        bool is_closed = count == UV_EOF || count == UV_ECONNRESET;
+        bool is_silent = conn->stats.bytes_in == 0 && is_closed;
+        conn->was_closed_by_peer = is_closed && conn->state != LINK_CONN_CLOSING;
         conn->outcome = is_silent ? LINK_HANDSHAKE_SILENT : conn->outcome;
         link_conn_drop(conn, end_meaning(conn->state, count));
         return;

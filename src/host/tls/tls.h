@@ -150,6 +150,9 @@ size_t tls_session_link(const struct ssl_st *ssl);
 /* Whether the peer has named itself as a bridge of a federation that has no link here. Nothing proves that name. */
 bool tls_session_lacks_link(const struct ssl_st *ssl);
 
+/* Whether the peer's hello has named a federation that has a link here. Nothing proves that either. */
+bool tls_session_claims_link(const struct ssl_st *ssl);
+
 /*
  * After the handshake: who is the peer? `expected` is the federation it must name, empty: any.
  *

@@ -503,6 +503,14 @@ tls_session_identify(const struct tls_context *context, const struct ssl_st *ssl
 }
 
 bool
+tls_session_claims_link(const struct ssl_st *ssl)
+{
+    const struct session *session = session_of(ssl);
+    return session != NULL && session->claim.federation[0] != '\0' &&
+           find_link_to(session->context, &session->claim) != NULL;
+}
+
+bool
 tls_session_lacks_link(const struct ssl_st *ssl)
 {
     const struct session *session = session_of(ssl);
