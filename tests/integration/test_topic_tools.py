@@ -181,6 +181,22 @@ class OnePairTest(Tools):
         self.assertEqual(self.ask(self.near, "usage", "--link", "ap")["topics"], [])
 
 
+class FirstSubscriberTest(Tools):
+    @classmethod
+    def make_world(cls):
+        return TopicWorld(servers=False)
+
+    def test_a_subscriber_that_leaves_at_once_is_no_outage(self):
+        _, far = self.world.pairs[0]
+        subscriber = self.subscribe("us.news.#", "us.#")
+        pubsub.publish(self.world.us[0], "news.once", 1)
+        subscriber.await_count(1)
+        far.get_json("/v1/findings?fresh=1")
+        subscriber.close()
+        self.await_obstacle(far, "import", "no_interest")
+        self.assertEqual([one["cause"] for one in far.get_json("/v1/findings?fresh=1")["findings"] if one["id"].startswith("topics-")], [])
+
+
 @contextlib.contextmanager
 def altered(bridge, change):
     """The address of an admin interface that gives the bridge's answers after change(path, answer)."""

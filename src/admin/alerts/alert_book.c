@@ -83,12 +83,12 @@ key_of(const struct alert_fault *fault)
     return alert;
 }
 
-bool
-alert_book_is_firing(const struct alert_book *book, const struct alert_fault *fault)
+const struct alert *
+alert_book_find_firing(const struct alert_book *book, const struct alert_fault *fault)
 {
     const struct alert key = key_of(fault);
     const struct alert *alert = map_find(&book->index, key.hash, &key);
-    return alert != NULL && alert->state == ALERT_FIRING;
+    return alert != NULL && alert->state == ALERT_FIRING ? alert : NULL;
 }
 
 /* NULL: no memory. */

@@ -87,7 +87,9 @@ void alert_book_destroy(struct alert_book *book);
 /* Returns the alert; NULL: no memory. */
 const struct alert *alert_book_tell(
     struct alert_book *book, const struct alert_fault *fault, struct now now);
-bool alert_book_is_firing(const struct alert_book *book, const struct alert_fault *fault);
+/* NULL: no alert of this rule and subject fires. */
+const struct alert *alert_book_find_firing(
+    const struct alert_book *book, const struct alert_fault *fault);
 void alert_book_end_round(struct alert_book *book, struct now now);
 
 /* An alert that fired in the previous process. It is resolved unless a round finds it within ALERT_RESTORED_NS. */

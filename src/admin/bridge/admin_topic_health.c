@@ -228,25 +228,24 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
 
 /* ---- Each second ---- */
 
-/* Subscribers come and go. But if all go with a new policy, its rules have stopped making their topics. */
+/* Whether the obstacle came with a new policy, and has stayed since. Each round must ask. */
 static bool
-has_lost_subscribers(
-    struct admin_bridge *admin, const struct admin_link *link, const json_t *obstacle)
+began_with_policy(struct findings *findings, const struct admin_link *link,
+    enum policy_direction direction, bool has_obstacle)
 {
-    struct findings *findings = &admin->alerts.findings;
-    const struct reason key = admin_topics_key(link, POLICY_IMPORT, "unwanted", SPAN(""));
-    uint64_t policy_age_ns = age_of(link, admin_topics_key(link, POLICY_IMPORT, "policy", SPAN("")),
-        rib_policy_number(bridge_rib(admin->bridge), link->stats.index) + UINT64_C(1));
-    bool is_unwanted = strcmp(admin_get_text(obstacle, "name"), "no_interest") == 0;
-    uint64_t wanted_age_ns = age_of(
-        link, admin_topics_key(link, POLICY_IMPORT, "wanted", SPAN("")), is_unwanted ? 1 : 2);
-    bool has_lost =
-        is_unwanted && (findings_had_key(findings, key.text) ||
-                           (policy_age_ns < ONGOING_NS && wanted_age_ns <= policy_age_ns));
-    if (has_lost) {
-        findings_add_key(findings, key.text);
+    const struct reason open = admin_topics_key(link, direction, "open", SPAN(""));
+    const struct reason closed = admin_topics_key(link, direction, "closed by policy", SPAN(""));
+    uint64_t number =
+        rib_policy_number(bridge_rib(link->admin->bridge), link->stats.index) + UINT64_C(1);
+    const struct counter_growth policy = counter_log_read(&findings->counters,
+        admin_topics_key(link, direction, "policy", SPAN("")).text, number, 0, link->now.mono);
+    bool has_changed = policy.age_ns < ONGOING_NS && policy.burst < number;
+    bool began = has_obstacle && (findings_had_key(findings, closed.text) ||
+                                     (has_changed && findings_had_key(findings, open.text)));
+    if (began || !has_obstacle) {
+        findings_add_key(findings, began ? closed.text : open.text);
     }
-    return has_lost;
+    return began;
 }
 
 /* An obstacle has a remedy if it is a fault. true: it has stopped publications that used to pass. */
@@ -266,15 +265,21 @@ check_obstacle(
         .cause = cause.text,
         .remedy = admin_get_text(found, "remedy"),
     };
-    if (direction == POLICY_IMPORT && idle_ns != UINT64_MAX &&
-        has_lost_subscribers(admin, link, found)) {
+    const struct span name = admin_get_span(found, "name");
+    bool is_of_policy = began_with_policy(&admin->alerts.findings, link, direction, name.size > 0);
+    if (is_of_policy && direction == POLICY_IMPORT && span_is(name, "no_interest") &&
+        idle_ns != UINT64_MAX) {
         reason = "since the last change of the policy, no rule makes a topic that has a subscriber";
         finding.remedy = "compare the import rules in mpregctl topics with the subscriptions";
     }
     if (finding.remedy[0] != '\0') {
         bool was_in_use = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS;
-        finding.kind = findings_keep_kind(&admin->alerts.findings, key.text,
-            was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED, FINDING_TOPICS_STOPPED);
+        finding.kind = was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED;
+        /* Without a new policy, this obstacle may only mean that the partner's subscriber has left. */
+        if (is_of_policy || !span_is(name, "no_common_topic")) {
+            finding.kind = findings_keep_kind(
+                &admin->alerts.findings, key.text, finding.kind, FINDING_TOPICS_STOPPED);
+        }
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
             admin_bridge_direction(direction), reason);
         findings_report(admin, &finding);
@@ -290,8 +295,8 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
     if (link->is_up && admin_topics_is_carrying(link) &&
         admin_session_topics(link, POLICY_IMPORT)->heard.export_fails) {
         reason_set(&cause,
-            "link %.*s: the partner's bridge loses publications for us, or its policy has stopped "
-            "them",
+            "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
+            "we want",
             SPAN_ARGS(link->stats.name));
         findings_report(admin, &(struct finding){ FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
                                    .cause = cause.text, .link = link->stats.name });

@@ -17,20 +17,11 @@
 /* Traffic needs this long to recover after an outage, for instance from a server's route cache. */
 #define AFTERMATH_S 45u
 
-/* For an outage without a built-in alert: the delay of the default rule link-down. */
-#define ALERT_DELAY_S 60u
-
-/* What a round notes of an outage, and of a symptom that it explains. */
-struct cause {
-    enum finding_kind kind; /* FINDING_KIND_COUNT: there is none */
-    bool is_new;
-    bool has_alerted;
-};
+/* The delay of the default rule link-down. The finding does not know the alerts of rules. */
+#define LINK_DOWN_ALERT_S 60u
 
 /* The scope for calls whose link is unknown, as for those that a new process refuses before it has a table. */
 #define ANY_LINK SPAN("*")
-
-#define NO_CAUSE ((struct cause){ .kind = FINDING_KIND_COUNT })
 
 static struct reason
 key_of(const char *what, struct span name)
@@ -40,103 +31,125 @@ key_of(const char *what, struct span name)
     return key;
 }
 
-static struct cause
-read_cause(const json_t *note)
+/* An outage is noted as [its key, its kind, whether it has alerted]. A released symptom has null in place of one. */
+static enum finding_kind
+kind_of(const json_t *outage)
 {
-    return json_array_size(note) == 0
-               ? NO_CAUSE
-               : (struct cause){ (enum finding_kind)json_integer_value(json_array_get(note, 0)),
-                     json_is_true(json_array_get(note, 1)), json_is_true(json_array_get(note, 2)) };
+    return json_is_array(outage) ? (enum finding_kind)json_integer_value(json_array_get(outage, 1))
+                                 : FINDING_KIND_COUNT;
 }
 
 /* Without memory the note is lost, and a symptom raises its own alert. */
 static void
-write_cause(struct findings *findings, struct reason key, struct cause cause)
+write_note(struct findings *findings, const char *key, json_t *note)
 {
-    (void)json_object_set_new_nocheck(findings->notes, key.text,
-        json_pack("[i,b,b]", (int)cause.kind, cause.is_new, cause.has_alerted));
+    (void)json_object_set_nocheck(findings->notes, key, note);
+}
+
+/* The previous round counts too, so the order of the checks does not matter. */
+static json_t *
+read_note(const struct findings *findings, const char *key)
+{
+    json_t *note = json_object_get(findings->notes, key);
+    return note != NULL ? note : json_object_get(findings->notes_before, key);
 }
 
 static void
-note_outage(struct findings *findings, const struct finding *finding, struct span scope)
+note_outage(struct findings *findings, const struct finding *finding, bool is_firing)
 {
-    const struct finding_row *row = finding_row(finding->kind);
-    const struct reason key = key_of("outage", scope);
-    struct cause cause = read_cause(json_object_get(findings->notes, key.text));
-    cause.kind = cause.kind < finding->kind ? cause.kind : finding->kind;
-    cause.is_new |= !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S);
-    cause.has_alerted |= findings_has_lasted(
-        findings, finding, "alerted", row->condition == NULL ? ALERT_DELAY_S : row->fires_after_s);
-    write_cause(findings, key, cause);
-}
-
-/* An outage of the bridge or of the symptom's link. The previous round counts too, so the order of the checks does not matter. */
-static struct cause
-find_outage(const struct findings *findings, const struct finding *symptom, bool only_new)
-{
-    const struct span scopes[] = { SPAN(""), symptom->link.size > 0 ? symptom->link : ANY_LINK };
-    const json_t *rounds[] = { findings->notes, findings->notes_before };
-    for (size_t i = 0; i < COUNT_OF(scopes) * COUNT_OF(rounds); i++) {
-        const struct reason key = key_of("outage", scopes[i / COUNT_OF(rounds)]);
-        struct cause cause = read_cause(json_object_get(rounds[i % COUNT_OF(rounds)], key.text));
-        if (cause.kind < symptom->kind && (cause.is_new || !only_new)) {
-            return cause;
+    const struct span scopes[] = { finding->link, ANY_LINK };
+    struct reason key;
+    reason_set(&key, "outage %d %.*s", (int)finding->kind, SPAN_ARGS(finding->subject));
+    bool is_new = !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S);
+    bool has_alerted = finding->kind == FINDING_LINK_DOWN
+                           ? findings_has_lasted(findings, finding, "alerted", LINK_DOWN_ALERT_S)
+                           : is_firing;
+    json_t *outage =
+        json_pack("[o,i,b]", json_string_nocheck(key.text), (int)finding->kind, has_alerted);
+    write_note(findings, key.text, outage);
+    for (size_t i = 0; is_new && i < COUNT_OF(scopes); i++) {
+        const struct reason first = key_of("new outage of", scopes[i]);
+        if (finding->kind < kind_of(json_object_get(findings->notes, first.text))) {
+            write_note(findings, first.text, outage);
         }
     }
-    return NO_CAUSE;
+    json_decref(outage);
 }
 
-/* A symptom counts the last minutes, so it outlasts its outage. After a short outage, the symptom's alert is the only one. */
-static struct cause
-follow_outage(struct findings *findings, const struct finding *symptom, struct cause before)
+/* A new outage of the bridge or of the symptom's link, whose kind comes before `limit`; or NULL. */
+static json_t *
+find_new_outage(
+    const struct findings *findings, const struct finding *symptom, enum finding_kind limit)
 {
-    struct cause cause = find_outage(findings, symptom, false);
-    if (cause.kind != FINDING_KIND_COUNT) {
-        cause.has_alerted |= before.has_alerted;
-        return cause;
+    const struct span scopes[] = { SPAN(""), symptom->link.size > 0 ? symptom->link : ANY_LINK };
+    for (size_t i = 0; i < COUNT_OF(scopes); i++) {
+        json_t *outage = read_note(findings, key_of("new outage of", scopes[i]).text);
+        if (kind_of(outage) < limit) {
+            return outage;
+        }
+    }
+    return NULL;
+}
+
+/*
+ * A symptom stays with its outage, or passes to a new one that is nearer to the cause. It counts the last minutes, so it outlasts
+ * the outage. After an outage that has raised no alert, the symptom raises its own. NULL: it is released.
+ */
+static json_t *
+follow_outage(struct findings *findings, const struct finding *symptom, json_t *before)
+{
+    json_t *same = read_note(findings, json_string_value(json_array_get(before, 0)));
+    json_t *nearer =
+        find_new_outage(findings, symptom, same != NULL ? kind_of(same) : symptom->kind);
+    bool has_alerted = json_is_true(json_array_get(before, 2));
+    if (nearer != NULL && !has_alerted) {
+        return nearer;
+    }
+    if (same != NULL) {
+        return same;
     }
     bool is_aftermath = !findings_has_lasted(findings, symptom, "aftermath", AFTERMATH_S);
-    return before.has_alerted && (is_aftermath || symptom->has_ended) ? before : NO_CAUSE;
+    return has_alerted && (is_aftermath || symptom->has_ended) ? before : NULL;
 }
 
-static struct cause
+static enum finding_kind
 explain_symptom(struct findings *findings, const struct finding *symptom, bool is_firing)
 {
     const struct reason key = key_of(finding_row(symptom->kind)->id, symptom->subject);
-    const json_t *note = json_object_get(findings->notes_before, key.text);
-    struct cause cause = read_cause(note);
+    json_t *before = json_object_get(findings->notes_before, key.text);
     bool is_undecided =
-        note == NULL && !is_firing && !findings_has_lasted(findings, symptom, "open", LOOKBACK_S);
-    if (is_undecided) {
-        cause = find_outage(findings, symptom, true);
-    } else if (cause.kind != FINDING_KIND_COUNT) {
-        cause = follow_outage(findings, symptom, cause);
+        before == NULL && !is_firing && !findings_has_lasted(findings, symptom, "open", LOOKBACK_S);
+    json_t *outage = is_undecided            ? find_new_outage(findings, symptom, symptom->kind)
+                     : json_is_array(before) ? follow_outage(findings, symptom, before)
+                                             : NULL;
+    if (outage != NULL || !is_undecided) {
+        write_note(findings, key.text, outage != NULL ? outage : json_null());
     }
-    if (!is_undecided || cause.kind != FINDING_KIND_COUNT) {
-        write_cause(findings, key, cause);
-    }
-    return cause;
+    return kind_of(outage);
 }
 
 const char *
-findings_explain(struct findings *findings, const struct finding *finding, bool is_firing)
+findings_explain(
+    struct findings *findings, const struct finding *finding, const struct alert *firing)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    const struct cause cause =
-        row->is_symptom ? explain_symptom(findings, finding, is_firing) : NO_CAUSE;
+    enum finding_kind cause =
+        row->is_symptom ? explain_symptom(findings, finding, firing != NULL) : FINDING_KIND_COUNT;
+    /* To acknowledge lost traffic says that the loss is intended. */
+    bool is_intended =
+        firing != NULL && firing->acknowledged_at.ns != 0 && row->impact == FINDING_TRAFFIC_FAILS;
     if (finding->kind == FINDING_FAILURES) {
-        write_cause(findings, key_of("rule on", finding->link), NO_CAUSE);
+        findings_add_key(findings, key_of("rule on", finding->link).text);
     }
-    if (row->is_outage && cause.kind == FINDING_KIND_COUNT) {
-        note_outage(findings, finding, finding->link);
-        note_outage(findings, finding, ANY_LINK);
+    if (row->is_outage && cause == FINDING_KIND_COUNT && !is_intended) {
+        note_outage(findings, finding, firing != NULL);
     }
-    return cause.kind == FINDING_KIND_COUNT ? NULL : finding_row(cause.kind)->id;
+    return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
 }
 
 bool
 findings_has_rule_alert(const struct findings *findings, const struct finding *finding)
 {
     return finding->kind == FINDING_CALLS_REFUSED &&
-           json_object_get(findings->notes, key_of("rule on", finding->link).text) != NULL;
+           findings_has_key(findings, key_of("rule on", finding->link).text);
 }

@@ -111,11 +111,12 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     struct findings *findings = &admin->alerts.findings;
     struct alert_fault fault;
     bool has_alert = describe_alert(admin, finding, &fault);
-    bool is_firing = has_alert && alert_book_is_firing(&admin->alerts.book, &fault);
-    const char *explained_by = findings_explain(findings, finding, is_firing);
+    const struct alert *firing =
+        has_alert ? alert_book_find_firing(&admin->alerts.book, &fault) : NULL;
+    const char *explained_by = findings_explain(findings, finding, firing);
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */
-    const struct alert *alert = is_firing || (has_alert && !is_inhibited)
+    const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
                                     : NULL;
     if (!findings_has_lasted(

@@ -171,9 +171,10 @@ enum finding_kind findings_keep_kind(struct findings *findings, const char *key,
 bool findings_has_recovered(
     const struct findings *findings, struct span subject, uint64_t successes, uint64_t failures);
 
-/* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL. */
+/* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL.
+ * `firing` is the finding's alert if that fires; else NULL. */
 const char *findings_explain(
-    struct findings *findings, const struct finding *finding, bool is_firing);
+    struct findings *findings, const struct finding *finding, const struct alert *firing);
 
 /* Whether a configured rule of this round already alerts for the same calls. */
 bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);

@@ -143,16 +143,18 @@ is_unreachable_at_partner(const struct admin_state *state, const struct usage_ro
 }
 
 /*
- * One finding for all of a partner's functions. It stays when the partner withdraws them, as it does once its connections time
+ * One finding for all of a partner's functions. It stays when the partner withdraws them all, as it does once its connections time
  * out. A sibling's offer can then hide the loss for a moment.
  */
 static void
 note_partner(struct admin_state *state, struct usage_row *row, struct now now)
 {
-    if (!instant_reached(row->unreachable_until, now.mono) ||
-        is_unreachable_at_partner(state, row)) {
+    uint32_t link = session_id_link(row->last_session);
+    bool is_still_gone = !instant_reached(row->unreachable_until, now.mono) &&
+                         bridge_link_stats(state->admin->bridge, link).import_accepted == 0;
+    if (is_still_gone || is_unreachable_at_partner(state, row)) {
         row->unreachable_until = instant_after(now.mono, UNREACHABLE_NS);
-        state->unreachable_until[session_id_link(row->last_session)] = row->unreachable_until;
+        state->unreachable_until[link] = row->unreachable_until;
     }
 }
 

@@ -295,7 +295,7 @@ struct link_interest {
     bool imports;  /* the sender has import rules for topics */
     bool degraded; /* a sibling of the sender reaches more of its cluster */
     bool
-        export_fails; /* the sender loses publications for the receiver, or its rules have stopped them */
+        export_fails; /* the sender loses publications for the receiver, or has none that it wants */
     struct text_list patterns; /* as in subscriptions, in the names that cross the link */
 };
 

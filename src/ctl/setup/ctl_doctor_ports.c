@@ -56,7 +56,7 @@ doctor_find_running(struct doctor *doctor)
         doctor->is_blocked = true;
     }
     const struct value_address *admin = &doctor->config->admin.listen;
-    if (status == NULL && !doctor->is_blocked && admin->port != 0 &&
+    if (status == NULL && !doctor->is_blocked && doctor->ctl->admin == NULL && admin->port != 0 &&
         ctl_socket_try_listen(admin) == EADDRINUSE) {
         doctor_find(doctor, DOCTOR_FAULT,
             "if it is this bridge, it is frozen or overloaded: systemctl restart mpreg-bridge",

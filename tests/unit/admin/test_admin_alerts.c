@@ -248,6 +248,7 @@ START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
                              "explained_by=\"cluster-lost\"} 1"));
     free(text);
     ck_assert(!symptom_alerts(&cluster_lost, LOSSES, 3600));
+    ck_assert(!symptom_alerts(&cluster_lost, LOSSES, 1));
     ck_assert(!symptom_alerts(NULL, LOSSES, 1));
     ck_assert(!symptom_alerts(NULL, LOSSES, 1));
     ck_assert(!symptom_alerts(NULL, ended, 200));
@@ -290,6 +291,38 @@ START_TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost
     other.subject = SPAN("eu:import:g");
     ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
     ck_assert(symptom_alerts(&lost, other, 1));
+}
+END_TEST
+
+START_TEST(an_intended_loss_explains_nothing)
+{
+    begin_rounds();
+    const struct finding lost = ON_LINK(FINDING_FUNCTION_LOST, "eu");
+    const struct finding stopped = ON_LINK(FINDING_TOPICS_STOPPED, "eu");
+    for (int i = 0; i < 3; i++) {
+        ck_assert(!symptom_alerts(&lost, stopped, 10));
+    }
+    alert_next(&admin_us.alerts.book.now, NULL)->acknowledged_at = rig->now.wall;
+    (void)symptom_alerts(&lost, stopped, 1);
+    (void)symptom_alerts(&lost, stopped, 1);
+    ck_assert(symptom_alerts(&lost, stopped, 45));
+}
+END_TEST
+
+START_TEST(an_old_outage_does_not_inherit_the_symptom_of_a_short_one)
+{
+    begin_rounds();
+    struct findings *findings = &admin_us.alerts.findings;
+    const struct finding old = { FINDING_SERVER_NOT_DIALED, SPAN("ws://a:1"), .cause = "test" };
+    const struct finding symptom = ON_LINK(FINDING_FUNCTION_FAILING, "eu");
+    (void)symptom_alerts(&old, NO_SYMPTOM, 1);
+    (void)symptom_alerts(&old, NO_SYMPTOM, 3600);
+    findings_begin_round(findings, findings->now);
+    findings_report(&admin_us, &old);
+    findings_report(&admin_us, &cluster_lost);
+    findings_end_round(&admin_us);
+    ck_assert(!symptom_alerts(&old, symptom, 1));
+    ck_assert(symptom_alerts(&old, symptom, 1));
 }
 END_TEST
 
@@ -610,6 +643,8 @@ main(void)
         tests, a_path_that_tcp_limits_is_a_warning_that_names_the_setting, 0, COUNT_OF(paths));
     tcase_add_test(tests, a_symptom_raises_no_alert_during_or_after_its_outage);
     tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
+    tcase_add_test(tests, an_intended_loss_explains_nothing);
+    tcase_add_test(tests, an_old_outage_does_not_inherit_the_symptom_of_a_short_one);
     tcase_add_test(tests, short_outages_hold_back_no_alert);
     tcase_add_test(
         tests, a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function);
