@@ -62,7 +62,7 @@ groups:
           runbook: docs/runbook/symptoms.md#a-certificate-expires-or-is-refused
       - alert: MpregFunctionLost
         expr: max without (subject) (mpreg_findings{id=~"function-lost|partner-unreachable", explained_by=""} > 0)
-        for: 20s
+        for: 30s
         labels: {severity: warning}
         annotations:
           summary: A function that was being called over link {{ $labels.link }} of {{ $labels.instance }} is gone

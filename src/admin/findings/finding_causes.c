@@ -2,11 +2,9 @@
 /*
  * finding_causes.c - which outage explains a symptom, so that one event raises one alert.
  *
- *     UNDECIDED --an outage that began at about the same time--> EXPLAINED --the outage ends--> RELEASED
- *         +-------------------------- LOOKBACK_S without one ---------------------------------------^
- *
- * A released symptom raises its own alert, and stays released. So neither a member that is unreachable for days, nor one that
- * is silent now and then, hides other events.
+ * A symptom can take up an outage only in its own first seconds, and only one that is new. Once that outage has ended, the symptom
+ * is released and raises its own alert. So neither a member that is unreachable for days, nor one that is silent now and then,
+ * hides other events.
  */
 #include "admin/findings/findings.h"
 
@@ -31,7 +29,7 @@ key_of(const char *what, struct span name)
     return key;
 }
 
-/* An outage is noted as [its key, its kind, whether it has alerted]. A released symptom has null in place of one. */
+/* An outage is noted as [its key, its kind, whether it has alerted]. */
 static enum finding_kind
 kind_of(const json_t *outage)
 {
@@ -117,13 +115,13 @@ explain_symptom(struct findings *findings, const struct finding *symptom, bool i
 {
     const struct reason key = key_of(finding_row(symptom->kind)->id, symptom->subject);
     json_t *before = json_object_get(findings->notes_before, key.text);
-    bool is_undecided =
-        before == NULL && !is_firing && !findings_has_lasted(findings, symptom, "open", LOOKBACK_S);
-    json_t *outage = is_undecided            ? find_new_outage(findings, symptom, symptom->kind)
-                     : json_is_array(before) ? follow_outage(findings, symptom, before)
-                                             : NULL;
-    if (outage != NULL || !is_undecided) {
-        write_note(findings, key.text, outage != NULL ? outage : json_null());
+    bool is_young = !findings_has_lasted(findings, symptom, "open", LOOKBACK_S);
+    json_t *outage = json_is_array(before) ? follow_outage(findings, symptom, before) : NULL;
+    if (outage == NULL && is_young && !is_firing) {
+        outage = find_new_outage(findings, symptom, symptom->kind);
+    }
+    if (outage != NULL) {
+        write_note(findings, key.text, outage);
     }
     return kind_of(outage);
 }

@@ -21,7 +21,7 @@
 #define OUTAGE_PERCENT 15u
 
 /* A partner counts as unreachable for so long after its last lost import. */
-#define UNREACHABLE_NS (5 * SEC_NS)
+#define UNREACHABLE_NS (15 * SEC_NS)
 
 /* A link that is down or disabled explains the loss by itself. */
 static bool

@@ -275,6 +275,10 @@ START_TEST(short_outages_hold_back_no_alert)
     const struct finding failing = ON_LINK(FINDING_FUNCTION_FAILING, "eu");
     ck_assert(!symptom_alerts(&cluster_lost, failing, 1));
     ck_assert(!symptom_alerts(NULL, failing, 1));
+    ck_assert(symptom_alerts(NULL, failing, 1));
+    ck_assert_msg(!symptom_alerts(&cluster_lost, failing, 15), "the true cause is found later");
+    ck_assert(!symptom_alerts(NULL, failing, 1));
+    ck_assert(symptom_alerts(NULL, failing, 15));
     for (int i = 0; i < 20; i++) {
         ck_assert(symptom_alerts(NULL, failing, 10));
         ck_assert(symptom_alerts(&cluster_lost, failing, 10));
