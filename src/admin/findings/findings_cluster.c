@@ -4,6 +4,8 @@
 #include "admin/findings/findings.h"
 #include "host/link/link_remedy.h"
 
+#define MEMBER_KEY "member "
+
 /* The error of a dial begins with "URL: ", which the finding has named already. */
 static struct reason
 without_url(struct span error, struct span url)
@@ -72,45 +74,60 @@ siblings_have_imports(const struct admin_bridge *admin)
     return has_all;
 }
 
-/*
- * A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind, and
- * stands for the loss of the cluster if that follows. false: the member has no finding.
- */
-static bool
-check_member(struct admin_bridge *admin, const struct member_node *node, struct finding finding,
-    bool lacks_member)
+/* A silent connection times out after 40 s, and then the same fault has another form. So a member's finding keeps its kind. */
+static void
+report_member(struct admin_bridge *admin, struct finding finding)
 {
-    struct findings *findings = &admin->alerts.findings;
-    struct reason cause;
     struct reason key;
-    reason_set(&key, "member %.*s", SPAN_ARGS(node->url));
-    if (!describe_check(
-            node, member_config_of(bridge_member(admin->bridge))->url, &finding.kind, &cause)) {
-        if (!lacks_member || !findings_had_key(findings, key.text)) {
-            return false;
-        }
-        finding.kind = FINDING_MEMBER_SILENT;
-        reason_add(&cause, "has stopped answering, and no MPREG server or node is connected");
-    }
-    finding.subject = node->url;
-    finding.cause = cause.text;
+    reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(finding.subject));
     finding.remedy = finding_row(finding.kind)->remedy;
-    finding.kind = findings_keep_kind(findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
+    finding.kind = findings_keep_kind(
+        &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
     findings_report(admin, &finding);
-    return true;
+}
+
+/* The bridge forgets a member whose connection has timed out, but it still lacks that member. true: there was one. */
+static bool
+report_lost_members(struct admin_bridge *admin, bool is_covered)
+{
+    const char *key = NULL;
+    const json_t *note = NULL;
+    bool has_reported = false;
+    json_object_foreach(admin->alerts.findings.notes_before, key, note)
+    {
+        if (!span_starts_with(span_from_text(key), SPAN(MEMBER_KEY))) {
+            continue;
+        }
+        const struct span url = span_after(span_from_text(key), SPAN(MEMBER_KEY).size);
+        struct reason cause;
+        if (!member_connected(bridge_member(admin->bridge), url)) {
+            reason_set(&cause,
+                "Member %.*s has stopped answering, and has no connection with the bridge",
+                SPAN_ARGS(url));
+            report_member(admin, (struct finding){ FINDING_MEMBER_SILENT, url, .cause = cause.text,
+                                     .is_mild = is_covered });
+            has_reported = true;
+        }
+    }
+    return has_reported;
 }
 
 /* true: a member has failed its check, which explains the verdict. */
 static bool
-check_members(struct admin_bridge *admin, bool is_covered, bool lacks_member)
+check_members(struct admin_bridge *admin, bool is_covered)
 {
     const struct member *member = bridge_member(admin->bridge);
     struct member_node node;
     bool has_failure = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, admin->alerts.findings.now, &node);) {
         struct reason cause;
-        has_failure |=
-            check_member(admin, &node, (struct finding){ .is_mild = is_covered }, lacks_member);
+        struct finding finding = {
+            .subject = node.url, .cause = cause.text, .is_mild = is_covered
+        };
+        if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
+            report_member(admin, finding);
+            has_failure = true;
+        }
         if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
             reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
             findings_report_clock(
@@ -277,7 +294,8 @@ findings_check_cluster(struct admin_bridge *admin)
     bool lacks_member =
         verdict == CLUSTER_LOST ||
         (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
-    bool is_explained = check_members(admin, is_covered, lacks_member);
+    bool is_explained = check_members(admin, is_covered) ||
+                        ((lacks_member || is_deferred) && report_lost_members(admin, is_covered));
     check_seeds(admin);
     check_skipped(admin);
     if (lacks_member && !is_explained) {

@@ -72,13 +72,19 @@ is_sibling(const struct member *member, const struct roster_node *node)
            span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id);
 }
 
-/* Calls to a silent member hang, which is worse than any fault of a member that answers. */
+/*
+ * Calls to a silent member hang, which is worse than any fault of a member that answers. A server stalls for all bridges while it
+ * closes a silent connection, so a tie does not end a deferral that has a silent member.
+ */
 static bool
 covers_more(const struct roster_node *sibling, const struct cluster_rounds *own)
 {
-    return sibling->status.answering_members != own->answering_count
-               ? sibling->status.answering_members > own->answering_count
-               : sibling->status.coverage > own->coverage;
+    if (sibling->status.answering_members != own->answering_count) {
+        return sibling->status.answering_members > own->answering_count;
+    }
+    bool wins_tie = own->rounds_behind > DEFER_ROUNDS && own->silent_count > 0;
+    return sibling->status.coverage == own->coverage ? wins_tie
+                                                     : sibling->status.coverage > own->coverage;
 }
 
 /* Returns how many members have passed. */

@@ -310,6 +310,17 @@ START_TEST(a_silent_connection_that_closes_does_not_make_its_server_usable)
 }
 END_TEST
 
+START_TEST(a_server_that_stalls_for_the_sibling_too_does_not_end_a_deferral)
+{
+    add_sibling();
+    world.answers_on = CONN_NONE;
+    run(5 * SEC_NS);
+    world.sibling_members = 0;
+    run(10 * SEC_NS);
+    expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
+}
+END_TEST
+
 START_TEST(a_stall_of_the_bridge_makes_no_member_silent)
 {
     add_sibling();
@@ -373,6 +384,7 @@ main(void)
     tcase_add_test(tcase, a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers);
     tcase_add_test(tcase, a_server_that_cannot_be_dialed_is_left_to_a_sibling);
     tcase_add_test(tcase, a_silent_connection_that_closes_does_not_make_its_server_usable);
+    tcase_add_test(tcase, a_server_that_stalls_for_the_sibling_too_does_not_end_a_deferral);
     tcase_add_test(tcase, a_stall_of_the_bridge_makes_no_member_silent);
     tcase_add_test(tcase, only_new_descriptors_show_that_a_lost_member_runs);
     tcase_add_test(tcase, the_announcements_of_one_start_do_not_show_that_a_member_still_runs);
