@@ -29,7 +29,7 @@ class Terminal:
             while data := os.read(self.master, 65536):
                 self.text += data.decode()
         except OSError:
-            pass  # nothing more for now, or the end
+            pass  # no output is waiting, or the program has closed the terminal
         return self.text
 
     def end(self):

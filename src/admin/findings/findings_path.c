@@ -13,7 +13,7 @@
 /* At this loss and 80 ms, a loss-based algorithm carries about 5 Mbit/s. */
 #define LOSS_MAX 0.001
 
-/* Of the time with data to send. */
+/* A buffer that limits a connection for more than this share of its sending time is a finding. */
 #define LIMITED_SHARE_MAX 0.2
 
 static void
