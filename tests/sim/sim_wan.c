@@ -18,6 +18,9 @@
 /* Bounds the CPU time of an episode. */
 #define EPISODE_BYTES_MAX UINT64_C(24000000)
 
+/* A payload that is not `compressible` has 6 random bits in each byte, so the link still compresses it to this size. */
+#define COMPRESSED_PERCENT 75u
+
 #define BRIEF_TIMEOUT_NS (2 * SEC_NS)
 #define RECOVERY_NS      (3 * SEC_NS)
 /* Bridges estimate a call's time in transit, and do not count the hops within the clusters. */
@@ -40,6 +43,7 @@ struct wan {
     struct sim_host *bridges[2];
     bool whole_frames;       /* one bridge offers no segments, like a released one */
     bool interrupted;        /* the episode has cut or moved the connection on purpose */
+    bool was_overloaded;     /* in an earlier episode */
     uint64_t connections[2]; /* before the episode */
 };
 
@@ -199,6 +203,17 @@ transfer_too_large(struct wan *wan)
     check_recovery(wan);
 }
 
+/*
+ * From the start of a steady load until its backlog is gone, by the rules of docs/concepts/wide-area.md: the queue grows to the calls'
+ * timeout, counts as a surge for a while, and is then worked off.
+ */
+static uint64_t
+backlog_cleared_ns(const struct wan *wan, uint64_t percent, uint64_t timeout_ns)
+{
+    uint64_t surge_ns = wan->was_overloaded ? timeout_ns * 3 / 2 : timeout_ns / 4;
+    return timeout_ns * 100 / (percent * COMPRESSED_PERCENT / 100 - 100) + surge_ns + timeout_ns;
+}
+
 static void
 overload(struct wan *wan)
 {
@@ -208,13 +223,14 @@ overload(struct wan *wan)
     maybe_make_brief(wan, &request);
     sim_scenario_phase(wan->scenario, "overload");
     apply_load(wan, &request, percent, sim_scenario_draw(wan->scenario, 6, 96) * SEC_NS);
-    /* Until its queue takes half of a call's time, and has grown for as long, a load is a batch. What was accepted is worked off. */
     uint64_t time_ns = request.function == brief[1 - request.from->federation]
                            ? BRIEF_TIMEOUT_NS
                            : SIM_CALL_TIMEOUT_NS;
     uint64_t lasted_ns = wan->world->now_ns - begin_ns;
-    uint64_t cleared_ns = time_ns / 2 * 100 / min_u64(percent - 100, 100) + time_ns;
-    pass(wan, lasted_ns > cleared_ns ? 0 : min_u64(lasted_ns * (percent - 100) / 100, time_ns));
+    uint64_t cleared_ns = backlog_cleared_ns(wan, percent, time_ns);
+    uint64_t backlog_ns = min_u64(lasted_ns * (percent - 100) / 100, time_ns);
+    pass(wan, min_u64(cleared_ns - min_u64(lasted_ns, cleared_ns), backlog_ns));
+    wan->was_overloaded = true;
     /* RECOVERY_NS holds for twice the capacity. The calls accepted before an overload shows are in proportion to its excess. */
     pass(wan, percent > 200 ? RECOVERY_NS * (percent - 200) / 100 : 0);
     sim_scenario_phase(wan->scenario, "after overload");
