@@ -9,6 +9,9 @@
 /* Refused calls bring no new measurement. So an estimate of this age lets a call through, which then corrects it. */
 #define ESTIMATE_OLD_NS (1500 * MS_NS)
 
+/* A smaller sample is extended. One frame can take longer than an interval, and only urgent calls pass a window that has shrunk. */
+#define SAMPLE_SIZE_MIN 2048u
+
 /* The wait that a steady overload is held to. */
 #define TARGET_WAIT_NS SEC_NS
 
@@ -50,8 +53,8 @@ link_admission_sample(struct link_admission *admission, const struct link_queue 
 {
     uint64_t bytes = sent - admission->sampled_sent;
     uint64_t elapsed_ms = instant_between(admission->sampled_at, now) / MS_NS;
-    if (admission->busy && (bytes == 0 || elapsed_ms == 0)) {
-        return; /* one frame can take longer than an interval */
+    if (admission->busy && (bytes < SAMPLE_SIZE_MIN || elapsed_ms == 0)) {
+        return;
     }
     admission->rate_is_old |= !admission->busy && elapsed_ms > ESTIMATE_OLD_NS / MS_NS &&
                               link_admission_rate(admission, now) > 0;

@@ -276,6 +276,15 @@ overdue_ns(const struct link_session *session)
     return max_u64(round_trip_ns + max_u64(round_trip_ns, OVERDUE_MIN_NS), 2 * path->slow_echo_ns);
 }
 
+void
+link_flow_note_delivery(struct link_session *session, struct instant now)
+{
+    struct link_flow *flow = &session->sender.flow;
+    if (flow->unechoed_at.ns != INSTANT_NEVER.ns) {
+        flow->unechoed_at = now;
+    }
+}
+
 bool
 link_flow_receive_mark(struct link_session *session, const struct link_mark *mark,
     struct instant now, struct actions *actions)

@@ -35,6 +35,9 @@ void link_flow_mark(struct link_session *session, struct instant now, struct act
 /* After a run of frames: send a MARK if one is due. */
 void link_flow_finish(struct link_session *session, struct instant now, struct actions *actions);
 
+/* The far side has acknowledged further frames. This direction works then, even if a MARK still waits behind more of them. */
+void link_flow_note_delivery(struct link_session *session, struct instant now);
+
 /* false: it echoes a time that has not come yet. */
 MUST_CHECK bool link_flow_receive_mark(struct link_session *session, const struct link_mark *mark,
     struct instant now, struct actions *actions);

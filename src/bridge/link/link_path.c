@@ -222,6 +222,16 @@ update_limits(struct link_path *path)
     path->unpaced = max_u64(path->window / 8, LINK_WINDOW_MIN);
 }
 
+/* A probe that assumed a much higher rate has left a queue, which must not become the base delay. */
+static void
+repeat_outdated_probe(struct link_path *path)
+{
+    path->probing = path->probing || path->probe_window < path->probed_window / 2;
+    if (path->probing) {
+        path->probed_window = path->probe_window;
+    }
+}
+
 void
 link_path_sample(struct link_path *path, const struct link_mark *echo,
     struct link_delivered delivered, uint64_t now_ns)
@@ -246,6 +256,7 @@ link_path_sample(struct link_path *path, const struct link_mark *echo,
     update_rate(path, echo, delivered.had_backlog, queue_ns, now_ns);
     watch_slowdown(path, echo, queue_ns, now_ns - echo->echoed_ns);
     update_limits(path);
+    repeat_outdated_probe(path);
 }
 
 /* Loss with a long queue is congestion, and a larger window would add to it. */

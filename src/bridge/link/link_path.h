@@ -60,7 +60,8 @@ struct link_path {
     uint64_t pace;           /* bytes a second to send at most; 0: no limit */
     size_t unpaced;          /* bytes in flight up to which `pace` does not apply */
     size_t window;
-    size_t probe_window; /* replaces it while `probing` */
+    size_t probe_window;  /* replaces it while `probing` */
+    size_t probed_window; /* `probe_window` during the last probe */
 };
 
 void link_path_init(struct link_path *path);

@@ -283,6 +283,9 @@ acknowledge(struct link_session *session, const struct link_turn *turn, uint64_t
         return false;
     }
     link_outbox_acknowledge(&session->sender.outbox, sequence);
+    if (sequence > stats->sequence_acked) {
+        link_flow_note_delivery(session, turn->now.mono);
+    }
     stats->sequence_acked = sequence;
     return true;
 }

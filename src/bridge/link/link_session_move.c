@@ -15,8 +15,10 @@
 #include "bridge/link/link_session_parts.h"
 
 /* Silence after a MARK that is more than a few retransmissions; also the pause between two such dials. */
-#define REDIAL_MIN_NS      SEC_NS
-#define REDIAL_ROUND_TRIPS 4u
+#define REDIAL_MIN_NS         SEC_NS
+#define REDIAL_ROUND_TRIPS    4u
+#define STALLS_BEFORE_BACKOFF 2u
+#define REDIAL_DOUBLINGS_MAX  3u
 
 /* A move repeats what is in flight, so a round trip that keeps changing must not cause many. */
 #define RENEW_SOCKET_PAUSE_NS (60 * SEC_NS)
@@ -109,6 +111,17 @@ link_session_hear_move(struct link_session *session, struct instant now)
     }
 }
 
+/*
+ * If smaller segments have not ended the stalls, the path may have become so slow that one frame takes longer than the wait.
+ * Each new connection begins that frame again, so the wait must grow.
+ */
+static uint64_t
+redial_doublings(const struct link_session *session)
+{
+    uint64_t stalls = session->stats.stalls;
+    return min_u64(stalls - min_u64(stalls, STALLS_BEFORE_BACKOFF), REDIAL_DOUBLINGS_MAX);
+}
+
 /* A far side without segments answers only after a whole frame, however long that takes. */
 void
 link_session_redial_if_silent(struct link_session *session, const struct link_turn *turn)
@@ -125,7 +138,8 @@ link_session_redial_if_silent(struct link_session *session, const struct link_tu
     };
     bool silent = link_flow_has_segments(session) &&
                   instant_between(since, turn->now.mono) >=
-                      max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns);
+                      max_u64(REDIAL_MIN_NS, REDIAL_ROUND_TRIPS * round_trip_ns)
+                          << redial_doublings(session);
     if (can_dial_again(session) && can_move(session) && (silent || session->mtu.needs_check)) {
         session->mtu.needs_check = false;
         session->redialed_at = turn->now.mono;
