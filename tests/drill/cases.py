@@ -107,13 +107,18 @@ add_connection_cases("refused")
 add_connection_cases("silent")
 
 
-@case("partner-only-on-deferring-bridge", MEMBER, is_covered=True, bridge_counts=(2,), member_count=2, event_count=2)
-def _(world):
-    bridge = victim(world)
-    for sibling in {*world.bridges["us"]} - {bridge}:
-        sibling.ctl("link disable eu")
-    for source, target in itertools.permutations((bridge, world.members["us"][0])):
-        world.block(source, target, "refused")
+def add_uncovered_case(name, verb):
+    @case(name, MEMBER, is_covered=True, bridge_counts=(2,), member_count=2, event_count=2)
+    def _(world):
+        bridge = victim(world)
+        for sibling in {*world.bridges["us"]} - {bridge}:
+            sibling.ctl(f"link {verb} eu")
+        for source, target in itertools.permutations((bridge, world.members["us"][0])):
+            world.block(source, target, "refused")
+
+
+add_uncovered_case("partner-only-on-deferring-bridge", "disable")
+add_uncovered_case("partner-drained-on-other-bridge", "drain")
 
 
 # ---- Clocks

@@ -59,6 +59,28 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
     return false;
 }
 
+static bool
+has_open_link(const struct admin_bridge *admin, struct span name)
+{
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (span_equal(link.name, name)) {
+            return !link.disabled && !link.drained;
+        }
+    }
+    return false;
+}
+
+/* Whether a sibling's finding says that it lacks the imports of a link. One that is closed here too is no loss. */
+static bool
+lacks_imports(const struct admin_bridge *admin, const json_t *finding)
+{
+    const struct span id = admin_get_span(finding, "id");
+    return span_is(id, finding_row(FINDING_LINK_DOWN)->id) ||
+           (span_is(id, finding_row(FINDING_LINK_CLOSED)->id) &&
+               has_open_link(admin, admin_get_span(finding, "link")));
+}
+
 /* Whether a sibling that has taken over also has this bridge's imports: the same partners and policies, and their links up. */
 static bool
 siblings_have_imports(const struct admin_bridge *admin)
@@ -67,8 +89,7 @@ siblings_have_imports(const struct admin_bridge *admin)
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
         for (size_t k = 0; k < json_array_size(list); k++) {
-            has_all = has_all && strcmp(admin_get_text(json_array_get(list, k), "id"),
-                                     finding_row(FINDING_LINK_DOWN)->id) != 0;
+            has_all = has_all && !lacks_imports(admin, json_array_get(list, k));
         }
     }
     return has_all;
