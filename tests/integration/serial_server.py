@@ -238,10 +238,11 @@ class Server:
         gossip = message["payload"]
         delta = gossip.get("payload") or {}
         self.believe(delta)
-        if (any(delta.get(key) for key in ("nodes", "topics", "services", "service_removals")) and gossip.get("hop_count", 0) == 0
+        is_first_hand = gossip.get("hop_count", 0) == 0 or gossip.get("propagation_path") == [gossip.get("sender_id")]
+        if (any(delta.get(key) for key in ("nodes", "topics", "services", "service_removals")) and is_first_hand
                 and gossip.get("ttl", 10) > 0 and gossip.get("max_hops", 5) > 0):
             for url in {*self.dialed, *self.inbound}:
-                self.post(url, {**message, "payload": {**gossip, "sender_id": self.url, "hop_count": 1}})
+                self.post(url, {**message, "payload": {**gossip, "sender_id": self.url, "hop_count": gossip.get("hop_count", 0) + 1}})
 
     def hear_peer(self, connection, message, dialed):
         body = message["server"]

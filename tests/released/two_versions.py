@@ -240,20 +240,7 @@ class LongVersions(ServerFederations):
         self.us = Server(self, "us", "us", ["us.own"])
         self.eu = Server(self, "eu", "eu", ["job.where", "job.dated@1.0.2026122618"])
         rules = "".join(f'{direction}: {{rules: [{{id: jobs, match: {{function: "job.*"}}, action: accept}}]}}\n' for direction in ("export", "import"))
-        self.us_bridge, self.eu_bridge = self.bridge_pair(1, [self.us], [self.eu], rules)
-
-    def start(self):
-        """The import starts after both connections between us and its bridge, so neither snapshot has the long version.
-
-        A server can apply the snapshot of one connection after a withdrawal on the other, and then keeps the function until it expires.
-        """
-        for server in (self.us.start(), self.eu.start()):
-            await_that(f"{server.name} listens", lambda server=server: server.call("rpc_list", {}), 120)
-        self.us_bridge.start()
-        for direction in ("dialed", "accepted"):
-            self.us_bridge.await_fact("peer.up", direction=direction)
-        self.eu_bridge.start()
-        self.await_whole()
+        self.us_bridge, _ = self.bridge_pair(1, [self.us], [self.eu], rules)
 
     def await_whole(self):
         self.us.await_offers(self.us_bridge, "job.where", "job.dated")

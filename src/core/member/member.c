@@ -218,6 +218,7 @@ tick(struct member *member)
     if (!member->leaving) {
         if (instant_reached(member->describe_at, member->now->mono)) {
             member->describe_at = instant_after(member->now->mono, MEMBER_DESCRIBE_NS);
+            member->refreshes_descriptor = !member->describe;
             member->describe = true;
         }
         statuses_due(member);

@@ -92,8 +92,9 @@ struct member {
     struct cluster_rounds rounds;
     struct text_list unavailable; /* in `unavailable_memory` */
     struct arena unavailable_memory;
-    bool status_changed; /* the next STATUS also goes to peers that dialed us */
-    bool describe;       /* our descriptor is due */
+    bool status_changed;       /* the next STATUS also goes to peers that dialed us */
+    bool describe;             /* our descriptor is due */
+    bool refreshes_descriptor; /* it is due only because of its age */
 
     struct instant started_at;
     struct now before;      /* of the last step */
@@ -267,6 +268,15 @@ void member_tell_all_again(struct member *member);
 void member_note_former(
     struct member *member, const struct peer *peer, const struct function_endpoint *endpoint);
 void member_free_offers(struct member *member);
+
+/* member_ordering.c */
+/* Functions or items have been sent on this connection. */
+void member_note_advertised(struct peer *peer);
+/* false: a removal sent now could overtake an advertisement. The servers in question have been asked for an echo. */
+MUST_CHECK bool member_confirm_ordering(struct member *member);
+/* false: the response is not to such an echo. */
+bool member_take_ordering_echo(
+    struct member *member, const struct peer *peer, struct span request_id);
 
 /* member_snapshot.c */
 void member_begin_snapshot(struct member *member, struct peer *peer);

@@ -182,7 +182,8 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
     /* The caller's value stands before this. */
     struct json_writer writer = { .buf = out, .comma = true };
     const struct text_list empty = { .count = 0 };
-    int64_t max_hops = header->max_hops > 0 ? header->max_hops : GOSSIP_HOPS_MAX;
+    int64_t hop_count = header->travels && header->relayed_in_background;
+    int64_t max_hops = hop_count + (header->max_hops > 0 ? header->max_hops : GOSSIP_HOPS_MAX);
     int64_t ttl = max_hops > GOSSIP_TTL ? max_hops : GOSSIP_TTL;
     json_put_object(&writer, "vector_clock");
     if (header->travels) {
@@ -192,7 +193,7 @@ gossip_encode_end(struct buf *out, const struct gossip_header *header)
     json_end_object(&writer);
     json_put_i64(&writer, "sequence_number", header->sequence_number);
     json_put_i64(&writer, "ttl", header->travels ? ttl : 0);
-    json_put_i64(&writer, "hop_count", 0);
+    json_put_i64(&writer, "hop_count", hop_count);
     json_put_i64(&writer, "max_hops", header->travels ? max_hops : 0);
     json_put_seconds(&writer, "created_at", header->now.ns);
     json_put_seconds(&writer, "expires_at", wall_after(header->now, GOSSIP_EXPIRES_NS).ns);

@@ -60,6 +60,11 @@ struct gossip_header {
     bool
         travels; /* ttl 10, max_hops 5: receivers pass it on. Else ttl 0, max_hops 0, as for snapshots. */
     uint32_t max_hops; /* if it travels and this is not 0: instead of 5 */
+    /*
+     * If it travels: it starts at hop 1. A server relays a message of hop 0 before it reads on, so one peer whose connection
+     * blocks would delay the sender's calls and replies.
+     */
+    bool relayed_in_background;
     struct text_list sent_to;
     struct wall now;
 };

@@ -402,6 +402,7 @@ member_take_response(
                 &member->admission, ticket, response->success, member->now->mono);
         }
         if (!barrier_take_response(member, peer_text_span(&peer->url), response->request_id) &&
+            !member_take_ordering_echo(member, peer, response->request_id) &&
             !member_check_receive(member, peer, response)) {
             relay_response(member, peer, response);
         }

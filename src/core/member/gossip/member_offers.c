@@ -72,6 +72,7 @@ member_init_offers(struct member *member)
         heap_init(&queue->refreshes, member->mem);
         list_init(&queue->unsent);
         list_init(&queue->withdrawn);
+        list_init(&queue->repeats);
         list_init(&queue->leftovers);
     }
 }
@@ -85,6 +86,7 @@ member_free_offers(struct member *member)
             offer_free(member, CONTAINER_OF(node, struct offer, refresh));
         }
         list_move_all(&queue->withdrawn, &queue->leftovers);
+        list_move_all(&queue->withdrawn, &queue->repeats);
         LIST_EACH (struct offer, offer, &queue->withdrawn, queued) {
             offer_free(member, offer);
         }
@@ -393,14 +395,20 @@ is_offered(const struct member *member, struct offer *offer)
 }
 
 static void
-withdraw_leftover(struct member *member, struct offer *offer)
+withdraw_unless_offered(struct member *member, struct offer *offer)
 {
-    member->offers[offer->kind].leftover_count--;
     if (is_offered(member, offer)) {
         offer_free(member, offer);
     } else {
         queue_removal(member, offer);
     }
+}
+
+static void
+withdraw_leftover(struct member *member, struct offer *offer)
+{
+    member->offers[offer->kind].leftover_count--;
+    withdraw_unless_offered(member, offer);
 }
 
 void
@@ -588,6 +596,7 @@ flush_descriptor(struct member *member)
     }
     member_send_descriptor(member, &self);
     member->describe = false;
+    member->refreshes_descriptor = false;
 }
 
 /* The offers of one message. Items in it are of one kind, since that decides whether it is relayed. */
@@ -665,6 +674,32 @@ send_advertisements(struct member *member, const struct batch *batch, uint64_t s
     }
 }
 
+/* The offers of a batch whose removals have been sent. */
+static void
+release_removed(struct member *member, struct offer_queue *queue, const struct batch *batch)
+{
+    bool is_final = member_confirm_ordering(member);
+    for (uint32_t i = 0; i < batch->count; i++) {
+        if (is_final || queue->repeat_count >= member->config.function_count_max) {
+            offer_free(member, batch->offers[i]);
+        } else {
+            list_push(&queue->repeats, &batch->offers[i]->queued);
+            queue->repeat_count++;
+        }
+    }
+}
+
+static void
+repeat_removals(struct member *member, struct offer_queue *queue)
+{
+    if (queue->repeat_count > 0 && member_confirm_ordering(member)) {
+        queue->repeat_count = 0;
+        LIST_EACH (struct offer, offer, &queue->repeats, queued) {
+            withdraw_unless_offered(member, offer);
+        }
+    }
+}
+
 /* Removals go first: a later offer may have the same key. */
 static void
 flush_queue(struct member *member, struct offer_queue *queue, uint32_t batches_max)
@@ -676,9 +711,7 @@ flush_queue(struct member *member, struct offer_queue *queue, uint32_t batches_m
         if (has_peers) {
             send_removals(member, &batch);
         }
-        for (uint32_t i = 0; i < batch.count; i++) {
-            offer_free(member, batch.offers[i]);
-        }
+        release_removed(member, queue, &batch);
     }
     if (!has_peers) {
         list_clear(&queue->unsent);
@@ -692,7 +725,12 @@ flush_queue(struct member *member, struct offer_queue *queue, uint32_t batches_m
 void
 member_flush(struct member *member)
 {
-    if (member->leaving || (!member->describe && !member_has_unsent_offers(member))) {
+    if (member->leaving) {
+        return;
+    }
+    repeat_removals(member, &member->offers[OFFER_ITEM]);
+    repeat_removals(member, &member->offers[OFFER_FUNCTION]);
+    if (!member->describe && !member_has_unsent_offers(member)) {
         return;
     }
     if (member->describe) {

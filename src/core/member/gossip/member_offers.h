@@ -38,6 +38,8 @@ struct offer_queue {
     struct heap refreshes;
     struct list unsent;
     struct list withdrawn; /* whose removal is unsent */
+    struct list repeats; /* whose removal may have overtaken an advertisement (member_ordering.c) */
+    uint32_t repeat_count;
     struct list
         leftovers; /* what a peer lists in our name, such as offers of our previous process */
     uint32_t leftover_count;

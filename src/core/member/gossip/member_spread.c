@@ -114,6 +114,7 @@ compose_delta(struct member *member, struct delta *delta, bool travels)
         .sequence_number = ++member->sequence_number,
         .travels = travels,
         .max_hops = gossip_hops(&member->config),
+        .relayed_in_background = delta->is_refresh && delta->for_servers,
         .now = member->now->wall,
     };
     if (travels) {
@@ -146,6 +147,9 @@ member_broadcast(struct member *member, struct span message, bool can_wait)
             peer->behind = true;
         } else if (peer != NULL) {
             actions_send(member->actions, peer->conn, message);
+            if (can_wait) {
+                member_note_advertised(peer);
+            }
         }
     }
 }
@@ -186,11 +190,14 @@ delta_count(const struct delta *whole)
 static void
 send_composed(struct member *member, struct conn_id conn, const struct delta *whole)
 {
+    bool advertises = whole->function_count > 0 || whole->item_count > 0;
     if (conn.v == 0) {
-        bool can_wait = whole->function_count > 0 || whole->item_count > 0;
-        member_broadcast(member, member_composed(member), can_wait);
-    } else {
-        member_send(member, conn);
+        member_broadcast(member, member_composed(member), advertises);
+        return;
+    }
+    member_send(member, conn);
+    if (advertises) {
+        member_note_advertised(member_peer(member, conn));
     }
 }
 
@@ -260,6 +267,7 @@ send_in_parts(struct member *member, struct conn_id conn, const struct delta *wh
             part_count /= 2;
             struct delta part = delta_part(whole, start, part_count);
             part.for_servers = audience.has_server;
+            part.is_refresh = whole->is_refresh;
             fits = compose_delta(member, &part, travels);
         }
         if (fits) {

@@ -99,7 +99,9 @@ member_update_invitation(struct member *member, const struct roster_node *node)
 void
 member_send_descriptor(struct member *member, const struct node_descriptor *self)
 {
-    const struct delta delta = { .nodes = self, .node_count = 1 };
+    const struct delta delta = { .nodes = self,
+        .node_count = 1,
+        .is_refresh = member->refreshes_descriptor && member_runs_bridge(member) };
     if (member_runs_bridge(member) && member_has_servers(member)) {
         LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
             const struct peer *peer = member_peer(member, member_connection(member, node));

@@ -62,6 +62,13 @@ enum stale_dial {
     STALE_DIAL_ANSWERED, /* the server has answered the probe, on some connection */
 };
 
+/* Whether a server has read the advertisements on the connection that it dialed (member_ordering.c). */
+enum ordering {
+    ORDERING_CONFIRMED = 0,
+    ORDERING_UNCONFIRMED,
+    ORDERING_ASKED,
+};
+
 struct server_pool;
 struct congestion;
 
@@ -93,6 +100,8 @@ struct peer {
     struct instant stale_dial_at; /* of its next check */
     bool has_sent;                /* gossip, a call or an answer has come on it */
     bool to_be_replaced; /* by our next connection to this server, which brings a snapshot */
+    enum ordering ordering;
+    struct instant ordering_until; /* ASKED: the end of the wait for the echo */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */

@@ -133,6 +133,20 @@ START_TEST(a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry)
 }
 END_TEST
 
+/* A server relays a message of hop 0 before it reads the replies behind it. */
+START_TEST(only_the_first_bridge_entry_is_relayed_at_once)
+{
+    start(true);
+    ck_assert_ptr_nonnull(strstr(
+        rig_last(&rig, dialed, BRIDGE_ENTRY_PREFIX)->text, "\"hop_count\":0,\"max_hops\":5"));
+    (void)server_dials();
+    rig_forget(&rig);
+    rig_run(&rig, 25 * SEC_NS);
+    ck_assert_uint_gt(rig_count(&rig, dialed, "\"hop_count\":1,\"max_hops\":6"), 1);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "\"hop_count\":0,\"max_hops\":5"), 0);
+}
+END_TEST
+
 #define OTHER "ws://other:1"
 
 /* A server that is no seed. */
@@ -264,6 +278,7 @@ main(void)
     tcase_add_test(tcase, it_ends_with_the_dial_and_returns_when_that_closes);
     tcase_add_test(tcase, it_ends_if_the_server_never_dials);
     tcase_add_test(tcase, a_node_stays_a_member);
+    tcase_add_test(tcase, only_the_first_bridge_entry_is_relayed_at_once);
     tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
     tcase_add_test(tcase, a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry);
     tcase_add_test(tcase, a_bridge_without_servers_keeps_dialing_the_last_one);

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * member_ordering.c - whether a server can apply a removal before the advertisement that it ends.
+ *
+ * Updates go on the connection that we dialed. The one that the server dialed carries a snapshot, and updates until ours is up.
+ * A server reads the two independently and keeps no tombstones, so a late advertisement brings back what was removed. An echo on
+ * the server's connection shows when it has read everything there. Removals from before that are sent again (member_offers.c).
+ */
+#include "core/member/member_state.h"
+
+#define ECHO_ID MEMBER_CHECK_ID_PREFIX "order"
+
+/* A server that has not answered by then no longer delays the repetition for the others. */
+#define ECHO_WAIT_NS (30 * SEC_NS)
+
+void
+member_note_advertised(struct peer *peer)
+{
+    if (peer->serial && !peer->dialed) {
+        peer->ordering = ORDERING_UNCONFIRMED;
+    }
+}
+
+static void
+request_confirmation(struct member *member, struct peer *peer)
+{
+    if (peer->ordering == ORDERING_UNCONFIRMED && list_empty(&peer->in_snapshots)) {
+        peer->ordering = ORDERING_ASKED;
+        peer->ordering_until = instant_after(member->now->mono, ECHO_WAIT_NS);
+        member_ask_for_echo(member, peer->conn, SPAN(ECHO_ID));
+    } else if (peer->ordering == ORDERING_ASKED &&
+               instant_reached(peer->ordering_until, member->now->mono)) {
+        peer->ordering = ORDERING_CONFIRMED;
+    }
+}
+
+bool
+member_confirm_ordering(struct member *member)
+{
+    bool is_confirmed = true;
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        struct peer *inbound = member_peer(member, node->inbound);
+        if (peer_is_up(inbound) && inbound->ordering != ORDERING_CONFIRMED &&
+            !conn_equal(member_connection(member, node), inbound->conn)) {
+            request_confirmation(member, inbound);
+            is_confirmed = is_confirmed && inbound->ordering == ORDERING_CONFIRMED;
+        }
+    }
+    return is_confirmed;
+}
+
+bool
+member_take_ordering_echo(struct member *member, const struct peer *peer, struct span request_id)
+{
+    if (!span_is(request_id, ECHO_ID)) {
+        return false;
+    }
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
+    struct peer *inbound = node == NULL ? NULL : member_peer(member, node->inbound);
+    if (inbound != NULL && inbound->ordering == ORDERING_ASKED) {
+        inbound->ordering = ORDERING_CONFIRMED;
+    }
+    return true;
+}

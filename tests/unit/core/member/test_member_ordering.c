@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_member_ordering.c - a removal is repeated once a server has read the advertisements on its own connection. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "tests/support/check_failed.h"
+#include "tests/support/member_rig.h"
+
+#define SERVER "ws://server:1"
+#define SERVER_STATUS                                                                              \
+    "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER    \
+    "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"metrics\":{\"route_metrics\":{}}}}"
+
+#define ECHO_ID MEMBER_CHECK_ID_PREFIX "order"
+#define ECHO_RESPONSE                                                                              \
+    "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\",\"topic\":\"t\","              \
+    "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"c\",\"routing_path\":[\"" SERVER   \
+    "\"]},\"payload\":{\"kind\":\"rpc-response\",\"request_id\":\"" ECHO_ID                        \
+    "\",\"success\":true,\"result\":[]}}}"
+
+#define REMOVAL "\"function_removals\":[{"
+
+static struct rig rig;
+static struct conn_id dialed;
+static struct conn_id inbound;
+
+static void
+offer(const char *name)
+{
+    ck_assert_int_eq(rig_offer(&rig, name, NULL), CATALOG_OK);
+    rig_flush(&rig);
+}
+
+static void
+withdraw(const char *name)
+{
+    const struct function_key key = rig_function_key(name, RIG_URL, RIG_CLUSTER);
+    ck_assert_int_eq(
+        member_withdraw(rig.member, &key.identity, &key.resources, PRUNE_OPERATOR), CATALOG_OK);
+    rig_flush(&rig);
+}
+
+static void
+server_dials(void)
+{
+    inbound = rig_accept(&rig);
+    rig_hear_span(&rig, inbound, SPAN(SERVER_STATUS));
+}
+
+/* The server gets the functions `a` and `b` on both connections. Then `a` is withdrawn. */
+static void
+start(bool server_dials_first)
+{
+    static const struct span seed = { (const uint8_t *)SERVER, sizeof(SERVER) - 1 };
+    rig_init(&rig);
+    rig.config.seeds = (struct text_list){ &seed, 1 };
+    rig_start(&rig);
+    offer("a");
+    offer("b");
+    if (server_dials_first) {
+        server_dials();
+    }
+    dialed = rig_open(&rig, SERVER);
+    rig_hear_span(&rig, dialed, SPAN(SERVER_STATUS));
+    if (!server_dials_first) {
+        server_dials();
+    }
+    rig_forget(&rig);
+    withdraw("a");
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
+    ck_assert_uint_eq(rig_count(&rig, inbound, ECHO_ID), 1);
+    rig_forget(&rig);
+}
+
+static void
+tear_down(void)
+{
+    rig_destroy(&rig);
+}
+
+START_TEST(a_removal_is_repeated_after_the_echo_and_later_ones_are_not)
+{
+    start(_i == 1);
+    rig_run(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
+    rig_hear_span(&rig, inbound, SPAN(ECHO_RESPONSE));
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
+    withdraw("b");
+    rig_run(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 2);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ECHO_ID), 0);
+}
+END_TEST
+
+START_TEST(a_function_that_has_returned_is_not_removed_again)
+{
+    start(false);
+    offer("a");
+    rig_hear_span(&rig, inbound, SPAN(ECHO_RESPONSE));
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
+}
+END_TEST
+
+START_TEST(a_removal_is_repeated_when_the_connection_closes)
+{
+    start(false);
+    rig_end(&rig, inbound);
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
+}
+END_TEST
+
+START_TEST(a_removal_is_repeated_if_no_echo_comes)
+{
+    start(false);
+    for (uint32_t i = 0; i < 8; i++) {
+        rig_run(&rig, 5 * SEC_NS);
+        rig_hear_span(&rig, dialed, SPAN(SERVER_STATUS));
+        rig_hear_span(&rig, inbound, SPAN(SERVER_STATUS));
+    }
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
+}
+END_TEST
+
+START_TEST(a_pending_repetition_is_freed)
+{
+    start(false);
+    withdraw("b");
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ECHO_ID), 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("member_ordering");
+    tcase_add_checked_fixture(tcase, NULL, tear_down);
+    tcase_add_loop_test(tcase, a_removal_is_repeated_after_the_echo_and_later_ones_are_not, 0, 2);
+    tcase_add_test(tcase, a_function_that_has_returned_is_not_removed_again);
+    tcase_add_test(tcase, a_removal_is_repeated_when_the_connection_closes);
+    tcase_add_test(tcase, a_removal_is_repeated_if_no_echo_comes);
+    tcase_add_test(tcase, a_pending_repetition_is_freed);
+    Suite *suite = suite_create("member_ordering");
+    suite_add_tcase(suite, tcase);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
