@@ -32,28 +32,24 @@ daemon_read_options(const struct command *command, int argc, char **argv,
     *options = (struct daemon_options){ .check = false };
     *exit_code = APP_OK;
     while ((code = options_next(&line)) != OPTIONS_END) {
-        switch (code) {
-        case 'c':
+        if (options_is(&line, "config")) {
             options->config = line.value;
-            break;
-        case DAEMON_OPTION_CHECK:
+        } else if (options_is(&line, "check")) {
             options->check = true;
-            break;
-        case DAEMON_OPTION_RELOAD:
+        } else if (options_is(&line, "reload")) {
             signals_give_back();
             *exit_code = daemon_service_reload(command->name, line.value);
             return false;
-        case DAEMON_OPTION_VERSION:
+        } else if (options_is(&line, "version")) {
             (void)printf("%s %s (%s)\n", command->name, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
             return false;
-        case 'h':
+        } else if (options_is(&line, "help")) {
             command_print_help(command, command->name, stdout);
             return false;
-        case OPTIONS_ARGUMENT:
-            *exit_code = options_fault(&line, "'%s' is not an option", line.value);
-            return false;
-        default:
-            *exit_code = APP_USAGE;
+        } else {
+            *exit_code = code == OPTIONS_ARGUMENT
+                             ? options_fault(&line, "'%s' is not an option", line.value)
+                             : APP_USAGE;
             return false;
         }
     }

@@ -11,12 +11,12 @@
 
 static const struct command_option options[] = {
     { 'c', "config", "FILE", COMMAND_FILE, NULL, "configuration file; required" },
-    { DAEMON_OPTION_CHECK, "check", NULL, COMMAND_TEXT, NULL,
+    { 0, "check", NULL, COMMAND_TEXT, NULL,
         "check FILE, print the effective configuration and exit" },
-    { DAEMON_OPTION_RELOAD, "reload", "PID", COMMAND_TEXT, NULL,
+    { 0, "reload", "PID", COMMAND_TEXT, NULL,
         "for systemd: make that process reload, and fail if it does not; both need the same "
         "$RUNTIME_DIRECTORY" },
-    { DAEMON_OPTION_VERSION, "version", NULL, COMMAND_TEXT, NULL, "print the version" },
+    { 0, "version", NULL, COMMAND_TEXT, NULL, "print the version" },
     { 'h', "help", NULL, COMMAND_TEXT, NULL, "print this" },
     { .name = NULL },
 };

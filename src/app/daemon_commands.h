@@ -5,13 +5,6 @@
 
 #include "config/command.h"
 
-/* Codes of options that have no letter. */
-enum daemon_option {
-    DAEMON_OPTION_CHECK = 256,
-    DAEMON_OPTION_VERSION,
-    DAEMON_OPTION_RELOAD,
-};
-
 extern const struct command daemon_bridge_command;
 extern const struct command daemon_node_command;
 

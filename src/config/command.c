@@ -10,6 +10,9 @@
 #define GAP            3
 #define TERM_WIDTH_MAX 30 /* what a longer one means begins in the next line */
 
+/* getopt needs a distinct code for each option that has no letter. */
+#define FIRST_LONG_CODE 256
+
 /* ---- The command line ---- */
 
 bool
@@ -33,11 +36,12 @@ add(struct reading *reading, const struct command_option *option)
 {
     int takes = option->value == NULL ? no_argument : required_argument;
     CHECK(reading->count < COMMAND_OPTIONS_MAX);
+    int code = option->letter != 0 ? option->letter : FIRST_LONG_CODE + (int)reading->count;
     reading->line->longs[reading->count] =
-        (struct option){ .name = option->name, .has_arg = takes, .val = option->code };
+        (struct option){ .name = option->name, .has_arg = takes, .val = code };
     reading->count++;
-    if (option->code < 256) {
-        reading->line->shorts[reading->short_count++] = (char)option->code;
+    if (option->letter != 0) {
+        reading->line->shorts[reading->short_count++] = option->letter;
         if (takes == required_argument) {
             reading->line->shorts[reading->short_count++] = ':';
         }
@@ -168,8 +172,8 @@ option_term(const struct command_option *option)
 {
     struct term term;
     char letter[5] = "    ";
-    if (option->code < 256) {
-        (void)snprintf(letter, sizeof(letter), "-%c, ", (char)option->code);
+    if (option->letter != 0) {
+        (void)snprintf(letter, sizeof(letter), "-%c, ", option->letter);
     }
     (void)snprintf(term.text, sizeof(term.text), "%s--%s%s%s", letter, option->name,
         option->value == NULL ? "" : " ", option->value == NULL ? "" : option->value);

@@ -26,8 +26,8 @@ enum command_value {
 };
 
 struct command_option {
-    int code;         /* what options_next() returns: the letter, or above 255 when there is none */
-    const char *name; /* "link"; NULL ends a list */
+    char letter;       /* of the short form; 0: none */
+    const char *name;  /* "link", by which the code asks for it; NULL ends a list */
     const char *value; /* "LINK"; NULL: it takes none */
     enum command_value kind;
     const char *words; /* "export|import" */

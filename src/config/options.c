@@ -79,9 +79,20 @@ begin(struct options *options)
     (void)getopt_long(1, nothing, options->optstring, options->longs, NULL);
 }
 
+static const char *
+long_name_of(const struct options *options, int code)
+{
+    const struct option *option = options->longs;
+    while (option->name != NULL && option->val != code) {
+        option++;
+    }
+    return option->name;
+}
+
 int
 options_next(struct options *options)
 {
+    options->name = NULL;
     if (!options->begun) {
         begin(options);
     }
@@ -107,7 +118,14 @@ options_next(struct options *options)
         options->value = options->argv[optind++];
         return OPTIONS_ARGUMENT;
     }
+    options->name = long_name_of(options, code);
     return code;
+}
+
+bool
+options_is(const struct options *options, const char *name)
+{
+    return options->name != NULL && strcmp(options->name, name) == 0;
 }
 
 int

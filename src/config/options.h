@@ -30,8 +30,9 @@ struct options {
     const struct option *longs;
     bool takes_numbers; /* "-1" is an argument, not an option */
     int argc;
-    char **argv; /* [0] is not looked at */
-    char *value; /* of the option or argument just returned */
+    char **argv;      /* [0] is not looked at */
+    const char *name; /* the long name of the option just returned; NULL after an argument */
+    char *value;      /* of the option or argument just returned */
     bool begun;
     bool rest; /* behind "--": everything is an argument */
     char optstring[64];
@@ -39,6 +40,9 @@ struct options {
 
 /* The next option or argument. One reader at a time: getopt keeps its place in globals. */
 int options_next(struct options *options);
+
+/* Whether options_next() has just returned the option with this long name. */
+bool options_is(const struct options *options, const char *name);
 
 /* How many of argv were used up, [0] included: the rest belongs to a verb. */
 int options_used(const struct options *options);

@@ -12,7 +12,7 @@
 
 #define CONFIG_OPTION                                                                              \
     {                                                                                              \
-        CTL_OPTION_CONFIG, "config", "FILE", COMMAND_FILE, NULL,                                   \
+        0, "config", "FILE", COMMAND_FILE, NULL,                                                   \
             "the bridge (bridge.yaml in this folder, else in /etc/mpreg)"                          \
     }
 #define ADMIN_OPTION                                                                               \
@@ -22,13 +22,12 @@
             ")"                                                                                    \
     }
 #define ADMIN_TLS_OPTIONS                                                                          \
-    { CTL_OPTION_ADMIN_CA, "admin-ca", "FILE", COMMAND_FILE, NULL,                                 \
+    { 0, "admin-ca", "FILE", COMMAND_FILE, NULL,                                                   \
         "authorities for HTTPS ($MPREG_ADMIN_CA, else the system's)" },                            \
-        { CTL_OPTION_ADMIN_CERT, "admin-cert", "FILE", COMMAND_FILE, NULL,                         \
+        { 0, "admin-cert", "FILE", COMMAND_FILE, NULL,                                             \
             "client certificate for HTTPS ($MPREG_ADMIN_CERT)" },                                  \
     {                                                                                              \
-        CTL_OPTION_ADMIN_KEY, "admin-key", "FILE", COMMAND_FILE, NULL,                             \
-            "the key of --admin-cert ($MPREG_ADMIN_KEY)"                                           \
+        0, "admin-key", "FILE", COMMAND_FILE, NULL, "the key of --admin-cert ($MPREG_ADMIN_KEY)"   \
     }
 #define TOKEN_OPTION                                                                               \
     {                                                                                              \
@@ -43,8 +42,7 @@
     }
 #define WIDE_OPTION                                                                                \
     {                                                                                              \
-        CTL_OPTION_WIDE, "wide", NULL, COMMAND_TEXT, NULL,                                         \
-            "show all columns, even if the terminal is narrower"                                   \
+        0, "wide", NULL, COMMAND_TEXT, NULL, "show all columns, even if the terminal is narrower"  \
     }
 #define WATCH_OPTION                                                                               \
     {                                                                                              \
@@ -60,8 +58,7 @@ const struct command_option ctl_common_options[] = { CONFIG_OPTION, ADMIN_OPTION
 
 static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OPTION,
     ADMIN_TLS_OPTIONS, TOKEN_OPTION, OUTPUT_OPTION, WIDE_OPTION,
-    { CTL_OPTION_VERSION, "version", NULL, COMMAND_TEXT, NULL, "print the version" }, HELP_OPTION,
-    END };
+    { 0, "version", NULL, COMMAND_TEXT, NULL, "print the version" }, HELP_OPTION, END };
 
 /* ---- A running program ---- */
 
@@ -182,12 +179,11 @@ static const struct command_option reload_options[] = {
     }
 #define CLIENT_OPTIONS(timeout_help)                                                               \
     { 't', "timeout", "TIME", COMMAND_TEXT, NULL, (timeout_help) },                                \
-        { CTL_OPTION_CA, "ca", "FILE", COMMAND_FILE, NULL,                                         \
-            "with wss://: certificate authorities to trust" },                                     \
-        { CTL_OPTION_CERT, "cert", "FILE", COMMAND_FILE, NULL,                                     \
+        { 0, "ca", "FILE", COMMAND_FILE, NULL, "with wss://: certificate authorities to trust" },  \
+        { 0, "cert", "FILE", COMMAND_FILE, NULL,                                                   \
             "with wss://: client certificate, if the node requires one" },                         \
     {                                                                                              \
-        CTL_OPTION_KEY, "key", "FILE", COMMAND_FILE, NULL, "with wss://: the key of --cert"        \
+        0, "key", "FILE", COMMAND_FILE, NULL, "with wss://: the key of --cert"                     \
     }
 #define CALL_OPTIONS                                                                               \
     URL_OPTION, { 'k', "kwargs", "JSON", COMMAND_TEXT, NULL, "named arguments: an object" },       \
@@ -208,7 +204,7 @@ static const struct command_option call_options[] = { CALL_OPTIONS, END };
 
 static const struct command_option trace_options[] = {
     CTL_SHOW_ALL_OPTION,
-    { CTL_OPTION_ID, "id", "TRACE", COMMAND_TEXT, NULL,
+    { 0, "id", "TRACE", COMMAND_TEXT, NULL,
         "show a recorded trace instead of calling: 32 hex digits, as in traceparent" },
     CALL_OPTIONS,
     END,
@@ -218,20 +214,20 @@ static const struct command_option trace_options[] = {
 
 #define OUT_OPTION(what)                                                                           \
     {                                                                                              \
-        CTL_OPTION_OUT, "out", "PATH", COMMAND_FILE, NULL, (what)                                  \
+        0, "out", "PATH", COMMAND_FILE, NULL, (what)                                               \
     }
 #define DAYS_OPTION(days)                                                                          \
     {                                                                                              \
-        CTL_OPTION_DAYS, "days", "N", COMMAND_TEXT, NULL, "validity (" days ")"                    \
+        0, "days", "N", COMMAND_TEXT, NULL, "validity (" days ")"                                  \
     }
 #define FORCE_OPTION                                                                               \
     {                                                                                              \
-        CTL_OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL, "replace existing files"              \
+        0, "force", NULL, COMMAND_TEXT, NULL, "replace existing files"                             \
     }
 
 static const struct command_option ca_options[] = {
     OUT_OPTION("the folder for ca.pem and ca.key; required"),
-    { CTL_OPTION_NAME, "name", "NAME", COMMAND_TEXT, NULL, "name of the authority" },
+    { 0, "name", "NAME", COMMAND_TEXT, NULL, "name of the authority" },
     DAYS_OPTION("3650"),
     FORCE_OPTION,
     END,
@@ -239,16 +235,13 @@ static const struct command_option ca_options[] = {
 
 static const struct command_option issue_options[] = {
     OUT_OPTION("the files are PATH.pem and PATH.key; required"),
-    { CTL_OPTION_CA, "ca", "DIR", COMMAND_FOLDER, NULL, "the folder that cert ca made; required" },
-    { CTL_OPTION_FEDERATION, "federation", "NAME", COMMAND_TEXT, NULL,
-        "for a bridge: its federation" },
-    { CTL_OPTION_BRIDGE, "bridge", "NAME", COMMAND_TEXT, NULL, "for a bridge: its name" },
-    { CTL_OPTION_NAME, "name", "NAME", COMMAND_TEXT, NULL, "for a node: its name" },
-    { CTL_OPTION_DNS, "dns", "NAME", COMMAND_TEXT, NULL,
-        "host name in the certificate; may be repeated" },
-    { CTL_OPTION_IP, "ip", "ADDRESS", COMMAND_TEXT, NULL,
-        "IP address in the certificate; may be repeated" },
-    { CTL_OPTION_DOMAIN, "domain", "D", COMMAND_TEXT, NULL,
+    { 0, "ca", "DIR", COMMAND_FOLDER, NULL, "the folder that cert ca made; required" },
+    { 0, "federation", "NAME", COMMAND_TEXT, NULL, "for a bridge: its federation" },
+    { 0, "bridge", "NAME", COMMAND_TEXT, NULL, "for a bridge: its name" },
+    { 0, "name", "NAME", COMMAND_TEXT, NULL, "for a node: its name" },
+    { 0, "dns", "NAME", COMMAND_TEXT, NULL, "host name in the certificate; may be repeated" },
+    { 0, "ip", "ADDRESS", COMMAND_TEXT, NULL, "IP address in the certificate; may be repeated" },
+    { 0, "domain", "D", COMMAND_TEXT, NULL,
         "trust domain of the identity spiffe://D/federation/F/bridge/B (mpreg)" },
     DAYS_OPTION("365"),
     FORCE_OPTION,
@@ -258,10 +251,9 @@ static const struct command_option issue_options[] = {
 static const struct command_option cert_show_options[] = { CTL_SHOW_ALL_OPTION, END };
 
 static const struct command_option renew_options[] = {
-    { CTL_OPTION_CA, "ca", "DIR", COMMAND_FOLDER, NULL,
+    { 0, "ca", "DIR", COMMAND_FOLDER, NULL,
         "the folder that cert ca made (authority, beside the configuration)" },
-    { CTL_OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL,
-        "also renew certificates that are not due" },
+    { 0, "force", NULL, COMMAND_TEXT, NULL, "also renew certificates that are not due" },
     END,
 };
 
@@ -314,28 +306,27 @@ static const struct command_option doctor_options[] = {
 };
 
 static const struct command_option init_options[] = {
-    { CTL_OPTION_FEDERATION, "federation", "NAME", COMMAND_TEXT, NULL,
+    { 0, "federation", "NAME", COMMAND_TEXT, NULL,
         "the local federation, such as us (prompted for)" },
-    { CTL_OPTION_FAR, "far", "NAME", COMMAND_TEXT, NULL,
+    { 0, "far", "NAME", COMMAND_TEXT, NULL,
         "link to this partner without mpregctl peer, by exchanging authority files" },
-    { CTL_OPTION_CONNECT, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
+    { 0, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
         "address of the partner's bridge; without it, the partner's bridge connects to this one, "
         "on port 9443" },
-    { CTL_OPTION_OUT, "out", "DIR", COMMAND_FOLDER, NULL,
+    { 0, "out", "DIR", COMMAND_FOLDER, NULL,
         "the folder to create (the name of the local federation)" },
-    { CTL_OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
+    { 0, "authority", "FILE", COMMAND_FILE, NULL,
         "the certificate of your company's authority: write a signing request instead of creating "
         "an authority" },
-    { CTL_OPTION_BRIDGE, "bridge", "NAME", COMMAND_TEXT, NULL,
-        "name of the bridge (FEDERATION-1)" },
-    { CTL_OPTION_DNS, "identity", "NAME", COMMAND_TEXT, NULL,
+    { 0, "bridge", "NAME", COMMAND_TEXT, NULL, "name of the bridge (FEDERATION-1)" },
+    { 0, "identity", "NAME", COMMAND_TEXT, NULL,
         "DNS name that the certificate has in place of the bridge's name, so that replicas can "
         "share it" },
-    { CTL_OPTION_CLUSTER, "cluster", "ID", COMMAND_TEXT, NULL,
+    { 0, "cluster", "ID", COMMAND_TEXT, NULL,
         "cluster_id of the MPREG servers or nodes (the name of the local federation)" },
-    { CTL_OPTION_ADDRESS, "address", "IP", COMMAND_TEXT, NULL,
+    { 0, "address", "IP", COMMAND_TEXT, NULL,
         "address to listen on (127.0.0.1 for the cluster, all addresses for links)" },
-    { CTL_OPTION_SEED, "seed", "URL", COMMAND_TEXT, NULL,
+    { 0, "seed", "URL", COMMAND_TEXT, NULL,
         "an MPREG server or node of the local cluster (port 9101 of this host)" },
     FORCE_OPTION,
     END,

@@ -64,7 +64,7 @@ print_names(const json_t *list, const struct question *question)
 }
 
 static int
-complete(void *ctl, const struct options *line, int code)
+complete(void *ctl, const struct options *line)
 {
     /* A function of the own cluster by its name there. */
     static const struct question questions[] = {
@@ -72,7 +72,6 @@ complete(void *ctl, const struct options *line, int code)
         { "functions", "/v1/functions", "limit=2000", "functions", "source_name", "name" },
         { "rules", "/v1/policy/stats", NULL, "rules", "rule", "rule" },
     };
-    (void)code;
     for (size_t i = 0; i < COUNT_OF(questions); i++) {
         const struct question *question = &questions[i];
         if (strcmp(question->what, line->value) == 0) {

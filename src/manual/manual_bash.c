@@ -114,10 +114,10 @@ write_options(
             (void)fputc(':', out);
             write_kind(option->kind, option->words, out);
         }
-        if (option->code < 256) {
-            (void)fprintf(out, " -%c", (char)option->code);
+        if (option->letter != 0) {
+            (void)fprintf(out, " -%c", option->letter);
         }
-        if (values && option->code < 256) {
+        if (values && option->letter != 0) {
             (void)fputc(':', out);
             write_kind(option->kind, option->words, out);
         }

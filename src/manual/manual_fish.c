@@ -85,8 +85,8 @@ write_options(const struct command *program, const struct command_option *option
          option++) {
         write_begin(program, path, out);
         (void)fprintf(out, " -l %s", option->name);
-        if (option->code < 256) {
-            (void)fprintf(out, " -s %c", (char)option->code);
+        if (option->letter != 0) {
+            (void)fprintf(out, " -s %c", option->letter);
         }
         if (option->value != NULL) {
             (void)fputs(option->kind == COMMAND_FILE ? " -r -F" : " -x", out);
@@ -158,8 +158,8 @@ manual_write_fish(const struct manual *manual, FILE *out)
     write_paths(program->verbs, "", out);
     manual_write_template(program, "\nset -g __FUNCTION_valued", out);
     for (const struct command_option *option = program->options; option->name != NULL; option++) {
-        if (option->value != NULL && option->code < 256) {
-            (void)fprintf(out, " -%c --%s", (char)option->code, option->name);
+        if (option->value != NULL && option->letter != 0) {
+            (void)fprintf(out, " -%c --%s", option->letter, option->name);
         }
     }
     (void)fprintf(out, "\n\ncomplete -c %s -f\n", program->name);

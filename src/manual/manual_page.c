@@ -56,8 +56,8 @@ write_options(const struct command_option *options, FILE *out)
     for (const struct command_option *option = options; option != NULL && option->name != NULL;
          option++) {
         (void)fputs(".TP\n\\fB", out);
-        if (option->code < 256) {
-            (void)fprintf(out, "\\-%c\\fR, \\fB", (char)option->code);
+        if (option->letter != 0) {
+            (void)fprintf(out, "\\-%c\\fR, \\fB", option->letter);
         }
         (void)fputs("\\-\\-", out);
         manual_write_escaped(option->name, "-", "\\", out);

@@ -72,8 +72,8 @@ write_options(const struct command *program, const struct command_option *option
             continue;
         }
         (void)fputs(" \\\n        '*'", out);
-        if (option->code < 256) {
-            (void)fprintf(out, "{-%c%s,--%s%s}", (char)option->code, value == NULL ? "" : "+",
+        if (option->letter != 0) {
+            (void)fprintf(out, "{-%c%s,--%s%s}", option->letter, value == NULL ? "" : "+",
                 option->name, value == NULL ? "" : "=");
         } else {
             (void)fprintf(out, "--%s%s", option->name, value == NULL ? "" : "=");

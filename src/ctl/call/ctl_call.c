@@ -54,30 +54,26 @@ take_resource(struct call *call, const struct options *line)
 
 /* An option or argument of this verb. */
 static int
-take_option(void *owner, const struct options *line, int code)
+take_option(void *owner, const struct options *line)
 {
     struct call *call = owner;
-    switch (code) {
-    case OPTIONS_ARGUMENT:
-        if (call->ask.function == NULL) {
-            call->ask.function = line->value;
-        } else {
-            ctl_ask_add_argument(&call->ask, &call->args, line->value);
-        }
-        return APP_OK;
-    case 'k':
+    if (line->name == NULL && call->ask.function == NULL) {
+        call->ask.function = line->value;
+    } else if (line->name == NULL) {
+        ctl_ask_add_argument(&call->ask, &call->args, line->value);
+    } else if (options_is(line, "kwargs")) {
         return take_kwargs(call, line);
-    case 'l':
+    } else if (options_is(line, "loc")) {
         return take_resource(call, line);
-    case CTL_OPTION_ID:
+    } else if (options_is(line, "id")) {
         if (strlen(line->value) != TRACE_ID_SIZE) {
             return options_fault(line, "--id must have 32 hexadecimal digits");
         }
         (void)snprintf(call->ask.trace_id, sizeof(call->ask.trace_id), "%s", line->value);
-        return APP_OK;
-    default:
-        return ctl_ask_take_option(&call->ask, line, code);
+    } else {
+        return ctl_ask_take_option(&call->ask, line);
     }
+    return APP_OK;
 }
 
 /* false: end with ctl->exit_code. */

@@ -205,28 +205,28 @@ add_header(struct pubsub *pubsub, const struct options *line, struct span name, 
 }
 
 static int
-take_option(void *owner, const struct options *line, int code)
+take_option(void *owner, const struct options *line)
 {
     struct pubsub *pubsub = owner;
     struct span value = span_from_text(line->value);
-    size_t at = code == 'H' ? span_find(value, '=') : 0;
-    switch (code) {
-    case 'H':
+    if (options_is(line, "header")) {
+        size_t at = span_find(value, '=');
         return at == 0 || at == value.size
                    ? options_fault(
                          line, "--header %s is not KEY=VALUE", value_quote(line->value).text)
                    : add_header(pubsub, line, span_part(value, 0, at), span_after(value, at + 1));
-    case 'r':
+    }
+    if (options_is(line, "reply")) {
         (void)snprintf(pubsub->reply_to, sizeof(pubsub->reply_to), "reply.%s", pubsub->ask.u);
         return add_header(pubsub, line, SPAN("reply_to"), span_from_text(pubsub->reply_to));
-    case 'n':
+    }
+    if (options_is(line, "count")) {
         return value_read_number(line->value, &pubsub->count) == VALUE_OK && pubsub->count > 0
                    ? APP_OK
                    : options_fault(line, "--count must be a number above 0");
-    case OPTIONS_ARGUMENT:
-        break;
-    default:
-        return ctl_ask_take_option(&pubsub->ask, line, code);
+    }
+    if (line->name != NULL) {
+        return ctl_ask_take_option(&pubsub->ask, line);
     }
     if (pubsub->topic != NULL && pubsub->ask.args.size > 0) {
         return options_fault(line, "more than one PAYLOAD; put it in quotes");

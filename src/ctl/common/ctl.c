@@ -42,25 +42,25 @@ print_help(const struct ctl *ctl, FILE *out)
 
 /* The options of all verbs that only set something. false: it is none of them. */
 static bool
-take_common(struct ctl *ctl, int code, const char *value)
+take_common(struct ctl *ctl, const struct options *line)
 {
-    const struct {
-        int code;
-        const char **value;
-    } texts[] = { { 'a', &ctl->admin }, { 'T', &ctl->token_file },
-        { CTL_OPTION_CONFIG, &ctl->config_file }, { CTL_OPTION_ADMIN_CA, &ctl->admin_ca },
-        { CTL_OPTION_ADMIN_CERT, &ctl->admin_cert }, { CTL_OPTION_ADMIN_KEY, &ctl->admin_key } };
-    for (size_t i = 0; i < COUNT_OF(texts); i++) {
-        if (texts[i].code == code) {
-            *texts[i].value = value;
-            return true;
-        }
-    }
-    if (code == CTL_OPTION_WIDE) {
+    if (options_is(line, "admin")) {
+        ctl->admin = line->value;
+    } else if (options_is(line, "token-file")) {
+        ctl->token_file = line->value;
+    } else if (options_is(line, "config")) {
+        ctl->config_file = line->value;
+    } else if (options_is(line, "admin-ca")) {
+        ctl->admin_ca = line->value;
+    } else if (options_is(line, "admin-cert")) {
+        ctl->admin_cert = line->value;
+    } else if (options_is(line, "admin-key")) {
+        ctl->admin_key = line->value;
+    } else if (options_is(line, "wide")) {
         ctl_screen_set_wide();
-    } else if (code == CTL_OPTION_ALL) {
+    } else if (options_is(line, "all")) {
         ctl->all = true;
-    } else if (code == 'w' && !command_has_option(ctl->command, "write")) {
+    } else if (options_is(line, "watch")) {
         ctl->watch = true;
     } else {
         return false;
@@ -75,8 +75,9 @@ next_option(struct ctl *ctl, int *code)
     struct options *line = &ctl->line;
     const struct command *command = ctl->command;
     while ((*code = options_next(line)) != OPTIONS_END) {
-        /* A verb may have output formats of its own, or use -w for --write. */
-        if (*code == 'o' && (command->run == NULL || !command_has_option(command, "output"))) {
+        /* A verb may have output formats of its own. */
+        if (options_is(line, "output") &&
+            (command->run == NULL || !command_has_option(command, "output"))) {
             ctl->lines = strcmp(line->value, "lines") == 0;
             ctl->json = ctl->lines || strcmp(line->value, "json") == 0;
             if (!ctl->json && strcmp(line->value, "table") != 0) {
@@ -84,16 +85,16 @@ next_option(struct ctl *ctl, int *code)
                     line, "unknown output '%s' (allowed: table, json, lines)", line->value);
                 return false;
             }
-        } else if (!take_common(ctl, *code, line->value)) {
+        } else if (!take_common(ctl, line)) {
             break;
         }
     }
     if (*code == OPTIONS_ARGUMENT && command->run != NULL && command->arguments[0].name == NULL) {
         *code = options_fault(line, "unexpected argument '%s'", line->value);
-    } else if (*code == 'h') {
+    } else if (options_is(line, "help")) {
         print_help(ctl, stdout);
         *code = APP_OK;
-    } else if (*code == CTL_OPTION_VERSION) {
+    } else if (options_is(line, "version")) {
         (void)printf("%s %s (%s)\n", ctl->program, BUILD_INFO_VERSION, BUILD_INFO_COMPILER);
         *code = APP_OK;
     } else if (*code == OPTIONS_BAD) {
@@ -106,20 +107,32 @@ next_option(struct ctl *ctl, int *code)
 
 /* ctl->given_count: it was not given. */
 static size_t
-find_given(const struct ctl *ctl, int code)
+find_given(const struct ctl *ctl, const char *name)
 {
     size_t at = 0;
-    while (at < ctl->given_count && ctl->given[at].code != code) {
+    while (at < ctl->given_count && strcmp(ctl->given[at].name, name) != 0) {
         at++;
     }
     return at;
 }
 
 const char *
-ctl_option(const struct ctl *ctl, int code)
+ctl_option(const struct ctl *ctl, const char *name)
 {
-    size_t at = find_given(ctl, code);
+    size_t at = find_given(ctl, name);
     return at < ctl->given_count ? ctl->given[at].value : NULL;
+}
+
+static void
+note_given(struct ctl *ctl, const struct options *line)
+{
+    if (line->name == NULL) {
+        ctl->argument = line->value;
+        return;
+    }
+    size_t at = find_given(ctl, line->name);
+    ctl->given[at] = (struct ctl_given){ line->name, line->value == NULL ? "" : line->value };
+    ctl->given_count += at == ctl->given_count;
 }
 
 int
@@ -139,11 +152,9 @@ ctl_read(struct ctl *ctl, ctl_take take, void *owner)
     int code = 0;
     ctl->exit_code = APP_OK;
     while (ctl->exit_code == APP_OK && next_option(ctl, &code)) {
-        size_t at = find_given(ctl, code);
-        ctl->given[at] = (struct ctl_given){ code, ctl->line.value == NULL ? "" : ctl->line.value };
-        ctl->given_count += at == ctl->given_count;
+        note_given(ctl, &ctl->line);
         if (take != NULL) {
-            ctl->exit_code = take(owner, &ctl->line, code);
+            ctl->exit_code = take(owner, &ctl->line);
         } else if (code == OPTIONS_ARGUMENT) {
             ctl->exit_code = ctl_take_argument(&ctl->line, &argument);
         }

@@ -22,9 +22,9 @@
 #define CTL_ADMIN_DEFAULT "http://127.0.0.1:9180"
 #define CTL_URL_DEFAULT   "ws://127.0.0.1:9101"
 
-/* An option or argument that the verb was given. */
+/* An option that the verb was given. */
 struct ctl_given {
-    int code;
+    const char *name;
     const char *value;
 };
 
@@ -55,13 +55,14 @@ struct ctl {
         *refusal;    /* gets the cause when a request fails for its token or certificate; or NULL */
     long timeout_ms; /* for an answer of the admin interface; 0: CTL_HTTP_TIMEOUT_MS */
     struct options line; /* the reader of the verb's command line */
-    struct ctl_given given[COMMAND_OPTIONS_MAX + 1];
+    struct ctl_given given[COMMAND_OPTIONS_MAX];
     size_t given_count;
-    int exit_code; /* after ctl_read() has returned false */
+    const char *argument; /* the last one, or NULL */
+    int exit_code;        /* after ctl_read() has returned false */
 };
 
-/* Takes one option of a verb, or an argument, from line->value. Returns APP_OK, or the exit code. */
-typedef int (*ctl_take)(void *owner, const struct options *line, int code);
+/* Consumes the option line->name of a verb, or an argument if that is NULL. Returns APP_OK, or the exit code. */
+typedef int (*ctl_take)(void *owner, const struct options *line);
 
 /*
  * Read the command line. The common options go into `ctl`, and all else to `take`. Arguments are refused if the verb declares
@@ -69,8 +70,11 @@ typedef int (*ctl_take)(void *owner, const struct options *line, int code);
  */
 bool ctl_read(struct ctl *ctl, ctl_take take, void *owner);
 
-/* The last value of an option of the verb, or with OPTIONS_ARGUMENT its last argument. "": it takes no value. NULL: not given. */
-const char *ctl_option(const struct ctl *ctl, int code);
+/*
+ * The last value of the verb's option with this long name. "": it takes no value. NULL: not given.
+ * tools/check_options.py compares the names here and in options_is() with the verbs' tables, so `name` must be a literal.
+ */
+const char *ctl_option(const struct ctl *ctl, const char *name);
 
 /* For verbs with one argument: put it into *slot, or refuse a second one. Returns APP_OK or APP_USAGE. */
 int ctl_take_argument(const struct options *line, const char **slot);

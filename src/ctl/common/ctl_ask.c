@@ -212,26 +212,23 @@ take_timeout(struct ctl_ask *ask, const struct options *line)
 }
 
 int
-ctl_ask_take_option(struct ctl_ask *ask, const struct options *line, int code)
+ctl_ask_take_option(struct ctl_ask *ask, const struct options *line)
 {
-    switch (code) {
-    case 'u':
-        ask->url_text = line->value;
-        return APP_OK;
-    case 't':
+    if (options_is(line, "timeout")) {
         return take_timeout(ask, line);
-    case CTL_OPTION_CA:
+    }
+    if (options_is(line, "url")) {
+        ask->url_text = line->value;
+    } else if (options_is(line, "ca")) {
         ask->tls.ca_file = line->value;
-        return APP_OK;
-    case CTL_OPTION_CERT:
+    } else if (options_is(line, "cert")) {
         ask->tls.cert_file = line->value;
-        return APP_OK;
-    case CTL_OPTION_KEY:
+    } else if (options_is(line, "key")) {
         ask->tls.key_file = line->value;
-        return APP_OK;
-    default:
+    } else {
         return APP_USAGE;
     }
+    return APP_OK;
 }
 
 /* Without --url. The certificate of a configuration goes only to its own seed. false: reported. */

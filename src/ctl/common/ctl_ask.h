@@ -71,7 +71,7 @@ MUST_CHECK enum ctl_ask_result ctl_ask(struct ctl_ask *ask);
 /* ---- For verbs that are clients of a node ---- */
 
 /* Takes --url, --timeout, --ca, --cert or --key. APP_OK, or the exit code. */
-int ctl_ask_take_option(struct ctl_ask *ask, const struct options *line, int code);
+int ctl_ask_take_option(struct ctl_ask *ask, const struct options *line);
 
 /* After the last option: sets ask->url and ask->tls. APP_OK, or the exit code. */
 int ctl_ask_choose_node(struct ctl *ctl, struct ctl_ask *ask, const struct options *line);

@@ -101,11 +101,10 @@ report(const struct ctl *ctl, struct yaml_errors *errors, size_t file_count, uin
 }
 
 static int
-load_and_lint(void *owner, const struct options *line, int code)
+load_and_lint(void *owner, const struct options *line)
 {
     struct ctl_policy_files *files = owner;
     struct policy_yaml *loaded = ctl_policy_files_load(files, line->value);
-    (void)code;
     if (loaded != NULL) {
         policy_yaml_lint(loaded, &files->mem, &files->errors);
     }

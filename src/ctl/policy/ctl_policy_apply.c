@@ -134,7 +134,7 @@ ctl_policy_rollback(struct ctl *ctl)
     if (!ctl_policy_change_read(ctl, 1, &change)) {
         return ctl->exit_code;
     }
-    const char *text = ctl_option(ctl, OPTIONS_ARGUMENT);
+    const char *text = ctl->argument;
     uint64_t version = 0;
     if (text != NULL &&
         (value_read_number(text, &version) != VALUE_OK || version == 0 || version > UINT32_MAX)) {
@@ -205,7 +205,7 @@ ctl_policy_shadow(struct ctl *ctl)
     if (!ctl_policy_change_read(ctl, CTL_POLICY_FILES_MAX, &change)) {
         return ctl->exit_code;
     }
-    if (ctl_option(ctl, 's') != NULL) {
+    if (ctl_option(ctl, "stop") != NULL) {
         return change.argument_count > 0
                    ? options_fault(&ctl->line, "--stop takes no file '%s'", change.arguments[0])
                    : stop_shadow(ctl);

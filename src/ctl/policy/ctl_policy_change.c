@@ -64,18 +64,15 @@ take_argument(struct ctl_policy_change *change, const struct options *line)
 
 /* An option or argument of these verbs. */
 static int
-take_option(void *change, const struct options *line, int code)
+take_option(void *change, const struct options *line)
 {
-    switch (code) {
-    case 'A':
+    if (options_is(line, "author")) {
         return take_author(change, line);
-    case 'c':
-        return take_confirm_within(change, line);
-    case OPTIONS_ARGUMENT:
-        return take_argument(change, line);
-    default:
-        return APP_OK;
     }
+    if (options_is(line, "confirm-within")) {
+        return take_confirm_within(change, line);
+    }
+    return line->name == NULL ? take_argument(change, line) : APP_OK;
 }
 
 bool
@@ -85,9 +82,9 @@ ctl_policy_change_read(struct ctl *ctl, size_t argument_max, struct ctl_policy_c
     *change = (struct ctl_policy_change){ .argument_max = argument_max };
     ctl_write_author(change->author, sizeof(change->author));
     bool is_read = ctl_read(ctl, take_option, change);
-    change->since = ctl_option(ctl, 'S');
-    change->force = ctl_option(ctl, 'f') != NULL;
-    change->dry_run = ctl_option(ctl, 'n') != NULL;
+    change->since = ctl_option(ctl, "since");
+    change->force = ctl_option(ctl, "force") != NULL;
+    change->dry_run = ctl_option(ctl, "dry-run") != NULL;
     return is_read;
 }
 

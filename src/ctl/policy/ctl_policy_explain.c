@@ -234,10 +234,9 @@ explain(const struct ctl *ctl, struct explaining *explaining)
 
 /* FILE, then the direction, then keys. */
 static int
-take_argument(void *owner, const struct options *line, int code)
+take_argument(void *owner, const struct options *line)
 {
     struct explaining *explaining = owner;
-    (void)code;
     if (explaining->path == NULL) {
         explaining->path = line->value;
         return APP_OK;

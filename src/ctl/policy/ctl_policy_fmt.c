@@ -91,9 +91,9 @@ read_and_format(struct ctl *ctl, struct ctl_policy_files *files)
         return ctl->exit_code;
     }
     struct formatting formatting = { .ctl = ctl,
-        .path = ctl_option(ctl, OPTIONS_ARGUMENT),
-        .write = ctl_option(ctl, 'w') != NULL,
-        .force = ctl_option(ctl, 'f') != NULL,
+        .path = ctl->argument,
+        .write = ctl_option(ctl, "write") != NULL,
+        .force = ctl_option(ctl, "force") != NULL,
         .files = files,
         .text = ctl_buf(2 * YAML_FILE_SIZE_MAX),
         .out = ctl_buf(YAML_FILE_SIZE_MAX) };

@@ -164,9 +164,8 @@ prove_all(struct proving *proving)
 }
 
 static int
-load_file(void *files, const struct options *line, int code)
+load_file(void *files, const struct options *line)
 {
-    (void)code;
     (void)ctl_policy_files_load(files, line->value);
     return APP_OK;
 }

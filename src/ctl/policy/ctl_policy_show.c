@@ -133,10 +133,10 @@ struct question {
 };
 
 static int
-take_option(void *owner, const struct options *line, int code)
+take_option(void *owner, const struct options *line)
 {
     struct question *question = owner;
-    if (code == OPTIONS_ARGUMENT) {
+    if (!options_is(line, "never-hit")) {
         return ctl_take_argument(line, &question->id);
     }
     enum value_result result = value_read_duration(line->value, &question->never_ns);

@@ -5,6 +5,7 @@
 #include "admin/common/policy_json.h"
 #include "ctl/policy/ctl_policy_calls.h"
 #include "ctl/policy/ctl_policy_tree.h"
+#include "ctl/show/ctl_records.h"
 #include "policy/pattern.h"
 
 /*

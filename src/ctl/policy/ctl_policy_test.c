@@ -438,20 +438,21 @@ take_output(struct testing *testing, const struct options *line)
 }
 
 static int
-take_option(void *owner, const struct options *line, int code)
+take_option(void *owner, const struct options *line)
 {
     struct testing *testing = owner;
     uint64_t *percent = &testing->report.coverage_min;
-    if (code == OPTIONS_ARGUMENT) {
+    if (line->name == NULL) {
         /* A file that does not load is left out: its errors end the run later. */
         struct policy_yaml *loaded = ctl_policy_files_load(testing->files, line->value);
         if (loaded != NULL) {
             testing->report.files[testing->report.file_count++] =
                 (struct ctl_policy_tested){ .path = line->value, .loaded = loaded };
         }
-    } else if (code == 'o') {
+    } else if (options_is(line, "output")) {
         return take_output(testing, line);
-    } else if (value_read_number(line->value, percent) != VALUE_OK || *percent > 100) {
+    } else if (options_is(line, "coverage-min") &&
+               (value_read_number(line->value, percent) != VALUE_OK || *percent > 100)) {
         return options_fault(
             line, "--coverage-min '%s' is not a percentage (allowed: 0 to 100)", line->value);
     }

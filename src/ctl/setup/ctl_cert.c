@@ -70,12 +70,12 @@ take_host(struct cert *cert, const struct options *line, bool is_address)
 
 /* APP_OK, or the exit code. */
 static int
-take_option(void *cert, const struct options *line, int code)
+take_option(void *cert, const struct options *line)
 {
-    if (code == CTL_OPTION_DNS || code == CTL_OPTION_IP) {
-        return take_host(cert, line, code == CTL_OPTION_IP);
+    if (options_is(line, "dns") || options_is(line, "ip")) {
+        return take_host(cert, line, options_is(line, "ip"));
     }
-    return code == CTL_OPTION_DAYS ? take_days(cert, line) : APP_OK;
+    return options_is(line, "days") ? take_days(cert, line) : APP_OK;
 }
 
 /* ---- Files ---- */
@@ -195,13 +195,13 @@ ctl_cert_make(struct ctl *ctl)
     if (!ctl_read(ctl, take_option, &cert)) {
         return ctl->exit_code;
     }
-    cert.out = ctl_option(ctl, CTL_OPTION_OUT);
-    cert.name = ctl_option(ctl, CTL_OPTION_NAME);
-    cert.ca = ctl_option(ctl, CTL_OPTION_CA);
-    cert.federation = ctl_option(ctl, CTL_OPTION_FEDERATION);
-    cert.bridge = ctl_option(ctl, CTL_OPTION_BRIDGE);
-    cert.domain = ctl_option(ctl, CTL_OPTION_DOMAIN);
-    cert.force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL;
+    cert.out = ctl_option(ctl, "out");
+    cert.name = ctl_option(ctl, "name");
+    cert.ca = ctl_option(ctl, "ca");
+    cert.federation = ctl_option(ctl, "federation");
+    cert.bridge = ctl_option(ctl, "bridge");
+    cert.domain = ctl_option(ctl, "domain");
+    cert.force = ctl_option(ctl, "force") != NULL;
     if (cert.out == NULL) {
         return options_fault(&ctl->line, "--out is missing");
     }

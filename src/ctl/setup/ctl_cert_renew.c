@@ -238,9 +238,9 @@ ctl_cert_renew(struct ctl *ctl)
     if (!ctl_read(ctl, NULL, NULL)) {
         return ctl->exit_code;
     }
-    struct renewing renewing = { .ctl = ctl,
-        .ca_folder = ctl_option(ctl, CTL_OPTION_CA),
-        .force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL };
+    struct renewing renewing = {
+        .ctl = ctl, .ca_folder = ctl_option(ctl, "ca"), .force = ctl_option(ctl, "force") != NULL
+    };
     if (renewing.ca_folder != NULL && (access(renewing.ca_folder, X_OK) != 0 ||
                                           realpath(renewing.ca_folder, ca_folder) == NULL)) {
         return ctl_fail(ctl, "--ca %s: %s", value_quote(renewing.ca_folder).text, strerror(errno));

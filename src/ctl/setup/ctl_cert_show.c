@@ -132,10 +132,9 @@ show_in_use(struct ctl *ctl, void *owner)
 }
 
 static int
-take_file(void *owner, const struct options *line, int code)
+take_file(void *owner, const struct options *line)
 {
     struct files *files = owner;
-    (void)code;
     if (files->count == FILES_MAX) {
         return options_fault(line, "more than %d files", FILES_MAX);
     }

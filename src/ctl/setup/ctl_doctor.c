@@ -59,10 +59,10 @@ examine(struct doctor *doctor)
 
 /* FILE, then a function and its arguments. */
 static int
-take_argument(void *owner, const struct options *line, int code)
+take_argument(void *owner, const struct options *line)
 {
     struct doctor *doctor = owner;
-    if (code == 'U') {
+    if (options_is(line, "user")) {
         doctor->user = line->value;
     } else if (doctor->path == NULL) {
         doctor->path = line->value;

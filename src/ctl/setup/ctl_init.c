@@ -154,17 +154,17 @@ ctl_init(struct ctl *ctl)
     if (!ctl_read(ctl, NULL, NULL)) {
         return ctl->exit_code;
     }
-    struct asking asking = { .init = { .own = ctl_option(ctl, CTL_OPTION_FEDERATION),
-                                 .far = ctl_option(ctl, CTL_OPTION_FAR),
-                                 .connect = ctl_option(ctl, CTL_OPTION_CONNECT),
-                                 .bridge = ctl_option(ctl, CTL_OPTION_BRIDGE),
-                                 .cluster = ctl_option(ctl, CTL_OPTION_CLUSTER),
-                                 .address = ctl_option(ctl, CTL_OPTION_ADDRESS),
-                                 .seed = ctl_option(ctl, CTL_OPTION_SEED),
-                                 .authority = ctl_option(ctl, CTL_OPTION_AUTHORITY),
-                                 .identity = ctl_option(ctl, CTL_OPTION_DNS),
-                                 .folder = ctl_option(ctl, CTL_OPTION_OUT),
-                                 .force = ctl_option(ctl, CTL_OPTION_FORCE) != NULL } };
+    struct asking asking = { .init = { .own = ctl_option(ctl, "federation"),
+                                 .far = ctl_option(ctl, "far"),
+                                 .connect = ctl_option(ctl, "connect"),
+                                 .bridge = ctl_option(ctl, "bridge"),
+                                 .cluster = ctl_option(ctl, "cluster"),
+                                 .address = ctl_option(ctl, "address"),
+                                 .seed = ctl_option(ctl, "seed"),
+                                 .authority = ctl_option(ctl, "authority"),
+                                 .identity = ctl_option(ctl, "identity"),
+                                 .folder = ctl_option(ctl, "out"),
+                                 .force = ctl_option(ctl, "force") != NULL } };
     int code = ask_questions(&asking, &ctl->line);
     code = code == APP_OK ? complete(&asking, &ctl->line) : code;
     return code == APP_OK ? ctl_init_make(ctl, &asking.init) : code;

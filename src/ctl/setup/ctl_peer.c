@@ -16,31 +16,6 @@
 /* With captures for its wildcards, a pattern still fits a policy. */
 #define PATTERN_TEXT_MAX 200u
 
-enum option_code {
-    OPTION_CONFIG = 512,
-    OPTION_ADDRESS,
-    OPTION_AUTHORITY,
-    OPTION_CODE,
-    OPTION_DIAL,
-    OPTION_EXPIRES,
-    OPTION_EXPORT,
-    OPTION_EXPORT_SERVICE,
-    OPTION_EXPORT_TOPIC,
-    OPTION_FILES_ONLY,
-    OPTION_FORCE,
-    OPTION_HOST,
-    OPTION_IMPORT,
-    OPTION_IMPORT_SERVICE,
-    OPTION_IMPORT_TOPIC,
-    OPTION_OUT,
-    OPTION_PREFIX,
-    OPTION_REPLIES,
-    OPTION_SEED,
-    OPTION_SIBLING,
-    OPTION_TRANSIT,
-    OPTION_WAIT,
-};
-
 static int
 take_term(struct peering *peer, const struct options *line, const char *key)
 {
@@ -83,64 +58,71 @@ take_argument(struct peering *peer, const struct options *line)
                : check_name(line);
 }
 
-/* APP_OK, or the exit code. */
+/* restore takes the host's own IP address; the other verbs take HOST:PORT, several times. */
 static int
-take_option(void *owner, const struct options *line, int code)
+parse_address(struct peering *peer, const struct options *line)
 {
-    struct peering *peer = owner;
-    struct value_address address;
-    enum value_result result = VALUE_OK;
-    switch (code) {
-    case OPTION_CONFIG:
-        peer->ctl->config_file = line->value;
-        break;
-    case OPTION_ADDRESS:
-        result = value_read_address(line->value, &address);
-        (void)json_array_append_new(peer->addresses, json_string(line->value));
-        break;
-    case OPTION_EXPIRES:
-        result = value_read_duration(line->value, &peer->expires_ns);
-        break;
-    case OPTION_HOST:
+    if (peer->ctl->command->options == ctl_restore_options) {
         peer->host = line->value;
         return config_is_numeric(line->value)
                    ? APP_OK
                    : options_fault(
                          line, "--address %s is not an IP address", value_quote(line->value).text);
-    case OPTION_SIBLING:
+    }
+    struct value_address address;
+    enum value_result result = value_read_address(line->value, &address);
+    (void)json_array_append_new(peer->addresses, json_string(line->value));
+    return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_ADDRESS, result, line->value);
+}
+
+static int
+parse_duration(const struct options *line, uint64_t *duration_ns)
+{
+    enum value_result result = value_read_duration(line->value, duration_ns);
+    return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_DURATION, result, line->value);
+}
+
+/* The option is stored among the terms under its own name. */
+static bool
+is_term(const struct options *line)
+{
+    return options_is(line, "export") || options_is(line, "import") ||
+           options_is(line, "export-topic") || options_is(line, "import-topic") ||
+           options_is(line, "export-service") || options_is(line, "import-service") ||
+           options_is(line, "prefix");
+}
+
+/* APP_OK, or the exit code. */
+static int
+take_option(void *owner, const struct options *line)
+{
+    struct peering *peer = owner;
+    if (line->name == NULL) {
+        return take_argument(peer, line);
+    }
+    if (is_term(line)) {
+        return take_term(peer, line, line->name);
+    }
+    if (options_is(line, "transit")) {
+        return check_name(line) == APP_OK ? take_term(peer, line, line->name) : APP_USAGE;
+    }
+    if (options_is(line, "address")) {
+        return parse_address(peer, line);
+    }
+    if (options_is(line, "expires")) {
+        return parse_duration(line, &peer->expires_ns);
+    }
+    if (options_is(line, "wait")) {
+        return parse_duration(line, &peer->wait_ns);
+    }
+    if (options_is(line, "sibling")) {
         peer->sibling = line->value;
         return check_name(line);
-    case OPTION_EXPORT:
-        return take_term(peer, line, "export");
-    case OPTION_IMPORT:
-        return take_term(peer, line, "import");
-    case OPTION_EXPORT_TOPIC:
-        return take_term(peer, line, "export-topic");
-    case OPTION_IMPORT_TOPIC:
-        return take_term(peer, line, "import-topic");
-    case OPTION_EXPORT_SERVICE:
-        return take_term(peer, line, "export-service");
-    case OPTION_IMPORT_SERVICE:
-        return take_term(peer, line, "import-service");
-    case OPTION_PREFIX:
-        return take_term(peer, line, "prefix");
-    case OPTION_REPLIES:
-        (void)json_object_set_new(peer->terms, "replies", json_true());
-        break;
-    case OPTION_TRANSIT:
-        return check_name(line) == APP_OK ? take_term(peer, line, "transit") : APP_USAGE;
-    case OPTION_WAIT:
-        result = value_read_duration(line->value, &peer->wait_ns);
-        break;
-    case OPTIONS_ARGUMENT:
-        return take_argument(peer, line);
-    default:
-        break;
     }
-    return result == VALUE_OK
-               ? APP_OK
-               : ctl_value_fault(line, code == OPTION_ADDRESS ? VALUE_ADDRESS : VALUE_DURATION,
-                     result, line->value);
+    if (options_is(line, "replies")) {
+        (void)json_object_set_new(peer->terms, "replies", json_true());
+    }
+    return APP_OK;
 }
 
 /* false: end with ctl->exit_code. */
@@ -152,13 +134,13 @@ read_options(struct peering *peer)
     if (!ctl_read(ctl, take_option, peer)) {
         return false;
     }
-    peer->authority = ctl_option(ctl, OPTION_AUTHORITY);
-    peer->code = ctl_option(ctl, OPTION_CODE);
-    peer->seed = ctl_option(ctl, OPTION_SEED);
-    peer->out = ctl_option(ctl, OPTION_OUT);
-    peer->only_dials = ctl_option(ctl, OPTION_DIAL) != NULL;
-    peer->files_only = ctl_option(ctl, OPTION_FILES_ONLY) != NULL;
-    peer->force = ctl_option(ctl, OPTION_FORCE) != NULL;
+    peer->authority = ctl_option(ctl, "authority");
+    peer->code = ctl_option(ctl, "code");
+    peer->seed = ctl_option(ctl, "seed");
+    peer->out = ctl_option(ctl, "out");
+    peer->only_dials = ctl_option(ctl, "dial") != NULL;
+    peer->files_only = ctl_option(ctl, "files-only") != NULL;
+    peer->force = ctl_option(ctl, "force") != NULL;
     if (peer->files_only && ctl->all) {
         ctl->exit_code =
             options_fault(&ctl->line, "--all needs the running bridge; leave out --files-only");
@@ -236,43 +218,42 @@ ctl_peer_run(struct ctl *ctl)
 
 /* clang-format off */
 #define CONFIG_OPTION \
-    { OPTION_CONFIG, "config", "FILE", COMMAND_FILE, NULL, \
+    { 0, "config", "FILE", COMMAND_FILE, NULL, \
         "the bridge (bridge.yaml in this folder, else in " CTL_LOCAL_CONFIG_FOLDER ")" }
 #define FILES_ONLY_OPTION \
-    { OPTION_FILES_ONLY, "files-only", NULL, COMMAND_TEXT, NULL, \
+    { 0, "files-only", NULL, COMMAND_TEXT, NULL, \
         "work on the files, and do not contact the bridge" }
 #define EXCHANGE_OPTIONS \
-    { OPTION_EXPORT, "export", "PATTERN", COMMAND_TEXT, NULL, \
+    { 0, "export", "PATTERN", COMMAND_TEXT, NULL, \
         "functions that the partner may call; repeatable (none)" }, \
-    { OPTION_IMPORT, "import", "PATTERN", COMMAND_TEXT, NULL, \
+    { 0, "import", "PATTERN", COMMAND_TEXT, NULL, \
         "functions to take from the partner; repeatable (none)" }, \
-    { OPTION_EXPORT_TOPIC, "export-topic", "PATTERN", COMMAND_TEXT, NULL, \
+    { 0, "export-topic", "PATTERN", COMMAND_TEXT, NULL, \
         "topics that the partner may subscribe to; repeatable (none)" }, \
-    { OPTION_REPLIES, "replies", NULL, COMMAND_TEXT, NULL, \
+    { 0, "replies", NULL, COMMAND_TEXT, NULL, \
         "let the partner's subscribers reply to the exported topics" }, \
-    { OPTION_IMPORT_TOPIC, "import-topic", "PATTERN", COMMAND_TEXT, NULL, \
+    { 0, "import-topic", "PATTERN", COMMAND_TEXT, NULL, \
         "topics to take from the partner; repeatable (none)" }, \
-    { OPTION_EXPORT_SERVICE, "export-service", "PATTERN", COMMAND_TEXT, NULL, \
+    { 0, "export-service", "PATTERN", COMMAND_TEXT, NULL, \
         "service records (NAME.NAMESPACE) that the partner may list; repeatable (none)" }, \
-    { OPTION_IMPORT_SERVICE, "import-service", "PATTERN", COMMAND_TEXT, NULL, \
+    { 0, "import-service", "PATTERN", COMMAND_TEXT, NULL, \
         "service records to take from the partner; repeatable (none)" }, \
-    { OPTION_TRANSIT, "transit", "FEDERATION", COMMAND_LINK, NULL, \
+    { 0, "transit", "FEDERATION", COMMAND_LINK, NULL, \
         "also export the functions imported from this federation; repeatable (none)" }, \
-    { OPTION_PREFIX, "prefix", "TEXT", COMMAND_TEXT, NULL, \
+    { 0, "prefix", "TEXT", COMMAND_TEXT, NULL, \
         "put this before the names of imports, such as eu.; a service gets eu-" }, \
-    { OPTION_ADDRESS, "address", "HOST:PORT", COMMAND_TEXT, NULL, \
+    { 0, "address", "HOST:PORT", COMMAND_TEXT, NULL, \
         "where the partner dials this bridge; repeatable" }, \
-    { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL, \
+    { 0, "authority", "FILE", COMMAND_FILE, NULL, \
         "the authority that has issued this bridge's certificate (that of init)" }, \
-    { OPTION_OUT, "out", "FILE", COMMAND_FILE, NULL, \
+    { 0, "out", "FILE", COMMAND_FILE, NULL, \
         "the file for the partner (OWN-to-FAR.invitation or .reply)" }
 /* clang-format on */
 
 static const struct command_option invite_options[] = {
     EXCHANGE_OPTIONS,
-    { OPTION_DIAL, "dial", NULL, COMMAND_TEXT, NULL,
-        "this bridge dials the partner, and cannot be dialed" },
-    { OPTION_EXPIRES, "expires", "TIME", COMMAND_TEXT, NULL,
+    { 0, "dial", NULL, COMMAND_TEXT, NULL, "this bridge dials the partner, and cannot be dialed" },
+    { 0, "expires", "TIME", COMMAND_TEXT, NULL,
         "how long a new invitation and its reply can be accepted (14d)" },
     FILES_ONLY_OPTION,
     CONFIG_OPTION,
@@ -281,26 +262,23 @@ static const struct command_option invite_options[] = {
 
 static const struct command_option accept_options[] = {
     EXCHANGE_OPTIONS,
-    { OPTION_CODE, "code", "CODE", COMMAND_TEXT, NULL,
+    { 0, "code", "CODE", COMMAND_TEXT, NULL,
         "change nothing unless this is the code that the partner sees" },
-    { OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL,
+    { 0, "force", NULL, COMMAND_TEXT, NULL,
         "accept an update that ends the trust in a connected bridge" },
-    { OPTION_WAIT, "wait", "TIME", COMMAND_TEXT, NULL,
-        "how long to wait for the link after a reply (15s)" },
+    { 0, "wait", "TIME", COMMAND_TEXT, NULL, "how long to wait for the link after a reply (15s)" },
     FILES_ONLY_OPTION,
     CONFIG_OPTION,
     { .name = NULL },
 };
 
 static const struct command_option update_options[] = {
-    { OPTION_ADDRESS, "address", "HOST:PORT", COMMAND_TEXT, NULL,
+    { 0, "address", "HOST:PORT", COMMAND_TEXT, NULL,
         "where the partner dials this bridge from now on; repeatable" },
-    { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
+    { 0, "authority", "FILE", COMMAND_FILE, NULL,
         "an authority to trust; the only one, once it has issued this bridge's certificate" },
-    { OPTION_OUT, "out", "FILE", COMMAND_FILE, NULL,
-        "the file for the partner (OWN-to-FAR.update)" },
-    { OPTION_EXPIRES, "expires", "TIME", COMMAND_TEXT, NULL,
-        "how long a new update can be accepted (14d)" },
+    { 0, "out", "FILE", COMMAND_FILE, NULL, "the file for the partner (OWN-to-FAR.update)" },
+    { 0, "expires", "TIME", COMMAND_TEXT, NULL, "how long a new update can be accepted (14d)" },
     FILES_ONLY_OPTION,
     CONFIG_OPTION,
     { .name = NULL },
@@ -313,21 +291,18 @@ static const struct command_option config_options[] = {
 };
 
 const struct command_option ctl_backup_options[] = {
-    { OPTION_SIBLING, "sibling", "NAME", COMMAND_TEXT, NULL,
+    { 0, "sibling", "NAME", COMMAND_TEXT, NULL,
         "write the files for this further bridge of the federation" },
-    { OPTION_AUTHORITY, "authority", "FILE", COMMAND_FILE, NULL,
+    { 0, "authority", "FILE", COMMAND_FILE, NULL,
         "with --sibling: the issuer of this bridge's certificate (that of init)" },
-    { OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL, "replace FILE" },
+    { 0, "force", NULL, COMMAND_TEXT, NULL, "replace FILE" },
     { .name = NULL },
 };
 
 const struct command_option ctl_restore_options[] = {
-    { OPTION_HOST, "address", "IP", COMMAND_TEXT, NULL,
-        "the address of this host, if it is another one" },
-    { OPTION_SEED, "seed", "URL", COMMAND_TEXT, NULL,
-        "a node of the cluster, in place of the first seed" },
-    { OPTION_FORCE, "force", NULL, COMMAND_TEXT, NULL,
-        "replace files that differ, and keep numbered copies" },
+    { 0, "address", "IP", COMMAND_TEXT, NULL, "the address of this host, if it is another one" },
+    { 0, "seed", "URL", COMMAND_TEXT, NULL, "a node of the cluster, in place of the first seed" },
+    { 0, "force", NULL, COMMAND_TEXT, NULL, "replace files that differ, and keep numbered copies" },
     FILES_ONLY_OPTION,
     { .name = NULL },
 };

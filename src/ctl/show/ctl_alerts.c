@@ -35,7 +35,7 @@ show(struct ctl *ctl, void *owner)
         const char *state = ctl_text(alert, "state");
         bool is_known = json_is_string(json_object_get(alert, "acknowledged_at"));
         fires = fires || (strcmp(state, "firing") == 0 && !is_known);
-        if (ctl_option(ctl, 'r') == NULL && strcmp(state, "resolved") == 0) {
+        if (ctl_option(ctl, "resolved") == NULL && strcmp(state, "resolved") == 0) {
             continue;
         }
         count++;
@@ -74,13 +74,13 @@ ctl_alerts(struct ctl *ctl)
     if (!ctl_read(ctl, NULL, NULL)) {
         return ctl->exit_code;
     }
-    if (ctl_option(ctl, 'A') == NULL) {
+    if (ctl_option(ctl, "acknowledge") == NULL) {
         return ctl_show(ctl, show, NULL);
     }
     if (ctl->all) {
         return options_fault(
             &ctl->line, "--acknowledge takes no --all: run it on the bridge that has the alert");
     }
-    json_t *body = json_pack("{s:s}", "alert_id", ctl_option(ctl, 'A'));
+    json_t *body = json_pack("{s:s}", "alert_id", ctl_option(ctl, "acknowledge"));
     return ctl_present(ctl, ctl_post(ctl, "/alerts/acknowledge", body), NULL, print_acknowledged);
 }

@@ -54,14 +54,16 @@ check_kind(const struct options *line)
 }
 
 static int
-take_option(void *owner, const struct options *line, int code)
+take_option(void *owner, const struct options *line)
 {
     uint64_t *limit = owner;
-    if (code == 'n' &&
+    if (options_is(line, "limit") &&
         (value_read_number(line->value, limit) != VALUE_OK || *limit == 0 || *limit > LIMIT_MAX)) {
         return options_fault(line, "--limit must be a number from 1 to %u", LIMIT_MAX);
     }
-    return code == 'k' ? check_kind(line) : code == 'r' ? check_reason(line) : APP_OK;
+    return options_is(line, "kind")     ? check_kind(line)
+           : options_is(line, "reason") ? check_reason(line)
+                                        : APP_OK;
 }
 
 /* ---- Asking ---- */
@@ -73,8 +75,8 @@ ask(const struct ctl *ctl, json_int_t after, uint64_t limit)
     const struct ctl_cell first = ctl_cell("%" JSON_INTEGER_FORMAT, after);
     const struct ctl_cell most = ctl_cell("%" PRIu64, limit);
     const char *const arguments[][2] = { { "after", first.text }, { "limit", most.text },
-        { "kind", ctl_option(ctl, 'k') }, { "reason", ctl_option(ctl, 'r') },
-        { "link", ctl_option(ctl, 'l') }, { "function", ctl_option(ctl, 'f') } };
+        { "kind", ctl_option(ctl, "kind") }, { "reason", ctl_option(ctl, "reason") },
+        { "link", ctl_option(ctl, "link") }, { "function", ctl_option(ctl, "function") } };
     return ctl_get_query(ctl, "/v1/events", arguments, COUNT_OF(arguments), QUERY_SIZE_MAX,
         "the name of the link or function is too long");
 }

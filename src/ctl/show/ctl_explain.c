@@ -69,18 +69,20 @@ print_explanations(const json_t *answer)
 }
 
 static int
-take_option(void *owner, const struct options *line, int code)
+take_option(void *owner, const struct options *line)
 {
     struct question *question = owner;
-    if (code != 'e' && code != 'i') {
-        question->key = code == 't' ? "topic" : code == 's' ? "service" : "function";
+    if (!options_is(line, "export") && !options_is(line, "import")) {
+        question->key = options_is(line, "topic")     ? "topic"
+                        : options_is(line, "service") ? "service"
+                                                      : "function";
         return ctl_take_argument(line, &question->name);
     }
     if (question->link != NULL) {
         return options_fault(line, "give either --export or --import, and only once");
     }
     question->link = line->value;
-    question->direction = code == 'e' ? "export" : "import";
+    question->direction = options_is(line, "export") ? "export" : "import";
     return APP_OK;
 }
 

@@ -98,9 +98,9 @@ static int
 show(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    const char *const arguments[][2] = { { "link", ctl_option(ctl, 'l') },
-        { "side", ctl_option(ctl, 's') }, { "limit", ctl_option(ctl, 'n') },
-        { "search", ctl_option(ctl, 'S') } };
+    const char *const arguments[][2] = { { "link", ctl_option(ctl, "link") },
+        { "side", ctl_option(ctl, "side") }, { "limit", ctl_option(ctl, "limit") },
+        { "search", ctl_option(ctl, "search") } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/functions", arguments, COUNT_OF(arguments), 1024, "the options are too long");
     return ctl_present(ctl, answer, "functions", print_table);

@@ -17,7 +17,7 @@ read_name(struct ctl *ctl)
     if (!ctl_read(ctl, NULL, NULL)) {
         return NULL;
     }
-    const char *name = ctl_option(ctl, OPTIONS_ARGUMENT);
+    const char *name = ctl->argument;
     /* A member of a group has a number behind its link's name. */
     struct reason link;
     reason_set(&link, "%s", name == NULL ? "" : name);

@@ -5,11 +5,11 @@
 #define GAPS_SHOWN_MAX 10u
 
 static int
-check_word(void *owner, const struct options *line, int code)
+check_word(void *owner, const struct options *line)
 {
     const struct ctl *ctl = owner;
     const char *word = ctl->command->arguments[0].words;
-    return code != OPTIONS_ARGUMENT || (word != NULL && strcmp(word, line->value) == 0)
+    return line->name != NULL || (word != NULL && strcmp(word, line->value) == 0)
                ? APP_OK
                : options_fault(line, "unexpected argument '%s'", line->value);
 }
@@ -18,12 +18,12 @@ bool
 ctl_records_read(struct ctl *ctl, struct ctl_records_query *query)
 {
     bool is_read = ctl_read(ctl, check_word, ctl);
-    *query = (struct ctl_records_query){ .since = ctl_option(ctl, 'S'),
-        .link = ctl_option(ctl, 'l'),
-        .limit = ctl_option(ctl, 'n'),
-        .before = ctl_option(ctl, 'b'),
-        .hash = ctl_option(ctl, 'H'),
-        .has_word = ctl_option(ctl, OPTIONS_ARGUMENT) != NULL };
+    *query = (struct ctl_records_query){ .since = ctl_option(ctl, "since"),
+        .link = ctl_option(ctl, "link"),
+        .limit = ctl_option(ctl, "limit"),
+        .before = ctl_option(ctl, "before"),
+        .hash = ctl_option(ctl, "hash"),
+        .has_word = ctl->argument != NULL };
     if (is_read && query->hash != NULL && (!query->has_word || query->hash[0] == '\0')) {
         ctl->exit_code = options_fault(&ctl->line, "--hash needs a hash and the argument verify");
         return false;

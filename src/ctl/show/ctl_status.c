@@ -168,6 +168,6 @@ ctl_status(struct ctl *ctl)
     if (!ctl_read(ctl, NULL, NULL)) {
         return ctl->exit_code;
     }
-    const char *gone = ctl_option(ctl, 'F');
+    const char *gone = ctl_option(ctl, "forget");
     return gone == NULL || ctl_siblings_forget(ctl, gone) ? ctl_show(ctl, show, NULL) : APP_FAILED;
 }

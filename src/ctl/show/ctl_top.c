@@ -315,11 +315,11 @@ show(struct ctl *ctl, void *owner)
 }
 
 static int
-take_times(void *owner, const struct options *line, int code)
+take_times(void *owner, const struct options *line)
 {
     uint64_t *times = owner;
-    (void)code;
-    return value_read_number(line->value, times) == VALUE_OK && *times > 0
+    return !options_is(line, "times") ||
+                   (value_read_number(line->value, times) == VALUE_OK && *times > 0)
                ? APP_OK
                : options_fault(line, "--times must be a number from 1 on");
 }

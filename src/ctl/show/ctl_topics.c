@@ -343,8 +343,8 @@ ctl_topics(struct ctl *ctl)
     }
     struct question question = { .noun = strcmp(ctl->command->name, "topics") == 0 ? "topic"
                                                                                    : "service",
-        .link = ctl_option(ctl, 'l'),
-        .search = ctl_option(ctl, 'S'),
-        .name = ctl_option(ctl, OPTIONS_ARGUMENT) };
+        .link = ctl_option(ctl, "link"),
+        .search = ctl_option(ctl, "search"),
+        .name = ctl->argument };
     return ctl_show(ctl, show, &question);
 }

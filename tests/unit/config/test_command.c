@@ -17,7 +17,7 @@ static const struct command_option common[] = {
 
 static const struct command_option own[] = {
     { 'o', "output", "KIND", COMMAND_WORD, "table|tap", "table or tap" },
-    { 256, "a-name-that-is-longer-than-a-column", "VALUE", COMMAND_TEXT, NULL, "it is long" },
+    { 0, "a-name-that-is-longer-than-a-column", "VALUE", COMMAND_TEXT, NULL, "it is long" },
     { 'n', "number", "N", COMMAND_TEXT, NULL,
         "so many words that they need more than one line of a terminal that has eighty columns" },
     { .name = NULL },
@@ -56,7 +56,9 @@ START_TEST(own_options_come_before_common_ones)
     ck_assert_int_eq(options_next(&options), 'h');
     ck_assert_int_eq(options_next(&options), 'n');
     ck_assert_str_eq(options.value, "3");
+    ck_assert(options_is(&options, "number") && !options_is(&options, "help"));
     ck_assert_int_eq(options_next(&options), OPTIONS_END);
+    ck_assert_ptr_null(options.name);
     ck_assert_str_eq(memory.shorts, "o:n:h"); /* each letter once */
 }
 END_TEST

@@ -15,7 +15,7 @@ static const struct command_option common[] = {
 
 static const struct command_option own[] = {
     { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this one [it's the bridge's]: a name" },
-    { 300, "stop", NULL, COMMAND_TEXT, NULL, "the end" },
+    { 0, "stop", NULL, COMMAND_TEXT, NULL, "the end" },
     { .name = NULL },
 };
 
