@@ -43,7 +43,7 @@ struct wan {
     struct sim_host *bridges[2];
     bool whole_frames;       /* one bridge offers no segments, like a released one */
     bool interrupted;        /* the episode has cut or moved the connection on purpose */
-    bool was_overloaded;     /* in an earlier episode */
+    bool had_surge[2];       /* by the sending side: its last overload was short */
     uint64_t connections[2]; /* before the episode */
 };
 
@@ -203,15 +203,11 @@ transfer_too_large(struct wan *wan)
     check_recovery(wan);
 }
 
-/*
- * From the start of a steady load until its backlog is gone, by the rules of docs/concepts/wide-area.md: the queue grows to the calls'
- * timeout, counts as a surge for a while, and is then worked off.
- */
+/* From the start of a steady load until its backlog reaches the calls' timeout, which starts an overload. */
 static uint64_t
-backlog_cleared_ns(const struct wan *wan, uint64_t percent, uint64_t timeout_ns)
+queue_full_ns(uint64_t percent, uint64_t timeout_ns)
 {
-    uint64_t surge_ns = wan->was_overloaded ? timeout_ns * 3 / 2 : timeout_ns / 4;
-    return timeout_ns * 100 / (percent * COMPRESSED_PERCENT / 100 - 100) + surge_ns + timeout_ns;
+    return timeout_ns * 100 / (percent * COMPRESSED_PERCENT / 100 - 100);
 }
 
 static void
@@ -227,10 +223,15 @@ overload(struct wan *wan)
                            ? BRIEF_TIMEOUT_NS
                            : SIM_CALL_TIMEOUT_NS;
     uint64_t lasted_ns = wan->world->now_ns - begin_ns;
-    uint64_t cleared_ns = backlog_cleared_ns(wan, percent, time_ns);
+    /* By docs/concepts/wide-area.md, a full queue counts as a surge for a while, and is then worked off. */
+    bool *had_surge = &wan->had_surge[request.from->federation ^ (request.result_size > 0)];
+    uint64_t full_ns = queue_full_ns(percent, time_ns);
+    uint64_t cleared_ns = full_ns + (*had_surge ? time_ns * 3 / 2 : time_ns / 4) + time_ns;
     uint64_t backlog_ns = min_u64(lasted_ns * (percent - 100) / 100, time_ns);
     pass(wan, min_u64(cleared_ns - min_u64(lasted_ns, cleared_ns), backlog_ns));
-    wan->was_overloaded = true;
+    if (lasted_ns > full_ns * 3 / 4 && !request.compressible) {
+        *had_surge = lasted_ns < full_ns + 2 * time_ns;
+    }
     /* RECOVERY_NS holds for twice the capacity. The calls accepted before an overload shows are in proportion to its excess. */
     pass(wan, percent > 200 ? RECOVERY_NS * (percent - 200) / 100 : 0);
     sim_scenario_phase(wan->scenario, "after overload");

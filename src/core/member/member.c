@@ -127,6 +127,8 @@ start(struct member *member)
     member->started = true;
     member->started_at = member->now->mono;
     member->started_wall = member->now->wall;
+    /* A server does not relay a number that it has seen from our URL lately, also from an earlier process. */
+    member->sequence_number = member->now->wall.ns / (int64_t)MS_NS;
     member->status_at = instant_after(member->now->mono, MEMBER_STATUS_NS);
     member->describe_at = member->now->mono;
     mark_seeds(member);

@@ -6,9 +6,10 @@
  * A server reads the two independently and keeps no tombstones, so a late advertisement brings back what was removed. An echo on
  * the server's connection shows when it has read everything there. Removals from before that are sent again (member_offers.c).
  */
+#include "base/reason.h"
 #include "core/member/member_state.h"
 
-#define ECHO_ID MEMBER_CHECK_ID_PREFIX "order"
+#define ECHO_ID_PREFIX MEMBER_CHECK_ID_PREFIX "order-"
 
 /* A server that has not answered by then no longer delays the repetition for the others. */
 #define ECHO_WAIT_NS (30 * SEC_NS)
@@ -16,21 +17,32 @@
 void
 member_note_advertised(struct peer *peer)
 {
-    if (peer->serial && !peer->dialed) {
+    if (peer->serial && !peer->dialed && peer->ordering != ORDERING_WANTED) {
         peer->ordering = ORDERING_UNCONFIRMED;
     }
+}
+
+static struct reason
+echo_id(const struct peer *peer)
+{
+    struct reason id;
+    reason_set(&id, ECHO_ID_PREFIX "%llu", (unsigned long long)peer->ordering_echo);
+    return id;
 }
 
 static void
 request_confirmation(struct member *member, struct peer *peer)
 {
-    if (peer->ordering == ORDERING_UNCONFIRMED && list_empty(&peer->in_snapshots)) {
-        peer->ordering = ORDERING_ASKED;
+    if (peer->ordering == ORDERING_UNCONFIRMED) {
+        peer->ordering = ORDERING_WANTED;
         peer->ordering_until = instant_after(member->now->mono, ECHO_WAIT_NS);
-        member_ask_for_echo(member, peer->conn, SPAN(ECHO_ID));
-    } else if (peer->ordering == ORDERING_ASKED &&
-               instant_reached(peer->ordering_until, member->now->mono)) {
+    }
+    if (instant_reached(peer->ordering_until, member->now->mono)) {
         peer->ordering = ORDERING_CONFIRMED;
+    } else if (peer->ordering == ORDERING_WANTED && list_empty(&peer->in_snapshots)) {
+        peer->ordering = ORDERING_ASKED;
+        peer->ordering_echo = member->next_ticket++;
+        member_ask_for_echo(member, peer->conn, span_from_text(echo_id(peer).text));
     }
 }
 
@@ -52,12 +64,13 @@ member_confirm_ordering(struct member *member)
 bool
 member_take_ordering_echo(struct member *member, const struct peer *peer, struct span request_id)
 {
-    if (!span_is(request_id, ECHO_ID)) {
+    if (!span_starts_with(request_id, SPAN(ECHO_ID_PREFIX))) {
         return false;
     }
     const struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     struct peer *inbound = node == NULL ? NULL : member_peer(member, node->inbound);
-    if (inbound != NULL && inbound->ordering == ORDERING_ASKED) {
+    if (inbound != NULL && inbound->ordering == ORDERING_ASKED &&
+        span_is(request_id, echo_id(inbound).text)) {
         inbound->ordering = ORDERING_CONFIRMED;
     }
     return true;

@@ -66,6 +66,7 @@ enum stale_dial {
 enum ordering {
     ORDERING_CONFIRMED = 0,
     ORDERING_UNCONFIRMED,
+    ORDERING_WANTED, /* a removal waits; the echo is requested when the snapshot has ended */
     ORDERING_ASKED,
 };
 
@@ -101,7 +102,8 @@ struct peer {
     bool has_sent;                /* gossip, a call or an answer has come on it */
     bool to_be_replaced; /* by our next connection to this server, which brings a snapshot */
     enum ordering ordering;
-    struct instant ordering_until; /* ASKED: the end of the wait for the echo */
+    struct instant ordering_until; /* WANTED, ASKED: the end of the wait for the echo */
+    uint64_t ordering_echo;        /* ASKED: the number in the request's id */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */

@@ -147,6 +147,16 @@ START_TEST(only_the_first_bridge_entry_is_relayed_at_once)
 }
 END_TEST
 
+START_TEST(a_restarted_bridge_reuses_no_sequence_number)
+{
+    start(true);
+    const char *text = rig_last(&rig, dialed, BRIDGE_ENTRY_PREFIX)->text;
+    long long number =
+        strtoll(strstr(text, "\"sequence_number\":") + strlen("\"sequence_number\":"), NULL, 10);
+    ck_assert_int_gt(number, RIG_EPOCH_NS / (int64_t)MS_NS);
+}
+END_TEST
+
 #define OTHER "ws://other:1"
 
 /* A server that is no seed. */
@@ -278,6 +288,7 @@ main(void)
     tcase_add_test(tcase, it_ends_with_the_dial_and_returns_when_that_closes);
     tcase_add_test(tcase, it_ends_if_the_server_never_dials);
     tcase_add_test(tcase, a_node_stays_a_member);
+    tcase_add_test(tcase, a_restarted_bridge_reuses_no_sequence_number);
     tcase_add_test(tcase, only_the_first_bridge_entry_is_relayed_at_once);
     tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
     tcase_add_test(tcase, a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry);

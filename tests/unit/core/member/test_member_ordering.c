@@ -11,18 +11,33 @@
     "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER    \
     "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"metrics\":{\"route_metrics\":{}}}}"
 
-#define ECHO_ID MEMBER_CHECK_ID_PREFIX "order"
-#define ECHO_RESPONSE                                                                              \
-    "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\",\"topic\":\"t\","              \
-    "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"c\",\"routing_path\":[\"" SERVER   \
-    "\"]},\"payload\":{\"kind\":\"rpc-response\",\"request_id\":\"" ECHO_ID                        \
-    "\",\"success\":true,\"result\":[]}}}"
-
+#define ECHO_ID MEMBER_CHECK_ID_PREFIX "order-"
 #define REMOVAL "\"function_removals\":[{"
 
 static struct rig rig;
 static struct conn_id dialed;
 static struct conn_id inbound;
+
+static unsigned long long echo_number;
+
+static void
+note_echo(void)
+{
+    ck_assert_uint_eq(rig_count(&rig, inbound, ECHO_ID), 1);
+    echo_number = strtoull(
+        strstr(rig_last(&rig, inbound, ECHO_ID)->text, ECHO_ID) + strlen(ECHO_ID), NULL, 10);
+}
+
+static void
+answer_echo(unsigned long long number)
+{
+    rig_hear(&rig, inbound,
+        "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\",\"topic\":\"t\","
+        "\"message_type\":\"rpc\",\"headers\":{\"correlation_id\":\"c\",\"routing_path\":[\"" SERVER
+        "\"]},\"payload\":{\"kind\":\"rpc-response\",\"request_id\":\"" ECHO_ID
+        "%llu\",\"success\":true,\"result\":[]}}}",
+        number);
+}
 
 static void
 offer(const char *name)
@@ -68,7 +83,7 @@ start(bool server_dials_first)
     rig_forget(&rig);
     withdraw("a");
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
-    ck_assert_uint_eq(rig_count(&rig, inbound, ECHO_ID), 1);
+    note_echo();
     rig_forget(&rig);
 }
 
@@ -83,7 +98,7 @@ START_TEST(a_removal_is_repeated_after_the_echo_and_later_ones_are_not)
     start(_i == 1);
     rig_run(&rig, SEC_NS);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
-    rig_hear_span(&rig, inbound, SPAN(ECHO_RESPONSE));
+    answer_echo(echo_number);
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
     withdraw("b");
     rig_run(&rig, SEC_NS);
@@ -96,7 +111,7 @@ START_TEST(a_function_that_has_returned_is_not_removed_again)
 {
     start(false);
     offer("a");
-    rig_hear_span(&rig, inbound, SPAN(ECHO_RESPONSE));
+    answer_echo(echo_number);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
 }
 END_TEST
@@ -121,6 +136,24 @@ START_TEST(a_removal_is_repeated_if_no_echo_comes)
 }
 END_TEST
 
+START_TEST(an_earlier_echo_does_not_confirm_later_advertisements)
+{
+    start(false);
+    unsigned long long first = echo_number;
+    rig_end(&rig, dialed);
+    offer("c");
+    dialed = rig_open(&rig, SERVER);
+    rig_hear_span(&rig, dialed, SPAN(SERVER_STATUS));
+    withdraw("c");
+    note_echo();
+    rig_forget(&rig);
+    answer_echo(first);
+    ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
+    answer_echo(echo_number);
+    ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
+}
+END_TEST
+
 START_TEST(a_pending_repetition_is_freed)
 {
     start(false);
@@ -138,6 +171,7 @@ main(void)
     tcase_add_test(tcase, a_function_that_has_returned_is_not_removed_again);
     tcase_add_test(tcase, a_removal_is_repeated_when_the_connection_closes);
     tcase_add_test(tcase, a_removal_is_repeated_if_no_echo_comes);
+    tcase_add_test(tcase, an_earlier_echo_does_not_confirm_later_advertisements);
     tcase_add_test(tcase, a_pending_repetition_is_freed);
     Suite *suite = suite_create("member_ordering");
     suite_add_tcase(suite, tcase);
