@@ -22,7 +22,7 @@ include(cmake/profile.cmake)
 configure_file(cmake/build_info.h.in generated/base/build_info.h @ONLY)
 
 # ---- rooms, from the ground up: a room links only what it may include (tools/layers.txt)
-house_add_pure_room(base)
+house_add_pure_room(base PkgConfig::openssl)
 house_add_pure_room(core base)
 house_add_pure_room(core/json core)
 house_add_pure_room(core/wire core/json)
