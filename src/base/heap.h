@@ -16,25 +16,11 @@
 
 #include "base/instant.h"
 #include "base/mem.h"
+#include "base/timeline.h"
 
 struct heap_node {
     int64_t at;
-    size_t place; /* 0: in no heap. Of heap.c */
-};
-
-/*
- * The nodes that came in the order in which they are due.
- *
- * A ring of pointers. Nodes know their place in it; a node that is removed from the middle leaves a gap. Gaps are closed when
- * the ring is full, or mostly empty, so that each operation costs O(1) on average.
- */
-struct timeline {
-    struct heap_node **slots;
-    size_t room; /* a power of two, or 0 */
-    size_t
-        first; /* places from `first` to `end` are in use, the outermost without gaps; modulo `room` they are slots */
-    size_t end;
-    size_t count; /* without gaps */
+    size_t place; /* 0: in no heap. Of heap.c and timeline.c */
 };
 
 struct heap {

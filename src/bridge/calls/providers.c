@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* providers.c - see providers.h. */
+#include "bridge/calls/providers.h"
+
+static struct breaker_key
+key_of(const struct call *call)
+{
+    return call->out.hop == CALL_AT_NODE
+               ? call_node_breaker(call, call->out.nodes[call->out.node_count - 1])
+               : call_link_breaker(call, call->out.session, call->out.route_id);
+}
+
+static void
+log_change(struct bridge *bridge, const struct call *call, bool opened)
+{
+    const struct breaker_key key = key_of(call);
+    struct session *session =
+        bridge_session(bridge, key.node == 0 ? call->out.session : call->in.session);
+    const struct rib_import *import =
+        key.node == 0 ? rib_find_import(bridge->rib, key.link, key.route_id) : NULL;
+    const struct identity *served_as = import != NULL ? import->in.identity : call->out.served_as;
+    struct span function = served_as == NULL ? call->function : identity_name(served_as);
+    struct span provider = key.node == 0 ? session->protocol.far.bridge : SPAN_NONE;
+    const struct catalog_entry *entry = NULL;
+    while (key.node != 0 &&
+           (entry = catalog_next_named(member_catalog(bridge->member), function, entry)) != NULL) {
+        provider = entry->node->number == key.node ? entry->node->descriptor.key.node_id : provider;
+    }
+    if (opened) {
+        session->counters.breakers_opened++;
+        LOG_WARN(bridge->log, "breaker.opened", LOG_SPAN("link", session_name(session)),
+            LOG_SPAN("function", function), LOG_SPAN("provider", provider),
+            LOG_U64("failures", bridge->breakers->config.failures));
+    } else {
+        LOG_INFO(bridge->log, "breaker.closed", LOG_SPAN("link", session_name(session)),
+            LOG_SPAN("function", function), LOG_SPAN("provider", provider));
+    }
+}
+
+void
+providers_note_result(
+    struct bridge *bridge, const struct call *call, const struct link_reply *result)
+{
+    bool ok = result->status == LINK_REPLY_OK;
+    if (call->out.hop == CALL_AT_SIBLING) {
+        return;
+    }
+    /* Links take turns. The skipped turn keeps a caller that alternates good and bad arguments from hitting one of them. */
+    bridge->round_robin.counter += !ok;
+    if (ok ? breakers_note_success(bridge->breakers, key_of(call), bridge->now.mono)
+           : breakers_note_error(bridge->breakers, key_of(call),
+                 fabric_error_type(result->body, &bridge->tape), bridge->now.mono)) {
+        log_change(bridge, call, !ok);
+    }
+}
+
+void
+providers_note_error(struct bridge *bridge, const struct call *call, enum call_code code)
+{
+    switch (code) {
+    case CALL_TIMED_OUT:
+    case CALL_DEADLINE_EXCEEDED:
+        if (call->out.hop != CALL_AT_SIBLING &&
+            breakers_note_timeout(
+                bridge->breakers, key_of(call), call->out.provider_totals, bridge->now.mono)) {
+            log_change(bridge, call, true);
+        }
+        break;
+    case CALL_REMOTE_FAILED:
+    case CALL_LINK_DOWN:
+    case CALL_BREAKER_OPEN:
+        if (call->out.hop != CALL_AT_SIBLING &&
+            breakers_note_failure(bridge->breakers, key_of(call), bridge->now.mono)) {
+            log_change(bridge, call, true);
+        }
+        break;
+    case CALL_NOT_FOUND:  /* its withdrawal is under way */
+    case CALL_OVERLOADED: /* refused before it ran */
+    case CALL_DRAINING:
+    case CALL_INVALID:
+    case CALL_POLICY_REJECTED:
+    case CALL_RATE_LIMITED:
+    case CALL_PAYLOAD_TOO_LARGE:
+    case CALL_LOOP:
+        break;
+    }
+}
