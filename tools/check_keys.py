@@ -4,7 +4,8 @@
 
 The tables in src/config name the struct member that each key fills. In a copy of the headers those members are marked as
 deprecated, so the compiler lists each function that uses one. A consumer is such a function in a daemon, unless it only validates:
-in src/config, that is one that has `errors` or a `loader`. Prints one line a fault and exits 1; or one line and exits 0.
+in src/config, that is one that has `errors` or a `loader`. A key that fills `live` goes to the engine as it is, so its consumer
+must be there. Prints one line a fault and exits 1; or one line and exits 0.
 """
 import os
 import re
@@ -14,6 +15,7 @@ import tempfile
 from pathlib import Path
 
 KEY = re.compile(r'YAML_(?!GROUP\(|SHAPE\()[A-Z]+\(\s*struct (\w+),\s*(\w+),[^"]*"(\w+)"')
+LIVE_KEY = re.compile(r'YAML_[A-Z]+\(\s*struct config_(\w+),\s*live\.(\w+),\s*"(\w+)"')
 
 # Keys that a validating function converts, and the member that must have a consumer in their place.
 CONVERTED = {"config_alert.window": "config_alert.window_value"}
@@ -37,6 +39,12 @@ def validates(source: Path, line: int) -> bool:
     return lines[brace] != "{" or (source.parent.name == "config" and reports)
 
 
+def check_live_keys(src: Path) -> list[str]:
+    return [f"src/config/{file.name}: nothing in src/{engine} uses the key '{key}' (live.{member})"
+            for file in sorted(src.glob("config/*.c")) for engine, member, key in LIVE_KEY.findall(file.read_text(encoding="utf-8"))
+            if not any(re.search(rf"\blive(\.|->){member}\b", user.read_text(encoding="utf-8")) for user in src.glob(f"{engine}/**/*.c"))]
+
+
 def main() -> int:
     src = Path(sys.argv[1] if len(sys.argv) > 1 else Path(__file__).resolve().parent.parent) / "src"
     keys = {f"{struct}.{member}": (file.name, key) for file in sorted(src.glob("config/*.c"))
@@ -57,7 +65,7 @@ def main() -> int:
                               capture_output=True, text=True, check=False, env={**os.environ, "LC_ALL": "C"}).stderr
     used = {member for file, line, member in re.findall(r"^(.+\.c):(\d+):.* KEY (\S+)", said, re.MULTILINE) if not validates(Path(file), int(line))}
     faults = [f"src/config/{file}: nothing uses the key '{key}' ({member})" for member, (file, key) in keys.items()
-              if CONVERTED.get(member, member) not in used]
+              if CONVERTED.get(member, member) not in used] + check_live_keys(src)
     print("\n".join(faults) or f"keys: ok ({len(keys)} keys)")
     return 1 if faults or not keys else 0
 

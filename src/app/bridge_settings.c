@@ -330,8 +330,8 @@ bridge_settings_of_daemon(const struct config_bridge *config)
         .cluster = &config->cluster,
         .admin = &config->admin,
         .monitoring = &config->monitoring,
-        .memory_max = config->memory_max,
-        .leave_time_ns = config->leave_time_ns };
+        .memory_max = config->live.memory_max,
+        .leave_time_ns = config->live.leave_time_ns };
 }
 
 static struct span

@@ -160,8 +160,8 @@ daemon_config_of(const struct config_node *config)
         .cluster = &config->node,
         .admin = &config->admin,
         .monitoring = &config->monitoring,
-        .memory_max = config->memory_max,
-        .leave_time_ns = config->leave_time_ns,
+        .memory_max = config->live.memory_max,
+        .leave_time_ns = config->live.leave_time_ns,
         .workers = config->workers,
         .worker_count = config->worker_count };
 }

@@ -82,9 +82,9 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         .policies = policies,
         .link_names = bridge->link_names,
         .link_federations = bridge->link_federations,
-        .damping = config->function_damping,
-        .hold_down_ns = config->hold_down_ns,
-        .advertisement_interval_ns = config->advertisement_interval_ns,
+        .damping = config->live.function_damping,
+        .hold_down_ns = config->live.hold_down_ns,
+        .advertisement_interval_ns = config->live.advertisement_interval_ns,
         .owner = bridge,
         .is_served = cluster_port_serves,
         .is_exact = cluster_port_is_exact,
@@ -99,7 +99,7 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         return false;
     }
     bridge->breakers = member_breakers(bridge->member);
-    bridge->breakers->config = config->breaker;
+    bridge->breakers->config = config->live.breaker;
     rib_use_catalog(bridge->rib, member_catalog(bridge->member));
     bool whole = true;
     for (uint32_t i = 0; i < count; i++) {
@@ -116,7 +116,7 @@ bridge_create(
     CHECK(config->link_count <= RIB_LINKS_MAX);
     CHECK(config->link_room <= RIB_LINKS_MAX);
     struct mem mem;
-    mem_init(&mem, config->memory_max);
+    mem_init(&mem, config->live.memory_max);
     struct bridge *bridge = mem_take(&mem, sizeof(*bridge));
     if (bridge == NULL) {
         return NULL;
@@ -250,7 +250,7 @@ refuse_link(struct bridge *bridge, const struct event *event)
             text = advice = describe_refusal(link);
         }
     }
-    bridge->links_refused++;
+    bridge->counters.links_refused++;
     LOG_WARN(bridge->log, "link.not_wanted", LOG_SPAN("federation", event->identity.federation),
         LOG_SPAN("bridge", event->identity.bridge), LOG_SPAN("address", event->address),
         LOG_TEXT("advice", advice));

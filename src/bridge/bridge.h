@@ -51,15 +51,8 @@ struct bridge_link_config {
     bool is_disabled;     /* links[].enabled is false */
 };
 
-/* All texts live as long as the bridge. */
-struct bridge_config {
-    struct span name;
-    struct span federation;
-    struct member_config member;
-    const struct bridge_link_config *links;
-    uint32_t link_count;      /* <= RIB_LINKS_MAX */
-    uint32_t link_room;       /* so many there may be later, by bridge_reconfigure(); 0: no more */
-    uint64_t call_timeout_ns; /* of calls whose caller and rule name no longer time */
+/* The engine's settings that a reload changes. The keys of bridge.yaml fill it, and bridge_reconfigure() copies it whole. */
+struct bridge_live_config {
     uint64_t
         leave_time_ns; /* after EVENT_STOP, reference servers may use withdrawn routes this long */
     uint64_t restart_grace_ns; /* the absence that EVENT_STOP announces; 0: none */
@@ -70,7 +63,19 @@ struct bridge_config {
     uint64_t advertisement_interval_ns;     /* a link is not told of a function again sooner */
     uint64_t hold_down_ns; /* what a link took back is not offered again for so long */
     struct breakers_config breaker;
-    size_t memory_max; /* bytes that the engine may use */
+    uint64_t memory_max; /* bytes that the engine may use */
+};
+
+/* All texts live as long as the bridge. */
+struct bridge_config {
+    struct span name;
+    struct span federation;
+    struct member_config member;
+    const struct bridge_link_config *links;
+    uint32_t link_count;      /* <= RIB_LINKS_MAX */
+    uint32_t link_room;       /* so many there may be later, by bridge_reconfigure(); 0: no more */
+    uint64_t call_timeout_ns; /* of calls whose caller and rule name no longer time */
+    struct bridge_live_config live;
     uint32_t
         judgements_a_step; /* of what a new policy leaves to judge; 0: BRIDGE_JUDGEMENTS_A_STEP */
 };
@@ -194,14 +199,19 @@ struct bridge_link_stats {
     struct link_counters counters;
 };
 
+/* Of the bridge as a whole. All members are uint64_t, and each has a row in admin/bridge/admin_bridge_counters.c. */
+struct bridge_counters {
+    uint64_t calls_recognised; /* calls that came again, and were not executed again */
+    uint64_t links_refused;    /* connections that no link is configured for */
+};
+
 struct bridge_stats {
     struct member_stats member;
     uint64_t functions_known;   /* in the cluster's catalog, ours included */
     uint64_t functions_offered; /* imported functions in the cluster now */
     uint64_t functions_dropped; /* for lack of memory, since the start */
     uint64_t nodes_known;
-    uint64_t calls_recognised; /* calls that came again, and were not executed again */
-    uint64_t links_refused;    /* connections that no link is configured for */
+    struct bridge_counters counters;
     size_t memory_used;
     size_t memory_peak;
 };

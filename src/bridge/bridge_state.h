@@ -107,7 +107,7 @@ struct bridge {
     struct bridge_events events;
     struct json_tape tape;
     struct buf out; /* composing */
-    uint64_t links_refused;
+    struct bridge_counters counters;
     struct now now; /* of this step */
     struct work_scheduler scheduler;
     uint16_t session_of_conn[BRIDGE_GUESSES]; /* a guess, by the id of a connection */

@@ -15,8 +15,7 @@ bridge_stats(const struct bridge *bridge)
         .functions_known = catalog_count(catalog),
         .functions_offered = rib_counts(bridge->rib)->offers_made,
         .nodes_known = catalog_node_count(catalog),
-        .calls_recognised = bridge->repeats.recognised,
-        .links_refused = bridge->links_refused,
+        .counters = bridge->counters,
         .memory_used = bridge->mem.used,
         .memory_peak = bridge->mem.peak,
     };
@@ -151,7 +150,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .stale_for_ns = until(bridge, session->receiver.stale_until),
         .suspended = link_session_is_suspended(protocol) && !is_moving,
         .suspended_for_ns = until(bridge, protocol->suspension.until),
-        .penalty = damping_penalty(damping, &bridge->config.link_damping, bridge->now.mono),
+        .penalty = damping_penalty(damping, &bridge->config.live.link_damping, bridge->now.mono),
         .damped = is_damped,
         .damped_for_ns = is_damped ? until(bridge, damping_reuse_at(damping)) : 0,
         .diverged_ns = diverged_since.ns == INSTANT_NEVER.ns

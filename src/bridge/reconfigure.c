@@ -138,25 +138,19 @@ pass_on_state(struct bridge *bridge, const struct link *old)
 static void
 change_settings(struct bridge *bridge, const struct bridge_config *config)
 {
-    struct bridge_config *own = &bridge->config;
-    bool same = damping_config_equal(&own->link_damping, &config->link_damping);
-    own->link_damping = config->link_damping;
+    const struct bridge_live_config *live = &config->live;
+    bool same = damping_config_equal(&bridge->config.live.link_damping, &live->link_damping);
+    bridge->config.live = *live;
     BRIDGE_EACH_SESSION (bridge, session) {
         if (!same) {
             reachability_clear_flaps(bridge, session);
         }
     }
-    own->function_damping = config->function_damping;
-    own->hold_down_ns = config->hold_down_ns;
-    own->advertisement_interval_ns = config->advertisement_interval_ns;
-    own->breaker = bridge->breakers->config = config->breaker;
-    own->leave_time_ns = config->leave_time_ns;
-    own->restart_grace_ns = config->restart_grace_ns;
-    own->stale_time_ns = config->stale_time_ns;
-    rib_reconfigure(bridge->rib, &config->function_damping, config->hold_down_ns,
-        config->advertisement_interval_ns);
+    bridge->breakers->config = live->breaker;
+    rib_reconfigure(
+        bridge->rib, &live->function_damping, live->hold_down_ns, live->advertisement_interval_ns);
     member_change_seeds(bridge->member, &config->member.seeds);
-    bridge->mem.cap = config->memory_max;
+    bridge->mem.cap = live->memory_max;
 }
 
 bool

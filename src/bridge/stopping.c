@@ -46,9 +46,9 @@ stopping_begin(struct bridge *bridge, bool for_good)
     LOG_INFO(bridge->log, "bridge.draining", LOG_SPAN("bridge", config->name),
         LOG_U64("calls", call_table_count(&bridge->calls)));
     stop->calls_end = instant_after(bridge->now.mono, BRIDGE_DRAIN_NS);
-    stop->grace_ns = for_good ? 0 : config->restart_grace_ns;
+    stop->grace_ns = for_good ? 0 : config->live.restart_grace_ns;
     services_review(&bridge->services);
-    stop->at_once = for_good || (stop->grace_ns == 0 && config->leave_time_ns == 0 &&
+    stop->at_once = for_good || (stop->grace_ns == 0 && config->live.leave_time_ns == 0 &&
                                     bridge->siblings.offers == 0);
     if (stop->at_once) {
         drain_links(bridge);
@@ -61,9 +61,10 @@ stopping_begin(struct bridge *bridge, bool for_good)
     bool waits =
         (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING,
-        instant_after(bridge->now.mono, waits ? config->leave_time_ns : 0));
+        instant_after(bridge->now.mono, waits ? config->live.leave_time_ns : 0));
     stop->calls_end = instant_after(stop->phase_ends,
-        waits || config->leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS : config->leave_time_ns);
+        waits || config->live.leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS
+                                                              : config->live.leave_time_ns);
     if (waits) {
         rib_mark_leaving(bridge->rib);
     }

@@ -156,18 +156,18 @@ static const struct yaml_key file_keys[] = {
         .min = 0, .max = 600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_TEXT(struct config_bridge, resume_buffer, "resume_buffer", .fallback = "auto",
         .check = check_resume_buffer, .free_text = true, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_bridge, leave_time_ns, "leave_time", .fallback = "0s",
+    YAML_DURATION(struct config_bridge, live.leave_time_ns, "leave_time", .fallback = "0s",
         .max = 600 * SEC_NS, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_bridge, restart_grace_ns, "restart_grace", .fallback = "10s",
+    YAML_DURATION(struct config_bridge, live.restart_grace_ns, "restart_grace", .fallback = "10s",
         .max = 60 * SEC_NS, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_bridge, stale_time_ns, "stale_time", .fallback = "2m", .min = 0,
-        .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
+    YAML_DURATION(struct config_bridge, live.stale_time_ns, "stale_time", .fallback = "2m",
+        .min = 0, .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_GROUP(struct config_bridge, retry, &retry_shape, "retry"),
     YAML_GROUP(struct config_bridge, damping, &damping_shape, "damping"),
     YAML_GROUP(struct config_bridge, breaker, &breaker_shape, "breaker"),
-    YAML_DURATION(struct config_bridge, hold_down_ns, "hold_down", .fallback = "0s", .min = 0,
+    YAML_DURATION(struct config_bridge, live.hold_down_ns, "hold_down", .fallback = "0s", .min = 0,
         .max = 3600 * SEC_NS, .on_reload = YAML_LIVE),
-    YAML_DURATION(struct config_bridge, advertisement_interval_ns, "advertisement_interval",
+    YAML_DURATION(struct config_bridge, live.advertisement_interval_ns, "advertisement_interval",
         .fallback = "0s", .min = 0, .max = 300 * SEC_NS, .on_reload = YAML_LIVE),
     YAML_TEXTS(struct config_bridge, policies, policy_count, "policies", .or_one = true,
         .max = RIB_LINKS_MAX, .on_reload = YAML_LIVE),
@@ -181,7 +181,7 @@ static const struct yaml_key file_keys[] = {
         .min = (uint64_t)4 * 1024 * 1024, .on_reload = YAML_RESTART),
     YAML_GROUP(struct config_bridge, access_log, &access_log_shape, "access_log"),
     YAML_GROUP(struct config_bridge, log, &config_log_shape, "log"),
-    YAML_SIZE(struct config_bridge, memory_max, "memory_max",
+    YAML_SIZE(struct config_bridge, live.memory_max, "memory_max",
         .fallback = CONFIG_MEMORY_DEFAULT_TEXT, .min = CONFIG_MEMORY_MIN, .on_reload = YAML_LIVE),
 };
 const struct yaml_shape config_bridge_shape =
@@ -390,7 +390,7 @@ void
 config_bridge_check_memory(const struct config_bridge *config, const struct policy_set *set,
     enum yaml_severity severity, struct yaml_errors *errors)
 {
-    if (policy_set_size(set) > config->memory_max / CONFIG_POLICY_MEMORY_DIVISOR) {
+    if (policy_set_size(set) > config->live.memory_max / CONFIG_POLICY_MEMORY_DIVISOR) {
         yaml_errors_add(errors, severity, yaml_place(yaml_doc_root(config->doc)),
             "the policies take %zu MiB, more than half of memory_max", policy_set_size(set) >> 20);
         yaml_errors_hint(errors, "raise memory_max");

@@ -110,16 +110,12 @@ struct config_bridge {
     const char *peers_dir; /* each *.yaml in it is a further link; NULL: none */
     uint64_t keepalive_ns;
     uint64_t resume_window_ns;
-    const char *resume_buffer; /* a size, or "auto" */
-    uint64_t leave_time_ns;
-    uint64_t restart_grace_ns;
-    uint64_t stale_time_ns;
+    const char *resume_buffer;      /* a size, or "auto" */
+    struct bridge_live_config live; /* config_bridge_engine() adds `damping` and `breaker` */
     uint64_t dial_timeout_ns;
     struct config_retry retry;
     struct config_dampings damping;
     struct config_breaker breaker;
-    uint64_t hold_down_ns;
-    uint64_t advertisement_interval_ns;
     const char *const *policies; /* files */
     size_t policy_count;
     bool watch_policies; /* a policy file that changes is read again */
@@ -128,7 +124,6 @@ struct config_bridge {
     struct config_monitoring monitoring;
     struct config_alerts alerts;
     struct config_log log;
-    uint64_t memory_max;
     const char *state_dir; /* NULL: nothing is stored */
     uint64_t state_max;
     struct config_access_log access_log;

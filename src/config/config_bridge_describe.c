@@ -114,17 +114,12 @@ config_bridge_engine(
         .links = links,
         .link_count = (uint32_t)config->policy_bridge.link_count,
         .link_room = RIB_LINKS_MAX,
-        .memory_max = config->memory_max,
-        .stale_time_ns = config->stale_time_ns,
-        .link_damping = config_damping_describe(&config->damping.links),
-        .function_damping = config_damping_describe(&config->damping.functions),
-        .breaker = { .failures = (uint32_t)config->breaker.failures,
-            .open_ns = config->breaker.open_ns },
-        .leave_time_ns = config->leave_time_ns,
-        .restart_grace_ns = config->restart_grace_ns,
-        .hold_down_ns = config->hold_down_ns,
-        .advertisement_interval_ns = config->advertisement_interval_ns,
+        .live = config->live,
     };
+    engine->live.link_damping = config_damping_describe(&config->damping.links);
+    engine->live.function_damping = config_damping_describe(&config->damping.functions);
+    engine->live.breaker = (struct breakers_config){ .failures = (uint32_t)config->breaker.failures,
+        .open_ns = config->breaker.open_ns };
     if (links == NULL || !config_cluster_member(&config->cluster, config->doc, &engine->member)) {
         return false;
     }

@@ -130,10 +130,10 @@ static const struct yaml_key file_keys[] = {
     YAML_GROUP(struct config_node, admin, &config_admin_shape, "admin"),
     YAML_GROUP(struct config_node, monitoring, &config_monitoring_shape, "monitoring"),
     YAML_GROUP(struct config_node, log, &config_log_shape, "log"),
-    YAML_SIZE(struct config_node, memory_max, "memory_max", .fallback = CONFIG_MEMORY_DEFAULT_TEXT,
-        .min = CONFIG_MEMORY_MIN),
-    YAML_DURATION(
-        struct config_node, leave_time_ns, "leave_time", .fallback = "0s", .max = 600 * SEC_NS),
+    YAML_SIZE(struct config_node, live.memory_max, "memory_max",
+        .fallback = CONFIG_MEMORY_DEFAULT_TEXT, .min = CONFIG_MEMORY_MIN),
+    YAML_DURATION(struct config_node, live.leave_time_ns, "leave_time", .fallback = "0s",
+        .max = 600 * SEC_NS),
     YAML_BOOLEAN(struct config_node, watch_files, "watch_files"),
 };
 static const struct yaml_stray file_strays[] = {
@@ -617,8 +617,7 @@ config_node_engine(const struct config_node *config, struct node_config *engine)
         .functions = functions,
         .function_count = (uint32_t)config->function_count,
         .request_timeout_ns = NODE_REQUEST_TIMEOUT_NS,
-        .leave_time_ns = config->leave_time_ns,
-        .memory_max = config->memory_max,
+        .live = config->live,
     };
     if (functions == NULL || !config_cluster_member(&config->node, config->doc, &engine->member) ||
         !config_discovery_engine(&config->discovery, config->doc, &engine->discovery) ||

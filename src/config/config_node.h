@@ -100,8 +100,7 @@ struct config_node {
     struct config_admin admin;
     struct config_monitoring monitoring;
     struct config_log log;
-    uint64_t memory_max;
-    uint64_t leave_time_ns;
+    struct node_live_config live;
     bool watch_files; /* when any file changes, everything is read again */
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */

@@ -125,7 +125,7 @@ commit(struct policy_store *store, const struct policy_version *version, bool ha
 static void
 sweep(struct policy_store *store, struct wall now)
 {
-    size_t size_max = store->config->memory_max / CONFIG_POLICY_MEMORY_DIVISOR;
+    size_t size_max = store->config->live.memory_max / CONFIG_POLICY_MEMORY_DIVISOR;
     size_t size = policy_set_size(store->at_start) + policy_files_sweep(&store->files);
     while (size > size_max && store->version_count > POLICY_STORE_VERSIONS_MIN) {
         struct policy_version *oldest = &store->versions[--store->version_count];

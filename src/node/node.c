@@ -141,7 +141,7 @@ node_create(
     const struct node_config *config, struct hash_key hash_key, uint64_t seed, struct log *log)
 {
     struct mem mem;
-    mem_init(&mem, config->memory_max);
+    mem_init(&mem, config->live.memory_max);
     struct node *node = mem_take(&mem, sizeof(*node));
     if (node == NULL) {
         return NULL;
@@ -287,7 +287,7 @@ begin_draining(struct node *node, bool at_once)
         return;
     }
     uint64_t leave_ns =
-        !at_once && member_has_servers(node->member) ? node->config.leave_time_ns : 0;
+        !at_once && member_has_servers(node->member) ? node->config.live.leave_time_ns : 0;
     LOG_INFO(node->log, "node.draining", LOG_U64("requests", node->stats.requests_open),
         LOG_MS("at_most_ms", leave_ns + NODE_DRAIN_NS));
     node->life = NODE_DRAINING;

@@ -50,6 +50,12 @@ struct node_function {
     uint32_t worker;                  /* index handed back in ACTION_EXECUTE */
 };
 
+/* The engine's settings that a reload changes. The keys of node.yaml fill it, and node_reconfigure() copies it whole. */
+struct node_live_config {
+    uint64_t leave_time_ns; /* after EVENT_STOP, serve this long if a reference server is a peer */
+    uint64_t memory_max;    /* bytes that the engine may use */
+};
+
 /* All texts live as long as the node. */
 struct node_config {
     struct member_config member;
@@ -57,8 +63,7 @@ struct node_config {
     const struct node_function *functions;
     uint32_t function_count;
     uint64_t request_timeout_ns; /* NODE_REQUEST_TIMEOUT_NS but in tests */
-    uint64_t leave_time_ns; /* after EVENT_STOP, serve this long if a reference server is a peer */
-    size_t memory_max;      /* bytes that the engine may use */
+    struct node_live_config live;
 };
 
 struct node;

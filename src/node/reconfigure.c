@@ -116,8 +116,8 @@ node_reconfigure(struct node *node, const struct node_config *config)
     node->config.functions = config->functions;
     node->config.function_count = config->function_count;
     member_change_seeds(node->member, &config->member.seeds);
-    node->config.leave_time_ns = config->leave_time_ns;
-    node->mem.cap = config->memory_max;
+    node->config.live = config->live;
+    node->mem.cap = config->live.memory_max;
     node->reconfigured = true;
     services_review_workers(node);
     return true;

@@ -430,7 +430,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct node_config config = rig_config(functions, COUNT_OF(functions));
     /* Mostly plenty; else what is enough to start and then soon not. */
     uint32_t memory = take(MEMORY_CHOICE);
-    config.memory_max = memory < 5 ? RIG_MEMORY_MAX : 225000 + (size_t)100000 * (1 + take(8));
+    config.live.memory_max = memory < 5 ? RIG_MEMORY_MAX : 225000 + (size_t)100000 * (1 + take(8));
     rig.config = config;
     rig.now.mono.ns = 1000 * SEC_NS;
     rig.now.wall.ns = INT64_C(1790000000) * (int64_t)SEC_NS;
@@ -445,7 +445,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             note_actions();
             (void)node_deadline(rig.node, rig.now);
             struct node_stats stats = node_stats(rig.node);
-            CHECK(stats.memory_used <= config.memory_max);
+            CHECK(stats.memory_used <= config.live.memory_max);
         }
         rig_stop(&rig);
     }

@@ -125,7 +125,7 @@ start(uint8_t memory)
 {
     static const struct span exported = { (const uint8_t *)"a", 1 };
     struct node_config config = rig_config(NULL, 0);
-    config.memory_max = memory < 128 ? RIG_MEMORY_MAX : 225000 + (size_t)2000 * memory;
+    config.live.memory_max = memory < 128 ? RIG_MEMORY_MAX : 225000 + (size_t)2000 * memory;
     config.member.isolation.mode = ISOLATION_OPEN;
     config.discovery = (struct discovery_config){
         .tenants = { .enabled = true, .by_request = true },

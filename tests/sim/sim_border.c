@@ -408,7 +408,7 @@ set_up(struct border *border, bool little_memory)
     sim_scenario_link(scenario, border->hub, partner, HUB_RULES("[public]", "partner.*"));
     sim_scenario_link(scenario, border->neighbour, border->hub, neighbour_rules);
     if (little_memory) {
-        border->hub->bridge_config.memory_max = HUB_MEMORY_MAX;
+        border->hub->bridge_config.live.memory_max = HUB_MEMORY_MAX;
     }
     sim_partner_init(&border->partner, scenario, partner, border->hub);
     scenario->events = (struct sim_scenario_events){ border, check_execution, overhear,

@@ -125,7 +125,7 @@ check_limit(struct sim_world *world, const struct sim_host *host, uint32_t link,
         sum += limited ? limit->in_flight : 0;
         /* A call that has come again is not executed, and needs no room in its rule. */
         uint64_t duplicates =
-            direction == POLICY_EXPORT ? bridge_stats(host->bridge).calls_recognised : 0;
+            direction == POLICY_EXPORT ? bridge_stats(host->bridge).counters.calls_recognised : 0;
         if (limited && max > 0 && limit->in_flight > max + duplicates) {
             sim_world_fail(world, "%s: link %.*s, rule %s: %llu calls under way, at most %llu may",
                 host->name, SPAN_ARGS(stats.name), id, (unsigned long long)limit->in_flight,
@@ -134,8 +134,8 @@ check_limit(struct sim_world *world, const struct sim_host *host, uint32_t link,
     }
     sum += limited && direction == POLICY_IMPORT ? count_held_without_rule(host->bridge, link) : 0;
     /* A call that comes again over another link does not count there if that has no room. */
-    bool exact =
-        limited && host->use_count[link] == 1 && bridge_stats(host->bridge).calls_recognised == 0;
+    bool exact = limited && host->use_count[link] == 1 &&
+                 bridge_stats(host->bridge).counters.calls_recognised == 0;
     if (sum > calls->in_flight || (exact && sum != calls->in_flight)) {
         sim_world_fail(world, "%s: link %.*s has %llu calls under way, its rules count %llu",
             host->name, SPAN_ARGS(stats.name), (unsigned long long)calls->in_flight,

@@ -6,8 +6,8 @@ static void
 judge_function(
     struct sim_world *world, const struct sim_host *host, const struct rib_import *import)
 {
-    const struct damping_config *config = &host->bridge_config.function_damping;
-    uint64_t hold_down_ns = host->bridge_config.hold_down_ns;
+    const struct damping_config *config = &host->bridge_config.live.function_damping;
+    uint64_t hold_down_ns = host->bridge_config.live.hold_down_ns;
     uint64_t longest_ns = damping_is_on(config) ? config->max_suppress_ns : 0;
     longest_ns = longest_ns > hold_down_ns ? longest_ns : hold_down_ns;
     struct instant now = sim_world_now(world, host).mono;
@@ -58,7 +58,7 @@ void
 sim_damping_judge(struct sim_world *world, const struct sim_host *host, uint32_t link)
 {
     struct bridge_link_stats stats = bridge_link_stats(host->bridge, link);
-    const struct damping_config *config = &host->bridge_config.link_damping;
+    const struct damping_config *config = &host->bridge_config.live.link_damping;
     uint64_t longest_ns = damping_is_on(config) ? config->max_suppress_ns : 0;
     if (stats.damped && stats.damped_for_ns > longest_ns) {
         sim_world_fail(world, "%s: link %u is damped for %.3f s more, at most %.3f s", host->name,

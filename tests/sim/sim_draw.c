@@ -162,7 +162,7 @@ sim_world_add_node(struct sim_world *world, uint32_t federation)
     }
     draw_member(world, host, &host->node_config.member);
     host->node_config.request_timeout_ns = 30 * SEC_NS;
-    host->node_config.memory_max = (size_t)256 * 1024 * 1024;
+    host->node_config.live.memory_max = (size_t)256 * 1024 * 1024;
     return host;
 }
 
@@ -184,16 +184,17 @@ sim_world_add_bridge(struct sim_world *world, uint32_t federation)
     config->federation = span_from_text(own->name);
     config->links = host->links;
     config->call_timeout_ns = 30 * SEC_NS;
-    config->memory_max = (size_t)256 * 1024 * 1024;
+    config->live.memory_max = (size_t)256 * 1024 * 1024;
     config->judgements_a_step =
         world->judgements_a_step == 0 ? MANY_JUDGEMENTS : world->judgements_a_step;
-    config->stale_time_ns = world->stale_time_ns;
-    config->link_damping = world->link_damping;
-    config->function_damping = world->function_damping;
-    config->breaker = (struct breakers_config){ (uint32_t)(world->seed % 3), 5 * SEC_NS };
-    config->restart_grace_ns = world->scenario != NULL || world->seed % 5 < 3 ? 10 * SEC_NS : 0;
-    config->hold_down_ns = world->hold_down_ns;
-    config->advertisement_interval_ns = world->advertisement_interval_ns;
+    config->live.stale_time_ns = world->stale_time_ns;
+    config->live.link_damping = world->link_damping;
+    config->live.function_damping = world->function_damping;
+    config->live.breaker = (struct breakers_config){ (uint32_t)(world->seed % 3), 5 * SEC_NS };
+    config->live.restart_grace_ns =
+        world->scenario != NULL || world->seed % 5 < 3 ? 10 * SEC_NS : 0;
+    config->live.hold_down_ns = world->hold_down_ns;
+    config->live.advertisement_interval_ns = world->advertisement_interval_ns;
     return host;
 }
 

@@ -230,12 +230,12 @@ add_side(struct failover *failover, uint32_t index)
     side->entry = sim_world_add_node(failover->world, index);
     side->entry->is_server = sim_scenario_one_in(failover->scenario, 3);
     side->replica = sim_world_add_node(failover->world, index);
-    side->replica->node_config.leave_time_ns = LEAVE_TIME_NS;
+    side->replica->node_config.live.leave_time_ns = LEAVE_TIME_NS;
     sim_scenario_offer(side->entry, &(struct sim_offer){ .name = functions[index] });
     sim_scenario_offer(side->replica, &(struct sim_offer){ .name = functions[index] });
     for (uint32_t i = 0; i < failover->bridge_count; i++) {
         side->bridges[i] = sim_world_add_bridge(failover->world, index);
-        side->bridges[i]->bridge_config.leave_time_ns = LEAVE_TIME_NS;
+        side->bridges[i]->bridge_config.live.leave_time_ns = LEAVE_TIME_NS;
     }
 }
 

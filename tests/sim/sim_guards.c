@@ -147,7 +147,7 @@ set_up(struct trial *trial)
     for (uint32_t i = 0; i < world->host_count && !trial->is_guarded; i++) {
         world->hosts[i].node_config.member.admits_all_calls = true;
         world->hosts[i].bridge_config.member.admits_all_calls = true;
-        world->hosts[i].bridge_config.breaker.failures = 0;
+        world->hosts[i].bridge_config.live.breaker.failures = 0;
     }
     sim_scenario_start(trial->scenario, NULL);
 }

@@ -255,7 +255,7 @@ judge_table(struct sim_world *world, const struct sim_host *host, uint32_t link)
         sim_world_fail(world, "%s: link %u is down, and %llu functions of it are kept", host->name,
             link, (unsigned long long)total);
     }
-    if (stats.stale_for_ns > host->bridge_config.stale_time_ns ||
+    if (stats.stale_for_ns > host->bridge_config.live.stale_time_ns ||
         stats.suspended_for_ns > host->links[link].session.resume_window_ns) {
         sim_world_fail(world, "%s: link %u keeps what is stale for too long", host->name, link);
     }

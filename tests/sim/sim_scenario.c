@@ -339,11 +339,11 @@ sim_scenario_link(struct sim_scenario *scenario, struct sim_host *bridge,
     struct link_session_config *session = &bridge->links[at].session;
     bridge->policies[at] = load_policy(scenario, rules);
     bridge->links[at].policy = bridge->policies[at];
-    bridge->bridge_config.breaker =
+    bridge->bridge_config.live.breaker =
         (struct breakers_config){ .failures = 5, .open_ns = 10 * SEC_NS };
     bridge->bridge_config.member.capabilities =
         (struct text_list){ capabilities, COUNT_OF(capabilities) };
-    bridge->bridge_config.memory_max = 1024 * MIB;
+    bridge->bridge_config.live.memory_max = 1024 * MIB;
     session->retry.base_ns = 250 * MS_NS;
     session->retry.cap_ns = 10 * SEC_NS;
     session->fragment_size = LINK_FRAGMENT_SIZE;
@@ -359,7 +359,7 @@ sim_scenario_start(struct sim_scenario *scenario, const struct sim_host *absent)
         world->hosts[i].skew_ns = world->hosts[i].skew_ns % (int64_t)(100 * MS_NS) +
                                   world->hosts[i].federation * SIM_WRONG_NS;
         if (&world->hosts[i] != absent) {
-            world->hosts[i].node_config.memory_max = 1024 * MIB;
+            world->hosts[i].node_config.live.memory_max = 1024 * MIB;
             sim_world_start(world, &world->hosts[i]);
         }
     }

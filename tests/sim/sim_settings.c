@@ -20,9 +20,10 @@ static void
 draw_settings(struct sim_world *world, struct bridge_config *config)
 {
     struct prng *prng = &world->settings_prng;
-    config->link_damping = prng_below(prng, 2) == 0 ? DAMPING_OFF : world->link_damping;
-    config->function_damping = prng_below(prng, 2) == 0 ? DAMPING_OFF : world->function_damping;
-    config->hold_down_ns = prng_below(prng, 2) == 0 ? 0 : world->hold_down_ns;
+    config->live.link_damping = prng_below(prng, 2) == 0 ? DAMPING_OFF : world->link_damping;
+    config->live.function_damping =
+        prng_below(prng, 2) == 0 ? DAMPING_OFF : world->function_damping;
+    config->live.hold_down_ns = prng_below(prng, 2) == 0 ? 0 : world->hold_down_ns;
 }
 
 /* Links come and go as the program has it: not while policies change, and not before the last one has left the index. */

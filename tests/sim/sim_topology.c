@@ -55,7 +55,7 @@ add_federation(struct sim_topology *topology, uint32_t index)
     for (uint32_t left = 1 + sim_topology_draw(topology, 2); left > 0; left--) {
         struct sim_host *node = sim_world_add_node(world, index);
         node->is_server = has_servers && one_in(topology, 2);
-        node->node_config.leave_time_ns = leave_time_ns;
+        node->node_config.live.leave_time_ns = leave_time_ns;
         for (uint32_t service = 0; service < SIM_SERVICE_COUNT; service++) {
             const char *tag = service == SIM_SERVICE_READ ? "idempotent" : NULL;
             sim_scenario_offer(node,
@@ -65,7 +65,7 @@ add_federation(struct sim_topology *topology, uint32_t index)
     uint32_t count = bridge_counts[sim_topology_draw(topology, COUNT_OF(bridge_counts))];
     for (uint32_t i = 0; i < count; i++) {
         struct bridge_config *config = &sim_world_add_bridge(world, index)->bridge_config;
-        config->leave_time_ns = leave_time_ns;
+        config->live.leave_time_ns = leave_time_ns;
         config->link_room = SIM_LINKS_MAX;
     }
 }

@@ -479,13 +479,13 @@ rig_add_bridge(
         .link_count = link_count,
         .link_room = rig->link_room,
         .call_timeout_ns = rig->call_timeout_ns,
-        .stale_time_ns = rig->stale_time_ns,
-        .link_damping = rig->link_damping,
-        .function_damping = rig->function_damping,
-        .breaker = rig->breaker,
-        .hold_down_ns = rig->hold_down_ns,
-        .advertisement_interval_ns = rig->advertisement_interval_ns,
-        .memory_max = rig->memory_max,
+        .live.stale_time_ns = rig->stale_time_ns,
+        .live.link_damping = rig->link_damping,
+        .live.function_damping = rig->function_damping,
+        .live.breaker = rig->breaker,
+        .live.hold_down_ns = rig->hold_down_ns,
+        .live.advertisement_interval_ns = rig->advertisement_interval_ns,
+        .live.memory_max = rig->memory_max,
     };
     it->config.member = rig_member_config(rig, it);
     for (uint32_t i = 0; i < link_count; i++) {

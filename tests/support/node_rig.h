@@ -68,7 +68,7 @@ rig_config(const struct node_function *functions, uint32_t function_count)
         .functions = functions,
         .function_count = function_count,
         .request_timeout_ns = NODE_REQUEST_TIMEOUT_NS,
-        .memory_max = RIG_MEMORY_MAX,
+        .live.memory_max = RIG_MEMORY_MAX,
     };
 }
 

@@ -4,6 +4,7 @@
  * are labels, so the page stays small however large the tables are.
  */
 #include "admin/bridge/admin_bridge.h"
+#include "admin/bridge/admin_bridge_counters.h"
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/state/admin_state.h"
 #include "config/policy_store.h"
@@ -17,8 +18,7 @@ add_bridge(struct admin_metrics *metrics, const struct admin_bridge *admin, stru
     const struct admin_engine_figures engine = { bridge_member(admin->bridge), &stats.member,
         bridge_ready(admin->bridge), stats.nodes_known, stats.memory_used, stats.memory_peak };
     admin_metrics_program(metrics, &admin->admin, &engine, now);
-    admin_metrics_one(metrics, "mpreg_links_refused_total",
-        "Authenticated connections without a configured link.", stats.links_refused);
+    admin_bridge_counters_add_metrics(metrics, &stats.counters);
     admin_metrics_family(metrics, "mpreg_link_handshakes_total",
         "Connections to link_listen, by result of the handshake.");
     for (enum link_handshake i = 0; i < LINK_HANDSHAKE_COUNT; i++) {

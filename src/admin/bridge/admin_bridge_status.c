@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_bridge_status.c - /readyz, /v1/status and /v1/links. */
 #include "admin/bridge/admin_bridge.h"
+#include "admin/bridge/admin_bridge_counters.h"
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/state/admin_state.h"
 #include "config/policy_store.h"
@@ -110,8 +111,8 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(
         status, "cluster", admin_cluster(bridge_member(admin->bridge), &stats.member, call->now));
     (void)json_object_set_new(status, "links",
-        json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
-            admin_u64(suspended), "refused", admin_u64(stats.links_refused)));
+        json_pack("{s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
+            admin_u64(suspended)));
     (void)json_object_set_new(status, "blocked_partners", admin_blocks_describe(&admin->blocks));
     (void)json_object_set_new(
         status, "blocks_unconfirmed_by", admin_blocks_describe_unconfirmed(admin));
@@ -121,6 +122,10 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "functions_stale", admin_u64(stale));
     (void)json_object_set_new(status, "memory", admin_memory(stats.memory_used, stats.memory_peak));
     (void)json_object_set_new(status, "state", admin_state_describe(admin));
+    if (!admin_bridge_counters_add_json(status, &stats.counters)) {
+        json_decref(status);
+        status = NULL;
+    }
     admin_reply_json(call->response, status);
 }
 

@@ -15,7 +15,7 @@
 static struct instant
 tables_deadline(const struct bridge *bridge)
 {
-    uint64_t grace_ns = bridge->config.restart_grace_ns;
+    uint64_t grace_ns = bridge->config.live.restart_grace_ns;
     const struct instant usual = instant_after(bridge->started_at, grace_ns);
     const struct instant for_sibling =
         instant_earlier(member_bridge_stops_until(bridge->member), instant_after(usual, grace_ns));

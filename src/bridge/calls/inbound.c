@@ -246,7 +246,7 @@ static void
 join(struct bridge *bridge, struct call *duplicate, const struct repeat *repeat)
 {
     struct call *first = call_table_find(&bridge->calls, repeat->ticket);
-    bridge->repeats.recognised++;
+    bridge->counters.calls_recognised++;
     duplicate->request = NULL;
     if (first == NULL) {
         finish_with_result(bridge, duplicate, &repeat->reply);

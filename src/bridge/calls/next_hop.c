@@ -356,7 +356,7 @@ static bool
 is_new_and_incomplete(const struct bridge *bridge)
 {
     if (instant_between(bridge->started_at, bridge->now.mono) >=
-        bridge->config.restart_grace_ns + SIBLINGS_CACHE_NS) {
+        bridge->config.live.restart_grace_ns + SIBLINGS_CACHE_NS) {
         return false;
     }
     bool lacks_table = bridge->config.link_count == 0;

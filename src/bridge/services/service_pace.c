@@ -41,7 +41,7 @@ struct instant
 service_pace_expected_until(const struct bridge *bridge, const struct link *link)
 {
     const struct policy *rules = service_rules(bridge, link->index);
-    struct instant until = instant_after(bridge->started_at, bridge->config.restart_grace_ns);
+    struct instant until = instant_after(bridge->started_at, bridge->config.live.restart_grace_ns);
     bool is_enabled = false;
     LINK_EACH_SESSION (link, session) {
         is_enabled = is_enabled || session_is_enabled(session);

@@ -91,7 +91,7 @@ damping_ends_at(const struct bridge *bridge, const struct session *session)
 void
 reachability_note_flap(struct bridge *bridge, struct session *session)
 {
-    const struct damping_config *config = &bridge->config.link_damping;
+    const struct damping_config *config = &bridge->config.live.link_damping;
     struct damping *damping = &session->reachability.damping;
     damping_flap(damping, config, DAMPING_FLAP, bridge->now.mono);
     if (!damping_is_suppressed(damping, bridge->now.mono)) {

@@ -59,7 +59,7 @@ start_stale_timer(struct bridge *bridge, struct session *session, struct instant
     if (!any) {
         session->receiver.stale_until = INSTANT_NEVER;
     } else if (session->receiver.stale_until.ns == INSTANT_NEVER.ns) {
-        session->receiver.stale_until = instant_after(since, bridge->config.stale_time_ns);
+        session->receiver.stale_until = instant_after(since, bridge->config.live.stale_time_ns);
     }
 }
 
@@ -79,7 +79,7 @@ table_receiver_down(struct bridge *bridge, struct session *session, enum link_er
     session->receiver.diverged_since = INSTANT_NEVER;
     rib_mark_down(bridge->rib, session->id);
     bool over = !link_session_is_suspended(&session->protocol);
-    if (is_for_good(error) || (over && bridge->config.stale_time_ns == 0)) {
+    if (is_for_good(error) || (over && bridge->config.live.stale_time_ns == 0)) {
         rib_unlearn_all(bridge->rib, session->id, PRUNE_LINK_DOWN);
         session->receiver.stale_until = INSTANT_NEVER;
     } else {

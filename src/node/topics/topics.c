@@ -12,7 +12,7 @@ void
 topics_init(struct node *node)
 {
     struct topics *topics = &node->topics;
-    size_t share = node->config.memory_max / BACKLOG_MEMORY_DIVISOR;
+    size_t share = node->config.live.memory_max / BACKLOG_MEMORY_DIVISOR;
     const struct backlog_limits limits = {
         .count = BACKLOG_COUNT_MAX,
         .size = share < BACKLOG_SIZE_MAX ? share : BACKLOG_SIZE_MAX,

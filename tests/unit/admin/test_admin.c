@@ -567,7 +567,7 @@ node_alone(void)
             .function_count_max = 1000,
             .call_timeout_ns = 30 * SEC_NS },
         .request_timeout_ns = 30 * SEC_NS,
-        .memory_max = (size_t)64 * 1024 * 1024,
+        .live.memory_max = (size_t)64 * 1024 * 1024,
     };
     const struct event start = { .kind = EVENT_START };
     struct node *node = node_create(&config, (struct hash_key){ 1, 2 }, 3, &rig->log);

@@ -56,7 +56,7 @@ START_TEST(a_node_alerts_when_its_seed_is_unreachable_for_a_minute)
             .function_count_max = 1000,
             .call_timeout_ns = 30 * SEC_NS },
         .request_timeout_ns = 30 * SEC_NS,
-        .memory_max = (size_t)64 * 1024 * 1024,
+        .live.memory_max = (size_t)64 * 1024 * 1024,
     };
     struct node *node = node_create(&config, (struct hash_key){ 1, 2 }, 3, &rig->log);
     struct admin_node admin = { .admin = admin_us.admin, .node = node };

@@ -342,7 +342,7 @@ START_TEST(federation_without_a_link_is_refused)
     ck_assert_uint_eq(frame.error.code, LINK_ERROR_NOT_WANTED);
     ck_assert(rig.conns[stranger].closing);
     ck_assert_uint_eq(rig_far_heard(&rig, stranger, LINK_FRAME_HELLO, &frame), 0);
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).links_refused, 1);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.links_refused, 1);
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
 }
 END_TEST

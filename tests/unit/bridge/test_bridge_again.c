@@ -254,7 +254,7 @@ START_TEST(call_that_comes_again_is_executed_once_and_answered_to_all_who_asked)
     ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 2);
     ck_assert_uint_eq(frame.reply.call_id, 11);
     ck_assert(span_is(frame.reply.body, "5"));
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 2);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 2);
     far_calls_again(0, 12, other);
     ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 2);
 }
@@ -293,7 +293,7 @@ START_TEST(call_that_nobody_waits_for_ends_by_its_time)
     rig_far_send(&rig, far[0], &error);
     rig_pass(&rig, 2 * SEC_NS);
     far_calls_again(1, 9, same);
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 0);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 1);
 }
 END_TEST
@@ -306,7 +306,7 @@ START_TEST(call_that_did_not_end_well_is_executed_again)
     ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_DEADLINE_EXCEEDED);
     far_calls_again(0, 8, same);
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 0);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 0);
 }
 END_TEST
 

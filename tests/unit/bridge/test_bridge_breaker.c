@@ -202,7 +202,7 @@ START_TEST(breakers_can_be_switched_off_at_runtime)
 {
     open_two_links(FAILURES);
     end_calls(0, FAILURES, LINK_REPLY_FAILED);
-    rig.bridges[US].config.breaker.failures = 0;
+    rig.bridges[US].config.live.breaker.failures = 0;
     ck_assert(bridge_reconfigure(rig.bridges[US].bridge, &rig.bridges[US].config));
     end_calls(0, 2 * FAILURES, LINK_REPLY_FAILED);
 }

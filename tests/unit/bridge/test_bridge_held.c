@@ -379,7 +379,7 @@ START_TEST(same_call_over_another_link_shares_its_answer)
     expect_second(1);
     call_over(far, 11, same, 20000);
     ck_assert_uint_eq(replies(), 2);
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 2);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 2);
 }
 END_TEST
 
@@ -415,7 +415,7 @@ START_TEST(call_that_went_with_its_link_is_new_over_another)
     end_session(far);
     call_over(far_2, 9, same, 20000);
     expect_second(0);
-    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).calls_recognised, 0);
+    ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 0);
 }
 END_TEST
 

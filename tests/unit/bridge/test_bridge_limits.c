@@ -80,10 +80,11 @@ START_TEST(fewer_bytes_than_an_engine_needs_are_no_engine)
 {
     open_bridge();
     struct bridge_config config = rig.bridges[US].config;
-    for (config.memory_max = 0; config.memory_max < (size_t)256 * 1024; config.memory_max += 1000) {
+    for (config.live.memory_max = 0; config.live.memory_max < (size_t)256 * 1024;
+         config.live.memory_max += 1000) {
         bridge_free(bridge_create(&config, (struct hash_key){ 1, 2 }, 1, &rig.log));
     }
-    config.memory_max = 1024;
+    config.live.memory_max = 1024;
     ck_assert_ptr_null(bridge_create(&config, (struct hash_key){ 1, 2 }, 1, &rig.log));
 }
 END_TEST
@@ -124,12 +125,12 @@ START_TEST(lack_of_memory_breaks_nothing)
     struct bridge_config config = { .member = { .function_count_max = 100 } };
     struct bridge *bridge = NULL;
     while (bridge == NULL) {
-        config.memory_max += 1024;
+        config.live.memory_max += 1024;
         bridge = bridge_create(&config, (struct hash_key){ 1, 2 }, 1, &rig.log);
     }
     bridge_free(bridge);
     for (size_t extra = 20480; extra < (size_t)192 * 1024; extra += 1021) {
-        live_with(config.memory_max + extra);
+        live_with(config.live.memory_max + extra);
         tear_down();
         set_up();
     }

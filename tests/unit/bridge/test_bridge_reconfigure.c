@@ -171,13 +171,13 @@ END_TEST
 START_TEST(without_memory_no_link_comes_and_the_others_stay)
 {
     open_us();
-    size_t memory_max = config.memory_max;
-    config.memory_max = bridge_memory_used(us());
+    size_t memory_max = config.live.memory_max;
+    config.live.memory_max = bridge_memory_used(us());
     ck_assert(bridge_reconfigure(us(), &config));
     want_link("sa");
     ck_assert(!bridge_reconfigure(us(), &config));
     config.link_count = NEW;
-    config.memory_max = memory_max;
+    config.live.memory_max = memory_max;
     reconfigure();
     ck_assert_int_eq(link_stats().state, LINK_UP);
     ck_assert(bridge_index_is_free(us(), NEW));
@@ -197,7 +197,7 @@ START_TEST(other_damping_forgets_what_was_held_against_a_link)
     rig_disconnect(&rig, far, SPAN("reset"));
     rig_run(&rig);
     ck_assert(link_stats().damped);
-    config.link_damping.half_life_ns = 30 * SEC_NS;
+    config.live.link_damping.half_life_ns = 30 * SEC_NS;
     reconfigure();
     ck_assert(!link_stats().damped);
     ck_assert_uint_eq(link_stats().penalty, 0);
@@ -212,7 +212,7 @@ START_TEST(other_damping_lets_functions_go_that_it_held_back)
     rig_far_withdraw(&rig, far, 3, 1);
     rig_far_announce(&rig, far, 4, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
-    config.hold_down_ns = 0;
+    config.live.hold_down_ns = 0;
     reconfigure();
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
 }

@@ -400,7 +400,7 @@ START_TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
     hear(TO_EU, SPAN("[" PLAIN("web", "a") "]"));
     ck_assert_uint_eq(advertised("db"), 0);
     ck_assert_uint_eq(advertised("web"), 1);
-    us()->config.restart_grace_ns = WINDOW_NS;
+    us()->config.live.restart_grace_ns = WINDOW_NS;
     stopping_begin(us(), false);
     services_step(us());
     ck_assert_msg(advertised("db") == 0 && advertised("web") == 1, "a stop revives no table");

@@ -140,7 +140,7 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert(span_is(engine.member.capabilities.items[1], BRIDGE_CAPABILITY));
     ck_assert_int_eq(engine.member.isolation.mode, ISOLATION_STRICT);
     ck_assert(span_is(engine.member.isolation.cluster_id, "us"));
-    ck_assert_uint_eq(engine.memory_max, (size_t)256 * 1024 * 1024);
+    ck_assert_uint_eq(engine.live.memory_max, (size_t)256 * 1024 * 1024);
     ck_assert_uint_eq(engine.call_timeout_ns, 30 * SEC_NS);
     ck_assert_uint_eq(engine.link_count, 2);
     const struct link_session_config *eu = &engine.links[0].session;
@@ -167,17 +167,17 @@ START_TEST(every_key_reaches_the_engine)
     /* Tables wait for calls and answers, and nothing else does. */
     ck_assert_uint_eq(
         port.transport.patient_frames, 1u << LINK_FRAME_ANNOUNCE | 1u << LINK_FRAME_WITHDRAW);
-    ck_assert_uint_eq(engine.link_damping.half_life_ns, 120 * SEC_NS);
-    ck_assert_uint_eq(engine.link_damping.max_suppress_ns, 1800 * SEC_NS);
-    ck_assert_uint_eq(engine.link_damping.suppress, 5000);
-    ck_assert_uint_eq(engine.link_damping.reuse, 500);
-    ck_assert_uint_eq(engine.function_damping.half_life_ns, 60 * SEC_NS);
-    ck_assert_uint_eq(engine.function_damping.suppress, 3000);
+    ck_assert_uint_eq(engine.live.link_damping.half_life_ns, 120 * SEC_NS);
+    ck_assert_uint_eq(engine.live.link_damping.max_suppress_ns, 1800 * SEC_NS);
+    ck_assert_uint_eq(engine.live.link_damping.suppress, 5000);
+    ck_assert_uint_eq(engine.live.link_damping.reuse, 500);
+    ck_assert_uint_eq(engine.live.function_damping.half_life_ns, 60 * SEC_NS);
+    ck_assert_uint_eq(engine.live.function_damping.suppress, 3000);
     ck_assert_uint_eq(engine.links[0].session.fragment_size, LINK_FRAGMENT_SIZE);
-    ck_assert_uint_eq(engine.breaker.failures, 9);
-    ck_assert_uint_eq(engine.breaker.open_ns, 3 * SEC_NS);
-    ck_assert_uint_eq(engine.hold_down_ns, 7 * SEC_NS);
-    ck_assert_uint_eq(engine.advertisement_interval_ns, 2 * SEC_NS);
+    ck_assert_uint_eq(engine.live.breaker.failures, 9);
+    ck_assert_uint_eq(engine.live.breaker.open_ns, 3 * SEC_NS);
+    ck_assert_uint_eq(engine.live.hold_down_ns, 7 * SEC_NS);
+    ck_assert_uint_eq(engine.live.advertisement_interval_ns, 2 * SEC_NS);
     ck_assert_ptr_nonnull(engine.links[0].policy);
     ck_assert_ptr_eq(engine.links[0].policy, engine.links[1].policy);
     ck_assert(span_is(policy_name(engine.links[0].policy), "far"));
@@ -289,18 +289,18 @@ START_TEST(links_are_damped_and_functions_not_unless_the_file_says_otherwise)
     struct config_bridge *config = loaded(file);
     ck_assert_ptr_nonnull(config);
     ck_assert(config_bridge_engine(config, 1, &engine));
-    ck_assert(damping_is_on(&engine.link_damping));
-    ck_assert(!damping_is_on(&engine.function_damping));
-    ck_assert_uint_eq(engine.hold_down_ns, 0);
-    ck_assert_uint_eq(engine.advertisement_interval_ns, 0);
+    ck_assert(damping_is_on(&engine.live.link_damping));
+    ck_assert(!damping_is_on(&engine.live.function_damping));
+    ck_assert_uint_eq(engine.live.hold_down_ns, 0);
+    ck_assert_uint_eq(engine.live.advertisement_interval_ns, 0);
     config_bridge_free(config);
     (void)snprintf(
         text, sizeof(text), "%sdamping: {links: false, functions: {enabled: true}}\n", file);
     config = loaded(text);
     ck_assert_ptr_nonnull(config);
     ck_assert(config_bridge_engine(config, 1, &engine));
-    ck_assert(!damping_is_on(&engine.link_damping));
-    ck_assert(damping_is_on(&engine.function_damping));
+    ck_assert(!damping_is_on(&engine.live.link_damping));
+    ck_assert(damping_is_on(&engine.live.function_damping));
     config_bridge_free(config);
 }
 END_TEST

@@ -161,7 +161,7 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert_uint_eq(discovery->summary_export.hold_down_ns, 2 * SEC_NS);
     ck_assert(
         span_is(discovery->summary_export.scope, "region") && discovery->summary_cache.enabled);
-    ck_assert_uint_eq(engine.memory_max, (size_t)128 * 1024 * 1024);
+    ck_assert_uint_eq(engine.live.memory_max, (size_t)128 * 1024 * 1024);
     ck_assert_uint_eq(engine.request_timeout_ns, NODE_REQUEST_TIMEOUT_NS);
     ck_assert_int_eq(config->log.level, LOG_LEVEL_DEBUG);
     ck_assert_int_eq(config->log.format, LOG_SINK_JSON);
@@ -244,7 +244,7 @@ START_TEST(little_is_needed)
     ck_assert(span_is(engine.member.url, "ws://127.0.0.1:1"));
     ck_assert_uint_eq(engine.function_count, 0);
     ck_assert_int_eq(engine.member.isolation.mode, ISOLATION_STRICT);
-    ck_assert_uint_eq(engine.memory_max, (size_t)1024 * 1024 * 1024);
+    ck_assert_uint_eq(engine.live.memory_max, (size_t)1024 * 1024 * 1024);
     ck_assert_uint_eq(config->admin.listen.port, 0);
     ck_assert_int_eq(config->log.level, LOG_LEVEL_INFO);
     struct runtime_cluster_port port = config_cluster_port(&config->node, &listen, &dial);

@@ -387,7 +387,7 @@ ask_all(size_t memory_max)
 {
     uint32_t refused = 0;
     struct node_config config = rig_config(functions, COUNT_OF(functions));
-    config.memory_max = memory_max;
+    config.live.memory_max = memory_max;
     rig_stop(&rig);
     rig_start(&rig, &config);
     rig_event(&rig, EVENT_ACCEPTED, CLIENT);
@@ -437,11 +437,11 @@ START_TEST(a_node_without_memory_is_not_created)
     struct node_config config = rig_config(functions, COUNT_OF(functions));
     struct log log = rig.log;
     for (size_t memory = 0; memory < 200000; memory += 1000) {
-        config.memory_max = memory;
+        config.live.memory_max = memory;
         struct node *node = node_create(&config, (struct hash_key){ 1, 2 }, 3, &log);
         node_free(node);
     }
-    config.memory_max = 0;
+    config.live.memory_max = 0;
     ck_assert_ptr_null(node_create(&config, (struct hash_key){ 1, 2 }, 3, &log));
 }
 END_TEST

@@ -583,7 +583,7 @@ START_TEST(without_memory_a_call_is_not_held)
 {
     static char cmds[65536];
     struct node_config config = rig_config(functions, COUNT_OF(functions));
-    config.memory_max = (size_t)8 * 1024 * 1024;
+    config.live.memory_max = (size_t)8 * 1024 * 1024;
     tear_down();
     set_up_with(&config);
     size_t at =
@@ -597,7 +597,7 @@ START_TEST(without_memory_a_call_is_not_held)
         if (rig_find(&rig, ACTION_SEND, CLIENT) != NULL) {
             break;
         }
-        ck_assert_uint_lt(open, config.memory_max / sizeof(cmds));
+        ck_assert_uint_lt(open, config.live.memory_max / sizeof(cmds));
     }
     expect("answer", rig_sent(&rig, CLIENT),
         ERROR(1003, "RPC execution failed", "out of memory", "u1"));

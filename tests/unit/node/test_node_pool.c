@@ -22,7 +22,7 @@ set_up(void)
     static const struct span seed = { (const uint8_t *)"ws://n1:1", 9 };
     struct node_config config = rig_config(NULL, 0);
     config.member.seeds = (struct text_list){ &seed, 1 };
-    config.leave_time_ns = 35 * SEC_NS;
+    config.live.leave_time_ns = 35 * SEC_NS;
     rig_start(&rig, &config);
     rig_dialed(&rig, rig_dial_ticket(&rig), SERVER, "a");
     rig_status(&rig, SERVER, SERVER, "i", KIND_SERVER);

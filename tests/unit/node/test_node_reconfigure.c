@@ -72,12 +72,12 @@ END_TEST
 
 START_TEST(without_memory_everything_stays)
 {
-    size_t memory_max = config.memory_max;
-    config.memory_max = node_memory_used(rig.node);
+    size_t memory_max = config.live.memory_max;
+    config.live.memory_max = node_memory_used(rig.node);
     ck_assert(node_reconfigure(rig.node, &config));
     config.functions = after;
     config.function_count = COUNT_OF(after);
-    config.memory_max = memory_max;
+    config.live.memory_max = memory_max;
     ck_assert(!node_reconfigure(rig.node, &config));
     ck_assert_ptr_nonnull(find(&before[0]));
     ck_assert_ptr_nonnull(find(&before[1]));
