@@ -84,7 +84,8 @@ rank_import(void *owner, const struct rib_import *import)
     if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, session);
     }
-    if (tried != NULL && session_awaits_restart(session, bridge->now.mono)) {
+    if ((tried != NULL || link_session_is_moving(&session->protocol)) &&
+        session_awaits_restart(session, bridge->now.mono)) {
         return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
     }
     if (tried != NULL) {
