@@ -10,6 +10,7 @@ import socket
 import subprocess
 import unittest
 
+import task_pages
 from world import (
     PATIENCE_SECONDS,
     ROOT,
@@ -42,8 +43,7 @@ def absent_node():
 
 def printed_commands(page, heading):
     """(host, command) of each prompt in a section of the manual."""
-    with open(os.path.join(ROOT, "docs", page), encoding="utf-8") as file:
-        section = file.read().split(f"## {heading}\n")[1].split("\n#")[0]
+    section = task_pages.read(page).split(f"## {heading}\n")[1].split("\n#")[0]
     return re.findall(r"(?m)^ {4}([\w-]+)# (.*)$", section)
 
 

@@ -33,12 +33,19 @@ ELSEWHERE = {
 # A row of the runbook's table: the host and the command that answer a question.
 QUESTION = re.compile(r"^\|[^|]*\? \| (\w+) \| `([^`]+)`", re.MULTILINE)
 CODE = re.compile(r"Code of the update: (\S+)")
+# A paragraph or a block of code inside a numbered step. It is indented by three more spaces than one outside a list.
+IN_A_STEP = re.compile(r"(?<=\n\n)(?: {3}| {7})\S.*\n(?:.+\n)*")
+
+
+def read(page):
+    """The text of a page, with the paragraphs and blocks of numbered steps indented like those outside a list."""
+    with open(os.path.join(ROOT, "docs", page), encoding="utf-8") as file:
+        return IN_A_STEP.sub(lambda part: re.sub(r"(?m)^ {3}", "", part[0]), file.read())
 
 
 def sections(page):
     """The text of each section, with its heading's line, by heading."""
-    with open(os.path.join(ROOT, "docs", page), encoding="utf-8") as file:
-        parts = re.split(r"(?m)^(?=##? )", file.read())[1:]
+    parts = re.split(r"(?m)^(?=##? )", read(page))[1:]
     return {part.partition("\n")[0].lstrip("# "): part for part in parts}
 
 

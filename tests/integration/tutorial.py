@@ -164,8 +164,7 @@ class TutorialTest(unittest.TestCase):
                       for name, address in zip(self.HOSTS, free_addresses())}
         for host in self.hosts.values():
             self.addCleanup(host.close)
-        with open(os.path.join(ROOT, "docs", self.PAGE), encoding="utf-8") as file:
-            self.page = file.read()
+        self.page = task_pages.read(self.PAGE)
         self.commands = 0
         self.code = ""  # of the last `peer update`
 
