@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stopping.h - the order in which a bridge leaves: enum stop_phase (docs/concepts/availability.md).
+ * stopping.h - the order in which a bridge leaves: enum stop_phase (docs/internals/failover.md).
  */
 #ifndef BRIDGE_STOPPING_H
 #define BRIDGE_STOPPING_H

@@ -51,11 +51,14 @@ class Server:
         self.routes = {}       # what was asked -> (URL or None, expiry)
         self.waiting = {}      # request id -> queue for the answer
         self.outboxes = {}     # URL -> queue of publications and announcements
+        self.held = []         # the names of functions in snapshots that wait for `released`
+        self.released = threading.Event()
         self.topics = serial_topics.Topics(self)
         self.services = serial_services.Services(self)
         self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
                          "dns_list": self.services.query, "catalog_query": self.query_catalog,
-                         "rpc_list": self.list_functions, "cluster_map": self.cluster_map, "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed)}
+                         "rpc_list": self.list_functions, "cluster_map": self.cluster_map, "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed),
+                         "stand_in_held": lambda _: [*self.held], "stand_in_release": lambda _: self.released.set()}
 
     def run(self):
         ws.Listener(self.config["port"], self.accept)
@@ -221,6 +224,8 @@ class Server:
         role = message.get("role")
         if role == "server":
             self.hear_peer(connection, message, dialed)
+        elif role == "fabric-gossip" and dialed and self.config["holds_snapshots"]:
+            self.hear_gossip_late(message)
         elif role == "fabric-gossip":
             self.hear_gossip(message)
         elif role == "fabric-message" and message["payload"].get("message_type") == "pubsub":
@@ -232,6 +237,14 @@ class Server:
             self.hear_client(connection, message)
         elif role in ("pubsub-publish", "pubsub-subscribe", "pubsub-unsubscribe"):
             self.topics.hear_client(connection, message)
+
+    def hear_gossip_late(self, message):
+        """A server reads its connections independently. Here the one that it dialed stops at the first functions, until it is released."""
+        self.held = [entry["identity"]["name"] for entry in message["payload"]["payload"].get("functions", [])]
+        if self.held:
+            self.released.wait()
+        self.hear_gossip(message)
+        self.held = []
 
     def hear_gossip(self, message):
         """News of members, subscriptions and service records that may travel go on to all members, the sender included."""

@@ -51,6 +51,6 @@ def sections(page):
 
 def after_a_tutorial():
     """With a crash after `link disable`, which the page says that a block survives."""
-    disable = "    eu# mpregctl link disable ap\n"
+    disable = "    eu# mpregctl link disable ap --all\n"
     return [sections(page)[heading].replace(disable, f"{disable}    eu# systemctl kill --signal=KILL mpreg-bridge\n")
             for page, heading in AFTER_A_TUTORIAL]
