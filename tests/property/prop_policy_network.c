@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/wire/built_in.h"
-#include "policy/policy_network.h"
+#include "policy/prove/policy_network.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 #include "tests/support/prove_world.h"

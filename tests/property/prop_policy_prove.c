@@ -8,7 +8,7 @@
 
 #include "core/wire/built_in.h"
 #include "policy/pattern.h"
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
 #include "tests/support/property.h"

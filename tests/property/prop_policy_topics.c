@@ -8,7 +8,7 @@
 #include "base/prng.h"
 #include "core/wire/pubsub.h"
 #include "policy/pattern.h"
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"

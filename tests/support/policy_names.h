@@ -6,7 +6,7 @@
 #include "policy/pattern.h"
 #include "policy/pattern_search.h"
 #include "policy/policy.h"
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 
 static inline const char *
 pattern_result_name(enum pattern_result result)

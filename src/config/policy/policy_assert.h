@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "config/yaml/yaml_errors.h"
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 
 struct policy_yaml;
 

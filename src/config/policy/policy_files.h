@@ -6,7 +6,7 @@
 #define CONFIG_POLICY_POLICY_FILES_H
 
 #include "config/policy/policy_yaml.h"
-#include "policy/policy_network.h"
+#include "policy/prove/policy_network.h"
 
 /* Those that say whose they are. */
 struct policy_files {

@@ -9,7 +9,7 @@
 #define CONFIG_POLICY_POLICY_YAML_KEYS_H
 
 #include "config/yaml/yaml_read.h"
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 
 #define POLICY_YAML_NO_HASH                                                                        \
     "has a '#', which is no wildcard in a policy; write ** for any number of segments"

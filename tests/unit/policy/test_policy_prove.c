@@ -2,7 +2,7 @@
 /*
  * test_policy_prove.c - what cannot be decided is said to be so, with its reason; nothing of it is said to hold.
  */
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 
 #include <check.h>
 #include <stdlib.h>

@@ -11,8 +11,8 @@
  * What is said to hold does hold, and every example was judged before it is shown. Where a budget ends or a template is too
  * crooked to follow, it says so.
  */
-#ifndef POLICY_POLICY_PROVE_H
-#define POLICY_POLICY_PROVE_H
+#ifndef POLICY_PROVE_POLICY_PROVE_H
+#define POLICY_PROVE_POLICY_PROVE_H
 
 #include "policy/policy.h"
 

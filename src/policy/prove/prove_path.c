@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_path.c - the federations that an advertisement passed, so that all demands on them and on the origin are met.
+ * prove_path.c - the federations that an advertisement passed, so that all demands on them and on the origin are met.
  *
  * A path has its origin first and last whoever shows it to the policy: our own federation on export, the far one
  * on import. Few are demanded, so the ends are tried in turn, and between them stands what is missing.
  */
 #include "core/limits.h"
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 /* Pairs of ends, and choices between them, that are tried. */
 #define TRIES_MAX 100000u

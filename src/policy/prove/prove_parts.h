@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_parts.h - demands on an advertisement, and one that meets them.
+ * prove_parts.h - demands on an advertisement, and one that meets them.
  *
- * Private to policy_prove*.c and policy_network.c. The demands on one part of it do not touch the other parts, so each part is solved
+ * Private to this folder. The demands on one part of it do not touch the other parts, so each part is solved
  * for itself, and only when there is a new demand on it.
  *
  * An advertisement may be judged several times in a row, by an export, the import behind it and so on: these are the
  * steps. What a step sees is what the steps before it made. All demands are on the advertisement as it was at first; a view
  * says what has become of it, so that a demand on what a step sees can be taken back to there.
  */
-#ifndef POLICY_POLICY_PROVE_PARTS_H
-#define POLICY_POLICY_PROVE_PARTS_H
+#ifndef POLICY_PROVE_PROVE_PARTS_H
+#define POLICY_PROVE_PROVE_PARTS_H
 
 #include "core/wire/version_range.h"
 #include "policy/policy_made.h"
-#include "policy/policy_prove.h"
 #include "policy/policy_rules.h"
+#include "policy/prove/policy_prove.h"
 
 /* Judgements in a row: two for each border. */
 #define PROVE_STEPS_MAX 10u
@@ -184,7 +184,7 @@ prove_may_be(const struct prove_demand *demands, struct span text)
     return right;
 }
 
-/* ---- policy_prove_view.c: what steps made of an advertisement, and demands taken back through that ---- */
+/* ---- prove_view.c: what steps made of an advertisement, and demands taken back through that ---- */
 
 /*
  * Demand something of what step `view` sees (the number of steps: of what comes out). Not solved.
@@ -210,7 +210,7 @@ MUST_CHECK enum prove_fit prove_accept(struct prover *prover, struct prove_case 
 /* Patterns to choose among; one, for a condition that is not there. */
 uint32_t prove_choices(const struct policy_patterns *patterns);
 
-/* ---- policy_prove_rules.c: the conditions of a rule as demands, and the ways not to fulfil them ---- */
+/* ---- prove_rules.c: the conditions of a rule as demands, and the ways not to fulfil them ---- */
 
 /* All conditions but those on name and id, of what a step sees. Not solved. */
 MUST_CHECK enum prove_fit prove_fulfil(struct prover *prover, struct prove_case *proven,
@@ -228,7 +228,20 @@ struct prove_demands {
 MUST_CHECK bool prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
     enum policy_direction direction, struct prove_demands *escapes);
 
-/* ---- policy_prove_search.c: from one example to the next, until one is judged as wanted ---- */
+/* ---- prove_apart.c: rules that need no search ---- */
+
+/* No function has the tags, or the resources, that both rules demand. */
+bool prove_sets_apart(const struct policy_rule *a, const struct policy_rule *b);
+
+/* No text is matched by the patterns at these places. A list without patterns matches everything. */
+bool prove_places_apart(const struct policy_patterns *a, uint32_t a_place,
+    const struct policy_patterns *b, uint32_t b_place);
+
+/* Of the names that the rule's pattern at `place` matches, it makes none that `patterns` match. */
+bool prove_made_apart(
+    const struct policy_patterns *patterns, const struct policy_rule *rule, uint32_t place);
+
+/* ---- prove_search.c: from one example to the next, until one is judged as wanted ---- */
 
 /* What all steps said of an example. What is in the verdicts lives until the scratch memory is reset. */
 struct prove_trail {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_search.c - examples are judged, and demands made of what the verdicts say.
+ * prove_search.c - examples are judged, and demands made of what the verdicts say.
  */
 
 #include "core/limits.h"
 #include "core/wire/built_in.h"
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 /* ---- Judging ----
  *

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_names.c - a name, and an id, that all demands on it are met by.
+ * prove_names.c - a name, and an id, that all demands on it are met by.
  *
  * Most questions are answered by a name at hand: the one before, the shortest that a pattern matches, or the ends of two
  * patterns that cannot meet. Only the others are searched for.
@@ -9,7 +9,7 @@
 #include "core/wire/built_in.h"
 #include "policy/pattern_search.h"
 #include "policy/policy_made.h"
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 struct pattern
 prove_literal(struct span name)

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_solve.c - demands are gathered, and met: version, tags, resources, scope, time.
+ * prove_solve.c - demands are gathered, and met: version, tags, resources, scope, time.
  */
 #include "base/buf.h"
 #include "core/limits.h"
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 /* What an example has where nothing is demanded. */
 #define USUAL_VERSION ((struct version){ .major = 1 })

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_rules.c - each condition of policy_evaluate.c once as it is, and once turned around.
+ * prove_rules.c - each condition of policy_evaluate.c once as it is, and once turned around.
  */
 
 #include "core/limits.h"
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 static void
 add(struct prove_demands *demands, const struct prove_demand *demand)

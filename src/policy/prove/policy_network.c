@@ -2,11 +2,11 @@
 /*
  * policy_network.c - a chain is proved as an assert is, with a target for each of its steps.
  */
-#include "policy/policy_network.h"
+#include "policy/prove/policy_network.h"
 
 #include <assert.h>
 
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 static_assert(POLICY_NETWORK_STEPS_MAX <= PROVE_STEPS_MAX, "every chain has its views");
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * policy_prove_view.c - back through what rules rewrote, and forward through one more rule.
+ * prove_view.c - back through what rules rewrote, and forward through one more rule.
  *
  * Most renames put another beginning and another end around the same wildcards. So a name is x with some text around it
  * at each step, and a pattern of any step is a demand on x. A pattern that begins with more than what stands before x fixes a
  * beginning of x: then all that was said of x is said of what is left of it.
  */
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 #include "policy/pattern_search.h"
 

@@ -5,10 +5,10 @@
  * A "never" is asked of each rule that accepts: is there an advertisement of the question that it is the first to match? An
  * "always" is asked of each rule that rejects, and of the default behind all of them.
  */
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 
 #include "policy/pattern_search.h"
-#include "policy/policy_prove_parts.h"
+#include "policy/prove/prove_parts.h"
 
 struct proving {
     struct prover prover;
@@ -321,72 +321,6 @@ search_lost(struct proving *proving, struct prove_case *proven, uint32_t functio
     if (possible && !proving->search.found) {
         search_solved(proving, proven);
     }
-}
-
-/* ---- Rules that are apart ----
- *
- * Which rules have nothing to do with a question, at a glance: most rules of a large policy. What is called apart is; the rest
- * needs a search.
- */
-
-static bool
-matches_apart(const struct policy_set_match *a, const struct policy_set_match *b)
-{
-    return policy_set_is_barred(a, &b->none) || policy_set_is_barred(b, &a->none);
-}
-
-/* No function has the tags, or the resources, that both rules demand. */
-static bool
-prove_sets_apart(const struct policy_rule *a, const struct policy_rule *b)
-{
-    return a->more != NULL && b->more != NULL &&
-           (matches_apart(&a->more->tags, &b->more->tags) ||
-               matches_apart(&a->more->resources, &b->more->resources));
-}
-
-/* No text is matched by the patterns at these places. A list without patterns matches everything. */
-static bool
-prove_places_apart(const struct policy_patterns *a, uint32_t a_place,
-    const struct policy_patterns *b, uint32_t b_place)
-{
-    return a->count > 0 && b->count > 0 &&
-           prove_patterns_apart(&a->items[a_place], &b->items[b_place]);
-}
-
-/* How the names begin and end that the rule makes. */
-static struct pattern
-ends_of_made(const struct policy_rule *rule, uint32_t place)
-{
-    const struct pattern_template *made = &rule->rewrites->function;
-    if (made->part_count == 0) {
-        return rule->functions.items[place];
-    }
-    const struct pattern_part *first = &made->parts[0];
-    const struct pattern_part *last = &made->parts[made->part_count - 1];
-    if (made->part_count == 1 && first->kind == PATTERN_LITERAL) {
-        return prove_literal(first->text);
-    }
-    return (struct pattern){
-        .prefix = first->kind == PATTERN_LITERAL ? first->text : SPAN_NONE,
-        .suffix = last->kind == PATTERN_LITERAL ? last->text : SPAN_NONE,
-        .part_count = made->part_count,
-    };
-}
-
-/* Of the names that the rule's pattern at `place` matches, it makes none that `patterns` match. */
-static bool
-prove_made_apart(
-    const struct policy_patterns *patterns, const struct policy_rule *rule, uint32_t place)
-{
-    if (patterns->count == 0 || rule->functions.count == 0) {
-        return false;
-    }
-    struct pattern made = ends_of_made(rule, place);
-    bool apart = true;
-    for (uint32_t i = 0; i < patterns->count && apart; i++) {
-        apart = prove_patterns_apart(&patterns->items[i], &made);
-    }
-    return apart;
 }
 
 /* ---- Targets ---- */

@@ -7,10 +7,10 @@
  * export but the first needs a rule with transit. Names are followed through the renames. As with asserts
  * (policy_prove.h), what passes is shown by a function that does, which the policies have judged; that nothing passes is proved.
  */
-#ifndef POLICY_POLICY_NETWORK_H
-#define POLICY_POLICY_NETWORK_H
+#ifndef POLICY_PROVE_POLICY_NETWORK_H
+#define POLICY_PROVE_POLICY_NETWORK_H
 
-#include "policy/policy_prove.h"
+#include "policy/prove/policy_prove.h"
 
 /* Borders in a chain: no function crosses more. */
 #define POLICY_NETWORK_HOPS_MAX  ADVERTISEMENT_HOPS_DEFAULT
