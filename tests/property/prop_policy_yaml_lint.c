@@ -8,6 +8,7 @@
 
 #include "base/prng.h"
 #include "config/policy/policy_yaml.h"
+#include "policy/policy_collision.h"
 #include "policy/policy_include.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"

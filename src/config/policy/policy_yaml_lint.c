@@ -6,6 +6,8 @@
 
 #include "config/policy/policy_yaml_parts.h"
 #include "config/policy/policy_yaml_renames.h"
+#include "policy/policy_before.h"
+#include "policy/policy_collision.h"
 #include "policy/policy_include.h"
 
 struct linter {

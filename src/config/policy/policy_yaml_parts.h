@@ -52,8 +52,11 @@ void policy_yaml_report_memory(struct policy_yaml_loader *loader);
 /* The scalar that item `position` of a list was read from, which may be the list itself. */
 const struct yaml_node *policy_yaml_text_node(const struct yaml_node *list, size_t position);
 
-/* Links, ids, and by the two below all else in the rules. Fills `ids`. */
+/* Links, ids, and by the three below all else in the rules. Fills `ids`. */
 void policy_yaml_check_rules(struct policy_yaml_loader *loader);
+
+/* Warn of texts in a rule's `match` that use the wildcards or negations of another language. `match` may be NULL. */
+void policy_yaml_check_notation(struct policy_yaml_loader *loader, const struct yaml_node *match);
 
 /* Templates use what was captured. */
 void policy_yaml_check_templates(struct policy_yaml_loader *loader,

@@ -9,7 +9,7 @@
 #define CONFIG_POLICY_POLICY_YAML_RENAMES_H
 
 #include "base/arena.h"
-#include "policy/policy_include.h"
+#include "policy/policy_rule_view.h"
 
 struct policy_rename_end;
 

@@ -3,7 +3,7 @@
  * test_policy_before.c - of ten thousand rules only those are compared with a rule that have something to do with it.
  * That none is missing is what tests/property/prop_policy_yaml_lint.c looks at.
  */
-#include "policy/policy_include.h"
+#include "policy/policy_before.h"
 
 #include <check.h>
 #include <stdio.h>
