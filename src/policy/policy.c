@@ -18,8 +18,9 @@
 
 struct compiler {
     struct arena *arena;
-    struct map ids;        /* of the direction's rules so far: struct policy_rule */
-    uint32_t change_count; /* times in the `valid` keys so far */
+    struct map ids;                   /* of the direction's rules so far: struct policy_rule */
+    uint32_t change_count;            /* times in the `valid` keys so far */
+    enum route_freedom route_freedom; /* the most that the conditions so far allow */
     struct policy_fault fault;
 };
 
@@ -142,13 +143,6 @@ compile_template(struct compiler *compiler, struct span text,
 }
 
 static bool
-compile_version(struct compiler *compiler, struct span text, struct version_constraint *version)
-{
-    bool fine = text.size == 0 || version_constraint_parse(text, version);
-    return fine || fail(compiler, POLICY_BAD_VERSION, text);
-}
-
-static bool
 check_name(struct compiler *compiler, struct span name)
 {
     return policy_is_name(name) || fail(compiler, POLICY_BAD_TEMPLATE, name);
@@ -199,33 +193,34 @@ static bool
 compile_conditions(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
 {
-    const struct text_list *const lists[] = { &source->tags.all, &source->tags.any,
-        &source->tags.none, &source->resources.all, &source->resources.any, &source->resources.none,
-        &source->scopes, &source->origins, &source->path_includes, &source->path_excludes,
-        &source->spec_digests };
-    bool needed = source->has_max_hops || source->version.size > 0 || source->has_valid_from ||
-                  source->has_valid_until;
-    for (size_t i = 0; i < COUNT_OF(lists); i++) {
-        needed = needed || lists[i]->count > 0;
+    struct policy_terms terms;
+    struct span bad_text = SPAN_NONE;
+    enum policy_result result = policy_terms_compile(source, compiler->arena, &terms, &bad_text);
+    if (result != POLICY_OK) {
+        return fail(compiler, result, bad_text);
     }
-    if (!needed) {
+    if (terms.count == 0 && !source->has_valid_from && !source->has_valid_until) {
         return true;
     }
     struct policy_conditions *more = take(compiler, sizeof(*more));
     if (more == NULL) {
         return false;
     }
-    struct text_list *const copies[] = { &more->tags.all, &more->tags.any, &more->tags.none,
-        &more->resources.all, &more->resources.any, &more->resources.none, &more->scopes,
-        &more->origins, &more->path_includes, &more->path_excludes, &more->spec_digests };
-    more->hops_max = source->has_max_hops ? source->max_hops : UINT32_MAX;
+    more->terms = terms;
     more->valid_from = source->has_valid_from ? source->valid_from : POLICY_VALID_FROM_EVER;
     more->valid_until = source->has_valid_until ? source->valid_until : POLICY_VALID_FOR_EVER;
     compiler->change_count += (uint32_t)source->has_valid_from + (uint32_t)source->has_valid_until;
     rule->more = more;
-    bool done = compile_version(compiler, source->version, &more->version);
-    for (size_t i = 0; done && i < COUNT_OF(lists); i++) {
-        done = copy_list(compiler, lists[i], copies[i]);
+    bool done = true;
+    for (uint32_t i = 0; done && i < terms.count; i++) {
+        struct policy_term *term = &terms.items[i];
+        if (policy_condition_has_texts(term->row)) {
+            const struct text_list borrowed = term->texts;
+            done = copy_list(compiler, &borrowed, &term->texts);
+        }
+        if (term->row->attribute->route_freedom < compiler->route_freedom) {
+            compiler->route_freedom = term->row->attribute->route_freedom;
+        }
     }
     return done;
 }
@@ -390,26 +385,18 @@ compile_changes(
 }
 
 static struct policy_settings
-settings_of(const struct policy_source *source)
+settings_of(const struct policy_source *source, enum route_freedom route_freedom)
 {
     struct policy_settings settings = {
         .import_limits = source->import_limits,
         .overlap = source->overlap,
         .report = source->report,
         .withdraw_max_percent = source->has_withdraw_max ? source->withdraw_max_percent : 100,
-        .route_freedom = ROUTE_ANY_ORIGIN,
+        .route_freedom = route_freedom,
     };
-    for (uint32_t direction = 0; direction < COUNT_OF(source->rules); direction++) {
-        for (uint32_t i = 0; i < source->rule_count[direction]; i++) {
-            const struct policy_rule_source *rule = &source->rules[direction][i];
-            settings.passes_through |=
-                direction == POLICY_EXPORT && rule->transit && rule->action == POLICY_ACCEPT;
-            if (rule->has_max_hops || rule->path_includes.count + rule->path_excludes.count > 0) {
-                settings.route_freedom = ROUTE_AS_ANNOUNCED;
-            } else if (rule->origins.count > 0 && settings.route_freedom == ROUTE_ANY_ORIGIN) {
-                settings.route_freedom = ROUTE_ANY_PATH;
-            }
-        }
+    for (uint32_t i = 0; i < source->rule_count[POLICY_EXPORT]; i++) {
+        const struct policy_rule_source *rule = &source->rules[POLICY_EXPORT][i];
+        settings.passes_through |= rule->transit && rule->action == POLICY_ACCEPT;
     }
     return settings;
 }
@@ -418,13 +405,15 @@ settings_of(const struct policy_source *source)
 static enum policy_result
 compile(const struct policy_source *source, struct policy *policy, struct policy_fault *fault)
 {
-    struct compiler compiler = { .arena = &policy->arena, .fault.subject = source->subject };
+    struct compiler compiler = {
+        .arena = &policy->arena, .route_freedom = ROUTE_ANY_ORIGIN, .fault.subject = source->subject
+    };
     bool done =
         copy_text(&compiler, source->name, &policy->name) &&
         compile_direction(&compiler, source, POLICY_EXPORT, &policy->rules[POLICY_EXPORT]) &&
         compile_direction(&compiler, source, POLICY_IMPORT, &policy->rules[POLICY_IMPORT]) &&
         compile_changes(&compiler, source, policy);
-    policy->settings = settings_of(source);
+    policy->settings = settings_of(source, compiler.route_freedom);
     policy->subject = source->subject;
     *fault = done ? (struct policy_fault){ .result = POLICY_OK } : compiler.fault;
     return fault->result;

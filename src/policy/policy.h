@@ -129,7 +129,8 @@ struct policy_rule_source {
     uint32_t column;
     struct text_list functions;    /* patterns, one of which must match; empty: any name */
     struct text_list function_ids; /* likewise */
-    struct span version;           /* constraint */
+    /* From here to `path_excludes`: one operand for each row of the table in policy_condition.h. */
+    struct span version; /* constraint */
     struct policy_set_match tags;
     struct policy_set_match resources;
     struct text_list scopes;

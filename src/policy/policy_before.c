@@ -7,19 +7,49 @@
  */
 #include "policy/policy_before.h"
 
-static struct span
-sample_text(const struct text_list *any)
+/* An advertisement satisfies the term if it has this many of the term's first texts. */
+static uint32_t
+required_count(const struct policy_term *term)
 {
-    return any->count > 0 ? any->items[0] : SPAN_NONE;
+    switch (term->row->comparison) {
+    case POLICY_HAS_ALL:
+        return term->texts.count;
+    case POLICY_HAS_ANY:
+        return 1;
+    case POLICY_HAS_NONE:
+    case POLICY_IN_RANGE:
+    case POLICY_MAX_HOPS:
+        break;
+    }
+    return 0;
 }
 
-/* All that must be there, and one of those of which one must. .items NULL: no memory. */
-static struct text_list
-sample_texts(const struct text_list *all, const struct text_list *any, struct arena *scratch)
+/* Give the sample the texts that the terms require. false: no memory. */
+static bool
+fill_sample(const struct policy_terms *terms, struct arena *scratch, struct advertisement *sample)
 {
-    struct text_list sample = text_list_append(scratch, all, sample_text(any));
-    sample.count -= any->count == 0;
-    return sample;
+    size_t capacity = 0;
+    for (uint32_t i = 0; i < terms->count; i++) {
+        capacity += required_count(&terms->items[i]);
+    }
+    struct span *items = arena_take(scratch, capacity * sizeof(*items));
+    for (size_t i = 0; items != NULL && i < POLICY_ATTRIBUTE_COUNT; i++) {
+        const struct policy_attribute_row *attribute = &policy_attributes[i];
+        uint32_t count = 0;
+        for (uint32_t j = 0; j < terms->count; j++) {
+            const struct policy_term *term = &terms->items[j];
+            for (uint32_t k = 0; term->row->attribute == attribute && k < required_count(term);
+                 k++) {
+                items[count++] = term->texts.items[k];
+            }
+        }
+        if (count > 0) {
+            policy_attribute_set(
+                attribute, sample, (struct text_list){ .items = items, .count = count });
+            items += count;
+        }
+    }
+    return items != NULL;
 }
 
 bool
@@ -27,17 +57,10 @@ policy_before_begin(struct policy_before *before, const struct policy *policy,
     enum policy_direction direction, uint32_t rule, const struct policy_rule_view *view,
     struct arena *scratch)
 {
-    const struct policy_rule_source *source = view->source;
     struct advertisement sample = {
         .identity = { .name = view->sample_names[0], .function_id = view->sample_ids[0] },
-        .tags = sample_texts(&source->tags.all, &source->tags.any, scratch),
-        .resources = sample_texts(&source->resources.all, &source->resources.any, scratch),
-        .scope = sample_text(&source->scopes),
-        .origin = sample_text(&source->origins),
-        .spec_digest = sample_text(&source->spec_digests),
-        .path = source->path_includes,
     };
-    if (sample.tags.items == NULL || sample.resources.items == NULL) {
+    if (!fill_sample(&view->terms, scratch, &sample)) {
         return false;
     }
     before->end = rule;

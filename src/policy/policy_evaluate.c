@@ -18,39 +18,17 @@
 #define REASON_NAMESPACE SPAN("the service would lack a name or a namespace")
 
 static bool
-set_matches(const struct policy_set_match *match, const struct text_list *set)
-{
-    return text_list_includes(set, &match->all) &&
-           (match->any.count == 0 || policy_lists_meet(&match->any, set)) &&
-           !policy_lists_meet(&match->none, set);
-}
-
-static bool
 name_matches(const struct policy_patterns *patterns, struct span name)
 {
     return patterns->count == 0 || pattern_match_any(patterns->items, patterns->count, name, NULL);
 }
 
 static bool
-text_matches(const struct text_list *allowed, struct span text)
-{
-    return allowed->count == 0 || text_list_has(allowed, text);
-}
-
-static bool
 more_matches(
     const struct policy_conditions *more, const struct advertisement *advertisement, struct wall at)
 {
-    return version_satisfies(advertisement->identity.version, &more->version) &&
-           set_matches(&more->tags, &advertisement->tags) &&
-           set_matches(&more->resources, &advertisement->resources) &&
-           text_matches(&more->scopes, advertisement->scope) &&
-           text_matches(&more->origins, advertisement->origin) &&
-           text_matches(&more->spec_digests, advertisement->spec_digest) &&
-           advertisement->path.count <= more->hops_max &&
-           text_list_includes(&advertisement->path, &more->path_includes) &&
-           !policy_lists_meet(&more->path_excludes, &advertisement->path) &&
-           at.ns >= more->valid_from.ns && at.ns < more->valid_until.ns;
+    return policy_terms_match(&more->terms, advertisement) && at.ns >= more->valid_from.ns &&
+           at.ns < more->valid_until.ns;
 }
 
 /* What another federation serves is let through only by a rule that says so. */

@@ -68,19 +68,6 @@ any_holds(struct walk *walk, const struct text_list *wanted, enum policy_conditi
     return wanted->count == 0 || fail(walk, condition, SPAN_NONE);
 }
 
-/* `condition` is the one on all of the set; those on any and none of it follow. */
-static bool
-set_holds(struct walk *walk, const struct policy_set_match *match, enum policy_condition condition,
-    const struct text_list *list)
-{
-    bool is_tags = condition == POLICY_CONDITION_TAGS_ALL;
-    return each_holds(walk, &match->all, true, condition, list) &&
-           any_holds(walk, &match->any,
-               is_tags ? POLICY_CONDITION_TAGS_ANY : POLICY_CONDITION_RESOURCES_ANY, list) &&
-           each_holds(walk, &match->none, false,
-               is_tags ? POLICY_CONDITION_TAGS_NONE : POLICY_CONDITION_RESOURCES_NONE, list);
-}
-
 static bool
 version_holds(struct walk *walk, struct span text)
 {
@@ -95,17 +82,6 @@ version_holds(struct walk *walk, struct span text)
 }
 
 static bool
-path_holds(struct walk *walk, const struct policy_rule_source *rule)
-{
-    const struct text_list *path = &walk->advertisement->path;
-    if (rule->has_max_hops && path->count > rule->max_hops) {
-        return fail(walk, POLICY_CONDITION_PATH_MAX_HOPS, SPAN_NONE);
-    }
-    return each_holds(walk, &rule->path_includes, true, POLICY_CONDITION_PATH_INCLUDES, path) &&
-           each_holds(walk, &rule->path_excludes, false, POLICY_CONDITION_PATH_EXCLUDES, path);
-}
-
-static bool
 transit_holds(struct walk *walk, const struct policy_rule_source *rule)
 {
     bool passes_through = walk->direction == POLICY_EXPORT && walk->advertisement->path.count > 1;
@@ -114,34 +90,72 @@ transit_holds(struct walk *walk, const struct policy_rule_source *rule)
 }
 
 static bool
-validity_holds(struct walk *walk, const struct policy_rule_source *rule)
+is_one_of(struct walk *walk, const struct text_list *allowed, enum policy_condition condition,
+    struct span text)
 {
-    if (rule->has_valid_from && walk->at.ns < rule->valid_from.ns) {
-        return fail(walk, POLICY_CONDITION_VALID_FROM, SPAN_NONE);
+    return any_holds(walk, allowed, condition, &(struct text_list){ .items = &text, .count = 1 });
+}
+
+/* Does not use the columns of the table of conditions, so that tests can compare this file with the evaluator. */
+static bool
+condition_holds(
+    struct walk *walk, const struct policy_rule_source *rule, enum policy_condition condition)
+{
+    const struct advertisement *in = walk->advertisement;
+    switch (condition) {
+    case POLICY_CONDITION_NONE:
+        break;
+    case POLICY_CONDITION_FUNCTION:
+        return patterns_hold(walk, &rule->functions, condition, in->identity.name);
+    case POLICY_CONDITION_FUNCTION_ID:
+        return patterns_hold(walk, &rule->function_ids, condition, in->identity.function_id);
+    case POLICY_CONDITION_VERSION:
+        return version_holds(walk, rule->version);
+    case POLICY_CONDITION_TAGS_ALL:
+        return each_holds(walk, &rule->tags.all, true, condition, &in->tags);
+    case POLICY_CONDITION_TAGS_ANY:
+        return any_holds(walk, &rule->tags.any, condition, &in->tags);
+    case POLICY_CONDITION_TAGS_NONE:
+        return each_holds(walk, &rule->tags.none, false, condition, &in->tags);
+    case POLICY_CONDITION_RESOURCES_ALL:
+        return each_holds(walk, &rule->resources.all, true, condition, &in->resources);
+    case POLICY_CONDITION_RESOURCES_ANY:
+        return any_holds(walk, &rule->resources.any, condition, &in->resources);
+    case POLICY_CONDITION_RESOURCES_NONE:
+        return each_holds(walk, &rule->resources.none, false, condition, &in->resources);
+    case POLICY_CONDITION_SCOPE:
+        return is_one_of(walk, &rule->scopes, condition, in->scope);
+    case POLICY_CONDITION_ORIGIN:
+        return is_one_of(walk, &rule->origins, condition, in->origin);
+    case POLICY_CONDITION_SPEC_DIGEST:
+        return is_one_of(walk, &rule->spec_digests, condition, in->spec_digest);
+    case POLICY_CONDITION_PATH_MAX_HOPS:
+        return !rule->has_max_hops || in->path.count <= rule->max_hops ||
+               fail(walk, condition, SPAN_NONE);
+    case POLICY_CONDITION_PATH_INCLUDES:
+        return each_holds(walk, &rule->path_includes, true, condition, &in->path);
+    case POLICY_CONDITION_PATH_EXCLUDES:
+        return each_holds(walk, &rule->path_excludes, false, condition, &in->path);
+    case POLICY_CONDITION_TRANSIT:
+        return transit_holds(walk, rule);
+    case POLICY_CONDITION_VALID_FROM:
+        return !rule->has_valid_from || walk->at.ns >= rule->valid_from.ns ||
+               fail(walk, condition, SPAN_NONE);
+    case POLICY_CONDITION_VALID_UNTIL:
+        return !rule->has_valid_until || walk->at.ns < rule->valid_until.ns ||
+               fail(walk, condition, SPAN_NONE);
     }
-    bool over = rule->has_valid_until && walk->at.ns >= rule->valid_until.ns;
-    return !over || fail(walk, POLICY_CONDITION_VALID_UNTIL, SPAN_NONE);
+    return true;
 }
 
 static bool
 rule_holds(struct walk *walk, const struct policy_rule_source *rule)
 {
-    const struct advertisement *advertisement = walk->advertisement;
-    const struct function_identity *identity = &advertisement->identity;
-    struct text_list scope = { .items = &advertisement->scope, .count = 1 };
-    struct text_list origin = { .items = &advertisement->origin, .count = 1 };
-    struct text_list spec_digest = { .items = &advertisement->spec_digest, .count = 1 };
-    return patterns_hold(walk, &rule->functions, POLICY_CONDITION_FUNCTION, identity->name) &&
-           patterns_hold(
-               walk, &rule->function_ids, POLICY_CONDITION_FUNCTION_ID, identity->function_id) &&
-           version_holds(walk, rule->version) &&
-           set_holds(walk, &rule->tags, POLICY_CONDITION_TAGS_ALL, &advertisement->tags) &&
-           set_holds(
-               walk, &rule->resources, POLICY_CONDITION_RESOURCES_ALL, &advertisement->resources) &&
-           any_holds(walk, &rule->scopes, POLICY_CONDITION_SCOPE, &scope) &&
-           any_holds(walk, &rule->origins, POLICY_CONDITION_ORIGIN, &origin) &&
-           any_holds(walk, &rule->spec_digests, POLICY_CONDITION_SPEC_DIGEST, &spec_digest) &&
-           path_holds(walk, rule) && transit_holds(walk, rule) && validity_holds(walk, rule);
+    bool holds = true;
+    for (enum policy_condition each = 0; holds && each < POLICY_CONDITION_COUNT; each++) {
+        holds = condition_holds(walk, rule, each);
+    }
+    return holds;
 }
 
 bool
@@ -178,50 +192,4 @@ policy_explain(const struct policy_source *source, enum policy_direction directi
         }
     }
     return !walk.out_of_memory;
-}
-
-const char *
-policy_condition_name(enum policy_condition condition)
-{
-    switch (condition) {
-    case POLICY_CONDITION_NONE:
-        return "none";
-    case POLICY_CONDITION_FUNCTION:
-        return "function";
-    case POLICY_CONDITION_FUNCTION_ID:
-        return "function_id";
-    case POLICY_CONDITION_VERSION:
-        return "version";
-    case POLICY_CONDITION_TAGS_ALL:
-        return "tags.all";
-    case POLICY_CONDITION_TAGS_ANY:
-        return "tags.any";
-    case POLICY_CONDITION_TAGS_NONE:
-        return "tags.none";
-    case POLICY_CONDITION_RESOURCES_ALL:
-        return "resources.all";
-    case POLICY_CONDITION_RESOURCES_ANY:
-        return "resources.any";
-    case POLICY_CONDITION_RESOURCES_NONE:
-        return "resources.none";
-    case POLICY_CONDITION_SCOPE:
-        return "scope";
-    case POLICY_CONDITION_ORIGIN:
-        return "origin";
-    case POLICY_CONDITION_SPEC_DIGEST:
-        return "spec_digest";
-    case POLICY_CONDITION_PATH_MAX_HOPS:
-        return "path.max_hops";
-    case POLICY_CONDITION_PATH_INCLUDES:
-        return "path.includes";
-    case POLICY_CONDITION_PATH_EXCLUDES:
-        return "path.excludes";
-    case POLICY_CONDITION_TRANSIT:
-        return "transit";
-    case POLICY_CONDITION_VALID_FROM:
-        return "valid.from";
-    case POLICY_CONDITION_VALID_UNTIL:
-        return "valid.until";
-    }
-    return "unknown";
 }

@@ -9,33 +9,7 @@
 #ifndef POLICY_POLICY_EXPLAIN_H
 #define POLICY_POLICY_EXPLAIN_H
 
-#include "policy/policy.h"
-
-/* In the order in which a rule's conditions are tried. */
-enum policy_condition {
-    POLICY_CONDITION_NONE = 0, /* none failed: the rule matches */
-    POLICY_CONDITION_FUNCTION,
-    POLICY_CONDITION_FUNCTION_ID,
-    POLICY_CONDITION_VERSION,
-    POLICY_CONDITION_TAGS_ALL,
-    POLICY_CONDITION_TAGS_ANY,
-    POLICY_CONDITION_TAGS_NONE,
-    POLICY_CONDITION_RESOURCES_ALL,
-    POLICY_CONDITION_RESOURCES_ANY,
-    POLICY_CONDITION_RESOURCES_NONE,
-    POLICY_CONDITION_SCOPE,
-    POLICY_CONDITION_ORIGIN,
-    POLICY_CONDITION_SPEC_DIGEST,
-    POLICY_CONDITION_PATH_MAX_HOPS,
-    POLICY_CONDITION_PATH_INCLUDES,
-    POLICY_CONDITION_PATH_EXCLUDES,
-    POLICY_CONDITION_TRANSIT, /* it was imported, and this rule accepts only what our cluster serves */
-    POLICY_CONDITION_VALID_FROM,
-    POLICY_CONDITION_VALID_UNTIL,
-};
-
-/* As it is written in a rule: "tags.none". "none" when none failed. */
-const char *policy_condition_name(enum policy_condition condition);
+#include "policy/policy_condition.h"
 
 /* One rule that was tried. */
 struct policy_step {

@@ -4,32 +4,7 @@
  */
 #include "policy/policy_include.h"
 
-#include "core/wire/version_range.h"
 #include "policy/pattern_search.h"
-
-static bool
-version_includes(const struct version_constraint *whole, const struct version_constraint *part)
-{
-    struct version_range outer = version_range_of(whole);
-    struct version_range inner = version_range_of(part);
-    return version_range_includes(&outer, &inner);
-}
-
-/* Whoever is one of `part` is one of `whole`; an empty list is no condition. */
-static bool
-choice_includes(const struct text_list *whole, const struct text_list *part)
-{
-    return whole->count == 0 || (part->count > 0 && text_list_includes(whole, part));
-}
-
-static bool
-set_includes(const struct policy_set_match *whole, const struct policy_set_match *part)
-{
-    bool any_holds =
-        policy_lists_meet(&part->all, &whole->any) || choice_includes(&whole->any, &part->any);
-    return text_list_includes(&part->all, &whole->all) && any_holds &&
-           text_list_includes(&part->none, &whole->none);
-}
 
 static bool
 names_include(const struct pattern *whole, uint32_t whole_count, const struct pattern *part,
@@ -88,26 +63,15 @@ bool
 policy_rule_includes(const struct policy_rule_view *earlier, const struct policy_rule_view *later,
     struct arena *scratch)
 {
-    const struct policy_rule_source *whole = earlier->source;
-    const struct policy_rule_source *part = later->source;
     bool transit_holds = earlier->takes_transit || !later->takes_transit;
-    bool hops_hold =
-        !whole->has_max_hops || (part->has_max_hops && part->max_hops <= whole->max_hops);
     /* The samples first: they decide most questions. */
     return are_comparable(earlier, later) &&
            matches_samples(earlier->functions, earlier->function_count, later->sample_names,
                later->function_count) &&
            matches_samples(earlier->function_ids, earlier->function_id_count, later->sample_ids,
                later->function_id_count) &&
-           version_includes(&earlier->version, &later->version) &&
-           set_includes(&whole->tags, &part->tags) &&
-           set_includes(&whole->resources, &part->resources) &&
-           choice_includes(&whole->scopes, &part->scopes) &&
-           choice_includes(&whole->origins, &part->origins) &&
-           choice_includes(&whole->spec_digests, &part->spec_digests) && hops_hold &&
-           transit_holds && validity_includes(whole, part) &&
-           text_list_includes(&part->path_includes, &whole->path_includes) &&
-           text_list_includes(&part->path_excludes, &whole->path_excludes) &&
+           policy_terms_include(&earlier->terms, &later->terms) && transit_holds &&
+           validity_includes(earlier->source, later->source) &&
            names_include(earlier->functions, earlier->function_count, later->functions,
                later->function_count, scratch) &&
            names_include(earlier->function_ids, earlier->function_id_count, later->function_ids,
@@ -117,16 +81,7 @@ policy_rule_includes(const struct policy_rule_view *earlier, const struct policy
 const char *
 policy_rule_contradiction(const struct policy_rule_view *view)
 {
-    const struct policy_rule_source *source = view->source;
-    struct version_range versions = version_range_of(&view->version);
-    if (version_range_is_empty(&versions)) {
-        return "version";
-    }
-    if (policy_set_is_barred(&source->tags, &source->tags.none)) {
-        return "tags";
-    }
-    if (policy_set_is_barred(&source->resources, &source->resources.none)) {
-        return "resources";
-    }
-    return policy_lists_meet(&source->path_includes, &source->path_excludes) ? "path" : NULL;
+    const struct policy_attribute_row *attribute =
+        policy_terms_find_conflict(&view->terms, &view->terms);
+    return attribute == NULL ? NULL : attribute->key;
 }

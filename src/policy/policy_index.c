@@ -209,12 +209,16 @@ look_up_insides(struct policy_search *search, enum policy_key_kind kind, struct 
 }
 
 static void
-look_up_texts(
-    struct policy_search *search, enum policy_key_kind kind, const struct text_list *texts)
+look_up_attribute(struct policy_search *search, const struct policy_key_attribute *indexed,
+    const struct advertisement *advertisement)
 {
-    uint32_t count = has_kind(&search->rules->index, kind) ? texts->count : 0;
-    for (uint32_t i = 0; i < count; i++) {
-        look_up(search, policy_key_of(kind, texts->items[i]).hash);
+    if (!has_kind(&search->rules->index, indexed->kind)) {
+        return;
+    }
+    struct text_list texts =
+        policy_attribute_get(&policy_attributes[indexed->attribute], advertisement);
+    for (uint32_t i = 0; i < texts.count; i++) {
+        look_up(search, policy_key_of(indexed->kind, texts.items[i]).hash);
     }
 }
 
@@ -222,20 +226,15 @@ static void
 look_up_all(struct policy_search *search, const struct advertisement *advertisement)
 {
     const struct function_identity *identity = &advertisement->identity;
-    const struct text_list scope = { .items = &advertisement->scope, .count = 1 };
-    const struct text_list origin = { .items = &advertisement->origin, .count = 1 };
-
     look_up_beginnings(search, &policy_name_ends, identity->name);
     look_up_endings(search, &policy_name_ends, identity->name);
     look_up_beginnings(search, &policy_id_ends, identity->function_id);
     look_up_endings(search, &policy_id_ends, identity->function_id);
     look_up_insides(search, POLICY_KEY_NAME_INSIDE, identity->name);
     look_up_insides(search, POLICY_KEY_ID_INSIDE, identity->function_id);
-    look_up_texts(search, POLICY_KEY_TAG, &advertisement->tags);
-    look_up_texts(search, POLICY_KEY_RESOURCE, &advertisement->resources);
-    look_up_texts(search, POLICY_KEY_PATH, &advertisement->path);
-    look_up_texts(search, POLICY_KEY_SCOPE, &scope);
-    look_up_texts(search, POLICY_KEY_ORIGIN, &origin);
+    for (size_t i = 0; i < COUNT_OF(policy_key_attributes); i++) {
+        look_up_attribute(search, &policy_key_attributes[i], advertisement);
+    }
 }
 
 void

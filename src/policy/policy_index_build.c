@@ -68,25 +68,40 @@ struct demand {
     bool all; /* of the texts must be there; otherwise one of texts or patterns */
 };
 
-#define DEMANDS_MAX 9u
+/* The patterns of name and id, and the terms. */
+#define DEMANDS_MAX (2 + POLICY_CONDITION_ROW_COUNT)
 
-static void
-demands_of(const struct policy_rule *rule, struct demand *demands)
+/* false: rules are not indexed by this attribute. */
+static bool
+find_key_kind(enum policy_attribute attribute, enum policy_key_kind *kind)
 {
-    static const struct policy_conditions none;
-    const struct policy_conditions *more = rule->more != NULL ? rule->more : &none;
-    const struct demand all[DEMANDS_MAX] = {
-        { .ends = &policy_name_ends, .patterns = &rule->functions },
-        { .ends = &policy_id_ends, .patterns = &rule->function_ids },
-        { .kind = POLICY_KEY_TAG, .texts = more->tags.all, .all = true },
-        { .kind = POLICY_KEY_TAG, .texts = more->tags.any },
-        { .kind = POLICY_KEY_RESOURCE, .texts = more->resources.all, .all = true },
-        { .kind = POLICY_KEY_RESOURCE, .texts = more->resources.any },
-        { .kind = POLICY_KEY_PATH, .texts = more->path_includes, .all = true },
-        { .kind = POLICY_KEY_ORIGIN, .texts = more->origins },
-        { .kind = POLICY_KEY_SCOPE, .texts = more->scopes },
-    };
-    memcpy(demands, all, sizeof(all));
+    for (size_t i = 0; i < COUNT_OF(policy_key_attributes); i++) {
+        if (policy_key_attributes[i].attribute == attribute) {
+            *kind = policy_key_attributes[i].kind;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how many it wrote. */
+static size_t
+demands_of(const struct policy_rule *rule, struct demand demands[static DEMANDS_MAX])
+{
+    const struct policy_terms *terms = policy_rule_terms(rule);
+    size_t count = 0;
+    demands[count++] = (struct demand){ .ends = &policy_name_ends, .patterns = &rule->functions };
+    demands[count++] = (struct demand){ .ends = &policy_id_ends, .patterns = &rule->function_ids };
+    for (uint32_t i = 0; i < terms->count; i++) {
+        const struct policy_term *term = &terms->items[i];
+        bool all = term->row->comparison == POLICY_HAS_ALL;
+        enum policy_key_kind kind;
+        if ((all || term->row->comparison == POLICY_HAS_ANY) &&
+            find_key_kind(term->row->attribute->id, &kind)) {
+            demands[count++] = (struct demand){ .kind = kind, .texts = term->texts, .all = all };
+        }
+    }
+    return count;
 }
 
 /* Patterns or texts. */
@@ -136,8 +151,8 @@ static void
 count_demands(const struct builder *builder, const struct policy_rule *rule)
 {
     struct demand demands[DEMANDS_MAX];
-    demands_of(rule, demands);
-    for (size_t i = 0; i < DEMANDS_MAX; i++) {
+    size_t demand_count = demands_of(rule, demands);
+    for (size_t i = 0; i < demand_count; i++) {
         for (uint32_t at = 0; at < demand_size(&demands[i]); at++) {
             struct policy_key keys[PATTERN_KEYS_MAX];
             uint32_t count = demand_keys(&demands[i], at, keys);
@@ -191,17 +206,17 @@ weigh(const struct builder *builder, struct demand *demand)
     return weight;
 }
 
-/* Of equally rare ones the first: names, as they differ most among advertisements. */
+/* Of equally rare ones the first in enum policy_key_kind: names, as they differ most among advertisements. */
 static struct demand
 pick_demand(const struct builder *builder, const struct policy_rule *rule)
 {
     struct demand demands[DEMANDS_MAX];
     struct demand best = { .ends = NULL };
     uint32_t least = COMMON_MAX;
-    demands_of(rule, demands);
-    for (size_t i = 0; i < DEMANDS_MAX; i++) {
+    size_t demand_count = demands_of(rule, demands);
+    for (size_t i = 0; i < demand_count; i++) {
         uint32_t weight = weigh(builder, &demands[i]);
-        if (weight < least) {
+        if (weight < least || (weight == least && demands[i].kind < best.kind)) {
             least = weight;
             best = demands[i];
         }
@@ -321,8 +336,8 @@ count_keys(const struct policy_rules *rules)
     size_t count = 0;
     for (uint32_t rule = 0; rule < rules->count; rule++) {
         struct demand demands[DEMANDS_MAX];
-        demands_of(rules->items[rule], demands);
-        for (size_t i = 0; i < DEMANDS_MAX; i++) {
+        size_t demand_count = demands_of(rules->items[rule], demands);
+        for (size_t i = 0; i < demand_count; i++) {
             count += (size_t)demand_size(&demands[i]) * PATTERN_KEYS_MAX;
         }
     }

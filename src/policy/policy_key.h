@@ -77,4 +77,16 @@ static const struct policy_key_ends policy_name_ends = { POLICY_KEY_NAME, POLICY
 static const struct policy_key_ends policy_id_ends = { POLICY_KEY_ID, POLICY_KEY_ID_PREFIX,
     POLICY_KEY_ID_SUFFIX, POLICY_KEY_ID_INSIDE };
 
+/* The attributes that rules are indexed by. Conditions on other attributes work, but do not narrow the search. */
+static const struct policy_key_attribute {
+    enum policy_attribute attribute;
+    enum policy_key_kind kind;
+} policy_key_attributes[] = {
+    { POLICY_ATTRIBUTE_TAGS, POLICY_KEY_TAG },
+    { POLICY_ATTRIBUTE_RESOURCES, POLICY_KEY_RESOURCE },
+    { POLICY_ATTRIBUTE_PATH, POLICY_KEY_PATH },
+    { POLICY_ATTRIBUTE_ORIGIN, POLICY_KEY_ORIGIN },
+    { POLICY_ATTRIBUTE_SCOPE, POLICY_KEY_SCOPE },
+};
+
 #endif

@@ -52,9 +52,12 @@ policy_rule_view_init(const struct policy_rule_source *source, enum policy_direc
     if (view->sample_names == NULL || view->sample_ids == NULL) {
         return false;
     }
-    bool parsed =
-        source->version.size == 0 || version_constraint_parse(source->version, &view->version);
-    CHECK(parsed);
+    struct span bad_text;
+    enum policy_result compiled = policy_terms_compile(source, arena, &view->terms, &bad_text);
+    CHECK(compiled == POLICY_OK || compiled == POLICY_NO_MEMORY);
+    if (compiled != POLICY_OK) {
+        return false;
+    }
     if (source->set_function.size == 0) {
         return true;
     }
@@ -64,21 +67,12 @@ policy_rule_view_init(const struct policy_rule_source *source, enum policy_direc
     return result == PATTERN_OK;
 }
 
-static bool
-has_set_condition(const struct policy_set_match *match)
-{
-    return match->all.count > 0 || match->any.count > 0 || match->none.count > 0;
-}
-
 bool
 policy_rule_is_unconditional(const struct policy_rule_view *view)
 {
     const struct policy_rule_source *source = view->source;
-    return !(source->function_ids.count > 0 || source->version.size > 0 ||
-             has_set_condition(&source->tags) || has_set_condition(&source->resources) ||
-             source->scopes.count > 0 || source->origins.count > 0 || source->has_max_hops ||
-             source->spec_digests.count > 0 || source->path_includes.count > 0 ||
-             source->path_excludes.count > 0 || source->has_valid_from || source->has_valid_until);
+    return source->function_ids.count == 0 && view->terms.count == 0 && !source->has_valid_from &&
+           !source->has_valid_until;
 }
 
 bool

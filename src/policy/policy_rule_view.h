@@ -14,7 +14,7 @@ struct policy_rule_view {
     uint32_t function_count;
     const struct pattern *function_ids;
     uint32_t function_id_count;
-    struct version_constraint version;
+    struct policy_terms terms;
     const struct span
         *sample_names; /* one that each pattern matches: what hides the rule matches them all */
     const struct span *sample_ids;

@@ -11,6 +11,7 @@
 #include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy.h"
+#include "policy/policy_terms.h"
 
 /* The id of the rule that is in every policy, behind all others: it denies. */
 #define POLICY_DEFAULT_ID "default"
@@ -22,15 +23,7 @@ struct policy_patterns {
 
 /* The conditions of a rule but those on name and id. */
 struct policy_conditions {
-    struct version_constraint version; /* count 0: every version */
-    struct policy_set_match tags;
-    struct policy_set_match resources;
-    struct text_list scopes;
-    struct text_list origins;
-    struct text_list spec_digests;
-    struct text_list path_includes;
-    struct text_list path_excludes;
-    uint32_t hops_max; /* UINT32_MAX: no condition */
+    struct policy_terms terms;
     struct wall valid_from;
     struct wall valid_until;
 };
@@ -71,6 +64,13 @@ struct policy_rule {
     uint32_t weight;
 };
 
+static inline const struct policy_terms *
+policy_rule_terms(const struct policy_rule *rule)
+{
+    static const struct policy_terms none = { .count = 0 };
+    return rule->more != NULL ? &rule->more->terms : &none;
+}
+
 /* What a key is a text of. */
 enum policy_key_kind {
     POLICY_KEY_NAME = 0,
@@ -83,9 +83,9 @@ enum policy_key_kind {
     POLICY_KEY_ID_INSIDE,
     POLICY_KEY_TAG,
     POLICY_KEY_RESOURCE,
-    POLICY_KEY_SCOPE,
-    POLICY_KEY_ORIGIN,
     POLICY_KEY_PATH,
+    POLICY_KEY_ORIGIN,
+    POLICY_KEY_SCOPE,
 };
 
 /* One place of the table. */
@@ -139,24 +139,6 @@ static inline bool
 policy_is_name(struct span text)
 {
     return text.size > 0 && text.size <= NAME_SIZE_MAX && pattern_is_plain(text);
-}
-
-static inline bool
-policy_lists_meet(const struct text_list *a, const struct text_list *b)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < a->count && !found; i++) {
-        found = text_list_has(b, a->items[i]);
-    }
-    return found;
-}
-
-/* One of the texts that must be there, or all of those of which one must, may not be there. */
-static inline bool
-policy_set_is_barred(const struct policy_set_match *wanted, const struct text_list *none)
-{
-    return policy_lists_meet(&wanted->all, none) ||
-           (wanted->any.count > 0 && text_list_includes(none, &wanted->any));
 }
 
 #endif

@@ -77,9 +77,7 @@ asks_about_made(const struct proving *proving, struct span name)
 static bool
 asks_about_path(const struct proving *proving)
 {
-    const struct policy_conditions *asked = proving->asked->more;
-    return asked != NULL && (asked->origins.count > 0 || asked->path_includes.count > 0 ||
-                                asked->path_excludes.count > 0 || asked->hops_max != UINT32_MAX);
+    return policy_settings(proving->question)->route_freedom != ROUTE_ANY_ORIGIN;
 }
 
 /* Another rule would decide if no federation were named. */

@@ -6,18 +6,21 @@
  */
 #include "policy/prove/prove_parts.h"
 
+/* Conflicts of version and route are left to the search. */
 static bool
-matches_apart(const struct policy_set_match *a, const struct policy_set_match *b)
+excludes_texts(const struct policy_terms *a, const struct policy_terms *b)
 {
-    return policy_set_is_barred(a, &b->none) || policy_set_is_barred(b, &a->none);
+    const struct policy_attribute_row *attribute = policy_terms_find_conflict(a, b);
+    return attribute != NULL && attribute->id != POLICY_ATTRIBUTE_VERSION &&
+           !policy_attribute_is_route(attribute);
 }
 
 bool
 prove_sets_apart(const struct policy_rule *a, const struct policy_rule *b)
 {
     return a->more != NULL && b->more != NULL &&
-           (matches_apart(&a->more->tags, &b->more->tags) ||
-               matches_apart(&a->more->resources, &b->more->resources));
+           (excludes_texts(&a->more->terms, &b->more->terms) ||
+               excludes_texts(&b->more->terms, &a->more->terms));
 }
 
 bool

@@ -20,14 +20,17 @@
 /* Judgements in a row: two for each border. */
 #define PROVE_STEPS_MAX 10u
 
+/*
+ * Each value of enum policy_attribute is also a part. Only the attributes that need special code are named here; the others
+ * are solved by their type, which assumes that no rule rewrites them.
+ */
 enum prove_part {
-    PROVE_VERSION = 0,
-    PROVE_TAGS,
-    PROVE_RESOURCES,
-    PROVE_SCOPE,
-    PROVE_SPEC, /* its digest */
-    PROVE_PATH, /* and the origin */
-    PROVE_TIME,
+    PROVE_VERSION = POLICY_ATTRIBUTE_VERSION,
+    PROVE_TAGS = POLICY_ATTRIBUTE_TAGS,
+    PROVE_RESOURCES = POLICY_ATTRIBUTE_RESOURCES,
+    PROVE_SCOPE = POLICY_ATTRIBUTE_SCOPE,
+    PROVE_PATH = POLICY_ATTRIBUTE_PATH, /* and the origin */
+    PROVE_TIME = POLICY_ATTRIBUTE_COUNT,
     PROVE_NAME,
     PROVE_ID, /* behind the name, whose it is where nothing else is demanded */
     PROVE_PART_COUNT,

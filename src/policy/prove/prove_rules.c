@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * prove_rules.c - each condition of policy_evaluate.c once as it is, and once turned around.
- */
-
+/* prove_rules.c - expresses what a rule tests as demands: once so that the rule matches, and once negated. */
 #include "core/limits.h"
 #include "policy/prove/prove_parts.h"
+
+static enum prove_part
+part_of(const struct policy_term *term)
+{
+    const struct policy_attribute_row *attribute = term->row->attribute;
+    return policy_attribute_is_route(attribute) ? PROVE_PATH : (enum prove_part)attribute->id;
+}
 
 static void
 add(struct prove_demands *demands, const struct prove_demand *demand)
@@ -23,51 +27,67 @@ add_texts(struct prove_demands *demands, enum prove_part part, enum prove_demand
     }
 }
 
-/* A path of at most `max` federations, or with `is_turned` a longer one. */
+/* A path of at most `max` federations, or with `is_negated` a longer one. */
 static void
-add_count(struct prove_demands *demands, uint32_t max, bool is_turned)
+add_count(struct prove_demands *demands, uint32_t max, bool is_negated)
 {
     struct prove_demand demand = { .kind = PROVE_COUNT,
         .part = PROVE_PATH,
-        .count_min = is_turned ? max + 1 : 1,
-        .count_max = is_turned ? PATH_COUNT_MAX : max };
+        .count_min = is_negated ? max + 1 : 1,
+        .count_max = is_negated ? PATH_COUNT_MAX : max };
     if (max < PATH_COUNT_MAX) {
         add(demands, &demand);
     }
 }
 
+/* Require that the term's attribute has one of its texts, or with `is_wanted` false none of them. */
+static void
+add_membership(struct prove_demands *demands, const struct policy_term *term, bool is_wanted)
+{
+    enum prove_demand_kind of_list = is_wanted ? PROVE_HAS_ANY : PROVE_HAS_NONE;
+    enum prove_demand_kind of_text = is_wanted ? PROVE_IS_ONE : PROVE_IS_NONE;
+    add_texts(
+        demands, part_of(term), term->row->attribute->is_list ? of_list : of_text, &term->texts);
+}
+
 /* ---- Conditions as demands ---- */
 
-/* Those of wish_more(), and the one of transit. */
-#define WISHES_MAX 15u
+/* One for each term, one for the period and one for transit. */
+#define REQUIRED_MAX (POLICY_CONDITION_ROW_COUNT + 2u)
 
 static void
-wish_set(struct prove_demands *demands, enum prove_part part, const struct policy_set_match *match)
+add_term(struct prove_demands *demands, const struct policy_term *term)
 {
-    add_texts(demands, part, PROVE_HAS_ALL, &match->all);
-    add_texts(demands, part, PROVE_HAS_ANY, &match->any);
-    add_texts(demands, part, PROVE_HAS_NONE, &match->none);
+    switch (term->row->comparison) {
+    case POLICY_HAS_ALL:
+        add_texts(demands, part_of(term), PROVE_HAS_ALL, &term->texts);
+        break;
+    case POLICY_HAS_ANY:
+        add_membership(demands, term, true);
+        break;
+    case POLICY_HAS_NONE:
+        add_membership(demands, term, false);
+        break;
+    case POLICY_IN_RANGE:
+        add(demands, &(struct prove_demand){ .kind = PROVE_VERSIONS,
+                         .part = PROVE_VERSION,
+                         .versions = version_range_of(term->constraint) });
+        break;
+    case POLICY_MAX_HOPS:
+        add_count(demands, term->max_hops, false);
+        break;
+    }
 }
 
 static void
-wish_more(struct prove_demands *demands, const struct policy_conditions *more)
+add_conditions(struct prove_demands *demands, const struct policy_conditions *more)
 {
     const struct policy_period period = { .from = more->valid_from, .until = more->valid_until };
-    wish_set(demands, PROVE_TAGS, &more->tags);
-    wish_set(demands, PROVE_RESOURCES, &more->resources);
-    if (more->version.count > 0) {
-        add(demands, &(struct prove_demand){ .kind = PROVE_VERSIONS,
-                         .part = PROVE_VERSION,
-                         .versions = version_range_of(&more->version) });
+    for (uint32_t i = 0; i < more->terms.count; i++) {
+        add_term(demands, &more->terms.items[i]);
     }
-    add_texts(demands, PROVE_SCOPE, PROVE_IS_ONE, &more->scopes);
-    add_texts(demands, PROVE_SPEC, PROVE_IS_ONE, &more->spec_digests);
     add(demands,
         &(struct prove_demand){ .kind = PROVE_PERIOD, .part = PROVE_TIME, .period = period });
-    add_texts(demands, PROVE_PATH, PROVE_IS_ONE, &more->origins);
-    add_texts(demands, PROVE_PATH, PROVE_HAS_ALL, &more->path_includes);
-    add_texts(demands, PROVE_PATH, PROVE_HAS_NONE, &more->path_excludes);
-    add_count(demands, more->hops_max, false);
 }
 
 /* An export of what another federation serves needs a rule that says so. */
@@ -82,52 +102,44 @@ enum prove_fit
 prove_fulfil(
     struct prover *prover, struct prove_case *proven, uint32_t view, const struct policy_rule *rule)
 {
-    struct prove_demand items[WISHES_MAX];
-    struct prove_demands wishes = { .items = items };
+    struct prove_demand items[REQUIRED_MAX];
+    struct prove_demands required = { .items = items };
     enum prove_fit fit = PROVE_MET;
-    add_count(&wishes, hops_without_transit(rule, prover->steps[view].direction), false);
+    add_count(&required, hops_without_transit(rule, prover->steps[view].direction), false);
     if (rule->more != NULL) {
-        wish_more(&wishes, rule->more);
+        add_conditions(&required, rule->more);
     }
-    CHECK(wishes.count <= WISHES_MAX);
-    for (uint32_t i = 0; i < wishes.count && fit == PROVE_MET; i++) {
+    CHECK(required.count <= REQUIRED_MAX);
+    for (uint32_t i = 0; i < required.count && fit == PROVE_MET; i++) {
         fit = prove_require(prover, proven, view, &items[i]);
     }
     return fit;
 }
 
-/* ---- Conditions turned around ---- */
+/* ---- Negated conditions ---- */
 
 /* One of all is missing. */
 static void
-turn_all(struct prove_demands *turning, enum prove_part part, const struct text_list *texts)
+negate_all(struct prove_demands *negated, enum prove_part part, const struct text_list *texts)
 {
     for (uint32_t i = 0; i < texts->count; i++) {
         struct text_list one = { .items = &texts->items[i], .count = 1 };
-        add_texts(turning, part, PROVE_HAS_NONE, &one);
+        add_texts(negated, part, PROVE_HAS_NONE, &one);
     }
 }
 
 static void
-turn_set(struct prove_demands *turning, enum prove_part part, const struct policy_set_match *match)
-{
-    turn_all(turning, part, &match->all);
-    add_texts(turning, part, PROVE_HAS_NONE, &match->any);
-    add_texts(turning, part, PROVE_HAS_ANY, &match->none);
-}
-
-static void
-turn_patterns(
-    struct prove_demands *turning, enum prove_part part, const struct policy_patterns *patterns)
+negate_patterns(
+    struct prove_demands *negated, enum prove_part part, const struct policy_patterns *patterns)
 {
     struct prove_demand demand = { .kind = PROVE_MATCHES_NOT, .part = part, .patterns = *patterns };
     if (patterns->count > 0) {
-        add(turning, &demand);
+        add(negated, &demand);
     }
 }
 
 static void
-turn_version(struct prove_demands *turning, const struct version_constraint *version)
+negate_version(struct prove_demands *negated, const struct version_constraint *version)
 {
     struct version_range range = version_range_of(version);
     struct version_range around[] = { version_range_below(&range), version_range_above(&range) };
@@ -136,13 +148,13 @@ turn_version(struct prove_demands *turning, const struct version_constraint *ver
             .kind = PROVE_VERSIONS, .part = PROVE_VERSION, .versions = around[i]
         };
         if (version->count > 0 && !version_range_is_empty(&around[i])) {
-            add(turning, &demand);
+            add(negated, &demand);
         }
     }
 }
 
 static void
-turn_time(struct prove_demands *turning, const struct policy_conditions *more)
+negate_time(struct prove_demands *negated, const struct policy_conditions *more)
 {
     struct policy_period around[] = {
         { .from = POLICY_VALID_FROM_EVER, .until = more->valid_from },
@@ -153,57 +165,109 @@ turn_time(struct prove_demands *turning, const struct policy_conditions *more)
             .kind = PROVE_PERIOD, .part = PROVE_TIME, .period = around[i]
         };
         if (around[i].from.ns < around[i].until.ns) {
-            add(turning, &demand);
+            add(negated, &demand);
         }
     }
 }
 
+/* Add each way in which the term can fail. */
 static void
-turn_more(struct prove_demands *turning, const struct policy_conditions *more)
+negate_term(struct prove_demands *demands, const struct policy_term *term)
 {
-    turn_set(turning, PROVE_TAGS, &more->tags);
-    turn_set(turning, PROVE_RESOURCES, &more->resources);
-    add_texts(turning, PROVE_SCOPE, PROVE_IS_NONE, &more->scopes);
-    add_texts(turning, PROVE_SPEC, PROVE_IS_NONE, &more->spec_digests);
-    turn_version(turning, &more->version);
-    turn_time(turning, more);
-    add_texts(turning, PROVE_PATH, PROVE_IS_NONE, &more->origins);
-    turn_all(turning, PROVE_PATH, &more->path_includes);
-    add_texts(turning, PROVE_PATH, PROVE_HAS_ANY, &more->path_excludes);
-    add_count(turning, more->hops_max, true);
+    switch (term->row->comparison) {
+    case POLICY_HAS_ALL:
+        negate_all(demands, part_of(term), &term->texts);
+        break;
+    case POLICY_HAS_ANY:
+        add_membership(demands, term, false);
+        break;
+    case POLICY_HAS_NONE:
+        add_membership(demands, term, true);
+        break;
+    case POLICY_IN_RANGE:
+        negate_version(demands, term->constraint);
+        break;
+    case POLICY_MAX_HOPS:
+        add_count(demands, term->max_hops, true);
+        break;
+    }
 }
 
-/* Of conditions that have no lists: two each of versions and times, one each of names, ids, hops and transit. */
-#define SINGLE_ESCAPES 8u
+/* The order in which the search tries to make a rule fail. It decides which counterexample is shown. */
+enum escape_rank {
+    RANK_TEXTS = 0,
+    RANK_VERSION,
+    RANK_TIME,
+    RANK_ROUTE,
+    RANK_HOPS,
+    RANK_COUNT,
+};
+
+static enum escape_rank
+rank_of(const struct policy_term *term)
+{
+    switch (term->row->comparison) {
+    case POLICY_HAS_ALL:
+    case POLICY_HAS_ANY:
+    case POLICY_HAS_NONE:
+        break;
+    case POLICY_IN_RANGE:
+        return RANK_VERSION;
+    case POLICY_MAX_HOPS:
+        return RANK_HOPS;
+    }
+    return policy_attribute_is_route(term->row->attribute) ? RANK_ROUTE : RANK_TEXTS;
+}
+
+static void
+negate_conditions(struct prove_demands *negated, const struct policy_conditions *more)
+{
+    for (enum escape_rank rank = 0; rank < RANK_COUNT; rank++) {
+        if (rank == RANK_TIME) {
+            negate_time(negated, more);
+        }
+        for (uint32_t i = 0; i < more->terms.count; i++) {
+            if (rank_of(&more->terms.items[i]) == rank) {
+                negate_term(negated, &more->terms.items[i]);
+            }
+        }
+    }
+}
+
+/* Besides those of terms: two for the period, and one each for names, ids and transit. */
+#define OTHER_ESCAPES 5u
 
 static uint32_t
 escape_count_max(const struct policy_rule *rule)
 {
-    const struct policy_conditions *more = rule->more;
-    /* A list that has to be there in full may miss any of its texts; any other list counts as one. */
-    return more == NULL ? SINGLE_ESCAPES
-                        : more->tags.all.count + more->resources.all.count +
-                              more->path_includes.count + SINGLE_ESCAPES + 8;
+    const struct policy_terms *terms = policy_rule_terms(rule);
+    uint32_t count = OTHER_ESCAPES;
+    for (uint32_t i = 0; i < terms->count; i++) {
+        /* Any text of a required list may be missing. Other terms fail in at most two ways. */
+        const struct policy_term *term = &terms->items[i];
+        count += term->row->comparison == POLICY_HAS_ALL ? term->texts.count : 2;
+    }
+    return count;
 }
 
 bool
 prove_escapes_of(struct prover *prover, const struct policy_rule *rule,
     enum policy_direction direction, struct prove_demands *escapes)
 {
-    struct prove_demands turning = {
-        .items = arena_take(&prover->arena, escape_count_max(rule) * sizeof(*turning.items)),
+    struct prove_demands negated = {
+        .items = arena_take(&prover->arena, escape_count_max(rule) * sizeof(*negated.items)),
     };
-    if (turning.items == NULL) {
+    if (negated.items == NULL) {
         (void)prove_doubt(prover, PROVE_NO_MEMORY);
         return false;
     }
     if (rule->more != NULL) {
-        turn_more(&turning, rule->more);
+        negate_conditions(&negated, rule->more);
     }
-    add_count(&turning, hops_without_transit(rule, direction), true);
-    turn_patterns(&turning, PROVE_ID, &rule->function_ids);
-    turn_patterns(&turning, PROVE_NAME, &rule->functions);
-    CHECK(turning.count <= escape_count_max(rule));
-    *escapes = turning;
+    add_count(&negated, hops_without_transit(rule, direction), true);
+    negate_patterns(&negated, PROVE_ID, &rule->function_ids);
+    negate_patterns(&negated, PROVE_NAME, &rule->functions);
+    CHECK(negated.count <= escape_count_max(rule));
+    *escapes = negated;
     return true;
 }

@@ -164,13 +164,25 @@ solve_scope(struct prover *prover, const struct prove_demand *demands, struct sp
     return prove_may_be(demands, *scope) ? PROVE_MET : PROVE_CONTRADICTION;
 }
 
-/* A function without a spec, if that will do. */
+/* An attribute without a solver of its own. It stays empty if the demands allow that. */
 static enum prove_fit
-solve_spec(const struct prove_demand *demands, struct span *digest)
+solve_attribute(
+    struct prover *prover, struct prove_case *proven, const struct policy_attribute_row *attribute)
 {
-    *digest = SPAN("");
-    return prove_may_be(demands, *digest) || find_listed(demands, digest) ? PROVE_MET
-                                                                          : PROVE_CONTRADICTION;
+    const struct prove_demand *demands = proven->demands[attribute->id];
+    struct span text = SPAN("");
+    struct text_list texts = { .items = &text, .count = 1 };
+    enum prove_fit fit = PROVE_MET;
+    if (policy_attribute_is_route(attribute)) {
+        return PROVE_MET; /* prove_solve_path() sets it */
+    }
+    if (attribute->is_list) {
+        fit = solve_set(prover, demands, &texts);
+    } else if (!prove_may_be(demands, text) && !find_listed(demands, &text)) {
+        fit = PROVE_CONTRADICTION;
+    }
+    policy_attribute_set(attribute, &proven->in, texts);
+    return fit;
 }
 
 /* ---- Numbers ---- */
@@ -227,23 +239,20 @@ solve_part(struct prover *prover, struct prove_case *proven, enum prove_part par
         return prove_solve_id(prover, proven);
     case PROVE_VERSION:
         return solve_version(prover, demands, &proven->in.identity);
-    case PROVE_TAGS:
-        return solve_set(prover, demands, &proven->in.tags);
-    case PROVE_RESOURCES:
-        return solve_set(prover, demands, &proven->in.resources);
     case PROVE_SCOPE:
         return solve_scope(prover, demands, &proven->in.scope);
-    case PROVE_SPEC:
-        return solve_spec(demands, &proven->in.spec_digest);
     case PROVE_PATH:
         return prove_solve_path(prover, proven);
     case PROVE_TIME:
         return solve_time(prover, demands, &proven->at);
+    case PROVE_TAGS:
+    case PROVE_RESOURCES:
     case PROVE_PART_COUNT:
+    default:
         break;
     }
-    CHECK(part < PROVE_PART_COUNT);
-    return PROVE_CONTRADICTION;
+    CHECK((size_t)part < POLICY_ATTRIBUTE_COUNT);
+    return solve_attribute(prover, proven, &policy_attributes[part]);
 }
 
 enum prove_fit
@@ -289,12 +298,14 @@ bool
 prove_keep(struct arena *arena, struct advertisement *advertisement)
 {
     struct function_identity *identity = &advertisement->identity;
-    return prove_keep_text(arena, &identity->name) &&
-           prove_keep_text(arena, &identity->function_id) &&
-           prove_keep_text(arena, &identity->version_text) &&
-           prove_keep_text(arena, &advertisement->scope) &&
-           prove_keep_text(arena, &advertisement->origin) &&
-           prove_keep_text(arena, &advertisement->spec_digest) &&
-           keep_list(arena, &advertisement->tags) && keep_list(arena, &advertisement->resources) &&
-           keep_list(arena, &advertisement->path);
+    bool kept =
+        prove_keep_text(arena, &identity->name) && prove_keep_text(arena, &identity->function_id);
+    for (size_t i = 0; kept && i < POLICY_ATTRIBUTE_COUNT; i++) {
+        struct text_list texts = policy_attribute_get(&policy_attributes[i], advertisement);
+        kept = keep_list(arena, &texts);
+        if (kept) {
+            policy_attribute_set(&policy_attributes[i], advertisement, texts);
+        }
+    }
+    return kept;
 }

@@ -282,9 +282,9 @@ prove_require(struct prover *prover, struct prove_case *proven, uint32_t view,
     case PROVE_PATH:
         return require_path(prover, proven, view, demand);
     case PROVE_VERSION:
-    case PROVE_SPEC:
     case PROVE_TIME:
     case PROVE_PART_COUNT:
+    default: /* an attribute that no rule rewrites */
         break;
     }
     return prove_demand(prover, proven, demand) ? PROVE_MET : PROVE_DOUBTFUL;
