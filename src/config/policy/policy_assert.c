@@ -6,6 +6,7 @@
 
 #include "config/policy/policy_yaml.h"
 #include "config/value/value.h"
+#include "policy/policy_attribute.h"
 
 struct policy_border
 policy_assert_border(const struct policy_yaml *loaded, struct wall since)
@@ -93,16 +94,13 @@ policy_assert_write_example(const struct policy_proof *proof, struct wall since,
     if (!span_equal(identity->function_id, usual.identity.function_id)) {
         write_text(out, "function_id", identity->function_id);
     }
-    if (version_compare(identity->version, usual.identity.version) != 0) {
-        write_text(out, "version", identity->version_text);
-    }
-    write_list(out, "tags", &in->tags);
-    write_list(out, "resources", &in->resources);
-    if (!span_equal(in->scope, usual.scope)) {
-        write_text(out, "scope", in->scope);
-    }
-    if (in->spec_digest.size > 0) {
-        write_text(out, "spec_digest", in->spec_digest);
+    for (size_t i = 0; i < POLICY_ATTRIBUTE_COUNT; i++) {
+        const struct policy_attribute_row *attribute = &policy_attributes[i];
+        struct text_list texts = policy_attribute_get(attribute, in);
+        struct text_list defaults = policy_attribute_get(attribute, &usual);
+        if (!policy_attribute_is_route(attribute) && !text_list_equal(&texts, &defaults)) {
+            write_list(out, attribute->key, &texts);
+        }
     }
     if (proof->path_matters) {
         write_list(out, "path", &in->path);

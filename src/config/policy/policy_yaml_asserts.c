@@ -87,6 +87,7 @@ describe_query(struct policy_yaml_loader *loader, const struct policy_yaml_query
 {
     struct policy_yaml_rule rule = { .yaml = query->yaml, .match = query->match };
     enum policy_subject subject = policy_yaml_subject_of(query->yaml);
+    rule.match.yaml = query->yaml;
     rule.match.functions = query->names[subject];
     return policy_yaml_describe_rule(loader, &rule, &made->match) &&
            policy_yaml_describe_texts(loader, &query->except, &made->except) &&

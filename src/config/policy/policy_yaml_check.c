@@ -147,6 +147,8 @@ takes_transit(const struct policy_yaml_rule *rule, enum policy_direction directi
     return direction == POLICY_IMPORT || rule->transit || rule->action == POLICY_YAML_REJECT;
 }
 
+#define GROUP_NODE(group_, ...) match->group_.yaml,
+
 /* Nothing gets past this rule. A condition that was refused counts as one. */
 static bool
 rule_is_catch_all(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
@@ -169,8 +171,8 @@ rule_is_catch_all(struct policy_yaml_loader *loader, const struct policy_yaml_ru
         condition_count--;
     }
     /* tags: {} and its like are written, but are no condition. */
-    const struct yaml_node *groups[] = { match->tags.yaml, match->resources.yaml,
-        match->path.yaml };
+    const struct yaml_node *groups[] = { POLICY_CONDITION_TABLE(
+        POLICY_CONDITION_SKIP, GROUP_NODE, POLICY_CONDITION_SKIP) };
     for (size_t i = 0; i < COUNT_OF(groups); i++) {
         if (groups[i] != NULL && policy_yaml_is_mapping(groups[i]) && groups[i]->count == 0) {
             condition_count--;

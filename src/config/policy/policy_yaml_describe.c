@@ -13,13 +13,49 @@ policy_yaml_describe_texts(struct policy_yaml_loader *loader, const struct polic
     return yaml_doc_texts(loader->doc, texts->items, texts->count, list);
 }
 
+#define KEY_OFFSET(constant_, key_, ...)            offsetof(struct policy_yaml_match, key_),
+#define SUBKEY_OFFSET(constant_, group_, key_, ...) offsetof(struct policy_yaml_match, group_.key_),
+
+/* Where the value of each of policy_condition_rows is in struct policy_yaml_match. */
+/* clang-format off */
+static const size_t value_offsets[POLICY_CONDITION_ROW_COUNT] = {
+    POLICY_CONDITION_TABLE(KEY_OFFSET, POLICY_CONDITION_FLATTEN, SUBKEY_OFFSET)
+};
+/* clang-format on */
+
 static bool
-describe_set(struct policy_yaml_loader *loader, const struct policy_yaml_set *set,
-    struct policy_set_match *match)
+describe_conditions(struct policy_yaml_loader *loader, const struct policy_yaml_match *match,
+    struct policy_rule_source *source)
 {
-    return policy_yaml_describe_texts(loader, &set->all, &match->all) &&
-           policy_yaml_describe_texts(loader, &set->any, &match->any) &&
-           policy_yaml_describe_texts(loader, &set->none, &match->none);
+    for (size_t i = 0; i < POLICY_CONDITION_ROW_COUNT; i++) {
+        const struct policy_condition_row *row = &policy_condition_rows[i];
+        const union policy_yaml_value *value =
+            (const void *)((const uint8_t *)match + value_offsets[i]);
+        union policy_operand operand;
+        bool is_written = false;
+        switch (row->comparison) {
+        case POLICY_HAS_ALL:
+        case POLICY_HAS_ANY:
+        case POLICY_HAS_NONE:
+            is_written = value->texts.count > 0;
+            if (is_written && !policy_yaml_describe_texts(loader, &value->texts, &operand.texts)) {
+                return false;
+            }
+            break;
+        case POLICY_IN_RANGE:
+            is_written = value->text != NULL;
+            operand.constraint = span_from_text(value->text);
+            break;
+        case POLICY_MAX_HOPS:
+            is_written = policy_yaml_find_condition(match->yaml, row) != NULL;
+            operand.max_hops = value->number;
+            break;
+        }
+        if (is_written) {
+            policy_condition_set(row, source, &operand);
+        }
+    }
+    return true;
 }
 
 static bool
@@ -65,9 +101,6 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .file = yaml_place(rule->yaml).file,
         .line = rule->yaml->line,
         .column = rule->yaml->column,
-        .version = span_from_text(match->version),
-        .has_max_hops = yaml_find(match->path.yaml, "max_hops") != NULL,
-        .max_hops = match->path.max_hops,
         .has_valid_from = yaml_find(rule->valid.yaml, "from") != NULL,
         .valid_from = rule->valid.from,
         .has_valid_until = yaml_find(rule->valid.yaml, "until") != NULL,
@@ -93,13 +126,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
     };
     return policy_yaml_describe_texts(loader, &match->functions, &source->functions) &&
            policy_yaml_describe_texts(loader, &match->function_ids, &source->function_ids) &&
-           describe_set(loader, &match->tags, &source->tags) &&
-           describe_set(loader, &match->resources, &source->resources) &&
-           policy_yaml_describe_texts(loader, &match->scopes, &source->scopes) &&
-           policy_yaml_describe_texts(loader, &match->origins, &source->origins) &&
-           policy_yaml_describe_texts(loader, &match->spec_digests, &source->spec_digests) &&
-           policy_yaml_describe_texts(loader, &match->path.includes, &source->path_includes) &&
-           policy_yaml_describe_texts(loader, &match->path.excludes, &source->path_excludes) &&
+           describe_conditions(loader, match, source) &&
            policy_yaml_describe_texts(loader, &set->tags.add, &source->add_tags) &&
            policy_yaml_describe_texts(loader, &set->tags.remove, &source->remove_tags) &&
            policy_yaml_describe_texts(loader, &set->resources.add, &source->add_resources) &&

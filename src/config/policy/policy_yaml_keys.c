@@ -98,6 +98,30 @@ check_version(const char *text)
 }
 
 static const char *
+check_syntax(enum policy_syntax syntax, const char *text)
+{
+    switch (syntax) {
+    case POLICY_SYNTAX_LABEL:
+        break;
+    case POLICY_SYNTAX_VERSION:
+        return check_one_version(text);
+    case POLICY_SYNTAX_SCOPE:
+        return check_scope(text);
+    case POLICY_SYNTAX_DIGEST:
+        return check_digest(text);
+    }
+    return check_label(text);
+}
+
+/* Defines check_TAGS() and so on, since the check of a key gets only the text. */
+#define ATTRIBUTE_CHECK(constant_, ...)                                                            \
+    static const char *check_##constant_(const char *text)                                         \
+    {                                                                                              \
+        return check_syntax(policy_attributes[POLICY_ATTRIBUTE_##constant_].syntax, text);         \
+    }
+POLICY_ATTRIBUTE_TABLE(ATTRIBUTE_CHECK)
+
+static const char *
 check_wildcards(const char *text, bool is_template)
 {
     struct mem mem;
@@ -143,36 +167,41 @@ check_section_template(const char *text)
 #define TEXTS(struct_, member_, name_, ...)                                                        \
     YAML_TEXTS(struct_, member_.items, member_.count, name_, .or_one = true, __VA_ARGS__)
 
-#define SET_ANY 1 /* of them, which a list alone may stand for */
-static const struct yaml_key set_keys[] = {
-    TEXTS(struct policy_yaml_set, all, "all", .min = 1, .check = check_label),
-    TEXTS(struct policy_yaml_set, any, "any", .min = 1, .check = check_label),
-    TEXTS(struct policy_yaml_set, none, "none", .min = 1, .check = check_label),
-};
-static const struct yaml_shape match_tags_shape =
-    YAML_SHAPE(struct policy_yaml_set, set_keys, "match.tags");
-static const struct yaml_shape match_resources_shape =
-    YAML_SHAPE(struct policy_yaml_set, set_keys, "match.resources");
+/* ---- The keys of conditions, generated from the table in policy/policy_condition.h ---- */
 
-static const struct yaml_key path_keys[] = {
-    YAML_NUMBER(struct policy_yaml_path, max_hops, "max_hops", .max = PATH_COUNT_MAX),
-    TEXTS(struct policy_yaml_path, includes, "includes", .min = 1, .check = check_label),
-    TEXTS(struct policy_yaml_path, excludes, "excludes", .min = 1, .check = check_label),
-};
-static const struct yaml_shape path_shape =
-    YAML_SHAPE(struct policy_yaml_path, path_keys, "match.path");
+/* The key for each comparison. */
+#define OPERAND_HAS_ALL(struct_, member_, name_, check_)                                           \
+    TEXTS(struct_, member_.texts, name_, .min = 1, .check = (check_))
+#define OPERAND_HAS_ANY  OPERAND_HAS_ALL
+#define OPERAND_HAS_NONE OPERAND_HAS_ALL
+#define OPERAND_IN_RANGE(struct_, member_, name_, check_)                                          \
+    YAML_TEXT(struct_, member_.text, name_, .check = check_version)
+#define OPERAND_MAX_HOPS(struct_, member_, name_, check_)                                          \
+    YAML_NUMBER(struct_, member_.number, name_, .max = PATH_COUNT_MAX)
 
+/* Defines match_tags_keys, match_tags_shape and so on. */
+#define GROUP_KEY(constant_, group_, key_, attribute_, comparison_, member_)                       \
+    OPERAND_##comparison_(struct policy_yaml_match_##group_, key_, #key_, check_##attribute_),
+#define GROUP_SHAPE(group_, ...)                                                                   \
+    static const struct yaml_key match_##group_##_keys[] = { __VA_ARGS__ };                        \
+    static const struct yaml_shape match_##group_##_shape =                                        \
+        YAML_SHAPE(struct policy_yaml_match_##group_, match_##group_##_keys, "match." #group_);
+POLICY_CONDITION_TABLE(POLICY_CONDITION_SKIP, GROUP_SHAPE, GROUP_KEY)
+
+#define MATCH_KEY(constant_, key_, attribute_, comparison_, member_)                               \
+    OPERAND_##comparison_(struct policy_yaml_match, key_, #key_, check_##attribute_),
+#define MATCH_GROUP(group_, ...)                                                                   \
+    YAML_GROUP(struct policy_yaml_match, group_, &match_##group_##_shape, #group_),
+
+/* ---- Rules ---- */
+
+/* clang-format off */
 static const struct yaml_key match_keys[] = {
     TEXTS(struct policy_yaml_match, functions, "function", .min = 1, .check = check_pattern),
     TEXTS(struct policy_yaml_match, function_ids, "function_id", .min = 1, .check = check_pattern),
-    YAML_TEXT(struct policy_yaml_match, version, "version", .check = check_version),
-    YAML_GROUP(struct policy_yaml_match, tags, &match_tags_shape, "tags"),
-    YAML_GROUP(struct policy_yaml_match, resources, &match_resources_shape, "resources"),
-    TEXTS(struct policy_yaml_match, scopes, "scope", .min = 1, .check = check_scope),
-    TEXTS(struct policy_yaml_match, origins, "origin", .min = 1, .check = check_label),
-    TEXTS(struct policy_yaml_match, spec_digests, "spec_digest", .min = 1, .check = check_digest),
-    YAML_GROUP(struct policy_yaml_match, path, &path_shape, "path"),
+    POLICY_CONDITION_TABLE(MATCH_KEY, MATCH_GROUP, POLICY_CONDITION_SKIP)
 };
+/* clang-format on */
 static const struct yaml_stray of_sections[] = {
     { "topic", "rules for topics stand in topics.export and topics.import" },
     { "service", "rules for services stand in services.export and services.import" },
@@ -443,19 +472,22 @@ SECTION_SHAPE(services, &service_side_shape, &service_side_shape);
         YAML_TEXT(struct_, names[POLICY_TOPICS], "topic", .check = check_label),                   \
         YAML_TEXT(struct_, names[POLICY_SERVICES], "service", .check = check_label)
 
+#define ATTRIBUTE_TEXT(member_, name_, check_, count_max_)                                         \
+    YAML_TEXT(struct policy_yaml_question, member_.text, name_, .check = (check_))
+#define ATTRIBUTE_LIST(member_, name_, check_, count_max_)                                         \
+    TEXTS(struct policy_yaml_question, member_.texts, name_, .check = (check_), .max = (count_max_))
+#define ATTRIBUTE_KEY(constant_, key_, member_, type_, syntax_, count_max_, route_freedom_)        \
+    ATTRIBUTE_##type_(                                                                             \
+        attributes[POLICY_ATTRIBUTE_##constant_], #key_, check_##constant_, count_max_),
+
+/* clang-format off */
 static const struct yaml_key question_keys[] = {
     NAME_KEYS(struct policy_yaml_question),
     YAML_TEXT(struct policy_yaml_question, function_id, "function_id", .check = check_label),
-    YAML_TEXT(struct policy_yaml_question, version, "version", .check = check_one_version),
-    TEXTS(struct policy_yaml_question, tags, "tags", .check = check_label, .max = LIST_COUNT_MAX),
-    TEXTS(struct policy_yaml_question, resources, "resources", .check = check_label,
-        .max = LIST_COUNT_MAX),
-    YAML_TEXT(struct policy_yaml_question, scope, "scope", .check = check_scope),
-    YAML_TEXT(struct policy_yaml_question, origin, "origin", .check = check_label),
-    YAML_TEXT(struct policy_yaml_question, spec_digest, "spec_digest", .check = check_digest),
-    TEXTS(struct policy_yaml_question, path, "path", .check = check_label, .max = PATH_COUNT_MAX),
+    POLICY_ATTRIBUTE_TABLE(ATTRIBUTE_KEY)
     YAML_TIME(struct policy_yaml_question, at, "at"),
 };
+/* clang-format on */
 static const struct yaml_shape export_question_shape =
     YAML_SHAPE(struct policy_yaml_question, question_keys, "export");
 static const struct yaml_shape import_question_shape =
@@ -492,10 +524,21 @@ static const struct yaml_shape test_shape =
 
 /* ---- Asserts ---- */
 
+/* In an assert, a list alone is short for {any: list}. */
 static const struct yaml_shape query_tags_shape =
-    YAML_SHAPE(struct policy_yaml_set, set_keys, "tags", .shorthand = &set_keys[SET_ANY]);
+    YAML_SHAPE(struct policy_yaml_match_tags, match_tags_keys, "tags",
+        .shorthand = &match_tags_keys[POLICY_CONDITION_TAGS_ANY - POLICY_CONDITION_TAGS_ALL]);
 static const struct yaml_shape query_resources_shape =
-    YAML_SHAPE(struct policy_yaml_set, set_keys, "resources", .shorthand = &set_keys[SET_ANY]);
+    YAML_SHAPE(struct policy_yaml_match_resources, match_resources_keys, "resources",
+        .shorthand =
+            &match_resources_keys[POLICY_CONDITION_RESOURCES_ANY - POLICY_CONDITION_RESOURCES_ALL]);
+static const struct yaml_shape query_path_shape =
+    YAML_SHAPE(struct policy_yaml_match_path, match_path_keys, "match.path");
+
+#define QUERY_KEY(constant_, key_, attribute_, comparison_, member_)                               \
+    OPERAND_##comparison_(struct policy_yaml_query, match.key_, #key_, check_##attribute_),
+#define QUERY_GROUP(group_, ...)                                                                   \
+    YAML_GROUP(struct policy_yaml_query, match.group_, &query_##group_##_shape, #group_),
 
 #define PATTERN_KEYS(struct_)                                                                      \
     TEXTS(struct_, names[POLICY_FUNCTIONS], "function", .min = 1, .check = check_pattern),         \
@@ -509,21 +552,16 @@ static const struct yaml_key as_keys[] = {
 };
 static const struct yaml_shape as_shape = YAML_SHAPE(struct policy_yaml_as, as_keys, "as");
 
+/* clang-format off */
 static const struct yaml_key query_keys[] = {
     PATTERN_KEYS(struct policy_yaml_query),
     TEXTS(struct policy_yaml_query, except, "except", .min = 1, .check = check_pattern),
     TEXTS(struct policy_yaml_query, match.function_ids, "function_id", .min = 1,
         .check = check_pattern),
-    YAML_TEXT(struct policy_yaml_query, match.version, "version", .check = check_version),
-    YAML_GROUP(struct policy_yaml_query, match.tags, &query_tags_shape, "tags"),
-    YAML_GROUP(struct policy_yaml_query, match.resources, &query_resources_shape, "resources"),
-    TEXTS(struct policy_yaml_query, match.scopes, "scope", .min = 1, .check = check_scope),
-    TEXTS(struct policy_yaml_query, match.origins, "origin", .min = 1, .check = check_label),
-    TEXTS(struct policy_yaml_query, match.spec_digests, "spec_digest", .min = 1,
-        .check = check_digest),
-    YAML_GROUP(struct policy_yaml_query, match.path, &path_shape, "path"),
+    POLICY_CONDITION_TABLE(QUERY_KEY, QUERY_GROUP, POLICY_CONDITION_SKIP)
     YAML_GROUP(struct policy_yaml_query, as, &as_shape, "as"),
 };
+/* clang-format on */
 static const struct yaml_shape query_shape =
     YAML_SHAPE(struct policy_yaml_query, query_keys, "this question");
 

@@ -9,6 +9,7 @@
 #define CONFIG_POLICY_POLICY_YAML_KEYS_H
 
 #include "config/yaml/yaml_read.h"
+#include "policy/policy_condition.h"
 #include "policy/prove/policy_prove.h"
 
 #define POLICY_YAML_NO_HASH                                                                        \
@@ -19,31 +20,28 @@ struct policy_yaml_texts {
     size_t count;
 };
 
-struct policy_yaml_set {
-    const struct yaml_node *yaml;
-    struct policy_yaml_texts all;
-    struct policy_yaml_texts any;
-    struct policy_yaml_texts none;
+/* The value of a condition or of an attribute. Its row in the table says which member is used. */
+union policy_yaml_value {
+    struct policy_yaml_texts texts;
+    const char *text;
+    uint32_t number;
 };
 
-struct policy_yaml_path {
-    const struct yaml_node *yaml;
-    uint32_t max_hops;
-    struct policy_yaml_texts includes;
-    struct policy_yaml_texts excludes;
-};
+/* Each key of the table of conditions is a member: `scope`, or `tags.all` in struct policy_yaml_match_tags. */
+#define POLICY_YAML_KEY_MEMBER(constant_, key_, ...)            union policy_yaml_value key_;
+#define POLICY_YAML_SUBKEY_MEMBER(constant_, group_, key_, ...) union policy_yaml_value key_;
+#define POLICY_YAML_GROUP_MEMBER(group_, ...)                                                      \
+    struct policy_yaml_match_##group_ {                                                            \
+        const struct yaml_node *yaml;                                                              \
+        __VA_ARGS__                                                                                \
+    } group_;
 
 struct policy_yaml_match {
     const struct yaml_node *yaml;
     struct policy_yaml_texts functions;
     struct policy_yaml_texts function_ids;
-    const char *version;
-    struct policy_yaml_set tags;
-    struct policy_yaml_set resources;
-    struct policy_yaml_texts scopes;
-    struct policy_yaml_texts origins;
-    struct policy_yaml_texts spec_digests;
-    struct policy_yaml_path path;
+    POLICY_CONDITION_TABLE(
+        POLICY_YAML_KEY_MEMBER, POLICY_YAML_GROUP_MEMBER, POLICY_YAML_SUBKEY_MEMBER)
 };
 
 struct policy_yaml_tags {
@@ -167,13 +165,7 @@ struct policy_yaml_question {
     const struct yaml_node *yaml; /* NULL: the test does not ask in this direction */
     const char *names[POLICY_SUBJECT_COUNT];
     const char *function_id;
-    const char *version;
-    struct policy_yaml_texts tags;
-    struct policy_yaml_texts resources;
-    const char *scope;
-    const char *origin;
-    const char *spec_digest;
-    struct policy_yaml_texts path;
+    union policy_yaml_value attributes[POLICY_ATTRIBUTE_COUNT];
     struct wall at;
 };
 

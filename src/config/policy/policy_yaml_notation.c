@@ -55,37 +55,39 @@ check_label(struct policy_yaml_loader *loader, const struct yaml_node *node)
     }
 }
 
+/* `node` is a list of texts, one text, or NULL. */
+static void
+check_texts(struct policy_yaml_loader *loader, const struct yaml_node *node,
+    void (*check)(struct policy_yaml_loader *loader, const struct yaml_node *node))
+{
+    bool is_list = node != NULL && node->kind == YAML_SEQUENCE;
+    for (node = is_list ? node->first : node; node != NULL; node = is_list ? node->next : NULL) {
+        if (!node->faulty && node->text[0] != '\0') {
+            check(loader, node);
+        }
+    }
+}
+
+/* Check the conditions on labels: either those inside of groups, or the others. */
+static void
+check_conditions(struct policy_yaml_loader *loader, const struct yaml_node *match, bool in_groups)
+{
+    for (size_t i = 0; i < POLICY_CONDITION_ROW_COUNT; i++) {
+        const struct policy_condition_row *row = &policy_condition_rows[i];
+        if ((row->group != NULL) == in_groups && policy_condition_has_texts(row) &&
+            row->attribute->syntax == POLICY_SYNTAX_LABEL) {
+            check_texts(loader, policy_yaml_find_condition(match, row), check_label);
+        }
+    }
+}
+
 void
 policy_yaml_check_notation(struct policy_yaml_loader *loader, const struct yaml_node *match)
 {
-    static const struct {
-        const char *key;
-        const char *inner; /* NULL: the key holds the texts itself */
-        void (*check)(struct policy_yaml_loader *loader, const struct yaml_node *node);
-    } places[] = {
-        { "function", NULL, check_pattern },
-        { "function_id", NULL, check_pattern },
-        { "topic", NULL, check_pattern },
-        { "service", NULL, check_pattern },
-        { "origin", NULL, check_label },
-        { "tags", "all", check_label },
-        { "tags", "any", check_label },
-        { "tags", "none", check_label },
-        { "resources", "all", check_label },
-        { "resources", "any", check_label },
-        { "resources", "none", check_label },
-        { "path", "includes", check_label },
-        { "path", "excludes", check_label },
-    };
-    for (size_t i = 0; i < COUNT_OF(places); i++) {
-        const struct yaml_node *node = yaml_find(match, places[i].key);
-        node = places[i].inner == NULL ? node : yaml_find(node, places[i].inner);
-        bool is_list = node != NULL && node->kind == YAML_SEQUENCE;
-        for (node = is_list ? node->first : node; node != NULL;
-             node = is_list ? node->next : NULL) {
-            if (!node->faulty && node->text[0] != '\0') {
-                places[i].check(loader, node);
-            }
-        }
+    static const char *const pattern_keys[] = { "function", "function_id", "topic", "service" };
+    for (size_t i = 0; i < COUNT_OF(pattern_keys); i++) {
+        check_texts(loader, yaml_find(match, pattern_keys[i]), check_pattern);
     }
+    check_conditions(loader, match, false);
+    check_conditions(loader, match, true);
 }

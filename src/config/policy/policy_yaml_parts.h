@@ -88,6 +88,13 @@ policy_yaml_is_mapping(const struct yaml_node *node)
     return node != NULL && node->kind == YAML_MAPPING && !node->faulty;
 }
 
+/* The value of a condition in `match`, or NULL if it is not written. `match` may be NULL. */
+static inline const struct yaml_node *
+policy_yaml_find_condition(const struct yaml_node *match, const struct policy_condition_row *row)
+{
+    return yaml_find(row->group == NULL ? match : yaml_find(match, row->group), row->key);
+}
+
 /* The id is one that verdicts have without a rule. */
 static inline bool
 policy_yaml_is_builtin_id(enum policy_subject subject, const char *id)

@@ -61,11 +61,13 @@ check_question(struct policy_yaml_loader *loader, const struct policy_yaml_test 
 static void
 check_path(struct policy_yaml_loader *loader, const struct policy_yaml_question *question)
 {
-    bool both = question->origin != NULL && question->path.count > 0;
-    if (both && strcmp(question->origin, question->path.items[0]) != 0) {
+    const char *origin = question->attributes[POLICY_ATTRIBUTE_ORIGIN].text;
+    const struct policy_yaml_texts *path = &question->attributes[POLICY_ATTRIBUTE_PATH].texts;
+    bool both = origin != NULL && path->count > 0;
+    if (both && strcmp(origin, path->items[0]) != 0) {
         YAML_FAIL(loader->errors, yaml_find(question->yaml, "path"),
-            "the path begins with %s, but the origin is %s",
-            value_quote(question->path.items[0]).text, value_quote(question->origin).text);
+            "the path begins with %s, but the origin is %s", value_quote(path->items[0]).text,
+            value_quote(origin).text);
         yaml_errors_hint(loader->errors, "a path begins with the federation that serves the "
                                          "function; one of the two keys is enough");
     }
@@ -152,6 +154,23 @@ policy_yaml_check_tests(struct policy_yaml_loader *loader)
 
 /* false: no memory, as for all of this part. */
 static bool
+describe_attribute(struct policy_yaml_loader *loader, const struct policy_attribute_row *attribute,
+    const union policy_yaml_value *value, struct advertisement *in)
+{
+    if (attribute->is_list) {
+        struct text_list texts;
+        if (!policy_yaml_describe_texts(loader, &value->texts, &texts)) {
+            return false;
+        }
+        policy_attribute_set(attribute, in, texts);
+    } else if (value->text != NULL) {
+        struct span text = span_from_text(value->text);
+        policy_attribute_set(attribute, in, (struct text_list){ .items = &text, .count = 1 });
+    }
+    return true;
+}
+
+static bool
 describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_question *question,
     struct advertisement *in)
 {
@@ -161,21 +180,15 @@ describe_question(struct policy_yaml_loader *loader, const struct policy_yaml_qu
     if (question->function_id != NULL) {
         in->identity.function_id = span_from_text(question->function_id);
     }
-    if (question->version != NULL) {
-        in->identity.version_text = span_from_text(question->version);
-        bool parsed = version_parse(in->identity.version_text, &in->identity.version);
-        CHECK(parsed);
+    bool done = slot != NULL;
+    for (size_t i = 0; done && i < POLICY_ATTRIBUTE_COUNT; i++) {
+        done = describe_attribute(loader, &policy_attributes[i], &question->attributes[i], in);
     }
-    if (question->scope != NULL) {
-        in->scope = span_from_text(question->scope);
-    }
-    in->origin = span_from_text(question->origin);
-    in->spec_digest = span_from_text(question->spec_digest);
-    if (slot == NULL || !policy_yaml_describe_texts(loader, &question->tags, &in->tags) ||
-        !policy_yaml_describe_texts(loader, &question->resources, &in->resources) ||
-        !policy_yaml_describe_texts(loader, &question->path, &in->path)) {
+    if (!done) {
         return false;
     }
+    bool parsed = version_parse(in->identity.version_text, &in->identity.version);
+    CHECK(parsed);
     bool agree = policy_test_complete_path(in, slot);
     CHECK(agree);
     return true;
