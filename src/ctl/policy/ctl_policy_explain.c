@@ -3,6 +3,7 @@
  * ctl_policy_explain.c - `mpregctl policy explain`: which rules of a file are tried for a function, why
  * they do not match, and what becomes of it.
  */
+#include <assert.h>
 #include <string.h>
 
 #include "admin/common/policy_json.h"
@@ -19,6 +20,7 @@
 #include "host/loop/log_sink.h"
 #include "policy/pattern.h"
 #include "policy/policy.h"
+#include "policy/policy_attribute.h"
 
 /* ---- A function described on the command line: function=a.b tags=public,stable version=2.1.0, and at= for the time ---- */
 
@@ -35,19 +37,18 @@ enum key {
     KEY_TOPIC = POLICY_TOPICS,
     KEY_SERVICE = POLICY_SERVICES,
     KEY_FUNCTION_ID,
-    KEY_VERSION,
-    KEY_TAGS,
-    KEY_RESOURCES,
-    KEY_SCOPE,
-    KEY_ORIGIN,
-    KEY_PATH,
-    KEY_SPEC_DIGEST,
-    KEY_AT,
+    KEY_ATTRIBUTES, /* the first of one key for each of policy_attributes */
+    KEY_AT = KEY_ATTRIBUTES + POLICY_ATTRIBUTE_COUNT,
     KEY_COUNT,
 };
 
+#define ATTRIBUTE_NAME(constant_, key_, ...) #key_,
+
 static const char *const key_names[KEY_COUNT] = { "function", "topic", "service", "function_id",
-    "version", "tags", "resources", "scope", "origin", "path", "spec_digest", "at" };
+    POLICY_ATTRIBUTE_TABLE(ATTRIBUTE_NAME) "at" };
+
+static_assert(POLICY_ATTRIBUTE_COUNT == 7,
+    "add the attribute to ALLOWED, to this verb's help and to ctl_policy_calls_judge()");
 
 #define ALLOWED                                                                                    \
     "(allowed: function, topic, service, function_id, version, tags, resources, scope, "           \
@@ -90,7 +91,7 @@ static int
 take_list(const struct options *line, enum key key, struct span text, struct arena *arena,
     struct text_list *list)
 {
-    uint32_t most = key == KEY_PATH ? PATH_COUNT_MAX : LIST_COUNT_MAX;
+    uint32_t most = policy_attributes[key - KEY_ATTRIBUTES].count_max;
     struct span *items = arena_take(arena, most * sizeof(*items));
     *list = (struct text_list){ .items = items };
     bool more = text.size > 0;
@@ -107,6 +108,33 @@ take_list(const struct options *line, enum key key, struct span text, struct are
         text = span_after(text, more ? size + 1 : size);
     }
     return items != NULL ? APP_OK : APP_USAGE;
+}
+
+/* Parse the value of an attribute's key. Returns APP_OK or APP_USAGE. */
+static int
+parse_attribute(const struct options *line, enum key key, const char *value, struct arena *arena,
+    struct advertisement *in)
+{
+    const struct policy_attribute_row *attribute = &policy_attributes[key - KEY_ATTRIBUTES];
+    struct span text = span_from_text(value);
+    struct text_list texts = { .items = &text, .count = 1 };
+    int status = APP_OK;
+    if (attribute->is_list) {
+        status = take_list(line, key, text, arena, &texts);
+    } else if (attribute->syntax == POLICY_SYNTAX_VERSION) {
+        status = version_parse(text, &in->identity.version)
+                     ? APP_OK
+                     : options_fault(line, "version=%s is not a version; write 1.2.3", value);
+    } else if (attribute->syntax == POLICY_SYNTAX_SCOPE) {
+        status = function_is_scope(text)
+                     ? APP_OK
+                     : options_fault(line,
+                           "scope=%s is not a scope (allowed: local, zone, region, global)", value);
+    } else {
+        status = take_text(line, key, text, &text);
+    }
+    policy_attribute_set(attribute, in, texts);
+    return status;
 }
 
 static int
@@ -148,27 +176,9 @@ take_key(struct question *question, const struct options *line, char *text, stru
         return take_text(line, key, span_from_text(value), &in->identity.name);
     case KEY_FUNCTION_ID:
         return take_text(line, key, span_from_text(value), &in->identity.function_id);
-    case KEY_VERSION:
-        in->identity.version_text = span_from_text(value);
-        return version_parse(in->identity.version_text, &in->identity.version)
-                   ? APP_OK
-                   : options_fault(line, "version=%s is not a version; write 1.2.3", value);
-    case KEY_TAGS:
-        return take_list(line, key, span_from_text(value), arena, &in->tags);
-    case KEY_RESOURCES:
-        return take_list(line, key, span_from_text(value), arena, &in->resources);
-    case KEY_SCOPE:
-        in->scope = span_from_text(value);
-        return function_is_scope(in->scope)
-                   ? APP_OK
-                   : options_fault(line,
-                         "scope=%s is not a scope (allowed: local, zone, region, global)", value);
-    case KEY_ORIGIN:
-        return take_text(line, key, span_from_text(value), &in->origin);
-    case KEY_PATH:
-        return take_list(line, key, span_from_text(value), arena, &in->path);
-    case KEY_SPEC_DIGEST:
-        return take_text(line, key, span_from_text(value), &in->spec_digest);
+    case KEY_ATTRIBUTES:
+    default:
+        return parse_attribute(line, key, value, arena, in);
     case KEY_AT:
         return take_time(line, value, &question->at);
     case KEY_COUNT:

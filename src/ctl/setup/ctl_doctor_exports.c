@@ -8,6 +8,7 @@
 #include "config/yaml/yaml_name.h"
 #include "policy/pattern.h"
 #include "policy/pattern_near.h"
+#include "policy/policy_condition.h"
 
 struct survey {
     struct doctor *doctor;
@@ -117,26 +118,44 @@ check_conditions(
     }
 }
 
+/* Check the rule's conditions that test the attribute with this comparison. */
+static void
+check_attribute(struct survey *survey, uint32_t rule, const struct policy_attribute_row *attribute,
+    enum policy_comparison comparison)
+{
+    const struct policy_rule_source *source = &survey->policy->source.rules[POLICY_EXPORT][rule];
+    for (size_t i = 0; i < POLICY_CONDITION_ROW_COUNT; i++) {
+        const struct policy_condition_row *row = &policy_condition_rows[i];
+        union policy_operand operand;
+        if (row->attribute == attribute && row->comparison == comparison &&
+            policy_condition_get(row, source, &operand)) {
+            check_conditions(survey, rule, &operand.texts, attribute->key);
+        }
+    }
+}
+
 static void
 check_rules(struct survey *survey)
 {
     const struct policy_source *source = &survey->policy->source;
     for (uint32_t i = 0; i < source->rule_count[POLICY_EXPORT]; i++) {
         const struct policy_rule_source *rule = &source->rules[POLICY_EXPORT][i];
-        if (rule->action == POLICY_ACCEPT) {
-            check_conditions(survey, i, &rule->tags.none, "tags");
-            check_conditions(survey, i, &rule->resources.none, "resources");
-            check_conditions(survey, i, &rule->path_excludes, "path");
-            continue;
+        if (rule->action == POLICY_REJECT) {
+            check_conditions(survey, i, &rule->functions, "name");
+            check_conditions(survey, i, &rule->function_ids, "function_id");
         }
-        check_conditions(survey, i, &rule->functions, "name");
-        check_conditions(survey, i, &rule->function_ids, "function_id");
-        check_conditions(survey, i, &rule->tags.any, "tags");
-        check_conditions(survey, i, &rule->tags.all, "tags");
-        check_conditions(survey, i, &rule->resources.any, "resources");
-        check_conditions(survey, i, &rule->resources.all, "resources");
-        check_conditions(survey, i, &rule->origins, "origin");
-        check_conditions(survey, i, &rule->path_includes, "path");
+        for (size_t j = 0; j < POLICY_ATTRIBUTE_COUNT; j++) {
+            const struct policy_attribute_row *attribute = &policy_attributes[j];
+            if (attribute->syntax != POLICY_SYNTAX_LABEL) {
+                continue; /* the loader checks the spelling of these */
+            }
+            if (rule->action == POLICY_ACCEPT) {
+                check_attribute(survey, i, attribute, POLICY_HAS_NONE);
+            } else {
+                check_attribute(survey, i, attribute, POLICY_HAS_ANY);
+                check_attribute(survey, i, attribute, POLICY_HAS_ALL);
+            }
+        }
     }
 }
 
