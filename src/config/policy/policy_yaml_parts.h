@@ -52,8 +52,11 @@ void policy_yaml_report_memory(struct policy_yaml_loader *loader);
 /* The scalar that item `position` of a list was read from, which may be the list itself. */
 const struct yaml_node *policy_yaml_text_node(const struct yaml_node *list, size_t position);
 
-/* Links, ids, and by the two below all else in the rules. Fills `ids`. */
+/* Links, ids, and by the three below all else in the rules. Fills `ids`. */
 void policy_yaml_check_rules(struct policy_yaml_loader *loader);
+
+/* Warn of texts in a rule's `match` that use the wildcards or negations of another language. `match` may be NULL. */
+void policy_yaml_check_notation(struct policy_yaml_loader *loader, const struct yaml_node *match);
 
 /* Templates use what was captured. */
 void policy_yaml_check_templates(struct policy_yaml_loader *loader,
@@ -83,6 +86,13 @@ static inline bool
 policy_yaml_is_mapping(const struct yaml_node *node)
 {
     return node != NULL && node->kind == YAML_MAPPING && !node->faulty;
+}
+
+/* The value of a condition in `match`, or NULL if it is not written. `match` may be NULL. */
+static inline const struct yaml_node *
+policy_yaml_find_condition(const struct yaml_node *match, const struct policy_condition_row *row)
+{
+    return yaml_find(row->group == NULL ? match : yaml_find(match, row->group), row->key);
 }
 
 /* The id is one that verdicts have without a rule. */
