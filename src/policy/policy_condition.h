@@ -5,7 +5,7 @@
  * A condition compares one attribute of an advertisement (policy_attribute.h) with an operand that the rule gives. The
  * loader, compiler, evaluator, shadow check and prover know only these comparisons, and take the conditions from the table.
  *
- * Three things that a rule also tests are no rows: the patterns of name and id, whose captures feed the templates;
+ * Three things that a rule also tests are not rows: the patterns of name and id, whose captures feed the templates;
  * `transit`, which depends on direction and action; and `valid`, which tests the time.
  */
 #ifndef POLICY_POLICY_CONDITION_H

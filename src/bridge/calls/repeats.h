@@ -49,7 +49,6 @@ struct repeats {
     struct map by_id;
     struct list answered; /* the oldest first */
     size_t size;          /* bytes of answers */
-
     size_t answer_count;
     uint32_t active_links; /* accounts that hold answers */
     uint32_t victim;       /* the search for an answer to drop starts at this account */

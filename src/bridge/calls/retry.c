@@ -20,7 +20,7 @@ enum attempt {
     ATTEMPT_MAY_HAVE_RUN,
 };
 
-/* Other attempts. */
+/* Further attempts of a call. */
 
 /* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
 static bool

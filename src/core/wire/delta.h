@@ -37,7 +37,6 @@ struct delta {
     bool has_sent_at;
     /* For encoding: functions that have a digest leave out rpc_spec, and bridges are written as bridge entries. */
     bool for_servers;
-    bool is_refresh; /* for sending: it only renews what is known, so relaying it is not urgent */
     const struct function_endpoint *functions;
     uint32_t function_count;
     const struct function_key *function_removals;

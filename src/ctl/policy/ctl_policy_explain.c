@@ -52,7 +52,7 @@ static_assert(POLICY_ATTRIBUTE_COUNT == 7,
 
 #define ALLOWED                                                                                    \
     "(allowed: function, topic, service, function_id, version, tags, resources, scope, "           \
-    "origin, path,spec_digest, at)"
+    "origin, path, spec_digest, at)"
 
 /* KEY_COUNT: none, which was said. */
 static enum key
@@ -177,7 +177,7 @@ take_key(struct question *question, const struct options *line, char *text, stru
     case KEY_FUNCTION_ID:
         return take_text(line, key, span_from_text(value), &in->identity.function_id);
     case KEY_ATTRIBUTES:
-    default:
+    default: /* the keys of all attributes follow it */
         return parse_attribute(line, key, value, arena, in);
     case KEY_AT:
         return take_time(line, value, &question->at);

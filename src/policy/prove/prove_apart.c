@@ -6,7 +6,7 @@
  */
 #include "policy/prove/prove_parts.h"
 
-/* Conflicts of version and route are left to the search. */
+/* A shortcut for tags, resources, scope and digest. Other conflicts are found by the full search. */
 static bool
 excludes_texts(const struct policy_terms *a, const struct policy_terms *b)
 {

@@ -52,8 +52,13 @@ member_confirm_ordering(struct member *member)
     bool is_confirmed = true;
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         struct peer *inbound = member_peer(member, node->inbound);
-        if (peer_is_up(inbound) && inbound->ordering != ORDERING_CONFIRMED &&
-            !conn_equal(member_connection(member, node), inbound->conn)) {
+        if (!peer_is_up(inbound) || inbound->ordering == ORDERING_CONFIRMED) {
+            continue;
+        }
+        if (conn_equal(member_connection(member, node), inbound->conn)) {
+            /* Removals follow the advertisements on this connection. A later wait starts anew. */
+            inbound->ordering = ORDERING_UNCONFIRMED;
+        } else {
             request_confirmation(member, inbound);
             is_confirmed = is_confirmed && inbound->ordering == ORDERING_CONFIRMED;
         }

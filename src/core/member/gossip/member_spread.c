@@ -103,6 +103,14 @@ gossip_hops(const struct member_config *config)
     return config->hops_max > 1 ? config->hops_max - 1 : 1;
 }
 
+/* Siblings that start together must find each other at once. For all else, a server's relay is only a fallback. */
+static bool
+may_relay_in_background(const struct member *member, const struct delta *delta)
+{
+    bool is_new_descriptor = delta->node_count > 0 && !member->refreshes_descriptor;
+    return delta->for_servers && member_runs_bridge(member) && !is_new_descriptor;
+}
+
 /* false: more than every connection takes. */
 static bool
 compose_delta(struct member *member, struct delta *delta, bool travels)
@@ -114,7 +122,7 @@ compose_delta(struct member *member, struct delta *delta, bool travels)
         .sequence_number = ++member->sequence_number,
         .travels = travels,
         .max_hops = gossip_hops(&member->config),
-        .relayed_in_background = delta->is_refresh && delta->for_servers,
+        .relayed_in_background = may_relay_in_background(member, delta),
         .now = member->now->wall,
     };
     if (travels) {
@@ -267,7 +275,6 @@ send_in_parts(struct member *member, struct conn_id conn, const struct delta *wh
             part_count /= 2;
             struct delta part = delta_part(whole, start, part_count);
             part.for_servers = audience.has_server;
-            part.is_refresh = whole->is_refresh;
             fits = compose_delta(member, &part, travels);
         }
         if (fits) {

@@ -99,9 +99,7 @@ member_update_invitation(struct member *member, const struct roster_node *node)
 void
 member_send_descriptor(struct member *member, const struct node_descriptor *self)
 {
-    const struct delta delta = { .nodes = self,
-        .node_count = 1,
-        .is_refresh = member->refreshes_descriptor && member_runs_bridge(member) };
+    const struct delta delta = { .nodes = self, .node_count = 1 };
     if (member_runs_bridge(member) && member_has_servers(member)) {
         LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
             const struct peer *peer = member_peer(member, member_connection(member, node));

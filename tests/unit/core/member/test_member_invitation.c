@@ -147,6 +147,20 @@ START_TEST(only_the_first_bridge_entry_is_relayed_at_once)
 }
 END_TEST
 
+START_TEST(a_removal_is_relayed_in_the_background)
+{
+    start(true);
+    const struct function_key key = rig_function_key("f", RIG_URL, RIG_CLUSTER);
+    ck_assert_int_eq(rig_offer(&rig, "f", NULL), CATALOG_OK);
+    rig_flush(&rig);
+    ck_assert_int_eq(
+        member_withdraw(rig.member, &key.identity, &key.resources, PRUNE_OPERATOR), CATALOG_OK);
+    rig_flush(&rig);
+    ck_assert_ptr_nonnull(
+        strstr(rig_last(&rig, dialed, "\"function_removals\":[{")->text, "\"hop_count\":1,"));
+}
+END_TEST
+
 START_TEST(a_restarted_bridge_reuses_no_sequence_number)
 {
     start(true);
@@ -288,6 +302,7 @@ main(void)
     tcase_add_test(tcase, it_ends_with_the_dial_and_returns_when_that_closes);
     tcase_add_test(tcase, it_ends_if_the_server_never_dials);
     tcase_add_test(tcase, a_node_stays_a_member);
+    tcase_add_test(tcase, a_removal_is_relayed_in_the_background);
     tcase_add_test(tcase, a_restarted_bridge_reuses_no_sequence_number);
     tcase_add_test(tcase, only_the_first_bridge_entry_is_relayed_at_once);
     tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
