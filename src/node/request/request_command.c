@@ -468,6 +468,10 @@ request_start_command(struct node *node, struct command *command)
     case ROUTE_NONE:
         if (route_is_foreign(node, &command->asked)) {
             run(node, command, &route);
+        } else if (command->awaits_restart &&
+                   member_is_restarting(node->member, command->node_id)) {
+            /* A stopping bridge leaves its offers to a sibling that has just returned, whose own may arrive later. */
+            hold_for(node, command, command->node_id);
         } else if (command->held_until.ns > 0) {
             /* It was there when the client asked: a node that was lost and does not answer takes its functions along. */
             fail_unsent(node, command, command->node_id, MEMBER_CALL_NOT_CONNECTED);
