@@ -45,6 +45,8 @@ struct call_tried {
         generation; /* link_session_stats.sessions; after a new greeting the session may be tried again */
     bool open;     /* the call has left the session, which may still answer */
     bool may_hold; /* a hub refused it since we had another way, and would hold it otherwise */
+    struct instant
+        lapses_at; /* from then on, a held call that has not run may try the session again */
 };
 
 /* Everything that sending the call takes. */

@@ -67,6 +67,12 @@ take_hop(struct bridge *bridge, struct call *call, struct hop *hop, struct call_
     if (!instant_reached(call->out.siblings_after, bridge->now.mono)) {
         hop->until = instant_earlier(hop->until, call->out.siblings_after);
     }
+    for (uint32_t i = 0; call->copy != NULL && i < call->copy->tried_count; i++) {
+        const struct call_tried *tried = &call->copy->tried[i];
+        if (!instant_reached(tried->lapses_at, bridge->now.mono)) {
+            hop->until = instant_earlier(hop->until, tried->lapses_at);
+        }
+    }
     return outbound_hold(bridge, call, hop, error);
 }
 

@@ -55,6 +55,15 @@ next_hop_find_tried(const struct bridge *bridge, const struct call *call, uint32
     return NULL;
 }
 
+/* Whether a held call may try a session again that has refused it without running it. One attempt stays for the route that it waits for. */
+static bool
+has_lapsed(const struct bridge *bridge, const struct call *call, const struct call_tried *tried)
+{
+    return !call->may_have_run && call->state == CALL_HELD &&
+           call->copy->tried_count + 1 < CALL_LINKS_MAX &&
+           instant_reached(tried->lapses_at, bridge->now.mono);
+}
+
 /* The rank of a session that has no fresh route for the call. */
 static enum hop_rank
 rank_outage(const struct bridge *bridge, const struct session *session)
@@ -88,7 +97,7 @@ rank_import(void *owner, const struct rib_import *import)
         session_awaits_restart(session, bridge->now.mono)) {
         return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
     }
-    if (tried != NULL) {
+    if (tried != NULL && !has_lapsed(bridge, call, tried)) {
         return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
     }
     if (kept_attributes(&import->in)->unreachable) {

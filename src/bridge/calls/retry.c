@@ -13,6 +13,9 @@
 /* A far bridge's text for people is cut to this size: it goes into an error object. */
 #define FAR_TEXT_MAX ((size_t)1024)
 
+/* A hub marks its route as unreachable after a second without a next hop. */
+#define REFUSAL_LIFETIME_NS (2 * SEC_NS)
+
 /* How an attempt stands when the call leaves it. */
 enum attempt {
     ATTEMPT_UNSENT = 0, /* its last byte has not left, so the same session may get the call later */
@@ -40,7 +43,8 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     if (session != NULL && attempt != ATTEMPT_UNSENT) {
         copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id,
             call->out.session, call->out.generation, .open = repeats && call->state == CALL_AT_LINK,
-            .may_hold = !repeats && call->out.has_other_way };
+            .may_hold = !repeats && call->out.has_other_way,
+            .lapses_at = instant_after(bridge->now.mono, REFUSAL_LIFETIME_NS) };
     }
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
