@@ -54,6 +54,8 @@ async def play_scenes(world, observations):
         await world.wait_for_all_members()
     await asyncio.gather(*(run_step(scene, scene.play) for scene in scenes if not scene.disturbs))
     for scene in scenes:
+        await run_step(scene, scene.play_alone)
+    for scene in scenes:
         if scene.disturbs:
             await run_step(scene, scene.play)
     if world.bridges and world.bridges.crashed():

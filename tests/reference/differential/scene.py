@@ -42,6 +42,9 @@ class Scene:
     async def play(self):
         raise NotImplementedError
 
+    async def play_alone(self):
+        """The part that would disturb other scenes. It runs when those that run together have ended."""
+
     def record(self, label, where, item, **observation):
         options = {key: value for key, value in self.plan.items() if isinstance(value, str | int) and key not in ("name", "provider", "consumer")}
         provider = {f"provider.{field}": choice for field, choice in self.world.program["servers"][self.provider].items()}

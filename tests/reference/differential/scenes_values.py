@@ -23,6 +23,10 @@ def is_complete_description(answer):
 class Functions(Scene):
     """The provider registers functions, before or after its start. The consumer lists, describes and calls them."""
 
+    def __init__(self, world, plan, observations):
+        super().__init__(world, plan, observations)
+        self.large_calls = []
+
     @staticmethod
     def generate(random):
         return {"at_start": random.random() < 0.5,
@@ -49,12 +53,13 @@ class Functions(Scene):
             self.observe("function.register", await self.world.register(self.provider, self.definitions()))
 
     async def play(self):
-        large_calls = []
-        await asyncio.gather(*(self.use(number, entry, large_calls) for number, entry in enumerate(self.plan["functions"])
+        await asyncio.gather(*(self.use(number, entry, self.large_calls) for number, entry in enumerate(self.plan["functions"])
                                if "private" not in entry["function"]))
-        # A message above 1 MiB can close the connection between two servers, and with it lose the calls that are open there.
+
+    async def play_alone(self):
+        """A message above 1 MiB can close the connection between two servers, which loses their open calls and publications."""
         async with self.world.connect(self.consumer) as connection:
-            for number, index in sorted(large_calls):
+            for number, index in sorted(self.large_calls):
                 await self.call(connection, number, index)
 
     async def use(self, number, entry, large_calls):
