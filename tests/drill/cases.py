@@ -108,12 +108,12 @@ add_connection_cases("silent")
 
 
 def add_uncovered_case(name, verb):
-    @case(name, MEMBER, is_covered=True, bridge_counts=(2,), member_count=2, event_count=2)
+    @case(name, MEMBER, bridge_counts=(2,), member_count=2, event_count=2)
     def _(world):
         bridge = victim(world)
         for sibling in {*world.bridges["us"]} - {bridge}:
             sibling.ctl(f"link {verb} eu")
-        for source, target in itertools.permutations((bridge, world.members["us"][0])):
+        for source, target in itertools.permutations((bridge, world.members["us"][-1])):
             world.block(source, target, "refused")
 
 

@@ -96,13 +96,14 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
     struct reason cause;
     reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
     (void)json_array_append_new(admin->alerts.findings.list,
-        json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?}", "id", row->id, "bridge",
+        json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id, "bridge",
             admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)), "link",
             admin_text_or_null(finding->link), "severity", finding_severity_name(severity), "group",
             row->group, "cause", admin_string(cause.text), "remedy",
             admin_string(finding->remedy != NULL ? finding->remedy : row->remedy), "runbook",
             "docs/runbook/symptoms.md#", row->runbook, "alert",
-            admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by));
+            admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
+            "uncovered", finding->is_uncovered));
 }
 
 void

@@ -115,6 +115,7 @@ struct finding {
     const char *remedy;     /* NULL: that of the row */
     struct span link;       /* empty: it concerns no single link */
     bool is_mild;           /* a warning whatever its row says, as when a sibling has taken over */
+    bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
     bool has_ended;         /* it counts the last minutes, but the harm has stopped */
     uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
     const char *alert_message;      /* where several findings share an alert; NULL: `cause` */

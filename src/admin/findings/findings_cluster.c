@@ -102,6 +102,7 @@ report_member(struct admin_bridge *admin, struct finding finding)
     struct reason key;
     reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(finding.subject));
     finding.remedy = finding_row(finding.kind)->remedy;
+    finding.is_uncovered = !siblings_have_imports(admin);
     finding.kind = findings_keep_kind(
         &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
     findings_report(admin, &finding);
@@ -322,7 +323,8 @@ findings_check_cluster(struct admin_bridge *admin)
     if (lacks_member && !is_explained) {
         findings_report(admin, &(struct finding){ .kind = FINDING_CLUSTER_LOST,
                                    .cause = "No MPREG server or node of the cluster is connected",
-                                   .is_mild = is_covered });
+                                   .is_mild = is_covered,
+                                   .is_uncovered = !siblings_have_imports(admin) });
     }
     if (is_deferred) {
         findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,

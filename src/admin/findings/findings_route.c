@@ -52,6 +52,7 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
         json_t *finding = json_copy(json_array_get(list, i));
         uint32_t kind = kind_of(finding);
         if (is_of_sibling && severity_of(finding) == FINDING_SEVERITY_FAILED &&
+            !json_is_true(json_object_get(finding, "uncovered")) &&
             (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
             is_whole &= json_object_set_new(finding, "severity", json_string("warning")) == 0;
         }
