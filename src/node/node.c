@@ -99,6 +99,17 @@ on_dial_failed(void *owner)
     node->look_again = true;
 }
 
+/* A held call may wait for this offer, for example from the sibling of a bridge that restarts. */
+static void
+on_function_changed(void *owner, const struct catalog_change *change)
+{
+    struct node *node = owner;
+    if (change->kind == CATALOG_ADDED && !list_empty(&node->held)) {
+        node->look_again = true;
+    }
+    watch_note_function(node, change);
+}
+
 static void
 on_item_changed(void *owner, enum item_change change, const struct item *item)
 {
@@ -125,7 +136,7 @@ create_member(struct node *node)
         .reached = on_reached,
         .dial_failed = on_dial_failed,
         .catalog = { .owner = node,
-            .changed = watch_note_function,
+            .changed = on_function_changed,
             .node_changed = watch_note_node },
         .items = { .owner = node, .changed = on_item_changed },
         .published = topics_receive,

@@ -93,11 +93,12 @@ rank_import(void *owner, const struct rib_import *import)
     if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, session);
     }
-    if ((tried != NULL || link_session_is_moving(&session->protocol)) &&
+    bool has_refused = tried != NULL && !has_lapsed(bridge, call, tried);
+    if ((has_refused || link_session_is_moving(&session->protocol)) &&
         session_awaits_restart(session, bridge->now.mono)) {
         return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
     }
-    if (tried != NULL && !has_lapsed(bridge, call, tried)) {
+    if (has_refused) {
         return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
     }
     if (kept_attributes(&import->in)->unreachable) {

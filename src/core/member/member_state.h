@@ -256,12 +256,14 @@ MUST_CHECK enum items_result member_offer_item(
 void member_note_leftover_item(
     struct member *member, const struct peer *peer, const struct catalog_item *item);
 void member_refresh_now(struct member *member, struct offer *offer);
+
+/* A peer has relayed a removal of an offer that exists: advertise it now, and once more soon. */
+void member_correct_removal(struct member *member, struct offer *offer);
 /* Send the removals of all our items at once: servers keep service records after a GOODBYE. */
 void member_withdraw_items(struct member *member);
 /* Servers know nothing of restarts. If we do not return, they lose our functions and service records after `ttl_ns`. */
 void member_shorten_offers(struct member *member, uint64_t ttl_ns);
 void member_refresh_due(struct member *member);
-void member_tell_again(struct member *member, const struct function_key *key);
 /* Our descriptor, our functions and our items. */
 void member_tell_all_again(struct member *member);
 /* A peer tells an entry of ours, which our previous process may have advertised. */

@@ -271,6 +271,35 @@ START_TEST(the_next_hop_is_the_first_step_that_applies_and_choosing_changes_noth
 }
 END_TEST
 
+/* Steps 5 and 1: the grace of the partner's last restart is still running. */
+START_TEST(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed)
+{
+    (void)open_lasting();
+    struct bridge *bridge = rig.bridges[US].bridge;
+    struct link_session *protocol = &bridge_session(bridge, 0)->protocol;
+    protocol->restart_until = instant_after(bridge->now.mono, 10 * SEC_NS);
+    struct call_copy copy = {
+        .tried_count = 1,
+        .tried = { { .generation = (uint32_t)protocol->stats.sessions,
+            .lapses_at = instant_after(bridge->now.mono, _i == 0 ? SEC_NS : 0) } },
+    };
+    const struct call call = {
+        .state = CALL_HELD,
+        .function = SPAN("f"),
+        .request = &copy.request,
+        .copy = &copy,
+        .out.session = SESSION_NONE,
+    };
+    struct mem mem;
+    struct arena scratch;
+    mem_init(&mem, SIZE_MAX);
+    arena_init(&scratch, &mem);
+    const struct hop hop = next_hop_choose(bridge, &call, &scratch);
+    arena_destroy(&scratch);
+    ck_assert_int_eq(hop.step, _i == 0 ? 5 : 1);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -278,6 +307,8 @@ main(void)
     TCase *tcase = tcase_create("bridge_siblings");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh);
+    tcase_add_loop_test(
+        tcase, held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);

@@ -388,6 +388,18 @@ START_TEST(calls_wait_for_an_announced_restart)
 }
 END_TEST
 
+START_TEST(held_call_goes_to_a_member_as_soon_as_it_offers_the_function)
+{
+    rig_event(&rig, EVENT_ACCEPTED, 2);
+    rig_status(&rig, 2, 2, "i", KIND_CURRENT);
+    rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 10000);
+    rig_command(&rig, CLIENT, "f", "8");
+    ck_assert_uint_eq(rig.count, 0);
+    rig_tell_function(&rig, 2, 2, RIG_CLUSTER, "f");
+    ASSERT_SENT(2, "'args':[8]");
+}
+END_TEST
+
 START_TEST(only_who_answers_at_its_url_replaces_a_silent_node)
 {
     restart_with_seed("ws://n1:1");
@@ -455,6 +467,7 @@ main(void)
     tcase_add_loop_test(tests, node_leaves_when_its_peers_have_confirmed, 0, 2);
     tcase_add_test(tests, close_does_not_overtake_the_last_answers);
     tcase_add_loop_test(tests, calls_wait_for_an_announced_restart, 0, 2);
+    tcase_add_test(tests, held_call_goes_to_a_member_as_soon_as_it_offers_the_function);
     tcase_add_loop_test(tests, only_who_answers_at_its_url_replaces_a_silent_node, 0, 2);
     tcase_add_test(tests, node_that_its_seed_names_dials_all_other_addresses);
     suite_add_tcase(suite, tests);

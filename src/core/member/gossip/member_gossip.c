@@ -65,13 +65,14 @@ apply_removals(struct member *member, const struct peer *peer, const struct delt
     bool changed = false;
     for (uint32_t i = 0; i < delta->function_removal_count; i++) {
         const struct function_key *key = &delta->function_removals[i];
-        if (catalog_find(member->catalog, key) == NULL) {
+        const struct catalog_entry *entry = catalog_find(member->catalog, key);
+        if (entry == NULL) {
             /* Also the echo of a withdrawal, of our own and of others. */
             continue;
         }
         if (is_ours(member, key->node_id)) {
             member_count_contradiction(member);
-            member_tell_again(member, key);
+            member_correct_removal(member, entry->context);
         } else if (may_take_back(member, peer, key->node_id)) {
             changed |= catalog_remove(member->catalog, key, PRUNE_WITHDRAWN) == CATALOG_OK;
         }
@@ -159,7 +160,7 @@ hear_own_function(struct member *member, const struct function_endpoint *endpoin
     member_count_contradiction(member);
     if (entry != NULL) {
         member_outbid(member, endpoint->advertised_at);
-        member_tell_again(member, &endpoint->key);
+        member_refresh_now(member, entry->context);
     }
 }
 

@@ -70,7 +70,7 @@ hear_own_removal(struct member *member, const struct item_key *key)
     own.node_id = member->config.url;
     const struct item *item = items_find(member->items, &own);
     if (item != NULL) {
-        member_refresh_now(member, item->context);
+        member_correct_removal(member, item->context);
     }
 }
 

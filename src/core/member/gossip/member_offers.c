@@ -24,6 +24,9 @@
 /* Of each kind. More would block a server for longer than the restart takes; they keep their lifetime. */
 #define SHORTENED_MAX 2000u
 
+/* A server relays a removal to one peer after the other. Our correction can reach a peer first, so it is repeated after this time. */
+#define CORRECTION_REPEAT_NS SEC_NS
+
 /* All kinds. */
 
 static struct function_offer *
@@ -46,7 +49,7 @@ offer_alloc(struct member *member, enum offer_kind kind, size_t size)
 {
     struct offer *offer = mem_take(member->mem, size);
     if (offer != NULL) {
-        offer->kind = kind;
+        offer->kind = (uint8_t)kind;
         offer->size = (uint32_t)size;
         list_init(&offer->queued);
     }
@@ -129,7 +132,11 @@ schedule_refresh(struct member *member, struct offer *offer, struct instant now)
     uint64_t period = max_u64(min_u64(ttl_ns / 3, MEMBER_REFRESH_NS), MEMBER_ITEM_REFRESH_MIN_NS);
     /* An item's life may be as short as its period. */
     uint64_t spread = offer->kind == OFFER_ITEM ? period / 4 : period / 2;
-    struct instant at = instant_after(now, period - period / 4 + prng_below(member->prng, spread));
+    uint64_t wait_ns = period - period / 4 + prng_below(member->prng, spread);
+    struct instant at = offer->is_disputed ? instant_after(member->now->mono,
+                                                 min_u64(wait_ns, CORRECTION_REPEAT_NS))
+                                           : instant_after(now, wait_ns);
+    offer->is_disputed = false;
     return heap_set(&member->offers[offer->kind].refreshes, &offer->refresh, (int64_t)at.ns);
 }
 
@@ -137,6 +144,13 @@ void
 member_refresh_now(struct member *member, struct offer *offer)
 {
     heap_move(&member->offers[offer->kind].refreshes, &offer->refresh, 0);
+}
+
+void
+member_correct_removal(struct member *member, struct offer *offer)
+{
+    offer->is_disputed = true;
+    member_refresh_now(member, offer);
 }
 
 /* Functions. */
@@ -464,15 +478,6 @@ member_sweep_services(
 /* Refreshing. */
 
 /* Somebody told the cluster that one of our functions is gone: say that it is not. */
-void
-member_tell_again(struct member *member, const struct function_key *key)
-{
-    const struct catalog_entry *entry = catalog_find(member->catalog, key);
-    if (entry != NULL) {
-        member_refresh_now(member, entry->context);
-    }
-}
-
 void
 member_tell_all_again(struct member *member)
 {

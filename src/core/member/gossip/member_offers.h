@@ -16,7 +16,8 @@ struct offer {
     struct heap_node refresh; /* monotonic */
     struct list queued;       /* in at most one list of its struct offer_queue */
     uint32_t size;            /* of the whole allocation */
-    enum offer_kind kind;
+    uint8_t kind;             /* enum offer_kind */
+    bool is_disputed;         /* its next refresh is a correction, which is sent twice */
 };
 
 struct function_offer {

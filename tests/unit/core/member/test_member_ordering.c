@@ -11,8 +11,9 @@
     "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SERVER    \
     "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"metrics\":{\"route_metrics\":{}}}}"
 
-#define ECHO_ID MEMBER_CHECK_ID_PREFIX "order-"
-#define REMOVAL "\"function_removals\":[{"
+#define ECHO_ID    MEMBER_CHECK_ID_PREFIX "order-"
+#define REMOVAL    "\"function_removals\":[{"
+#define OFFER_OF_A "\"functions\":[{\"identity\":{\"name\":\"a\""
 
 static struct rig rig;
 static struct conn_id dialed;
@@ -116,6 +117,20 @@ START_TEST(a_function_that_has_returned_is_not_removed_again)
 }
 END_TEST
 
+START_TEST(a_late_echo_of_a_removal_is_corrected_twice)
+{
+    start(false);
+    offer("a");
+    rig_forget(&rig);
+    rig_gossip(&rig, dialed, SERVER,
+        rig_text(&rig, "\"function_removals\":[%s]", rig_key(&rig, "a", RIG_URL, RIG_CLUSTER)));
+    rig_run(&rig, 100 * MS_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, OFFER_OF_A), 1);
+    rig_run(&rig, 5 * SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, OFFER_OF_A), 2);
+}
+END_TEST
+
 START_TEST(a_removal_is_repeated_when_the_connection_closes)
 {
     start(false);
@@ -169,6 +184,7 @@ main(void)
     tcase_add_checked_fixture(tcase, NULL, tear_down);
     tcase_add_loop_test(tcase, a_removal_is_repeated_after_the_echo_and_later_ones_are_not, 0, 2);
     tcase_add_test(tcase, a_function_that_has_returned_is_not_removed_again);
+    tcase_add_test(tcase, a_late_echo_of_a_removal_is_corrected_twice);
     tcase_add_test(tcase, a_removal_is_repeated_when_the_connection_closes);
     tcase_add_test(tcase, a_removal_is_repeated_if_no_echo_comes);
     tcase_add_test(tcase, an_earlier_echo_does_not_confirm_later_advertisements);
