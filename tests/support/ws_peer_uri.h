@@ -15,7 +15,8 @@ ws_conn_peer_uri(const struct ws_conn *conn)
     static struct reason first;
     struct span uris[TLS_FILES_URIS_MAX];
     GENERAL_NAMES *names = NULL;
-    const X509 *certificate = conn->ssl == NULL ? NULL : SSL_get0_peer_certificate(conn->ssl);
+    const X509 *certificate =
+        conn->stream.ssl == NULL ? NULL : SSL_get0_peer_certificate(conn->stream.ssl);
     bool has_uri = certificate != NULL && tls_files_uris(certificate, &names, uris) > 0;
     struct span uri = has_uri ? uris[0] : SPAN("");
     reason_set(&first, "%.*s", SPAN_ARGS(uri));

@@ -13,8 +13,9 @@
 #include <stdio.h>
 
 #include "host/http/http_chunks.h"
+#include "host/tls/tls_peer.h"
+#include "host/tls/tls_stream.h"
 #include "host/ws/http_reply.h"
-#include "host/ws/http_tls.h"
 #include "host/ws/ws_internal.h"
 
 #define CONNECTION_COUNT_MAX_DEFAULT ((size_t)256)
@@ -64,7 +65,8 @@ struct http_conn {
     struct buf body;            /* of the response, or its current piece */
     struct http_stream *stream; /* the rest of the response, or NULL */
     bool is_chunked;            /* a streamed response is sent in chunks */
-    struct ssl_st *tls;         /* NULL: plain, or nothing was received yet */
+    struct tls_stream tls;      /* without a session: plain, or nothing was received yet */
+    struct buf ciphertext;      /* the output of `tls`, until the next write takes it */
     struct reason client_name;
     char peer[ADDRESS_TEXT_SIZE];
 };
@@ -99,7 +101,8 @@ on_handle_closed(uv_handle_t *handle)
     list_remove(&conn->link);
     buf_destroy(&conn->in);
     end_stream(conn);
-    http_tls_free(conn->tls);
+    tls_stream_close(&conn->tls);
+    buf_destroy(&conn->ciphertext);
     buf_destroy(&conn->body);
     ws_door_leave(conn->door);
     mem_give(mem, conn, sizeof(*conn));
@@ -160,6 +163,23 @@ on_written(uv_write_t *request, int status)
     }
 }
 
+/* Replace the plaintext by all pending TLS output and its own records. false: the session has failed. */
+static bool
+encrypt(struct http_conn *conn, struct buf *bytes)
+{
+    struct reason reason;
+    size_t size = 0;
+    for (struct span rest = buf_span(bytes); rest.size > 0; rest = span_after(rest, size)) {
+        if (tls_stream_write(&conn->tls, rest, &size, &reason) != TLS_STREAM_DONE) {
+            return false;
+        }
+    }
+    buf_destroy(bytes);
+    *bytes = conn->ciphertext;
+    buf_init(&conn->ciphertext, bytes->mem, SIZE_MAX);
+    return true;
+}
+
 /* Send a copy of the parts, after any pending TLS output. false: the connection is closing. */
 static bool
 send_parts(struct http_conn *conn, const struct span *parts, size_t part_count,
@@ -176,10 +196,8 @@ send_parts(struct http_conn *conn, const struct span *parts, size_t part_count,
     for (size_t i = 0; i < part_count; i++) {
         buf_add(&write->bytes, parts[i]);
     }
-    if (conn->tls != NULL) {
-        good = !write->bytes.overflowed && http_tls_encrypt(conn->tls, buf_span(&write->bytes));
-        buf_reset(&write->bytes);
-        http_tls_take_output(conn->tls, &write->bytes);
+    if (conn->tls.ssl != NULL) {
+        good = !write->bytes.overflowed && encrypt(conn, &write->bytes);
     }
     const uv_buf_t bytes = { .base = (char *)write->bytes.data, .len = write->bytes.size };
     if (!good || write->bytes.overflowed ||
@@ -217,8 +235,8 @@ static void
 linger(struct http_conn *conn)
 {
     uv_stream_t *stream = (uv_stream_t *)&conn->socket;
-    if (conn->tls != NULL) {
-        http_tls_shutdown(conn->tls);
+    if (conn->tls.ssl != NULL) {
+        tls_stream_shutdown(&conn->tls);
         if (!send_parts(conn, NULL, 0, NULL)) {
             return;
         }
@@ -540,6 +558,25 @@ read_on(struct http_conn *conn)
     }
 }
 
+/* Add the plaintext of received bytes to the request. false: the session has failed, and its output has the alert. */
+static bool
+decrypt(struct http_conn *conn, struct span bytes)
+{
+    uint8_t record[TLS_RECORD_SIZE_MAX];
+    struct reason reason;
+    size_t size = 0;
+    enum tls_stream_result result;
+    conn->tls.input = bytes;
+    while ((result = tls_stream_read(&conn->tls, record, sizeof(record), &size, &reason)) ==
+           TLS_STREAM_DONE) {
+        buf_add(&conn->in, span_from(record, size));
+    }
+    /* A request may be followed by close_notify, but nothing may follow that. */
+    bool is_valid = result != TLS_STREAM_FAILED && conn->tls.input.size == 0;
+    conn->tls.input = SPAN_NONE;
+    return is_valid;
+}
+
 /* Add received bytes to the request. false: the connection ends. */
 static bool
 receive(struct http_conn *conn, struct span bytes)
@@ -548,17 +585,19 @@ receive(struct http_conn *conn, struct span bytes)
         buf_add(&conn->in, bytes);
         return true;
     }
-    if (conn->tls == NULL && !http_tls_is_handshake(bytes)) {
+    if (conn->tls.ssl == NULL && !tls_stream_is_handshake(bytes)) {
         refuse(conn, HTTP_REPLY_BAD_REQUEST, HTTP_USE_HTTPS);
         return false;
     }
-    conn->tls = conn->tls == NULL ? http_tls_create(conn->door->tls) : conn->tls;
-    if (conn->tls == NULL || !http_tls_decrypt(conn->tls, bytes, &conn->in)) {
+    bool is_open =
+        conn->tls.ssl != NULL || tls_stream_open_buffers(&conn->tls,
+                                     tls_peer_create_server(conn->door->tls), &conn->ciphertext);
+    if (!is_open || !decrypt(conn, bytes)) {
         linger(conn);
         return false;
     }
     if (conn->client_name.text[0] == '\0') {
-        http_tls_name_client(conn->tls, &conn->client_name);
+        tls_peer_name_client(conn->tls.ssl, &conn->client_name);
     }
     return send_parts(conn, NULL, 0, NULL);
 }
@@ -604,6 +643,7 @@ accept_conn(struct ws_door *door, int descriptor, const char *peer)
     conn->is_loopback = http_host_is_loopback(span_from_text(peer));
     (void)snprintf(conn->peer, sizeof(conn->peer), "%s", peer);
     buf_init(&conn->in, host->mem, SIZE_MAX);
+    buf_init(&conn->ciphertext, host->mem, SIZE_MAX);
     buf_init(&conn->body, host->mem, 0);
     list_push(&server->conns, &conn->link);
     CHECK(uv_tcp_init(host->loop, &conn->socket) == 0);

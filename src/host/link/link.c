@@ -152,12 +152,6 @@ link_host_create(struct uv_loop_s *loop, struct mem *mem, struct tls_context *tl
     list_init(&host->waiting);
     list_init(&host->patient);
     host->tls = tls_context_ref(tls);
-    host->bio_method = link_bio_create_method();
-    if (host->bio_method == NULL) {
-        host->stopped = true;
-        link_host_free(host);
-        return NULL;
-    }
     start_turns(host);
     return host;
 }
@@ -169,7 +163,6 @@ link_host_free(struct link_host *host)
         return;
     }
     CHECK(host->stopped);
-    BIO_meth_free(host->bio_method);
     tls_context_unref(host->tls);
     mem_give(host->mem, host, sizeof(*host));
 }

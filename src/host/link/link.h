@@ -170,7 +170,7 @@ struct link_config {
     /* Bit n: frames of type n are heard while nobody else wants anything, and a few of them in any case
      * (yield_may_begin). What is behind one waits with it. */
     uint32_t patient_frames;
-    uint64_t key_records_max; /* after so many a session renews its keys (host/tls/tls_keys.h) */
+    uint64_t key_records_max; /* after so many a session renews its keys (host/tls/tls_stream.h) */
     const struct link_network *proxies; /* who dials from here sends a PROXY header; borrowed */
     size_t proxy_count;
     const struct link_options *links; /* borrowed, until others are set */

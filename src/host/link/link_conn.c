@@ -26,7 +26,7 @@ link_conn_create(struct link_host *host, bool dialed)
     conn->outcome = LINK_HANDSHAKE_FAILED;
     buf_init(&conn->later, host->mem, LINK_READ_SIZE);
     buf_init(&conn->in, host->mem,
-        LINK_PIECE_HEADER_SIZE + host->config.frame_size_max + LINK_RECORD_SIZE);
+        LINK_PIECE_HEADER_SIZE + host->config.frame_size_max + TLS_RECORD_SIZE_MAX);
     /* Up to half of it may be what was sent already: link_send(). */
     buf_init(&conn->out, host->mem, 2 * host->config.send_queue_max);
     buf_init(&conn->wire, host->mem, LINK_WIRE_SIZE_MAX);
@@ -44,7 +44,7 @@ free_if_done(struct link_conn *conn)
         return;
     }
     struct link_host *host = conn->host;
-    SSL_free(conn->ssl);
+    tls_stream_close(&conn->stream);
     tls_context_unref(conn->tls);
     buf_destroy(&conn->later);
     buf_destroy(&conn->in);
@@ -197,17 +197,6 @@ link_conn_fail(struct link_conn *conn, const char *reason)
     link_close(conn, reason);
 }
 
-void
-link_conn_fail_tls(struct link_conn *conn)
-{
-    struct reason reason;
-    conn->broken = true;
-    tls_session_explain(conn->ssl, &reason);
-    /* OpenSSL only knows that our BIO failed. */
-    bool no_memory = conn->wire.overflowed;
-    link_conn_fail(conn, no_memory ? "out of memory for what waits to be sent" : reason.text);
-}
-
 static void
 on_timer(uv_timer_t *timer)
 {
@@ -239,13 +228,14 @@ on_timer(uv_timer_t *timer)
 static enum link_handshake
 counted_outcome(const struct link_conn *conn)
 {
-    if (conn->outcome != LINK_HANDSHAKE_FAILED || conn->ssl == NULL) {
+    if (conn->outcome != LINK_HANDSHAKE_FAILED || conn->stream.ssl == NULL) {
         return conn->outcome;
     }
-    if (conn->was_closed_by_peer && tls_session_claims_link(conn->ssl)) {
+    if (conn->was_closed_by_peer && tls_session_claims_link(conn->stream.ssl)) {
         return LINK_HANDSHAKE_SILENT;
     }
-    return tls_session_lacks_link(conn->ssl) ? LINK_HANDSHAKE_NO_LINK : LINK_HANDSHAKE_FAILED;
+    return tls_session_lacks_link(conn->stream.ssl) ? LINK_HANDSHAKE_NO_LINK
+                                                    : LINK_HANDSHAKE_FAILED;
 }
 
 static void
@@ -295,15 +285,7 @@ make_session(struct link_conn *conn)
 {
     enum tls_role role = conn->dialed ? TLS_ROLE_DIAL : TLS_ROLE_ACCEPT;
     conn->tls = tls_context_ref(conn->host->tls);
-    conn->ssl = tls_session_create(conn->tls, role);
-    BIO *bio = conn->ssl == NULL ? NULL : BIO_new(conn->host->bio_method);
-    if (bio == NULL) {
-        return false;
-    }
-    BIO_set_data(bio, conn);
-    BIO_set_init(bio, 1);
-    SSL_set_bio(conn->ssl, bio, bio);
-    return true;
+    return tls_stream_open_buffers(&conn->stream, tls_session_create(conn->tls, role), &conn->wire);
 }
 
 void

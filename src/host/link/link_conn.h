@@ -17,9 +17,6 @@
 #ifndef HOST_LINK_LINK_CONN_H
 #define HOST_LINK_LINK_CONN_H
 
-#include <openssl/bio.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <stdbool.h>
 #include <uv.h>
 
@@ -31,7 +28,7 @@
 #include "host/link/yield.h"
 #include "host/system/address.h"
 #include "host/system/names.h"
-#include "host/tls/tls_keys.h"
+#include "host/tls/tls_stream.h"
 
 #define LINK_HOST_NAME_SIZE ((size_t)256)
 /* Of a name: those behind are not tried. */
@@ -40,8 +37,6 @@
 #define LINK_READ_SIZE ((size_t)64 * 1024)
 /* What is encrypted for one connection before others get their turn. */
 #define LINK_WRITE_SIZE ((size_t)256 * 1024)
-/* The most plaintext in one TLS record. */
-#define LINK_RECORD_SIZE ((size_t)16 * 1024)
 /* Ciphertext of two LINK_WRITE_SIZE, and what TLS itself says while a write is under way. */
 #define LINK_WIRE_SIZE_MAX (2 * LINK_WRITE_SIZE + (size_t)64 * 1024)
 /* A buffer that grew beyond this gives its memory back when it is empty. */
@@ -76,7 +71,6 @@ struct link_host {
     const struct link_conn
         *light_reader;           /* the last that read only a call or a few; only compared */
     uint64_t contended_until_ms; /* until then, the others get short turns */
-    BIO_METHOD *bio_method;
     struct list listeners;
     struct list conns;
     struct list dirty;
@@ -161,7 +155,6 @@ struct link_conn {
     bool was_open;    /* on_opened was called */
     bool congested;   /* as told by on_congested */
     bool writing;     /* uv_write() has not ended yet */
-    bool broken;      /* TLS has failed: nothing more may be asked of it */
     bool goodbye;     /* close_notify is in `wire` or sent */
     bool finished;    /* the end of the stream is sent */
     bool reported;    /* on_refused, on_rejected or on_closed was called, or it ended silently */
@@ -200,14 +193,12 @@ struct link_conn {
 
     struct link_setup setup;
     struct tls_context *tls;
-    SSL *ssl;
-    struct tls_keys keys;
+    struct tls_stream stream; /* its input is set during a turn only */
     struct tls_identity identity;
     struct wall peer_expiry;
     bool is_outdated;         /* our certificate was renewed after the handshake began */
     bool has_old_certificate; /* that happened during the handshake, and is not yet reported */
-    struct span arriving;     /* ciphertext that TLS has not taken yet; during a turn only */
-    struct buf later;         /* the same, between two turns */
+    struct buf later;         /* ciphertext that TLS has not taken yet, between two turns */
     struct buf in;            /* plaintext: less than one frame and one record between two turns */
     struct buf out;           /* plaintext to send */
     size_t out_used;          /* bytes of `out` that are encrypted */
@@ -247,13 +238,12 @@ void link_conn_turn(struct link_conn *conn);
 void link_conn_arm(struct link_conn *conn, uint64_t delay_ns);
 
 /*
- * Five ways to an end. The first reason stays; what ends already goes on ending.
+ * Four ways to an end. The first reason stays; what ends already goes on ending.
  * link_close(): what is queued leaves first, then the goodbye. fail: the peer is at fault, only what TLS has to
- * say (an alert, the goodbye, our own verdict) leaves. fail_tls: likewise, for the reason that
- * OpenSSL gives. drop: nothing leaves, also when it was ending. go: drop for the reason there is.
+ * say (an alert, the goodbye, our own verdict) leaves.
+ * drop: nothing leaves, also when it was ending. go: drop for the reason there is.
  */
 void link_conn_fail(struct link_conn *conn, const char *reason);
-void link_conn_fail_tls(struct link_conn *conn);
 void link_conn_drop(struct link_conn *conn, const char *reason);
 void link_conn_go(struct link_conn *conn);
 
@@ -262,15 +252,6 @@ void link_conn_leave_handshake(struct link_conn *conn);
 
 /* Bytes that wait to be sent. */
 size_t link_conn_queued(const struct link_conn *conn);
-
-/* SSL_get_error() needs an empty queue. To clear it costs far more than to look. */
-static inline void
-link_clear_tls_errors(void)
-{
-    if (ERR_peek_error() != 0) {
-        ERR_clear_error();
-    }
-}
 
 static inline void
 link_conn_slim(struct buf *buf)
@@ -303,9 +284,6 @@ size_t link_dial_order(
 /* link.c: a connection or listener was freed; the host may be at its end. */
 void link_host_settle(struct link_host *host);
 
-/* How OpenSSL reads conn->arriving and writes conn->wire. NULL: no memory. */
-MUST_CHECK BIO_METHOD *link_bio_create_method(void);
-
 /* ---- link_setup.c ---- */
 
 /* Set whom a new connection dials: the target, or its link's proxy. NULL, or why it cannot. */
@@ -322,7 +300,7 @@ MUST_CHECK bool link_setup_admit(
     struct link_conn *conn, struct link_gate *gate, const struct link_ip *ip);
 
 /*
- * Call before each step of the handshake. May consume conn->arriving.
+ * Call before each step of the handshake. May consume conn->stream.input.
  * false: the handshake must wait for more bytes, or the connection has failed.
  */
 bool link_setup_step(struct link_conn *conn);

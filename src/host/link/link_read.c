@@ -5,8 +5,6 @@
  * What has arrived and is left over stays where it is: ciphertext in `later`, and whole
  * frames in `in`. Nothing more is read meanwhile, so that the peer feels it.
  */
-#include <openssl/err.h>
-
 #include "host/link/link_conn.h"
 
 #define IDLE_MS 100u
@@ -145,7 +143,7 @@ on_handshaken(struct link_conn *conn)
 {
     struct reason reason;
     struct span expected = span_from_text(conn->expected);
-    if (!tls_session_identify(conn->tls, conn->ssl, expected, &conn->identity, &reason)) {
+    if (!tls_session_identify(conn->tls, conn->stream.ssl, expected, &conn->identity, &reason)) {
         say_refused(conn, &reason);
         link_conn_fail(conn, reason.text);
         return;
@@ -153,7 +151,7 @@ on_handshaken(struct link_conn *conn)
     if (!link_claim_admit(conn)) {
         return;
     }
-    conn->peer_expiry = tls_session_peer_expiry(conn->ssl);
+    conn->peer_expiry = tls_session_peer_expiry(conn->stream.ssl);
     conn->state = LINK_CONN_ADMITTING;
     link_write_own(conn, LINK_FLAGS_READY, SPAN_NONE);
 }
@@ -165,48 +163,46 @@ shake_hands(struct link_conn *conn)
     if (!link_setup_step(conn)) {
         return false;
     }
-    ERR_clear_error();
-    int status = SSL_do_handshake(conn->ssl);
-    if (status == 1) {
+    struct reason reason;
+    enum tls_stream_result result = tls_stream_handshake(&conn->stream, &reason);
+    if (result == TLS_STREAM_DONE) {
         on_handshaken(conn);
-        return true;
+    } else if (result == TLS_STREAM_ENDED) {
+        link_conn_fail(conn, "the other end closed the connection during the handshake");
+    } else if (result == TLS_STREAM_FAILED) {
+        link_conn_fail(conn, reason.text);
     }
-    if (SSL_get_error(conn->ssl, status) != SSL_ERROR_WANT_READ) {
-        link_conn_fail_tls(conn);
-    }
-    return false;
+    return result == TLS_STREAM_DONE;
 }
 
 /* Decrypt one record behind what is in `in`. false: there is no more now. */
 static bool
 decrypt(struct link_conn *conn)
 {
-    if (conn->arriving.size == 0 && SSL_has_pending(conn->ssl) == 0) {
+    if (!tls_stream_has_input(&conn->stream)) {
         return false;
     }
-    uint8_t *place = buf_reserve(&conn->in, LINK_RECORD_SIZE);
+    uint8_t *place = buf_reserve(&conn->in, TLS_RECORD_SIZE_MAX);
     if (place == NULL) {
         link_conn_fail(conn, "out of memory for a frame of the other end");
         return false;
     }
-    link_clear_tls_errors();
-    int count = SSL_read(conn->ssl, place, (int)LINK_RECORD_SIZE);
-    if (count > 0) {
-        tls_keys_count(&conn->keys, (size_t)count);
-        buf_commit(&conn->in, (size_t)count);
-        return true;
-    }
-    int error = SSL_get_error(conn->ssl, count);
-    if (error == SSL_ERROR_ZERO_RETURN) {
+    size_t size = 0;
+    struct reason reason;
+    enum tls_stream_result result =
+        tls_stream_read(&conn->stream, place, TLS_RECORD_SIZE_MAX, &size, &reason);
+    if (result == TLS_STREAM_DONE) {
+        buf_commit(&conn->in, size);
+    } else if (result == TLS_STREAM_ENDED) {
         conn->outcome =
             LINK_HANDSHAKE_SILENT; /* it has shown a valid certificate, and refused nothing */
         link_conn_fail(conn, conn->state == LINK_CONN_OPEN
                                  ? "the other end closed the link"
                                  : "the other end closed the connection before it accepted it");
-    } else if (error != SSL_ERROR_WANT_READ) {
-        link_conn_fail_tls(conn);
+    } else if (result == TLS_STREAM_FAILED) {
+        link_conn_fail(conn, reason.text);
     }
-    return false;
+    return result == TLS_STREAM_DONE;
 }
 
 void
@@ -274,12 +270,9 @@ fit_buffers(struct link_conn *conn, size_t count)
     uint64_t now_ms = uv_now(conn->host->loop);
     conn->recent_size = count + (now_ms - conn->read_at_ms < IDLE_MS ? conn->recent_size : 0);
     conn->read_at_ms = now_ms;
-    if (conn->recent_size > LINK_RECORD_SIZE) {
-        (void)SSL_clear_mode(conn->ssl, SSL_MODE_RELEASE_BUFFERS);
-        return;
-    }
-    (void)SSL_set_mode(conn->ssl, SSL_MODE_RELEASE_BUFFERS);
-    if (conn->in.size == 0) {
+    bool is_busy = conn->recent_size > TLS_RECORD_SIZE_MAX;
+    tls_stream_set_busy(&conn->stream, is_busy);
+    if (!is_busy && conn->in.size == 0) {
         buf_destroy(&conn->in);
     }
 }
@@ -310,7 +303,7 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
         conn->host->contended_until_ms = uv_now(conn->host->loop) + CONTENDED_MS;
     }
     conn->stats.bytes_in += (uint64_t)count;
-    conn->arriving = span_from(place->base, (size_t)count);
+    conn->stream.input = span_from(place->base, (size_t)count);
     if (conn->state == LINK_CONN_HANDSHAKING) {
         /* A handshake step takes milliseconds, and hundreds can be ready at once: open links go first. */
         conn->waits = conn->patient = true;
@@ -319,10 +312,10 @@ on_read(uv_stream_t *stream, ssize_t count, const uv_buf_t *place)
         link_read_step(conn, &yield);
     }
     if (conn->waits) {
-        buf_add(&conn->later, conn->arriving);
+        buf_add(&conn->later, conn->stream.input);
         stop_reading(conn);
     }
-    conn->arriving = SPAN_NONE;
+    conn->stream.input = SPAN_NONE;
     if (conn->later.overflowed) {
         link_conn_fail(conn, "out of memory for what the other end sent");
     }
@@ -335,7 +328,7 @@ link_read_rest(struct link_conn *conn, bool at_leisure, struct yield *yield)
 {
     conn->waits = conn->patient = false;
     conn->at_leisure = at_leisure;
-    conn->arriving = buf_span(&conn->later);
+    conn->stream.input = buf_span(&conn->later);
     struct yield brief = yield_after(CONTENDED_TURN_NS);
     bool is_brief = !at_leisure && is_contended(conn);
     link_read_step(conn, is_brief ? &brief : yield);
@@ -343,8 +336,8 @@ link_read_rest(struct link_conn *conn, bool at_leisure, struct yield *yield)
         *yield = brief; /* else the caller would come back at once */
     }
     conn->at_leisure = false;
-    buf_drop(&conn->later, conn->later.size - (conn->waits ? conn->arriving.size : 0));
-    conn->arriving = SPAN_NONE;
+    buf_drop(&conn->later, conn->later.size - (conn->waits ? conn->stream.input.size : 0));
+    conn->stream.input = SPAN_NONE;
     int status = 0;
     if (conn->waits) {
         stop_reading(conn);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <openssl/ssl.h>
+
 #include "host/link/link_conn.h"
 
 static bool
@@ -147,12 +149,12 @@ static struct span
 collect(struct link_conn *conn)
 {
     size_t room = LINK_PROXY_HEADER_MAX - conn->in.size;
-    buf_add(&conn->in,
-        conn->arriving.size > room ? span_part(conn->arriving, 0, room) : conn->arriving);
+    buf_add(&conn->in, conn->stream.input.size > room ? span_part(conn->stream.input, 0, room)
+                                                      : conn->stream.input);
     return buf_span(&conn->in);
 }
 
-/* true: the header was complete after `used` bytes of conn->arriving, and the rest is left for TLS. */
+/* true: the header was complete after `used` bytes of conn->stream.input, and the rest is left for TLS. */
 static bool
 consume(struct link_conn *conn, enum link_proxy_result result, size_t used, const char *malformed)
 {
@@ -161,12 +163,12 @@ consume(struct link_conn *conn, enum link_proxy_result result, size_t used, cons
         return false;
     }
     if (result == LINK_PROXY_INCOMPLETE) {
-        conn->arriving = SPAN_NONE;
+        conn->stream.input = SPAN_NONE;
         return false;
     }
-    conn->arriving = span_after(conn->arriving, used);
+    conn->stream.input = span_after(conn->stream.input, used);
     /* A health check that sends only a header counts as silent. */
-    conn->stats.bytes_in = conn->arriving.size;
+    conn->stats.bytes_in = conn->stream.input.size;
     buf_reset(&conn->in);
     return true;
 }
@@ -222,10 +224,10 @@ prepare_session(struct link_conn *conn)
     struct link_setup *setup = &conn->setup;
     struct reason reason;
     if (setup->link[0] != '\0' &&
-        !tls_session_set_link(conn->ssl, span_from_text(setup->link), &reason)) {
+        !tls_session_set_link(conn->stream.ssl, span_from_text(setup->link), &reason)) {
         link_conn_drop(conn, reason.text);
     } else if (setup->server_name[0] != '\0' &&
-               SSL_set_tlsext_host_name(conn->ssl, setup->server_name) != 1) {
+               SSL_set_tlsext_host_name(conn->stream.ssl, setup->server_name) != 1) {
         link_conn_drop(conn, "out of memory for TLS");
     } else {
         setup->state = LINK_SETUP_DONE;

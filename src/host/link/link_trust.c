@@ -26,14 +26,14 @@ link_host_options(const struct link_host *host, struct span name)
 const char *
 link_conn_link(const struct link_conn *conn)
 {
-    size_t link = tls_session_link(conn->ssl);
+    size_t link = tls_session_link(conn->stream.ssl);
     return link == SIZE_MAX ? "" : tls_context_settings(conn->tls)->links[link].name;
 }
 
 const struct tls_expiries *
 link_conn_expiries(const struct link_conn *conn)
 {
-    return tls_session_expiries(conn->ssl);
+    return tls_session_expiries(conn->stream.ssl);
 }
 
 void
@@ -44,7 +44,7 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
     host->tls = tls_context_ref(tls);
     tls_context_unref(before);
     LIST_EACH (struct link_conn, conn, &host->conns, link) {
-        if (conn->ssl == NULL || conn->state == LINK_CONN_CLOSING ||
+        if (conn->stream.ssl == NULL || conn->state == LINK_CONN_CLOSING ||
             conn->state == LINK_CONN_GONE) {
             continue;
         }
@@ -54,7 +54,7 @@ link_host_set_tls(struct link_host *host, struct tls_context *tls)
         }
         tls_context_unref(conn->tls);
         conn->tls = tls_context_ref(tls);
-        enum tls_standing standing = tls_session_follow(conn->ssl, tls, &reason);
+        enum tls_standing standing = tls_session_follow(conn->stream.ssl, tls, &reason);
         /* The engine ends the open connection of a removed link, and tells the far side why. */
         if (standing == TLS_STANDING_DISTRUSTED ||
             (standing == TLS_STANDING_NO_LINK && conn->state != LINK_CONN_OPEN)) {
@@ -95,7 +95,7 @@ link_host_list_expiries(const struct link_host *host, tls_visit_expiry visit, vo
     CHECK(settings->link_count <= LINK_LINKS_MAX);
     /* Of a link's connections, the one that ends first. */
     LIST_EACH (const struct link_conn, conn, &host->conns, link) {
-        size_t link = conn->state == LINK_CONN_OPEN ? tls_session_link(conn->ssl) : SIZE_MAX;
+        size_t link = conn->state == LINK_CONN_OPEN ? tls_session_link(conn->stream.ssl) : SIZE_MAX;
         if (link != SIZE_MAX &&
             (first[link] == NULL ||
                 tls_expiries_end(link_conn_expiries(conn)).ns < tls_expiries_end(first[link]).ns)) {
@@ -116,7 +116,7 @@ link_host_list_anchors(
     const struct link_host *host, size_t link, tls_visit_anchor visit, void *owner)
 {
     LIST_EACH (const struct link_conn, conn, &host->conns, link) {
-        if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->ssl) == link) {
+        if (conn->state == LINK_CONN_OPEN && tls_session_link(conn->stream.ssl) == link) {
             visit(
                 owner, conn->identity.bridge, &link_conn_expiries(conn)->anchor, conn->is_outdated);
         }
@@ -129,8 +129,9 @@ link_host_list_outdated(const struct link_host *host, tls_visit_peer visit, void
     const struct tls_settings *settings = tls_context_settings(host->tls);
     LIST_EACH (const struct link_conn, conn, &host->conns, link) {
         if (conn->state == LINK_CONN_OPEN && conn->is_outdated &&
-            tls_session_link(conn->ssl) < settings->link_count) {
-            visit(owner, settings->links[tls_session_link(conn->ssl)].name, conn->identity.bridge);
+            tls_session_link(conn->stream.ssl) < settings->link_count) {
+            visit(owner, settings->links[tls_session_link(conn->stream.ssl)].name,
+                conn->identity.bridge);
         }
     }
 }

@@ -3,8 +3,6 @@
  * link_write.c - what leaves a connection: queued frames are encrypted, a bounded piece each turn, and
  * written. Start at link_write_turn().
  */
-#include <openssl/err.h>
-
 #include "host/link/link_conn.h"
 
 /* Encrypt up to LINK_WRITE_SIZE of what is queued. */
@@ -14,17 +12,17 @@ encrypt(struct link_conn *conn)
     size_t left = LINK_WRITE_SIZE;
     while (left > 0 && conn->out_used < conn->out.size) {
         size_t size = conn->out.size - conn->out_used;
-        size = size < LINK_RECORD_SIZE ? size : LINK_RECORD_SIZE;
-        size = size < left ? size : left;
-        link_clear_tls_errors();
+        const struct span bytes =
+            span_part(buf_span(&conn->out), conn->out_used, size < left ? size : left);
+        struct reason reason;
         conn->stats.key_renewals +=
-            tls_keys_renew(&conn->keys, conn->ssl, conn->host->config.key_records_max);
-        if (SSL_write(conn->ssl, &conn->out.data[conn->out_used], (int)size) <= 0) {
-            /* Our BIO never asks to wait, so this is no memory or a session that is broken. */
-            link_conn_fail_tls(conn);
+            tls_stream_renew_keys(&conn->stream, conn->host->config.key_records_max);
+        enum tls_stream_result result = tls_stream_write(&conn->stream, bytes, &size, &reason);
+        if (result != TLS_STREAM_DONE) {
+            link_conn_fail(
+                conn, result == TLS_STREAM_FAILED ? reason.text : "the other end closed the link");
             return;
         }
-        tls_keys_count(&conn->keys, size);
         conn->out_used += size;
         conn->until_drained -= size < conn->until_drained ? size : conn->until_drained;
         left -= size;
@@ -138,16 +136,13 @@ transmit(struct link_conn *conn)
     if (conn->writing || conn->finished) {
         return;
     }
-    if (conn->wire.size < LINK_WRITE_SIZE && conn->out.size > 0 && !conn->broken) {
+    if (conn->wire.size < LINK_WRITE_SIZE && conn->out.size > 0 && !conn->stream.has_failed) {
         encrypt(conn);
     }
     bool closing = conn->state == LINK_CONN_CLOSING;
     if (closing && !conn->goodbye && conn->out.size == 0) {
         conn->goodbye = true;
-        if (!conn->broken && SSL_is_init_finished(conn->ssl) == 1) {
-            ERR_clear_error();
-            (void)SSL_shutdown(conn->ssl);
-        }
+        tls_stream_shutdown(&conn->stream);
     }
     if (conn->wire.size > 0) {
         write_wire(conn);

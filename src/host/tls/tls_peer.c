@@ -4,6 +4,7 @@
  */
 #include "host/tls/tls_peer.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include <openssl/err.h>
@@ -151,4 +152,56 @@ tls_peer_accept_server(const SSL *ssl, const char *host, struct reason *reason)
         reason_set(reason, "the server's certificate is not issued for '%s'", host);
     }
     return named;
+}
+
+SSL *
+tls_peer_create_server(SSL_CTX *context)
+{
+    SSL *ssl = SSL_new(context);
+    if (ssl != NULL) {
+        SSL_set_accept_state(ssl);
+    }
+    return ssl;
+}
+
+SSL *
+tls_peer_create_client(SSL_CTX *context, const char *server_name)
+{
+    static const uint8_t http_1_1[] = "\x08http/1.1";
+    char name[TLSEXT_MAXLEN_host_name + 1]; /* OpenSSL's macro takes no const text */
+    SSL *ssl = SSL_new(context);
+    bool is_named =
+        server_name == NULL ||
+        (ssl != NULL && (size_t)snprintf(name, sizeof(name), "%s", server_name) < sizeof(name) &&
+            SSL_set_tlsext_host_name(ssl, name) == 1);
+    if (ssl == NULL || !is_named || SSL_set_alpn_protos(ssl, http_1_1, sizeof(http_1_1) - 1) != 0) {
+        SSL_free(ssl);
+        return NULL;
+    }
+    SSL_set_verify(ssl, SSL_VERIFY_PEER, NULL);
+    SSL_set_connect_state(ssl);
+    return ssl;
+}
+
+void
+tls_peer_name_client(const SSL *session, struct reason *name)
+{
+    char subject[REASON_SIZE] = "";
+    const X509 *certificate = SSL_get0_peer_certificate(session);
+    if (SSL_is_init_finished(session) != 1 || certificate == NULL ||
+        SSL_get_verify_result(session) != X509_V_OK) {
+        return;
+    }
+    (void)X509_NAME_oneline(X509_get_subject_name(certificate), subject, sizeof(subject));
+    reason_set(name, "%s", subject[0] == '\0' ? "unnamed" : &subject[1]);
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    for (int i = 0; subject[0] == '\0' && i < sk_GENERAL_NAME_num(names); i++) {
+        const GENERAL_NAME *other = sk_GENERAL_NAME_value(names, i);
+        if (other->type == GEN_URI || other->type == GEN_DNS) {
+            reason_set(name, "%.*s", ASN1_STRING_length(other->d.ia5),
+                (const char *)ASN1_STRING_get0_data(other->d.ia5));
+            break;
+        }
+    }
+    GENERAL_NAMES_free(names);
 }

@@ -47,6 +47,14 @@ MUST_CHECK bool tls_peer_check(
 /* NULL is allowed. Connections that use it keep it alive. */
 void tls_peer_context_free(struct ssl_ctx_st *context);
 
+/* A session for tls_stream.h. A client sends `server_name` unless it is NULL, and offers HTTP/1.1. NULL: no memory. */
+MUST_CHECK struct ssl_st *tls_peer_create_server(struct ssl_ctx_st *context);
+MUST_CHECK struct ssl_st *tls_peer_create_client(
+    struct ssl_ctx_st *context, const char *server_name);
+
+/* Set *name to the subject of the verified client certificate, else its first URI or DNS name. Without one, *name stays. */
+void tls_peer_name_client(const struct ssl_st *session, struct reason *name);
+
 /* What is wrong with a certificate that OpenSSL is just judging. */
 const char *tls_peer_fault(const struct x509_store_ctx_st *judged);
 

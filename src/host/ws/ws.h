@@ -99,7 +99,7 @@ struct ws_limits {
     size_t congested_above;  /* bytes; see on_congested */
     size_t connection_count_max; /* a listener's; further ones are closed as they come */
     uint64_t
-        key_records_max; /* a dialer's: after so many, TLS renews its keys (host/tls/tls_keys.h) */
+        key_records_max; /* a dialer's: after so many, TLS renews its keys (host/tls/tls_stream.h) */
 };
 
 /* TLS 1.3 only. The files are PEM and are read when the listener or dialer opens. */

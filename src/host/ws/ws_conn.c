@@ -13,7 +13,6 @@
 #include "host/ws/ws_internal.h"
 
 #include <errno.h>
-#include <openssl/ssl.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -127,7 +126,7 @@ ws_conn_is_dialed(const struct ws_conn *conn)
 const struct ssl_st *
 ws_conn_session(const struct ws_conn *conn)
 {
-    return conn->ssl;
+    return conn->stream.ssl;
 }
 
 const char *
@@ -155,8 +154,7 @@ finish(struct ws_conn *conn)
     conn->state = WS_CONN_CLOSED;
     heap_remove(&conn->door->host->due, &conn->due);
     list_remove(&conn->dirty);
-    SSL_free(conn->ssl);
-    conn->ssl = NULL;
+    tls_stream_close(&conn->stream);
     uv_close((uv_handle_t *)&conn->poll, on_poll_closed);
     (void)close(conn->descriptor);
     ws_queue_drop(conn);
@@ -331,8 +329,8 @@ shake_hands(struct ws_conn *conn)
     switch (ws_io_shake(conn)) {
     case WS_IO_DONE:
         if (dial != NULL &&
-            !tls_peer_accept_server(
-                conn->ssl, dial->dialer->any_host_name ? NULL : dial->host_name, &dial->reason)) {
+            !tls_peer_accept_server(conn->stream.ssl,
+                dial->dialer->any_host_name ? NULL : dial->host_name, &dial->reason)) {
             ws_conn_lose(conn);
             return;
         }

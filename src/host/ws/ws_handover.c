@@ -12,7 +12,7 @@
 bool
 ws_detach(struct ws_conn *conn, const struct span *messages, size_t count)
 {
-    if (conn->state != WS_CONN_OPEN || conn->ssl != NULL || conn->dialed) {
+    if (conn->state != WS_CONN_OPEN || conn->stream.ssl != NULL || conn->dialed) {
         return false;
     }
     CHECK(count == 0 || conn->unread.size == 0); /* nothing was delivered before those bytes */

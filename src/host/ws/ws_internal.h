@@ -34,7 +34,7 @@
 #include "host/system/address.h"
 #include "host/system/descriptors.h"
 #include "host/system/names.h"
-#include "host/tls/tls_keys.h"
+#include "host/tls/tls_stream.h"
 #include "host/ws/ws.h"
 #include "host/ws/ws_reader.h"
 
@@ -192,7 +192,6 @@ struct ws_conn {
     bool has_heard;  /* the peer's close frame */
     bool has_ended;  /* our side of the stream: the peer knows that nothing follows */
     bool is_full;    /* the system takes no more for now */
-    bool is_broken;  /* TLS has failed: nothing more may be asked of it */
     bool reads_on;   /* TLS may hold more that has come */
     int poll_events; /* what `poll` waits for */
     int descriptor;
@@ -209,15 +208,13 @@ struct ws_conn {
     struct buf out;      /* frames */
     size_t out_start;    /* what is before it was taken by the system */
     size_t out_boundary; /* <= out_start: there a frame begins */
-    size_t out_promised; /* TLS has begun to write so many bytes and wants to be given them again */
     size_t
         largest_size; /* of the message in `out` that had the most left to send when it was queued */
-    size_t largest_end;  /* queued bytes up to its end */
-    uint64_t heard_ms;   /* when something came last */
-    uint64_t doubted_ms; /* heard_ms when we pinged last */
-    struct ssl_st *ssl;  /* NULL: plain */
-    struct tls_keys keys;
-    char accept[32]; /* dialed: what the server has to answer to our key */
+    size_t largest_end;       /* queued bytes up to its end */
+    uint64_t heard_ms;        /* when something came last */
+    uint64_t doubted_ms;      /* heard_ms when we pinged last */
+    struct tls_stream stream; /* without a session: plain */
+    char accept[32];          /* dialed: what the server has to answer to our key */
     void *user;
     char peer[ADDRESS_TEXT_SIZE];
 };

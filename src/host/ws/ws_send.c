@@ -72,7 +72,7 @@ void
 ws_queue_cut(struct ws_conn *conn)
 {
     if (ws_conn_queued(conn) > 0) {
-        conn->out.size = boundary_from(conn, conn->out_start + conn->out_promised);
+        conn->out.size = boundary_from(conn, conn->out_start + conn->stream.retry_size);
     }
 }
 

@@ -17,7 +17,7 @@
 
 #include "host/tls/tls.h"
 #include "host/tls/tls_files.h"
-#include "host/tls/tls_keys.h"
+#include "host/tls/tls_stream.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/pki.h"
 
@@ -643,20 +643,19 @@ expect_byte(SSL *from, SSL *to, uint8_t byte)
 START_TEST(peer_that_counts_nothing_renews_its_keys_too)
 {
     struct pair pair;
-    struct tls_keys keys = { 0 };
     size_t renewals = 0;
     struct wall now = pki_now();
     pair_init(&pair, pki_context(&pki, "us-1", "ca", NULL, now),
         pki_context(&pki, "us-1", "ca", NULL, now));
     ck_assert_int_eq(pair_shake_hands(&pair), -1);
     SSL *ours = pair.sessions[0];
+    struct tls_stream stream = { .ssl = ours };
     SSL_set_info_callback(ours, count_key_updates);
     for (int i = 0; i < 100; i++) {
-        renewals += tls_keys_renew(&keys, ours, 20);
+        renewals += tls_stream_renew_keys(&stream, 20);
         expect_byte(ours, pair.sessions[1], (uint8_t)i);
         expect_byte(pair.sessions[1], ours, (uint8_t)i);
-        tls_keys_count(&keys, 1);
-        tls_keys_count(&keys, 1);
+        stream.records += 2;
     }
     ck_assert_uint_eq(renewals, 9);
     ck_assert_uint_eq(updates_sent, 9);
