@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "admin/bridge/admin_bridge.h"
 #include "admin/state/admin_state.h"
@@ -22,6 +23,7 @@ step(void *self, const struct event *event, struct now now)
 {
     struct bridge_settings *settings = self;
     struct admin_bridge *admin = settings->admin;
+    json_memory_begin_task();
     const struct actions *actions = bridge_step(admin->bridge, event, now);
     if (event->kind == EVENT_STOP) {
         alert_sender_stop(&admin->alerts.sender);
@@ -43,8 +45,7 @@ static struct instant
 deadline(void *self, struct now now)
 {
     const struct admin_bridge *admin = ((const struct bridge_settings *)self)->admin;
-    struct instant due = instant_earlier(admin->history.due, admin->monitor.monitor.past.due);
-    due = instant_earlier(due, admin->alerts.due);
+    struct instant due = instant_earlier(admin->history.due, admin->alerts.due);
     due = instant_earlier(due, admin->siblings.due);
     due = instant_earlier(due, admin->siblings.channel.due);
     due = instant_earlier(due, admin_state_deadline(admin));
@@ -309,6 +310,7 @@ main(int argc, char **argv)
     static struct bridge_fallback fallback;
     struct daemon_options options;
     int code = APP_OK;
+    json_memory_init(malloc);
     if (!daemon_read_options(&daemon_bridge_command, argc, argv, &options, &code)) {
         return code;
     }

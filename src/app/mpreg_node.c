@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "admin/node/admin_node.h"
@@ -188,6 +189,7 @@ static const struct actions *
 step(void *self, const struct event *event, struct now now)
 {
     struct service *service = self;
+    json_memory_begin_task();
     const struct actions *actions = node_step(service->admin.node, event, now);
     admin_node_note_history(&service->admin, now.mono);
     admin_monitor_notice(&service->admin.monitor, &service->admin.admin, now);
@@ -198,9 +200,7 @@ static struct instant
 deadline(void *self, struct now now)
 {
     const struct service *service = self;
-    struct instant due =
-        instant_earlier(service->admin.history.due, service->admin.monitor.monitor.past.due);
-    return instant_earlier(node_deadline(service->admin.node, now), due);
+    return instant_earlier(node_deadline(service->admin.node, now), service->admin.history.due);
 }
 
 static size_t
@@ -312,6 +312,7 @@ main(int argc, char **argv)
     static struct yaml_errors errors;
     struct daemon_options options;
     int code = APP_OK;
+    json_memory_init(malloc);
     if (!daemon_read_options(&daemon_node_command, argc, argv, &options, &code)) {
         return code;
     }

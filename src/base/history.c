@@ -69,6 +69,7 @@ struct history *
 history_create(struct mem *mem, const struct history_column *columns, uint32_t column_count,
     struct instant now)
 {
+    CHECK(column_count <= HISTORY_COLUMNS_MAX);
     struct history *history = mem_take(mem, head_size(column_count));
     if (history == NULL) {
         return NULL;
@@ -246,6 +247,25 @@ history_at(
         history->shown[i] = place == 0 || place >= ring->width ? 0 : row[place];
     }
     return history->shown;
+}
+
+struct history_sums
+history_sum(const struct history *history, enum history_range range, struct history_slots slots)
+{
+    struct history_sums sums = { .slot_count = 0 };
+    for (uint64_t slot = slots.first; history != NULL && slot <= slots.last; slot++) {
+        uint32_t covered_ms = 0;
+        const uint32_t *cells = history_at(history, range, slot, &covered_ms);
+        if (cells == NULL) {
+            continue;
+        }
+        sums.slot_count++;
+        sums.covered_ms += covered_ms;
+        for (uint32_t i = 0; i < history->column_count; i++) {
+            sums.columns[i] += cells[i];
+        }
+    }
+    return sums;
 }
 
 void

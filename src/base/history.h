@@ -61,6 +61,26 @@ struct history_slots {
 };
 struct history_slots history_slots(const struct history *history, enum history_range range);
 
+/* The `count` slots that end with `last`, or as many of them as there are. */
+static inline struct history_slots
+history_slots_until(uint64_t last, uint64_t count)
+{
+    return (struct history_slots){ .first = last >= count ? last - count + 1 : 0, .last = last };
+}
+
+#define HISTORY_COLUMNS_MAX 64u
+
+/* Of the slots that are known. */
+struct history_sums {
+    uint64_t slot_count;
+    uint64_t covered_ms;
+    uint64_t columns[HISTORY_COLUMNS_MAX];
+};
+
+/* `history` may be NULL, which has no slots. */
+struct history_sums history_sum(
+    const struct history *history, enum history_range range, struct history_slots slots);
+
 /* The columns of a slot, until the next call; *told_ms is for how much of its time they speak. NULL: nothing was noted of it. */
 const uint32_t *history_at(
     const struct history *history, enum history_range range, uint64_t slot, uint32_t *told_ms);

@@ -92,7 +92,9 @@ acknowledge(void *owner, struct span alert_id)
     return span_is(alert_id, "a");
 }
 
+static struct admin_history history;
 static struct monitor monitor = {
+    .totals = { .history = &history },
     .source = { .clock = read_clock,
         .fill = fill,
         .list_paths = list_paths,

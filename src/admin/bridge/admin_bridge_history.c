@@ -164,35 +164,19 @@ admin_bridge_note_history(struct admin_bridge *admin, struct instant now)
 
 /* ---- The last time of a link ---- */
 
-static void
-add_slot(struct admin_link_past *past, const uint32_t *cells)
-{
-    uint64_t lost = (uint64_t)cells[COLUMN_TO_LOST] + cells[COLUMN_FROM_LOST];
-    past->lost += lost;
-    past->calls += lost + cells[COLUMN_TO_OK] + cells[COLUMN_TO_FAILED] + cells[COLUMN_FROM_OK] +
-                   cells[COLUMN_FROM_FAILED];
-    for (uint32_t i = 0; i < PRUNE_REASON_COUNT; i++) {
-        past->prunes[i] += cells[COLUMN_PRUNES + i];
-    }
-}
-
 struct admin_link_past
 admin_bridge_link_past(
     const struct admin_bridge *admin, uint32_t link, enum link_window window, struct instant now)
 {
     const struct history *history = admin->history.links[link].history;
     enum history_range range = window == LINK_WINDOW_24_HOURS ? HISTORY_DAY : HISTORY_HOUR;
-    struct admin_link_past past = { .calls = 0 };
-    uint64_t last = admin_history_clock(&admin->history, now).ns / history_step_ns(range);
-    uint64_t count = link_window_ns(window) / history_step_ns(range);
-    for (uint64_t slot = last >= count ? last - count + 1 : 0; history != NULL && slot <= last;
-         slot++) {
-        uint32_t told_ms = 0;
-        const uint32_t *cells = history_at(history, range, slot, &told_ms);
-        if (cells != NULL) {
-            add_slot(&past, cells);
-        }
-    }
+    const struct history_sums sums = history_sum(
+        history, range, admin_history_window(&admin->history, range, link_window_ns(window), now));
+    const uint64_t *sum = sums.columns;
+    struct admin_link_past past = { .lost = sum[COLUMN_TO_LOST] + sum[COLUMN_FROM_LOST] };
+    past.calls = past.lost + sum[COLUMN_TO_OK] + sum[COLUMN_TO_FAILED] + sum[COLUMN_FROM_OK] +
+                 sum[COLUMN_FROM_FAILED];
+    memcpy(past.prunes, &sum[COLUMN_PRUNES], sizeof(past.prunes));
     return past;
 }
 

@@ -98,7 +98,7 @@ federation_of(const struct monitor_view *view, struct span link)
 static bool
 add_findings(const struct admin_bridge *admin, struct arena *arena, struct monitor_view *view)
 {
-    const json_t *list = admin->alerts.findings.list;
+    const json_t *list = findings_list(&admin->alerts.findings);
     struct monitor_alerts *found = &view->findings;
     found->list = arena_take(arena, json_array_size(list) * sizeof(*found->list));
     for (size_t i = 0; found->list != NULL && i < json_array_size(list); i++) {
@@ -297,6 +297,7 @@ acknowledge(void *owner, struct span alert_id)
 void
 admin_bridge_begin_monitor(struct admin_bridge *admin)
 {
+    admin->monitor.monitor.totals.history = &admin->history;
     admin->monitor.monitor.source = (struct monitor_source){
         .owner = admin,
         .clock = admin_now,

@@ -66,7 +66,7 @@ admin_partners_describe(const struct admin_bridge *admin)
 {
     return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*,s:o}", "bridge", admin_text(admin->name), "url",
         admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks", true,
-        "blocks", admin->blocks.set, "findings", admin->alerts.findings.list, "carries",
+        "blocks", admin->blocks.set, "findings", findings_list(&admin->alerts.findings), "carries",
         describe_carried(admin));
 }
 

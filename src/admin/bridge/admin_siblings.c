@@ -297,6 +297,9 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
     } else {
         set_fault(sibling->entry, fault[0] == '\0' ? "its answer is not valid" : fault);
     }
+    if (json_memory_has_failed()) {
+        set_fault(sibling->entry, "no memory for its answer");
+    }
     json_decref(answer);
     sibling_request_end(&sibling->request);
 }
@@ -319,21 +322,25 @@ end_round(struct admin_bridge *admin, struct instant now)
 {
     struct admin_siblings *siblings = &admin->siblings;
     json_t *own = NULL;
-    json_decref(siblings->differences);
-    siblings->differences = json_array();
+    json_t *differences = json_array();
     siblings->rounds_ended++;
     SIBLINGS_EACH (i, siblings) {
         const json_t *entry = siblings->slots[i].entry;
         if (has_answered(entry)) {
             own = own == NULL ? admin_partners_describe(admin) : own;
-            admin_partners_compare(siblings->differences, own, entry, true);
-            admin_partners_compare(siblings->differences, entry, own, false);
+            admin_partners_compare(differences, own, entry, true);
+            admin_partners_compare(differences, entry, own, false);
         } else if (has_moved(admin, entry)) {
             add_former_url(siblings, admin_get_text(entry, "url"), now);
             forget(&siblings->slots[i]);
         }
     }
     json_decref(own);
+    differences = json_memory_keep(differences);
+    if (differences != NULL) {
+        json_decref(siblings->differences);
+        siblings->differences = differences;
+    }
 }
 
 void

@@ -2,6 +2,8 @@
 /* admin_json.c - texts, numbers, times and lists as JSON. */
 #include "admin/common/admin_json.h"
 
+#include <stdlib.h>
+
 #include "base/printable.h"
 #include "host/loop/log_sink.h"
 
@@ -22,7 +24,18 @@ admin_dump(struct buf *out, json_t *json)
         json != NULL && json_dump_callback(json, add_to_body, out,
                             JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS)) == 0;
     json_decref(json);
-    return done;
+    return done && !json_memory_has_failed();
+}
+
+char *
+admin_dump_text(const json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+    if (json_memory_has_failed()) {
+        free(text);
+        return NULL;
+    }
+    return text;
 }
 
 static json_t *
@@ -33,6 +46,9 @@ escaped_text(struct span text)
     mem_init(&mem, SIZE_MAX);
     buf_init(&escaped, &mem, SIZE_MAX / 2);
     printable_add(&escaped, text, 0);
+    if (escaped.overflowed) {
+        json_memory_fail();
+    }
     json_t *json = json_stringn((const char *)escaped.data, escaped.size);
     buf_destroy(&escaped);
     return json;

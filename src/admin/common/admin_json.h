@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "admin/common/json_memory.h"
 #include "base/buf.h"
 #include "base/instant.h"
 #include "core/wire/function.h"
@@ -15,14 +16,18 @@
 /* Of a request by whoever has the token: policy files. */
 #define ADMIN_BODY_SIZE_MAX ((size_t)16 * 1024 * 1024)
 
-/* Append `json` as compact text, and take it. false: it is NULL, or there was no memory. */
+/* Append `json` as compact text, and take it. false: it is NULL, or the task has lacked memory (json_memory.h). */
 MUST_CHECK bool admin_dump(struct buf *out, json_t *json);
+
+/* The same as a text for free(), and with exact numbers; `json` stays the caller's. */
+MUST_CHECK char *admin_dump_text(const json_t *json);
 
 /* NULL: it is not JSON, or there was no memory. */
 static inline json_t *
 admin_parse(struct span text)
 {
-    return json_loadb((const char *)text.data, text.size, 0, NULL);
+    /* Without memory, the parser can drop bytes of a string and still succeed. */
+    return json_memory_keep(json_loadb((const char *)text.data, text.size, 0, NULL));
 }
 
 /* The text, or what printable.h makes of one that is not UTF-8. */

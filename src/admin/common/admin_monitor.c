@@ -10,7 +10,6 @@
 void
 admin_monitor_free(struct admin_monitor *monitor)
 {
-    monitor_past_free(&monitor->monitor.past);
     if (monitor->node_alerts.log != NULL) {
         alert_book_destroy(&monitor->node_alerts);
     }
@@ -41,7 +40,7 @@ admin_monitor_notice(struct admin_monitor *monitor, const struct admin *admin, s
         monitor->configuration = configuration;
         monitor->changed_at = now.wall;
     }
-    monitor_notice(&monitor->monitor, now.mono);
+    monitor_notice(&monitor->monitor);
 }
 
 /* ---- The member ---- */

@@ -245,10 +245,25 @@ choose_page(const struct admin *admin, const struct admin_page *pages, size_t pa
     return is_change ? &monitor_change : &monitor_page;
 }
 
+/* A route may have used jansson for an answer in another format, or for what its stream will write. */
+static void
+fail_if_incomplete(struct http_response *response)
+{
+    if (!json_memory_has_failed()) {
+        return;
+    }
+    if (response->stream != NULL) {
+        response->stream->release(response->stream);
+        response->stream = NULL;
+    }
+    admin_reply_json(response, NULL);
+}
+
 void
 admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_count,
     const struct http_request *request, struct http_response *response)
 {
+    json_memory_begin_task();
     if (!is_asked(admin, request->host)) {
         admin_reply_error(response, 421,
             "this port answers to loopback names only: ask 127.0.0.1 or localhost, or add the name "
@@ -286,6 +301,8 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
             admin_reply_error(response, 400, "the query has a broken escape or too many arguments");
         }
     }
+    fail_if_incomplete(response);
+    json_memory_begin_task(); /* the audit record */
     if (request->method == HTTP_POST && page->change != admin_end_turn && response->status != 409 &&
         admin->log != NULL) {
         LOG_INFO(admin->log, "admin.change", LOG_SPAN("path", request->path),
@@ -305,10 +322,14 @@ admin_serve_monitor(void *owner, const struct http_request *request, struct http
     const struct admin_call call = {
         .request = request, .response = response, .now = admin_now(admin)
     };
-    if (!monitor_serve_port(admin->monitor, request, response)) {
+    json_memory_begin_task();
+    bool is_served = monitor_serve_port(admin->monitor, request, response);
+    if (!is_served) {
         admin->serve_metrics(admin, &call);
-    } else if (request->method == HTTP_POST && span_is(request->path, "/alerts/acknowledge") &&
-               admin->on_answered != NULL) {
+    }
+    fail_if_incomplete(response);
+    if (is_served && request->method == HTTP_POST &&
+        span_is(request->path, "/alerts/acknowledge") && admin->on_answered != NULL) {
         admin->on_answered(admin, &call);
     }
 }

@@ -15,14 +15,16 @@ write_piece(struct http_stream *http, struct buf *body)
     stream->json.buf = body;
     stream->now = admin_now(stream->admin);
     const struct instant end = instant_after(stream->now.mono, PIECE_NS);
-    while (!body->overflowed && stream->step(stream)) {
+    bool has_more = false;
+    while (!body->overflowed && (has_more = stream->step(stream))) {
         stream->now = admin_now(stream->admin);
         if (http->pause_ms > 0 || body->size >= PIECE_SIZE ||
             instant_reached(end, stream->now.mono)) {
-            return true;
+            break;
         }
     }
-    return false;
+    body->overflowed |= json_memory_has_failed();
+    return has_more && !body->overflowed;
 }
 
 static void

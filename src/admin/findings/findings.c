@@ -12,6 +12,7 @@
 void
 findings_begin_round(struct findings *findings, struct now now)
 {
+    json_memory_begin_task();
     json_decref(findings->list);
     json_decref(findings->series);
     *findings = (struct findings){
@@ -183,4 +184,14 @@ findings_end_round(struct admin_bridge *admin)
     json_decref(findings->notes_before);
     findings->notes_before = NULL;
     counter_log_end_round(&findings->counters);
+    findings->is_incomplete = json_memory_has_failed();
+}
+
+json_t *
+findings_list(const struct findings *findings)
+{
+    if (findings->is_incomplete) {
+        json_memory_fail();
+    }
+    return findings->list;
 }

@@ -137,8 +137,9 @@ const char *finding_severity_name(enum finding_severity severity);
 #define FINDINGS_OF_KIND_MAX 20u
 
 struct findings {
-    json_t *list;   /* the items of /v1/findings that are about this bridge */
-    json_t *series; /* of mpreg_findings; findings_metrics.c */
+    json_t *list;       /* the items of /v1/findings that are about this bridge */
+    bool is_incomplete; /* the last round has lacked memory */
+    json_t *series;     /* of mpreg_findings; findings_metrics.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
     json_t *notes_before; /* the same of the previous round */
@@ -152,6 +153,9 @@ void findings_report(struct admin_bridge *admin, const struct finding *finding);
 void findings_report_error(
     struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error);
 void findings_end_round(struct admin_bridge *admin);
+
+/* The list of the last round, borrowed. If that round has lacked memory, this fails the task (json_memory.h). */
+json_t *findings_list(const struct findings *findings);
 void findings_destroy(struct findings *findings);
 
 /* finding_memory.c: whether each round of the last `seconds` has asked this for the finding. `phase` tells its timers apart. */

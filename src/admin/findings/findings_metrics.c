@@ -44,6 +44,9 @@ findings_add_metrics(struct admin_metrics *metrics, const struct findings *findi
 {
     const char *key = NULL;
     const json_t *series = NULL;
+    if (findings->is_incomplete) {
+        json_memory_fail();
+    }
     admin_metrics_family(metrics, "mpreg_findings", "1 for each present finding of this bridge.");
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         if (!is_present(findings, kind)) {

@@ -41,32 +41,29 @@ find_original(const json_t *of_kind, const json_t *finding)
     return NULL;
 }
 
-/* false: no memory. */
-static bool
+static void
 add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
 {
     size_t count_max =
         (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
-    bool is_whole = true;
     for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
         json_t *finding = json_copy(json_array_get(list, i));
         uint32_t kind = kind_of(finding);
         if (is_of_sibling && severity_of(finding) == FINDING_SEVERITY_FAILED &&
             !json_is_true(json_object_get(finding, "uncovered")) &&
             (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
-            is_whole &= json_object_set_new(finding, "severity", json_string("warning")) == 0;
+            (void)json_object_set_new(finding, "severity", json_string("warning"));
         }
         json_t *original = find_original(by_kind[kind], finding);
         if (original == NULL) {
-            is_whole &= json_object_set_new(finding, "also_on", json_array()) == 0 &&
-                        json_array_append(by_kind[kind], finding) == 0;
+            (void)json_object_set_new(finding, "also_on", json_array());
+            (void)json_array_append(by_kind[kind], finding);
         } else {
-            is_whole &= json_array_append_new(json_object_get(original, "also_on"),
-                            admin_text(admin_get_span(finding, "bridge"))) == 0;
+            (void)json_array_append_new(json_object_get(original, "also_on"),
+                admin_text(admin_get_span(finding, "bridge")));
         }
         json_decref(finding);
     }
-    return is_whole;
 }
 
 void
@@ -84,16 +81,14 @@ findings_serve(void *self, const struct admin_call *call)
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
         by_kind[i] = json_array();
     }
-    bool is_whole = add_findings(by_kind, admin->alerts.findings.list, false);
+    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        is_whole &= add_findings(
-            by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
+        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
     }
     json_t *all = json_array();
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
-        is_whole &= json_array_extend(all, by_kind[i]) == 0;
+        (void)json_array_extend(all, by_kind[i]);
         json_decref(by_kind[i]);
     }
-    admin_reply_json(call->response, is_whole ? json_pack("{s:O}", "findings", all) : NULL);
-    json_decref(all);
+    admin_reply_json(call->response, json_pack("{s:o}", "findings", all));
 }

@@ -174,7 +174,7 @@ take_view(struct monitor *monitor, struct arena *arena, struct monitor_page *pag
         .health_ppm = page->clusters.score_ppm,
         .connected_count = page->clusters.connected_count,
     };
-    monitor_past_note(&monitor->past, &note, view->now.mono);
+    monitor_totals_note(&monitor->totals, &note, view->now.mono);
     if (source->update_alerts != NULL) {
         source->update_alerts(source->owner, view, arena);
     }
@@ -182,20 +182,20 @@ take_view(struct monitor *monitor, struct arena *arena, struct monitor_page *pag
 }
 
 void
-monitor_notice(struct monitor *monitor, struct instant now)
+monitor_notice(struct monitor *monitor)
 {
     struct mem mem;
     struct arena arena;
-    if (!instant_reached(monitor->past.due, now)) {
+    if (monitor->totals.round == monitor->totals.history->round) {
         return;
     }
+    monitor->totals.round = monitor->totals.history->round;
     struct monitor_view view = { .now = monitor->source.clock(monitor->source.owner) };
     struct monitor_page page = { .monitor = monitor };
     mem_init(&mem, MONITOR_MEMORY_MAX);
     arena_init(&arena, &mem);
-    if (!take_view(monitor, &arena, &page, &view)) {
-        monitor->past.due = instant_after(now, HISTORY_STEP_NS);
-    }
+    (void)take_view(
+        monitor, &arena, &page, &view); /* without memory, the next note covers both slots */
     arena_destroy(&arena);
 }
 
@@ -232,7 +232,7 @@ answer(struct monitor *monitor, const struct http_request *request, struct arena
         return (struct monitor_refusal){ 404, "there is no such cluster; see /health/clusters" };
     }
     page.subject = entry->subject;
-    page.lately = monitor_past_summary(&monitor->past, MONITOR_LATELY_NS);
+    page.lately = monitor_totals_summary(&monitor->totals, MONITOR_LATELY_NS);
     json_begin_object(&page.json);
     if (!entry->is_bare) {
         json_put_string(&page.json, "status", SPAN("ok"));

@@ -10,7 +10,7 @@
 #define ADMIN_MONITOR_MONITOR_H
 
 #include "admin/monitor/monitor_number.h"
-#include "admin/monitor/monitor_past.h"
+#include "admin/monitor/monitor_totals.h"
 #include "base/arena.h"
 #include "base/instant.h"
 #include "core/wire/function.h"
@@ -136,7 +136,7 @@ enum monitor_concern {
 #define MONITOR_CONCERN_COUNT (MONITOR_CONCERN_CALLS + 1)
 
 /* The measurements that exceed their thresholds now. Metric, severity and message are literals. false: no memory. */
-MUST_CHECK bool monitor_find(const struct monitor_past *past, const struct monitor_view *view,
+MUST_CHECK bool monitor_find(const struct monitor_totals *totals, const struct monitor_view *view,
     enum monitor_concern concern, struct arena *arena, struct monitor_alerts *found);
 
 /* A program. All texts live until the answer is written, lists are in the arena; false: no memory. */
@@ -166,11 +166,11 @@ struct monitor_source {
 /* Everything that a program keeps for its pages. */
 struct monitor {
     struct monitor_source source;
-    struct monitor_past past;
+    struct monitor_totals totals;
 };
 
-/* After each step of the program: what it notes when that is due, at monitor->past.due. */
-void monitor_notice(struct monitor *monitor, struct instant now);
+/* After each step of the program: note the totals if the history has begun a new round. */
+void monitor_notice(struct monitor *monitor);
 
 /* Whether this path is a monitoring page, and whether it is one that changes something (POST). */
 bool monitor_is_page(struct span path, bool *is_change);

@@ -44,10 +44,10 @@ measure_connection(const struct monitor_connection *connection)
 }
 
 bool
-monitor_find(const struct monitor_past *past, const struct monitor_view *view,
+monitor_find(const struct monitor_totals *totals, const struct monitor_view *view,
     enum monitor_concern concern, struct arena *arena, struct monitor_alerts *found)
 {
-    const struct monitor_summary lately = monitor_past_summary(past, MONITOR_LATELY_NS);
+    const struct monitor_summary lately = monitor_totals_summary(totals, MONITOR_LATELY_NS);
     *found = (struct monitor_alerts){ .list = arena_take(arena,
                                           (view->connection_count + 1) * sizeof(*found->list)) };
     if (found->list == NULL) {

@@ -14,13 +14,13 @@ static void
 put_system(const struct monitor_page *page, struct json_writer *json, const char *system)
 {
     const struct monitor_view *view = page->view;
-    const struct monitor_past *past = &page->monitor->past;
+    const struct monitor_totals *totals = &page->monitor->totals;
     bool is_topics = view->has_topics && strcmp(system, "pubsub") == 0;
     if (!is_topics && strcmp(view->system, system) != 0) {
         json_write_null(json);
         return;
     }
-    const struct monitor_summary lately = is_topics ? monitor_past_topics(past) : page->lately;
+    const struct monitor_summary lately = is_topics ? monitor_totals_topics(totals) : page->lately;
     json_begin_object(json);
     json_put_text(json, "system_type", system);
     json_put_string(json, "system_name", view->node_id);
@@ -31,7 +31,7 @@ put_system(const struct monitor_page *page, struct json_writer *json, const char
     monitor_put_number(json, "error_rate_percent", or_zero(lately.metrics[MONITOR_FAILED]));
     json_put_u64(json, "active_connections", is_topics ? view->subscriptions : view->caller_count);
     json_put_u64(json, "total_operations_last_hour",
-        is_topics ? lately.ended : monitor_past_summary(past, 3600 * SEC_NS).ended);
+        is_topics ? lately.ended : monitor_totals_summary(totals, 3600 * SEC_NS).ended);
     monitor_put_time(json, "last_updated", view->now.wall);
     json_end_object(json);
 }
@@ -265,8 +265,8 @@ monitor_write_series(struct monitor_page *page)
     }
     for (size_t i = 0; i < COUNT_OF(series); i++) {
         if (span_is(name, series[i].name) &&
-            !monitor_past_series(&page->monitor->past, series[i].metric, &range, page->view->now,
-                page->arena, &points)) {
+            !monitor_totals_series(&page->monitor->totals, series[i].metric, &range,
+                page->view->now, page->arena, &points)) {
             monitor_refuse_memory(page);
             return;
         }

@@ -10,7 +10,7 @@ put_trend(struct monitor_page *page, const char *key, enum monitor_metric metric
 {
     bool is_judged = metric == MONITOR_LATENCY || metric == MONITOR_FAILED;
     const char *name = "insufficient_data";
-    switch (monitor_past_trend(&page->monitor->past, metric)) {
+    switch (monitor_totals_trend(&page->monitor->totals, metric)) {
     case MONITOR_TREND_UNKNOWN:
         break;
     case MONITOR_STABLE:
@@ -139,8 +139,8 @@ monitor_write_bottlenecks(struct monitor_page *page)
     struct monitor_alerts alerts;
     json_put_object(&page->json, "bottlenecks");
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        if (!monitor_find(
-                &page->monitor->past, page->view, (enum monitor_concern)i, page->arena, &alerts)) {
+        if (!monitor_find(&page->monitor->totals, page->view, (enum monitor_concern)i, page->arena,
+                &alerts)) {
             monitor_refuse_memory(page);
             return;
         }

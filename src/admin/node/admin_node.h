@@ -6,8 +6,8 @@
 #define ADMIN_ADMIN_NODE_H
 
 #include "admin/admin.h"
-#include "admin/common/admin_history.h"
 #include "admin/common/admin_monitor.h"
+#include "admin/common/history_route.h"
 #include "node/node.h"
 
 struct admin_node {

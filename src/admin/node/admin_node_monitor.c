@@ -130,7 +130,7 @@ update_alerts(void *owner, const struct monitor_view *view, struct arena *arena)
         struct monitor_alerts found;
         char message[ALERT_MESSAGE_SIZE_MAX + 1];
         if (!monitor_find(
-                &monitor->monitor.past, view, (enum monitor_concern)concern, arena, &found)) {
+                &monitor->monitor.totals, view, (enum monitor_concern)concern, arena, &found)) {
             return;
         }
         if (found.count == 0) {
@@ -203,6 +203,7 @@ write_export_lag(void *owner, struct json_writer *json)
 void
 admin_node_begin_monitor(struct admin_node *admin)
 {
+    admin->monitor.monitor.totals.history = &admin->history;
     admin->monitor.monitor.source = (struct monitor_source){
         .owner = admin,
         .clock = admin_now,

@@ -41,7 +41,7 @@ static bool
 append(struct audit *audit, const json_t *record)
 {
     struct audit_hash hash = { "" };
-    char *text = json_dumps(record, JSON_COMPACT);
+    char *text = admin_dump_text(record);
     json_t *chained = text == NULL ? NULL : json_sprintf("%s%s", audit->newest.text, text);
     bool done = chained != NULL && audit->unsaved_size < UNSAVED_SIZE_MAX;
     if (done) {

@@ -181,7 +181,7 @@ static void
 add_request(struct admin_state *state, const struct admin_call *call, json_t *actor)
 {
     const struct http_response *response = call->response;
-    json_t *answer = json_loadb((const char *)response->body->data, response->body->size, 0, NULL);
+    json_t *answer = admin_parse(buf_span(response->body));
     if (json_object_get(answer, "retry") == NULL) {
         json_t *record = describe_action(call->request);
         const char *before = admin_get_text(answer, "state_before");

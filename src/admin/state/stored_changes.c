@@ -230,7 +230,7 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
     admin_siblings_restore(
         &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
     json_decref(disabled);
-    return is_complete;
+    return is_complete && !json_memory_has_failed();
 }
 
 /* Alerts that have returned get their acknowledgement back. */
@@ -258,6 +258,7 @@ list_acknowledged(struct admin_state *state)
 static void
 update(struct admin_state *state, json_t **kept, json_t *fresh)
 {
+    fresh = json_memory_keep(fresh); /* NULL fails the next batch, until a later scan succeeds */
     state->changed += !json_equal(*kept, fresh);
     json_decref(*kept);
     *kept = fresh;
@@ -294,7 +295,7 @@ collect_changes(struct admin_state *state)
     if (state->policies_changed) {
         stored_policies_save(state, batch);
     }
-    if (batch->bytes.overflowed) {
+    if (batch->bytes.overflowed || json_memory_has_failed()) {
         state_batch_free(batch);
         return NULL;
     }

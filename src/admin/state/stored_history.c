@@ -179,13 +179,10 @@ admin_state_availability_ppm(const struct admin_bridge *admin, const struct brid
     uint64_t up_ms = link_health_up_ns(health, now) / MS_NS;
     uint64_t known_ms = instant_between(noted_at, clock) / MS_NS;
     up_ms -= noted_ms <= up_ms ? noted_ms : 0;
-    uint64_t last = clock.ns / history_step_ns(range);
-    for (uint64_t back = link_window_ns(window) / history_step_ns(range); back-- > 0;) {
-        uint32_t told_ms = 0;
-        const uint32_t *cells = history_at(subject->history, range, last - back, &told_ms);
-        up_ms += cells == NULL ? 0 : cells[COLUMN_UP];
-        known_ms += told_ms;
-    }
+    const struct history_sums sums = history_sum(subject->history, range,
+        admin_history_window(&admin->history, range, link_window_ns(window), now));
+    up_ms += sums.columns[COLUMN_UP];
+    known_ms += sums.covered_ms;
     return known_ms == 0 ? 0
                          : (uint32_t)((up_ms < known_ms ? up_ms : known_ms) * 1000000 / known_ms);
 }

@@ -32,7 +32,7 @@ void
 stored_put(
     struct state_batch *batch, enum state_statement statement, const char *name, json_t *json)
 {
-    char *text = json_dumps(json, JSON_COMPACT);
+    char *text = admin_dump_text(json);
     if (text == NULL) {
         batch->bytes.overflowed = true;
     } else {
@@ -60,7 +60,7 @@ stored_get(struct state *disk, enum state_statement statement)
 {
     json_t *all = json_object();
     state_read(disk, statement, add_row, &all);
-    return all;
+    return json_memory_keep(all);
 }
 
 bool

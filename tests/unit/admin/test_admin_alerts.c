@@ -422,7 +422,6 @@ START_TEST(the_health_page_follows_the_findings)
     ck_assert_int_eq(number_at(json, "federation_health.critical_clusters"), _i > 0);
     ck_assert_uint_eq(json_array_size(at(json, "findings")), _i > 0);
     json_decref(json);
-    monitor_past_free(&admin_us.monitor.monitor.past);
 }
 END_TEST
 
@@ -612,7 +611,6 @@ START_TEST(somebody_who_cares_says_so_on_the_monitoring_pages)
     json = asked("/alerts/history", "");
     ck_assert_int_eq(number_at(json, "total_alerts"), 1);
     json_decref(json);
-    monitor_past_free(&admin_us.monitor.monitor.past);
 }
 END_TEST
 

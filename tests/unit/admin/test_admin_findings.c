@@ -9,7 +9,8 @@ START_TEST(a_measurement_above_its_threshold_is_a_finding)
     uint64_t above = (uint64_t)_i;
     struct mem mem;
     struct arena arena;
-    struct monitor_past past = { .history = NULL };
+    static struct admin_history history;
+    struct monitor_totals past = { .history = &history };
     struct monitor_connection connections[] = {
         { .is_up = true, .round_trip_ms = monitor_count(500 + above) },
         { .is_retired = true },
@@ -23,15 +24,15 @@ START_TEST(a_measurement_above_its_threshold_is_a_finding)
     };
     mem_init(&mem, SIZE_MAX);
     arena_init(&arena, &mem);
-    monitor_past_note(&past, &notes[0], (struct instant){ 101 * SEC_NS });
-    monitor_past_note(&past, &notes[1], (struct instant){ 102 * SEC_NS });
+    monitor_totals_note(&past, &notes[0], (struct instant){ 101 * SEC_NS });
+    monitor_totals_note(&past, &notes[1], (struct instant){ 102 * SEC_NS });
     for (uint32_t concern = 0; concern < MONITOR_CONCERN_COUNT; concern++) {
         struct monitor_alerts found;
         ck_assert(monitor_find(&past, &view, (enum monitor_concern)concern, &arena, &found));
         ck_assert_msg(found.count == above, "concern %u", concern);
     }
     arena_destroy(&arena);
-    monitor_past_free(&past);
+    admin_history_free(&history);
 }
 END_TEST
 
@@ -80,6 +81,7 @@ START_TEST(a_node_alerts_when_its_seed_is_unreachable_for_a_minute)
     json_decref(ask_node(&admin, "/alerts", "alert_count", 0));
     json_decref(ask_node(&admin, "/alerts/history", "total_alerts", 1));
     admin_monitor_free(&admin.monitor);
+    admin_history_free(&admin.history);
     node_free(node);
 }
 END_TEST

@@ -11,6 +11,7 @@ open_world(void)
     admin_bridge_begin_monitor(&admin_us);
     alert_book_init(&admin_us.alerts.book, NULL);
     join_both();
+    admin_bridge_note_history(&admin_us, rig->now.mono);
     admin_monitor_notice(&admin_us.monitor, &admin_us.admin, rig->now);
 }
 
@@ -18,7 +19,6 @@ static void
 close_world(void)
 {
     alert_book_destroy(&admin_us.alerts.book);
-    monitor_past_free(&admin_us.monitor.monitor.past);
     tear_down();
 }
 

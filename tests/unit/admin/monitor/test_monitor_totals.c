@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_monitor_past.c - what counts that only grow say of the last minutes, the last hour, and the times between. */
-#include "admin/monitor/monitor_past.h"
+/* test_monitor_totals.c - what counts that only grow say of the last minutes, the last hour, and the times between. */
+#include "admin/monitor/monitor_totals.h"
 
 #include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 
-static struct monitor_past past;
+static struct admin_history history;
+static struct monitor_totals past;
 static struct monitor_note note;
 static struct now now;
 static struct mem mem;
@@ -16,20 +17,21 @@ static struct arena arena;
 static void
 set_up(void)
 {
-    past = (struct monitor_past){ .history = NULL };
+    history.offset_ns = 5000 * HISTORY_STEP_NS; /* as with a state database */
+    past = (struct monitor_totals){ .history = &history };
     note = (struct monitor_note){ .health_ppm = 1000000, .connected_count = 2 };
     now = (struct now){ .mono = { 100000 * SEC_NS }, .wall = { (int64_t)(900000 * SEC_NS) } };
     mem_init(&mem, (size_t)16 * 1024 * 1024);
     arena_init(&arena, &mem);
-    monitor_past_note(&past, &note, now.mono);
+    monitor_totals_note(&past, &note, now.mono);
 }
 
 static void
 tear_down(void)
 {
     arena_destroy(&arena);
-    monitor_past_free(&past);
-    ck_assert_uint_eq(past.mem.used, 0);
+    admin_history_free(&history);
+    ck_assert_uint_eq(history.mem.used, 0);
 }
 
 /* So many calls, each in this bucket; then a slot later it is noted. */
@@ -42,7 +44,7 @@ pass_with(uint64_t calls, uint64_t failed, uint32_t bucket, uint64_t each_ns)
     note.calls.sum_ns += calls * each_ns;
     now.mono = instant_after(now.mono, HISTORY_STEP_NS);
     now.wall = wall_after(now.wall, HISTORY_STEP_NS);
-    monitor_past_note(&past, &note, now.mono);
+    monitor_totals_note(&past, &note, now.mono);
 }
 
 static void
@@ -56,7 +58,7 @@ START_TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
 {
     pass_with(94, 0, 1, 1 * MS_NS);
     pass_with(6, 5, 7, 100 * MS_NS);
-    const struct monitor_summary lately = monitor_past_summary(&past, MONITOR_LATELY_NS);
+    const struct monitor_summary lately = monitor_totals_summary(&past, MONITOR_LATELY_NS);
     ck_assert_uint_eq(lately.ended, 100);
     expect(lately.metrics[MONITOR_RATE], 5);
     expect(lately.metrics[MONITOR_FAILED], 5);
@@ -71,13 +73,14 @@ END_TEST
 START_TEST(without_calls_their_numbers_are_unknown)
 {
     pass_with(0, 0, 0, 0);
-    const struct monitor_summary lately = monitor_past_summary(&past, MONITOR_LATELY_NS);
+    const struct monitor_summary lately = monitor_totals_summary(&past, MONITOR_LATELY_NS);
     expect(lately.metrics[MONITOR_RATE], 0);
     ck_assert(!lately.metrics[MONITOR_LATENCY].known);
     ck_assert(!lately.metrics[MONITOR_FAILED].known);
     ck_assert(!lately.p95_ms.known);
-    const struct monitor_past unused = { .history = NULL };
-    ck_assert(!monitor_past_summary(&unused, MONITOR_LATELY_NS).metrics[MONITOR_RATE].known);
+    static struct admin_history empty;
+    const struct monitor_totals unused = { .history = &empty };
+    ck_assert(!monitor_totals_summary(&unused, MONITOR_LATELY_NS).metrics[MONITOR_RATE].known);
 }
 END_TEST
 
@@ -87,8 +90,8 @@ START_TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
     for (uint32_t i = 0; i < 31; i++) {
         pass_with(1, 0, 0, MS_NS);
     }
-    ck_assert_uint_eq(monitor_past_summary(&past, MONITOR_LATELY_NS).ended, 30);
-    ck_assert_uint_eq(monitor_past_summary(&past, 3600 * SEC_NS).ended, 41);
+    ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 30);
+    ck_assert_uint_eq(monitor_totals_summary(&past, 3600 * SEC_NS).ended, 41);
 }
 END_TEST
 
@@ -97,9 +100,9 @@ START_TEST(a_link_that_goes_with_its_counts_is_no_rush_of_calls)
     pass_with(1000, 10, 1, MS_NS);
     note.calls = (struct monitor_counts){ .ended = 400 };
     pass_with(5, 0, 1, MS_NS);
-    ck_assert_uint_eq(monitor_past_summary(&past, MONITOR_LATELY_NS).ended, 1000);
+    ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 1000);
     pass_with(5, 0, 1, MS_NS);
-    ck_assert_uint_eq(monitor_past_summary(&past, MONITOR_LATELY_NS).ended, 1005);
+    ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 1005);
 }
 END_TEST
 
@@ -116,13 +119,13 @@ static const struct {
 
 START_TEST(a_trend_is_more_than_a_tenth)
 {
-    ck_assert_int_eq(monitor_past_trend(&past, MONITOR_RATE), MONITOR_TREND_UNKNOWN);
+    ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_RATE), MONITOR_TREND_UNKNOWN);
     for (uint32_t i = 0; i < 30; i++) {
         pass_with(i < 15 ? trends[_i].first : trends[_i].last, 0, 0, MS_NS);
     }
-    ck_assert_int_eq(monitor_past_trend(&past, MONITOR_RATE), trends[_i].trend);
-    ck_assert_int_eq(monitor_past_trend(&past, MONITOR_LATENCY), MONITOR_STABLE);
-    ck_assert_int_eq(monitor_past_trend(&past, MONITOR_FAILED), MONITOR_STABLE);
+    ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_RATE), trends[_i].trend);
+    ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_LATENCY), MONITOR_STABLE);
+    ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_FAILED), MONITOR_STABLE);
 }
 END_TEST
 
@@ -133,7 +136,7 @@ START_TEST(a_series_has_a_point_for_each_step)
     for (uint32_t i = 0; i < 18; i++) {
         pass_with(6, 0, 0, MS_NS);
     }
-    ck_assert(monitor_past_series(&past, MONITOR_RATE, &range, now, &arena, &series));
+    ck_assert(monitor_totals_series(&past, MONITOR_RATE, &range, now, &arena, &series));
     ck_assert_uint_ge(series.count, 3);
     ck_assert_uint_le(series.count, 4);
     for (size_t i = 0; i < series.count; i++) {
@@ -148,7 +151,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("monitor_past");
+    Suite *suite = suite_create("monitor_totals");
     TCase *tests = tcase_create("past");
     tcase_add_checked_fixture(tests, set_up, tear_down);
     tcase_add_test(tests, calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* monitor_past.c - columns of a history, and what sums of its slots say. */
-#include "admin/monitor/monitor_past.h"
+/* monitor_totals.c - the columns of the totals, and statistics of their slots. */
+#include "admin/monitor/monitor_totals.h"
 
 #include <assert.h>
 #include <string.h>
@@ -21,7 +21,7 @@ enum column {
 };
 
 /* The buckets are left zeroed, which makes them counters too. */
-static const struct history_column columns[COLUMN_COUNT] = {
+static const struct history_column column_list[COLUMN_COUNT] = {
     [COLUMN_HEALTH] = { NULL, HISTORY_LAST },
     [COLUMN_CONNECTED] = { NULL, HISTORY_LAST },
     [COLUMN_ENDED] = { NULL, HISTORY_GROWTH },
@@ -33,6 +33,7 @@ static const struct history_column columns[COLUMN_COUNT] = {
     [COLUMN_DELIVERIES] = { NULL, HISTORY_GROWTH },
     [COLUMN_DROPPED] = { NULL, HISTORY_GROWTH },
 };
+static const struct admin_columns columns = { column_list, COLUMN_COUNT };
 
 static const uint32_t bounds_us[] = MONITOR_BUCKETS;
 static_assert(COUNT_OF(bounds_us) == MONITOR_BUCKET_COUNT, "one bound a bucket");
@@ -47,29 +48,30 @@ static_assert(COUNT_OF(bounds_us) == MONITOR_BUCKET_COUNT, "one bound a bucket")
 
 /* The counts with what they have lost: history_note() would take one that falls for one that began again. */
 static struct monitor_counts
-keep_rising(struct monitor_past *past, const struct monitor_counts *calls)
+keep_rising(struct monitor_totals *totals, const struct monitor_counts *calls)
 {
     uint64_t present[COUNTS];
     uint64_t last[COUNTS];
     uint64_t added[COUNTS];
     struct monitor_counts rising;
     memcpy(present, calls, sizeof(present));
-    memcpy(last, &past->last, sizeof(last));
-    memcpy(added, &past->added, sizeof(added));
+    memcpy(last, &totals->last, sizeof(last));
+    memcpy(added, &totals->added, sizeof(added));
     for (size_t i = 0; i < COUNTS; i++) {
         added[i] += present[i] < last[i] ? last[i] - present[i] : 0;
         present[i] += added[i];
     }
-    past->last = *calls;
-    memcpy(&past->added, added, sizeof(added));
+    totals->last = *calls;
+    memcpy(&totals->added, added, sizeof(added));
     memcpy(&rising, present, sizeof(rising));
     return rising;
 }
 
 void
-monitor_past_note(struct monitor_past *past, const struct monitor_note *note, struct instant now)
+monitor_totals_note(
+    struct monitor_totals *totals, const struct monitor_note *note, struct instant now)
 {
-    const struct monitor_counts calls = keep_rising(past, &note->calls);
+    const struct monitor_counts calls = keep_rising(totals, &note->calls);
     uint64_t values[COLUMN_COUNT] = {
         [COLUMN_HEALTH] = note->health_ppm,
         [COLUMN_CONNECTED] = note->connected_count,
@@ -85,70 +87,42 @@ monitor_past_note(struct monitor_past *past, const struct monitor_note *note, st
         values[COLUMN_BUCKETS + i] = calls.buckets[i];
         values[COLUMN_TIMED] += calls.buckets[i];
     }
-    if (past->history == NULL) {
-        mem_init(&past->mem, 2 * history_size(COLUMN_COUNT)); /* a ring is copied when it grows */
-        past->history = history_create(&past->mem, columns, COLUMN_COUNT, now);
-    }
-    if (past->history != NULL) {
-        history_note(past->history, values, now);
-    }
-    past->due.ns = (now.ns / HISTORY_STEP_NS + 1) * HISTORY_STEP_NS;
-}
-
-void
-monitor_past_free(struct monitor_past *past)
-{
-    history_free(past->history);
-    past->history = NULL;
+    admin_history_note(totals->history, &totals->history->totals, &columns, SPAN_NONE, values, now);
 }
 
 /* ---- Sums ---- */
 
-struct sums {
-    uint64_t slots;
-    uint64_t told_ms;
-    uint64_t columns[COLUMN_COUNT];
-};
-
 /* Slots from `first` on, `count` of them. */
-static struct sums
-sum_slots(const struct monitor_past *past, enum history_range range, uint64_t first, uint64_t count)
+static struct history_sums
+sum_slots(
+    const struct monitor_totals *totals, enum history_range range, uint64_t first, uint64_t count)
 {
-    struct sums sums = { .slots = 0 };
-    for (uint64_t slot = first; past->history != NULL && slot < first + count; slot++) {
-        uint32_t told_ms = 0;
-        const uint32_t *cells = history_at(past->history, range, slot, &told_ms);
-        sums.slots += cells != NULL;
-        sums.told_ms += cells == NULL ? 0 : told_ms;
-        for (uint32_t i = 0; cells != NULL && i < COLUMN_COUNT; i++) {
-            sums.columns[i] += cells[i];
-        }
-    }
-    return sums;
+    const struct history *history = count == 0 ? NULL : totals->history->totals.history;
+    return history_sum(history, range, (struct history_slots){ first, first + count - 1 });
 }
 
 static struct monitor_number
-value_of(const struct sums *sums, enum monitor_metric metric)
+value_of(const struct history_sums *sums, enum monitor_metric metric)
 {
     const uint64_t *sum = sums->columns;
     switch (metric) {
     case MONITOR_HEALTH_SCORE:
-        return monitor_share(sum[COLUMN_HEALTH], sums->slots * PPM, 1);
+        return monitor_share(sum[COLUMN_HEALTH], sums->slot_count * PPM, 1);
     case MONITOR_LATENCY:
         return monitor_share(sum[COLUMN_SUM], sum[COLUMN_TIMED] * 1000, 1);
     case MONITOR_RATE:
-        return monitor_share(sum[COLUMN_ENDED], sums->told_ms, 1000);
+        return monitor_share(sum[COLUMN_ENDED], sums->covered_ms, 1000);
     case MONITOR_FAILED:
         return monitor_share(sum[COLUMN_FAILED], sum[COLUMN_ENDED], 100);
     case MONITOR_CONNECTED:
-        return monitor_share(sum[COLUMN_CONNECTED], sums->slots, 1);
+        return monitor_share(sum[COLUMN_CONNECTED], sums->slot_count, 1);
     }
     return (struct monitor_number){ .known = false };
 }
 
 /* The time below which `percent` of the calls stayed. */
 static struct monitor_number
-percentile(const struct sums *sums, uint32_t percent)
+percentile(const struct history_sums *sums, uint32_t percent)
 {
     uint64_t below = 0;
     for (uint32_t i = 0; i < MONITOR_BUCKET_COUNT && sums->columns[COLUMN_TIMED] > 0; i++) {
@@ -160,37 +134,34 @@ percentile(const struct sums *sums, uint32_t percent)
     return (struct monitor_number){ .known = false };
 }
 
-static struct sums
-sum_last(const struct monitor_past *past, uint64_t duration_ns)
+static struct history_sums
+sum_last(const struct monitor_totals *totals, uint64_t duration_ns)
 {
-    if (past->history == NULL) {
-        return (struct sums){ .slots = 0 };
-    }
-    uint64_t last = history_slots(past->history, HISTORY_HOUR).last;
-    uint64_t count = duration_ns / history_step_ns(HISTORY_HOUR);
-    uint64_t first = last >= count ? last - count + 1 : 0;
-    return sum_slots(past, HISTORY_HOUR, first, last - first + 1);
+    const struct history *history = totals->history->totals.history;
+    uint64_t last = history == NULL ? 0 : history_slots(history, HISTORY_HOUR).last;
+    return history_sum(history, HISTORY_HOUR,
+        history_slots_until(last, duration_ns / history_step_ns(HISTORY_HOUR)));
 }
 
 struct monitor_summary
-monitor_past_topics(const struct monitor_past *past)
+monitor_totals_topics(const struct monitor_totals *totals)
 {
-    const struct sums lately = sum_last(past, MONITOR_LATELY_NS);
+    const struct history_sums lately = sum_last(totals, MONITOR_LATELY_NS);
     const uint64_t *sum = lately.columns;
     return (struct monitor_summary){
-        .metrics[MONITOR_RATE] = monitor_share(sum[COLUMN_MESSAGES], lately.told_ms, 1000),
+        .metrics[MONITOR_RATE] = monitor_share(sum[COLUMN_MESSAGES], lately.covered_ms, 1000),
         .metrics[MONITOR_FAILED] =
             monitor_share(sum[COLUMN_DROPPED], sum[COLUMN_DELIVERIES] + sum[COLUMN_DROPPED], 100),
-        .ended = sum_last(past, 60 * MINUTE_NS).columns[COLUMN_MESSAGES],
+        .ended = sum_last(totals, 60 * MINUTE_NS).columns[COLUMN_MESSAGES],
     };
 }
 
 struct monitor_summary
-monitor_past_summary(const struct monitor_past *past, uint64_t duration_ns)
+monitor_totals_summary(const struct monitor_totals *totals, uint64_t duration_ns)
 {
-    const struct sums sums = sum_last(past, duration_ns);
+    const struct history_sums sums = sum_last(totals, duration_ns);
     struct monitor_summary summary = { .cpu_percent = monitor_share(
-                                           sums.columns[COLUMN_CPU], sums.told_ms * 1000, 100) };
+                                           sums.columns[COLUMN_CPU], sums.covered_ms * 1000, 100) };
     for (uint32_t i = 0; i < MONITOR_METRIC_COUNT; i++) {
         summary.metrics[i] = value_of(&sums, (enum monitor_metric)i);
     }
@@ -203,15 +174,16 @@ monitor_past_summary(const struct monitor_past *past, uint64_t duration_ns)
 /* ---- Over time ---- */
 
 enum monitor_trend
-monitor_past_trend(const struct monitor_past *past, enum monitor_metric metric)
+monitor_totals_trend(const struct monitor_totals *totals, enum monitor_metric metric)
 {
-    if (past->history == NULL) {
+    const struct history *history = totals->history->totals.history;
+    if (history == NULL) {
         return MONITOR_TREND_UNKNOWN;
     }
-    struct history_slots slots = history_slots(past->history, HISTORY_HOUR);
+    struct history_slots slots = history_slots(history, HISTORY_HOUR);
     uint64_t third = (slots.last - slots.first + 1) / 3;
-    struct sums before = sum_slots(past, HISTORY_HOUR, slots.first, third);
-    struct sums after = sum_slots(past, HISTORY_HOUR, slots.last + 1 - third, third);
+    struct history_sums before = sum_slots(totals, HISTORY_HOUR, slots.first, third);
+    struct history_sums after = sum_slots(totals, HISTORY_HOUR, slots.last + 1 - third, third);
     struct monitor_number early = value_of(&before, metric);
     struct monitor_number late = value_of(&after, metric);
     if (third * 3 < TREND_SLOTS_MIN || !early.known || !late.known) {
@@ -224,7 +196,7 @@ monitor_past_trend(const struct monitor_past *past, enum monitor_metric metric)
 }
 
 bool
-monitor_past_series(const struct monitor_past *past, enum monitor_metric metric,
+monitor_totals_series(const struct monitor_totals *totals, enum monitor_metric metric,
     const struct monitor_range *range, struct now now, struct arena *arena,
     struct monitor_series *series)
 {
@@ -232,16 +204,18 @@ monitor_past_series(const struct monitor_past *past, enum monitor_metric metric,
     uint64_t slot_ns = history_step_ns(from);
     uint64_t step = range->step_minutes * MINUTE_NS / slot_ns;
     step = step == 0 ? 1 : step;
-    uint64_t last = now.mono.ns / slot_ns;
     uint64_t count = range->hours * 60 * MINUTE_NS / slot_ns;
-    uint64_t first = last >= count ? last - count + 1 : 0;
+    const struct history_slots slots =
+        admin_history_window(totals->history, from, count * slot_ns, now.mono);
+    const struct instant clock = admin_history_clock(totals->history, now.mono);
     *series = (struct monitor_series){ .list = arena_take(
                                            arena, (count / step + 2) * sizeof(*series->list)) };
-    for (uint64_t slot = first - first % step; series->list != NULL && slot <= last; slot += step) {
-        struct sums sums = sum_slots(past, from, slot, step);
+    for (uint64_t slot = slots.first - slots.first % step;
+         series->list != NULL && slot <= slots.last; slot += step) {
+        struct history_sums sums = sum_slots(totals, from, slot, step);
         const struct monitor_point point = {
             /* It is a while ago by both clocks. */
-            .at = { .ns = now.wall.ns - ((int64_t)now.mono.ns - (int64_t)(slot * slot_ns)) },
+            .at = { .ns = now.wall.ns - ((int64_t)clock.ns - (int64_t)(slot * slot_ns)) },
             .value = value_of(&sums, metric),
         };
         if (point.value.known) {

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * monitor_past.h - how calls went and how well everything was: lately, and over the last hour and day.
+ * monitor_totals.h - the totals of the process in the history, and the rates, percentiles and trends that follow from them.
  *
- * The program notes its counts, which only grow, and its health every HISTORY_STEP_NS. More often does no harm: whoever is
- * about to read notes first.
+ * They are noted in each round of the history, and also before each page, which then includes the present slot.
  */
-#ifndef ADMIN_MONITOR_MONITOR_PAST_H
-#define ADMIN_MONITOR_MONITOR_PAST_H
+#ifndef ADMIN_MONITOR_MONITOR_TOTALS_H
+#define ADMIN_MONITOR_MONITOR_TOTALS_H
 
+#include "admin/history/admin_history.h"
 #include "admin/monitor/monitor_number.h"
 #include "base/arena.h"
-#include "base/history.h"
 #include "base/instant.h"
 
 /* What "lately" means. */
@@ -42,19 +41,17 @@ struct monitor_note {
     uint32_t connected_count;
 };
 
-/* Zeroed is new. */
-struct monitor_past {
-    struct mem mem;
-    struct history *history;    /* NULL: nothing was noted, or there was no memory */
+/* Zeroed, except for `history`, is new. */
+struct monitor_totals {
+    struct admin_history *history;
+    uint64_t round;             /* of the history, in which they were noted last */
     struct monitor_counts last; /* as they were noted */
     struct monitor_counts
         added; /* to each, so that it never falls: a link that goes takes its counts along */
-    struct instant due; /* of the next note */
 };
 
-void monitor_past_note(
-    struct monitor_past *past, const struct monitor_note *note, struct instant now);
-void monitor_past_free(struct monitor_past *past);
+void monitor_totals_note(
+    struct monitor_totals *totals, const struct monitor_note *note, struct instant now);
 
 enum monitor_metric {
     MONITOR_HEALTH_SCORE = 0,
@@ -74,9 +71,10 @@ struct monitor_summary {
     uint64_t ended;
 };
 /* The summary of the last `duration_ns`, which is at most an hour. */
-struct monitor_summary monitor_past_summary(const struct monitor_past *past, uint64_t duration_ns);
+struct monitor_summary monitor_totals_summary(
+    const struct monitor_totals *totals, uint64_t duration_ns);
 /* Of topics: the rate and the dropped share lately, and in `ended` the messages of the last hour. */
-struct monitor_summary monitor_past_topics(const struct monitor_past *past);
+struct monitor_summary monitor_totals_topics(const struct monitor_totals *totals);
 
 enum monitor_trend {
     MONITOR_TREND_UNKNOWN = 0,
@@ -84,7 +82,8 @@ enum monitor_trend {
     MONITOR_RISING, /* by more than a tenth, from the first third of the last hour to the last */
     MONITOR_FALLING,
 };
-enum monitor_trend monitor_past_trend(const struct monitor_past *past, enum monitor_metric metric);
+enum monitor_trend monitor_totals_trend(
+    const struct monitor_totals *totals, enum monitor_metric metric);
 
 struct monitor_point {
     struct wall at;
@@ -102,8 +101,8 @@ struct monitor_range {
 };
 
 /* Into the arena. false: no memory. */
-MUST_CHECK bool monitor_past_series(const struct monitor_past *past, enum monitor_metric metric,
-    const struct monitor_range *range, struct now now, struct arena *arena,
-    struct monitor_series *series);
+MUST_CHECK bool monitor_totals_series(const struct monitor_totals *totals,
+    enum monitor_metric metric, const struct monitor_range *range, struct now now,
+    struct arena *arena, struct monitor_series *series);
 
 #endif

@@ -1,61 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_history.c - what is noted of each subject, and its columns as JSON. */
-#include "admin/common/admin_history.h"
-
-#include <stdio.h>
+/* history_route.c - the columns of a subject as JSON. */
+#include "admin/common/history_route.h"
 
 #include "host/loop/log_sink.h"
 
-/* ---- Notes ---- */
-
-void
-admin_history_free(struct admin_history *history)
-{
-    admin_history_forget(&history->cluster);
-    for (uint32_t i = 0; i < RIB_LINKS_MAX; i++) {
-        admin_history_forget(&history->links[i]);
-    }
-}
-
-bool
-admin_history_is_due(struct admin_history *history, struct instant now)
-{
-    bool due = instant_reached(history->due, now);
-    if (due) {
-        history->due.ns =
-            now.ns + HISTORY_STEP_NS - admin_history_clock(history, now).ns % HISTORY_STEP_NS;
-    }
-    return due;
-}
-
-void
-admin_history_forget(struct admin_subject *subject)
-{
-    history_free(subject->history);
-    *subject = (struct admin_subject){ .history = NULL };
-}
-
-void
-admin_history_note(struct admin_history *history, struct admin_subject *subject,
-    const struct admin_columns *columns, struct span name, const uint64_t *values,
-    struct instant now)
-{
-    now = admin_history_clock(history, now);
-    if (history->mem.cap == 0) {
-        mem_init(&history->mem, SIZE_MAX);
-    }
-    if (subject->history == NULL || !span_is(name, subject->name)) {
-        admin_history_forget(subject);
-        subject->columns = columns;
-        subject->history = history_create(&history->mem, columns->list, columns->count, now);
-        (void)snprintf(subject->name, sizeof(subject->name), "%.*s", SPAN_ARGS(name));
-    }
-    if (subject->history != NULL) {
-        history_note(subject->history, values, now);
-    }
-}
-
-/* ---- The answer ---- */
+static_assert(ADMIN_SUBJECT_NAME_MAX >= CONFIG_NAME_SIZE_MAX, "a subject has the name of its link");
 
 static const char *const range_names[] = { "hour", "day", "month" };
 static_assert(COUNT_OF(range_names) == HISTORY_RANGE_COUNT, "each range has a name");
