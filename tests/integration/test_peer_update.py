@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """mpregctl peer update: a partner gets a new address or authority, and nothing else changes."""
 import json
+import re
+import shutil
 from pathlib import Path
 
 from authority import Authority
-from hosts import HostsCase
+from hosts import HostsCase, printed_commands
 from load import Load
 from peering import PeerCase
+from test_health import set_clock
 from world import await_that, free_port
 
 
@@ -198,3 +201,32 @@ class UpdatesOnHosts(HostsCase):
         second = self.second_bridge(self.us)
         self.assertIn("sibling us-2, the link has no redundancy", self.us.ctl("peer invite ap"))
         self.assertNotIn("warning", self.us.ctl(f"peer invite ap --address {self.us.address}:9443 --address {second.address}:9443"))
+
+
+class ExpiredAuthority(HostsCase):
+    def test_the_manual_replaces_it_without_steps_2_3_and_7(self):
+        hosts = {name: self.first_bridge(name) for name in ("us", "eu")}
+        us, eu = hosts.values()
+        us.environment = eu.environment = set_clock(self.world, 0)
+        us.shell("rm -r authority && mpregctl cert ca --out authority --name us --days 100 && "
+                 "mpregctl cert issue --ca authority --federation us --bridge us-1 --out us-1 --force")
+        self.pair(eu.start(), us.start())
+        second = self.second_bridge(us).start()
+        eu.await_far("us-1", "us-2")
+        second.stop()
+        set_clock(self.world, 101 * 86400)
+        eu.await_far()
+        code = ""
+        for step, (name, command) in enumerate(printed_commands("tasks/certificates.md", "Replace the authority"), 1):
+            if step == 2:
+                self.assertIn("expired", us.shell(command, 1))
+            if step in (2, 3, 7):
+                continue
+            if "accept" in command:
+                shutil.copy(us.path("us-to-eu.update"), eu.folder)
+            said = hosts[name].shell(command.replace("CODE", code), 2 if step == 6 else 0)  # 2: the sibling is stopped
+            code = "".join(re.findall(r"Code of the update: (.*)", said)) or code
+            if step == 6:
+                second.start()
+        eu.await_far("us-1", "us-2")
+        self.assertEqual(eu.read("peers/us.d/ca.pem"), us.read("authority/ca.pem"))

@@ -486,7 +486,12 @@ issue(const struct tls_issue_request *request, struct work *work, struct reason 
     struct wall start = backdated(request->now);
     struct wall end = days_after(request->now, request->days == 0 ? TLS_ISSUE_DAYS : request->days);
     const struct wall limit = tls_files_time(X509_get0_notAfter(work->issuer));
-    end = request->is_authority ? limit : request->not_after.ns == 0 ? end : request->not_after;
+    if (request->is_authority || (request->days == 0 && end.ns > limit.ns)) {
+        end = limit;
+    }
+    if (!request->is_authority && request->not_after.ns != 0) {
+        end = request->not_after;
+    }
     if (end.ns <= start.ns) {
         /* Even an expired certificate was valid once. */
         start.ns = end.ns - (int64_t)DAY_NS;

@@ -51,7 +51,7 @@ struct tls_issue_request {
     const char *const *hosts; /* DNS names and IP addresses */
     size_t host_count;
     struct wall now;
-    unsigned days;         /* 0: TLS_ISSUE_DAYS */
+    unsigned days;         /* 0: TLS_ISSUE_DAYS, or until the authority ends */
     struct wall not_after; /* .ns != 0: this instead of days; in the past: for tests of refusal */
     bool
         is_authority; /* an intermediate one that issues no further authority, and ends with its issuer */
