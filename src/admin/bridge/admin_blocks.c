@@ -174,10 +174,12 @@ add_block(struct admin_bridge *admin, const struct admin_call *call, const char 
     struct reason id;
     reason_set(&id, "%016" PRIx64, runtime_entropy());
     json_t *body = admin_parse(call->request->body);
-    bool is_done = block_set_block(set, federation,
-        (struct block_origin){ .id = id.text,
-            .bridge = admin->name,
-            .author = printable_cut(admin_get_span(body, "author"), AUTHOR_SIZE_MAX) });
+    bool is_done =
+        !json_memory_has_failed() &&
+        block_set_block(set, federation,
+            (struct block_origin){ .id = id.text,
+                .bridge = admin->name,
+                .author = printable_cut(admin_get_span(body, "author"), AUTHOR_SIZE_MAX) });
     json_decref(body);
     return is_done || admin_reply_error(call->response, 500, "no memory for the block");
 }

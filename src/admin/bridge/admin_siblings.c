@@ -480,6 +480,7 @@ send_list(struct http_stream *http, struct buf *body)
         http->pause_ms = POLL_MS;
         return true;
     }
+    json_memory_begin_task();
     json_t *bridges = json_pack("[o]", admin_partners_describe(waiting->admin));
     SIBLINGS_EACH (i, siblings) {
         (void)json_array_append(bridges, siblings->slots[i].entry);
@@ -524,6 +525,7 @@ send_answer(struct http_stream *http, struct buf *body)
     if (fault[0] == '\0') {
         buf_add(body, buf_span(&waiting->request.message));
     } else {
+        json_memory_begin_task();
         body->overflowed |= !admin_dump(body, json_pack("{s:o}", "error", admin_string(fault)));
     }
     return false;

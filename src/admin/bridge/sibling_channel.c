@@ -199,6 +199,7 @@ on_message(void *owner, struct ws_conn *conn, struct span bytes)
         buf_add(&request->message, bytes);
         disconnect(request, request->message.overflowed ? "its answer is too large" : "");
     } else if (ws_conn_user(conn) == NULL) {
+        json_memory_begin_task();
         json_t *message = admin_parse(bytes);
         begin_answer(owner, conn, message);
         json_decref(message);

@@ -328,6 +328,7 @@ admin_serve_monitor(void *owner, const struct http_request *request, struct http
         admin->serve_metrics(admin, &call);
     }
     fail_if_incomplete(response);
+    json_memory_begin_task(); /* the audit record */
     if (is_served && request->method == HTTP_POST &&
         span_is(request->path, "/alerts/acknowledge") && admin->on_answered != NULL) {
         admin->on_answered(admin, &call);

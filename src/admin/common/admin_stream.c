@@ -16,6 +16,7 @@ write_piece(struct http_stream *http, struct buf *body)
     stream->now = admin_now(stream->admin);
     const struct instant end = instant_after(stream->now.mono, PIECE_NS);
     bool has_more = false;
+    json_memory_begin_task();
     while (!body->overflowed && (has_more = stream->step(stream))) {
         stream->now = admin_now(stream->admin);
         if (http->pause_ms > 0 || body->size >= PIECE_SIZE ||

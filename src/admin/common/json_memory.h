@@ -4,8 +4,9 @@
  *
  * An insertion that finds no memory leaves its document valid but incomplete. So jansson's allocator records each failure, and the
  * functions that write a document (admin_dump(), admin_dump_text()) fail from then on, until the next task begins. A task is a
- * request, a step of the daemon, or a round of findings. Code that builds and writes a document within one task may therefore ignore the results of
- * its insertions. Code that keeps a document for a later task passes it through json_memory_keep().
+ * request, a piece of a stream, a step of the daemon, a round of findings, or a save of the state. Code that builds and writes a
+ * document within one task may therefore ignore the results of its insertions. Code that keeps a document for a later task must check
+ * them, or use json_memory_keep().
  */
 #ifndef ADMIN_COMMON_JSON_MEMORY_H
 #define ADMIN_COMMON_JSON_MEMORY_H

@@ -125,6 +125,7 @@ static void
 store(struct admin_state *state, struct now now)
 {
     bool was_failing = state->fault.text[0] != '\0';
+    json_memory_begin_task();
     audit_sources_flush(state, now);
     audit_summarize(&state->audit, false, now);
     stored_changes_scan(state, now);
@@ -173,6 +174,7 @@ store_last(struct admin_state *state)
 {
     struct admin_bridge *admin = state->admin;
     const struct now now = admin_now(admin);
+    json_memory_begin_task();
     stored_statistics_submit(state, now);
     /* The slot that has begun. */
     admin->history.due.ns = 0;

@@ -23,11 +23,21 @@ replace(json_t **kept, json_t *fresh)
     *kept = fresh;
 }
 
+/* For a record or an actor that waits. An incomplete one becomes `false`, so that its record counts as lost. */
+static json_t *
+keep_or_void(json_t *json)
+{
+    json = json_memory_keep(json);
+    return json != NULL ? json : json_false();
+}
+
 /* Takes the record. */
 static void
 add_record(struct admin_state *state, json_t *record, json_t *actor, struct now now)
 {
-    (void)json_object_update(record, actor);
+    if (actor != NULL && json_object_update(record, actor) != 0) {
+        replace(&record, NULL);
+    }
     audit_take(&state->audit, record, now);
     state->due.ns = 0;
 }
@@ -88,13 +98,13 @@ on_policies(void *owner, const struct policy_store_report *report)
     if (is_of_reload) {
         state->policy_actor = json_incref(state->reload_actor);
     }
-    state->policy_record = json_pack("{s:s,s:o?,s:s,s:o,s:o}", "action",
+    state->policy_record = keep_or_void(json_pack("{s:s,s:o?,s:s,s:o,s:o}", "action",
         is_confirmed
             ? "policy.confirm"
             : policy_action(is_reverted ? POLICY_ORIGIN_ROLLBACK : report->version->origin),
         "subject", links, "outcome", report->outcome, "author",
         text_or_null(is_answer ? SPAN_NONE : span_from_text(report->version->author)), "difference",
-        lines);
+        lines));
 }
 
 static void
@@ -229,9 +239,9 @@ audit_sources_note_request(struct admin_state *state, const struct admin_call *c
     }
     json_t *actor = describe_actor(call);
     if (is_accepted && span_is(path, "/v1/reload")) {
-        replace(&state->reload_actor, actor);
+        replace(&state->reload_actor, keep_or_void(actor));
     } else if (is_accepted && span_starts_with(path, SPAN("/v1/policy/"))) {
-        replace(&state->policy_actor, actor);
+        replace(&state->policy_actor, keep_or_void(actor));
         audit_sources_flush(state, call->now);
     } else {
         add_request(state, call, actor);

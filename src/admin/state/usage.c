@@ -452,10 +452,24 @@ usage_turn(struct usage *usage, struct now now)
     }
 }
 
-/* Store how far the counters of topic rules have grown, and note them in `saved`. */
+/* Note the counters of topic rules in `saved`. */
+static void
+note_topics(const struct admin_link *link, enum policy_direction direction, json_t *saved)
+{
+    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        const struct topic_use use = side->rules[i].use;
+        (void)json_object_set_new(saved,
+            admin_topics_key(link, direction, "rule", side->rules[i].id).text,
+            json_pack(
+                "[III]", (json_int_t)use.passed, (json_int_t)use.bytes, (json_int_t)use.dropped));
+    }
+}
+
+/* Store how far they have grown since the last save. */
 static void
 save_topics(const struct usage *usage, struct state_batch *batch, const struct admin_link *link,
-    enum policy_direction direction, json_t *saved)
+    enum policy_direction direction)
 {
     const struct topic_side *side = &admin_topics_of(link)->sides[direction];
     for (uint32_t i = 0; i < side->rule_count; i++) {
@@ -466,7 +480,6 @@ save_topics(const struct usage *usage, struct state_batch *batch, const struct a
         json_int_t old[3] = { 0 };
         (void)json_unpack(
             json_object_get(usage->saved_topics, key.text), "[III]", &old[0], &old[1], &old[2]);
-        (void)json_object_set_new(saved, key.text, json_pack("[III]", now[0], now[1], now[2]));
         /* A rule that was removed and added again counts from 0. */
         if (now[0] < old[0] || now[1] < old[1] || now[2] < old[2]) {
             memset(old, 0, sizeof(old));
@@ -479,6 +492,32 @@ save_topics(const struct usage *usage, struct state_batch *batch, const struct a
                 STATE_NUMBER(now[2] - old[2]));
         }
     }
+}
+
+/* Without memory nothing is stored, and the next save has the growth. */
+static void
+save_all_topics(struct usage *usage, struct state_batch *batch)
+{
+    json_t *saved = json_object();
+    for (uint32_t i = 0; admin_bridge_seek_link(usage->admin, &i); i++) {
+        const struct admin_link link = { .admin = usage->admin,
+            .stats = bridge_link_stats(usage->admin->bridge, i) };
+        note_topics(&link, POLICY_EXPORT, saved);
+        note_topics(&link, POLICY_IMPORT, saved);
+    }
+    saved = json_memory_keep(saved);
+    if (saved == NULL) {
+        return;
+    }
+    for (uint32_t i = 0; json_object_size(saved) > 0 && admin_bridge_seek_link(usage->admin, &i);
+         i++) {
+        const struct admin_link link = { .admin = usage->admin,
+            .stats = bridge_link_stats(usage->admin->bridge, i) };
+        save_topics(usage, batch, &link, POLICY_EXPORT);
+        save_topics(usage, batch, &link, POLICY_IMPORT);
+    }
+    json_decref(usage->saved_topics);
+    usage->saved_topics = saved;
 }
 
 void
@@ -504,15 +543,7 @@ usage_save(struct usage *usage, struct state_batch *batch, struct now now)
         row->saved = row->total;
         memset(&row->unsaved, 0, sizeof(row->unsaved));
     }
-    json_t *saved = json_object();
-    for (uint32_t i = 0; admin_bridge_seek_link(usage->admin, &i); i++) {
-        const struct admin_link link = { .admin = usage->admin,
-            .stats = bridge_link_stats(usage->admin->bridge, i) };
-        save_topics(usage, batch, &link, POLICY_EXPORT, saved);
-        save_topics(usage, batch, &link, POLICY_IMPORT, saved);
-    }
-    json_decref(usage->saved_topics);
-    usage->saved_topics = saved;
+    save_all_topics(usage, batch);
     /* Time that the wall clock has skipped is not recorded. */
     int64_t from_ms = usage->saved.wall.ns / (int64_t)MS_NS;
     int64_t now_ms = now.wall.ns / (int64_t)MS_NS;

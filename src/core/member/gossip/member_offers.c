@@ -136,6 +136,7 @@ schedule_refresh(struct member *member, struct offer *offer, struct instant now)
     struct instant at = offer->is_disputed ? instant_after(member->now->mono,
                                                  min_u64(wait_ns, CORRECTION_REPEAT_NS))
                                            : instant_after(now, wait_ns);
+    offer->awaits_repeat = offer->is_disputed;
     offer->is_disputed = false;
     return heap_set(&member->offers[offer->kind].refreshes, &offer->refresh, (int64_t)at.ns);
 }
@@ -477,7 +478,6 @@ member_sweep_services(
 
 /* Refreshing. */
 
-/* Somebody told the cluster that one of our functions is gone: say that it is not. */
 void
 member_tell_all_again(struct member *member)
 {
@@ -505,7 +505,7 @@ next_to_refresh(const struct offer_queue *queue, uint32_t count, struct instant 
     struct heap_node *due = heap_due(&queue->refreshes, until);
     struct offer *offer = due != NULL ? CONTAINER_OF(due, struct offer, refresh) : NULL;
     bool is_early = due != NULL && due->at > heap_time(now);
-    return is_early && !list_empty(&offer->queued) ? NULL : offer;
+    return is_early && (offer->awaits_repeat || !list_empty(&offer->queued)) ? NULL : offer;
 }
 
 static void

@@ -18,6 +18,7 @@ struct offer {
     uint32_t size;            /* of the whole allocation */
     uint8_t kind;             /* enum offer_kind */
     bool is_disputed;         /* its next refresh is a correction, which is sent twice */
+    bool awaits_repeat;       /* its next refresh is the second one, which must not leave early */
 };
 
 struct function_offer {

@@ -117,17 +117,25 @@ START_TEST(a_function_that_has_returned_is_not_removed_again)
 }
 END_TEST
 
+static void
+relay_removal(const char *name)
+{
+    rig_gossip(&rig, dialed, SERVER,
+        rig_text(&rig, "\"function_removals\":[%s]", rig_key(&rig, name, RIG_URL, RIG_CLUSTER)));
+    rig_run(&rig, 100 * MS_NS);
+}
+
 START_TEST(a_late_echo_of_a_removal_is_corrected_twice)
 {
     start(false);
     offer("a");
     rig_forget(&rig);
-    rig_gossip(&rig, dialed, SERVER,
-        rig_text(&rig, "\"function_removals\":[%s]", rig_key(&rig, "a", RIG_URL, RIG_CLUSTER)));
-    rig_run(&rig, 100 * MS_NS);
+    relay_removal("a");
     ck_assert_uint_eq(rig_count(&rig, dialed, OFFER_OF_A), 1);
+    relay_removal("b"); /* its batch must not take the repetition along */
+    rig_forget(&rig);
     rig_run(&rig, 5 * SEC_NS);
-    ck_assert_uint_eq(rig_count(&rig, dialed, OFFER_OF_A), 2);
+    ck_assert_uint_eq(rig_count(&rig, dialed, OFFER_OF_A), 1);
 }
 END_TEST
 
