@@ -5,14 +5,10 @@
 #include "config/config_bridge.h"
 
 #include <assert.h>
-#include <dirent.h>
-#include <errno.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "config/config_common.h"
+#include "config/config_peers.h"
 #include "config/config_renames.h"
 #include "config/config_write.h"
 #include "core/limits.h"
@@ -460,95 +456,6 @@ static const char *const may_be_empty[] = { "cluster.seeds", "cluster.resources"
     "admin.allowed_hosts", "monitoring", "alerts", "alerts.rules", "access_log", "log", NULL };
 static const char *const may_be_empty_in_peer[] = { "connect", "probes", "probes.args", NULL };
 
-/* Editors and Kubernetes keep their own files under names with a dot in front. */
-static bool
-is_peer_name(const char *name)
-{
-    const char *suffix = strrchr(name, '.');
-    return name[0] != '.' && suffix != NULL &&
-           (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0);
-}
-
-static int
-is_peer_file(const struct dirent *entry)
-{
-    return is_peer_name(entry->d_name);
-}
-
-static bool
-is_snapshot(const struct yaml_environment *environment)
-{
-    return environment != NULL && environment->file_count > 0;
-}
-
-/* Whether `mpregctl peer remove` has moved this peer file aside. */
-static bool
-was_removed(const struct yaml_doc *doc, const char *folder)
-{
-    char aside[PATH_MAX];
-    const struct yaml_node *name = yaml_find(yaml_doc_root(doc), "name");
-    if (name == NULL || name->kind != YAML_SCALAR || access(yaml_doc_name(doc), F_OK) == 0) {
-        return false;
-    }
-    (void)snprintf(aside, sizeof(aside), "%s/%s" CONFIG_REMOVED_LINK, folder, name->text);
-    return access(aside, F_OK) == 0;
-}
-
-/* The files of a snapshot replace the folder's listing, so a partner that was added since stays out. */
-static void
-load_snapshot_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
-    const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    size_t size = strlen(folder);
-    peers->docs = config_take(key->doc, environment->file_count * sizeof(*peers->docs), errors);
-    for (size_t i = 0; peers->docs != NULL && i < environment->file_count; i++) {
-        const char *path = environment->files[i].path;
-        if (strncmp(path, folder, size) == 0 && strrchr(path, '/') == &path[size] &&
-            is_peer_name(&path[size + 1])) {
-            struct yaml_doc *doc = yaml_load_file(path, environment, errors);
-            if (doc == NULL || was_removed(doc, folder)) {
-                yaml_doc_free(doc);
-            } else {
-                peers->docs[peers->count++] = doc;
-            }
-        }
-    }
-}
-
-/* A folder that is missing is a warning at `key`, since git keeps no empty ones. */
-static void
-load_peers(struct config_peers *peers, const struct yaml_node *key, const char *folder,
-    const struct yaml_environment *environment, struct yaml_errors *errors)
-{
-    if (is_snapshot(environment)) {
-        load_snapshot_peers(peers, key, folder, environment, errors);
-        return;
-    }
-    struct dirent **entries = NULL;
-    int count = scandir(folder, &entries, is_peer_file, alphasort);
-    if (count < 0) {
-        peers->is_missing = errno == ENOENT;
-        yaml_errors_add(errors, peers->is_missing ? YAML_WARNING : YAML_ERROR, yaml_place(key),
-            "peers_dir: cannot read '%s': %s", folder, strerror(errno));
-        return;
-    }
-    peers->docs = (size_t)count > RIB_LINKS_MAX
-                      ? NULL
-                      : yaml_doc_take(key->doc, ((size_t)count + 1) * sizeof(*peers->docs));
-    if (peers->docs == NULL) {
-        YAML_FAIL(errors, key, "peers_dir has too many files: %d", count);
-    }
-    for (int i = 0; i < count; i++) {
-        if (peers->docs != NULL) {
-            peers->docs[peers->count] = yaml_load_file(
-                config_path(key, folder, entries[i]->d_name, errors), environment, errors);
-            peers->count += peers->docs[peers->count] != NULL;
-        }
-        free(entries[i]);
-    }
-    free(entries);
-}
-
 static void
 add_peers(struct loader *loader)
 {
@@ -558,7 +465,7 @@ add_peers(struct loader *loader)
     }
     config->peers_dir =
         config_path(config->yaml, loader->folder, config->peers_dir, loader->errors);
-    load_peers(&config->peers, yaml_find(config->yaml, "peers_dir"), config->peers_dir,
+    config_peers_load(&config->peers, yaml_find(config->yaml, "peers_dir"), config->peers_dir,
         loader->environment, loader->errors);
     struct config_link *links = config_take(config->doc,
         (config->link_count + config->peers.count + 1) * sizeof(*links), loader->errors);
@@ -603,7 +510,8 @@ config_bridge_load(const char *path, enum config_loading loading,
     yaml_read_mapping(yaml_doc_root(doc), &config_bridge_shape, errors, config);
     config->doc = doc;
     loader->config = config;
-    struct config_bridge *refused = is_snapshot(environment) ? config_renames_load(path) : NULL;
+    struct config_bridge *refused =
+        config_is_snapshot(environment) ? config_renames_load(path) : NULL;
     config_renames_follow(config, loader->folder, refused);
     config_cluster_check(&config->cluster, loader->folder, errors);
     add_peers(loader);
@@ -617,7 +525,7 @@ config_bridge_load(const char *path, enum config_loading loading,
         config_path(config->yaml, loader->folder, config->access_log.file, errors);
     check_damping(&config->damping.links, "links", yaml_doc_root(doc), errors);
     check_damping(&config->damping.functions, "functions", yaml_doc_root(doc), errors);
-    config->admin.tolerates_bad_tokens = is_snapshot(environment);
+    config->admin.tolerates_bad_tokens = config_is_snapshot(environment);
     config_admin_check(&config->admin, loader->folder, errors);
     config_monitoring_check(&config->monitoring, errors);
     config_alerts_check(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * reloader.c - the order of a reload, and what is said of it.
+ * reloader.c - the steps of a reload, its status and its log lines.
  *
  * While LOADING, the thread has `next`, `errors` and `changes`, and nobody else touches them.
  */
@@ -290,35 +290,4 @@ reloader_outcome_name(uint32_t outcome)
         return "refused";
     }
     return "unknown";
-}
-
-/* ---- Errors, also of the policies alone ---- */
-
-void
-reload_errors_log(struct yaml_errors *errors, struct log *log, const char *event)
-{
-    yaml_errors_sort(errors);
-    for (size_t i = 0; i < errors->count; i++) {
-        const struct yaml_error *error = &errors->list[i];
-        enum log_level level = error->severity == YAML_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN;
-        LOG_AT(log, level, event, LOG_TEXT("file", error->place.file),
-            LOG_U64("line", error->place.line), LOG_U64("column", error->place.column),
-            LOG_TEXT("message", error->message), LOG_TEXT("hint", error->hint));
-    }
-}
-
-struct reason
-reload_errors_summary(const struct yaml_errors *errors, const char *verb)
-{
-    struct reason summary;
-    for (size_t i = 0; i < errors->count; i++) {
-        const struct yaml_error *error = &errors->list[i];
-        if (error->severity == YAML_ERROR) {
-            reason_set(&summary, "an error at %s:%u; mpregctl %s tells which", error->place.file,
-                error->place.line, verb);
-            return summary;
-        }
-    }
-    reason_set(&summary, "mpregctl %s tells why", verb);
-    return summary;
 }
