@@ -1,73 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_route.c - which route answers a request, and whether the client may use it now. */
 #include "admin/admin.h"
-#include "base/ascii.h"
+#include "admin/common/admin_access.h"
 
 #include <stdio.h>
 
 /* A client that sends nothing for so long has lost its turn. */
 #define TURN_NS (5 * SEC_NS)
-
-/* ---- Tokens ---- */
-
-static void
-add_token(struct admin_access *access, const char *name, const char *text, enum config_role role)
-{
-    CHECK(access->token_count < COUNT_OF(access->tokens));
-    struct admin_token *token = &access->tokens[access->token_count++];
-    (void)snprintf(token->name, sizeof(token->name), "%s", name);
-    (void)snprintf(token->text, sizeof(token->text), "%s", text);
-    token->role = role;
-}
-
-void
-admin_access_set(struct admin_access *access, const struct config_admin *config)
-{
-    *access = (struct admin_access){ .require_token = config->require_token };
-    if (config->token != NULL) {
-        add_token(access, "token_file", config->token, CONFIG_ROLE_CHANGE);
-    }
-    for (size_t i = 0; i < config->token_count; i++) {
-        add_token(access, config->tokens[i].name, config->tokens[i].text, config->tokens[i].role);
-    }
-}
-
-/* In a time that depends on the lengths only. Nothing matches an empty secret. */
-static bool
-same_secret(struct span given, struct span secret)
-{
-    uint8_t differs = given.size != secret.size || secret.size == 0;
-    for (size_t i = 0; i < given.size && secret.size > 0; i++) {
-        differs |= given.data[i] ^ secret.data[i % secret.size];
-    }
-    return differs == 0;
-}
-
-/*
- * The token that an Authorization header carries; NULL: none, or an unknown one. The header is "Bearer TOKEN";
- * the scheme's name may be written in any case (RFC 9110 11.1).
- */
-static const struct admin_token *
-find_token(const struct admin_access *access, struct span given)
-{
-    const struct span scheme = SPAN("Bearer ");
-    const struct admin_token *found = NULL;
-    if (!ascii_starts_with_any_case(given, scheme)) {
-        return NULL;
-    }
-    given = span_after(given, scheme.size);
-    while (given.size > 0 && given.data[0] == ' ') {
-        given = span_after(given, 1);
-    }
-    for (size_t i = 0; i < access->token_count; i++) {
-        if (same_secret(given, span_from_text(access->tokens[i].text))) {
-            found = &access->tokens[i];
-        }
-    }
-    return found;
-}
-
-/* ---- Routes ---- */
 
 static void
 reply_not_found(struct http_response *response, const struct admin_page *pages, size_t page_count)
@@ -84,7 +23,8 @@ size_t
 admin_body_size_max(void *owner, const struct http_request *request)
 {
     const struct admin *admin = owner;
-    const struct admin_token *token = find_token(&admin->access, request->authorization);
+    const struct admin_token *token =
+        admin_access_find_token(&admin->access, request->authorization);
     return token != NULL && token->role == CONFIG_ROLE_CHANGE ? ADMIN_BODY_SIZE_MAX
                                                               : HTTP_BODY_SIZE_MAX;
 }
@@ -289,8 +229,9 @@ admin_serve(struct admin *admin, const struct admin_page *pages, size_t page_cou
         .request = request,
         .arguments = &arguments,
         .response = response,
-        .token =
-            request->via != NULL ? &of_sibling : find_token(&admin->access, request->authorization),
+        .token = request->via != NULL
+                     ? &of_sibling
+                     : admin_access_find_token(&admin->access, request->authorization),
         .now = admin_now(admin),
     };
     if (may_pass(admin, page, &call)) {

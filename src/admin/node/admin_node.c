@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * admin_node.c - what operators see of an ordinary node.
+ * admin_node.c - the routes of a node's admin interface, with its status, metrics and functions.
  */
 #include "admin/node/admin_node.h"
-
-#include <string.h>
 
 #include "admin/common/admin_metrics.h"
 #include "admin/common/admin_stream.h"
@@ -231,69 +229,6 @@ serve_functions(void *self, const struct admin_call *call)
     }
 }
 
-/* ---- /v1/history: what a node notes of its cluster and its work ---- */
-
-enum {
-    COLUMN_FUNCTIONS = 0,
-    COLUMN_LOCAL,
-    COLUMN_NODES,
-    COLUMN_REQUESTS,
-    COLUMN_REQUESTS_FAILED,
-    COLUMN_CALLS_LOCAL,
-    COLUMN_CALLS_REMOTE,
-    COLUMN_CALLS_SERVED,
-    COLUMN_REJECTS,
-    COLUMN_PRUNES,
-    COLUMN_COUNT = COLUMN_PRUNES + PRUNE_REASON_COUNT,
-};
-
-static const struct history_column column_list[COLUMN_COUNT] = {
-    [COLUMN_FUNCTIONS] = { "functions_known", HISTORY_LAST },
-    [COLUMN_LOCAL] = { "functions_local", HISTORY_LAST },
-    [COLUMN_NODES] = { "nodes", HISTORY_LAST },
-    [COLUMN_REQUESTS] = { "requests", HISTORY_GROWTH },
-    [COLUMN_REQUESTS_FAILED] = { "requests_failed", HISTORY_GROWTH },
-    [COLUMN_CALLS_LOCAL] = { "calls_local", HISTORY_GROWTH },
-    [COLUMN_CALLS_REMOTE] = { "calls_remote", HISTORY_GROWTH },
-    [COLUMN_CALLS_SERVED] = { "calls_served", HISTORY_GROWTH },
-    [COLUMN_REJECTS] = { "rejects", HISTORY_GROWTH },
-};
-static const struct admin_columns columns = { column_list, COUNT_OF(column_list) };
-
-void
-admin_node_note_history(struct admin_node *admin, struct instant now)
-{
-    if (!admin_history_is_due(&admin->history, now)) {
-        return;
-    }
-    const struct node_stats stats = node_stats(admin->node);
-    const struct catalog *catalog = member_catalog(node_member(admin->node));
-    uint64_t values[COLUMN_COUNT] = {
-        [COLUMN_FUNCTIONS] = stats.functions_known,
-        [COLUMN_LOCAL] = stats.functions_local,
-        [COLUMN_NODES] = stats.nodes_known,
-        [COLUMN_REQUESTS] = stats.requests,
-        [COLUMN_REQUESTS_FAILED] = stats.requests_failed,
-        [COLUMN_CALLS_LOCAL] = stats.calls_local,
-        [COLUMN_CALLS_REMOTE] = stats.calls_remote,
-        [COLUMN_CALLS_SERVED] = stats.calls_served,
-        [COLUMN_REJECTS] = admin_sum(stats.member.rejects, PRUNE_REASON_COUNT),
-    };
-    memcpy(&values[COLUMN_PRUNES], catalog_prunes(catalog), PRUNE_REASON_COUNT * sizeof(*values));
-    admin_history_note(&admin->history, &admin->history.cluster, &columns, SPAN_NONE, values, now);
-}
-
-static void
-serve_history(void *self, const struct admin_call *call)
-{
-    const struct admin_node *admin = self;
-    struct admin_history_answer answer;
-    if (admin_history_begin(&admin->history, call, &answer)) {
-        json_end_object(&answer.writer);
-        buf_add_u8(call->response->body, '\n');
-    }
-}
-
 /* ---- The routes ---- */
 
 static const struct admin_page pages[] = {
@@ -302,7 +237,7 @@ static const struct admin_page pages[] = {
     { .path = "/metrics", .serve = admin_node_serve_metrics },
     { .path = "/v1/status", .serve = serve_status },
     { .path = "/v1/functions", .serve = serve_functions },
-    { .path = "/v1/history", .serve = serve_history },
+    { .path = "/v1/history", .serve = admin_node_serve_history },
     { .path = "/v1/certificates", .serve = admin_serve_certificates },
     ADMIN_RELOAD_PAGE,
     { .path = "/v1/turn/end", .change = admin_end_turn },

@@ -23,6 +23,7 @@ void admin_node_serve(
 
 /* After each step of the node: its numbers for /v1/history, when they are due. */
 void admin_node_note_history(struct admin_node *admin, struct instant now);
+void admin_node_serve_history(void *self, const struct admin_call *call);
 void admin_node_serve_metrics(void *self, const struct admin_call *call);
 
 /* admin_node_monitor.c: after the node is there. */
