@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * client.c - dial, ask, wait, with libwebsockets: the tool meets nodes as a client that is not ours does.
+ * client.c - a WebSocket client of a node. It uses libwebsockets, so it meets nodes as a third-party client does.
  */
 #include "ctl/call/client.h"
 
-#include <netinet/in.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,10 +13,9 @@
 
 #include <libwebsockets.h>
 
-#include "base/check.h"
 #include "base/list.h"
 #include "core/wire/envelope.h"
-#include "host/system/names.h"
+#include "ctl/call/client_names.h"
 #include "host/tls/tls_peer.h"
 
 /* What a small program can spare: question, answer, and the copies on their way. */
@@ -292,76 +290,6 @@ on_timeout(lws_sorted_usec_list_t *timer)
     }
 }
 
-/* ---- The addresses of a host, on a loop of its own: getaddrinfo() alone may block for longer than the user will wait ---- */
-
-#define CLIENT_ADDRESSES_MAX 8
-
-struct search {
-    struct names_lookup lookup;
-    uv_timer_t timer; /* the loop runs until it has fired or is stopped */
-    struct reason *reason;
-    char texts[CLIENT_ADDRESSES_MAX][INET6_ADDRSTRLEN + 16]; /* with a zone */
-    size_t count;
-    bool late; /* there was no answer in time */
-};
-
-static void
-on_time(uv_timer_t *timer)
-{
-    struct search *search = CONTAINER_OF(timer, struct search, timer);
-    search->late = true;
-    reason_set(search->reason, "no answer in time");
-    names_cancel(&search->lookup);
-}
-
-static void
-on_answer(struct names_lookup *lookup, const struct addrinfo *found, const char *why_not)
-{
-    struct search *search = CONTAINER_OF(lookup, struct search, lookup);
-    if (found == NULL) {
-        reason_set(search->reason, "no address found: %s", why_not);
-    }
-    for (; found != NULL && search->count < CLIENT_ADDRESSES_MAX; found = found->ai_next) {
-        char *text = search->texts[search->count];
-        search->count += getnameinfo(found->ai_addr, found->ai_addrlen, text,
-                             sizeof(search->texts[0]), NULL, 0, NI_NUMERICHOST) == 0;
-    }
-    (void)uv_timer_stop(&search->timer);
-}
-
-/* false: *reason says why there is none. */
-static bool
-find_addresses(const char *host, uint64_t timeout_ms, struct search *search, struct reason *reason)
-{
-    struct names names;
-    uv_loop_t loop;
-    *search = (struct search){ .lookup.on_answer = on_answer, .reason = reason };
-    if (names_is_number(host)) {
-        search->count = 1;
-        (void)snprintf(search->texts[0], sizeof(search->texts[0]), "%.*s",
-            (int)sizeof(search->texts[0]) - 1, host);
-        return true;
-    }
-    reason_set(reason, "the name has no address");
-    if (uv_loop_init(&loop) != 0) {
-        reason_set(reason, "the system cannot create an event loop");
-        return false;
-    }
-    names_open(&names, &loop, 0);
-    CHECK(uv_timer_init(&loop, &search->timer) == 0);
-    if (names_look_up(&names, &search->lookup, host)) {
-        (void)uv_timer_start(&search->timer, on_time, timeout_ms, 0);
-        (void)uv_run(&loop, UV_RUN_DEFAULT);
-    } else {
-        reason_set(reason, "no memory for the lookup of the name");
-    }
-    uv_close((uv_handle_t *)&search->timer, NULL);
-    names_close(&names, NULL, NULL);
-    (void)uv_run(&loop, UV_RUN_DEFAULT);
-    CHECK(uv_loop_close(&loop) == 0);
-    return search->count > 0;
-}
-
 /* ---- The way there and back ---- */
 
 static bool
@@ -433,7 +361,7 @@ converse(struct client *client)
 {
     const struct value_url *url = client->question->url;
     struct search addresses;
-    if (!find_addresses(
+    if (!client_find_addresses(
             url->address.host, left_ns(client) / MS_NS + 1, &addresses, client->reason)) {
         finish(client, addresses.late ? CLIENT_TIMED_OUT : CLIENT_NOT_CONNECTED);
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ctl_call.c - `mpregctl call`: call a function as any client of a node does.
+ * ctl_call.c - `mpregctl call` and `trace`: call a function as any client of a node does.
  *
  * Values are not interpreted on the way: what is printed is byte for byte what the node sent.
  */
@@ -14,6 +14,7 @@
 #include "config/value/value.h"
 #include "core/json/json_put.h"
 #include "core/limits.h"
+#include "ctl/call/ctl_trace.h"
 #include "ctl/common/ctl_siblings.h"
 #include "ctl/ctl_commands.h"
 #include "ctl/show/ctl_view.h"
@@ -176,50 +177,6 @@ ask(struct call *call)
     return APP_FAILED;
 }
 
-/* ---- The way of a traced call, as the bridge of the caller's cluster tells it ---- */
-
-/* A bridge's time is what is left of it without that of whoever came next; the link's likewise. */
-static void
-add_hop(struct ctl_table *table, const json_t *hop, const json_t *next, bool is_only)
-{
-    double in_next = ctl_real(hop, "next_seconds");
-    struct ctl_duration here = ctl_duration(ctl_real(hop, "took_seconds") - in_next);
-    struct ctl_duration on_link = { .text = "" };
-    struct ctl_duration in_node = { .text = "" };
-    if (next != NULL) {
-        on_link = ctl_duration(in_next - ctl_real(next, "took_seconds"));
-    } else if (in_next > 0) {
-        /* If ours is the only hop, the far bridge did not say what came behind it. */
-        *(is_only ? &on_link : &in_node) = ctl_duration(in_next);
-    }
-    CTL_ROW(table, ctl_text(hop, "bridge"), ctl_text(hop, "rule"), here.text, on_link.text,
-        in_node.text);
-}
-
-static void
-print_trace(const json_t *trace)
-{
-    struct ctl_table table;
-    const json_t *hops = json_object_get(trace, "hops");
-    ctl_print_line("%s: %s in %s, trace %s", ctl_text(trace, "function"), ctl_text(trace, "result"),
-        ctl_duration(ctl_real(json_array_get(hops, 0), "took_seconds")).text,
-        ctl_text(trace, "id"));
-    CTL_TABLE(&table, "BRIDGE", "RULE", "IN BRIDGE", "ON LINK", "IN NODE");
-    for (size_t i = 0; i < json_array_size(hops); i++) {
-        add_hop(&table, json_array_get(hops, i), json_array_get(hops, i + 1),
-            json_array_size(hops) == 1);
-    }
-    ctl_table_show(&table);
-}
-
-static void
-print_traces(const json_t *answer)
-{
-    CTL_EACH (trace, json_object_get(answer, "traces")) {
-        print_trace(trace);
-    }
-}
-
 /* On stdout. The exit code. */
 static int
 show_trace(struct ctl *ctl, void *owner)
@@ -227,7 +184,7 @@ show_trace(struct ctl *ctl, void *owner)
     const char *trace_id = ((const struct call *)owner)->ask.trace_id;
     json_t *answer = ctl_gather(ctl, "/v1/traces", ctl_cell("id=%s", trace_id).text);
     bool found = json_array_size(json_object_get(answer, "traces")) > 0;
-    if (ctl_present(ctl, answer, "traces", print_traces) != APP_OK || (ctl->json && !found)) {
+    if (ctl_present(ctl, answer, "traces", ctl_trace_print) != APP_OK || (ctl->json && !found)) {
         return APP_FAILED;
     }
     return found ? APP_OK

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_link.c - `mpregctl link`: what an operator does to one link of a bridge that runs. */
+/* ctl_link.c - the verbs of `mpregctl link` that change one link of a running bridge. */
+#include "ctl/show/ctl_link.h"
+
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,9 +12,8 @@
 #include "ctl/show/ctl_view.h"
 #include "host/link/link.h"
 
-/* NULL: reported, or help was wanted. */
-static const char *
-read_name(struct ctl *ctl)
+const char *
+ctl_link_read_name(struct ctl *ctl)
 {
     if (!ctl_read(ctl, NULL, NULL)) {
         return NULL;
@@ -122,7 +123,7 @@ change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **outpu
 int
 ctl_link_change(struct ctl *ctl)
 {
-    struct ctl_block block = { .verb = ctl->command->name, .link = read_name(ctl) };
+    struct ctl_block block = { .verb = ctl->command->name, .link = ctl_link_read_name(ctl) };
     json_t *output = NULL;
     if (block.link == NULL) {
         return ctl->exit_code;
@@ -134,90 +135,4 @@ ctl_link_change(struct ctl *ctl)
     }
     json_decref(output);
     return code;
-}
-
-/* ---- link agree: what each end of a link has made of the other's functions ---- */
-
-/* "2 rejected by their rule no-admin (policy_rejected)" */
-static void
-print_rules(const json_t *side, const char *whose)
-{
-    CTL_EACH (item, json_object_get(side, "rules")) {
-        const char *rule = ctl_text(item, "rule");
-        const struct ctl_cell count = ctl_count(item, "count");
-        if (rule[0] != '\0') {
-            ctl_print_line("  %s rejected by %s rule %s (%s)", count.text, whose, rule,
-                ctl_text(item, "reason"));
-        } else {
-            ctl_print_line("  %s rejected: %s", count.text, ctl_text(item, "reason"));
-        }
-    }
-}
-
-static void
-add_functions(struct ctl_table *table, const json_t *side, const char *direction)
-{
-    CTL_EACH (item, json_object_get(side, "functions")) {
-        CTL_ROW(table, direction, ctl_text(item, "name"), ctl_text(item, "reason"),
-            ctl_text(item, "rule"));
-    }
-}
-
-static void
-print_exports(const json_t *side)
-{
-    const json_t *ago = json_object_get(side, "told_seconds_ago");
-    (void)printf("we export %" JSON_INTEGER_FORMAT, ctl_integer(side, "announced"));
-    if (!json_is_number(ago)) {
-        (void)fputs("; they do not report what they accept\n", stdout);
-        return;
-    }
-    (void)printf(", they accept %" JSON_INTEGER_FORMAT ", reject %" JSON_INTEGER_FORMAT
-                 " (reported %s ago)\n",
-        ctl_integer(side, "accepted"), ctl_integer(side, "rejected"),
-        ctl_duration(json_number_value(ago)).text);
-    print_rules(side, "their");
-}
-
-static void
-print_imports(const json_t *side)
-{
-    const char *report = ctl_text(side, "report");
-    (void)printf("they export %" JSON_INTEGER_FORMAT ", we accept %" JSON_INTEGER_FORMAT
-                 ", reject %" JSON_INTEGER_FORMAT "%s\n",
-        ctl_integer(side, "announced"), ctl_integer(side, "accepted"),
-        ctl_integer(side, "rejected"),
-        strcmp(report, "none") == 0    ? ", and do not report it"
-        : strcmp(report, "names") == 0 ? ", and report which"
-                                       : "");
-    print_rules(side, "our");
-}
-
-static void
-print_agreement(const json_t *agreement)
-{
-    const json_t *exports = json_object_get(agreement, "export");
-    const json_t *imports = json_object_get(agreement, "import");
-    struct ctl_table table;
-    print_exports(exports);
-    print_imports(imports);
-    CTL_TABLE(&table, "REJECTED", "FUNCTION", "REASON", "RULE");
-    add_functions(&table, exports, "by them");
-    add_functions(&table, imports, "by us");
-    ctl_table_show_below(&table);
-}
-
-int
-ctl_link_agreement(struct ctl *ctl)
-{
-    const char *name = read_name(ctl);
-    if (name == NULL) {
-        return ctl->exit_code;
-    }
-    json_t *answer = ctl_get(ctl, ctl_cell("/v1/links/%s/agreement", name).text, NULL);
-    /* Nothing is rejected, as far as is known. */
-    bool is_agreed =
-        ctl_integer(answer, "export.rejected") == 0 && ctl_integer(answer, "import.rejected") == 0;
-    int code = is_agreed ? APP_OK : APP_DIFFERENT;
-    return ctl_present(ctl, answer, NULL, print_agreement) == APP_OK ? code : APP_FAILED;
 }
