@@ -342,17 +342,17 @@ END_TEST
 
 /* Our own. */
 
-/* The offer is told to everybody; *at is when it says to have been advertised. */
+/* The offer is sent `count` times to everybody; *at is when it says to have been advertised. */
 static void
-check_told_again(int64_t *at)
+check_told_again(int64_t *at, size_t count)
 {
     const struct catalog_entry *entry = rig_entry(&rig, "own.f", RIG_URL);
     ck_assert_ptr_nonnull(entry);
     ck_assert_int_gt(entry->advertised_at.ns, *at);
     *at = entry->advertised_at.ns;
-    ck_assert_uint_eq(rig_count(&rig, a, "\"name\":\"own.f\""), 1);
-    ck_assert_uint_eq(rig_count(&rig, b, "\"name\":\"own.f\""), 1);
-    ck_assert_uint_eq(rig_count(&rig, c, "\"name\":\"own.f\""), 1);
+    ck_assert_uint_eq(rig_count(&rig, a, "\"name\":\"own.f\""), count);
+    ck_assert_uint_eq(rig_count(&rig, b, "\"name\":\"own.f\""), count);
+    ck_assert_uint_eq(rig_count(&rig, c, "\"name\":\"own.f\""), count);
 }
 
 /* Until what others say of us cannot be about a former life of ours any more. */
@@ -372,16 +372,18 @@ START_TEST(nobody_but_we_changes_what_is_ours)
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
     rig_flush(&rig);
     int64_t at = 0;
-    check_told_again(&at);
+    check_told_again(&at, 1);
     rig_run(&rig, SEC_NS);
     const struct {
         const char *name;
+        size_t count; /* the correction of a function's removal is repeated */
         const char *delta;
     } rows[] = {
-        { "taken back", rig_text(&rig, "\"function_removals\":[%s]",
-                            rig_key(&rig, "own.f", RIG_URL, RIG_CLUSTER)) },
-        { "changed", functions("own.f", RIG_URL, SEC_NS / 2) },
-        { "our node is gone",
+        { "taken back", 2,
+            rig_text(
+                &rig, "\"function_removals\":[%s]", rig_key(&rig, "own.f", RIG_URL, RIG_CLUSTER)) },
+        { "changed", 1, functions("own.f", RIG_URL, 3 * SEC_NS / 2) },
+        { "our node is gone", 1,
             "\"node_removals\":[{\"node_id\":\"" RIG_URL "\",\"cluster_id\":\"c1\"}]" },
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
@@ -390,7 +392,7 @@ START_TEST(nobody_but_we_changes_what_is_ours)
         ck_assert_msg(rig_isolated(&rig, ISOLATION_FORGED_OWN_ENTRY) == i + 1, "%s", rows[i].name);
         rig_forget(&rig);
         rig_run(&rig, SEC_NS);
-        check_told_again(&at);
+        check_told_again(&at, rows[i].count);
     }
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 1);
     rig_forget(&rig);
@@ -424,7 +426,7 @@ START_TEST(what_became_of_our_former_life_is_mended_and_no_lie)
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
     rig_flush(&rig);
     int64_t at = 0;
-    check_told_again(&at);
+    check_told_again(&at, 1);
     rig_run(&rig, SEC_NS);
     rig_forget(&rig);
     /* As a real server tells it that has had our GOODBYE. */
@@ -436,7 +438,7 @@ START_TEST(what_became_of_our_former_life_is_mended_and_no_lie)
     ck_assert_uint_eq(rig_count(&rig, b, "\"nodes\":[{\"node_id\":\"" RIG_URL "\""), 1);
     rig_forget(&rig);
     rig_run(&rig, SEC_NS);
-    check_told_again(&at);
+    check_told_again(&at, 2);
     ck_assert_uint_eq(member_stats(rig.member).outdated_own_entries, 2);
     ck_assert_uint_eq(rig_isolated(&rig, ISOLATION_FORGED_OWN_ENTRY), 0);
 }
