@@ -8,7 +8,7 @@ groups:
   - name: mpreg-links
     rules:
       - alert: MpregLinkDown
-        expr: mpreg_findings{id="link-down"} > 0
+        expr: mpreg_findings{id="link-down", explained_by!="new-partner"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -112,6 +112,31 @@ class FindingsTest(HostsCase):
         await_that("the bridges have met", lambda: second.get_json("/v1/status")["ready"])
         await_that("the failure", lambda: ("cluster-lost", "us-2", "failed") in [(one["id"], one["bridge"], one["severity"]) for one in findings(second)])
 
+    def test_a_peering_that_waits_raises_no_alert_until_its_link_has_been_up(self):
+        def causes():
+            return [one["explained_by"] for one in findings(self.us) if one["id"] == "link-down"]
+
+        def alerts():
+            return [one["rule"] for one in self.us.get_json("/v1/alerts")["alerts"]]
+        ap = self.first_bridge("ap").start()
+        ap.ctl("peer invite us --out ../invitation-of-ap")
+        self.us.ctl("peer accept ../invitation-of-ap --out ../us-to-ap.reply")
+        await_that("the link waits", lambda: causes() == ["new-partner"])
+        self.assertEqual(alerts(), [])
+        ap.ctl("peer accept ../us-to-ap.reply")
+        await_that("the link is up", lambda: not causes())
+        ap.kill()
+        await_that("the link is down", lambda: causes() == [None])
+        self.assertEqual(alerts(), ["link-down"])
+
+    def test_events_fold_like_calls(self):
+        replace(self.us, POLICY, "      action: accept", "      limits: {rate: 1/h}\n      action: accept")
+        self.us.ctl("reload")
+        for _ in range(4):
+            self.us.node.call("eu.math.add", 1, 2)
+        self.assertEqual(len(self.us.ctl("events --kind call").splitlines()), 3)
+        self.assertRegex(self.us.ctl("events"), r"\A(?s:.*) reload .*\n\S+ call x3 +eu import eu.math.add .*\n\Z")
+
     def test_a_renamed_import_has_an_event_and_reload_names_a_rollback(self):
         replace(self.us, POLICY, "'eu.math", "'ue.math")
         self.assertIn("everything is in use", self.us.ctl("reload"))

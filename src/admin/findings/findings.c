@@ -20,6 +20,7 @@ findings_begin_round(struct findings *findings, struct now now)
         .series = json_object(),
         .notes = json_object(),
         .notes_before = findings->notes,
+        .known_partners = findings->known_partners,
         .counters = findings->counters,
         .now = now,
     };
@@ -32,6 +33,7 @@ findings_destroy(struct findings *findings)
     json_decref(findings->list);
     json_decref(findings->series);
     json_decref(findings->notes);
+    json_decref(findings->known_partners);
     counter_log_destroy(&findings->counters);
 }
 
@@ -116,6 +118,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const struct alert *firing =
         has_alert ? alert_book_find_firing(&admin->alerts.book, &fault) : NULL;
     const char *explained_by = findings_explain(findings, finding, firing);
+    explained_by = finding->is_of_new_partner ? "new-partner" : explained_by;
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)

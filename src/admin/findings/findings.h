@@ -116,6 +116,7 @@ struct finding {
     struct span link;       /* empty: it concerns no single link */
     bool is_mild;           /* a warning whatever its row says, as when a sibling has taken over */
     bool is_uncovered;      /* the siblings cannot take over, so a failure is one on them too */
+    bool is_of_new_partner; /* findings_is_new_partner(); it raises no alert */
     bool has_ended;         /* it counts the last minutes, but the harm has stopped */
     uint32_t alert_delay_s; /* added to that of the row, when an outage may yet explain it */
     const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
@@ -141,8 +142,9 @@ struct findings {
     bool is_incomplete; /* the last round has lacked memory */
     json_t *series;     /* of mpreg_findings; findings_metrics.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
-    json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
-    json_t *notes_before; /* the same of the previous round */
+    json_t *notes;          /* start times and causes, by key; a round keeps those that it uses */
+    json_t *notes_before;   /* the same of the previous round */
+    json_t *known_partners; /* {federation: true}: configured at the start, or up since then */
     struct counter_log counters;
     struct now now; /* of the round */
 };
@@ -152,6 +154,13 @@ void findings_report(struct admin_bridge *admin, const struct finding *finding);
 /* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. */
 void findings_report_error(
     struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error);
+
+/*
+ * Whether a reload has added this partner, and no link with it has been up yet. One side of a peering has its link first, and may
+ * wait for the other side for days.
+ */
+bool findings_is_new_partner(const struct findings *findings, struct span federation);
+
 void findings_end_round(struct admin_bridge *admin);
 
 /* The list of the last round, borrowed. If that round has lacked memory, this fails the task (json_memory.h). */

@@ -54,9 +54,14 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
-    report(admin, FINDING_LINK_DOWN, link, cause.text,
-        error[0] == '\0' && link->dials ? "look again when the first dial has ended"
-                                        : link_remedy(error));
+    const struct span name = session_name_link(link->name);
+    findings_report(admin,
+        &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text,
+            .remedy = error[0] == '\0' && link->dials ? "look again when the first dial has ended"
+                                                      : link_remedy(error),
+            .link = name,
+            .is_of_new_partner =
+                findings_is_new_partner(&admin->alerts.findings, link->federation) });
 }
 
 /*
@@ -218,9 +223,35 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
     }
 }
 
+bool
+findings_is_new_partner(const struct findings *findings, struct span federation)
+{
+    return findings->known_partners != NULL &&
+           json_object_getn(
+               findings->known_partners, (const char *)federation.data, federation.size) == NULL;
+}
+
+/* Without memory the set is dropped. Then no partner is new, and the next round starts it again. */
+static void
+update_known_partners(struct admin_bridge *admin)
+{
+    struct findings *findings = &admin->alerts.findings;
+    bool is_start = findings->known_partners == NULL;
+    json_t *known = is_start ? json_object() : findings->known_partners;
+    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (is_start || link_health_up_ns(link.availability, findings->now.mono) > 0) {
+            (void)json_object_setn_new(
+                known, (const char *)link.federation.data, link.federation.size, json_true());
+        }
+    }
+    findings->known_partners = json_memory_keep(known);
+}
+
 void
 findings_check_links(struct admin_bridge *admin)
 {
+    update_known_partners(admin);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         if (link.state == LINK_UP) {

@@ -182,12 +182,60 @@ ctl_event_add_row(struct ctl_table *table, const json_t *event)
 /* ---- Telling ---- */
 
 static void
+print_event(const json_t *answer, const json_t *event, json_int_t count)
+{
+    const char *bridge = ctl_at(answer, "bridges") == NULL ? "" : ctl_text(event, "bridge");
+    const struct ctl_cell kind =
+        count > 1 ? ctl_cell("%s x%" JSON_INTEGER_FORMAT, ctl_text(event, "kind"), count)
+                  : ctl_cell("%s", ctl_text(event, "kind"));
+    ctl_print_wrapped(4, "%s %s%s%-8s %s", ctl_text(event, "at"), bridge,
+        bridge[0] == '\0' ? "" : " ", kind.text, describe(event).text);
+}
+
+static void
 print_events(const json_t *answer)
 {
     CTL_EACH (item, json_object_get(answer, "events")) {
-        const char *bridge = ctl_at(answer, "bridges") == NULL ? "" : ctl_text(item, "bridge");
-        ctl_print_wrapped(4, "%s %s%s%-8s %s", ctl_text(item, "at"), bridge,
-            bridge[0] == '\0' ? "" : " ", ctl_text(item, "kind"), describe(item).text);
+        print_event(answer, item, 1);
+    }
+}
+
+/* Whether both are single calls that ended in the same way. */
+static bool
+are_like_calls(const json_t *a, const json_t *b)
+{
+    static const char *const keys[] = { "bridge", "link", "direction", "function", "reason",
+        "rule" };
+    bool are_like = ctl_at(a, "calls") == NULL && ctl_at(b, "calls") == NULL;
+    for (size_t i = 0; are_like && i < COUNT_OF(keys); i++) {
+        are_like = ctl_is(a, keys[i], ctl_text(b, keys[i]));
+    }
+    return are_like;
+}
+
+/* The number of calls like event `index` that follow it (step 1) or precede it (step -1), up to `most` or an event of another kind. */
+static json_int_t
+count_like_calls(const json_t *events, size_t index, int step, json_int_t most)
+{
+    const json_t *event = json_array_get(events, index);
+    json_int_t count = 0;
+    for (size_t i = index; count < most && ctl_is(json_array_get(events, i), "kind", "call");
+         i += (size_t)step) {
+        count += i != index && are_like_calls(event, json_array_get(events, i));
+    }
+    return count;
+}
+
+/* Between two events of other kinds, like calls get one line: the newest, with their number. */
+static void
+print_folded(const json_t *answer)
+{
+    const json_t *events = json_object_get(answer, "events");
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        if (count_like_calls(events, i, 1, 1) == 0) {
+            print_event(
+                answer, json_array_get(events, i), 1 + count_like_calls(events, i, -1, LIMIT_MAX));
+        }
     }
 }
 
@@ -227,7 +275,8 @@ show(struct ctl *ctl, void *limit)
     if (ctl->all) {
         sort_by_time(json_object_get(answer, "events"));
     }
-    return ctl_present(ctl, answer, "events", print_events);
+    return ctl_present(
+        ctl, answer, "events", ctl_option(ctl, "kind") == NULL ? print_folded : print_events);
 }
 
 /* Ends when the bridge does not answer. */
