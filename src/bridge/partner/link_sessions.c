@@ -207,8 +207,9 @@ link_sessions_may_keep_dial(
                                !link_session_is_suspended_with(&session->protocol, remote);
     LINK_EACH_SESSION (session->link, other) {
         enum fit fit = other == session ? FIT_NONE : fit_of(bridge, other, remote);
-        if (fit == FIT_OWN ||
-            (fit == FIT_FORMER && (awaits_other_bridge || !session_is_enabled(other)))) {
+        bool is_free = fit == FIT_FORMER || fit == FIT_IDLE;
+        if (fit == FIT_OWN || (is_free && awaits_other_bridge) ||
+            (fit == FIT_FORMER && !session_is_enabled(other))) {
             return false;
         }
     }
@@ -242,7 +243,7 @@ link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session)
         return;
     }
     LINK_EACH_SESSION (session->link, other) {
-        if (other->protocol.last_bridge.size > 0 && session_is_enabled(other) &&
+        if (session_is_enabled(other) &&
             link_session_dial_early(&other->protocol, bridge->now.mono)) {
             work_scheduler_mark(bridge, other);
         }
