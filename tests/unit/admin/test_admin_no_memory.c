@@ -28,6 +28,7 @@ open_world(void)
 {
     static const struct beside beside = { .run = NULL };
     json_memory_init(allocate);
+    fail_allocation(0);
     set_up();
     admin_bridge_begin_monitor(&admin_us);
     admin_alerts_begin(&admin_us, &alerts, &beside, &quiet);
