@@ -292,7 +292,8 @@ groups:
       - alert: MpregLinkUnavailable
         # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
         expr: >-
-          count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1)[24h:30s]) * 30 > 90
+          count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1
+          unless on (job, instance, link) mpreg_findings{explained_by="new-partner"})[24h:30s]) * 30 > 90
           unless on (job, instance, link) ALERTS{alertname="MpregLinkDown", alertstate="firing"}
         labels: {severity: warning}
         annotations:

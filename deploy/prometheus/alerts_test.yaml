@@ -98,6 +98,7 @@ tests:
       - {series: 'mpreg_link_up{instance="us-1", link="sa"}', values: "1 1 0 1x17"}
       - {series: 'mpreg_findings{instance="us-1", id="link-down"}', values: "0x20"}
       - {series: 'mpreg_findings{instance="us-1", id="link-closed", link="ap", subject="ap"}', values: "1x20"}
+      - {series: 'mpreg_link_up{instance="us-1", link="af"}', values: "0x20"}
       - {series: 'mpreg_findings{instance="us-1", id="link-down", link="af", subject="af", explained_by="new-partner"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="dialer-without-link"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="link-down", link="sa", subject="sa"}', values: "_ _ 1 stale"}

@@ -239,7 +239,7 @@ bool bridge_find_session(const struct bridge *bridge, struct span name, uint32_t
 struct span bridge_session_name(
     const struct bridge *bridge, uint32_t session, struct session_name *buffer);
 
-/* Whether the session with this name may keep its dial to a bridge: no other session has that bridge, or waits for it. */
+/* Whether the session with this name may keep its dial to a bridge; link_sessions_may_keep_dial() has the rule. */
 bool bridge_may_keep_dial(const struct bridge *bridge, struct span session, struct span remote);
 /* Circuit breakers that are open now. Those of our nodes count for a link's first session. */
 uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t session);

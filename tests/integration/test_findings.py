@@ -129,6 +129,13 @@ class FindingsTest(HostsCase):
         await_that("the link is down", lambda: causes() == [None])
         self.assertEqual(alerts(), ["link-down"])
 
+    def test_a_link_whose_federation_is_mistyped_is_no_new_partner(self):
+        self.assertEqual(findings(self.us), [])  # this round sees the link up
+        replace(self.us, "peers/eu.yaml", "federation: eu", "federation: ue")
+        self.us.ctl("reload")
+        await_that("the link is down", lambda: [one["explained_by"] for one in findings(self.us) if one["id"] == "link-down"] == [None])
+        self.assertEqual([one["rule"] for one in self.us.get_json("/v1/alerts")["alerts"]], ["link-down"])
+
     def test_events_fold_like_calls(self):
         replace(self.us, POLICY, "      action: accept", "      limits: {rate: 1/h}\n      action: accept")
         self.us.ctl("reload")

@@ -206,37 +206,6 @@ avoids_any_holding_hub(const struct trial *trial, const struct sim_outage *last)
     return avoids;
 }
 
-static bool
-is_on_way(const struct trial *trial, uint32_t federation)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < trial->way.count; i++) {
-        found = found || trial->outages->topology->world->hosts[trial->way.hosts[i]].federation ==
-                             federation;
-    }
-    return found;
-}
-
-/* A hub holds the call if the caller has no other route. So the call misses a way through another hub that was withdrawn at that time. */
-static bool
-avoids_only_hub(const struct trial *trial, const struct sim_outage *last)
-{
-    uint64_t sent_at = trial->request->sent_at;
-    if (last->far == NULL ||
-        (is_on_way(trial, last->host->federation) && is_on_way(trial, last->far->federation))) {
-        return false;
-    }
-    bool was_withdrawn = false;
-    for (const struct sim_outage *outage = trial->outages->list; outage < last; outage++) {
-        was_withdrawn = was_withdrawn ||
-                        (outage->kind == SIM_OUTAGE_DRAIN && outage->far != NULL &&
-                            sent_at < outage->until && is_on_way(trial, outage->host->federation) &&
-                            is_on_way(trial, outage->far->federation));
-    }
-    return was_withdrawn && last->host->federation != trial->call->journey.from &&
-           last->far->federation != trial->call->journey.from;
-}
-
 /* The promises. */
 
 /* The faults that a call open from `begin` to `end` may have met, and the last of them. */
@@ -283,6 +252,50 @@ returns(struct trial *trial, const struct sim_outage *outage, bool any_way)
         }
     }
     return false;
+}
+
+static bool
+is_on_way(const struct trial *trial, uint32_t federation)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < trial->way.count; i++) {
+        found = found || trial->outages->topology->world->hosts[trial->way.hosts[i]].federation ==
+                             federation;
+    }
+    return found;
+}
+
+static bool
+has_host_on_way(const struct trial *trial, const struct sim_host *host)
+{
+    bool found = false;
+    for (uint32_t i = 0; host != NULL && i < trial->way.count; i++) {
+        found = found || trial->way.hosts[i] == host->index;
+    }
+    return found;
+}
+
+/*
+ * A hub holds a call whose caller has no other route. If the hub's own link stays away, the call times out there: it misses a way
+ * through another hub, whose link was drained when it was sent.
+ */
+static bool
+times_out_at_only_hub(struct trial *trial, const struct sim_outage *last)
+{
+    uint64_t sent_at = trial->request->sent_at;
+    uint32_t from = trial->call->journey.from;
+    if (last->far == NULL || last->host->federation == from || last->far->federation == from ||
+        (is_on_way(trial, last->host->federation) && is_on_way(trial, last->far->federation)) ||
+        trial->call->answered_at + trial->prompt_ns < sent_at + SIM_CALL_TIMEOUT_NS) {
+        return false;
+    }
+    bool was_drained = false;
+    for (const struct sim_outage *outage = trial->outages->list; outage < last; outage++) {
+        was_drained = was_drained || (outage->kind == SIM_OUTAGE_DRAIN && sent_at < outage->until &&
+                                         is_on_way(trial, outage->host->federation) &&
+                                         has_host_on_way(trial, outage->far));
+    }
+    return was_drained && !returns(trial, last, false);
 }
 
 /* Of a failed call that met this one fault. */
@@ -339,8 +352,8 @@ judge(struct trial *trial, const struct sim_outage **blamed)
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true) &&
-                   !avoids_any_holding_hub(trial, *blamed) && !avoids_only_hub(trial, *blamed) &&
-                   !may_withdraw(trial, *blamed)
+                   !avoids_any_holding_hub(trial, *blamed) &&
+                   !times_out_at_only_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
                ? PROMISE_HOLD
                : PROMISE_NONE;
 }

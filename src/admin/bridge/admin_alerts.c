@@ -153,7 +153,7 @@ judge_links(const struct round *round,
     for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, i);
         if (!link.disabled && !link.drained &&
-            !findings_is_new_partner(&round->admin->alerts.findings, link.federation) &&
+            !findings_is_new_partner(&round->admin->alerts.findings, &link) &&
             is_listed(round->rule->links, round->rule->link_count, link.name)) {
             judge(round, &link);
         }

@@ -117,8 +117,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     bool has_alert = describe_alert(admin, finding, &fault);
     const struct alert *firing =
         has_alert ? alert_book_find_firing(&admin->alerts.book, &fault) : NULL;
-    const char *explained_by = findings_explain(findings, finding, firing);
-    explained_by = finding->is_of_new_partner ? "new-partner" : explained_by;
+    const char *explained_by =
+        finding->is_of_new_partner ? "new-partner" : findings_explain(findings, finding, firing);
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)

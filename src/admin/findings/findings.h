@@ -142,9 +142,10 @@ struct findings {
     bool is_incomplete; /* the last round has lacked memory */
     json_t *series;     /* of mpreg_findings; findings_metrics.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
-    json_t *notes;          /* start times and causes, by key; a round keeps those that it uses */
-    json_t *notes_before;   /* the same of the previous round */
-    json_t *known_partners; /* {federation: true}: configured at the start, or up since then */
+    json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
+    json_t *notes_before; /* the same of the previous round */
+    json_t *
+        known_partners; /* the federations and link names that are not new, each with the time when it was last configured */
     struct counter_log counters;
     struct now now; /* of the round */
 };
@@ -156,10 +157,10 @@ void findings_report_error(
     struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error);
 
 /*
- * Whether a reload has added this partner, and no link with it has been up yet. One side of a peering has its link first, and may
+ * Whether a reload has added this federation and link name, and the link has not been up yet. One side of a peering has its link first, and may
  * wait for the other side for days.
  */
-bool findings_is_new_partner(const struct findings *findings, struct span federation);
+bool findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link);
 
 void findings_end_round(struct admin_bridge *admin);
 

@@ -11,6 +11,9 @@
 #define FLAPS_MAX      3u
 #define FLAPS_QUIET_NS (600 * SEC_NS)
 
+/* A reload can replace a link in several steps, so a removed partner stays known for this long. */
+#define REMOVED_PARTNER_NS (10 * SEC_NS)
+
 /* A link counts as overloaded for so long after it has refused a call. */
 #define OVERLOADED_NS (60 * SEC_NS)
 
@@ -60,8 +63,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
             .remedy = error[0] == '\0' && link->dials ? "look again when the first dial has ended"
                                                       : link_remedy(error),
             .link = name,
-            .is_of_new_partner =
-                findings_is_new_partner(&admin->alerts.findings, link->federation) });
+            .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
 }
 
 /*
@@ -223,12 +225,27 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
     }
 }
 
-bool
-findings_is_new_partner(const struct findings *findings, struct span federation)
+static json_t *
+find_known(const json_t *known, struct span name)
 {
-    return findings->known_partners != NULL &&
-           json_object_getn(
-               findings->known_partners, (const char *)federation.data, federation.size) == NULL;
+    return json_object_getn(known, (const char *)name.data, name.size);
+}
+
+bool
+findings_is_new_partner(const struct findings *findings, const struct bridge_link_stats *link)
+{
+    const json_t *known = findings->known_partners;
+    return known != NULL && find_known(known, link->federation) == NULL &&
+           find_known(known, link->name) == NULL;
+}
+
+static void
+note_known(json_t *known, struct span name, struct instant now)
+{
+    if (json_integer_set(find_known(known, name), (json_int_t)now.ns) != 0) {
+        (void)json_object_setn_new(
+            known, (const char *)name.data, name.size, json_integer((json_int_t)now.ns));
+    }
 }
 
 /* Without memory the set is dropped. Then no partner is new, and the next round starts it again. */
@@ -236,13 +253,23 @@ static void
 update_known_partners(struct admin_bridge *admin)
 {
     struct findings *findings = &admin->alerts.findings;
-    bool is_start = findings->known_partners == NULL;
-    json_t *known = is_start ? json_object() : findings->known_partners;
+    const struct instant now = findings->now.mono;
+    json_t *known = findings->known_partners == NULL ? json_object() : findings->known_partners;
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (is_start || link_health_up_ns(link.availability, findings->now.mono) > 0) {
-            (void)json_object_setn_new(
-                known, (const char *)link.federation.data, link.federation.size, json_true());
+        if (!findings_is_new_partner(findings, &link) ||
+            link_health_up_ns(link.availability, now) > 0) {
+            note_known(known, link.federation, now);
+            note_known(known, link.name, now);
+        }
+    }
+    const char *name = NULL;
+    const json_t *seen_at = NULL;
+    void *next = NULL;
+    json_object_foreach_safe(known, next, name, seen_at)
+    {
+        if (now.ns - (uint64_t)json_integer_value(seen_at) > REMOVED_PARTNER_NS) {
+            (void)json_object_del(known, name);
         }
     }
     findings->known_partners = json_memory_keep(known);

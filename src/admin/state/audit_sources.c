@@ -91,7 +91,7 @@ on_policies(void *owner, const struct policy_store_report *report)
         !is_answer && state->policy_actor == NULL &&
         reloader_status(state->admin->admin.reloader)->state == RELOADER_PREPARING &&
         strcmp(report->version->author, reloader_status(state->admin->admin.reloader)->author) == 0;
-    if (is_of_reload && links == NULL) {
+    if (is_of_reload && links == NULL && !json_memory_has_failed()) {
         json_decref(lines);
         return;
     }

@@ -376,8 +376,9 @@ void link_session_rename(struct link_session *session);
 bool link_session_pass_dial(
     struct link_session *session, struct link_session *other, struct instant now);
 
-/* If it merely waits for its next dial, and the far side has asked for no pause, it dials its last bridge's address now. */
-bool link_session_dial_early(struct link_session *session, struct instant now);
+/* If it merely waits for its next dial, and the far side has asked for no pause, it dials now: its last bridge's address, or else the finder's last one. */
+bool link_session_dial_early(
+    struct link_session *session, const struct link_session *finder, struct instant now);
 
 /* START, or after link_session_stop(): dial, or wait for the far side. */
 void link_session_start(struct link_session *session, struct now now, struct actions *actions);

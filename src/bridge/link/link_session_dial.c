@@ -64,12 +64,14 @@ link_session_pass_dial(struct link_session *session, struct link_session *other,
 }
 
 bool
-link_session_dial_early(struct link_session *session, struct instant now)
+link_session_dial_early(
+    struct link_session *session, const struct link_session *finder, struct instant now)
 {
     if (!waits_for_any_bridge(session, now) || !instant_reached(session->asked_until, now)) {
         return false;
     }
-    session->address_next = session->address_held;
+    session->address_next =
+        session->last_bridge.size > 0 ? session->address_held : finder->address_dialed;
     session->retry_at = now;
     return true;
 }

@@ -207,7 +207,9 @@ link_sessions_may_keep_dial(
                                !link_session_is_suspended_with(&session->protocol, remote);
     LINK_EACH_SESSION (session->link, other) {
         enum fit fit = other == session ? FIT_NONE : fit_of(bridge, other, remote);
-        bool is_free = fit == FIT_FORMER || fit == FIT_IDLE;
+        bool is_free =
+            fit == FIT_FORMER ||
+            (fit == FIT_IDLE && instant_reached(other->protocol.asked_until, bridge->now.mono));
         if (fit == FIT_OWN || (is_free && awaits_other_bridge) ||
             (fit == FIT_FORMER && !session_is_enabled(other))) {
             return false;
@@ -244,7 +246,7 @@ link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session)
     }
     LINK_EACH_SESSION (session->link, other) {
         if (session_is_enabled(other) &&
-            link_session_dial_early(&other->protocol, bridge->now.mono)) {
+            link_session_dial_early(&other->protocol, &session->protocol, bridge->now.mono)) {
             work_scheduler_mark(bridge, other);
         }
     }

@@ -25,12 +25,12 @@ struct session *link_sessions_accept(struct bridge *bridge, struct link *link, s
 
 /*
  * Whether the session may keep a dial that has reached this bridge: no other session of the link has it, waits for it, or is closed
- * to it. A suspended session also leaves a bridge to the session that had it last.
+ * to it. A suspended session also leaves a bridge to the session that had it last, or to an idle one.
  */
 bool link_sessions_may_keep_dial(
     const struct bridge *bridge, const struct session *session, struct span remote);
 
-/* The session could not keep its dial. If it is suspended, sessions that have lost their bridge dial at once. */
+/* The session could not keep its dial. If it is suspended, sessions without a bridge dial at once. */
 void link_sessions_note_unneeded_dial(struct bridge *bridge, struct session *session);
 
 /* Before a tick: an earlier idle session takes over a dial that is due, so a partner's only bridge is "eu" and not "eu~3". */

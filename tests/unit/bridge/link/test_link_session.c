@@ -221,7 +221,7 @@ START_TEST(early_dial_goes_to_the_address_of_the_last_bridge)
     open_to(SPAN("eu"), SPAN("eu-1"));
     hear_hello();
     close_conn(session.conn);
-    ck_assert(link_session_dial_early(&session, now.mono));
+    ck_assert(link_session_dial_early(&session, &session, now.mono));
     tick();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
     ck_assert(span_equal(actions.list[0].address, addresses[1]));
@@ -233,10 +233,10 @@ START_TEST(early_dial_waits_for_the_pause_that_the_far_side_asked_for)
     start();
     refuse_for("the other end refused: too many", 20 * SEC_NS);
     pass(19 * SEC_NS);
-    ck_assert(!link_session_dial_early(&session, now.mono));
+    ck_assert(!link_session_dial_early(&session, &session, now.mono));
     pass_to_deadline();
     refuse("connection refused");
-    ck_assert(link_session_dial_early(&session, now.mono));
+    ck_assert(link_session_dial_early(&session, &session, now.mono));
 }
 END_TEST
 
