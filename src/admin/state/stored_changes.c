@@ -21,6 +21,18 @@ warn_of_absent_link(const struct admin_state *state, const char *link)
                            "returns, it is disabled"));
 }
 
+static void
+hold_removed_link(struct admin_state *state, const struct policy_set_link *link)
+{
+    if (stored_add_link(state->absent_links, link->name, link->federation)) {
+        warn_of_absent_link(state, link->name);
+        return;
+    }
+    LOG_ERROR(state->log, "state.not_stored", LOG_TEXT("link", link->name),
+        LOG_TEXT("reason", "no memory to remember the removed link"),
+        LOG_TEXT("advice", "if it returns, it is enabled"));
+}
+
 void
 stored_hold_removed_links(struct admin_state *state, const struct policy_set *next)
 {
@@ -31,13 +43,7 @@ stored_hold_removed_links(struct admin_state *state, const struct policy_set *ne
         if (link->name != NULL && !policy_set_find(next, bridge, i, &file) &&
             (bridge_session_stats(state->admin->bridge, i).disabled_by_verb ||
                 policy_store_is_applied(state->admin->policies, i))) {
-            if (stored_add_link(state->absent_links, link->name, link->federation)) {
-                warn_of_absent_link(state, link->name);
-            } else {
-                LOG_ERROR(state->log, "state.not_stored", LOG_TEXT("link", link->name),
-                    LOG_TEXT("reason", "no memory to remember the removed link"),
-                    LOG_TEXT("advice", "if it returns, it is enabled"));
-            }
+            hold_removed_link(state, link);
         }
     }
 }

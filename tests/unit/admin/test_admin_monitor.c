@@ -99,7 +99,8 @@ START_TEST(too_many_clusters_to_avoid_are_refused)
 {
     char query[512] = "destination=eu&avoid=";
     for (uint32_t i = 0; i < 65; i++) {
-        (void)strcat(query, "a,");
+        size_t size = strlen(query);
+        (void)snprintf(&query[size], sizeof(query) - size, "a,");
     }
     ask("/routing/trace", query);
     json_decref(answer(400));
