@@ -254,50 +254,6 @@ returns(struct trial *trial, const struct sim_outage *outage, bool any_way)
     return false;
 }
 
-static bool
-is_on_way(const struct trial *trial, uint32_t federation)
-{
-    bool found = false;
-    for (uint32_t i = 0; i < trial->way.count; i++) {
-        found = found || trial->outages->topology->world->hosts[trial->way.hosts[i]].federation ==
-                             federation;
-    }
-    return found;
-}
-
-static bool
-has_host_on_way(const struct trial *trial, const struct sim_host *host)
-{
-    bool found = false;
-    for (uint32_t i = 0; host != NULL && i < trial->way.count; i++) {
-        found = found || trial->way.hosts[i] == host->index;
-    }
-    return found;
-}
-
-/*
- * A hub holds a call whose caller has no other route. If the hub's own link stays away, the call times out there: it misses a way
- * through another hub, whose link was drained when it was sent.
- */
-static bool
-times_out_at_only_hub(struct trial *trial, const struct sim_outage *last)
-{
-    uint64_t sent_at = trial->request->sent_at;
-    uint32_t from = trial->call->journey.from;
-    if (last->far == NULL || last->host->federation == from || last->far->federation == from ||
-        (is_on_way(trial, last->host->federation) && is_on_way(trial, last->far->federation)) ||
-        trial->call->answered_at + trial->prompt_ns < sent_at + SIM_CALL_TIMEOUT_NS) {
-        return false;
-    }
-    bool was_drained = false;
-    for (const struct sim_outage *outage = trial->outages->list; outage < last; outage++) {
-        was_drained = was_drained || (outage->kind == SIM_OUTAGE_DRAIN && sent_at < outage->until &&
-                                         is_on_way(trial, outage->host->federation) &&
-                                         has_host_on_way(trial, outage->far));
-    }
-    return was_drained && !returns(trial, last, false);
-}
-
 /* Of a failed call that met this one fault. */
 static enum promise
 promise_during(struct trial *trial, const struct sim_outage *outage)
@@ -352,8 +308,7 @@ judge(struct trial *trial, const struct sim_outage **blamed)
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true) &&
-                   !avoids_any_holding_hub(trial, *blamed) &&
-                   !times_out_at_only_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
+                   !avoids_any_holding_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
                ? PROMISE_HOLD
                : PROMISE_NONE;
 }
