@@ -70,7 +70,7 @@ history_slots_until(uint64_t last, uint64_t count)
 
 #define HISTORY_COLUMNS_MAX 64u
 
-/* Of the slots that are known. */
+/* The sum of each column over the slots that have data. */
 struct history_sums {
     uint64_t slot_count;
     uint64_t covered_ms;

@@ -60,7 +60,7 @@ void admin_history_note(struct admin_history *history, struct admin_subject *sub
 struct history_slots admin_history_window(const struct admin_history *history,
     enum history_range range, uint64_t duration_ns, struct instant now);
 
-/* It is gone. */
+/* Free the subject's history. */
 void admin_history_forget(struct admin_subject *subject);
 
 #endif

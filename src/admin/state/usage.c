@@ -466,7 +466,7 @@ note_topics(const struct admin_link *link, enum policy_direction direction, json
     }
 }
 
-/* Store how far they have grown since the last save. */
+/* Store how far the counters of topic rules have grown since the last save. */
 static void
 save_topics(const struct usage *usage, struct state_batch *batch, const struct admin_link *link,
     enum policy_direction direction)

@@ -54,7 +54,7 @@ control(BIO *bio, int command, long number, void *pointer)
 static BIO *
 create_bio(struct tls_stream *stream)
 {
-    /* It needs no type index, of which a process has few: nothing looks for this BIO by its type. */
+    /* The method takes no BIO type index: a process has few, and nothing finds this BIO by its type. */
     BIO_METHOD *method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
     stream->method = method;
     bool has_method = method != NULL && BIO_meth_set_read(method, read_input) == 1 &&
