@@ -46,14 +46,19 @@ work_scheduler_mark(struct bridge *bridge, struct session *session)
 }
 
 void
-work_scheduler_mark_sent(struct bridge *bridge, struct session *session)
+work_scheduler_mark_by(struct bridge *bridge, struct session *session, struct instant at)
 {
-    struct instant at = link_session_send_deadline(&session->protocol);
     work_scheduler_mark(bridge, session);
     if (at.ns < (uint64_t)session->work.due.at &&
         !heap_set(&bridge->scheduler.due, &session->work.due, (int64_t)at.ns)) {
         bridge->scheduler.is_unordered = true;
     }
+}
+
+void
+work_scheduler_mark_sent(struct bridge *bridge, struct session *session)
+{
+    work_scheduler_mark_by(bridge, session, link_session_send_deadline(&session->protocol));
 }
 
 void

@@ -47,6 +47,8 @@ void work_scheduler_remove(struct bridge *bridge, struct session *session);
 void work_scheduler_mark(struct bridge *bridge, struct session *session);
 /* The same, after sending. A step that only forwards a message does not review the session's other timers. */
 void work_scheduler_mark_sent(struct bridge *bridge, struct session *session);
+/* Mark the session, and visit it again by `at`, also if this step only forwards a call. */
+void work_scheduler_mark_by(struct bridge *bridge, struct session *session, struct instant at);
 
 static inline void
 work_scheduler_request_full_pass(struct work_scheduler *scheduler)

@@ -192,7 +192,7 @@ send_table(void)
     }
     partner_send(
         liar, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = liar->sent + 1 });
-    if (liar->own_hello.features == RIG_TOPIC_FEATURES) {
+    if (liar->own_hello.features == PARTNER_FEATURES) {
         partner_send(
             liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
     }
@@ -219,7 +219,7 @@ reconnect(void)
         return;
     }
     struct link_hello hello = partner_connect(liar, !one_in(2));
-    hello.features = one_in(4) ? choose(32) : hello.features;
+    hello.features = one_in(4) ? choose(128) : hello.features;
     hello.session = distort(hello.session, 16);
     hello.boot = distort(hello.boot, 8);
     hello.clock = draw_clock();
@@ -395,10 +395,14 @@ reply(void)
 }
 
 static void
-cancel(void)
+cancel_or_recall(void)
 {
-    partner_send(liar,
-        &(struct link_frame){ .type = LINK_FRAME_CANCEL, .cancel = script.call_id - choose(8) });
+    uint64_t call_id = script.call_id - choose(8);
+    const struct link_frame frames[] = {
+        { .type = LINK_FRAME_CANCEL, .cancel = call_id },
+        { .type = LINK_FRAME_RECALL, .recall = call_id },
+    };
+    partner_send(liar, &PICK(frames));
 }
 
 static void
@@ -412,7 +416,7 @@ mark(void)
     message->echoed_ns = message->is_echo ? distort(message->echoed_ns, 4) : 0;
     message->in_flight = (uint32_t)distort(message->in_flight, 2);
     message->flight_us = (uint32_t)distort(message->flight_us, 2);
-    message->features = one_in(4) ? (uint8_t)choose(32) : message->features;
+    message->features = one_in(4) ? (uint8_t)choose(128) : message->features;
     message->calls_done = one_in(4);
     partner_send(liar, &frame);
 }
@@ -655,7 +659,7 @@ static const struct {
     { withdraw, true },
     { call, true },
     { reply, true },
-    { cancel, true },
+    { cancel_or_recall, true },
     { mark, true },
     { control_frame, true },
     { interest, true },

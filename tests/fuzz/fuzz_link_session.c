@@ -156,6 +156,7 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_REPLY:
     case LINK_DELIVERS_BAD_CALL:
     case LINK_DELIVERS_CANCEL:
+    case LINK_DELIVERS_RECALL:
     case LINK_DELIVERS_INTEREST:
     case LINK_DELIVERS_PUBLISH:
     case LINK_DELIVERS_SERVICES:
@@ -463,9 +464,11 @@ static struct link_frame
 draw_mark(struct world *world)
 {
     uint8_t pick = next_byte(world);
-    struct link_mark mark = { .features = pick / 16 | (pick % 5 == 0 ? 0 : LINK_FEATURE_TOPICS),
+    struct link_mark mark = {
+        .features = pick / 16 | (pick % 5 == 0 ? 0 : LINK_FEATURE_TOPICS | LINK_FEATURE_RECALL),
         .is_echo = pick % 2 == 0,
-        .calls_done = pick % 3 == 0 };
+        .calls_done = pick % 3 == 0
+    };
     mark.received = pick % 8 < 4 ? world->session.stats.sequence_sent
                                  : world->session.stats.sequence_acked + pick % 2;
     mark.clock_ns = UINT64_C(1) << next_byte(world) % 64;
@@ -479,8 +482,8 @@ draw_mark(struct world *world)
 static enum link_frame_type
 type_of_pick(uint8_t pick)
 {
-    return (enum link_frame_type)(
-        pick >= 252 ? LINK_FRAME_INTEREST + pick % 3 : pick % LINK_FRAME_INTEREST);
+    return (enum link_frame_type)(pick >= 252 ? LINK_FRAME_INTEREST + (pick == 255 ? 3 : pick % 3)
+                                              : pick % LINK_FRAME_INTEREST);
 }
 
 static struct link_frame
@@ -531,6 +534,9 @@ draw_frame(struct world *world)
         return draw_mark(world);
     case LINK_FRAME_CANCEL:
         frame.cancel = next_byte(world) % 4;
+        break;
+    case LINK_FRAME_RECALL:
+        frame.recall = next_byte(world) % 4;
         break;
     case LINK_FRAME_INTEREST:
         frame.interest = (struct link_interest){ .term = pick, .patterns = { far_path, 1 } };

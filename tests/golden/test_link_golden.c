@@ -201,6 +201,7 @@ static const struct golden {
                 .publisher = TEXT("p"), .timestamp = { 1700000000 * (int64_t)SEC_NS },
                 .headers = TEXT("{}"), .payload = TEXT("7") } } },
     { "services", "SERVICES without records", { .type = LINK_FRAME_SERVICES, .services = TEXT("[]") } },
+    { "recall", "RECALL 77", { .type = LINK_FRAME_RECALL, .recall = 77 } },
     { "refresh", "REFRESH 4", { .type = LINK_FRAME_REFRESH, .refresh = 4 } },
     { "ack", "ACK of everything up to 2", { .type = LINK_FRAME_ACK, .sequence = 2 } },
     { "call", "CALL 77 of route 1: 5000 ms left, come from ap over eu, [42], {\"currency\":\"EUR\"}",

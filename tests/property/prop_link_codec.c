@@ -314,7 +314,7 @@ static struct link_frame
 draw_frame(struct world *world)
 {
     struct link_frame frame = {
-        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_SERVICES + 1),
+        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_RECALL + 1),
     };
     switch (frame.type) {
     case LINK_FRAME_READY:
@@ -347,6 +347,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_CANCEL:
         frame.cancel = draw_number(world);
+        break;
+    case LINK_FRAME_RECALL:
+        frame.recall = draw_number(world);
         break;
     case LINK_FRAME_INTEREST:
         draw_interest(world, &frame.interest);

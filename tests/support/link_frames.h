@@ -77,6 +77,9 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_CANCEL:
         link_encode_cancel(out, frame->cancel);
         break;
+    case LINK_FRAME_RECALL:
+        link_encode_recall(out, frame->recall);
+        break;
     case LINK_FRAME_INTEREST:
         link_encode_interest(out, &frame->interest);
         break;
@@ -235,6 +238,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
                a->mark.is_echo == b->mark.is_echo && a->mark.calls_done == b->mark.calls_done;
     case LINK_FRAME_CANCEL:
         return a->cancel == b->cancel;
+    case LINK_FRAME_RECALL:
+        return a->recall == b->recall;
     case LINK_FRAME_INTEREST:
         return a->interest.term == b->interest.term && a->interest.exports == b->interest.exports &&
                a->interest.degraded == b->interest.degraded &&

@@ -9,6 +9,8 @@
 #include "tests/support/bridge_topics.h"
 #include "tests/support/link_numbered.h"
 
+#define PARTNER_FEATURES (RIG_TOPIC_FEATURES | LINK_FEATURE_RECALL)
+
 #define PARTNER_ROUTES_MAX 16u
 
 struct partner_route {
@@ -256,7 +258,7 @@ partner_connect(struct partner *partner, bool resumes)
     return (struct link_hello){
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
-        .features = RIG_TOPIC_FEATURES,
+        .features = PARTNER_FEATURES,
         .federation = span_from_text(partner->federation),
         .bridge = SPAN("far"),
         .session = resumes ? partner->own_hello.session : ++rig->numbers,

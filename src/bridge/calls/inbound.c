@@ -335,6 +335,20 @@ inbound_cancel(struct bridge *bridge, struct session *session, uint64_t call_id)
 }
 
 void
+inbound_recall(struct bridge *bridge, struct session *session, uint64_t call_id)
+{
+    struct call *call = call_table_find_inbound(&bridge->calls, session->id, call_id);
+    /* Only a call that has not run is safe to send elsewhere. The callers of its duplicates may have no other route. */
+    if (call == NULL || call->copy == NULL || call->may_have_run || !list_empty(&call->joined)) {
+        return;
+    }
+    call->copy->request.message.has_other_way = true;
+    if (call->state == CALL_HELD) {
+        dispatch_call(bridge, call);
+    }
+}
+
+void
 inbound_caller_lost(struct bridge *bridge, struct call *call)
 {
     /* The caller of a call with an id may ask again over another session. */

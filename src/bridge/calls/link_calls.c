@@ -100,6 +100,14 @@ link_calls_cancel(struct bridge *bridge, struct session *session, uint64_t call_
     return unsent;
 }
 
+bool
+link_calls_recall(struct bridge *bridge, struct session *session, uint64_t call_id)
+{
+    bool sent = link_session_recall(&session->protocol, call_id, bridge->now, &bridge->actions);
+    work_scheduler_mark_sent(bridge, session);
+    return sent;
+}
+
 const struct link_message *
 link_calls_find_queued(const struct session *session, uint64_t call_id)
 {

@@ -27,6 +27,8 @@ void link_calls_reply(
 
 /* The call has ended or left the link without its reply. true: it was still queued, so it has not run and will not. */
 bool link_calls_cancel(struct bridge *bridge, struct session *session, uint64_t call_id);
+/* Ask the hub to return the call if it holds it. false: the request was not sent. */
+bool link_calls_recall(struct bridge *bridge, struct session *session, uint64_t call_id);
 /* The call's message, while some of it waits in the link's queue; else NULL. */
 const struct link_message *link_calls_find_queued(const struct session *session, uint64_t call_id);
 

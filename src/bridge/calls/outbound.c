@@ -361,6 +361,9 @@ send_over_link(
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
     call->out.provider_totals = breakers_note_call(bridge->breakers,
         call_link_breaker(call, import->session, import->route_id), bridge->now.mono);
+    if (hop->rank == HOP_UNREACHABLE) {
+        reachability_note_waiting_call(bridge, session);
+    }
     link_calls_send(bridge, session, &message);
     /* A call in the link's queue has not left, and outlives the session. */
     if (call->origin != CALL_FROM_PROBE && link_calls_is_unsent(session, message.call_id)) {

@@ -25,6 +25,13 @@ enum attempt {
 
 /* Further attempts of a call. */
 
+/* Whether a hub has refused the call for lack of a working route. Only then may the same call_id be sent in that session again. */
+static bool
+is_declined(const struct call_error *error)
+{
+    return error->not_run && (error->code == CALL_LINK_DOWN || error->code == CALL_DRAINING);
+}
+
 /* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
 static bool
 try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
@@ -44,7 +51,9 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id,
             call->out.session, call->out.generation, .open = repeats && call->state == CALL_AT_LINK,
             .may_hold = !repeats && call->out.has_other_way,
-            .lapses_at = instant_after(bridge->now.mono, REFUSAL_LIFETIME_NS) };
+            .lapses_at = !repeats && is_declined(error)
+                             ? instant_after(bridge->now.mono, REFUSAL_LIFETIME_NS)
+                             : INSTANT_NEVER };
     }
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
@@ -102,8 +111,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     }
     /* Released bridges have no flag, but use these two codes only for calls that did not run. */
     error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
-    call->out.has_other_way &=
-        reply->not_run && (error.code == CALL_LINK_DOWN || error.code == CALL_DRAINING);
+    call->out.has_other_way &= reply->not_run && is_declined(&error);
     if (error.code == CALL_LINK_DOWN || (error.not_run && error.code != CALL_OVERLOADED)) {
         retry_or_fail(bridge, call, error);
     } else {
@@ -191,6 +199,21 @@ is_unreachable(const struct rib_import *import)
     return import != NULL && kept_attributes(&import->in)->unreachable;
 }
 
+/* A hub may hold the call. Ask for it back if another hop works now, and if an attempt remains for returning to this hub. */
+static void
+recall(struct bridge *bridge, struct session *session, struct call *call)
+{
+    if (call->out.has_other_way || call->copy == NULL || call->in.orphaned ||
+        call->copy->tried_count + 1 >= CALL_LINKS_MAX) {
+        return;
+    }
+    const struct hop hop = next_hop_choose(bridge, call, &bridge->arena);
+    bool is_other = hop.kind == CALL_AT_SIBLING || hop.session != session->id;
+    if (hop.step == HOP_STEP_GIVE_BACK || (hop.rank <= HOP_FAILING && is_other)) {
+        call->out.has_other_way = link_calls_recall(bridge, session, call->ticket.number);
+    }
+}
+
 static void
 leave_link(struct bridge *bridge, struct session *session, bool only_unreachable)
 {
@@ -206,8 +229,15 @@ leave_link(struct bridge *bridge, struct session *session, bool only_unreachable
         }
         const struct link_message *queued = link_calls_find_queued(session, call->ticket.number);
         /* Only a call of which nothing has left is held; for others, waiting would throw away what a resume keeps. */
-        (void)try_again(bridge, call, queued != NULL ? ATTEMPT_UNSENT : ATTEMPT_MAY_HAVE_RUN,
-            queued != NULL && !queued->started ? HOP_EXPECTED : HOP_FAILING, &unused);
+        bool has_left =
+            try_again(bridge, call, queued != NULL ? ATTEMPT_UNSENT : ATTEMPT_MAY_HAVE_RUN,
+                queued != NULL && !queued->started ? HOP_EXPECTED : HOP_FAILING, &unused);
+        if (!has_left && only_unreachable) {
+            reachability_note_waiting_call(bridge, session);
+            if (queued == NULL) {
+                recall(bridge, session, call);
+            }
+        }
     }
 }
 

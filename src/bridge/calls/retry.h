@@ -20,7 +20,7 @@ void retry_take_extension(void *owner, uint64_t ticket, struct instant deadline)
 
 /* The session is cut or silent, and may go on. Calls that may take another hop do not wait for that. */
 void retry_link_interrupted(struct bridge *bridge, struct session *session);
-/* The same for the routes that the far bridge has marked as unreachable. */
+/* The same for the routes that the far bridge has marked as unreachable. Other calls are recalled once another hop works. */
 void retry_routes_unreachable(struct bridge *bridge, struct session *session);
 /* The session has ended, for calls in both directions. */
 void retry_session_ended(struct bridge *bridge, struct session *session);

@@ -146,6 +146,8 @@ link_frame_type_name(enum link_frame_type type)
         return "publish";
     case LINK_FRAME_SERVICES:
         return "services";
+    case LINK_FRAME_RECALL:
+        return "recall";
     }
     return "unknown";
 }

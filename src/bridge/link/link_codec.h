@@ -71,6 +71,7 @@ enum link_frame_type {
     LINK_FRAME_INTEREST,
     LINK_FRAME_PUBLISH,
     LINK_FRAME_SERVICES,
+    LINK_FRAME_RECALL,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
@@ -80,6 +81,7 @@ enum link_frame_type {
 #define LINK_FEATURE_LARGE_BATCHES UINT64_C(8)  /* LINK_LARGE_BATCH_MAX */
 #define LINK_FEATURE_TOPICS        UINT64_C(16) /* INTEREST, PUBLISH, SERVICES and the last lane */
 #define LINK_FEATURE_LONG_VERSIONS UINT64_C(32) /* routes for which version_is_long() */
+#define LINK_FEATURE_RECALL        UINT64_C(64) /* RECALL */
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))
@@ -333,6 +335,7 @@ struct link_frame {
         struct link_segment segment;
         struct link_mark mark;
         uint64_t cancel; /* the call_id */
+        uint64_t recall; /* the call_id */
         struct link_interest interest;
         struct link_publish publish;
         struct span services; /* a JSON array of all records that the sender exports */
@@ -390,6 +393,7 @@ void link_encode_segment_head(
     uint8_t head[LINK_SEGMENT_HEAD_SIZE], const struct link_segment *segment);
 void link_encode_mark(uint8_t frame[LINK_MARK_SIZE], const struct link_mark *mark);
 void link_encode_cancel(struct buf *out, uint64_t call_id);
+void link_encode_recall(struct buf *out, uint64_t call_id);
 
 void link_hop_encode(struct buf *out, const struct link_hop *hop);
 

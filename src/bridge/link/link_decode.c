@@ -805,6 +805,8 @@ decode_payload(
         return decode_publish(payload, &frame->publish);
     case LINK_FRAME_SERVICES:
         return decode_services(payload, &frame->services);
+    case LINK_FRAME_RECALL:
+        return decode_number(payload, LINK_TAG_RECALL_CALL_ID, &frame->recall);
     }
     return LINK_UNKNOWN_TYPE;
 }
@@ -828,7 +830,7 @@ decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct 
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_SERVICES) {
+    if (type > LINK_FRAME_RECALL) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

@@ -422,6 +422,12 @@ link_encode_cancel(struct buf *out, uint64_t call_id)
 }
 
 void
+link_encode_recall(struct buf *out, uint64_t call_id)
+{
+    encode_number(out, LINK_FRAME_RECALL, LINK_TAG_RECALL_CALL_ID, call_id);
+}
+
+void
 link_encode_interest(struct buf *out, const struct link_interest *interest)
 {
     CHECK(interest->patterns.count <= LINK_INTEREST_COUNT_MAX);

@@ -84,6 +84,10 @@ enum link_tag_cancel {
     LINK_TAG_CANCEL_CALL_ID = 1,
 };
 
+enum link_tag_recall {
+    LINK_TAG_RECALL_CALL_ID = 1,
+};
+
 enum link_tag_interest {
     LINK_TAG_INTEREST_TERM = 1,
     LINK_TAG_INTEREST_EXPORTS,

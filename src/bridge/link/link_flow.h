@@ -17,6 +17,12 @@ link_flow_has_segments(const struct link_session *session)
     return (session->sender.features & LINK_FEATURE_SEGMENTS) != 0;
 }
 
+static inline bool
+link_flow_has_recall(const struct link_session *session)
+{
+    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_RECALL) != 0;
+}
+
 /* The LINK_FEATURE_ bits to send. From then on the session accepts them. */
 uint64_t link_flow_offer_features(struct link_session *session);
 

@@ -224,7 +224,8 @@ choose_lane(
 {
     const struct link_sender *sender = &session->sender;
     enum link_frame_type type = outgoing->type;
-    if (type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY && type != LINK_FRAME_CANCEL) {
+    if (type != LINK_FRAME_CALL && type != LINK_FRAME_REPLY && type != LINK_FRAME_CANCEL &&
+        type != LINK_FRAME_RECALL) {
         return type == LINK_FRAME_PUBLISH ? LINK_LANE_TOPICS : LINK_LANE_TABLE;
     }
     if (!link_flow_has_segments(session) && !fits_whole(session, type, outgoing->size, 0)) {

@@ -144,6 +144,7 @@ enum link_delivery_kind {
     LINK_DELIVERS_REPLY,    /* frame */
     LINK_DELIVERS_BAD_CALL, /* frame: the REPLY to send for a CALL that could not be read */
     LINK_DELIVERS_CANCEL,   /* frame */
+    LINK_DELIVERS_RECALL,   /* frame */
     LINK_DELIVERS_INTEREST, /* frame */
     LINK_DELIVERS_PUBLISH,  /* frame; all zero if it could not be read */
     LINK_DELIVERS_SERVICES, /* frame */
@@ -456,6 +457,10 @@ uint32_t link_session_batch_max(const struct link_session *session, struct insta
 
 /* Take a call back, in any state. true: it was still queued, so it has not run and will not. */
 bool link_session_cancel(
+    struct link_session *session, uint64_t call_id, struct now now, struct actions *actions);
+
+/* Ask a hub to return a sent call if it holds it. false: the far bridge lacks the feature, or there is no memory. */
+bool link_session_recall(
     struct link_session *session, uint64_t call_id, struct now now, struct actions *actions);
 
 /* Whether the link's share of memory has room for a new call of this size. */

@@ -470,10 +470,14 @@ receive_negotiated(
     enum link_frame_type type =
         frame->type == LINK_FRAME_SEGMENT ? frame->segment.message_type : frame->type;
     bool agreed = type == LINK_FRAME_FRAGMENT   ? session->config.fragment_size > 0
+                  : type == LINK_FRAME_RECALL   ? link_flow_has_recall(session)
                   : type >= LINK_FRAME_INTEREST ? link_session_has_topics(session)
                                                 : link_flow_has_segments(session);
     if (!agreed) {
         refuse_type(session, turn, frame);
+    } else if (frame->type == LINK_FRAME_RECALL) {
+        count_numbered(session, turn);
+        deliver(turn, LINK_DELIVERS_RECALL, frame);
     } else if (frame->type >= LINK_FRAME_INTEREST) {
         count_numbered(session, turn);
         deliver_message(turn, frame);
@@ -521,6 +525,7 @@ receive_greeting_frame(
     case LINK_FRAME_INTEREST:
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_SERVICES:
+    case LINK_FRAME_RECALL:
         refuse_type(session, turn, frame);
         break;
     }
@@ -562,6 +567,7 @@ receive_greeted_frame(
     case LINK_FRAME_INTEREST:
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_SERVICES:
+    case LINK_FRAME_RECALL:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

@@ -168,6 +168,23 @@ link_session_cancel(
 }
 
 bool
+link_session_recall(
+    struct link_session *session, uint64_t call_id, struct now now, struct actions *actions)
+{
+    if (!link_flow_has_recall(session)) {
+        return false;
+    }
+    struct link_outgoing outgoing = {
+        .type = LINK_FRAME_RECALL,
+        .call_id = call_id,
+        .deadline = INSTANT_NEVER,
+    };
+    buf_reset(&session->scratch);
+    link_encode_recall(&session->scratch, call_id);
+    return submit(session, &outgoing, now, actions);
+}
+
+bool
 link_session_has_room(const struct link_session *session, size_t size)
 {
     size_t held = link_scheduler_memory(session);

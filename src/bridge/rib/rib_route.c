@@ -142,6 +142,15 @@ rib_route(struct rib *rib, const struct rib_offer *offer, const struct rib_route
     return count == 0 ? NULL : take_turn(best, count, query->turn);
 }
 
+const struct rib_import *
+rib_route_uncached(
+    const struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query)
+{
+    const struct rib_import *best[ROUTES_LOOKED_AT_MAX];
+    uint32_t rank;
+    return find_best(rib, offer, query, best, &rank) == 0 ? NULL : best[0];
+}
+
 bool
 rib_export_leads_to(
     struct rib *rib, const struct rib_export *exported, const struct catalog_entry *entry)

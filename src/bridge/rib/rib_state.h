@@ -488,6 +488,10 @@ struct rib_service *rib_service_hold(
 void rib_service_release(struct rib *rib, struct rib_service *service);
 void rib_free_exports(struct rib *rib);
 
+/* rib_route.c: as rib_route(), but without its caches, so also while the offer is changing. NULL: all are excluded. */
+const struct rib_import *rib_route_uncached(
+    const struct rib *rib, const struct rib_offer *offer, const struct rib_route_query *query);
+
 /* rib_transit.c: its choice may have changed; or it goes. */
 void rib_transit_follow(struct rib *rib, struct rib_offer *offer);
 void rib_transit_end(struct rib *rib, struct rib_offer *offer);

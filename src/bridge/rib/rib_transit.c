@@ -63,11 +63,47 @@ may_pass_on(const struct rib *rib, const struct rib_import *import,
            (stands || facts->unreachable || !rib_import_is_stale(rib, import));
 }
 
+struct path_search {
+    const struct rib *rib;
+    struct text_list path; /* as imports have it: without our federation */
+};
+
+/* Imports of the path count. One that is only stale comes first, since its session may resume unnoticed. */
+static uint32_t
+rank_on_path(void *owner, const struct rib_import *import)
+{
+    const struct path_search *search = owner;
+    const struct advertisement *in = kept_attributes(&import->in);
+    if (!text_list_equal(&in->path, &search->path)) {
+        return RIB_ROUTE_EXCLUDED;
+    }
+    bool unreachable = in->unreachable || rib_session_at(search->rib, import->session)->unreachable;
+    return (unreachable ? 2u : 0u) + (import != import->offer->chosen);
+}
+
+/*
+ * The chosen import, if it works. Otherwise the announced path stays while it has an import: changing to another broken path
+ * helps no call, and withdraws the function from the partners on that path, whose calls may be waiting here.
+ */
+static const struct rib_import *
+import_to_pass_on(const struct rib *rib, const struct rib_offer *offer)
+{
+    if (offer->chosen == NULL || offer->transit == NULL ||
+        !rib_import_is_lost(rib, offer->chosen)) {
+        return offer->chosen;
+    }
+    struct path_search search = { rib, kept_attributes(&offer->transit->facts)->path };
+    search.path.count--;
+    const struct rib_import *kept = rib_route_uncached(
+        rib, offer, &(struct rib_route_query){ .owner = &search, .rank = rank_on_path });
+    return kept != NULL ? kept : offer->chosen;
+}
+
 static void
 pass_on(struct rib *rib, struct rib_offer *offer)
 {
     struct rib_service *before = offer->transit;
-    const struct rib_import *import = rib->passes_through ? offer->chosen : NULL;
+    const struct rib_import *import = rib->passes_through ? import_to_pass_on(rib, offer) : NULL;
     offer->transit = NULL;
     arena_reset(&rib->transit_scratch);
     if (import != NULL) {

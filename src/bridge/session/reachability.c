@@ -8,6 +8,9 @@
 /* The open calls of a session are reviewed once for all routes that become unreachable within this time. */
 #define REVIEW_PAUSE_NS (100 * MS_NS)
 
+/* How often calls that wait at a hub look for another route. */
+#define REVIEW_INTERVAL_NS (500 * MS_NS)
+
 void
 reachability_init(struct reachability *reachability)
 {
@@ -71,11 +74,24 @@ reachability_end_interruption(struct reachability *reachability)
     reachability->is_interrupted = false;
 }
 
+static void
+review_within(const struct bridge *bridge, struct session *session, uint64_t time_ns)
+{
+    struct instant *review_at = &session->reachability.review_at;
+    *review_at = instant_earlier(*review_at, instant_after(bridge->now.mono, time_ns));
+}
+
 void
 reachability_note_lost_route(struct bridge *bridge, struct session *session)
 {
-    struct instant *review_at = &session->reachability.review_at;
-    *review_at = instant_earlier(*review_at, instant_after(bridge->now.mono, REVIEW_PAUSE_NS));
+    review_within(bridge, session, REVIEW_PAUSE_NS);
+}
+
+void
+reachability_note_waiting_call(struct bridge *bridge, struct session *session)
+{
+    review_within(bridge, session, REVIEW_INTERVAL_NS);
+    work_scheduler_mark_by(bridge, session, session->reachability.review_at);
 }
 
 /* ---- Damping ---- */

@@ -42,7 +42,8 @@ struct reachability {
 /* What a poll has found for the open calls of the session. */
 struct reachability_losses {
     bool session; /* it has become unreachable */
-    bool routes;  /* the remote bridge has announced routes as unreachable */
+    bool
+        routes; /* calls on routes that the remote bridge has marked as unreachable are due for review */
 };
 
 void reachability_init(struct reachability *reachability);
@@ -64,6 +65,8 @@ void reachability_interrupt(struct reachability *reachability);
 void reachability_end_interruption(struct reachability *reachability);
 /* The remote bridge has announced a route as unreachable. */
 void reachability_note_lost_route(struct bridge *bridge, struct session *session);
+/* A call is open on such a route, so the remote bridge may hold it. */
+void reachability_note_waiting_call(struct bridge *bridge, struct session *session);
 
 /* The session has ended or stalled without warning. */
 void reachability_note_flap(struct bridge *bridge, struct session *session);

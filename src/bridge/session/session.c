@@ -155,9 +155,9 @@ concerns_one_session(enum link_delivery_kind kind)
 {
     return kind == LINK_DELIVERS_NOTHING || kind == LINK_DELIVERS_CALL ||
            kind == LINK_DELIVERS_REPLY || kind == LINK_DELIVERS_BAD_CALL ||
-           kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_TABLE ||
-           kind == LINK_DELIVERS_INTEREST || kind == LINK_DELIVERS_PUBLISH ||
-           kind == LINK_DELIVERS_SERVICES;
+           kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_RECALL ||
+           kind == LINK_DELIVERS_TABLE || kind == LINK_DELIVERS_INTEREST ||
+           kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES;
 }
 
 static void
@@ -209,6 +209,9 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         break;
     case LINK_DELIVERS_CANCEL:
         inbound_cancel(bridge, session, frame->cancel);
+        break;
+    case LINK_DELIVERS_RECALL:
+        inbound_recall(bridge, session, frame->recall);
         break;
     case LINK_DELIVERS_REPLY:
         retry_take_reply(bridge, session, &frame->reply);

@@ -324,7 +324,94 @@ START_TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
 }
 END_TEST
 
+#define RECALL_FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_RECALL)
+#define SEGMENT_SIZE    ((size_t)32 * 1024)
+
+/* Replace the link's session by one whose far bridge has these features. */
+static void
+rejoin(uint32_t link, uint64_t features)
+{
+    cut(link);
+    far[link] = rig_far_connect(&rig, US, federations[link], bridges[link]);
+    rig_far_greet(&rig, far[link], federations[link], bridges[link],
+        (struct link_hello){ .features = features });
+    rig_far_send(
+        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+}
+
+/* _i: whether the hub knows RECALL. */
+START_TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_1, _i == 1 ? RECALL_FEATURES : LINK_FEATURE_SEGMENTS);
+    announce(EU_1, 2, lost);
+    rig_pass(&rig, SEC_NS);
+    rig_peer_call(&rig, node, "f", "[1]");
+    uint64_t call_id = far_called(far[EU_1])->call_id;
+    ck_assert(!frame.call.has_other_way);
+    rig_far_send(&rig, far[EU_1], &(struct link_frame){ .type = LINK_FRAME_ACK, .sequence = 1 });
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 0);
+
+    announce(EU_2, 2, behind);
+    rig_pass(&rig, SEC_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), (uint32_t)_i);
+    ck_assert(_i == 0 || frame.recall == call_id);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 0);
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+}
+END_TEST
+
 /* As a hub. */
+
+static void
+recall_in_transit(uint32_t link, uint64_t call_id)
+{
+    rig_far_send(
+        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_RECALL, .recall = call_id });
+}
+
+START_TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
+{
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(AP, RECALL_FEATURES);
+    announce(EU_1, 2, plain);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    cut(EU_1);
+    call_in_transit(AP, (struct link_call){ .call_id = 8 });
+    recall_in_transit(AP, 7); /* it has crossed the link */
+    recall_in_transit(AP, 9); /* unknown */
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 0);
+    recall_in_transit(AP, 8);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.call_id == 8 && frame.reply.not_run);
+}
+END_TEST
+
+START_TEST(hub_passes_a_recall_on_to_the_next_hub)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_1, RECALL_FEATURES);
+    rejoin(AP, RECALL_FEATURES);
+    announce(EU_1, 2, lost);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    recall_in_transit(AP, 7);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 1);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 0);
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.call_id == 7 && frame.reply.not_run);
+}
+END_TEST
 
 static bool
 is_announced_unreachable(void)
@@ -602,6 +689,9 @@ main(void)
     tcase_add_test(tcase, duplicates_are_few_and_held_to_the_limits_of_their_rule);
     tcase_add_test(tcase, call_that_may_have_run_is_never_reported_as_not_executed);
     tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
+    tcase_add_loop_test(tcase, call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2);
+    tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
+    tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
     tcase_add_test(tcase, hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails);
     tcase_add_test(tcase, preferred_hub_that_has_lost_its_way_is_the_last_choice);

@@ -332,9 +332,11 @@ START_TEST(the_frames_are_refused_unless_agreed)
             .segment = { .message_type = LINK_FRAME_PUBLISH,
                 .message_size = 99,
                 .data = SPAN("x") } },
+        { .type = LINK_FRAME_RECALL, .recall = 1 },
     };
     pair_open(80, 100);
-    pair_session(FAR)->sender.features &= ~LINK_FEATURE_TOPICS;
+    pair_session(FAR)->sender.features &=
+        ~(frames[_i].type == LINK_FRAME_RECALL ? LINK_FEATURE_RECALL : LINK_FEATURE_TOPICS);
     struct buf wire;
     buf_init(&wire, &pair.ends[NEAR].mem, MB);
     link_frames_encode(&wire, &frames[_i]);
@@ -367,7 +369,7 @@ main(void)
     tcase_add_loop_test(tcase, publications_expire_in_the_queue, 0, 2);
     tcase_add_test(tcase, publications_of_a_session_that_ends_are_counted);
     tcase_add_test(tcase, an_unreadable_publication_is_dropped_alone);
-    tcase_add_loop_test(tcase, the_frames_are_refused_unless_agreed, 0, 5);
+    tcase_add_loop_test(tcase, the_frames_are_refused_unless_agreed, 0, 6);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

@@ -171,6 +171,30 @@ START_TEST(what_is_stale_is_not_told_anew)
 }
 END_TEST
 
+START_TEST(broken_path_is_not_replaced_by_another_broken_one)
+{
+    struct rib_route longer = { .route_id = 1, .name = "f", .origin = T("sa"), .path = sa_ap };
+    open_three_links(all_through);
+    come(EU, (struct rib_route){ .route_id = 1, .name = "f" });
+    come(AP, longer);
+    rib_mark_down(rig.rib, EU);
+    rib_mark_unreachable(rig.rib, EU, true);
+    ck_assert_uint_eq(told(), 1);
+    ck_assert_uint_eq(way("f"), 3);
+
+    rib_mark_down(rig.rib, AP);
+    ck_assert_uint_eq(told(), 0);
+    rib_mark_unreachable(rig.rib, AP, true);
+    ck_assert_uint_eq(told(), 1);
+    ck_assert_uint_eq(way("f"), 3);
+    ck_assert(rib_export_out(rib_rig_export(&rig, AF, "f")).unreachable);
+
+    ck_assert(rib_unlearn(rig.rib, AP, 1, PRUNE_WITHDRAWN));
+    ck_assert_uint_eq(told(), 1);
+    ck_assert_uint_eq(way("f"), 2);
+}
+END_TEST
+
 /* Whichever came first. */
 START_TEST(better_of_those_that_are_told_as_one_is_announced)
 {
@@ -219,6 +243,7 @@ main(void)
     tcase_add_test(tcase, own_functions_are_doubted_by_nobody);
     tcase_add_test(tcase, what_is_stale_is_told_as_long_as_it_was);
     tcase_add_test(tcase, what_is_stale_is_not_told_anew);
+    tcase_add_test(tcase, broken_path_is_not_replaced_by_another_broken_one);
     tcase_add_test(tcase, better_of_those_that_are_told_as_one_is_announced);
     tcase_add_test(tcase, who_is_on_the_way_is_told_nothing);
     suite_add_tcase(suite, tcase);
