@@ -43,8 +43,9 @@ struct call_tried {
     uint32_t session;
     uint32_t
         generation; /* link_session_stats.sessions; after a new greeting the session may be tried again */
-    bool open;     /* the call has left the session, which may still answer */
-    bool may_hold; /* a hub refused it since we had another way, and would hold it otherwise */
+    bool open;          /* the call has left the session, which may still answer */
+    bool had_other_way; /* call_outbound.has_other_way of that attempt */
+    bool may_hold;      /* a hub refused it since we had another way, and would hold it otherwise */
     struct instant
         lapses_at; /* from then on, a held call that has not run may try the session again */
 };
@@ -108,6 +109,7 @@ struct call_outbound {
     bool counted;                          /* in the in_flight of `session` */
     bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
     bool has_other_way;   /* the hub was told that the call has another way */
+    bool is_recalled;     /* the hub was told so later, by RECALL */
     bool sibling_expects; /* a sibling of the last round expects a way */
     uint8_t node_count;
     uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */

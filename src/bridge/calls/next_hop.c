@@ -16,6 +16,7 @@ struct search {
     struct arena *scratch;
     const struct rib_export *exported; /* of a call from a link */
     const struct rib_import *except;   /* or NULL */
+    const struct session *only;        /* or NULL: any session */
     bool includes_hidden;              /* imports that a local function hides */
     enum hop_rank rank;                /* of nodes: only those as good as this */
 };
@@ -83,8 +84,8 @@ rank_import(void *owner, const struct rib_import *import)
     const struct session *session = bridge_session(bridge, import->session);
     const struct call_tried *tried = next_hop_find_tried(bridge, call, import->session);
     /* Several federations may use one name for a function that may run twice and for one that may not. */
-    if (import == search->except || (tried != NULL && tried->open) ||
-        (call->idempotent && !call_route_is_idempotent(import)) ||
+    if (import == search->except || (search->only != NULL && session != search->only) ||
+        (tried != NULL && tried->open) || (call->idempotent && !call_route_is_idempotent(import)) ||
         (call->may_have_run && call_route_repeats(import) == 0) ||
         (search->exported != NULL &&
             !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
@@ -407,11 +408,11 @@ find_fallbacks(struct search *search, struct options *options)
     options->sibling = options->wants_sibling ? find_sibling(search) : NULL;
 }
 
-/* A sibling's call goes on only when its link breaks under it, so it cannot circle. */
+/* A sibling's call goes on only when its route breaks under it, so it cannot circle. */
 static bool
 may_hand_over(const struct call *call)
 {
-    return !call->in.from_sibling || call->state == CALL_AT_LINK ||
+    return !call->in.from_sibling || call->state == CALL_AT_LINK || call->out.is_recalled ||
            call->out.hop == CALL_AT_SIBLING;
 }
 
@@ -607,4 +608,21 @@ next_hop_choose(const struct bridge *bridge, const struct call *call, struct are
         break;
     }
     return options.route;
+}
+
+struct hop
+next_hop_return_to_hub(
+    const struct bridge *bridge, const struct call *call, const struct session *hub)
+{
+    struct search search = { .bridge = bridge, .call = call, .only = hub };
+    struct hop hop = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
+    if (call->origin == CALL_FROM_LINK) {
+        search.exported = rib_find_export(bridge->rib, call->in.session, call->in.route_id);
+    }
+    if (call->origin != CALL_FROM_LINK ||
+        (search.exported != NULL && rib_export_import(search.exported) != NULL)) {
+        search_links(&search, &hop);
+    }
+    hop.step = hop.rank == HOP_UNREACHABLE ? HOP_STEP_BROKEN_HUB : step_of_rank(hop.rank);
+    return hop;
 }

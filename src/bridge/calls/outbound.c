@@ -87,6 +87,7 @@ enter(struct bridge *bridge, struct call *call, enum call_state state)
     call->state = state;
     if (state != CALL_HELD) {
         call->out.hop = state;
+        call->out.is_recalled = false;
         call->out.has_tried_link = call->out.has_tried_link || state == CALL_AT_LINK;
         call->out.sent_at = bridge->now.mono;
     }
@@ -126,6 +127,8 @@ outbound_return(struct bridge *bridge, struct call *call, uint32_t session)
     tried->open = false;
     outbound_leave(bridge, call, true);
     enter_link(bridge, call, import);
+    call->out.has_other_way = tried->had_other_way;
+    reachability_note_waiting_call(bridge, bridge_session(bridge, import->session));
     call->out.provider_totals = breakers_totals(
         bridge->breakers, call_link_breaker(call, import->session, import->route_id));
     release_import_rule(call);

@@ -32,6 +32,15 @@ is_declined(const struct call_error *error)
     return error->not_run && (error->code == CALL_LINK_DOWN || error->code == CALL_DRAINING);
 }
 
+/* A recall must not cost the call its place at the hub, so it goes back there if the better hop does not admit it. */
+static bool
+return_to_hub(struct bridge *bridge, struct call *call, const struct session *hub)
+{
+    struct call_error unused;
+    struct hop hop = next_hop_return_to_hub(bridge, call, hub);
+    return dispatch_to(bridge, call, &hop, &unused);
+}
+
 /* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
 static bool
 try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
@@ -50,12 +59,14 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     if (session != NULL && attempt != ATTEMPT_UNSENT) {
         copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id,
             call->out.session, call->out.generation, .open = repeats && call->state == CALL_AT_LINK,
+            .had_other_way = call->out.has_other_way,
             .may_hold = !repeats && call->out.has_other_way,
             .lapses_at = !repeats && is_declined(error)
                              ? instant_after(bridge->now.mono, REFUSAL_LIFETIME_NS)
                              : INSTANT_NEVER };
     }
     call->may_have_run = ran_before || repeats;
+    bool was_returned = call->out.is_recalled && attempt == ATTEMPT_NOT_RUN && is_declined(error);
     struct hop hop = dispatch_choose(bridge, call);
     struct call_error refusal;
     bool same = call->state == CALL_AT_LINK && hop.kind == CALL_AT_LINK &&
@@ -65,7 +76,8 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     } else if (repeats && session != NULL && !retry_budget_allows(&session->link->retry_budget)) {
         *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");
-    } else if (dispatch_to(bridge, call, &hop, &refusal)) {
+    } else if (dispatch_to(bridge, call, &hop, &refusal) ||
+               (was_returned && return_to_hub(bridge, call, session))) {
         call->repeats_left -= repeats;
         if (session != NULL && repeats) {
             retry_budget_note_repeat(&session->link->retry_budget);
@@ -106,11 +118,12 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
         .rule = reply->rule,
         .hops = reply->hops,
     };
-    if (error.rule.size == 0 || error.code == CALL_DEADLINE_EXCEEDED) {
-        providers_note_error(bridge, call, error.code);
-    }
     /* Released bridges have no flag, but use these two codes only for calls that did not run. */
     error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
+    bool is_returned = call->out.is_recalled && is_declined(&error);
+    if (!is_returned && (error.rule.size == 0 || error.code == CALL_DEADLINE_EXCEEDED)) {
+        providers_note_error(bridge, call, error.code);
+    }
     call->out.has_other_way &= reply->not_run && is_declined(&error);
     if (error.code == CALL_LINK_DOWN || (error.not_run && error.code != CALL_OVERLOADED)) {
         retry_or_fail(bridge, call, error);
@@ -210,7 +223,8 @@ recall(struct bridge *bridge, struct session *session, struct call *call)
     const struct hop hop = next_hop_choose(bridge, call, &bridge->arena);
     bool is_other = hop.kind == CALL_AT_SIBLING || hop.session != session->id;
     if (hop.step == HOP_STEP_GIVE_BACK || (hop.rank <= HOP_FAILING && is_other)) {
-        call->out.has_other_way = link_calls_recall(bridge, session, call->ticket.number);
+        call->out.is_recalled = link_calls_recall(bridge, session, call->ticket.number);
+        call->out.has_other_way = call->out.is_recalled;
     }
 }
 

@@ -15,7 +15,8 @@
  * inverted, and path and hops survive (docs/adr/0018-transit-is-inside-one-bridge.md).
  *
  * What came over one link leaves over another where that one's policy has a rule that says `transit`: the import that
- * was chosen for an offer is then a service too, with the path and the hops of where it came from.
+ * was chosen for an offer is then a service too, with the path and the hops of where it came from. While no import works,
+ * rib_transit.c keeps the path that was announced.
  *
  * Never exported: what carries an origin tag of ours, that is what this or another bridge of our
  * federation has imported; and the commands that every node answers by itself (core/wire/built_in.h).

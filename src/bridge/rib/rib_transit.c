@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * rib_transit.c - from one link to the others: the import that was chosen for an offer becomes a service as well.
+ * rib_transit.c - from one link to the others: one import of each offer, usually the chosen one, becomes a service as well.
  *
  * It carries the path it came by and our own federation behind it, and one hop less, so that no loop closes whatever
  * policies say. It also says whether somebody doubts it: two federations that take each other's way to be better than their
@@ -68,7 +68,7 @@ struct path_search {
     struct text_list path; /* as imports have it: without our federation */
 };
 
-/* Imports of the path count. One that is only stale comes first, since its session may resume unnoticed. */
+/* Only imports on the announced path qualify. One that is only stale comes first, since its session may resume unnoticed. */
 static uint32_t
 rank_on_path(void *owner, const struct rib_import *import)
 {

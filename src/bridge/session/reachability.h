@@ -42,8 +42,7 @@ struct reachability {
 /* What a poll has found for the open calls of the session. */
 struct reachability_losses {
     bool session; /* it has become unreachable */
-    bool
-        routes; /* calls on routes that the remote bridge has marked as unreachable are due for review */
+    bool routes;  /* calls on unreachable routes are due for review */
 };
 
 void reachability_init(struct reachability *reachability);
