@@ -143,6 +143,30 @@ may_withdraw(const struct trial *trial, const struct sim_outage *outage)
            (outage->far == NULL || outage->far->federation != from);
 }
 
+/* Whether the expected way leads around a hub that holds the call. */
+static bool
+avoids_holding_hub(const struct trial *trial, const struct sim_outage *outage)
+{
+    const struct sim_topology *topology = trial->outages->topology;
+    const struct sim_host *ends[] = { outage->host,
+        outage->far == NULL ? outage->host : outage->far };
+    for (uint32_t i = 0; i + 1 < trial->way.count; i++) {
+        const struct sim_host *hub = &topology->world->hosts[trial->way.hosts[i]];
+        uint32_t next = topology->world->hosts[trial->way.hosts[i + 1]].federation;
+        for (uint32_t end = 0;
+             end < 2 && hub->federation != trial->call->journey.from && hub->federation != next;
+             end++) {
+            if (outage->far == NULL && next == ends[end]->federation) {
+                return (topology->linked[hub->index] & SIM_BIT(ends[end]->index)) == 0;
+            }
+            if (hub->federation == ends[end]->federation && next == ends[1 - end]->federation) {
+                return hub != ends[end];
+            }
+        }
+    }
+    return false;
+}
+
 /* How long after the fault calls wait for a way. 0: they fail at once. */
 static uint64_t
 hold_ns(const struct trial *trial, const struct sim_outage *outage)
@@ -165,6 +189,31 @@ hold_ns(const struct trial *trial, const struct sim_outage *outage)
         return outage->kind == SIM_OUTAGE_TERM ? RESTART_GRACE_NS : 0;
     }
     return is_callers_bridge(trial, outage) ? 0 : RESUME_WINDOW_NS;
+}
+
+/* An earlier fault that lasts may hold the call at another hub. A silence suspends a session after three keepalives. */
+static bool
+avoids_any_holding_hub(const struct trial *trial, const struct sim_outage *last)
+{
+    uint64_t sent_at = trial->request->sent_at;
+    bool avoids = avoids_holding_hub(trial, last);
+    for (const struct sim_outage *outage = trial->outages->list; outage < last; outage++) {
+        uint64_t held_ns = hold_ns(trial, outage) + (is_silent(outage) ? 3 * KEEPALIVE_NS : 0);
+        avoids = avoids || (concerns(trial, outage) && hold_ns(trial, outage) > 0 &&
+                               sent_at < min_u64(outage->until, outage->at + held_ns) &&
+                               avoids_holding_hub(trial, outage));
+    }
+    return avoids;
+}
+
+/* A bridge cannot see that a sibling has gained a hidden import, so it does not recall a call from a hub for that. */
+static bool
+stays_at_hub(const struct trial *trial, const struct sim_outage *last)
+{
+    const struct sim_journey *journey = &trial->call->journey;
+    return journey->service == SIM_SERVICE_SHARED &&
+           trial->outages->topology->world->federations[journey->from].bridge_count > 1 &&
+           avoids_any_holding_hub(trial, last);
 }
 
 /* The promises. */
@@ -269,7 +318,7 @@ judge(struct trial *trial, const struct sim_outage **blamed)
         return promise_during(trial, *blamed);
     }
     return has_way(trial, (*blamed)->at, (*blamed)->at - 1) && returns(trial, *blamed, true) &&
-                   !may_withdraw(trial, *blamed)
+                   !stays_at_hub(trial, *blamed) && !may_withdraw(trial, *blamed)
                ? PROMISE_HOLD
                : PROMISE_NONE;
 }

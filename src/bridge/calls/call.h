@@ -47,7 +47,7 @@ struct call_tried {
     bool had_other_way; /* call_outbound.has_other_way of that attempt */
     bool may_hold;      /* a hub refused it since we had another way, and would hold it otherwise */
     struct instant
-        lapses_at; /* from then on, a held call that has not run may try the session again */
+        lapses_at; /* from then on, a waiting call that has not run may try the session again */
 };
 
 /* Everything that sending the call takes. */

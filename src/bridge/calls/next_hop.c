@@ -56,12 +56,12 @@ next_hop_find_tried(const struct bridge *bridge, const struct call *call, uint32
     return NULL;
 }
 
-/* Whether a held call may try a session again that has refused it without running it. One attempt stays for the route that it waits for. */
+/* Whether a waiting call may try a session again that has refused it without running it. One attempt stays for the route that it waits for. */
 static bool
 has_lapsed(const struct bridge *bridge, const struct call *call, const struct call_tried *tried)
 {
-    return !call->may_have_run && call->state == CALL_HELD &&
-           call->copy->tried_count + 1 < CALL_LINKS_MAX &&
+    bool waits = call->state == CALL_HELD || call->state == CALL_AT_LINK || call->out.is_recalled;
+    return !call->may_have_run && waits && call->copy->tried_count + 1 < CALL_LINKS_MAX &&
            instant_reached(tried->lapses_at, bridge->now.mono);
 }
 
@@ -214,11 +214,17 @@ search_links(struct search *search, struct hop *best)
 /* Siblings. */
 
 static bool
+is_working_sibling(void *owner, const struct catalog_entry *entry)
+{
+    const struct search *search = owner;
+    return siblings_is_fresh(search->bridge, entry) && fits_repeats(search->call, entry);
+}
+
+static bool
 is_untried_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
-    return siblings_is_fresh(search->bridge, entry) && !has_tried_node(search->call, entry->node) &&
-           fits_repeats(search->call, entry);
+    return is_working_sibling(owner, entry) && !has_tried_node(search->call, entry->node);
 }
 
 static bool
@@ -608,6 +614,23 @@ next_hop_choose(const struct bridge *bridge, const struct call *call, struct are
         break;
     }
     return options.route;
+}
+
+bool
+next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct arena *scratch)
+{
+    const struct hop hop = next_hop_choose(bridge, call, scratch);
+    if (hop.step == HOP_STEP_GIVE_BACK) {
+        return true;
+    }
+    if (hop.step != HOP_STEP_SIBLING && hop.rank <= HOP_FAILING) {
+        return hop.session != call->out.session;
+    }
+    /* Only its offer shows that a sibling has a route. It may have gained one since it refused the call. */
+    struct search search = { .bridge = bridge, .call = call, .scratch = scratch };
+    return call->origin == CALL_FROM_CLUSTER &&
+           (hop.step == HOP_STEP_SIBLING || hop.step == HOP_STEP_BROKEN_HUB) &&
+           select_sibling(&search, is_working_sibling) != NULL;
 }
 
 struct hop

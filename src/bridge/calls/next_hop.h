@@ -63,6 +63,9 @@ struct hop {
 struct hop next_hop_choose(
     const struct bridge *bridge, const struct call *call, struct arena *scratch);
 
+/* Of a call that is open on an unreachable route: whether another session, a sibling or its caller has a working one. */
+bool next_hop_avoids_hub(
+    const struct bridge *bridge, const struct call *call, struct arena *scratch);
 /* The hop of a recalled call that the better hop has not admitted: the hub again, which is to hold it. */
 struct hop next_hop_return_to_hub(
     const struct bridge *bridge, const struct call *call, const struct session *hub);

@@ -220,11 +220,11 @@ recall(struct bridge *bridge, struct session *session, struct call *call)
         call->copy->tried_count + 1 >= CALL_LINKS_MAX) {
         return;
     }
-    const struct hop hop = next_hop_choose(bridge, call, &bridge->arena);
-    bool is_other = hop.kind == CALL_AT_SIBLING || hop.session != session->id;
-    if (hop.step == HOP_STEP_GIVE_BACK || (hop.rank <= HOP_FAILING && is_other)) {
-        call->out.is_recalled = link_calls_recall(bridge, session, call->ticket.number);
-        call->out.has_other_way = call->out.is_recalled;
+    if (next_hop_avoids_hub(bridge, call, &bridge->arena) &&
+        link_calls_recall(bridge, session, call->ticket.number)) {
+        call->out.is_recalled = call->out.has_other_way = true;
+        call->out.node_count = 0; /* the siblings may be asked again */
+        call->out.siblings_after = bridge->now.mono;
     }
 }
 

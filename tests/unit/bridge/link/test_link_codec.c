@@ -113,7 +113,7 @@ static const struct header_case {
     { "the payload has not come", BYTES("\0\0\0\x0d\x08\0\0\0"), LINK_TRUNCATED },
     { "a payload over the limit", BYTES("\x01\0\0\x01\x08\0\0\0"), LINK_TOO_LARGE },
     { "an empty fragment", BYTES("\0\0\0\0\x0e\0\0\0"), LINK_TRUNCATED },
-    { "one past the last type", BYTES("\0\0\0\0\x15\0\0\0"), LINK_UNKNOWN_TYPE },
+    { "one past the last type", BYTES("\0\0\0\0\x16\0\0\0"), LINK_UNKNOWN_TYPE },
     { "type 255", BYTES("\0\0\0\0\xff\0\0\0"), LINK_UNKNOWN_TYPE },
     { "flags", BYTES("\0\0\0\0\x0a\x01\0\0"), LINK_BAD_FIELD },
     { "reserved bytes", BYTES("\0\0\0\0\x0a\0\0\x01"), LINK_BAD_FIELD },
