@@ -21,7 +21,8 @@ class SpellingTest(PolicyCase):
                 ("resources: {all: ['a, b']}", '["a", "b"]'), ("origin: a b", '["a", "b"]'), ("path: {includes: '@both'}", '["a", "b"]'),
                 ("function: vault.#", 'write "vault.**"'), ("function: [a, vault.>]", 'write "vault.**"'),
                 ("function: ^vault.*", "not a regular expression"), ("function: '!vault.*'", "other action"),
-                ("tags: {any: intern*}", "list each name"), ("tags: {any: '!public'}", "under none")):
+                ("tags: {any: intern*}", "list each name"), ("tags: {any: '!public'}", "under none"),
+                ("tags: {any: 'mpreg-bridge:origin=ap'}", "use origin")):
             with self.subTest(match):
                 warning, = json.loads(self.ctl(2, "check", "-o", "json", self.write(HEAD + match + "\n")).stdout)["warnings"]
                 self.assertIn(hint, warning["hint"])
