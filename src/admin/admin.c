@@ -115,9 +115,11 @@ admin_identity(const struct admin *admin, struct now now)
 {
     const char *refusal =
         admin->reloader == NULL ? "" : reloader_status(admin->reloader)->refusal.text;
-    return json_pack("{s:s,s:s,s:o,s:o,s:o}", "program", admin->program, "version",
-        BUILD_INFO_VERSION, "reload_refused", admin_string_or_null(refusal), "started_at",
-        admin_time(admin->started.wall), "uptime_seconds",
+    json_int_t pending =
+        admin->reloader == NULL ? 0 : (json_int_t)reloader_status(admin->reloader)->restart_count;
+    return json_pack("{s:s,s:s,s:o,s:I,s:o,s:o}", "program", admin->program, "version",
+        BUILD_INFO_VERSION, "reload_refused", admin_string_or_null(refusal), "restart_needed_keys",
+        pending, "started_at", admin_time(admin->started.wall), "uptime_seconds",
         admin_seconds(instant_between(admin->started.mono, now.mono)));
 }
 

@@ -275,7 +275,7 @@ change_engine(struct bridge_settings *settings, struct config_bridge *next)
     if (!bridge_reconfigure(admin->bridge, &engine)) {
         return false;
     }
-    runtime_set_links(settings->daemon->runtime, port.transport.links, port.transport.link_count);
+    runtime_set_links(settings->daemon->runtime, &port.transport);
     return true;
 }
 

@@ -2,6 +2,7 @@
 /* config_bridge_describe.c - what the engine, the transport and TLS get of bridge.yaml. */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "config/config_bridge.h"
 #include "core/limits.h"
 #include "host/link/link_zstd.h"
@@ -88,6 +89,8 @@ config_bridge_link_port(const struct config_bridge *config, struct runtime_link_
         .port = config->link_listen.port,
         .transport = { .handshake_rate = config->link_handshakes.rate,
             .handshake_burst = config->link_handshakes.burst,
+            .handshake_timeout_ns =
+                max_u64(config->dial_timeout_ns, LINK_HANDSHAKE_TIMEOUT_NS_DEFAULT),
             .patient_frames = LINK_FRAMES_PATIENT,
             .proxies = proxies,
             .proxy_count = config->proxy_count,

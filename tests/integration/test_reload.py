@@ -4,6 +4,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import threading
 from functools import partial
@@ -134,7 +135,14 @@ class ReportTest(ReloadCase):
             self.assertTrue(done.stdout.endswith("reloaded; 1 key needs a restart\n"), done.stdout)
             member.await_fact("config.needs_restart", key=key, in_use="local", in_file="east")
             self.assertEqual(member.metric("mpreg_restart_needed_keys"), 1)
+            self.assertIn("restart    needed for 1 of the keys", self.ask(member, "status").stdout)
             self.assertEqual(self.tell_json(member, 2)["changes"], wanted[1:])
+
+    def test_a_keepalive_is_said_to_wait_for_the_next_connection(self) -> None:
+        bridge = self.world.us_bridge
+        self.change(bridge, "keepalive: 500ms", "keepalive: 700ms")
+        self.assertRegex(self.tell(bridge, 0).stdout,
+                         r"keepalive +500ms +700ms +with the next connection\n(?s:.*)reloaded; 1 key applies with the next connection\n$")
 
     def test_an_error_is_reported_at_its_place_and_nothing_changes(self) -> None:
         for member in self.texts:
@@ -215,6 +223,14 @@ class LinkTest(ReloadCase):
 
     def keys(self, code: int = 0) -> list[str]:
         return [change["key"] for change in self.tell_json(self.world.us_bridge, code)["changes"]]
+
+    def test_a_longer_dial_timeout_applies_to_the_handshake(self) -> None:
+        bridge = self.world.us_bridge
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        text = self.with_ap(self.texts[bridge]).replace(f":{self.port}\"", f":{silent.getsockname()[1]}\"")
+        self.write(bridge, text + "dial_timeout: 5100ms\n")
+        self.tell(bridge, 0)
+        await_that("the dial gives up", lambda: "the handshake was not over within 5100 ms" in bridge.text())
 
     def test_links_come_change_and_go_and_the_others_do_not_notice(self) -> None:
         world, bridge = self.world, self.world.us_bridge

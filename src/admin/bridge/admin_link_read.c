@@ -25,7 +25,7 @@ derive(const struct admin_bridge *admin, struct bridge_link_stats stats, struct 
         .penalty = stats.penalty,
         .bridges_up = stats.bridges_up,
         .in_flight = stats.counters.to_link.in_flight + stats.counters.from_link.in_flight,
-        .uptime_ns = known_if(greeted, instant_between(session->up_since, now.mono)),
+        .uptime_ns = known_if(greeted, instant_between(session->began_at, now.mono)),
         .silence_ns =
             known_if(session->heard_at.ns != 0, instant_between(session->heard_at, now.mono)),
         .suspended_ns = known_if(stats.suspended, stats.suspended_for_ns),

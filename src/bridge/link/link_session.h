@@ -182,6 +182,7 @@ struct link_session_stats {
     struct link_traffic traffic;
     struct link_progress socket; /* of the current connection */
     struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
+    struct instant began_at;     /* likewise; a resumed session keeps it */
     struct instant heard_at;     /* last frame received */
     struct instant broke_at;     /* the last connection that was greeted; see link_session_fall() */
     struct wall far_certificate_end; /* of the last connection; .ns == 0: there was none */

@@ -134,7 +134,7 @@ begin_session(
     struct link_session_stats *stats = &session->stats;
     stats->flaps += link_session_is_moving(session);
     link_session_forget_suspended(session, turn->actions->arena);
-    session->sender.began_at = turn->now.mono;
+    stats->began_at = session->sender.began_at = turn->now.mono;
     session->sender.features = session->config.fragment_size > 0 ? frame->hello.features : 0;
     session->has_table = false;
     enter_greeted(session, turn, &frame->hello);

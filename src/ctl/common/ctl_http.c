@@ -127,6 +127,12 @@ report(const struct ask *ask, CURLcode code)
     case CURLE_PEER_FAILED_VERIFICATION:
         (void)ctl_fail(ask->ctl, "cannot trust %s: %s; see --admin-ca", ask->base, ask->fault);
         break;
+    case CURLE_SSL_CONNECT_ERROR:
+        (void)ctl_fail(ask->ctl, "cannot ask %s: %s%s", ask->base, cause,
+            strstr(cause, "wrong version number") == NULL
+                ? ""
+                : "; it speaks plain HTTP, perhaps until its next restart; see --admin");
+        break;
     case CURLE_OPERATION_TIMEDOUT:
         (void)ctl_fail(
             ask->ctl, "%s does not answer within %ld s", ask->base, timeout_ms(ask->ctl) / 1000);

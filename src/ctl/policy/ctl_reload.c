@@ -41,12 +41,24 @@ ctl_reload_run(const struct ctl *ctl)
 
 /* ---- Telling ---- */
 
+/* Whether a change of this key waits for a link's next connection. */
+static bool
+awaits_connection(const char *key)
+{
+    static const char *const of_link[] = { "].keepalive", "].frame_max", "].congestion_control",
+        "].mss", "].server_name", "].proxy" };
+    const char *rest = strrchr(key, ']');
+    return rest == NULL ? strcmp(key, "keepalive") == 0
+                        : span_is_one_of(span_from_text(rest), of_link, COUNT_OF(of_link));
+}
+
 struct end {
     const json_t *answer;
     const json_t *differences; /* of the policies; NULL: a node has none */
     const json_t *overridden;  /* the links whose policy in use is not that of the files */
     const char *outcome;
     size_t restart_count;
+    size_t connection_count; /* changes that wait for the next connection */
     bool differs;
     bool good;
 };
@@ -64,6 +76,7 @@ end_of(const json_t *answer, const json_t *differences)
     };
     CTL_EACH (change, changes) {
         end.restart_count += ctl_flag(change, "needs_restart");
+        end.connection_count += awaits_connection(ctl_text(change, "key"));
     }
     end.good = strcmp(end.outcome, "applied") == 0 || strcmp(end.outcome, "compared") == 0;
     return end;
@@ -86,6 +99,9 @@ describe(const struct end *end)
             end->restart_count == 1 ? "" : "s", end->restart_count == 1 ? "s" : "");
     } else if (json_array_size(ctl_at(end->answer, "faults.warnings")) > 0) {
         reason_set(&text, "reloaded, with warnings");
+    } else if (end->connection_count > 0) {
+        reason_set(&text, "reloaded; %zu key%s with the next connection", end->connection_count,
+            end->connection_count == 1 ? " applies" : "s apply");
     } else {
         reason_set(&text, "reloaded%s",
             json_array_size(end->overridden) > 0 ? "" : "; everything is in use");
@@ -101,17 +117,6 @@ describe(const struct end *end)
     return text;
 }
 
-/* When a change that needs no restart takes effect. */
-static const char *
-effect_of(const char *key)
-{
-    static const char *const of_connection[] = { "].keepalive", "].frame_max",
-        "].congestion_control", "].mss", "].server_name", "].proxy" };
-    return span_is_one_of(span_from_text(strrchr(key, ']')), of_connection, COUNT_OF(of_connection))
-               ? "with the next connection"
-               : "at once";
-}
-
 static void
 print_changes(const json_t *changes)
 {
@@ -120,8 +125,9 @@ print_changes(const json_t *changes)
     CTL_EACH (change, changes) {
         CTL_ROW(&table, ctl_text(change, "key"), ctl_text(change, "before"),
             ctl_text(change, "after"),
-            ctl_flag(change, "needs_restart") ? "after a restart"
-                                              : effect_of(ctl_text(change, "key")));
+            ctl_flag(change, "needs_restart")            ? "after a restart"
+            : awaits_connection(ctl_text(change, "key")) ? "with the next connection"
+                                                         : "at once");
     }
     ctl_table_show_rows(&table);
 }

@@ -121,6 +121,10 @@ print_status(const json_t *status)
         (void)puts("reload     REFUSED; the previous configuration is in use");
         ctl_print_line("           %s", ctl_text(status, "reload_refused"));
     }
+    if (ctl_integer(status, "restart_needed_keys") > 0) {
+        ctl_print_line("restart    needed for %s of the keys; see mpregctl reload --dry-run",
+            ctl_count(status, "restart_needed_keys").text);
+    }
     print_cluster(status);
     CTL_EACH (block, json_object_get(status, "blocked_partners")) {
         const char *author = ctl_text(block, "author");

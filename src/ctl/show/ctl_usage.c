@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_usage.c - `mpregctl usage`. */
+#include <string.h>
+
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_records.h"
 
@@ -50,10 +52,32 @@ print_usage(const json_t *answer)
     json_decref(gaps);
 }
 
-static int
-show(struct ctl *ctl, void *query)
+/* A removed link keeps its usage, so an unknown name is no error. But a misspelt one must not read as "nobody calls". */
+static void
+warn_of_unknown_link(const struct ctl *ctl, const char *name)
 {
-    return ctl_present(ctl, ctl_records_get(ctl, "/v1/usage", query), "functions", print_usage);
+    json_t *answer = ctl_get(ctl, "/v1/links", NULL);
+    bool is_known = answer == NULL;
+    CTL_EACH (link, ctl_at(answer, "links")) {
+        is_known = is_known || strcmp(ctl_text(link, "name"), name) == 0;
+    }
+    if (!is_known) {
+        (void)fprintf(stderr, "%s: this bridge has no link %s now; see mpregctl links\n",
+            ctl->program, value_quote(name).text);
+    }
+    json_decref(answer);
+}
+
+static int
+show(struct ctl *ctl, void *owner)
+{
+    const struct ctl_records_query *query = owner;
+    json_t *answer = ctl_records_get(ctl, "/v1/usage", query);
+    if (answer != NULL && query->link != NULL &&
+        json_array_size(json_object_get(answer, "functions")) == 0) {
+        warn_of_unknown_link(ctl, query->link);
+    }
+    return ctl_present(ctl, answer, "functions", print_usage);
 }
 
 int

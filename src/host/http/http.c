@@ -10,7 +10,9 @@
  */
 #include "host/http/http.h"
 
+#include <linux/sockios.h>
 #include <stdio.h>
+#include <sys/ioctl.h>
 
 #include "host/http/http_chunks.h"
 #include "host/tls/tls_peer.h"
@@ -119,11 +121,24 @@ close_conn(struct http_conn *conn)
     }
 }
 
+/* The kernel's buffer counts too: it can hold megabytes, and takes more only when much of it is free. */
+static size_t
+unsent_bytes(const struct http_conn *conn)
+{
+    uv_os_fd_t fd;
+    int buffered;
+    if (uv_fileno((const uv_handle_t *)&conn->socket, &fd) != 0 ||
+        ioctl(fd, SIOCOUTQ, &buffered) != 0) {
+        buffered = 0;
+    }
+    return uv_stream_get_write_queue_size((const uv_stream_t *)&conn->socket) + (size_t)buffered;
+}
+
 static void
 on_timer(uv_timer_t *timer)
 {
     struct http_conn *conn = timer->data;
-    size_t unsent = uv_stream_get_write_queue_size((const uv_stream_t *)&conn->socket);
+    size_t unsent = unsent_bytes(conn);
     if (conn->phase != ANSWERING || conn->is_last || unsent >= conn->unsent_size) {
         close_conn(conn);
         return;

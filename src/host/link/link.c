@@ -211,6 +211,12 @@ link_host_stop(struct link_host *host)
     link_host_settle(host);
 }
 
+void
+link_host_set_handshake_timeout(struct link_host *host, uint64_t timeout_ns)
+{
+    host->config.handshake_timeout_ns = given_or(timeout_ns, LINK_HANDSHAKE_TIMEOUT_NS_DEFAULT);
+}
+
 /* --- connections --- */
 
 struct link_conn *

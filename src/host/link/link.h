@@ -227,6 +227,9 @@ MUST_CHECK struct link_host *link_host_create(struct uv_loop_s *loop, struct mem
  */
 void link_host_set_tls(struct link_host *host, struct tls_context *tls);
 
+/* For the handshakes that begin from now on. */
+void link_host_set_handshake_timeout(struct link_host *host, uint64_t timeout_ns);
+
 void link_host_set_options(struct link_host *host, const struct link_options *links, size_t count);
 /* NULL: there is no such link. */
 const struct link_options *link_host_options(const struct link_host *host, struct span name);

@@ -137,7 +137,7 @@ MUST_CHECK bool runtime_open_links(struct runtime *runtime, struct tls_context *
     const struct runtime_link_port *config, struct reason *reason);
 
 /* Other settings of the links, for connections that open from now on. Borrowed until others are set. */
-void runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count);
+void runtime_set_links(struct runtime *runtime, const struct link_config *config);
 
 /* link_host_is_stranded(), if there are links. */
 bool runtime_link_is_stranded(const struct runtime *runtime, struct span link);

@@ -319,9 +319,10 @@ runtime_resume_links(const struct runtime *runtime)
 }
 
 void
-runtime_set_links(struct runtime *runtime, const struct link_options *links, size_t count)
+runtime_set_links(struct runtime *runtime, const struct link_config *config)
 {
     if (runtime->links != NULL) {
-        link_host_set_options(runtime->links, links, count);
+        link_host_set_options(runtime->links, config->links, config->link_count);
+        link_host_set_handshake_timeout(runtime->links, config->handshake_timeout_ns);
     }
 }

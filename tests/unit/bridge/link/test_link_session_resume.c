@@ -65,6 +65,8 @@ START_TEST(session_goes_on_where_it_was)
     ck_assert_uint_eq(session.stats.sessions, 1);
     ck_assert_uint_eq(session.stats.resumes, 1);
     ck_assert_uint_eq(session.stats.flaps, 1);
+    ck_assert_uint_eq(
+        instant_between(session.stats.began_at, session.stats.up_since), WINDOW_NS - 1);
     /* The far side's sequence goes on, too: END_OF_SYNC was its first. */
     hear_sequence(LINK_FRAME_WITHDRAW, 2);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_WITHDRAW);
