@@ -487,6 +487,15 @@ type_of_pick(uint8_t pick)
 }
 
 static struct link_frame
+draw_pong(const struct world *world, uint8_t pick)
+{
+    struct link_frame frame = { .type = LINK_FRAME_PONG };
+    frame.pong.number = pick < 128 ? world->session.ping_number : pick;
+    frame.pong.clock.ns = pick % 2 == 0 ? (int64_t)(pick * SEC_NS) : 0;
+    return frame;
+}
+
+static struct link_frame
 draw_frame(struct world *world)
 {
     static const uint64_t route_ids[] = { 1, 2 };
@@ -519,9 +528,7 @@ draw_frame(struct world *world)
         frame.ping = (struct link_ping){ .number = pick, .has_table = pick % 2 == 0 };
         break;
     case LINK_FRAME_PONG:
-        frame.pong.number = pick < 128 ? world->session.ping_number : pick;
-        frame.pong.clock.ns = pick % 2 == 0 ? (int64_t)(pick * SEC_NS) : 0;
-        break;
+        return draw_pong(world, pick);
     case LINK_FRAME_REFRESH:
         frame.refresh = 1u + next_byte(world);
         break;
@@ -533,10 +540,8 @@ draw_frame(struct world *world)
     case LINK_FRAME_MARK:
         return draw_mark(world);
     case LINK_FRAME_CANCEL:
+    case LINK_FRAME_RECALL: /* the same field of the union */
         frame.cancel = next_byte(world) % 4;
-        break;
-    case LINK_FRAME_RECALL:
-        frame.recall = next_byte(world) % 4;
         break;
     case LINK_FRAME_INTEREST:
         frame.interest = (struct link_interest){ .term = pick, .patterns = { far_path, 1 } };

@@ -346,10 +346,8 @@ draw_frame(struct world *world)
         draw_mark(world, &frame.mark);
         break;
     case LINK_FRAME_CANCEL:
+    case LINK_FRAME_RECALL: /* the same field of the union */
         frame.cancel = draw_number(world);
-        break;
-    case LINK_FRAME_RECALL:
-        frame.recall = draw_number(world);
         break;
     case LINK_FRAME_INTEREST:
         draw_interest(world, &frame.interest);

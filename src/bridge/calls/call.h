@@ -94,6 +94,14 @@ struct call_inbound {
     uint16_t time_class; /* of the time that the caller allows; see call_note_callers_time() */
 };
 
+/* RECALL frames, by which the bridge has asked a hub to return the call. */
+struct call_recall {
+    uint8_t count;
+    bool is_recent;         /* the call has made no attempt since the last one */
+    uint32_t session;       /* of the last one */
+    struct instant next_at; /* no other is sent before */
+};
+
 /* The current attempt, or the last one. */
 struct call_outbound {
     enum call_state hop; /* CALL_AT_…; CALL_IDLE: there was no attempt */
@@ -109,7 +117,6 @@ struct call_outbound {
     bool counted;                          /* in the in_flight of `session` */
     bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
     bool has_other_way;   /* the hub was told that the call has another way */
-    bool is_recalled;     /* the hub was told so later, by RECALL */
     bool sibling_expects; /* a sibling of the last round expects a way */
     uint8_t node_count;
     uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */
@@ -132,6 +139,7 @@ struct call {
     struct call_copy *copy;
     struct call_inbound in;
     struct call_outbound out;
+    struct call_recall recall;
     bool idempotent;   /* the caller was told so, and may have made the call before */
     bool may_have_run; /* in an earlier attempt */
     bool uncompressed;

@@ -16,7 +16,7 @@ struct search {
     struct arena *scratch;
     const struct rib_export *exported; /* of a call from a link */
     const struct rib_import *except;   /* or NULL */
-    const struct session *only;        /* or NULL: any session */
+    const uint32_t *only_session;      /* or NULL: any session */
     bool includes_hidden;              /* imports that a local function hides */
     enum hop_rank rank;                /* of nodes: only those as good as this */
 };
@@ -56,11 +56,11 @@ next_hop_find_tried(const struct bridge *bridge, const struct call *call, uint32
     return NULL;
 }
 
-/* Whether a waiting call may try a session again that has refused it without running it. One attempt stays for the route that it waits for. */
+/* Whether a waiting call may try a session again that has refused it without running it. The last entry of tried[] is reserved for the route that it waits for. */
 static bool
 has_lapsed(const struct bridge *bridge, const struct call *call, const struct call_tried *tried)
 {
-    bool waits = call->state == CALL_HELD || call->state == CALL_AT_LINK || call->out.is_recalled;
+    bool waits = call->state == CALL_HELD || call->state == CALL_AT_LINK || call->recall.is_recent;
     return !call->may_have_run && waits && call->copy->tried_count + 1 < CALL_LINKS_MAX &&
            instant_reached(tried->lapses_at, bridge->now.mono);
 }
@@ -84,7 +84,8 @@ rank_import(void *owner, const struct rib_import *import)
     const struct session *session = bridge_session(bridge, import->session);
     const struct call_tried *tried = next_hop_find_tried(bridge, call, import->session);
     /* Several federations may use one name for a function that may run twice and for one that may not. */
-    if (import == search->except || (search->only != NULL && session != search->only) ||
+    if (import == search->except ||
+        (search->only_session != NULL && session->id != *search->only_session) ||
         (tried != NULL && tried->open) || (call->idempotent && !call_route_is_idempotent(import)) ||
         (call->may_have_run && call_route_repeats(import) == 0) ||
         (search->exported != NULL &&
@@ -418,7 +419,7 @@ find_fallbacks(struct search *search, struct options *options)
 static bool
 may_hand_over(const struct call *call)
 {
-    return !call->in.from_sibling || call->state == CALL_AT_LINK || call->out.is_recalled ||
+    return !call->in.from_sibling || call->state == CALL_AT_LINK || call->recall.is_recent ||
            call->out.hop == CALL_AT_SIBLING;
 }
 
@@ -634,10 +635,11 @@ next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct
 }
 
 struct hop
-next_hop_return_to_hub(
-    const struct bridge *bridge, const struct call *call, const struct session *hub)
+next_hop_return_to_hub(const struct bridge *bridge, const struct call *call)
 {
-    struct search search = { .bridge = bridge, .call = call, .only = hub };
+    struct search search = {
+        .bridge = bridge, .call = call, .only_session = &call->recall.session
+    };
     struct hop hop = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
     if (call->origin == CALL_FROM_LINK) {
         search.exported = rib_find_export(bridge->rib, call->in.session, call->in.route_id);

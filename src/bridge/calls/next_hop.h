@@ -67,8 +67,7 @@ struct hop next_hop_choose(
 bool next_hop_avoids_hub(
     const struct bridge *bridge, const struct call *call, struct arena *scratch);
 /* The hop of a recalled call that the better hop has not admitted: the hub again, which is to hold it. */
-struct hop next_hop_return_to_hub(
-    const struct bridge *bridge, const struct call *call, const struct session *hub);
+struct hop next_hop_return_to_hub(const struct bridge *bridge, const struct call *call);
 
 /* How long a held call waits before it asks its siblings again. Their hidden imports raise no event here. */
 #define NEXT_HOP_SIBLINGS_PAUSE_NS SEC_NS

@@ -87,7 +87,7 @@ enter(struct bridge *bridge, struct call *call, enum call_state state)
     call->state = state;
     if (state != CALL_HELD) {
         call->out.hop = state;
-        call->out.is_recalled = false;
+        call->recall.is_recent = false;
         call->out.has_tried_link = call->out.has_tried_link || state == CALL_AT_LINK;
         call->out.sent_at = bridge->now.mono;
     }

@@ -16,6 +16,9 @@
 /* A hub marks its route as unreachable after a second without a next hop. */
 #define REFUSAL_LIFETIME_NS (2 * SEC_NS)
 
+/* The pause after a recall doubles, so a call that the other hop keeps refusing does not bounce. */
+#define RECALL_PAUSE_NS SEC_NS
+
 /* How an attempt stands when the call leaves it. */
 enum attempt {
     ATTEMPT_UNSENT = 0, /* its last byte has not left, so the same session may get the call later */
@@ -25,7 +28,7 @@ enum attempt {
 
 /* Further attempts of a call. */
 
-/* Whether a hub has refused the call for lack of a working route. Only then may the same call_id be sent in that session again. */
+/* Whether the far bridge has refused the call because it drains or lacks a working route. Only then may the same call_id be sent in that session again. */
 static bool
 is_declined(const struct call_error *error)
 {
@@ -34,10 +37,10 @@ is_declined(const struct call_error *error)
 
 /* A recall must not cost the call its place at the hub, so it goes back there if the better hop does not admit it. */
 static bool
-return_to_hub(struct bridge *bridge, struct call *call, const struct session *hub)
+return_to_hub(struct bridge *bridge, struct call *call)
 {
     struct call_error unused;
-    struct hop hop = next_hop_return_to_hub(bridge, call, hub);
+    struct hop hop = next_hop_return_to_hub(bridge, call);
     return dispatch_to(bridge, call, &hop, &unused);
 }
 
@@ -66,7 +69,6 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
                              : INSTANT_NEVER };
     }
     call->may_have_run = ran_before || repeats;
-    bool was_returned = call->out.is_recalled && attempt == ATTEMPT_NOT_RUN && is_declined(error);
     struct hop hop = dispatch_choose(bridge, call);
     struct call_error refusal;
     bool same = call->state == CALL_AT_LINK && hop.kind == CALL_AT_LINK &&
@@ -76,8 +78,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     } else if (repeats && session != NULL && !retry_budget_allows(&session->link->retry_budget)) {
         *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");
-    } else if (dispatch_to(bridge, call, &hop, &refusal) ||
-               (was_returned && return_to_hub(bridge, call, session))) {
+    } else if (dispatch_to(bridge, call, &hop, &refusal)) {
         call->repeats_left -= repeats;
         if (session != NULL && repeats) {
             retry_budget_note_repeat(&session->link->retry_budget);
@@ -85,6 +86,10 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         if (session != NULL && call->state == CALL_AT_LINK) {
             session->counters.retried++;
         }
+        return true;
+    }
+    if (call->recall.count > 0 && attempt == ATTEMPT_NOT_RUN && hop.step != HOP_STEP_GIVE_BACK &&
+        return_to_hub(bridge, call)) {
         return true;
     }
     copy->tried_count = tried_before;
@@ -120,7 +125,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     };
     /* Released bridges have no flag, but use these two codes only for calls that did not run. */
     error.not_run = reply->not_run || error.code == CALL_DRAINING || error.code == CALL_NOT_FOUND;
-    bool is_returned = call->out.is_recalled && is_declined(&error);
+    bool is_returned = call->recall.is_recent && is_declined(&error);
     if (!is_returned && (error.rule.size == 0 || error.code == CALL_DEADLINE_EXCEEDED)) {
         providers_note_error(bridge, call, error.code);
     }
@@ -130,7 +135,8 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
     } else {
         outbound_leave(bridge, call, false);
         /* An overloaded function refuses early, so its calls take another link only if that works now. */
-        if (!error.not_run || !try_again(bridge, call, ATTEMPT_NOT_RUN, HOP_FAILING, &error)) {
+        if (!error.not_run || (!try_again(bridge, call, ATTEMPT_NOT_RUN, HOP_FAILING, &error) &&
+                                  !outbound_return(bridge, call, SESSION_NONE))) {
             finish_with_error(bridge, call, &error);
         }
     }
@@ -217,12 +223,20 @@ static void
 recall(struct bridge *bridge, struct session *session, struct call *call)
 {
     if (call->out.has_other_way || call->copy == NULL || call->in.orphaned ||
-        call->copy->tried_count + 1 >= CALL_LINKS_MAX) {
+        call->copy->tried_count + 1 >= CALL_LINKS_MAX ||
+        !instant_reached(call->recall.next_at, bridge->now.mono)) {
         return;
     }
     if (next_hop_avoids_hub(bridge, call, &bridge->arena) &&
         link_calls_recall(bridge, session, call->ticket.number)) {
-        call->out.is_recalled = call->out.has_other_way = true;
+        call->recall = (struct call_recall){
+            .count = (uint8_t)(call->recall.count + 1),
+            .is_recent = true,
+            .session = session->id,
+            .next_at = instant_after(
+                bridge->now.mono, RECALL_PAUSE_NS << min_u64(call->recall.count, CALL_LINKS_MAX)),
+        };
+        call->out.has_other_way = true;
         call->out.node_count = 0; /* the siblings may be asked again */
         call->out.siblings_after = bridge->now.mono;
     }
@@ -367,7 +381,8 @@ take_refusal(struct bridge *bridge, struct call *call, struct span body)
     }
     outbound_leave(bridge, call, false);
     if (!try_again(
-            bridge, call, ATTEMPT_NOT_RUN, overloaded ? HOP_FAILING : HOP_EXPECTED, &error)) {
+            bridge, call, ATTEMPT_NOT_RUN, overloaded ? HOP_FAILING : HOP_EXPECTED, &error) &&
+        !outbound_return(bridge, call, SESSION_NONE)) {
         finish_with_error(bridge, call, &error);
     }
 }

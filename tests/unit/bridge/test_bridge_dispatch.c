@@ -385,6 +385,33 @@ START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
     ck_assert(!frame.call.has_other_way);
+
+    /* The next recalls follow after 1 s and 2 s. The one after them is not due within this time. */
+    for (uint32_t step = 0, answered = 1; step < 50; step++) {
+        rig_pass(&rig, 100 * MS_NS);
+        if (heard(EU_2, LINK_FRAME_RECALL) > answered) {
+            answered++;
+            refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+        }
+    }
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 3);
+}
+END_TEST
+
+START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    rig_peer_call(&rig, node, "f", "[1]");
+    announce(EU_1, 2, behind);
+    rig_pass(&rig, 600 * MS_NS);
+    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
 }
 END_TEST
 
@@ -713,6 +740,7 @@ main(void)
     tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
     tcase_add_loop_test(tcase, call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2);
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_refuses_it);
+    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded);
     tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
     tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
