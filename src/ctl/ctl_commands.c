@@ -486,7 +486,7 @@ static const struct command verbs[] = {
         .text = "Makes a node or bridge read its whole configuration again, policies included. If "
                 "anything is wrong, nothing changes. Shows each key that differs, and whether it "
                 "needs a restart.\n"
-                "Exit codes: 0 everything is in use, 2 some keys need a restart, 1 nothing was "
+                "Exit codes: 0 no restart is needed, 2 some keys need a restart, 1 nothing was "
                 "changed; with --dry-run 0 no difference, 2 differences, 1 errors.",
         .options = reload_options,
         .run = ctl_reload },

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* policy_yaml_notation.c - warns of conditions that match nothing: other languages' wildcards and negations, and the bridges' own tags. */
+/* policy_yaml_notation.c - warns of conditions that match nothing: other languages' wildcards and negations, and the tag of an origin. */
 #include <string.h>
 
 #include "config/policy/policy_yaml_parts.h"
@@ -52,9 +52,9 @@ check_label(struct policy_yaml_loader *loader, const struct yaml_node *node)
         warn(loader, node, '*');
         yaml_errors_hint(
             loader->errors, "only function and function_id take patterns: list each name");
-    } else if (span_starts_with(span_from_text(node->text), SPAN(ADVERTISEMENT_TAG_RESERVED))) {
+    } else if (span_starts_with(span_from_text(node->text), SPAN(ADVERTISEMENT_TAG_ORIGIN))) {
         YAML_WARN(loader->errors, node,
-            "%s: %s matches nothing: bridges add such tags after the rules have run",
+            "%s: %s matches nothing: bridges add this tag after the rules have run",
             yaml_path(node).text, value_quote(node->text).text);
         yaml_errors_hint(loader->errors, "to select the functions of a federation, use origin");
     }

@@ -56,14 +56,15 @@ print_usage(const json_t *answer)
 static void
 warn_of_unknown_link(const struct ctl *ctl, const char *name)
 {
-    json_t *answer = ctl_get(ctl, "/v1/links", NULL);
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *answer = ctl_get(&quiet, "/v1/links", NULL);
     bool is_known = answer == NULL;
     CTL_EACH (link, ctl_at(answer, "links")) {
         is_known = is_known || strcmp(ctl_text(link, "name"), name) == 0;
     }
     if (!is_known) {
-        (void)fprintf(stderr, "%s: this bridge has no link %s now; see mpregctl links\n",
-            ctl->program, value_quote(name).text);
+        ctl_warn(ctl, "this bridge has no link %s now; see mpregctl links", value_quote(name).text);
     }
     json_decref(answer);
 }

@@ -4,6 +4,8 @@
  */
 #include "host/link/link_conn.h"
 
+#include "base/minmax.h"
+
 static void on_timer(uv_timer_t *timer);
 
 struct link_conn *
@@ -153,10 +155,12 @@ link_conn_drop(struct link_conn *conn, const char *reason)
     if (conn->state == LINK_CONN_GONE) {
         return;
     }
-    /* The peer's timer may end a handshake that hangs just before ours does. */
-    conn->stalled = (conn->state == LINK_CONN_HANDSHAKING || conn->state == LINK_CONN_ADMITTING) &&
-                    conn->setup.state == LINK_SETUP_DONE &&
-                    uv_timer_get_due_in(&conn->timer) * MS_NS < conn->handshake_timeout_ns / 2;
+    /* The peer's timer may end a handshake that hangs before ours does, above all if ours was raised. */
+    uint64_t patience_ns = min_u64(conn->handshake_timeout_ns, LINK_HANDSHAKE_TIMEOUT_NS_DEFAULT);
+    conn->stalled =
+        (conn->state == LINK_CONN_HANDSHAKING || conn->state == LINK_CONN_ADMITTING) &&
+        conn->setup.state == LINK_SETUP_DONE &&
+        uv_timer_get_due_in(&conn->timer) * MS_NS + patience_ns / 2 < conn->handshake_timeout_ns;
     if (conn->state != LINK_CONN_CLOSING) {
         reason_set(&conn->reason, "%s", reason);
     }
