@@ -7,11 +7,17 @@
 #define TURN_BITS    32u
 #define CLIENTS_BITS 12u
 
-/* roster_load() adds up to three such steps for a missing, bad or old STATUS. An open circuit breaker is worse, then a silent node, then an unavailable function. */
+/*
+ * roster_load() adds up to three such steps for a missing, bad or old STATUS. An open circuit breaker is worse, then a server that
+ * has stalled, then a silent node, then an unavailable function.
+ */
 #define PENALTY_STEP        500u
 #define PENALTY_FAILING     4u
-#define PENALTY_SILENT      5u
-#define PENALTY_UNAVAILABLE 6u
+#define PENALTY_STALLED     5u
+#define PENALTY_SILENT      6u
+#define PENALTY_UNAVAILABLE 7u
+
+#define STALLED_AFTER_NS (3 * MEMBER_STATUS_NS)
 
 struct chooser {
     const struct member *member;
@@ -84,6 +90,19 @@ is_unavailable_here(const struct member *member, struct span function)
            text_list_has(&member->unavailable, function);
 }
 
+/* A server that has stopped sending STATUS and everything else. It stays in service, since a long function may be blocking it. */
+static bool
+has_stalled(const struct chooser *chooser, const struct roster_node *node)
+{
+    if (!node->status.known ||
+        instant_between(node->status.received_at, chooser->now) <= STALLED_AFTER_NS) {
+        return false;
+    }
+    const struct peer *dialed = member_peer(chooser->member, node->dialed);
+    const struct instant since = { chooser->now.ns - STALLED_AFTER_NS };
+    return dialed != NULL && !member_was_heard_since(chooser->member, dialed, since);
+}
+
 static uint64_t
 load_of(void *owner, struct span node_id)
 {
@@ -99,9 +118,10 @@ load_of(void *owner, struct span node_id)
     const struct roster_node *node = found == NULL ? &unknown : found;
     const struct peer *peer = member_peer(member, member_connection(member, node));
     uint64_t clients = node->status.active_clients > 0 ? (uint64_t)node->status.active_clients : 0;
-    uint64_t penalty = is_unavailable(chooser, &node->status) ? PENALTY_UNAVAILABLE
-                       : member_is_silent(member, node, chooser->now)
-                           ? PENALTY_SILENT
+    uint64_t penalty = is_unavailable(chooser, &node->status)         ? PENALTY_UNAVAILABLE
+                       : member_is_silent(member, node, chooser->now) ? PENALTY_SILENT
+                       : has_stalled(chooser, node)
+                           ? PENALTY_STALLED
                            : (roster_load(node, chooser->now) - clients) / PENALTY_STEP;
     return score_of(
         chooser, node_id, penalty, peer == NULL ? (struct peer_load){ 0 } : peer->load, clients);
