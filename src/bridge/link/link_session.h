@@ -311,6 +311,9 @@ struct link_session {
     struct link_retry retry;
     uint64_t retry_asked_ns;    /* by whoever refused us last; 0: nothing was asked */
     struct instant asked_until; /* the end of that pause */
+    uint64_t
+        deferred_pause_ns; /* asked for by a disabled bridge, and due after the other addresses; 0: none */
+    uint32_t dials_before_pause;
     struct instant retry_at;
     uint64_t restart_ns;     /* what our DRAIN announces */
     uint64_t far_restart_ns; /* what the far side's did, on this connection */

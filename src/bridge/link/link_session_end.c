@@ -74,6 +74,28 @@ link_session_recall_end(struct link_session *session)
     memcpy(stats->last_reason, end->reason, sizeof(stats->last_reason));
 }
 
+/*
+ * The requested pause that applies now. A drain or a disabled link may concern only one of the partner's bridges, so each other
+ * address is dialed once before such a pause.
+ */
+static uint64_t
+pause_due_ns(struct link_session *session, uint64_t asked_ns)
+{
+    bool is_disabled = asked_ns > 0 && session->stats.last_error == LINK_ERROR_DISABLED;
+    if (is_disabled && session->deferred_pause_ns == 0) {
+        session->deferred_pause_ns = asked_ns;
+        session->dials_before_pause = session->config.address_count - 1;
+    }
+    if (session->dials_before_pause > 0 && (is_disabled || asked_ns == 0)) {
+        session->dials_before_pause--;
+        return 0;
+    }
+    uint64_t due_ns = max_u64(asked_ns, session->deferred_pause_ns);
+    session->deferred_pause_ns = 0;
+    session->dials_before_pause = 0;
+    return due_ns;
+}
+
 void
 link_session_arm_retry(struct link_session *session, struct instant now)
 {
@@ -95,6 +117,7 @@ link_session_arm_retry(struct link_session *session, struct instant now)
         session->retry_at = instant_after(now, half_ns + prng_below(session->prng, half_ns + 1));
         return;
     }
+    asked_ns = pause_due_ns(session, asked_ns);
     uint64_t pause_ns = link_retry_pause_ns(&session->retry, session->prng, asked_ns);
     session->retry_at = instant_after(now, pause_ns);
     if (asked_ns > 0) {

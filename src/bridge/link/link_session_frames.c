@@ -115,6 +115,8 @@ enter_greeted(
     session->greet_by = INSTANT_NEVER;
     session->ping_at = instant_after(turn->now.mono, session->config.keepalive_ns);
     session->ping_number = 0;
+    session->deferred_pause_ns = 0;
+    session->dials_before_pause = 0;
     stats->up_since = turn->now.mono;
     stats->broke_at = INSTANT_NEVER;
     stats->rtt_ns = 0;

@@ -189,6 +189,26 @@ next_pause_ns(void)
     return instant_between(now.mono, link_session_deadline(&session));
 }
 
+START_TEST(other_address_is_dialed_before_the_pause_of_a_disabled_bridge)
+{
+    const struct link_frame error = { .type = LINK_FRAME_ERROR,
+        .error = { .code = LINK_ERROR_DISABLED, .retry_after_ns = 50 * SEC_NS } };
+    start();
+    open_to(SPAN("eu"), SPAN("eu-1"));
+    hear(&error);
+    ck_assert_uint_le(next_pause_ns(), 3 * BASE_NS);
+    pass_to_deadline();
+    ck_assert_uint_eq(session.address_dialed, 1);
+    if (_i == 0) {
+        refuse("connection refused");
+    } else {
+        open_to(SPAN("eu"), SPAN("eu-2"));
+        hear(&error);
+    }
+    ck_assert_uint_ge(next_pause_ns(), 50 * SEC_NS);
+}
+END_TEST
+
 START_TEST(pause_that_the_far_side_asks_for_is_kept_once)
 {
     start();
@@ -760,6 +780,7 @@ add_greeting_tests(Suite *suite)
     tcase_add_test(tcase, refused_dials_go_on_for_ever_with_jitter);
     tcase_add_test(tcase, dials_that_failed_are_past_when_the_link_is_greeted);
     tcase_add_test(tcase, stable_session_resets_the_pause);
+    tcase_add_loop_test(tcase, other_address_is_dialed_before_the_pause_of_a_disabled_bridge, 0, 2);
     tcase_add_test(tcase, pause_that_the_far_side_asks_for_is_kept_once);
     tcase_add_test(tcase, early_dial_goes_to_the_address_of_the_last_bridge);
     tcase_add_test(tcase, early_dial_waits_for_the_pause_that_the_far_side_asked_for);
