@@ -6,9 +6,10 @@
  *
  *   rib.c          birth and death
  *   rib_provider.c nodes of the cluster that come and go      rib_work.c    sweeping, judging and comparing, in pieces
- *   rib_import.c   from the links to the cluster: candidates  rib_route.c   over which link a call goes
- *   rib_offer.c    the choice among them, for the cluster     rib_decide.c  which of two is better
- *   rib_transit.c  from one link to the others                rib_export.c  from the cluster to the links
+ *   rib_import.c   from the links to the cluster: candidates  rib_offer.c   the choice among them, for the cluster
+ *   rib_transit.c  from one link to the others                rib_route.c   over which link a call goes
+ *   rib_overlap.c  imports beside local functions             rib_decide.c  which of two is better
+ *   rib_export.c   from the cluster to the links
  *   rib_announce.c what sessions are told                     rib_pace.c    not too often
  *   rib_damping.c  imports that come and go                   rib_limits.c  how much a link may bring
  *   rib_report.c   why imports are rejected, in numbers       rib_policy.c  who judges, and the candidate policy
@@ -473,8 +474,6 @@ void rib_offer_add(struct rib *rib, struct rib_offer *offer, struct rib_import *
 void rib_offer_decide(struct rib *rib, struct rib_offer *offer);
 /* Queue the offer when what the cluster sees has to change. It may be freed. */
 void rib_offer_show(struct rib *rib, struct rib_offer *offer);
-/* Whether nodes of the cluster itself leave room for this candidate under its name. */
-bool rib_may_offer(const struct rib *rib, const struct rib_import *import);
 /* A node of the cluster that provides the name came or went. */
 void rib_reconsider_name(struct rib *rib, struct rib_name *name);
 void rib_free_offers(struct rib *rib);
@@ -487,6 +486,9 @@ struct rib_service *rib_service_hold(
     struct rib *rib, const struct advertisement *facts, const struct rib_import *import);
 void rib_service_release(struct rib *rib, struct rib_service *service);
 void rib_free_exports(struct rib *rib);
+
+/* rib_overlap.c: whether nodes of the cluster itself leave room for this candidate under its name. */
+bool rib_may_offer(const struct rib *rib, const struct rib_import *import);
 
 /* rib_route.c: as rib_route(), but without its caches, so also while the offer is changing. NULL: all are excluded. */
 const struct rib_import *rib_route_uncached(

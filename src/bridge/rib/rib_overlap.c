@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * rib_overlap.c - imports whose name the cluster serves too.
+ *
+ * While a node of the cluster itself serves a name, `overlap` of the import's policy (policy.h) says whether the import
+ * is offered beside it. An import with another version or further resources is always offered, as a fallback.
+ */
+#include "bridge/rib/rib_state.h"
+
+/* Whether calls that a local provider of the name can serve must stay local. */
+static bool
+defers_to_local(const struct rib *rib, const struct rib_import *import, const struct rib_name *name)
+{
+    if (name->providers == 0) {
+        return false;
+    }
+    switch (policy_settings(rib_link_of(rib, import->session)->policy)->overlap) {
+    case POLICY_OVERLAP_PREFER_LOCAL:
+        return true;
+    case POLICY_OVERLAP_FAILOVER:
+        return rib->config.is_served == NULL ||
+               rib->config.is_served(rib->config.owner, identity_name(name->identity));
+    case POLICY_OVERLAP_BALANCE:
+        return false;
+    }
+    return true;
+}
+
+/* Whether a local function matches every call that the import matches. With another id it excludes the import altogether. */
+static bool
+is_covered(const struct rib_import *import, const struct rib_name *name)
+{
+    const struct advertisement far = rib_import_out(import);
+    for (const struct rib_service *service = name->services; service != NULL;
+         service = service->next_of_name) {
+        const struct advertisement local = kept_view(&service->facts);
+        if (!span_equal(local.identity.function_id, far.identity.function_id) ||
+            (version_compare(local.identity.version, far.identity.version) == 0 &&
+                text_list_includes(&local.resources, &far.resources))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+rib_may_offer(const struct rib *rib, const struct rib_import *import)
+{
+    const struct rib_name *name = import->offer->name;
+    return !defers_to_local(rib, import, name) || !is_covered(import, name);
+}
+
+bool
+rib_offer_is_fallback(const struct rib *rib, const struct rib_offer *offer)
+{
+    return offer->chosen != NULL && defers_to_local(rib, offer->chosen, offer->name);
+}
