@@ -97,9 +97,9 @@ struct call_inbound {
 /* RECALL frames, by which the bridge has asked a hub to return the call. */
 struct call_recall {
     uint8_t count;
-    bool is_recent;         /* the call has made no attempt since the last one */
-    uint32_t session;       /* of the last one */
-    struct instant next_at; /* no other is sent before */
+    bool is_recent;         /* the call has made no attempt since the last RECALL */
+    uint32_t session;       /* that got the last RECALL */
+    struct instant next_at; /* the earliest time for the next RECALL */
 };
 
 /* The current attempt, or the last one. */

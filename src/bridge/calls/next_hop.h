@@ -63,10 +63,10 @@ struct hop {
 struct hop next_hop_choose(
     const struct bridge *bridge, const struct call *call, struct arena *scratch);
 
-/* Of a call that is open on an unreachable route: whether another session, a sibling or its caller has a working one. */
+/* Whether a call that waits at a hub could take a working route instead: over another session, a sibling or its caller. */
 bool next_hop_avoids_hub(
     const struct bridge *bridge, const struct call *call, struct arena *scratch);
-/* The hop of a recalled call that the better hop has not admitted: the hub again, which is to hold it. */
+/* The hop back to the hub from which the call was recalled, for use when the other route refuses the call. */
 struct hop next_hop_return_to_hub(const struct bridge *bridge, const struct call *call);
 
 /* How long a held call waits before it asks its siblings again. Their hidden imports raise no event here. */

@@ -182,7 +182,7 @@ struct link_session_stats {
     struct link_traffic traffic;
     struct link_progress socket; /* of the current connection */
     struct instant up_since;     /* meaningful while SYNCING, UP or DRAINING */
-    struct instant began_at;     /* likewise; a resumed session keeps it */
+    struct instant began_at;     /* the start of the session; a resumption keeps it */
     struct instant heard_at;     /* last frame received */
     struct instant broke_at;     /* the last connection that was greeted; see link_session_fall() */
     struct wall far_certificate_end; /* of the last connection; .ns == 0: there was none */
@@ -311,8 +311,8 @@ struct link_session {
     struct link_retry retry;
     uint64_t retry_asked_ns;    /* by whoever refused us last; 0: nothing was asked */
     struct instant asked_until; /* the end of that pause */
-    uint64_t
-        deferred_pause_ns; /* asked for by a disabled bridge, and due after the other addresses; 0: none */
+    /* The pause that a disabled bridge has asked for. It begins after the other addresses were dialed. 0: none. */
+    uint64_t deferred_pause_ns;
     uint32_t dials_before_pause;
     struct instant retry_at;
     uint64_t restart_ns;     /* what our DRAIN announces */

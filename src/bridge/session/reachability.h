@@ -64,7 +64,7 @@ void reachability_interrupt(struct reachability *reachability);
 void reachability_end_interruption(struct reachability *reachability);
 /* The remote bridge has announced a route as unreachable. */
 void reachability_note_lost_route(struct bridge *bridge, struct session *session);
-/* A call is open on such a route, so the remote bridge may hold it. */
+/* A call is open on an unreachable route, so the remote bridge may hold it. */
 void reachability_note_waiting_call(struct bridge *bridge, struct session *session);
 
 /* The session has ended or stalled without warning. */
