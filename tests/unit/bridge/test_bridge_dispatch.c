@@ -366,21 +366,28 @@ START_TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
 }
 END_TEST
 
-START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
+/* A call waits at eu-2, and is recalled when eu-1 announces a route. `first`: the import rule of the link to eu-1. */
+static void
+recall_from_second_hub(const struct policy_rule_source *first)
 {
-    static const struct policy_rule_source tiny[] = {
-        { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
-    };
     struct rib_route lost = behind;
     lost.unreachable = true;
     rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, tiny);
+    open_links(through, first);
     rejoin(EU_2, RECALL_FEATURES);
     announce(EU_2, 2, lost);
     rig_peer_call(&rig, node, "f", "[1]");
     announce(EU_1, 2, behind);
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
+}
+
+START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
+{
+    static const struct policy_rule_source tiny[] = {
+        { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
+    };
+    recall_from_second_hub(tiny);
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
@@ -400,15 +407,7 @@ END_TEST
 
 START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
 {
-    struct rib_route lost = behind;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, all);
-    rejoin(EU_2, RECALL_FEATURES);
-    announce(EU_2, 2, lost);
-    rig_peer_call(&rig, node, "f", "[1]");
-    announce(EU_1, 2, behind);
-    rig_pass(&rig, 600 * MS_NS);
+    recall_from_second_hub(all);
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
     refuse_unexecuted(EU_1, CALL_OVERLOADED);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
