@@ -24,6 +24,9 @@
 /* A partner's bridge tells all siblings that it is degraded, and their changed claims follow a moment later. */
 #define CLAIM_LAG_NS (500 * MS_NS)
 
+/* A silent sibling that speaks again causes no event. Until an election notices it, two bridges may carry. */
+#define SILENT_CARRIER_POLL_NS (100 * MS_NS)
+
 /* Elections are held each second. A bridge that has missed them for so long was stopped, and may have been replaced. */
 #define STALL_NS (3 * SEC_NS)
 
@@ -222,6 +225,8 @@ survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct ins
         if (claim->carries && !instant_reached(counts_until, bridge->now.mono)) {
             keep_lower(&survey.carrier, url);
             *due = instant_earlier(*due, counts_until);
+        } else if (claim->carries && member_connected(bridge->member, url)) {
+            *due = instant_earlier(*due, instant_after(bridge->now.mono, SILENT_CARRIER_POLL_NS));
         }
         if (claim->able && is_present) {
             keep_lower(&survey.able, url);
