@@ -310,6 +310,7 @@ struct link_session {
     uint64_t keepalive_next_ns; /* config.keepalive_ns from the next HELLO on */
     struct link_retry retry;
     uint64_t retry_asked_ns;    /* by whoever refused us last; 0: nothing was asked */
+    bool was_asked_on_dial;     /* that request came on a connection that we had dialed */
     struct instant asked_until; /* the end of that pause */
     /* The pause that a disabled bridge has asked for. It begins after the other addresses were dialed. 0: none. */
     uint64_t deferred_pause_ns;

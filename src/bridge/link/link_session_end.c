@@ -76,7 +76,7 @@ link_session_recall_end(struct link_session *session)
 
 /*
  * The requested pause that applies now. A drain or a disabled link may concern only one of the partner's bridges, so each other
- * address is dialed once before such a pause.
+ * address is dialed once before such a pause. The address of a bridge that has dialed us is unknown, so all are dialed then.
  */
 static uint64_t
 pause_due_ns(struct link_session *session, uint64_t asked_ns)
@@ -84,7 +84,8 @@ pause_due_ns(struct link_session *session, uint64_t asked_ns)
     bool is_disabled = asked_ns > 0 && session->stats.last_error == LINK_ERROR_DISABLED;
     if (is_disabled && session->deferred_pause_ns == 0) {
         session->deferred_pause_ns = asked_ns;
-        session->dials_before_pause = session->config.address_count - 1;
+        session->dials_before_pause =
+            session->config.address_count - (session->was_asked_on_dial ? 1 : 0);
     }
     if (session->dials_before_pause > 0 && (is_disabled || asked_ns == 0)) {
         session->dials_before_pause--;

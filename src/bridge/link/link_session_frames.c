@@ -76,6 +76,7 @@ receive_error(
         note_displaced(session, turn->now.mono);
     }
     session->retry_asked_ns = error->retry_after_ns;
+    session->was_asked_on_dial = session->dialed;
     link_session_note_end(session, code, SPAN("the far side says"), text);
     session->stats.ended_far = true;
     /* A bridge that has disabled the link has forgotten our suspended session, so its calls need not wait. */

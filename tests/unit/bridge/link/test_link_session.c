@@ -209,6 +209,27 @@ START_TEST(other_address_is_dialed_before_the_pause_of_a_disabled_bridge)
 }
 END_TEST
 
+START_TEST(every_address_is_dialed_before_the_pause_of_a_disabled_bridge_that_dialed_us)
+{
+    const struct link_frame error = { .type = LINK_FRAME_ERROR,
+        .error = { .code = LINK_ERROR_DISABLED, .retry_after_ns = 50 * SEC_NS } };
+    start();
+    refuse("connection refused");
+    accept();
+    hear(&error);
+    uint32_t dialed_addresses = 0;
+    for (uint32_t i = 0; i < 2; i++) {
+        ck_assert_uint_lt(next_pause_ns(), 50 * SEC_NS);
+        pass_to_deadline();
+        dialed_addresses |= 1u << session.address_dialed;
+        open_to(SPAN("eu"), SPAN("eu-1"));
+        hear(&error);
+    }
+    ck_assert_uint_eq(dialed_addresses, 3);
+    ck_assert_uint_ge(next_pause_ns(), 50 * SEC_NS);
+}
+END_TEST
+
 START_TEST(pause_that_the_far_side_asks_for_is_kept_once)
 {
     start();
@@ -781,6 +802,8 @@ add_greeting_tests(Suite *suite)
     tcase_add_test(tcase, dials_that_failed_are_past_when_the_link_is_greeted);
     tcase_add_test(tcase, stable_session_resets_the_pause);
     tcase_add_loop_test(tcase, other_address_is_dialed_before_the_pause_of_a_disabled_bridge, 0, 2);
+    tcase_add_test(
+        tcase, every_address_is_dialed_before_the_pause_of_a_disabled_bridge_that_dialed_us);
     tcase_add_test(tcase, pause_that_the_far_side_asks_for_is_kept_once);
     tcase_add_test(tcase, early_dial_goes_to_the_address_of_the_last_bridge);
     tcase_add_test(tcase, early_dial_waits_for_the_pause_that_the_far_side_asked_for);
