@@ -90,13 +90,25 @@ dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct ca
     return taken;
 }
 
+bool
+dispatch_return_to_hub(struct bridge *bridge, struct call *call, const struct hop *refused)
+{
+    if (call->recall.count == 0 || refused->step == HOP_STEP_GIVE_BACK) {
+        return false;
+    }
+    struct call_error unused;
+    struct hop hop = next_hop_return_to_hub(bridge, call);
+    return dispatch_to(bridge, call, &hop, &unused);
+}
+
 void
 dispatch_call(struct bridge *bridge, struct call *call)
 {
     struct call_error error;
     struct hop hop = dispatch_choose(bridge, call);
-    bool taken =
-        dispatch_to(bridge, call, &hop, &error) || outbound_return(bridge, call, SESSION_NONE);
+    bool taken = dispatch_to(bridge, call, &hop, &error) ||
+                 outbound_return(bridge, call, SESSION_NONE) ||
+                 dispatch_return_to_hub(bridge, call, &hop);
     if (taken && call->copy == NULL) {
         call->request = NULL; /* it was borrowed for this step */
     } else if (!taken) {

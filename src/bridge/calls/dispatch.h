@@ -12,6 +12,13 @@ struct hop dispatch_choose(struct bridge *bridge, const struct call *call);
 MUST_CHECK bool dispatch_to(
     struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error);
 
+/*
+ * A recall must not cost the call its place at the hub, so the call goes back there if the better hop has refused it.
+ * false: the call is as it was.
+ */
+MUST_CHECK bool dispatch_return_to_hub(
+    struct bridge *bridge, struct call *call, const struct hop *refused);
+
 /* Send, hold or refuse a call that is new or held. It may have ended afterwards. */
 void dispatch_call(struct bridge *bridge, struct call *call);
 

@@ -35,15 +35,6 @@ is_declined(const struct call_error *error)
     return error->not_run && (error->code == CALL_LINK_DOWN || error->code == CALL_DRAINING);
 }
 
-/* A recall must not cost the call its place at the hub, so it goes back there if the better hop does not admit it. */
-static bool
-return_to_hub(struct bridge *bridge, struct call *call)
-{
-    struct call_error unused;
-    struct hop hop = next_hop_return_to_hub(bridge, call);
-    return dispatch_to(bridge, call, &hop, &unused);
-}
-
 /* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
 static bool
 try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
@@ -88,11 +79,13 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         }
         return true;
     }
-    if (call->recall.count > 0 && attempt == ATTEMPT_NOT_RUN && hop.step != HOP_STEP_GIVE_BACK &&
-        return_to_hub(bridge, call)) {
+    if (attempt == ATTEMPT_NOT_RUN && dispatch_return_to_hub(bridge, call, &hop)) {
         return true;
     }
-    copy->tried_count = tried_before;
+    /* The call may go on waiting for an earlier attempt. It must then remember a refusal that is final for this session. */
+    if (attempt != ATTEMPT_NOT_RUN || is_declined(error)) {
+        copy->tried_count = tried_before;
+    }
     call->may_have_run = ran_before;
     return false;
 }

@@ -20,6 +20,9 @@ static const struct policy_rule_source through[] = {
 static const struct policy_rule_source preferring[] = {
     { .id = T("all"), .has_preference = true, .preference = 200, .action = POLICY_ACCEPT },
 };
+static const struct policy_rule_source tiny[] = {
+    { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
+};
 
 static const struct rib_route plain = { .route_id = 1, .name = "f" };
 static const struct rib_route idempotent = { .route_id = 1,
@@ -384,9 +387,6 @@ recall_from_second_hub(const struct policy_rule_source *first)
 
 START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
 {
-    static const struct policy_rule_source tiny[] = {
-        { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
-    };
     recall_from_second_hub(tiny);
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
@@ -411,6 +411,57 @@ START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
     refuse_unexecuted(EU_1, CALL_OVERLOADED);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+}
+END_TEST
+
+START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
+{
+    const struct rib_route over_ap = {
+        .route_id = 1, .name = "f", .origin = T("sa"), .path = LIST(T("sa"), T("ap"))
+    };
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, tiny);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    rig_peer_call(&rig, node, "f", "[1]");
+    announce(AP, 2, over_ap);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
+    cut(AP);
+    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+
+    announce(EU_1, 2, behind);
+    rig_pass(&rig, 100 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+}
+END_TEST
+
+START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
+{
+    struct rib_route working = behind;
+    working.tags = idempotent.tags;
+    struct rib_route lost = working;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    const struct link_reply result = { .call_id = far_called(far[EU_2])->call_id,
+        .body = SPAN("2") };
+    announce(EU_1, 2, working);
+    rig_pass(&rig, 600 * MS_NS);
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    rig_pass(&rig, 1200 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 0);
+    rig_far_send(
+        &rig, far[EU_2], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = result });
+    ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
 }
 END_TEST
 
@@ -740,6 +791,8 @@ main(void)
     tcase_add_loop_test(tcase, call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2);
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_refuses_it);
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded);
+    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
+    tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
     tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
     tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
