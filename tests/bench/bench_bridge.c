@@ -136,12 +136,11 @@ send_offer(struct end *end, const char *name, const char *tag)
 
 /* As a server of the reference does: over the connection that it has dialed. */
 static void
-answer(struct span message, struct span id)
+answer(struct end *dialed, struct span url, struct span message, struct span id)
 {
     static size_t hints[2];
     struct span caller = to_quote(find(message, SPAN("\"reply_to\":\""), &hints[0]));
     struct span argument = to_quote(find(message, SPAN("\"args\":[\""), &hints[1]));
-    struct span url = span_from_text(own_url);
     const struct span parts[] = {
         SPAN("{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\""),
         id,
@@ -165,7 +164,7 @@ answer(struct span message, struct span id)
         url,
         SPAN("\"]}}}"),
     };
-    put_frame(&ends.list[0].out, true, WS_FRAME_BINARY, parts, COUNT_OF(parts));
+    put_frame(&dialed->out, true, WS_FRAME_BINARY, parts, COUNT_OF(parts));
 }
 
 /* Loading. */
@@ -223,6 +222,13 @@ take_answer(struct end *end, struct span message, struct span id)
 {
     static size_t hint;
     bool ok = find(message, SPAN("\"success\":true"), &hint).size > 0;
+    if (!ok && contains(message, "\"kind\":\"rpc-request\"")) {
+        /* A bridge checks its members, and asks them for their services. */
+        char url[sizeof(own_url)];
+        snprintf(url, sizeof(url), "ws://127.0.0.1:%d", port_of(end));
+        answer(end, span_from_text(url), message, to_quote(id));
+        return;
+    }
     if (!ok && load.failed == 0) {
         fprintf(stderr, "first failure: %.*s\n", SPAN_ARGS(message));
     }
@@ -257,7 +263,7 @@ take_message(struct end *end, struct span message)
     if (span_starts_with(message, SPAN("{\"role\":\"fabric-message\""))) {
         struct span id = find(message, SPAN("\"request_id\":\""), &hint);
         if (serves) {
-            answer(message, to_quote(id));
+            answer(&ends.list[0], span_from_text(own_url), message, to_quote(id));
         } else {
             take_answer(end, message, id);
         }
