@@ -251,6 +251,22 @@ has_far_chain(const struct admin_source *source, struct span name)
     return name.size == 0;
 }
 
+static bool
+is_about_to_resolve(const struct alert *alert)
+{
+    return alert->state == ALERT_FIRING && !alert->is_found;
+}
+
+static bool
+has_alert_to_resolve(const struct alert_book *book)
+{
+    const struct alert *alert = alert_next(&book->now, NULL);
+    while (alert != NULL && !is_about_to_resolve(alert)) {
+        alert = alert_next(&book->now, alert);
+    }
+    return alert != NULL;
+}
+
 /* The certificates, connection, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
 static void
 keep_alerts(const struct round *round, const struct bridge_link_stats *link)
@@ -261,7 +277,7 @@ keep_alerts(const struct round *round, const struct bridge_link_stats *link)
     struct alert *alert = NULL;
     reason_set(&part, ":%.*s:", SPAN_ARGS(name));
     while ((alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
-        if (alert->state != ALERT_FIRING || alert->is_found) {
+        if (!is_about_to_resolve(alert)) {
             continue;
         }
         const struct span condition = span_from_text(alert->condition);
@@ -326,7 +342,7 @@ admin_alerts_run_round(struct admin_bridge *admin, struct now now)
     }
     admin_topics_notice(admin, now);
     findings_end_round(admin);
-    if (alerts->config->enabled) {
+    if (alerts->config->enabled && has_alert_to_resolve(&alerts->book)) {
         const struct round all_links = {
             .admin = admin, .rule = &(struct config_alert){ 0 }, .now = now
         };

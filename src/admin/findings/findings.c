@@ -14,10 +14,10 @@ findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
     json_decref(findings->list);
-    json_decref(findings->series);
     *findings = (struct findings){
         .list = json_array(),
         .series = json_object(),
+        .series_before = findings->series,
         .notes = json_object(),
         .notes_before = findings->notes,
         .known_partners = findings->known_partners,
@@ -186,6 +186,8 @@ findings_end_round(struct admin_bridge *admin)
     }
     json_decref(findings->notes_before);
     findings->notes_before = NULL;
+    json_decref(findings->series_before);
+    findings->series_before = NULL;
     counter_log_end_round(&findings->counters);
     findings->is_incomplete = json_memory_has_failed();
 }

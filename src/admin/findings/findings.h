@@ -138,9 +138,10 @@ const char *finding_severity_name(enum finding_severity severity);
 #define FINDINGS_OF_KIND_MAX 20u
 
 struct findings {
-    json_t *list;       /* the items of /v1/findings that are about this bridge */
-    bool is_incomplete; /* the last round has lacked memory */
-    json_t *series;     /* of mpreg_findings; findings_metrics.c */
+    json_t *list;          /* the items of /v1/findings that are about this bridge */
+    bool is_incomplete;    /* the last round has lacked memory */
+    json_t *series;        /* of mpreg_findings; findings_metrics.c */
+    json_t *series_before; /* the same of the previous round */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
     json_t *notes_before; /* the same of the previous round */

@@ -11,11 +11,16 @@ findings_count_series(
     struct reason key;
     reason_set(&key, "%s %s %.*s", id, explained_by == NULL ? "" : explained_by,
         SPAN_ARGS(finding->subject));
-    if (json_object_get(findings->series, key.text) == NULL) {
-        (void)json_object_set_new_nocheck(findings->series, key.text,
-            json_pack("{s:s,s:o,s:o,s:s?}", "id", id, "link", admin_text(finding->link), "subject",
-                admin_text(finding->subject), "explained_by", explained_by));
+    if (json_object_get(findings->series, key.text) != NULL) {
+        return;
     }
+    /* A hub may have a thousand lasting findings, and building their labels each second would stall its calls. */
+    json_t *before = json_object_get(findings->series_before, key.text);
+    bool is_unchanged = before != NULL && span_equal(admin_get_span(before, "link"), finding->link);
+    (void)json_object_set_new_nocheck(findings->series, key.text,
+        is_unchanged ? json_incref(before)
+                     : json_pack("{s:s,s:o,s:o,s:s?}", "id", id, "link", admin_text(finding->link),
+                           "subject", admin_text(finding->subject), "explained_by", explained_by));
 }
 
 static bool
