@@ -98,7 +98,7 @@ dispatch_return_to_hub(struct bridge *bridge, struct call *call, const struct ho
     }
     struct call_error unused;
     struct hop hop = next_hop_return_to_hub(bridge, call);
-    return dispatch_to(bridge, call, &hop, &unused);
+    return hop.rank != HOP_EXPECTED && dispatch_to(bridge, call, &hop, &unused);
 }
 
 void

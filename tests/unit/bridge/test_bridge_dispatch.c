@@ -414,7 +414,9 @@ START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
 }
 END_TEST
 
-START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
+/* The call was recalled from eu-2, and is held for ap. The rule of the link to eu-1 refuses it. */
+static struct span
+hold_recalled_call(void)
 {
     const struct rib_route over_ap = {
         .route_id = 1, .name = "f", .origin = T("sa"), .path = LIST(T("sa"), T("ap"))
@@ -425,18 +427,33 @@ START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
     open_links(through, tiny);
     rejoin(EU_2, RECALL_FEATURES);
     announce(EU_2, 2, lost);
-    rig_peer_call(&rig, node, "f", "[1]");
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
     announce(AP, 2, over_ap);
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
     cut(AP);
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+    return call;
+}
 
+START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
+{
+    hold_recalled_call();
     announce(EU_1, 2, behind);
     rig_pass(&rig, 100 * MS_NS);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+}
+END_TEST
+
+START_TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
+{
+    struct span call = hold_recalled_call();
+    cut(EU_2);
+    announce(EU_1, 2, behind);
+    rig_pass(&rig, 100 * MS_NS);
+    ck_assert_uint_gt(rig_peer_answered(&rig, node, call)->error.size, 0);
 }
 END_TEST
 
@@ -792,6 +809,7 @@ main(void)
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_refuses_it);
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded);
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
+    tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
     tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
     tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
     tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
