@@ -61,7 +61,8 @@ admin_blocks_poll_start(struct admin_bridge *admin, struct instant now)
         blocks->is_unconfirmed = !is_complete;
         return;
     }
-    if (!is_complete && !instant_reached(blocks->wait_until, now)) {
+    if (!is_complete && !instant_reached(blocks->wait_until, now) &&
+        !admin_siblings_is_wait_futile(admin)) {
         return;
     }
     if (!is_complete) {

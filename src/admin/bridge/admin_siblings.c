@@ -410,10 +410,9 @@ knows_members(const struct admin_bridge *admin)
     return failed_count >= seeds.count;
 }
 
-bool
-admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names)
+static void
+add_awaited_siblings(const struct admin_bridge *admin, struct reason *names)
 {
-    reason_set(names, "%s", admin->tls == NULL || knows_members(admin) ? "" : "the cluster");
     SIBLINGS_EACH (i, &admin->siblings) {
         const json_t *entry = admin->siblings.slots[i].entry;
         if (!has_answered(entry) && !has_moved(admin, entry) &&
@@ -434,7 +433,22 @@ admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *nam
             reason_add(names, "%s%s", names->text[0] == '\0' ? "" : ", ", name);
         }
     }
+}
+
+bool
+admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names)
+{
+    reason_set(names, "%s", admin->tls == NULL || knows_members(admin) ? "" : "the cluster");
+    add_awaited_siblings(admin, names);
     return names->text[0] != '\0';
+}
+
+bool
+admin_siblings_is_wait_futile(const struct admin_bridge *admin)
+{
+    struct reason names = { "" };
+    add_awaited_siblings(admin, &names);
+    return names.text[0] == '\0' && member_has_only_stale_servers(bridge_member(admin->bridge));
 }
 
 void

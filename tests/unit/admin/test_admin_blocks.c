@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "core/member/member_state.h"
 #include "host/loop/runtime_state.h"
 #include "tests/support/admin_world.h"
 
@@ -13,13 +14,19 @@ static struct runtime runtime;
 static max_align_t tls_context;
 
 static void
-start_in_a_cluster(void)
+start_alone(void)
 {
     admin_us.admin.runtime = &runtime;
     admin_us.admin.log = &rig->log;
     admin_us.tls = (void *)&tls_context;
     ck_assert(admin_blocks_begin(&admin_us, "/nonexistent/bridge.yaml"));
     rig_start(rig);
+}
+
+static void
+start_in_a_cluster(void)
+{
+    start_alone();
     us_node = rig_peer_join(rig, US, "ws://us-n:1");
     ck_assert_int_eq(admin_us.blocks.is_waiting, true);
 }
@@ -59,6 +66,27 @@ START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
 }
 END_TEST
 
+/* test_member_stale_dial.c shows how a server gets into that state. */
+START_TEST(a_server_that_sends_to_the_replaced_process_is_not_awaited)
+{
+    bool expects_sibling = _i == 1;
+    start_alone();
+    struct rig_peer server = {
+        .bridge = US, .url = SPAN("ws://us-s:1"), .conn = rig_client_connect(rig, US)
+    };
+    rig_peer_status(rig, &server);
+    if (expects_sibling) {
+        ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
+    }
+    ck_assert(waits_after(0));
+    const struct member *member = bridge_member(admin_us.bridge);
+    const struct roster_node *node = roster_find(&member->roster, server.url);
+    member_peer(member, node->inbound)->stale_dial = STALE_DIAL_PROVEN;
+    ck_assert_int_eq(waits_after(0), expects_sibling);
+    ck_assert_int_eq(admin_us.blocks.is_unconfirmed, !expects_sibling);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -67,6 +95,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, end_blocks);
     tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
     tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
+    tcase_add_loop_test(tcase, a_server_that_sends_to_the_replaced_process_is_not_awaited, 0, 2);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

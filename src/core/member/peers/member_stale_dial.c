@@ -121,7 +121,7 @@ check(struct member *member, struct peer *peer)
         member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID));
         member_send_status_as(member, peer->conn, SPAN(PROBE_ID));
     } else if (!sends && !has_offers(member)) {
-        check_later(member, peer, STALE_DIAL_ANSWERED);
+        check_later(member, peer, STALE_DIAL_PROVEN);
     } else if (may_repair(member, peer)) {
         if (sends) {
             peer->to_be_replaced = true;
@@ -151,6 +151,20 @@ member_stale_dial_due(struct member *member)
             member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
         }
     }
+}
+
+bool
+member_has_only_stale_servers(const struct member *member)
+{
+    bool has_server = false;
+    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
+        const struct peer *peer = member->peers[slot];
+        if (peer_is_up(peer) && peer->stale_dial != STALE_DIAL_PROVEN) {
+            return false;
+        }
+        has_server |= peer_is_up(peer);
+    }
+    return has_server;
 }
 
 struct instant

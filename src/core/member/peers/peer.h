@@ -60,6 +60,7 @@ enum stale_dial {
     STALE_DIAL_WATCHED, /* our connection has just come up */
     STALE_DIAL_PROBED,
     STALE_DIAL_ANSWERED, /* the server has answered the probe, on some connection */
+    STALE_DIAL_PROVEN, /* none of our connections has the answer; the GOODBYE waits for our offers */
 };
 
 /* Whether a server has read the advertisements on the connection that it dialed (member_ordering.c). */

@@ -115,7 +115,9 @@ START_TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
 {
     start(true);
     probe_in_vain();
+    ck_assert(!member_has_only_stale_servers(rig.member));
     ck_assert_uint_eq(goodbyes(), 0);
+    ck_assert(member_has_only_stale_servers(rig.member));
     ck_assert_uint_gt(member_catalog_pending_until(rig.member).ns, rig.now.mono.ns);
     rig_offer(&rig, "own.f", &rig);
     rig_flush(&rig);
