@@ -146,7 +146,8 @@ class Server:
     def query_catalog(self, query):
         if query["entry_type"] != "topics":
             raise ValueError("the stand-in lists only topics with catalog_query")
-        return serial_services.page(self.topics.entries(), query)
+        tags = set(query.get("tags", ()))
+        return serial_services.page([entry for entry in self.topics.entries() if tags <= set(entry["tags"])], query)
 
     def list_functions(self, query):
         return {"items": [{"identity": entry["identity"], "node_id": entry["node_id"]} for entry in self.endpoints()

@@ -74,7 +74,18 @@ class BridgeInPod(ServerFederations):
     def await_whole(self):
         self.us.await_offers(self.near, "eu.same")
         self.eu.await_offers(self.far, "us.same")
-        self.near.await_fact("peer.up", direction="accepted")
+        self.near.await_fact("peer.up", direction="accepted", peer=self.us.url)
+
+
+class SiblingOfPod(BridgeInPod):
+    def _describe(self):
+        super()._describe()
+        self.sibling, _ = self.bridge_pair(2, [self.us], [self.eu], RULES)
+
+    def await_whole(self):
+        super().await_whole()
+        self.us.await_offers(self.sibling, "eu.same")
+        self.sibling.await_dialed(self.near)
 
 
 class ReplacedBridgeTest(unittest.TestCase):
@@ -88,3 +99,21 @@ class ReplacedBridgeTest(unittest.TestCase):
         await_that("the export", lambda: world.near.link("eu")["functions"]["exported"])
         self.assertEqual((world.us.call("eu.same", 1), world.eu.call("us.same", 2)), (1, 2))
         self.assertEqual(world.far.metric("mpreg_prunes_total", reason="withdrawn"), 0)
+        self.assertEqual(world.near.facts("blocks.unconfirmed"), [])
+
+    def test_a_new_process_without_state_does_not_serve_a_partner_that_its_sibling_has_blocked(self):
+        """Only the server can name the sibling, and it sends its snapshot to the old process."""
+        self.world = world = SiblingOfPod()
+        self.addCleanup(world.close)
+        world.ctl_ok("--admin", world.sibling.admin_url, "--token-file", world.token_file, "link", "disable", "eu", "--all")
+        new = world.pod.replace()
+        new.await_fact("partner.blocked", federation="eu")
+        new.await_link("eu", "disabled")
+        self.assertEqual(new.facts("link.up"), [])
+        self.assertEqual(new.facts("blocks.unconfirmed"), [])
+
+        world.ctl_ok("--admin", world.sibling.admin_url, "--token-file", world.token_file, "link", "enable", "eu", "--all")
+        new.await_fact("peer.stale_dial")
+        world.sibling.stop()
+        await_that("the export", lambda: new.link("eu")["functions"]["exported"])
+        self.assertEqual(world.eu.call("us.same", 2), 2)

@@ -61,8 +61,7 @@ admin_blocks_poll_start(struct admin_bridge *admin, struct instant now)
         blocks->is_unconfirmed = !is_complete;
         return;
     }
-    if (!is_complete && !instant_reached(blocks->wait_until, now) &&
-        !admin_siblings_is_wait_futile(admin)) {
+    if (!is_complete && !instant_reached(blocks->wait_until, now)) {
         return;
     }
     if (!is_complete) {

@@ -389,6 +389,9 @@ static bool
 knows_members(const struct admin_bridge *admin)
 {
     struct member *member = bridge_member(admin->bridge);
+    if (member_has_bridge_list(member)) {
+        return true;
+    }
     struct member_node node;
     bool is_connected = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
@@ -410,9 +413,10 @@ knows_members(const struct admin_bridge *admin)
     return failed_count >= seeds.count;
 }
 
-static void
-add_awaited_siblings(const struct admin_bridge *admin, struct reason *names)
+bool
+admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names)
 {
+    reason_set(names, "%s", admin->tls == NULL || knows_members(admin) ? "" : "the cluster");
     SIBLINGS_EACH (i, &admin->siblings) {
         const json_t *entry = admin->siblings.slots[i].entry;
         if (!has_answered(entry) && !has_moved(admin, entry) &&
@@ -433,22 +437,7 @@ add_awaited_siblings(const struct admin_bridge *admin, struct reason *names)
             reason_add(names, "%s%s", names->text[0] == '\0' ? "" : ", ", name);
         }
     }
-}
-
-bool
-admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names)
-{
-    reason_set(names, "%s", admin->tls == NULL || knows_members(admin) ? "" : "the cluster");
-    add_awaited_siblings(admin, names);
     return names->text[0] != '\0';
-}
-
-bool
-admin_siblings_is_wait_futile(const struct admin_bridge *admin)
-{
-    struct reason names = { "" };
-    add_awaited_siblings(admin, &names);
-    return names.text[0] == '\0' && member_has_only_stale_servers(bridge_member(admin->bridge));
 }
 
 void

@@ -86,9 +86,6 @@ uint64_t admin_siblings_want_round(struct admin_siblings *siblings);
 /* Name those whose answer a starting bridge still lacks: the cluster, and known or expected siblings. false: there are none. */
 bool admin_siblings_name_awaited(const struct admin_bridge *admin, struct reason *names);
 
-/* Whether only the cluster is awaited, and it cannot answer before a link has brought functions. */
-bool admin_siblings_is_wait_futile(const struct admin_bridge *admin);
-
 /* After each step of the bridge. */
 void admin_siblings_notice(struct admin_bridge *admin, struct instant now);
 /* After the loop. */

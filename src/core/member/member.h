@@ -524,11 +524,8 @@ bool member_has_provider(const struct member *member);
  */
 bool member_has_met_bridges(const struct member *member);
 
-/*
- * Whether all connected members are servers that still send to an earlier process with our URL. They tell us nothing until we have
- * offers, because only then are they made to dial again.
- */
-bool member_has_only_stale_servers(const struct member *member);
+/* Whether a server whose snapshot went to an earlier process with our URL has listed the cluster's bridges on request. */
+bool member_has_bridge_list(const struct member *member);
 
 /* Until then a server that is up may not have told its functions yet. */
 struct instant member_catalog_pending_until(const struct member *member);

@@ -289,7 +289,9 @@ handle(struct member *member, struct peer *peer, const struct received *received
         break;
     case PEER_ANSWERS:
         member_take_probe_answer(member, peer, received->envelope.u);
-        note_answer(member, peer, &received->envelope);
+        if (!member_take_bridge_list(member, peer, &received->envelope)) {
+            note_answer(member, peer, &received->envelope);
+        }
         break;
     case PEER_NOTHING:
         break;

@@ -127,6 +127,7 @@ struct member {
     struct wall started_wall;
     bool former_withdrawn;
     bool is_listed;
+    bool has_bridge_list;
     struct member_stats stats;
 };
 
@@ -316,6 +317,9 @@ void member_gossip(struct member *member, struct peer *peer, const struct envelo
 /* Count and log a gossip message that cannot be read as a whole. */
 void member_drop_gossip(
     struct member *member, const struct peer *peer, const struct message_fault *fault);
+/* The descriptor of another node, as `peer` reports it. false: it was not accepted. */
+bool member_apply_node(
+    struct member *member, const struct peer *peer, const struct node_descriptor *descriptor);
 void member_sync_roster(struct member *member);
 /* All that a node advertised. false: nothing. */
 bool member_drop_node(struct member *member, struct span node_id, enum prune_reason reason);
@@ -390,6 +394,9 @@ void member_resume_inherited(struct member *member, struct roster_node *node);
 void member_watch_stale_dial(struct member *member, struct peer *peer);
 /* An acknowledgement with this `u` has come. */
 void member_take_probe_answer(struct member *member, struct peer *peer, struct span u);
+/* false: the response is not the answer to our query for bridges. */
+bool member_take_bridge_list(
+    struct member *member, const struct peer *peer, const struct envelope *envelope);
 void member_stale_dial_due(struct member *member);
 
 /* member_check.c */

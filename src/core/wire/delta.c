@@ -380,7 +380,9 @@ read_bridge_entries(
     if (nodes == NULL) {
         return message_refuse(reader, MESSAGE_NO_MEMORY, section.key);
     }
-    memcpy(nodes, delta->nodes, delta->node_count * sizeof(*nodes));
+    if (delta->node_count > 0) {
+        memcpy(nodes, delta->nodes, delta->node_count * sizeof(*nodes));
+    }
     delta->nodes = nodes;
     JSON_EACH_ITEM (reader->doc, topics, value) {
         struct node_descriptor node = { .ttl_ns = 0 };
@@ -473,6 +475,27 @@ delta_decode(const struct envelope *envelope, const struct gossip *gossip, struc
     delta->function_removals = removals.items;
     delta->node_removals = node_removals.items;
     return result;
+}
+
+bool
+bridge_query_decode_result(struct span result, struct wall received_at,
+    struct message_scratch *scratch, struct delta *delta)
+{
+    struct json_doc doc;
+    struct message_fault fault;
+    const struct message_reader reader = { &doc, scratch->arena, &fault };
+    const struct source source = { .received_at = received_at };
+    uint32_t items = 0;
+    const struct field listing[] = {
+        { FIELD_ARRAY("items", &items, DELTA_COUNT_MAX), FIELD_REQUIRED },
+    };
+    const struct field fields[] = {
+        { FIELD_GROUP(BRIDGE_QUERY_COMMAND, listing), FIELD_REQUIRED },
+    };
+    *delta = (struct delta){ .sent_at = received_at };
+    return json_scan(result, NULL, 0, scratch->tape, &doc, NULL) == JSON_OK &&
+           message_read(&reader, 0, "r", fields, COUNT_OF(fields)) == MESSAGE_OK &&
+           read_bridge_entries(&reader, items, source, delta) == MESSAGE_OK;
 }
 
 static bool

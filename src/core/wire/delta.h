@@ -18,7 +18,8 @@
  * *bridge entry*: a subscription without patterns, which they only store and relay. Its id is this prefix and the bridge's URL,
  * and its tags are the capabilities. delta_decode() returns it as a descriptor.
  */
-#define BRIDGE_ENTRY_PREFIX "mpreg-bridge:member:"
+#define BRIDGE_ENTRY_PREFIX  "mpreg-bridge:member:"
+#define BRIDGE_QUERY_COMMAND "catalog_query"
 
 /* An entry that cannot be read. Its texts are empty where they cannot be read either, and cut at NAME_SIZE_MAX. */
 struct delta_skipped {
@@ -62,6 +63,13 @@ struct delta {
 MUST_CHECK enum message_result delta_decode(const struct envelope *envelope,
     const struct gossip *gossip, struct wall received_at, struct message_scratch *scratch,
     struct delta *delta, struct message_fault *fault);
+
+/* A client request for the bridge entries in a server's catalog. */
+void bridge_query_encode(struct buf *out, struct span u);
+
+/* The `r` of its answer, as a delta that has only nodes. false: it is no listing, or memory ran out. */
+MUST_CHECK bool bridge_query_decode_result(struct span result, struct wall received_at,
+    struct message_scratch *scratch, struct delta *delta);
 
 /* Whether version_is_long() for one of its functions or removals. */
 bool delta_has_long_version(const struct delta *delta);

@@ -7,6 +7,7 @@
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
+#include "core/wire/rpc.h"
 
 /* advertised_at and ttl_seconds. */
 static void
@@ -128,6 +129,16 @@ encode_bridge_entry(struct json_writer *writer, const struct node_descriptor *no
     message_write_list(writer, "tags", &node->capabilities);
     encode_life(writer, node->advertised_at, node->ttl_ns);
     json_end_object(writer);
+}
+
+void
+bridge_query_encode(struct buf *out, struct span u)
+{
+    const struct rpc_command command = {
+        .function = SPAN(BRIDGE_QUERY_COMMAND),
+        .args = SPAN("[{\"entry_type\":\"topics\",\"tags\":[\"" NODE_CAPABILITY_BRIDGE "\"]}]"),
+    };
+    rpc_encode(out, &command, u, SPAN_NONE);
 }
 
 static void

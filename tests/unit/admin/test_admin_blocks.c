@@ -66,8 +66,8 @@ START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
 }
 END_TEST
 
-/* test_member_stale_dial.c shows how a server gets into that state. */
-START_TEST(a_server_that_sends_to_the_replaced_process_is_not_awaited)
+/* test_member_stale_dial.c shows how the list is fetched. */
+START_TEST(a_list_of_bridges_takes_the_place_of_a_missing_snapshot)
 {
     bool expects_sibling = _i == 1;
     start_alone();
@@ -79,11 +79,9 @@ START_TEST(a_server_that_sends_to_the_replaced_process_is_not_awaited)
         ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
     }
     ck_assert(waits_after(0));
-    const struct member *member = bridge_member(admin_us.bridge);
-    const struct roster_node *node = roster_find(&member->roster, server.url);
-    member_peer(member, node->inbound)->stale_dial = STALE_DIAL_PROVEN;
+    bridge_member(admin_us.bridge)->has_bridge_list = true;
     ck_assert_int_eq(waits_after(0), expects_sibling);
-    ck_assert_int_eq(admin_us.blocks.is_unconfirmed, !expects_sibling);
+    ck_assert_int_eq(admin_us.blocks.is_unconfirmed, false);
 }
 END_TEST
 
@@ -95,7 +93,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, end_blocks);
     tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
     tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
-    tcase_add_loop_test(tcase, a_server_that_sends_to_the_replaced_process_is_not_awaited, 0, 2);
+    tcase_add_loop_test(tcase, a_list_of_bridges_takes_the_place_of_a_missing_snapshot, 0, 2);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

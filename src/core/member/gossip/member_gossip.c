@@ -247,6 +247,26 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
     member_check_note_descriptor(member, node, descriptor->advertised_at);
 }
 
+bool
+member_apply_node(
+    struct member *member, const struct peer *peer, const struct node_descriptor *descriptor)
+{
+    struct span node_id = descriptor->key.node_id;
+    if (node_id.size == 0 || !member_belongs_here(member, peer, &descriptor->key) ||
+        member_said_goodbye(member, node_id)) {
+        return false;
+    }
+    const struct catalog_hearing hearing = member_hearing(member, peer, node_id);
+    enum catalog_result result = catalog_put_node(member->catalog, descriptor, &hearing);
+    bool is_taken = result == CATALOG_OK || result == CATALOG_REFRESHED;
+    if (is_taken) {
+        learn_node(member, peer, descriptor);
+    }
+    member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += result == CATALOG_FULL;
+    member->stats.rejects[PRUNE_TTL_EXPIRED] += result == CATALOG_EXPIRED;
+    return is_taken;
+}
+
 static bool
 apply_nodes(struct member *member, const struct peer *peer, const struct delta *delta,
     struct member_news *news)
@@ -254,29 +274,17 @@ apply_nodes(struct member *member, const struct peer *peer, const struct delta *
     bool changed = false;
     for (uint32_t i = 0; i < delta->node_count; i++) {
         const struct node_descriptor *descriptor = &delta->nodes[i];
-        struct span node_id = descriptor->key.node_id;
         if (member_is_invitation(descriptor)) {
             continue;
         }
-        if (is_ours(member, node_id)) {
+        if (is_ours(member, descriptor->key.node_id)) {
             hear_own_descriptor(member, descriptor);
-            continue;
-        }
-        if (node_id.size == 0 || !member_belongs_here(member, peer, &descriptor->key) ||
-            member_said_goodbye(member, node_id)) {
-            continue;
-        }
-        const struct catalog_hearing hearing = member_hearing(member, peer, node_id);
-        enum catalog_result result = catalog_put_node(member->catalog, descriptor, &hearing);
-        if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
+        } else if (member_apply_node(member, peer, descriptor)) {
             changed = true;
-            learn_node(member, peer, descriptor);
             if (news != NULL) {
                 news->nodes[news->node_count++] = *descriptor;
             }
         }
-        member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += result == CATALOG_FULL;
-        member->stats.rejects[PRUNE_TTL_EXPIRED] += result == CATALOG_EXPIRED;
     }
     return changed;
 }

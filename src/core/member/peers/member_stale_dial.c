@@ -6,6 +6,9 @@
  * our snapshot; a new connection of ours brings another. If its host is silent, all is lost until the server's pings have failed.
  * Only a GOODBYE for our URL makes it close that connection sooner. GOODBYE also costs calls, so it needs proof: the server has
  * answered an echo and a STATUS, in that order, and the echo has come on no connection of ours.
+ *
+ * A starting bridge cannot wait for that repair: it needs its siblings' blocks before it opens a link. So it asks the server for
+ * the cluster's bridges with a client request, which is answered on the connection that brought it.
  */
 #include "core/member/member_state.h"
 
@@ -19,6 +22,7 @@
 #define REPAIR_PAUSE_NS (60 * SEC_NS)
 
 #define PROBE_ID "stale-dial"
+#define QUERY_ID "stale-dial-bridges"
 
 static void
 check_later(struct member *member, struct peer *peer, enum stale_dial state)
@@ -42,6 +46,48 @@ member_take_probe_answer(struct member *member, struct peer *peer, struct span u
     if (peer->stale_dial == STALE_DIAL_PROBED && span_is(u, PROBE_ID)) {
         check_later(member, peer, STALE_DIAL_ANSWERED);
     }
+}
+
+bool
+member_take_bridge_list(
+    struct member *member, const struct peer *peer, const struct envelope *envelope)
+{
+    if (!span_is(envelope->u, QUERY_ID)) {
+        return false;
+    }
+    struct message_scratch scratch = { .tape = &member->tape, .arena = member->actions->arena };
+    struct message_fault fault;
+    struct answer answer;
+    struct delta list;
+    struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
+    /* An error is no refusal of this member: the server may limit the rate of queries. */
+    if (peer->stale_dial != STALE_DIAL_PROVEN ||
+        answer_decode(envelope, &scratch, &answer, &fault) != MESSAGE_OK || answer.failed ||
+        !bridge_query_decode_result(answer.r, clock, &scratch, &list)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < list.node_count; i++) {
+        /* Our own entry would count as the echo that shows that the server sends to us. */
+        if (!span_equal(list.nodes[i].key.node_id, member->config.url)) {
+            (void)member_apply_node(member, peer, &list.nodes[i]);
+        }
+    }
+    member->has_bridge_list = true;
+    return true;
+}
+
+bool
+member_has_bridge_list(const struct member *member)
+{
+    return member->has_bridge_list;
+}
+
+static void
+ask_for_bridges(struct member *member, const struct peer *server)
+{
+    buf_reset(&member->out);
+    bridge_query_encode(&member->out, SPAN(QUERY_ID));
+    member_send(member, server->conn);
 }
 
 static bool
@@ -121,6 +167,9 @@ check(struct member *member, struct peer *peer)
         member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID));
         member_send_status_as(member, peer->conn, SPAN(PROBE_ID));
     } else if (!sends && !has_offers(member)) {
+        if (state == STALE_DIAL_ANSWERED && member_runs_bridge(member)) {
+            ask_for_bridges(member, peer);
+        }
         check_later(member, peer, STALE_DIAL_PROVEN);
     } else if (may_repair(member, peer)) {
         if (sends) {
@@ -151,20 +200,6 @@ member_stale_dial_due(struct member *member)
             member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
         }
     }
-}
-
-bool
-member_has_only_stale_servers(const struct member *member)
-{
-    bool has_server = false;
-    for (uint32_t slot = 0; slot < member->peer_room; slot++) {
-        const struct peer *peer = member->peers[slot];
-        if (peer_is_up(peer) && peer->stale_dial != STALE_DIAL_PROVEN) {
-            return false;
-        }
-        has_server |= peer_is_up(peer);
-    }
-    return has_server;
 }
 
 struct instant

@@ -115,15 +115,95 @@ START_TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
 {
     start(true);
     probe_in_vain();
-    ck_assert(!member_has_only_stale_servers(rig.member));
+    ck_assert_uint_eq(rig_count(&rig, dialed, "catalog_query"), 0);
     ck_assert_uint_eq(goodbyes(), 0);
-    ck_assert(member_has_only_stale_servers(rig.member));
+    ck_assert_uint_eq(rig_count(&rig, dialed, "catalog_query"), 1);
     ck_assert_uint_gt(member_catalog_pending_until(rig.member).ns, rig.now.mono.ns);
     rig_offer(&rig, "own.f", &rig);
     rig_flush(&rig);
     rig_forget(&rig);
     ck_assert_uint_eq(goodbyes(), 1);
     ck_assert_uint_eq(rig_count(&rig, dialed, "\"functions\":[{"), 1);
+    rig_destroy(&rig);
+}
+END_TEST
+
+static const char *
+bridge_entry(const char *url, const char *cluster)
+{
+    return rig_text(&rig,
+        "{\"subscription_id\":\"" BRIDGE_ENTRY_PREFIX
+        "%s\",\"node_id\":\"%s\",\"cluster_id\":\"%s\","
+        "\"patterns\":[],\"tags\":[\"" MEMBER_CAPABILITY_BRIDGE "\"]}",
+        url, url, cluster);
+}
+
+static void
+answer_query(const char *result, const char *error)
+{
+    rig_hear(&rig, dialed, "{\"r\":%s,\"error\":%s,\"u\":\"stale-dial-bridges\"}", result, error);
+}
+
+static const char *
+listing(const char *items)
+{
+    return rig_text(&rig, "{\"catalog_query\":{\"items\":[%s]}}", items);
+}
+
+START_TEST(a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere)
+{
+    start(true);
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 0);
+    ck_assert(!member_has_bridge_list(rig.member));
+    answer_query(
+        listing(rig_text(&rig, "%s,%s,%s,7", bridge_entry(RIG_URL, RIG_CLUSTER),
+            bridge_entry("ws://sibling:1", RIG_CLUSTER), bridge_entry("ws://foreign:1", "other"))),
+        "null");
+    ck_assert(member_has_bridge_list(rig.member));
+    ck_assert(member_is_bridge(rig.member, SPAN("ws://sibling:1")));
+    ck_assert(!member_is_bridge(rig.member, SPAN("ws://foreign:1")));
+    ck_assert(!member_is_listed(rig.member));
+    rig_await_dial(&rig, "ws://sibling:1");
+    rig_destroy(&rig);
+}
+END_TEST
+
+static const struct {
+    const char *result;
+    const char *error;
+    bool is_list;
+} query_answers[] = {
+    { "{\"catalog_query\":{\"items\":[]}}", "null", true },
+    { "null", "{\"code\":429,\"message\":\"discovery_rate_limited\"}", false },
+    { "{}", "null", false },
+    { "{\"catalog_query\":null}", "null", false },
+    { "{\"catalog_query\":{\"error\":\"no\"}}", "null", false },
+    { "{\"catalog_query\":{\"items\":{}}}", "null", false },
+    { "[]", "null", false },
+};
+
+START_TEST(only_a_listing_counts_as_the_list_of_bridges)
+{
+    start(true);
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 0);
+    answer_query(query_answers[_i].result, query_answers[_i].error);
+    ck_assert_int_eq(member_has_bridge_list(rig.member), query_answers[_i].is_list);
+    ck_assert(!roster_find(&rig.member->roster, SPAN(SERVER))->was_refused);
+    ck_assert(!rig_conn(&rig, dialed)->closing);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_node_neither_requests_nor_accepts_a_list_of_bridges)
+{
+    start(false);
+    answer_query(listing(bridge_entry("ws://sibling:1", RIG_CLUSTER)), "null");
+    ck_assert(!member_has_bridge_list(rig.member));
+    probe_in_vain();
+    rig_run(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "catalog_query"), 0);
     rig_destroy(&rig);
 }
 END_TEST
@@ -199,6 +279,10 @@ main(void)
     tcase_add_test(tcase, a_server_that_has_just_dialed_us_gets_no_goodbye);
     tcase_add_test(tcase, a_lost_snapshot_is_fetched_with_a_new_connection);
     tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
+    tcase_add_test(tcase, a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere);
+    tcase_add_loop_test(
+        tcase, only_a_listing_counts_as_the_list_of_bridges, 0, (int)COUNT_OF(query_answers));
+    tcase_add_test(tcase, a_node_neither_requests_nor_accepts_a_list_of_bridges);
     tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
     tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
     tcase_add_loop_test(
