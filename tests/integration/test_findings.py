@@ -5,9 +5,10 @@ import pathlib
 import re
 import signal
 import socket
+import unittest
 
 from hosts import HostsCase
-from world import PATIENCE_SECONDS, ROOT, await_that, free_port
+from world import PATIENCE_SECONDS, ROOT, World, await_that, free_port
 
 POLICY = "peers/eu.d/policy.yaml"
 
@@ -163,3 +164,22 @@ class FindingsTest(HostsCase):
         self.assertIn("will stay down after its next break", self.us.ctl("links"))
         self.assertNotIn("nothing answers at", announce(9443))
         await_that("the link has recovered", lambda: not self.us.link("eu")["redial_error"], 60)
+
+
+class HubFindingsTest(unittest.TestCase):
+    def test_rounds_in_slices_miss_no_link_and_resolve_no_alert(self):
+        self.world = world = World()
+        self.addCleanup(world.close)
+        world.make_authority()
+        world.make_certificate("hub", "hub-1")
+        links = [f"{{name: f{i}, federation: f{i}, accept: true}}" for i in range(300)]
+        hub = world.bridge("hub-1", "hub", free_port(), [], links, link_port=free_port(),
+                           more="alerts: {rules: [{name: down, when: link_down, for: 2s}]}\n").start()
+        hub.await_fact("bridge.ready")
+        await_that("all findings", lambda: hub.metric("mpreg_findings", id="link-down") == len(links))
+
+        def all_alerts_fire():
+            self.assertEqual(hub.metric("mpreg_findings", id="link-down"), len(links))
+            return sum(one["state"] == "firing" and one["rule"] == "down" for one in hub.get_json("/v1/alerts")["alerts"]) == len(links)
+        await_that("all alerts", all_alerts_fire)
+        self.assertEqual([one for one in hub.get_json("/v1/alerts")["alerts"] if one["state"] == "resolved"], [])

@@ -146,31 +146,58 @@ judge_prunes(const struct round *round, const struct bridge_link_stats *link)
 }
 
 /* What the operator has taken away is not missed. */
-static void
-judge_links(const struct round *round,
-    void (*judge)(const struct round *round, const struct bridge_link_stats *link))
+static bool
+is_watched(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
-    for (uint32_t i = 0; admin_bridge_seek_link(round->admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(round->admin->bridge, i);
-        if (!link.disabled && !link.drained &&
-            !findings_is_new_partner(&round->admin->alerts.findings, &link) &&
-            is_listed(round->rule->links, round->rule->link_count, link.name)) {
-            judge(round, &link);
+    return !link->disabled && !link->drained &&
+           !findings_is_new_partner(&admin->alerts.findings, link);
+}
+
+static void
+judge_tables(const struct round *round, uint32_t link)
+{
+    const struct bridge *bridge = round->admin->bridge;
+    for (uint32_t id = link; id != SESSION_NONE; id = bridge_next_session(bridge, id)) {
+        const struct bridge_link_stats session = bridge_session_stats(bridge, id);
+        if (!session.disabled && !session.drained && !session.is_vacant) {
+            judge_table(round, &session);
         }
     }
 }
 
-/* The same for what concerns one bridge of a partner. */
+/* Apply the rules that concern single links. */
 static void
-judge_sessions(const struct round *round,
-    void (*judge)(const struct round *round, const struct bridge_link_stats *session))
+judge_link(struct admin_bridge *admin, uint32_t index)
 {
-    ADMIN_EACH_SESSION (round->admin, id) {
-        const struct bridge_link_stats session = bridge_session_stats(round->admin->bridge, id);
-        if (!session.disabled && !session.drained && !session.is_vacant &&
-            is_listed(
-                round->rule->links, round->rule->link_count, session_name_link(session.name))) {
-            judge(round, &session);
+    const struct config_alerts *config = admin->alerts.config;
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
+    bool is_link_watched = is_watched(admin, &link);
+    for (size_t i = 0; config->enabled && i < config->rule_count; i++) {
+        const struct config_alert *rule = &config->rules[i];
+        const struct round round = { admin, rule, .now = admin->alerts.findings.now };
+        if (!is_listed(rule->links, rule->link_count, link.name) ||
+            (!is_link_watched && rule->when != CONDITION_DIVERGENCE)) {
+            continue;
+        }
+        switch (rule->when) {
+        case CONDITION_LINK_DOWN:
+            judge_state(&round, &link);
+            break;
+        case CONDITION_AVAILABILITY:
+            judge_availability(&round, &link);
+            break;
+        case CONDITION_DIVERGENCE:
+            judge_tables(&round, index);
+            break;
+        case CONDITION_FAILURES:
+            judge_calls(&round, &link);
+            break;
+        case CONDITION_PRUNES:
+            judge_prunes(&round, &link);
+            break;
+        case CONDITION_CERTIFICATE:
+        case CONDITION_SIBLINGS:
+            break; /* judge_bridge() */
         }
     }
 }
@@ -269,14 +296,14 @@ has_alert_to_resolve(const struct alert_book *book)
 
 /* The certificates, connection, table and functions of a link that is down cannot be judged, so their alerts must not resolve. */
 static void
-keep_alerts(const struct round *round, const struct bridge_link_stats *link)
+keep_alerts(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const struct span name = link->name;
     struct reason part;
     struct reason subject;
     struct alert *alert = NULL;
     reason_set(&part, ":%.*s:", SPAN_ARGS(name));
-    while ((alert = alert_next(&round->admin->alerts.book.now, alert)) != NULL) {
+    while ((alert = alert_next(&admin->alerts.book.now, alert)) != NULL) {
         if (!is_about_to_resolve(alert)) {
             continue;
         }
@@ -285,7 +312,7 @@ keep_alerts(const struct round *round, const struct bridge_link_stats *link)
         alert->is_found =
             strstr(subject.text, part.text) != NULL &&
             (span_is(condition, "certificate")
-                    ? link->state != LINK_UP || !has_far_chain(&round->admin->admin.source, name)
+                    ? link->state != LINK_UP || !has_far_chain(&admin->admin.source, name)
                     : link->state != LINK_UP && (span_is(condition, "divergence") ||
                                                     span_is(condition, "function_lost") ||
                                                     span_is(condition, "connection")));
@@ -294,69 +321,126 @@ keep_alerts(const struct round *round, const struct bridge_link_stats *link)
 
 /* ---- Rounds ---- */
 
+/* Apply the rules that concern no single link. */
 static void
-judge(const struct round *round)
+judge_bridge(struct admin_bridge *admin, struct now now)
 {
-    switch (round->rule->when) {
-    case CONDITION_LINK_DOWN:
-        judge_links(round, judge_state);
-        return;
-    case CONDITION_AVAILABILITY:
-        judge_links(round, judge_availability);
-        return;
-    case CONDITION_DIVERGENCE:
-        judge_sessions(round, judge_table);
-        return;
-    case CONDITION_CERTIFICATE:
-        judge_certificates(round);
-        return;
-    case CONDITION_FAILURES:
-        judge_links(round, judge_calls);
-        return;
-    case CONDITION_PRUNES:
-        judge_links(round, judge_prunes);
-        return;
-    case CONDITION_SIBLINGS:
-        judge_siblings(round);
-        return;
+    const struct config_alerts *config = admin->alerts.config;
+    for (size_t i = 0; config->enabled && i < config->rule_count; i++) {
+        const struct round round = { admin, &config->rules[i], .now = now };
+        if (round.rule->when == CONDITION_CERTIFICATE) {
+            judge_certificates(&round);
+        } else if (round.rule->when == CONDITION_SIBLINGS) {
+            judge_siblings(&round);
+        }
     }
 }
 
-void
-admin_alerts_run_round(struct admin_bridge *admin, struct now now)
+static void
+enter_stage(struct admin_alerts *alerts, enum alert_stage stage)
+{
+    alerts->stage = stage;
+    alerts->next_link = 0;
+}
+
+static void
+begin_round(struct admin_bridge *admin, struct now now)
 {
     struct admin_alerts *alerts = &admin->alerts;
-    alerts->due = instant_after(now.mono, ADMIN_ALERTS_ROUND_NS);
+    alerts->round_began_at = now.mono;
     alerts->is_outdated = false;
     findings_begin_round(&alerts->findings, now);
     findings_check_cluster(admin);
-    findings_check_links(admin);
-    findings_check_process(admin);
-    findings_check_certificates(admin);
-    findings_check_counters(admin);
-    for (size_t i = 0; alerts->config->enabled && i < alerts->config->rule_count; i++) {
-        judge(&(struct round){ .admin = admin, .rule = &alerts->config->rules[i], .now = now });
-    }
+    findings_update_known_partners(admin);
+    enter_stage(alerts, ALERT_STAGE_FINDINGS);
+}
+
+/* keep_alerts() must see the links in the same state as the rules for certificates, so both run in this slice. */
+static void
+end_round(struct admin_bridge *admin, struct now now)
+{
+    struct admin_alerts *alerts = &admin->alerts;
+    judge_bridge(admin, now);
     if (alerts->judge_state != NULL) {
         alerts->judge_state(admin, now);
     }
     admin_topics_notice(admin, now);
     findings_end_round(admin);
     if (alerts->config->enabled && has_alert_to_resolve(&alerts->book)) {
-        const struct round all_links = {
-            .admin = admin, .rule = &(struct config_alert){ 0 }, .now = now
-        };
-        judge_links(&all_links, keep_alerts);
+        for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
+            const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+            if (is_watched(admin, &link)) {
+                keep_alerts(admin, &link);
+            }
+        }
     }
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);
+    enter_stage(alerts, ALERT_STAGE_IDLE);
+}
+
+/* false: the budget has run out before the last link. */
+static bool
+visit_links(struct admin_bridge *admin, void (*visit)(struct admin_bridge *admin, uint32_t index),
+    uint32_t *budget)
+{
+    for (uint32_t *link = &admin->alerts.next_link; admin_bridge_seek_link(admin, link); ++*link) {
+        if (*budget == 0) {
+            return false;
+        }
+        --*budget;
+        visit(admin, *link);
+    }
+    return true;
+}
+
+void
+admin_alerts_run_slice(struct admin_bridge *admin, struct now now, uint32_t link_count)
+{
+    struct admin_alerts *alerts = &admin->alerts;
+    uint32_t budget = link_count;
+    if (alerts->stage == ALERT_STAGE_IDLE) {
+        begin_round(admin, now);
+    } else {
+        findings_resume_round(&alerts->findings, now);
+    }
+    if (alerts->stage == ALERT_STAGE_FINDINGS && visit_links(admin, findings_check_link, &budget)) {
+        findings_check_process(admin);
+        findings_check_certificates(admin);
+        findings_check_counters(admin);
+        enter_stage(alerts, ALERT_STAGE_RULES);
+    }
+    if (alerts->stage == ALERT_STAGE_RULES && visit_links(admin, judge_link, &budget)) {
+        end_round(admin, now);
+        alerts->due = instant_after(alerts->round_began_at, ADMIN_ALERTS_ROUND_NS);
+    } else {
+        findings_pause_round(&alerts->findings);
+        alerts->due = instant_after(now.mono, ADMIN_ALERTS_SLICE_PAUSE_NS);
+    }
+}
+
+void
+admin_alerts_run_round(struct admin_bridge *admin, struct now now)
+{
+    /* An open round has seen its first links earlier, so it is only finished. */
+    if (admin->alerts.stage != ALERT_STAGE_IDLE) {
+        admin_alerts_run_slice(admin, now, UINT32_MAX);
+    }
+    admin_alerts_run_slice(admin, now, UINT32_MAX);
 }
 
 void
 admin_alerts_notice(struct admin_bridge *admin, struct now now)
 {
-    if (instant_reached(admin->alerts.due, now.mono)) {
+    const struct admin_alerts *alerts = &admin->alerts;
+    if (!instant_reached(alerts->due, now.mono)) {
+        return;
+    }
+    /* Readers get the last result while a round is open. After a start or a reload there is no valid one. */
+    if (alerts->is_outdated || alerts->findings.shown.list == NULL) {
         admin_alerts_run_round(admin, now);
+    } else {
+        admin_alerts_run_slice(admin, now, ADMIN_ALERTS_SLICE_LINKS);
     }
 }
 

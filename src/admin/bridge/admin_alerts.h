@@ -17,13 +17,26 @@ struct admin_bridge;
 
 #define ADMIN_ALERTS_ROUND_NS (UINT64_C(1) * SEC_NS)
 
+/* A round passes over all links twice. A hub does so in slices, so that its calls do not wait for the whole round. */
+#define ADMIN_ALERTS_SLICE_LINKS    128u
+#define ADMIN_ALERTS_SLICE_PAUSE_NS (10 * MS_NS)
+
+enum alert_stage {
+    ALERT_STAGE_IDLE = 0,
+    ALERT_STAGE_FINDINGS, /* the findings of each link */
+    ALERT_STAGE_RULES,    /* the configured rules for each link */
+};
+
 struct admin_alerts {
     struct alert_book book;
     struct alert_sender sender;
     const struct config_alerts *config;
     void (*judge_state)(struct admin_bridge *admin, struct now now); /* of the records; or NULL */
-    struct instant due;                                              /* of the next round */
-    bool is_outdated; /* the configuration has changed since the last round */
+    struct instant due; /* of the next slice or round */
+    struct instant round_began_at;
+    enum alert_stage stage;
+    uint32_t next_link; /* of the stage */
+    bool is_outdated;   /* the configuration has changed since the last round */
     struct findings findings;
 };
 
@@ -35,7 +48,10 @@ void admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts
 /* After each step of the bridge. */
 void admin_alerts_notice(struct admin_bridge *admin, struct now now);
 
-/* A round at once, also of the findings. */
+/* Continue the open round, or begin one. It stays open if it needs more than `link_count` visits of links. */
+void admin_alerts_run_slice(struct admin_bridge *admin, struct now now, uint32_t link_count);
+
+/* A whole round at once, also of the findings. */
 void admin_alerts_run_round(struct admin_bridge *admin, struct now now);
 
 /* A round at once if the configuration has changed since the last one, whose findings may name a removed link. */

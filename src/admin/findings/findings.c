@@ -13,26 +13,40 @@ void
 findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
-    json_decref(findings->list);
-    *findings = (struct findings){
-        .list = json_array(),
-        .series = json_object(),
-        .series_before = findings->series,
-        .notes = json_object(),
-        .notes_before = findings->notes,
-        .known_partners = findings->known_partners,
-        .counters = findings->counters,
-        .now = now,
-    };
+    findings->next = (struct finding_results){ .list = json_array(), .series = json_object() };
+    findings->notes_before = findings->notes;
+    findings->notes = json_object();
+    findings->now = now;
     counter_log_begin_round(&findings->counters);
+}
+
+void
+findings_pause_round(struct findings *findings)
+{
+    findings->next.is_incomplete |= json_memory_has_failed();
+}
+
+void
+findings_resume_round(struct findings *findings, struct now now)
+{
+    json_memory_begin_task();
+    findings->now = now;
+}
+
+static void
+release_results(struct finding_results *results)
+{
+    json_decref(results->list);
+    json_decref(results->series);
 }
 
 void
 findings_destroy(struct findings *findings)
 {
-    json_decref(findings->list);
-    json_decref(findings->series);
+    release_results(&findings->shown);
+    release_results(&findings->next);
     json_decref(findings->notes);
+    json_decref(findings->notes_before);
     json_decref(findings->known_partners);
     counter_log_destroy(&findings->counters);
 }
@@ -98,7 +112,7 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
     const struct finding_row *row = finding_row(finding->kind);
     struct reason cause;
     reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
-    (void)json_array_append_new(admin->alerts.findings.list,
+    (void)json_array_append_new(admin->alerts.findings.next.list,
         json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id, "bridge",
             admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)), "link",
             admin_text_or_null(finding->link), "severity", finding_severity_name(severity), "group",
@@ -130,7 +144,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     }
     enum finding_severity severity = severity_of(findings, finding, alert);
     findings_count_series(findings, finding, explained_by);
-    if (findings->counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
+    if (findings->next.counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
         append(admin, finding, alert, severity, explained_by);
     }
 }
@@ -163,7 +177,7 @@ findings_report_clock(
 static void
 append_rest(struct admin_bridge *admin, enum finding_kind kind, enum finding_severity severity)
 {
-    uint32_t count = admin->alerts.findings.counts[kind][severity];
+    uint32_t count = admin->alerts.findings.next.counts[kind][severity];
     struct reason cause;
     if (count > FINDINGS_OF_KIND_MAX) {
         reason_set(&cause, "Further findings of the kind %s: %" PRIu32, finding_row(kind)->id,
@@ -186,17 +200,18 @@ findings_end_round(struct admin_bridge *admin)
     }
     json_decref(findings->notes_before);
     findings->notes_before = NULL;
-    json_decref(findings->series_before);
-    findings->series_before = NULL;
     counter_log_end_round(&findings->counters);
-    findings->is_incomplete = json_memory_has_failed();
+    findings->next.is_incomplete |= json_memory_has_failed();
+    release_results(&findings->shown);
+    findings->shown = findings->next;
+    findings->next = (struct finding_results){ .list = NULL };
 }
 
 json_t *
 findings_list(const struct findings *findings)
 {
-    if (findings->is_incomplete) {
+    if (findings->shown.is_incomplete) {
         json_memory_fail();
     }
-    return findings->list;
+    return findings->shown.list;
 }

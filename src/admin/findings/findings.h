@@ -3,7 +3,7 @@
  * findings.h - what is wrong with a running bridge: the list that doctor, the web page, the built-in alerts, the monitoring pages
  * and Prometheus show.
  *
- * Each round of the alerts builds the list anew. findings_table.c has one row for each kind. To add a kind, add its enum value and
+ * Each round of the alerts builds the list anew, and shows it when it ends. findings_table.c has one row for each kind. To add a kind, add its enum value and
  * its row, call findings_report() in a round, and list it in docs/runbook/alerts.md. To page for it, add it to a rule of
  * deploy/prometheus/alerts.yaml.
  */
@@ -137,21 +137,30 @@ const char *finding_severity_name(enum finding_severity severity);
 /* Further findings of one kind and severity are only counted. */
 #define FINDINGS_OF_KIND_MAX 20u
 
-struct findings {
-    json_t *list;          /* the items of /v1/findings that are about this bridge */
-    bool is_incomplete;    /* the last round has lacked memory */
-    json_t *series;        /* of mpreg_findings; findings_metrics.c */
-    json_t *series_before; /* the same of the previous round */
+/* The result of one round. */
+struct finding_results {
+    json_t *list;   /* the items of /v1/findings that are about this bridge */
+    json_t *series; /* of mpreg_findings; findings_metrics.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
+    bool is_incomplete; /* the round has lacked memory */
+};
+
+struct findings {
+    struct finding_results shown; /* of the last round that has ended */
+    struct finding_results next;  /* of the open round */
     json_t *notes;        /* start times and causes, by key; a round keeps those that it uses */
     json_t *notes_before; /* the same of the previous round */
     json_t *
         known_partners; /* the federations and link names that are not new, each with the time when it was last configured */
     struct counter_log counters;
-    struct now now; /* of the round */
+    struct now now; /* of the round's latest slice */
 };
 
 void findings_begin_round(struct findings *findings, struct now now);
+/* Other work may run between these two calls, while the round stays open. */
+void findings_pause_round(struct findings *findings);
+void findings_resume_round(struct findings *findings, struct now now);
+
 void findings_report(struct admin_bridge *admin, const struct finding *finding);
 /* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. */
 void findings_report_error(
@@ -197,7 +206,8 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 
 /* The checks of a round, each in the file of its name. Topics and stored state have theirs beside their data. */
 void findings_check_cluster(struct admin_bridge *admin);
-void findings_check_links(struct admin_bridge *admin);
+void findings_update_known_partners(struct admin_bridge *admin);
+void findings_check_link(struct admin_bridge *admin, uint32_t index);
 void findings_check_path(
     struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
 void findings_check_process(struct admin_bridge *admin);

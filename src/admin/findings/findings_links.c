@@ -249,8 +249,8 @@ note_known(json_t *known, struct span name, struct instant now)
 }
 
 /* Without memory the set is dropped. Then no partner is new, and the next round starts it again. */
-static void
-update_known_partners(struct admin_bridge *admin)
+void
+findings_update_known_partners(struct admin_bridge *admin)
 {
     struct findings *findings = &admin->alerts.findings;
     const struct instant now = findings->now.mono;
@@ -276,20 +276,17 @@ update_known_partners(struct admin_bridge *admin)
 }
 
 void
-findings_check_links(struct admin_bridge *admin)
+findings_check_link(struct admin_bridge *admin, uint32_t index)
 {
-    update_known_partners(admin);
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (link.state == LINK_UP) {
-            check_addresses(admin, &link);
-        } else if (link.disabled || link.drained) {
-            report_closed(admin, &link);
-        } else {
-            report_down(admin, &link);
-        }
+    const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
+    if (link.state == LINK_UP) {
+        check_addresses(admin, &link);
+    } else if (link.disabled || link.drained) {
+        report_closed(admin, &link);
+    } else {
+        report_down(admin, &link);
     }
-    ADMIN_EACH_SESSION (admin, id) {
+    for (uint32_t id = index; id != SESSION_NONE; id = bridge_next_session(admin->bridge, id)) {
         const struct bridge_link_stats session = bridge_session_stats(admin->bridge, id);
         if (!instant_reached(session.session->clone_until, admin->alerts.findings.now.mono)) {
             report_clone(admin, &session);

@@ -11,13 +11,13 @@ findings_count_series(
     struct reason key;
     reason_set(&key, "%s %s %.*s", id, explained_by == NULL ? "" : explained_by,
         SPAN_ARGS(finding->subject));
-    if (json_object_get(findings->series, key.text) != NULL) {
+    if (json_object_get(findings->next.series, key.text) != NULL) {
         return;
     }
     /* A hub may have a thousand lasting findings, and building their labels each second would stall its calls. */
-    json_t *before = json_object_get(findings->series_before, key.text);
+    json_t *before = json_object_get(findings->shown.series, key.text);
     bool is_unchanged = before != NULL && span_equal(admin_get_span(before, "link"), finding->link);
-    (void)json_object_set_new_nocheck(findings->series, key.text,
+    (void)json_object_set_new_nocheck(findings->next.series, key.text,
         is_unchanged ? json_incref(before)
                      : json_pack("{s:s,s:o,s:o,s:s?}", "id", id, "link", admin_text(finding->link),
                            "subject", admin_text(finding->subject), "explained_by", explained_by));
@@ -28,7 +28,7 @@ is_present(const struct findings *findings, enum finding_kind kind)
 {
     uint32_t count = 0;
     for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
-        count += findings->counts[kind][severity];
+        count += findings->shown.counts[kind][severity];
     }
     return count > 0;
 }
@@ -49,7 +49,7 @@ findings_add_metrics(struct admin_metrics *metrics, const struct findings *findi
 {
     const char *key = NULL;
     const json_t *series = NULL;
-    if (findings->is_incomplete) {
+    if (findings->shown.is_incomplete) {
         json_memory_fail();
     }
     admin_metrics_family(metrics, "mpreg_findings", "1 for each present finding of this bridge.");
@@ -58,7 +58,7 @@ findings_add_metrics(struct admin_metrics *metrics, const struct findings *findi
             add_sample(metrics, span_from_text(finding_row(kind)->id), NULL);
         }
     }
-    json_object_foreach(findings->series, key, series)
+    json_object_foreach(findings->shown.series, key, series)
     {
         add_sample(metrics, admin_get_span(series, "id"), series);
     }

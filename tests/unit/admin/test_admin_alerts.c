@@ -136,6 +136,61 @@ START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
 }
 END_TEST
 
+/* One link takes two visits, so this leaves the round open between its findings and its rules. */
+static void
+open_round(void)
+{
+    rig_pass(rig, ADMIN_ALERTS_ROUND_NS);
+    admin_alerts_run_slice(&admin_us, rig->now, 1);
+    ck_assert_int_eq(admin_us.alerts.stage, ALERT_STAGE_RULES);
+}
+
+static bool
+shows_link_down(const char *query)
+{
+    json_t *json = asked("/v1/findings", query);
+    bool is_listed = false;
+    for (size_t i = 0; i < json_array_size(at(json, "findings")); i++) {
+        const json_t *finding = json_array_get(at(json, "findings"), i);
+        is_listed |= strcmp(text_at(finding, "id"), "link-down") == 0;
+    }
+    json_decref(json);
+    char *text = metrics_text();
+    ck_assert_int_eq(
+        strstr(text, "mpreg_findings{id=\"link-down\",link=\"eu\"") != NULL, is_listed);
+    free(text);
+    return is_listed;
+}
+
+START_TEST(readers_get_the_last_result_while_a_round_is_open)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    cut_off_eu();
+    judge_with_node(20);
+    ck_assert(shows_link_down(""));
+
+    const struct instant began_at = instant_after(rig->now.mono, ADMIN_ALERTS_ROUND_NS);
+    open_round();
+    ck_assert_uint_eq(admin_us.alerts.due.ns, began_at.ns + ADMIN_ALERTS_SLICE_PAUSE_NS);
+    ck_assert(shows_link_down(""));
+    expect_state("firing", "Link eu is down");
+    rig_pass(rig, ADMIN_ALERTS_SLICE_PAUSE_NS);
+    admin_alerts_notice(&admin_us, rig->now);
+    ck_assert_int_eq(admin_us.alerts.stage, ALERT_STAGE_IDLE);
+    ck_assert_uint_eq(admin_us.alerts.due.ns, began_at.ns + ADMIN_ALERTS_ROUND_NS);
+    expect_state("firing", "Link eu is down");
+    ck_assert_uint_eq(told_count, 1);
+
+    open_round();
+    rig->bridges[EU].unreachable = false;
+    rig_pass(rig, 60 * SEC_NS);
+    ck_assert(shows_link_down(""));
+    ck_assert(!shows_link_down("fresh=1"));
+    open_round(); /* the teardown finds no leak */
+}
+END_TEST
+
 START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -217,7 +272,8 @@ symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t af
     }
     findings_end_round(&admin_us);
     alert_book_end_round(&admin_us.alerts.book, now);
-    const json_t *last = json_array_get(findings->list, json_array_size(findings->list) - 1);
+    const json_t *last =
+        json_array_get(findings->shown.list, json_array_size(findings->shown.list) - 1);
     return symptom.cause != NULL && json_is_string(json_object_get(last, "alert"));
 }
 
@@ -639,6 +695,7 @@ main(void)
     TCase *tests = tcase_create("alerts");
     tcase_add_checked_fixture(tests, set_up, close_world);
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
+    tcase_add_test(tests, readers_get_the_last_result_while_a_round_is_open);
     tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
     tcase_add_test(tests, a_link_that_stalls_is_a_failure_with_a_remedy);
     tcase_add_loop_test(

@@ -17,8 +17,8 @@ finds_two_carriers(void)
     pass(SEC_NS);
     findings_begin_round(&admin.alerts.findings, rig.now);
     findings_check_cluster(&admin);
-    for (size_t i = 0; i < json_array_size(admin.alerts.findings.list); i++) {
-        const json_t *finding = json_array_get(admin.alerts.findings.list, i);
+    for (size_t i = 0; i < json_array_size(admin.alerts.findings.next.list); i++) {
+        const json_t *finding = json_array_get(admin.alerts.findings.next.list, i);
         is_found = is_found || strcmp(admin_get_text(finding, "id"), "two-carriers") == 0;
     }
     findings_end_round(&admin);

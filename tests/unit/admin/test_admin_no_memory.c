@@ -95,12 +95,16 @@ START_TEST(an_answer_is_an_error_if_any_allocation_fails)
 }
 END_TEST
 
+/* Row 1: the round takes two slices. */
 START_TEST(an_incomplete_round_of_findings_is_not_shown)
 {
     static const char *const readers[] = { "/v1/findings", "/metrics", "/health" };
     for (size_t number = 1;; number++) {
         fail_allocation(number);
-        admin_alerts_run_round(&admin_us, rig->now);
+        admin_alerts_run_slice(&admin_us, rig->now, _i == 0 ? UINT32_MAX : 1);
+        if (_i == 1) {
+            admin_alerts_run_slice(&admin_us, rig->now, UINT32_MAX);
+        }
         bool has_failed = allocation_count >= number;
         fail_allocation(0);
         for (size_t i = 0; i < COUNT_OF(readers); i++) {
@@ -108,7 +112,7 @@ START_TEST(an_incomplete_round_of_findings_is_not_shown)
             ck_assert_msg(is_error() == has_failed, "%s, allocation %zu", readers[i], number);
         }
         if (!has_failed) {
-            ck_assert_uint_gt(json_array_size(admin_us.alerts.findings.list), 0);
+            ck_assert_uint_gt(json_array_size(admin_us.alerts.findings.shown.list), 0);
             break;
         }
     }
@@ -144,7 +148,7 @@ main(void)
     tcase_add_checked_fixture(tests, open_world, close_world);
     tcase_add_loop_test(
         tests, an_answer_is_an_error_if_any_allocation_fails, 0, (int)COUNT_OF(requests));
-    tcase_add_test(tests, an_incomplete_round_of_findings_is_not_shown);
+    tcase_add_loop_test(tests, an_incomplete_round_of_findings_is_not_shown, 0, 2);
     tcase_add_test(tests, a_document_is_parsed_and_stored_whole_or_not_at_all);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
