@@ -181,3 +181,50 @@ class Transit(unittest.TestCase):
         load.stop()
         self.assertEqual(load.failed[:3], [])
         self.assertEqual(len(world.executed(world.us_node)), len(load.called))
+
+
+class HubAndDirectLink(Federations):
+    """ap reaches the node of us through the hub eu and us-1, and directly through us-2. A broken link's session outlasts a call's deadline."""
+
+    def _describe(self):
+        self.make_authority()
+        self.token = self.write("token", "t" * 32)
+        self.nodes = {own: self.node(f"{own}-node", own, free_port(), [], [("pay.charge", "public")] if own == "us" else [])
+                      for own in ("us", "eu", "ap")}
+        hub_port, direct_port = free_port(), free_port()
+        dials_hub = f'{{name: eu, federation: eu, connect: ["127.0.0.1:{hub_port}"]}}'
+        self.hub = self.add("eu-1", {name: f"{{name: {name}, federation: {name}, accept: true}}" for name in ("us", "ap")}, hub_port)
+        self.spoke = self.add("us-1", {"eu": dials_hub})
+        self.direct = self.add("us-2", {"ap": "{name: ap, federation: ap, accept: true}"}, direct_port)
+        self.caller = self.add("ap-1", {"eu": dials_hub, "us": f'{{name: us, federation: us, connect: ["127.0.0.1:{direct_port}"]}}'})
+
+    def add(self, name, links, link_port=None):
+        own = name[:2]
+        self.make_certificate(own, name)
+        policy = self.write(f"{name}.policy", f"policy: {name}\nlinks: [{', '.join(links)}]\n"
+                            f"export: {{rules: [{{id: all, transit: {'true' if own == 'eu' else 'false'}, action: accept}}]}}\n"
+                            "import: {rules: [{id: all, action: accept}]}\n")
+        return self.bridge(name, own, free_port(), [self.nodes[own].url], links.values(), link_port, [policy], token_file=self.token,
+                           more="resume_window: 5m\n")
+
+    def await_whole(self):
+        for name in ("eu", "us"):
+            await_that(f"the import from {name}", lambda name=name: self.caller.link(name)["functions"]["imported"] == 1)
+        self.nodes["ap"].await_knows("pay.charge")
+
+
+class Recall(unittest.TestCase):
+    def test_a_call_that_a_hub_holds_takes_a_link_that_comes_up_later(self):
+        self.world = world = HubAndDirectLink()
+        self.addCleanup(world.close)
+        world.ctl_ok("-a", world.caller.admin_url, "-T", world.token, "link", "disable", "us")
+        world.caller.await_link("us", "disabled")
+        world.spoke.kill()
+        await_that("the hub has lost its link", lambda: world.hub.link("us")["state"] != "up")
+        with world.nodes["ap"].client() as client:
+            call = client.begin_call("pay.charge", 1)
+            await_that("the hub holds the call", lambda: world.hub.metric("mpreg_calls_in_flight", port="ap") == 1)
+            world.ctl_ok("-a", world.caller.admin_url, "-T", world.token, "link", "enable", "us")
+            self.assertEqual(client.finish(call)["r"], {"result_of_call": 1})
+        self.assertEqual(world.executed(world.nodes["us"]), ["pay.charge"])
+        self.assertEqual(world.hub.metric("mpreg_calls_total", port="ap", result="link_down"), 1)

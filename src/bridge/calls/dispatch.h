@@ -14,7 +14,7 @@ MUST_CHECK bool dispatch_to(
 
 /*
  * A recall must not cost the call its place at the hub, so the call goes back there if the better hop has refused it.
- * It does not wait for a hub whose link is down. false: the call is as it was.
+ * The call is not held for a hub whose link is interrupted, silent or syncing. false: the call is as it was.
  */
 MUST_CHECK bool dispatch_return_to_hub(
     struct bridge *bridge, struct call *call, const struct hop *refused);

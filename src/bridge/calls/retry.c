@@ -35,6 +35,23 @@ is_declined(const struct call_error *error)
     return error->not_run && (error->code == CALL_LINK_DOWN || error->code == CALL_DRAINING);
 }
 
+/* The link that the call leaves gets an entry in its list of attempts. */
+static void
+record_attempt(
+    struct bridge *bridge, struct call *call, enum attempt attempt, const struct call_error *error)
+{
+    bool repeats = attempt == ATTEMPT_MAY_HAVE_RUN;
+    if (call->out.hop != CALL_AT_LINK || attempt == ATTEMPT_UNSENT) {
+        return;
+    }
+    call->copy->tried[call->copy->tried_count++] = (struct call_tried){ call->out.route_id,
+        call->out.session, call->out.generation, .open = repeats && call->state == CALL_AT_LINK,
+        .had_other_way = call->out.has_other_way, .may_hold = !repeats && call->out.has_other_way,
+        .lapses_at = !repeats && is_declined(error)
+                         ? instant_after(bridge->now.mono, REFUSAL_LIFETIME_NS)
+                         : INSTANT_NEVER };
+}
+
 /* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
 static bool
 try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
@@ -42,23 +59,23 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
 {
     struct call_copy *copy = call->copy;
     bool repeats = attempt == ATTEMPT_MAY_HAVE_RUN;
-    if (copy == NULL || copy->tried_count == CALL_LINKS_MAX || call->in.orphaned ||
+    if (copy == NULL || copy->tried_count == CALL_LINKS_MAX ||
         (repeats && call->repeats_left == 0)) {
+        return false;
+    }
+    /* The call may go on waiting for an earlier attempt. It must then remember a refusal that is final for this session. */
+    const bool is_final = attempt == ATTEMPT_NOT_RUN && !is_declined(error);
+    if (call->in.orphaned) {
+        if (is_final) {
+            record_attempt(bridge, call, attempt, error);
+        }
         return false;
     }
     struct session *session =
         call->out.hop == CALL_AT_LINK ? bridge_session(bridge, call->out.session) : NULL;
     const uint32_t tried_before = copy->tried_count;
     const bool ran_before = call->may_have_run;
-    if (session != NULL && attempt != ATTEMPT_UNSENT) {
-        copy->tried[copy->tried_count++] = (struct call_tried){ call->out.route_id,
-            call->out.session, call->out.generation, .open = repeats && call->state == CALL_AT_LINK,
-            .had_other_way = call->out.has_other_way,
-            .may_hold = !repeats && call->out.has_other_way,
-            .lapses_at = !repeats && is_declined(error)
-                             ? instant_after(bridge->now.mono, REFUSAL_LIFETIME_NS)
-                             : INSTANT_NEVER };
-    }
+    record_attempt(bridge, call, attempt, error);
     call->may_have_run = ran_before || repeats;
     struct hop hop = dispatch_choose(bridge, call);
     struct call_error refusal;
@@ -82,8 +99,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     if (attempt == ATTEMPT_NOT_RUN && dispatch_return_to_hub(bridge, call, &hop)) {
         return true;
     }
-    /* The call may go on waiting for an earlier attempt. It must then remember a refusal that is final for this session. */
-    if (attempt != ATTEMPT_NOT_RUN || is_declined(error)) {
+    if (!is_final) {
         copy->tried_count = tried_before;
     }
     call->may_have_run = ran_before;

@@ -453,7 +453,7 @@ START_TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
     cut(EU_2);
     announce(EU_1, 2, behind);
     rig_pass(&rig, 100 * MS_NS);
-    ck_assert_uint_gt(rig_peer_answered(&rig, node, call)->error.size, 0);
+    expect_near_error_by_rule("recalled", call, CALL_PAYLOAD_TOO_LARGE, "us-1", "near", "tiny");
 }
 END_TEST
 
@@ -483,6 +483,35 @@ START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
 END_TEST
 
 /* As a hub. */
+
+START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
+{
+    struct link_call call = { .call_id = 7, .id = SPAN("0123456789abcdef") };
+    struct rib_route working = behind;
+    working.tags = idempotent.tags;
+    struct rib_route lost = working;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    call_in_transit(AP, call);
+    announce(EU_1, 2, working);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+
+    rejoin(AP, 0);
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    call_in_transit(AP, call);
+    ck_assert_uint_eq(rig.bridges[US].bridge->counters.calls_recognised, 1);
+    rig_pass(&rig, 1200 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 0);
+    far_replies(far[EU_2], far_called(far[EU_2])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(span_is(frame.reply.body, "2"));
+}
+END_TEST
 
 static void
 recall_in_transit(uint32_t link, uint64_t call_id)
@@ -811,6 +840,7 @@ main(void)
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
     tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
     tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
+    tcase_add_test(tcase, call_that_lost_its_caller_remembers_an_overloaded_route);
     tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
     tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
