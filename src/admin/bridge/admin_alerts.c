@@ -197,7 +197,7 @@ judge_link(struct admin_bridge *admin, uint32_t index)
             break;
         case CONDITION_CERTIFICATE:
         case CONDITION_SIBLINGS:
-            break; /* judge_bridge() */
+            break; /* These concern no single link; see judge_bridge(). */
         }
     }
 }
@@ -355,7 +355,7 @@ begin_round(struct admin_bridge *admin, struct now now)
     enter_stage(alerts, ALERT_STAGE_FINDINGS);
 }
 
-/* keep_alerts() must see the links in the same state as the rules for certificates, so both run in this slice. */
+/* keep_alerts() must see the links in the same state as the rules for certificates, so the last slice runs both. */
 static void
 end_round(struct admin_bridge *admin, struct now now)
 {
@@ -422,8 +422,14 @@ admin_alerts_run_slice(struct admin_bridge *admin, struct now now, uint32_t link
 void
 admin_alerts_run_round(struct admin_bridge *admin, struct now now)
 {
-    /* An open round has seen its first links earlier, so it is only finished. */
+    /*
+     * An open round has old results, so a fresh one follows it. It must still visit each link, or that link's alerts would resolve.
+     * A reload may have moved a link to an index that the round has passed.
+     */
     if (admin->alerts.stage != ALERT_STAGE_IDLE) {
+        if (admin->alerts.is_outdated) {
+            enter_stage(&admin->alerts, ALERT_STAGE_FINDINGS);
+        }
         admin_alerts_run_slice(admin, now, UINT32_MAX);
     }
     admin_alerts_run_slice(admin, now, UINT32_MAX);

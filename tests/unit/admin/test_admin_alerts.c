@@ -191,6 +191,21 @@ START_TEST(readers_get_the_last_result_while_a_round_is_open)
 }
 END_TEST
 
+START_TEST(a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    cut_off_eu();
+    judge();
+    open_round();
+    admin_us.alerts.next_link = 1; /* as if link 0 had had a higher index until now */
+    admin_alerts_follow(&admin_us.alerts, &config);
+    judge();
+    expect_state("firing", "Link eu is down");
+    ck_assert_uint_eq(admin_us.alerts.book.number, 1);
+}
+END_TEST
+
 START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -696,6 +711,7 @@ main(void)
     tcase_add_checked_fixture(tests, set_up, close_world);
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
     tcase_add_test(tests, readers_get_the_last_result_while_a_round_is_open);
+    tcase_add_test(tests, a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert);
     tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
     tcase_add_test(tests, a_link_that_stalls_is_a_failure_with_a_remedy);
     tcase_add_loop_test(
