@@ -384,6 +384,15 @@ admin_siblings_want_round(struct admin_siblings *siblings)
     return siblings->rounds_wanted;
 }
 
+/* A server also sends its descriptor alone. Its snapshot has its built-in functions too. */
+static bool
+has_snapshot_of(struct member *member, const struct member_node *node)
+{
+    const struct catalog_node *listed = catalog_find_node(member_catalog(member), node->url);
+    return listed != NULL && listed->described &&
+           (!node->is_server || catalog_next_of_node(listed, NULL) != NULL);
+}
+
 /* Whether the cluster has named its bridges, or cannot do so. A member's snapshot has them no later than its own descriptor. */
 static bool
 knows_members(const struct admin_bridge *admin)
@@ -395,9 +404,8 @@ knows_members(const struct admin_bridge *admin)
     struct member_node node;
     bool is_connected = false;
     for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
-        const struct catalog_node *listed = catalog_find_node(member_catalog(member), node.url);
         is_connected = is_connected || node.dialed_up || node.inbound_up;
-        if ((node.dialed_up || node.inbound_up) && listed != NULL && listed->described) {
+        if ((node.dialed_up || node.inbound_up) && has_snapshot_of(member, &node)) {
             return true;
         }
     }

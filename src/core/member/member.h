@@ -524,7 +524,7 @@ bool member_has_provider(const struct member *member);
  */
 bool member_has_met_bridges(const struct member *member);
 
-/* Whether a server whose snapshot went to an earlier process with our URL has listed the cluster's bridges on request. */
+/* Whether a server has answered our query for the cluster's bridges (member_stale_dial.c). */
 bool member_has_bridge_list(const struct member *member);
 
 /* Until then a server that is up may not have told its functions yet. */

@@ -66,6 +66,17 @@ START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
 }
 END_TEST
 
+START_TEST(a_descriptor_alone_is_not_the_snapshot_of_a_server)
+{
+    start_in_a_cluster();
+    roster_find(&bridge_member(admin_us.bridge)->roster, us_node->url)->status.is_server = true;
+    ck_assert(waits_after(0));
+    rig_peer_offer(rig, us_node, (struct rib_facts){ .name = "echo" });
+    ck_assert(!waits_after(0));
+    ck_assert_int_eq(admin_us.blocks.is_unconfirmed, false);
+}
+END_TEST
+
 /* test_member_stale_dial.c shows how the list is fetched. */
 START_TEST(a_list_of_bridges_takes_the_place_of_a_missing_snapshot)
 {
@@ -93,6 +104,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, end_blocks);
     tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
     tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
+    tcase_add_test(tcase, a_descriptor_alone_is_not_the_snapshot_of_a_server);
     tcase_add_loop_test(tcase, a_list_of_bridges_takes_the_place_of_a_missing_snapshot, 0, 2);
     suite_add_tcase(suite, tcase);
 

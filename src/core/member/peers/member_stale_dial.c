@@ -60,19 +60,23 @@ member_take_bridge_list(
     struct answer answer;
     struct delta list;
     struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
-    /* An error is no refusal of this member: the server may limit the rate of queries. */
-    if (peer->stale_dial != STALE_DIAL_PROVEN ||
+    /* An error does not mean that the server rejects us. It may only limit the rate of queries. */
+    if (!peer->is_asked_for_bridges ||
         answer_decode(envelope, &scratch, &answer, &fault) != MESSAGE_OK || answer.failed ||
         !bridge_query_decode_result(answer.r, clock, &scratch, &list)) {
         return true;
     }
     for (uint32_t i = 0; i < list.node_count; i++) {
-        /* Our own entry would count as the echo that shows that the server sends to us. */
-        if (!span_equal(list.nodes[i].key.node_id, member->config.url)) {
+        /*
+         * A discovery resolver may leave out all bridge entries, so only a list with our own counts as complete. That entry is not
+         * applied: it would wrongly show that the server's gossip reaches us.
+         */
+        if (span_equal(list.nodes[i].key.node_id, member->config.url)) {
+            member->has_bridge_list = true;
+        } else {
             (void)member_apply_node(member, peer, &list.nodes[i]);
         }
     }
-    member->has_bridge_list = true;
     return true;
 }
 
@@ -83,8 +87,9 @@ member_has_bridge_list(const struct member *member)
 }
 
 static void
-ask_for_bridges(struct member *member, const struct peer *server)
+ask_for_bridges(struct member *member, struct peer *server)
 {
+    server->is_asked_for_bridges = true;
     buf_reset(&member->out);
     bridge_query_encode(&member->out, SPAN(QUERY_ID));
     member_send(member, server->conn);
@@ -162,15 +167,16 @@ check(struct member *member, struct peer *peer)
         return;
     }
     member->catalog_pending_until = instant_after(member->now->mono, RECOVERY_NS);
+    if (state == STALE_DIAL_ANSWERED && !peer->is_asked_for_bridges && !sends &&
+        member_runs_bridge(member)) {
+        ask_for_bridges(member, peer);
+    }
     if (state == STALE_DIAL_WATCHED) {
         peer->stale_dial = STALE_DIAL_PROBED;
         member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID));
         member_send_status_as(member, peer->conn, SPAN(PROBE_ID));
     } else if (!sends && !has_offers(member)) {
-        if (state == STALE_DIAL_ANSWERED && member_runs_bridge(member)) {
-            ask_for_bridges(member, peer);
-        }
-        check_later(member, peer, STALE_DIAL_PROVEN);
+        check_later(member, peer, STALE_DIAL_ANSWERED);
     } else if (may_repair(member, peer)) {
         if (sends) {
             peer->to_be_replaced = true;

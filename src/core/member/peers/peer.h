@@ -60,7 +60,6 @@ enum stale_dial {
     STALE_DIAL_WATCHED, /* our connection has just come up */
     STALE_DIAL_PROBED,
     STALE_DIAL_ANSWERED, /* the server has answered the probe, on some connection */
-    STALE_DIAL_PROVEN, /* none of our connections has the answer; the GOODBYE waits for our offers */
 };
 
 /* Whether a server has read the advertisements on the connection that it dialed (member_ordering.c). */
@@ -100,7 +99,8 @@ struct peer {
     struct instant invited_until;
     enum stale_dial stale_dial;
     struct instant stale_dial_at; /* of its next check */
-    bool has_sent;                /* gossip, a call or an answer has come on it */
+    bool is_asked_for_bridges;
+    bool has_sent;       /* gossip, a call or an answer has come on it */
     bool to_be_replaced; /* by our next connection to this server, which brings a snapshot */
     enum ordering ordering;
     struct instant ordering_until; /* WANTED, ASKED: the end of the wait for the echo */

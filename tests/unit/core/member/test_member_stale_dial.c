@@ -172,26 +172,38 @@ END_TEST
 static const struct {
     const char *result;
     const char *error;
-    bool is_list;
 } query_answers[] = {
-    { "{\"catalog_query\":{\"items\":[]}}", "null", true },
-    { "null", "{\"code\":429,\"message\":\"discovery_rate_limited\"}", false },
-    { "{}", "null", false },
-    { "{\"catalog_query\":null}", "null", false },
-    { "{\"catalog_query\":{\"error\":\"no\"}}", "null", false },
-    { "{\"catalog_query\":{\"items\":{}}}", "null", false },
-    { "[]", "null", false },
+    { "{\"catalog_query\":{\"items\":[]}}", "null" },
+    { "null", "{\"code\":429,\"message\":\"discovery_rate_limited\"}" },
+    { "{}", "null" },
+    { "{\"catalog_query\":null}", "null" },
+    { "{\"catalog_query\":{\"error\":\"no\"}}", "null" },
+    { "{\"catalog_query\":{\"items\":{}}}", "null" },
+    { "[]", "null" },
 };
 
-START_TEST(only_a_listing_counts_as_the_list_of_bridges)
+START_TEST(an_answer_without_our_own_entry_is_no_list_of_bridges)
 {
     start(true);
     probe_in_vain();
     ck_assert_uint_eq(goodbyes(), 0);
     answer_query(query_answers[_i].result, query_answers[_i].error);
-    ck_assert_int_eq(member_has_bridge_list(rig.member), query_answers[_i].is_list);
+    ck_assert(!member_has_bridge_list(rig.member));
     ck_assert(!roster_find(&rig.member->roster, SPAN(SERVER))->was_refused);
     ck_assert(!rig_conn(&rig, dialed)->closing);
+    rig_destroy(&rig);
+}
+END_TEST
+
+START_TEST(a_bridge_with_offers_asks_for_bridges_beside_its_goodbye)
+{
+    start(true);
+    rig_offer(&rig, "own.f", &rig);
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 1);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "catalog_query"), 1);
+    answer_query(listing(bridge_entry(RIG_URL, RIG_CLUSTER)), "null");
+    ck_assert(member_has_bridge_list(rig.member));
     rig_destroy(&rig);
 }
 END_TEST
@@ -199,7 +211,7 @@ END_TEST
 START_TEST(a_node_neither_requests_nor_accepts_a_list_of_bridges)
 {
     start(false);
-    answer_query(listing(bridge_entry("ws://sibling:1", RIG_CLUSTER)), "null");
+    answer_query(listing(bridge_entry(RIG_URL, RIG_CLUSTER)), "null");
     ck_assert(!member_has_bridge_list(rig.member));
     probe_in_vain();
     rig_run(&rig, SEC_NS);
@@ -280,8 +292,9 @@ main(void)
     tcase_add_test(tcase, a_lost_snapshot_is_fetched_with_a_new_connection);
     tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
     tcase_add_test(tcase, a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere);
-    tcase_add_loop_test(
-        tcase, only_a_listing_counts_as_the_list_of_bridges, 0, (int)COUNT_OF(query_answers));
+    tcase_add_loop_test(tcase, an_answer_without_our_own_entry_is_no_list_of_bridges, 0,
+        (int)COUNT_OF(query_answers));
+    tcase_add_test(tcase, a_bridge_with_offers_asks_for_bridges_beside_its_goodbye);
     tcase_add_test(tcase, a_node_neither_requests_nor_accepts_a_list_of_bridges);
     tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
     tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
