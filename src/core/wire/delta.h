@@ -64,8 +64,8 @@ MUST_CHECK enum message_result delta_decode(const struct envelope *envelope,
     const struct gossip *gossip, struct wall received_at, struct message_scratch *scratch,
     struct delta *delta, struct message_fault *fault);
 
-/* A client request for the bridge entries in a server's catalog. */
-void bridge_query_encode(struct buf *out, struct span u);
+/* A client request for the bridge entries in a server's catalog. A new `nonce` bypasses the server's cache. */
+void bridge_query_encode(struct buf *out, struct span u, uint64_t nonce);
 
 /* The `r` of its answer, as a delta that has only nodes. false: it is no listing, or memory ran out. */
 MUST_CHECK bool bridge_query_decode_result(struct span result, struct wall received_at,

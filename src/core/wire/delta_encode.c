@@ -2,8 +2,10 @@
 /*
  * delta_encode.c - writing RoutingCatalogDelta: the reference's fields in the reference's order. The contracts are in delta.h.
  */
+#include <inttypes.h>
 #include <string.h>
 
+#include "base/reason.h"
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"
 #include "core/wire/message_fields.h"
@@ -132,11 +134,17 @@ encode_bridge_entry(struct json_writer *writer, const struct node_descriptor *no
 }
 
 void
-bridge_query_encode(struct buf *out, struct span u)
+bridge_query_encode(struct buf *out, struct span u, uint64_t nonce)
 {
+    /* function_name filters no topics, but is part of the key of a discovery resolver's query cache. */
+    struct reason args;
+    reason_set(&args,
+        "[{\"entry_type\":\"topics\",\"tags\":[\"" NODE_CAPABILITY_BRIDGE
+        "\"],\"function_name\":\"%" PRIu64 "\"}]",
+        nonce);
     const struct rpc_command command = {
         .function = SPAN(BRIDGE_QUERY_COMMAND),
-        .args = SPAN("[{\"entry_type\":\"topics\",\"tags\":[\"" NODE_CAPABILITY_BRIDGE "\"]}]"),
+        .args = span_from_text(args.text),
     };
     rpc_encode(out, &command, u, SPAN_NONE);
 }

@@ -68,11 +68,11 @@ member_take_bridge_list(
     }
     for (uint32_t i = 0; i < list.node_count; i++) {
         /*
-         * A discovery resolver may leave out all bridge entries, so only a list with our own counts as complete. That entry is not
-         * applied: it would wrongly show that the server's gossip reaches us.
+         * A discovery resolver may lack all bridge entries, or the newer ones. So a list is complete only with the entry of this
+         * process. That entry is not applied: it would wrongly show that the server's gossip reaches us.
          */
         if (span_equal(list.nodes[i].key.node_id, member->config.url)) {
-            member->has_bridge_list = true;
+            member->has_bridge_list |= list.nodes[i].advertised_at.ns >= member->started_wall.ns;
         } else {
             (void)member_apply_node(member, peer, &list.nodes[i]);
         }
@@ -91,7 +91,7 @@ ask_for_bridges(struct member *member, struct peer *server)
 {
     server->is_asked_for_bridges = true;
     buf_reset(&member->out);
-    bridge_query_encode(&member->out, SPAN(QUERY_ID));
+    bridge_query_encode(&member->out, SPAN(QUERY_ID), (uint64_t)member->now->wall.ns);
     member_send(member, server->conn);
 }
 

@@ -195,6 +195,20 @@ START_TEST(an_answer_without_our_own_entry_is_no_list_of_bridges)
 }
 END_TEST
 
+START_TEST(a_list_with_the_entry_of_the_replaced_process_is_outdated)
+{
+    start(true);
+    const char *before_start = rig_seconds(&rig, -(int64_t)SEC_NS);
+    const char *entry = rig_text(
+        &rig, "{\"advertised_at\":%s,%s", before_start, bridge_entry(RIG_URL, RIG_CLUSTER) + 1);
+    probe_in_vain();
+    ck_assert_uint_eq(goodbyes(), 0);
+    answer_query(listing(entry), "null");
+    ck_assert(!member_has_bridge_list(rig.member));
+    rig_destroy(&rig);
+}
+END_TEST
+
 START_TEST(a_bridge_with_offers_asks_for_bridges_beside_its_goodbye)
 {
     start(true);
@@ -294,6 +308,7 @@ main(void)
     tcase_add_test(tcase, a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere);
     tcase_add_loop_test(tcase, an_answer_without_our_own_entry_is_no_list_of_bridges, 0,
         (int)COUNT_OF(query_answers));
+    tcase_add_test(tcase, a_list_with_the_entry_of_the_replaced_process_is_outdated);
     tcase_add_test(tcase, a_bridge_with_offers_asks_for_bridges_beside_its_goodbye);
     tcase_add_test(tcase, a_node_neither_requests_nor_accepts_a_list_of_bridges);
     tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
