@@ -11,6 +11,9 @@
 /* Of some thousand alerts: more than all rules have subjects. */
 #define MEMORY_MAX ((size_t)4 * 1024 * 1024)
 
+/* Resolved alerts that wait for a webhook leave this much to new ones. */
+#define MEMORY_RESERVE ((size_t)256 * 1024)
+
 static bool
 is_same(const void *item, const void *key)
 {
@@ -52,6 +55,21 @@ forget(struct alert_book *book, struct alert *alert)
 {
     list_remove(&alert->link);
     mem_give(&book->mem, alert, sizeof(*alert));
+}
+
+/* The sender takes resolved alerts in order, so those that it has sent come first. */
+static void
+trim_past(struct alert_book *book, bool needs_memory)
+{
+    while (book->past_count > ALERTS_PAST_MAX) {
+        struct alert *oldest = alert_next(&book->past, NULL);
+        if (book->has_webhook && !oldest->is_sent_resolved &&
+            !(needs_memory && book->mem.used > MEMORY_MAX - MEMORY_RESERVE)) {
+            return;
+        }
+        forget(book, oldest);
+        book->past_count--;
+    }
 }
 
 void
@@ -102,6 +120,7 @@ find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct n
     if (alert != NULL) {
         return alert;
     }
+    trim_past(book, true);
     alert = mem_take(&book->mem, sizeof(*alert));
     if (alert == NULL || !map_insert(&book->index, fresh.hash, alert)) {
         mem_give(&book->mem, alert, alert == NULL ? 0 : sizeof(*alert));
@@ -165,11 +184,7 @@ resolve(struct alert_book *book, struct alert *alert, struct now now)
     alert->resolved_at = now.wall;
     list_remove(&alert->link);
     list_push(&book->past, &alert->link);
-    if (book->past_count == ALERTS_PAST_MAX) {
-        forget(book, alert_next(&book->past, NULL));
-    } else {
-        book->past_count++;
-    }
+    book->past_count++;
     LOG_INFO(book->log, "alert.resolved", LOG_TEXT("alert", alert->id),
         LOG_MS("lasted_ms", instant_between(alert->since, now.mono)));
 }
@@ -197,6 +212,7 @@ alert_book_end_round(struct alert_book *book, struct now now)
             alert->is_found = false;
         }
     }
+    trim_past(book, false);
 }
 
 const struct alert *

@@ -19,7 +19,7 @@
 #define ALERT_SUBJECT_SIZE_MAX 96u
 #define ALERT_MESSAGE_SIZE_MAX 255u
 
-/* Alerts that have ended are kept for reading: the last ones. */
+/* The last alerts that have ended are kept for reading. Older ones stay while a webhook has not heard of their end. */
 #define ALERTS_PAST_MAX 200u
 
 /* Time for the links to come up after a start. */
@@ -77,8 +77,9 @@ struct alert_book {
     struct list past; /* resolved, the newest last */
     struct map index; /* of `now`, by rule, subject and condition */
     uint32_t past_count;
-    uint64_t number; /* of the last alert */
-    uint64_t lost;   /* faults that there was no memory for */
+    bool has_webhook; /* set by the sender */
+    uint64_t number;  /* of the last alert */
+    uint64_t lost;    /* faults that there was no memory for */
 };
 
 void alert_book_init(struct alert_book *book, struct log *log);

@@ -234,6 +234,7 @@ alert_sender_change_target(struct alert_sender *sender, const struct alert_targe
     const char *before = sender->target.url;
     bool is_same = before != NULL && target->url != NULL && strcmp(before, target->url) == 0;
     sender->target = *target;
+    sender->book->has_webhook = target->url != NULL;
     if (!is_same && sender->failures > 0) {
         sender->failures = 0;
         sender->due = (struct instant){ 0 };

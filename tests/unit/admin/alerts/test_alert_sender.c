@@ -4,7 +4,9 @@
 
 #include <check.h>
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "tests/support/check_failed.h"
 
@@ -154,6 +156,56 @@ START_TEST(what_happens_within_the_waiting_time_is_one_message)
     ck_assert_str_ne(text_of("fingerprint", 0, NULL), text_of("fingerprint", 1, NULL));
     judge_for(60, "eu", "asia");
     ck_assert_uint_eq(heard_count, 1);
+}
+END_TEST
+
+/* A round that finds `count` links down, from the number `first` on. */
+static void
+judge_many(uint32_t first, uint32_t count)
+{
+    for (uint32_t i = first; i < first + count; i++) {
+        char link[16];
+        (void)snprintf(link, sizeof(link), "f%u", i);
+        const struct alert_fault fault = { .rule = SPAN("link-down"),
+            .subject = span_from_text(link),
+            .condition = "link_down",
+            .severity = "critical",
+            .message = "down" };
+        alert_book_tell(&book, &fault, now);
+    }
+    judge_for(1, NULL, NULL);
+}
+
+START_TEST(the_webhook_hears_of_more_ends_than_are_kept_for_reading)
+{
+    const uint32_t count = 6 * ALERTS_PAST_MAX;
+    for (int i = 0; i < 40; i++) {
+        judge_many(0, count);
+    }
+    size_t resolved_count = 0;
+    for (int i = 0; i < 40; i++) {
+        uint32_t heard_before = heard_count;
+        judge_for(1, NULL, NULL);
+        size_t size =
+            heard_count == heard_before ? 0 : json_array_size(json_object_get(heard, "alerts"));
+        for (size_t k = 0; k < size; k++) {
+            resolved_count += strcmp(text_of("status", k, NULL), "resolved") == 0;
+        }
+    }
+    ck_assert_uint_eq(resolved_count, count);
+    ck_assert_uint_eq(book.past_count, ALERTS_PAST_MAX);
+}
+END_TEST
+
+START_TEST(ends_that_wait_for_a_dead_webhook_give_way_to_new_alerts)
+{
+    refuses = true;
+    for (uint32_t i = 0; i < 20; i++) {
+        judge_many(i * 500, 500);
+    }
+    ck_assert_uint_eq(book.lost, 0);
+    ck_assert_uint_gt(book.past_count, 3000);
+    ck_assert_uint_lt(book.past_count, 19 * 500);
 }
 END_TEST
 
@@ -325,6 +377,8 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, what_happens_within_the_waiting_time_is_one_message);
     tcase_add_test(tcase, the_end_is_told_once);
+    tcase_add_test(tcase, the_webhook_hears_of_more_ends_than_are_kept_for_reading);
+    tcase_add_test(tcase, ends_that_wait_for_a_dead_webhook_give_way_to_new_alerts);
     tcase_add_test(tcase, what_fails_is_sent_again_with_what_happened_meanwhile);
     tcase_add_test(tcase, what_ends_while_its_message_is_under_way_is_told_by_the_next);
     tcase_add_test(tcase, who_is_named_later_hears_of_what_fires_alone);
