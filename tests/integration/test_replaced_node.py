@@ -88,6 +88,34 @@ class SiblingOfPod(BridgeInPod):
         self.sibling.await_dialed(self.near)
 
 
+class SiblingsBesideNodes(ServerFederations):
+    def _describe(self):
+        self.make_authority()
+        self.us, self.eu = (self.node(name, name, free_port(), [], [("job.same", "")]) for name in ("us", "eu"))
+        self.near, _ = self.bridge_pair(1, [self.us], [self.eu], RULES)
+        self.sibling, _ = self.bridge_pair(2, [self.us], [self.eu], RULES)
+        self.pod = Pod(self.near)
+
+    def await_whole(self):
+        for member in self.us, self.sibling:
+            member.await_dialed(self.near)
+        self.near.await_link("eu")
+
+
+class ReplacedSiblingTest(unittest.TestCase):
+    def test_a_seed_that_still_has_the_old_process_is_not_taken_for_a_dead_one(self):
+        """The node refuses the first STATUS of each new process. Whether the link would win that race varies."""
+        self.world = world = SiblingsBesideNodes()
+        self.addCleanup(world.close)
+        world.ctl_ok("--admin", world.sibling.admin_url, "--token-file", world.token_file, "link", "disable", "eu", "--all")
+        for _ in range(5):
+            new = world.pod.replace()
+            new.await_fact("partner.blocked", federation="eu")
+            if not new.facts("blocks.unconfirmed"):
+                self.assertEqual(new.facts("link.up"), [])
+            new.await_fact("peer.up", direction="accepted", peer=world.us.url)
+
+
 class ReplacedBridgeTest(unittest.TestCase):
     def test_a_server_is_made_to_leave_the_old_process(self):
         self.world = world = BridgeInPod()
@@ -117,3 +145,50 @@ class ReplacedBridgeTest(unittest.TestCase):
         world.sibling.stop()
         await_that("the export", lambda: new.link("eu")["functions"]["exported"])
         self.assertEqual(world.eu.call("us.same", 2), 2)
+
+
+def bridge_names(bridge):
+    return [one["bridge"] for one in bridge.get_json("/v1/siblings?fresh=1")["bridges"]]
+
+
+class SiblingsWithState(ServerFederations):
+    def _describe(self):
+        self.make_authority()
+        self.us = Server(self, "us", "us", ["job.same"])
+        self.eu = self.node("eu", "eu", free_port(), [], [("job.same", "")])
+        self.near, _ = self.bridge_pair(1, [self.us], [self.eu], RULES)
+        self.sibling, _ = self.bridge_pair(2, [self.us], [self.eu], RULES)
+        for bridge in self.near, self.sibling:
+            config = pathlib.Path(bridge.config_file)
+            config.write_text(f"{config.read_text()}state_dir: {bridge.name}.state\n")
+
+    def await_whole(self):
+        await_that("us-1 has met us-2", lambda: bridge_names(self.near) == ["us-1", "us-2"])
+        await_that("the server lists both", lambda: len(self.us.call("catalog_query", {"entry_type": "topics", "tags": ["mpreg-bridge"]})["items"]) == 2)
+
+
+class ForgottenSiblingTest(unittest.TestCase):
+    """A server lists a killed bridge until its entry expires."""
+
+    def forget_and_stop(self):
+        self.world = world = SiblingsWithState()
+        self.addCleanup(world.close)
+        world.sibling.kill()
+        world.near.await_fact("peer.down", peer=world.sibling.url)
+        world.ctl_ok("--admin", world.near.admin_url, "--token-file", world.token_file, "status", "--forget", "us-2")
+        world.near.stop()
+        return world
+
+    def test_the_next_process_does_not_miss_it(self):
+        near = self.forget_and_stop().near.start()
+        near.await_fact("link.up")
+        self.assertEqual(bridge_names(near), ["us-1"])
+
+    def test_the_next_process_asks_it_if_it_has_returned(self):
+        world = self.forget_and_stop()
+        world.sibling.start().await_link("eu")
+        world.ctl("--admin", world.sibling.admin_url, "--token-file", world.token_file, "link", "disable", "eu", "--all")
+        near = world.near.start()
+        near.await_fact("partner.blocked", federation="eu")
+        if not near.facts("blocks.unconfirmed"):
+            self.assertEqual(near.facts("link.up"), [])

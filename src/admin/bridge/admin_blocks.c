@@ -133,7 +133,11 @@ admin_blocks_merge(struct admin_bridge *admin, json_t *other, const char *via)
 void
 admin_blocks_on_sibling(void *self, json_t *other, const char *via)
 {
-    (void)admin_blocks_merge(self, other, via); /* the next round brings the set again */
+    struct admin_bridge *admin = self;
+    /* After a failure, the next round brings the set again. */
+    if (admin_blocks_merge(admin, other, via) && json_is_object(other) && via != NULL) {
+        (void)json_object_del(admin->siblings.expected, via);
+    }
 }
 
 json_t *

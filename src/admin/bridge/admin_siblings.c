@@ -98,8 +98,10 @@ note_seen(struct admin_siblings *siblings, struct span url, struct instant now)
     return sibling;
 }
 
+/* `forgotten_at`: a later descriptor shows that the bridge is back. false: none does, because the URL is not used any more. */
 static void
-add_former_url(struct admin_siblings *siblings, const char *url, struct instant now)
+add_former_url(
+    struct admin_siblings *siblings, const char *url, json_t *forgotten_at, struct instant now)
 {
     if (siblings->former_urls == NULL) {
         siblings->former_urls = json_object();
@@ -108,24 +110,40 @@ add_former_url(struct admin_siblings *siblings, const char *url, struct instant 
         const char *oldest = json_object_iter_key(json_object_iter(siblings->former_urls));
         (void)json_object_del(siblings->former_urls, oldest);
     }
-    (void)json_object_set_new(siblings->former_urls, url, json_integer((json_int_t)now.ns));
+    (void)json_object_set_new(
+        siblings->former_urls, url, json_pack("[I,O]", (json_int_t)now.ns, forgotten_at));
+}
+
+/* Of the descriptor at this URL, by its bridge's clock; .ns 0: there is none. */
+static struct wall
+advertised_at(const struct admin_bridge *admin, struct span url)
+{
+    const struct catalog_node *node =
+        catalog_find_node(member_catalog(bridge_member(admin->bridge)), url);
+    return node != NULL && node->described ? node->descriptor.advertised_at : (struct wall){ 0 };
 }
 
 static bool
-is_former_url(const struct admin_siblings *siblings, struct span url)
+is_former_url(const struct admin_bridge *admin, struct span url)
 {
-    return json_object_getn(siblings->former_urls, (const char *)url.data, url.size) != NULL;
+    const json_t *former =
+        json_object_getn(admin->siblings.former_urls, (const char *)url.data, url.size);
+    const json_t *forgotten_at = json_array_get(former, 1);
+    return json_is_integer(forgotten_at)
+               ? advertised_at(admin, url).ns <= json_integer_value(forgotten_at)
+               : former != NULL;
 }
 
 static void
 expire_former_urls(struct admin_siblings *siblings, struct instant now)
 {
     const char *url = NULL;
-    json_t *since = NULL;
+    json_t *former = NULL;
     void *next = NULL;
-    json_object_foreach_safe(siblings->former_urls, next, url, since)
+    json_object_foreach_safe(siblings->former_urls, next, url, former)
     {
-        const struct instant added = { .ns = (uint64_t)json_integer_value(since) };
+        const struct instant added = { .ns = (uint64_t)json_integer_value(
+                                           json_array_get(former, 0)) };
         if (instant_between(added, now) > FORMER_URL_NS) {
             (void)json_object_del(siblings->former_urls, url);
         }
@@ -137,10 +155,10 @@ admin_siblings_list(const struct admin_siblings *siblings)
 {
     json_t *list = json_object();
     const char *url = NULL;
-    json_t *since = NULL;
-    json_object_foreach(siblings->former_urls, url, since)
+    json_t *former = NULL;
+    json_object_foreach(siblings->former_urls, url, former)
     {
-        (void)json_object_set_new(list, url, json_false());
+        (void)json_object_set(list, url, json_array_get(former, 1));
     }
     if (siblings->channel.url != NULL) {
         (void)json_object_set_new(list, siblings->channel.url, json_false());
@@ -167,8 +185,8 @@ admin_siblings_restore(struct admin_siblings *siblings, json_t *list, struct ins
     json_t *name = NULL;
     json_object_foreach(list, url, name)
     {
-        if (json_is_false(name)) {
-            add_former_url(siblings, url, now);
+        if (json_is_false(name) || json_is_integer(name)) {
+            add_former_url(siblings, url, name, now);
             continue;
         }
         struct admin_sibling *sibling = note_seen(siblings, span_from_text(url), now);
@@ -230,7 +248,7 @@ discover(struct admin_bridge *admin, struct instant now)
     siblings->discovered_for = bridge_cluster_grew_at(admin->bridge);
     for (size_t cursor = 0; member_next_node(member, &cursor, admin_now(admin), &node);) {
         /* The descriptor of a lost or moved bridge lingers, and must not bring back one that was forgotten. */
-        bool is_lost = (node.lost_at.ns != 0 || is_former_url(siblings, node.url)) &&
+        bool is_lost = (node.lost_at.ns != 0 || is_former_url(admin, node.url)) &&
                        !node.dialed_up && !node.inbound_up;
         if (is_lost || !member_is_bridge(member, node.url) ||
             !span_equal(node.cluster_id, member_config_of(member)->cluster_id)) {
@@ -331,7 +349,7 @@ end_round(struct admin_bridge *admin, struct instant now)
             admin_partners_compare(differences, own, entry, true);
             admin_partners_compare(differences, entry, own, false);
         } else if (has_moved(admin, entry)) {
-            add_former_url(siblings, admin_get_text(entry, "url"), now);
+            add_former_url(siblings, admin_get_text(entry, "url"), json_false(), now);
             forget(&siblings->slots[i]);
         }
     }
@@ -415,8 +433,9 @@ knows_members(const struct admin_bridge *admin)
     const struct text_list seeds = member_config_of(member)->seeds;
     size_t failed_count = text_list_has(&seeds, member_config_of(member)->url);
     struct member_seed seed;
+    /* A seed refuses us until it has found that the earlier process with our URL is gone. */
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
-        failed_count++;
+        failed_count += !seed.is_up;
     }
     return failed_count >= seeds.count;
 }
@@ -544,12 +563,18 @@ send_answer(struct http_stream *http, struct buf *body)
 
 /* Without `sibling`, `name` may be that of an expected bridge, which has no address. false: there is no such bridge. */
 static bool
-forget_on_request(struct admin_siblings *siblings, struct admin_sibling *sibling, struct span name)
+forget_on_request(struct admin_bridge *admin, struct admin_sibling *sibling, struct span name)
 {
+    struct admin_siblings *siblings = &admin->siblings;
     name = sibling == NULL ? name : admin_get_span(sibling->entry, "bridge");
     bool was_expected =
         json_object_deln(siblings->expected, (const char *)name.data, name.size) == 0;
     if (sibling != NULL) {
+        /* The cluster lists a killed bridge for some minutes, also to our next process. */
+        const char *url = admin_get_text(sibling->entry, "url");
+        json_t *forgotten_at = json_integer(admin_now(admin).wall.ns);
+        add_former_url(siblings, url, forgotten_at, admin_now(admin).mono);
+        json_decref(forgotten_at);
         forget(sibling);
     }
     return sibling != NULL || was_expected;
@@ -564,7 +589,7 @@ admin_siblings_forward(void *self, const struct admin_call *call)
     bool forgets = span_is(path, "/forget") && call->request->method == HTTP_POST;
     struct span address = span_part(rest, 0, span_find(rest, '/'));
     struct admin_sibling *sibling = find(siblings, "address", address, !forgets);
-    if (forgets && forget_on_request(siblings, sibling, address)) {
+    if (forgets && forget_on_request(self, sibling, address)) {
         admin_reply_json(call->response, json_pack("{s:b}", "ok", true));
     } else if (sibling == NULL || !is_proven(sibling->entry)) {
         admin_reply_error(call->response, 404,

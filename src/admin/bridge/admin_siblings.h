@@ -70,9 +70,11 @@ struct admin_siblings {
     struct sibling_channel channel;
     struct admin_sibling slots[ADMIN_SIBLINGS_MAX];
     json_t *differences; /* of the last round: [{partner, message}] */
-    json_t *expected;    /* expected_siblings_read() at the start, less those forgotten */
-    json_t *former_urls; /* of this bridge and of siblings: {url: since, in monotonic ns} */
-    bool is_full;        /* the last round had no slot for a bridge */
+    json_t *
+        expected; /* expected_siblings_read() at the start, less those that were forgotten or have sent their blocks */
+    json_t *
+        former_urls; /* of this bridge and of siblings: {url: [since, in monotonic ns; its value in admin_siblings_list()]} */
+    bool is_full;    /* the last round had no slot for a bridge */
     uint64_t rounds_begun;
     uint64_t rounds_ended;
     uint64_t rounds_wanted; /* by clients that wait */
@@ -93,7 +95,7 @@ void admin_siblings_end(struct admin_siblings *siblings);
 
 /*
  * To store and to restore: a sibling that is down must not be overlooked. {url: name}, with null for a bridge that is not proven,
- * and false for our own URL and for former ones.
+ * false for our own URL and for former ones, and for a forgotten bridge the wall time of that request in ns.
  */
 json_t *admin_siblings_list(const struct admin_siblings *siblings);
 void admin_siblings_restore(struct admin_siblings *siblings, json_t *list, struct instant now);

@@ -66,6 +66,20 @@ START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
 }
 END_TEST
 
+START_TEST(an_expected_sibling_that_has_sent_its_blocks_is_not_awaited)
+{
+    start_in_a_cluster();
+    ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
+    admin_blocks_on_sibling(&admin_us, NULL, "us-2"); /* a request of 0.4.0 */
+    ck_assert(waits_after(0));
+    json_t *none = json_object();
+    admin_blocks_on_sibling(&admin_us, none, "us-2");
+    json_decref(none);
+    ck_assert(!waits_after(0));
+    ck_assert_int_eq(admin_us.blocks.is_unconfirmed, false);
+}
+END_TEST
+
 START_TEST(a_descriptor_alone_is_not_the_snapshot_of_a_server)
 {
     start_in_a_cluster();
@@ -104,6 +118,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, end_blocks);
     tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
     tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
+    tcase_add_test(tcase, an_expected_sibling_that_has_sent_its_blocks_is_not_awaited);
     tcase_add_test(tcase, a_descriptor_alone_is_not_the_snapshot_of_a_server);
     tcase_add_loop_test(tcase, a_list_of_bridges_takes_the_place_of_a_missing_snapshot, 0, 2);
     suite_add_tcase(suite, tcase);
