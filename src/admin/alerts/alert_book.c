@@ -50,6 +50,16 @@ alert_book_next(const struct alert_book *book, const struct alert *alert)
     return next != NULL ? next : alert_next(&book->now, NULL);
 }
 
+const struct alert *
+alert_book_last_hidden(const struct alert_book *book)
+{
+    const struct alert *alert = NULL;
+    for (uint32_t i = ALERTS_PAST_MAX; i < book->past_count; i++) {
+        alert = alert_next(&book->past, alert);
+    }
+    return alert;
+}
+
 static void
 forget(struct alert_book *book, struct alert *alert)
 {

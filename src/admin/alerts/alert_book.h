@@ -107,6 +107,9 @@ struct alert *alert_next(const struct list *list, const struct alert *alert);
 /* Likewise in both lists: first `past`, then `now`. */
 struct alert *alert_book_next(const struct alert_book *book, const struct alert *alert);
 
+/* The newest resolved alert that is kept only for the webhook. Readers list those behind it. NULL: there is none. */
+const struct alert *alert_book_last_hidden(const struct alert_book *book);
+
 const char *alert_state_name(enum alert_state state);
 
 #endif

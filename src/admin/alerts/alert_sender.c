@@ -23,6 +23,7 @@ struct alert_message {
     atomic_bool is_given_up;
     bool is_ended; /* on the loop: the thread has left it */
     bool is_sent;
+    bool is_full; /* more news may wait */
     uint64_t retry_after_s;
     struct reason reason;
 };
@@ -89,6 +90,7 @@ make_message(const struct alert_sender *sender, struct wall now)
         alert->message_state = alert->state;
         alerts[batch.count++] = alert;
     }
+    message->is_full = batch.count == count_max;
     alert_format_write(&batch, &message->body);
     if (message->url == NULL || message->body.overflowed ||
         (message->ca_file == NULL) != (target->ca_file == NULL)) {
@@ -155,6 +157,10 @@ conclude(struct alert_sender *sender, struct now now)
     sender->message = NULL;
     sender->due = (struct instant){ 0 };
     if (message->is_sent) {
+        /* What did not fit has waited already. */
+        if (message->is_full && next_news(sender->book, NULL) != NULL) {
+            sender->due = now.mono;
+        }
         sender->failures = 0;
         sender->sent_count++;
         sender->sent_at = now.wall;

@@ -52,11 +52,9 @@ list_alerts(void *state)
     if (alert != NULL) {
         return true;
     }
-    for (uint32_t left = book->past_count; (alert = alert_next(&book->past, alert)) != NULL;
-         left--) {
-        if (left <= ALERTS_PAST_MAX) {
-            admin_stream_add(&listing->stream, describe(alert));
-        }
+    alert = alert_book_last_hidden(book);
+    while ((alert = alert_next(&book->past, alert)) != NULL) {
+        admin_stream_add(&listing->stream, describe(alert));
     }
     return admin_stream_end_list(
         &listing->stream, json_pack("{s:o}", "webhook", describe_webhook(&admin->alerts.sender)));

@@ -157,7 +157,7 @@ admin_monitor_list_alerts(const struct alert_book *book, struct span cluster_id,
     *list = (struct monitor_alerts){ .list = arena_take(arena, room * sizeof(*list->list)) };
     /* Each list has the newest last; they are filled in from the end. */
     size_t first = room;
-    const struct alert *alert = NULL;
+    const struct alert *alert = alert_book_last_hidden(book);
     while (list->list != NULL && (alert = alert_book_next(book, alert)) != NULL) {
         const struct monitor_alert one = translate(alert, cluster_id, node_id);
         if (alert->fired_at.ns != 0 && (past || !one.is_resolved)) {

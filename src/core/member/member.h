@@ -477,7 +477,6 @@ struct member_seed {
     struct span url;
     struct span reason; /* why the last dial failed */
     uint32_t failures;
-    bool is_up; /* it has refused or closed the last dial */
 };
 
 /* As member_next_node(), which does not have them. */

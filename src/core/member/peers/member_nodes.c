@@ -132,7 +132,6 @@ member_next_missing_seed(const struct member *member, size_t *cursor, struct mem
         .url = peer_text_span(&node->url),
         .reason = peer_text_span(&node->failure),
         .failures = node->failures,
-        .is_up = node->was_answered,
     };
     return true;
 }

@@ -207,7 +207,6 @@ roster_back_off(struct roster_node *node, bool was_answered, struct prng *prng, 
     node->pause_ns = node->restart_grace_ns > 0 ? MEMBER_DIAL_BASE_NS : node->pause_ns;
     node->dial_at = instant_after(now, node->pause_ns);
     node->failures++;
-    node->was_answered = was_answered;
     node->dials_id = node->may_dial_id && !node->dials_id;
 }
 

@@ -84,7 +84,6 @@ struct roster_node {
     uint32_t failures;            /* dials since the last success */
     struct peer_text failure;     /* why the last of them failed */
     bool was_refused;             /* `failure` is the answer to the dial that is about to close */
-    bool was_answered; /* the last failed dial reached a process, which refused or closed it */
     struct instant failing_since;
     bool told_missing; /* a seed: there was a warning */
     uint64_t pause_ns;

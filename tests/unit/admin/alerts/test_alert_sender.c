@@ -182,8 +182,13 @@ START_TEST(the_webhook_hears_of_more_ends_than_are_kept_for_reading)
     for (int i = 0; i < 40; i++) {
         judge_many(0, count);
     }
+    judge_for(1, NULL, NULL);
+    const struct alert *alert = alert_book_last_hidden(&book);
+    ck_assert_str_eq(alert_next(&book.past, alert)->subject, "f1000");
+
+    /* One waiting time, then a full message each second. */
     size_t resolved_count = 0;
-    for (int i = 0; i < 40; i++) {
+    for (int i = 0; i < 13; i++) {
         uint32_t heard_before = heard_count;
         judge_for(1, NULL, NULL);
         size_t size =
