@@ -111,8 +111,7 @@ class ReplacedSiblingTest(unittest.TestCase):
         for _ in range(5):
             new = world.pod.replace()
             new.await_fact("partner.blocked", federation="eu")
-            if not new.facts("blocks.unconfirmed"):
-                self.assertEqual(new.facts("link.up"), [])
+            self.assertEqual(new.facts("link.up"), [])
             new.await_fact("peer.up", direction="accepted", peer=world.us.url)
 
 
@@ -190,5 +189,4 @@ class ForgottenSiblingTest(unittest.TestCase):
         world.ctl("--admin", world.sibling.admin_url, "--token-file", world.token_file, "link", "disable", "eu", "--all")
         near = world.near.start()
         near.await_fact("partner.blocked", federation="eu")
-        if not near.facts("blocks.unconfirmed"):
-            self.assertEqual(near.facts("link.up"), [])
+        self.assertEqual(near.facts("link.up"), [])

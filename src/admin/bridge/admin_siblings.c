@@ -427,15 +427,18 @@ knows_members(const struct admin_bridge *admin)
             return true;
         }
     }
-    if (is_connected || member_ready(member)) {
-        return !is_connected;
+    /* A member refuses us until it has found that the earlier process with our URL is gone. */
+    if (is_connected || member_is_url_contested(member)) {
+        return false;
+    }
+    if (member_ready(member)) {
+        return true;
     }
     const struct text_list seeds = member_config_of(member)->seeds;
     size_t failed_count = text_list_has(&seeds, member_config_of(member)->url);
     struct member_seed seed;
-    /* A seed refuses us until it has found that the earlier process with our URL is gone. */
     for (size_t cursor = 0; member_next_missing_seed(member, &cursor, &seed);) {
-        failed_count += !seed.is_up;
+        failed_count++;
     }
     return failed_count >= seeds.count;
 }

@@ -524,6 +524,9 @@ bool member_has_provider(const struct member *member);
  */
 bool member_has_met_bridges(const struct member *member);
 
+/* Whether a member has refused us because it is connected to another process with our URL, and we have met none since. */
+bool member_is_url_contested(const struct member *member);
+
 /* Whether a server has answered our query for the cluster's bridges (member_stale_dial.c). */
 bool member_has_bridge_list(const struct member *member);
 

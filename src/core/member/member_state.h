@@ -128,6 +128,7 @@ struct member {
     bool former_withdrawn;
     bool is_listed;
     bool has_bridge_list;
+    bool is_url_contested;
     struct member_stats stats;
 };
 

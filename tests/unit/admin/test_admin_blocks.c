@@ -80,6 +80,15 @@ START_TEST(an_expected_sibling_that_has_sent_its_blocks_is_not_awaited)
 }
 END_TEST
 
+/* Row 0: the bridge is alone, and ready. Row 1: it has also been refused for its URL. */
+START_TEST(a_bridge_waits_for_a_member_that_still_has_the_replaced_process)
+{
+    start_alone();
+    bridge_member(admin_us.bridge)->is_url_contested = _i == 1;
+    ck_assert_int_eq(waits_after(0), _i == 1);
+}
+END_TEST
+
 START_TEST(a_descriptor_alone_is_not_the_snapshot_of_a_server)
 {
     start_in_a_cluster();
@@ -119,6 +128,8 @@ main(void)
     tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
     tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
     tcase_add_test(tcase, an_expected_sibling_that_has_sent_its_blocks_is_not_awaited);
+    tcase_add_loop_test(
+        tcase, a_bridge_waits_for_a_member_that_still_has_the_replaced_process, 0, 2);
     tcase_add_test(tcase, a_descriptor_alone_is_not_the_snapshot_of_a_server);
     tcase_add_loop_test(tcase, a_list_of_bridges_takes_the_place_of_a_missing_snapshot, 0, 2);
     suite_add_tcase(suite, tcase);

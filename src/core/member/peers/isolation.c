@@ -2,6 +2,8 @@
 /* isolation.c - the rule of who may be a peer, and the words for each refusal. */
 #include "core/member/peers/isolation.h"
 
+#define REJECTED "Connection rejected: "
+
 static const struct {
     const char *name;
     const char *hint;
@@ -99,9 +101,16 @@ isolation_message(
     } else if (reason == ISOLATION_DEPARTED) {
         buf_add_text(out, "Peer is marked departed");
     } else {
-        buf_add_text(out, "Connection rejected: ");
+        buf_add_text(out, REJECTED);
         buf_add_text(out, isolation_hint(reason));
     }
+}
+
+bool
+isolation_is_url_taken_message(struct span text)
+{
+    return span_starts_with(text, SPAN(REJECTED)) &&
+           span_is(span_after(text, SPAN(REJECTED).size), isolation_hint(ISOLATION_URL_TAKEN));
 }
 
 const char *

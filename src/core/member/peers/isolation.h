@@ -78,6 +78,9 @@ enum isolation_reason isolation_judge_brought(
 void isolation_message(
     struct buf *out, enum isolation_reason reason, struct span local, struct span cluster_id);
 
+/* Whether `text` is the message for ISOLATION_URL_TAKEN. */
+bool isolation_is_url_taken_message(struct span text);
+
 /* A short text for the close frame and the log: what to do about it. At most 123 bytes. */
 const char *isolation_hint(enum isolation_reason reason);
 

@@ -266,6 +266,7 @@ member_note_refusal(struct member *member, const struct peer *peer, struct span 
     struct roster_node *node = node_dialing(member, peer->dial_ticket);
     if (node != NULL) {
         node->was_refused = peer_text_set(&node->failure, text);
+        member->is_url_contested |= isolation_is_url_taken_message(text);
         /* Another cluster has the address now, and would count each further dial as a breach. */
         node->is_awaited &=
             !span_starts_with(text, SPAN("Connection rejected: cluster_id mismatch"));
@@ -407,6 +408,7 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
     if (before != NULL && target == node &&
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
         close_replaced(member, before);
+        node->doubt_after = member->now->mono; /* the pause is for claims that were false */
         member_check_reset(member, node);
     } else if (peer_is_up(before) && before->to_be_replaced) {
         member_close(member, before, CLOSE_NORMAL, SPAN("connected again"));
@@ -461,6 +463,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     peer->serial = status->serial;
     peer->extended = status->extended;
     node->is_awaited = false;
+    member->is_url_contested = false;
     if (roster_connection(node).v == 0) {
         member_check_reset(member, node);
     }
@@ -514,6 +517,12 @@ member_met_self(struct member *member, struct peer *peer)
         member_send_status(member, peer->conn);
     }
     member_close(member, peer, CLOSE_NORMAL, SPAN("this is the node's own address"));
+}
+
+bool
+member_is_url_contested(const struct member *member)
+{
+    return member->is_url_contested;
 }
 
 void

@@ -363,6 +363,23 @@ START_TEST(an_impostor_that_comes_later_is_refused)
 }
 END_TEST
 
+START_TEST(each_replacement_of_a_node_is_checked_at_once)
+{
+    struct conn_id old = rig_peer_out(&rig, A);
+    static const char *const instances[] = { "second", "third" };
+    for (size_t i = 0; i < COUNT_OF(instances); i++) {
+        rig_status(&rig, rig_accept(&rig), A, RIG_CLUSTER, instances[i]);
+        rig_run(&rig, 10 * MS_NS);
+        ck_assert_msg(rig_dial(&rig, A) != NULL, "%s", instances[i]);
+        struct conn_id new = rig_open(&rig, A);
+        rig_status(&rig, new, A, RIG_CLUSTER, instances[i]);
+        ck_assert(rig_conn(&rig, old)->closing);
+        rig_end(&rig, old);
+        old = new;
+    }
+}
+END_TEST
+
 START_TEST(no_more_connections_than_the_cap)
 {
     for (uint32_t i = 0; i < MEMBER_CONNECTIONS_MAX; i++) {
@@ -428,6 +445,7 @@ handshake_suite(void)
     tcase_add_test(seeded, whom_we_dial_hears_status_at_once_and_the_catalog_only_after_its_own);
     tcase_add_test(seeded, a_seed_of_another_cluster_is_left);
     tcase_add_test(seeded, an_impostor_that_comes_later_is_refused);
+    tcase_add_test(seeded, each_replacement_of_a_node_is_checked_at_once);
     suite_add_tcase(suite, seeded);
     return suite;
 }

@@ -261,6 +261,24 @@ START_TEST(a_second_goodbye_waits_for_a_minute)
 }
 END_TEST
 
+START_TEST(only_the_refusal_for_another_process_contests_our_url)
+{
+    const enum isolation_reason reasons[] = { ISOLATION_URL_TAKEN, ISOLATION_OWN_URL };
+    start(true);
+    rig_end(&rig, dialed);
+    struct conn_id refused = rig_open(&rig, SERVER);
+    rig_hear(&rig, refused,
+        "{\"r\":null,\"u\":\"u\",\"error\":{\"code\":1003,\"message\":\"Connection rejected: "
+        "%s\"}}",
+        isolation_hint(reasons[_i]));
+    rig_end(&rig, refused);
+    ck_assert_int_eq(member_is_url_contested(rig.member), _i == 0);
+    meet();
+    ck_assert(!member_is_url_contested(rig.member));
+    rig_destroy(&rig);
+}
+END_TEST
+
 /* The server dials in while a dial of ours has been open for `open_ms`. */
 static const struct {
     const char *name;
@@ -313,6 +331,7 @@ main(void)
     tcase_add_test(tcase, a_node_neither_requests_nor_accepts_a_list_of_bridges);
     tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
     tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
+    tcase_add_loop_test(tcase, only_the_refusal_for_another_process_contests_our_url, 0, 2);
     tcase_add_loop_test(
         tcase, a_hanging_dial_is_repeated_when_its_server_dials_in, 0, (int)COUNT_OF(open_dials));
     suite_add_tcase(suite, tcase);
