@@ -407,8 +407,13 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
     struct peer *before = member_peer(member, node->dialed);
     if (before != NULL && target == node &&
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
+        /* The next claim is checked at once, unless two live processes take the URL from each other. */
+        if (!span_equal(
+                peer_text_span(&node->replaced_instance), peer_text_span(&peer->instance_id))) {
+            node->doubt_after = member->now->mono;
+        }
+        node->replaced_instance = before->instance_id;
         close_replaced(member, before);
-        node->doubt_after = member->now->mono; /* the pause is for claims that were false */
         member_check_reset(member, node);
     } else if (peer_is_up(before) && before->to_be_replaced) {
         member_close(member, before, CLOSE_NORMAL, SPAN("connected again"));

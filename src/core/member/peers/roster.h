@@ -101,9 +101,10 @@ struct roster_node {
     bool surveyed;               /* they have been, at least once */
     struct peer_text reached;    /* a seed: the address that its last dial reached */
     bool doubted; /* another instance may have its URL: dial although `dialed` is up */
-    struct instant doubt_after;  /* not more often */
-    struct instant repair_after; /* the earliest next repair of a stale dial of it */
-    uint64_t restart_grace_ns;   /* it has announced a restart; 0: no */
+    struct instant doubt_after;         /* not more often */
+    struct peer_text replaced_instance; /* the last one that lost the URL to another */
+    struct instant repair_after;        /* the earliest next repair of a stale dial of it */
+    uint64_t restart_grace_ns;          /* it has announced a restart; 0: no */
     struct instant restart_until;
     struct peer_text restart_instance; /* that announced it */
     bool stops;     /* that process has announced its stop, with or without a restart */

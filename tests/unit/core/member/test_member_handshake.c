@@ -363,10 +363,11 @@ START_TEST(an_impostor_that_comes_later_is_refused)
 }
 END_TEST
 
+/* Row 1: the first process is alive and takes its URL back. Then the next claim waits. */
 START_TEST(each_replacement_of_a_node_is_checked_at_once)
 {
     struct conn_id old = rig_peer_out(&rig, A);
-    static const char *const instances[] = { "second", "third" };
+    const char *const instances[] = { "second", _i == 0 ? "third" : A };
     for (size_t i = 0; i < COUNT_OF(instances); i++) {
         rig_status(&rig, rig_accept(&rig), A, RIG_CLUSTER, instances[i]);
         rig_run(&rig, 10 * MS_NS);
@@ -377,6 +378,9 @@ START_TEST(each_replacement_of_a_node_is_checked_at_once)
         rig_end(&rig, old);
         old = new;
     }
+    rig_status(&rig, rig_accept(&rig), A, RIG_CLUSTER, "fourth");
+    rig_run(&rig, 10 * MS_NS);
+    ck_assert_int_eq(rig_dial(&rig, A) != NULL, _i == 0);
 }
 END_TEST
 
@@ -445,7 +449,7 @@ handshake_suite(void)
     tcase_add_test(seeded, whom_we_dial_hears_status_at_once_and_the_catalog_only_after_its_own);
     tcase_add_test(seeded, a_seed_of_another_cluster_is_left);
     tcase_add_test(seeded, an_impostor_that_comes_later_is_refused);
-    tcase_add_test(seeded, each_replacement_of_a_node_is_checked_at_once);
+    tcase_add_loop_test(seeded, each_replacement_of_a_node_is_checked_at_once, 0, 2);
     suite_add_tcase(suite, seeded);
     return suite;
 }
