@@ -449,6 +449,16 @@ awaits_sibling_restart(struct search *search)
            !search->bridge->stopping && select_sibling(search, is_restarting_sibling) != NULL;
 }
 
+/* The sibling would have held the call for its own link, had it not withdrawn its offer in favour of ours. */
+static bool
+awaits_sibling_resume(const struct search *search, const struct hop *route)
+{
+    const struct call *call = search->call;
+    return !call->may_have_run && call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling &&
+           !search->bridge->stopping && route->session != SESSION_NONE &&
+           siblings_is_covering(search->bridge, route->session);
+}
+
 /* Whether a route is expected. If so, *until is when to choose again. */
 static bool
 expects_route(struct search *search, const struct options *options, struct instant *until)
@@ -465,7 +475,8 @@ expects_route(struct search *search, const struct options *options, struct insta
         }
         return true;
     }
-    if (is_closed && options->wants_sibling && awaits_sibling_restart(search)) {
+    if (is_closed && options->wants_sibling &&
+        (awaits_sibling_restart(search) || awaits_sibling_resume(search, route))) {
         *until = instant_after(bridge->now.mono, NEXT_HOP_SIBLINGS_PAUSE_NS);
         return true;
     }

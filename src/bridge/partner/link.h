@@ -39,7 +39,8 @@ struct link {
     uint32_t updates_policy_number;      /* rib_policy_number(); 0: none yet */
     struct instant bandwidth_paid_until; /* link_session.shared_paid_until */
     struct table_limits table_limits;
-    struct instant dials_stall_at; /* link_sessions.c; INSTANT_NEVER: no timer */
+    struct instant dials_stall_at;       /* link_sessions.c; INSTANT_NEVER: no timer */
+    struct instant covers_sibling_until; /* siblings_is_covering() */
     struct link_topics topics;
     struct service_pace service_pace;
     struct instant failure_logged_until; /* bridge_events.calls_until at its last failed call */

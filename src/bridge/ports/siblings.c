@@ -34,6 +34,29 @@ is_import(const struct catalog_entry *entry)
     return text_list_has_prefix(&entry->facts->tags, SPAN(ADVERTISEMENT_TAG_ORIGIN));
 }
 
+static bool
+route_works(void *owner, const struct rib_import *import)
+{
+    const struct bridge *bridge = owner;
+    return session_carries(bridge_session(bridge, import->session)) &&
+           !rib_import_is_lost(bridge->rib, import);
+}
+
+/* A sibling has withdrawn its stale offer. If our route works, it has left the calls to us. */
+static void
+note_withdrawal(struct bridge *bridge, const struct catalog_entry *entry)
+{
+    const struct catalog_query query = { .function = identity_name(entry->identity) };
+    const struct rib_offer *offer = NULL;
+    while ((offer = rib_next_fitting_offer(bridge->rib, &query, false, offer)) != NULL) {
+        if (offer->chosen != NULL && route_works(bridge, offer->chosen)) {
+            const struct session *session = bridge_session(bridge, offer->chosen->session);
+            session->link->covers_sibling_until =
+                instant_after(bridge->now.mono, session->protocol.config.resume_window_ns);
+        }
+    }
+}
+
 void
 siblings_note_change(struct bridge *bridge, const struct catalog_change *change)
 {
@@ -42,9 +65,19 @@ siblings_note_change(struct bridge *bridge, const struct catalog_change *change)
     bool after = change->kind != CATALOG_REMOVED && is_import(change->entry);
     bridge->siblings.offers += after;
     bridge->siblings.offers -= before;
+    if (before && !after && text_list_has(&old->facts->tags, SPAN(SIBLINGS_TAG_STALE))) {
+        note_withdrawal(bridge, old);
+    }
     if (before || after) {
         rib_reconsider(bridge->rib, identity_name(change->entry->identity));
     }
+}
+
+bool
+siblings_is_covering(const struct bridge *bridge, uint32_t session)
+{
+    return !instant_reached(
+        bridge_session(bridge, session)->link->covers_sibling_until, bridge->now.mono);
 }
 
 bool
@@ -81,14 +114,6 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
         }
     }
     return cover;
-}
-
-static bool
-route_works(void *owner, const struct rib_import *import)
-{
-    const struct bridge *bridge = owner;
-    return session_carries(bridge_session(bridge, import->session)) &&
-           !rib_import_is_lost(bridge->rib, import);
 }
 
 enum rib_standing

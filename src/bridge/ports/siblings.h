@@ -34,6 +34,9 @@ void siblings_forget_link(struct bridge *bridge, uint32_t link);
 /* Forget the names whose time is over by then. */
 void siblings_expire(struct bridge *bridge, struct instant now);
 
+/* Whether a sibling has left its calls to this session's link so recently that its own session may still resume. */
+bool siblings_is_covering(const struct bridge *bridge, uint32_t session);
+
 /* Whether the entry is an offer of a connected sibling that has a working route for it. */
 bool siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry);
 

@@ -155,6 +155,48 @@ START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its
 }
 END_TEST
 
+/* The sibling's link breaks and it withdraws its offer. Then our partner's bridge stops for good. */
+static void
+lose_both_routes(bool sibling_withdraws_first)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    if (sibling_withdraws_first) {
+        rig_peer_retract(&rig, sibling, stale);
+    }
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_DRAIN });
+    if (!sibling_withdraws_first) {
+        rig_peer_retract(&rig, sibling, stale);
+    }
+}
+
+/* Row 0: the sibling's session resumes. Row 1: it does not. */
+START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
+{
+    lose_both_routes(true);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    rig_pass(&rig, WINDOW_NS / 2);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    if (_i == 0) {
+        rig_peer_status(&rig, sibling);
+        rig_peer_offer(&rig, sibling, fresh);
+        rig_pass(&rig, SEC_NS);
+        expect_handed_over(call);
+    } else {
+        rig_pass(&rig, WINDOW_NS / 2 + SEC_NS);
+        expect_near_error("not resumed", call, CALL_DRAINING, "us-1", "near");
+    }
+}
+END_TEST
+
+START_TEST(call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us)
+{
+    lose_both_routes(false);
+    expect_near_error(
+        "no route", rig_peer_call(&rig, node, "f", "[1]"), CALL_DRAINING, "us-1", "near");
+}
+END_TEST
+
 START_TEST(call_that_the_operator_or_the_policy_refuses_is_not_handed_over)
 {
     add_sibling(open_lasting());
@@ -313,6 +355,8 @@ main(void)
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
+    tcase_add_loop_test(tcase, call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2);
+    tcase_add_test(tcase, call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us);
     tcase_add_test(
         tcase, call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its_grace);
     tcase_add_test(tcase, call_on_a_cached_route_is_handed_over_after_a_drain);
