@@ -454,8 +454,13 @@ static bool
 awaits_sibling_resume(const struct search *search, const struct hop *route)
 {
     const struct call *call = search->call;
-    return !call->may_have_run && call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling &&
-           !search->bridge->stopping && route->session != SESSION_NONE &&
+    if (call->may_have_run || call->origin != CALL_FROM_CLUSTER || call->in.from_sibling ||
+        search->bridge->stopping || route->session == SESSION_NONE) {
+        return false;
+    }
+    /* A refusal by the partner or a drain by our operator is no outage. */
+    const struct session *session = bridge_session(search->bridge, route->session);
+    return !session_carries(session) && session_is_enabled(session) &&
            siblings_is_covering(search->bridge, route->session);
 }
 

@@ -189,6 +189,23 @@ START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
 }
 END_TEST
 
+/* Row 0: the partner refuses the call. Row 1: our operator drains the link. */
+START_TEST(call_waits_for_that_sibling_only_in_an_outage)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    rig_peer_retract(&rig, sibling, stale);
+    if (_i == 1) {
+        command(LINK_VERB_DRAIN);
+    }
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    if (_i == 0) {
+        far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_NOT_FOUND, SPAN("no"));
+    }
+    ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
+}
+END_TEST
+
 START_TEST(call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us)
 {
     lose_both_routes(false);
@@ -355,6 +372,7 @@ main(void)
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
+    tcase_add_loop_test(tcase, call_waits_for_that_sibling_only_in_an_outage, 0, 2);
     tcase_add_loop_test(tcase, call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2);
     tcase_add_test(tcase, call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us);
     tcase_add_test(
