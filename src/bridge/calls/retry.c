@@ -52,7 +52,7 @@ record_attempt(
                          : INSTANT_NEVER };
 }
 
-/* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that. */
+/* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that, or when a hub gives the call back. */
 static bool
 try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
     struct call_error *error)
@@ -101,6 +101,13 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     }
     if (!is_final) {
         copy->tried_count = tried_before;
+    }
+    /* The caller would take this refusal as final, and would not come back if its other route fails too. */
+    if (attempt == ATTEMPT_NOT_RUN && call->origin == CALL_FROM_LINK && hop.is_expected &&
+        worst == HOP_UNREACHABLE && !ran_before) {
+        *error = bridge_call_error(
+            bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");
+        error->not_run = true;
     }
     call->may_have_run = ran_before;
     return false;
