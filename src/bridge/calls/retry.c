@@ -103,8 +103,8 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         copy->tried_count = tried_before;
     }
     /* The caller would take this refusal as final, and would not come back if its other route fails too. */
-    if (attempt == ATTEMPT_NOT_RUN && call->origin == CALL_FROM_LINK && hop.is_expected &&
-        worst == HOP_UNREACHABLE && !ran_before) {
+    if (is_final && call->origin == CALL_FROM_LINK && hop.is_expected && worst == HOP_UNREACHABLE &&
+        !ran_before) {
         *error = bridge_call_error(
             bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");
         error->not_run = true;
