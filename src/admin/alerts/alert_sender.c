@@ -157,7 +157,7 @@ conclude(struct alert_sender *sender, struct now now)
     sender->message = NULL;
     sender->due = (struct instant){ 0 };
     if (message->is_sent) {
-        /* What did not fit has waited already. */
+        /* Alerts that did not fit into this message are sent without another grouping delay. */
         if (message->is_full && next_news(sender->book, NULL) != NULL) {
             sender->due = now.mono;
         }

@@ -98,7 +98,7 @@ note_seen(struct admin_siblings *siblings, struct span url, struct instant now)
     return sibling;
 }
 
-/* `forgotten_at`: a later descriptor shows that the bridge is back. false: none does, because the URL is not used any more. */
+/* Ignore the cluster's descriptors for this URL: those up to the wall time `forgotten_at`, or all if it is JSON false. */
 static void
 add_former_url(
     struct admin_siblings *siblings, const char *url, json_t *forgotten_at, struct instant now)
@@ -114,7 +114,7 @@ add_former_url(
         siblings->former_urls, url, json_pack("[I,O]", (json_int_t)now.ns, forgotten_at));
 }
 
-/* Of the descriptor at this URL, by its bridge's clock; .ns 0: there is none. */
+/* When the bridge at this URL last advertised itself, by its own clock. .ns is 0 if the catalog has no descriptor of it. */
 static struct wall
 advertised_at(const struct admin_bridge *admin, struct span url)
 {

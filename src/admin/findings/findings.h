@@ -3,7 +3,8 @@
  * findings.h - what is wrong with a running bridge: the list that doctor, the web page, the built-in alerts, the monitoring pages
  * and Prometheus show.
  *
- * Each round of the alerts builds the list anew. Readers see it once the round has ended. findings_table.c has one row for each kind. To add a kind, add its enum value and
+ * Each round of the alerts builds the list anew. Readers see it once the round has ended.
+ * findings_table.c has one row for each kind. To add a kind, add its enum value and
  * its row, call findings_report() in a round, and list it in docs/runbook/alerts.md. To page for it, add it to a rule of
  * deploy/prometheus/alerts.yaml.
  */
