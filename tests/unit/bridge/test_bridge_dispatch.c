@@ -583,33 +583,22 @@ START_TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
 }
 END_TEST
 
-/* Only link_down lets the caller come back, and ask the hub to hold the call. */
+/* Only link_down and draining let the caller come back, and ask the hub to hold the call. */
 START_TEST(hub_that_expects_a_way_hides_the_refusal_of_its_other_route)
 {
+    const enum call_code codes[] = { CALL_REMOTE_FAILED, CALL_LINK_DOWN, CALL_DRAINING };
     open_pair(plain);
-    if (_i == 1) {
+    if (_i > 0) {
         cut(EU_2);
     }
     call_in_transit(AP, (struct link_call){ .call_id = 7, .has_other_way = true });
-    refuse_unexecuted(EU_1, CALL_REMOTE_FAILED);
+    refuse_unexecuted(EU_1, _i == 2 ? CALL_DRAINING : CALL_REMOTE_FAILED);
     if (_i == 0) {
         refuse_unexecuted(EU_2, CALL_REMOTE_FAILED);
     }
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(frame.reply.not_run);
-    ck_assert_uint_eq(frame.reply.code, _i == 1 ? CALL_LINK_DOWN : CALL_REMOTE_FAILED);
-}
-END_TEST
-
-/* draining lets the caller come back too, and does not count against its circuit breaker. */
-START_TEST(hub_that_expects_a_way_passes_on_a_refusal_of_a_draining_bridge)
-{
-    open_pair(plain);
-    cut(EU_2);
-    call_in_transit(AP, (struct link_call){ .call_id = 7, .has_other_way = true });
-    refuse_unexecuted(EU_1, CALL_DRAINING);
-    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
-    ck_assert_uint_eq(frame.reply.code, CALL_DRAINING);
+    ck_assert_uint_eq(frame.reply.code, codes[_i]);
 }
 END_TEST
 
@@ -877,8 +866,7 @@ main(void)
     tcase_add_test(tcase, hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails);
     tcase_add_test(tcase, preferred_hub_that_has_lost_its_way_is_the_last_choice);
     tcase_add_test(tcase, hub_without_a_way_refuses_or_holds_and_tells_its_partners);
-    tcase_add_loop_test(tcase, hub_that_expects_a_way_hides_the_refusal_of_its_other_route, 0, 2);
-    tcase_add_test(tcase, hub_that_expects_a_way_passes_on_a_refusal_of_a_draining_bridge);
+    tcase_add_loop_test(tcase, hub_that_expects_a_way_hides_the_refusal_of_its_other_route, 0, 3);
     tcase_add_test(tcase, calls_in_transit_are_spread_over_the_far_bridges);
     tcase_add_loop_test(
         tcase, call_in_transit_takes_only_imports_that_the_export_rule_accepts, 0, 3);
