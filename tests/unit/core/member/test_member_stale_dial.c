@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_stale_dial.c - a server gets a GOODBYE for our own URL only if it is proven to send to another process. */
 #include <check.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "core/member/member_state.h"
 #include "tests/support/check_failed.h"
@@ -182,16 +184,51 @@ static const struct {
     { "[]", "null" },
 };
 
+static unsigned rejections;
+
+static void
+count_rejections(void *host, enum log_level level, const char *name, const struct log_field *fields,
+    size_t field_count)
+{
+    rejections += strcmp(name, "peer.rejected_us") == 0;
+    rig_on_log(host, level, name, fields, field_count);
+}
+
 START_TEST(an_answer_without_our_own_entry_is_no_list_of_bridges)
 {
     start(true);
     probe_in_vain();
     ck_assert_uint_eq(goodbyes(), 0);
+    rejections = 0;
+    rig.log.write = count_rejections;
     answer_query(query_answers[_i].result, query_answers[_i].error);
     ck_assert(!member_has_bridge_list(rig.member));
-    ck_assert(!roster_find(&rig.member->roster, SPAN(SERVER))->was_refused);
+    ck_assert_uint_eq(rejections, 0);
     ck_assert(!rig_conn(&rig, dialed)->closing);
+    rig_hear(&rig, dialed, "{\"r\":null,\"error\":%s,\"u\":\"other\"}", query_answers[1].error);
+    ck_assert_uint_eq(rejections, 1);
     rig_destroy(&rig);
+}
+END_TEST
+
+/* A discovery resolver caches its answers by the query's arguments. */
+START_TEST(a_later_query_has_other_arguments)
+{
+    char queries[2][1024];
+    for (uint64_t i = 0; i < COUNT_OF(queries); i++) {
+        start(true);
+        rig_run(&rig, i * 2 * SEC_NS);
+        probe_in_vain();
+        ck_assert_uint_eq(goodbyes(), 0);
+        ck_assert_uint_eq(rig_count(&rig, dialed, "catalog_query"), 1);
+        for (size_t k = 0; k < rig.sent_count; k++) {
+            if (strstr(rig.sent[k].text, "catalog_query") != NULL) {
+                (void)snprintf(queries[i], sizeof(queries[i]), "%s", rig.sent[k].text);
+            }
+        }
+        rig_destroy(&rig);
+    }
+    ck_assert_str_ne(queries[0], queries[1]);
 }
 END_TEST
 
@@ -326,6 +363,7 @@ main(void)
     tcase_add_test(tcase, a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere);
     tcase_add_loop_test(tcase, an_answer_without_our_own_entry_is_no_list_of_bridges, 0,
         (int)COUNT_OF(query_answers));
+    tcase_add_test(tcase, a_later_query_has_other_arguments);
     tcase_add_test(tcase, a_list_with_the_entry_of_the_replaced_process_is_outdated);
     tcase_add_test(tcase, a_bridge_with_offers_asks_for_bridges_beside_its_goodbye);
     tcase_add_test(tcase, a_node_neither_requests_nor_accepts_a_list_of_bridges);
