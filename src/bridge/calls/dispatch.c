@@ -46,7 +46,7 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     }
     struct call_error error = bridge_call_error(bridge, code, text);
     error.not_run = true;
-    error.expects_way = hop->is_expected;
+    error.expects_way = hop_gives_back_route(hop, HOP_EXPECTED);
     return error;
 }
 

@@ -460,7 +460,8 @@ awaits_sibling_resume(const struct search *search, const struct hop *route)
     }
     /* A refusal by the partner or a drain by our operator is no outage. */
     const struct session *session = bridge_session(search->bridge, route->session);
-    return !session_carries(session) && session_is_enabled(session) &&
+    bool awaits_table = session->protocol.state == LINK_SYNCING && !call->out.has_tried_link;
+    return (!session_carries(session) || awaits_table) && session_is_enabled(session) &&
            siblings_is_covering(search->bridge, route->session);
 }
 
@@ -545,7 +546,7 @@ choose_route(struct search *search, struct options *options)
         hop->rank = HOP_HEALTHY;
         break;
     case HOP_STEP_GIVE_BACK:
-        hop->is_expected = hop->rank == HOP_EXPECTED;
+        hop->own_rank = hop->rank;
         hop->rank = HOP_CLOSED;
         break;
     case HOP_STEP_HOLD:

@@ -50,14 +50,21 @@ struct hop {
     const struct rib_export *exported; /* of a call from a link */
     uint32_t session;                  /* that is charged and counted; or SESSION_NONE */
     struct instant until;              /* HOP_EXPECTED: when to choose again */
-    bool is_expected;   /* HOP_CLOSED: a way is expected, but the caller has another one */
-    bool has_other_way; /* AT_LINK: a hub should refuse the call, not hold it */
+    enum hop_rank own_rank; /* HOP_STEP_GIVE_BACK: the rank of this bridge's best route */
+    bool has_other_way;     /* AT_LINK: a hub should refuse the call, not hold it */
     enum round_robin_use {
         ROUND_ROBIN_UNUSED = 0, /* there was no choice among routes */
         ROUND_ROBIN_SAME,       /* the call belongs to a burst, and follows the call before it */
         ROUND_ROBIN_NEXT,
     } round_robin;
 };
+
+/* Whether the call is given back although this bridge has a route of the rank `worst` or better. */
+static inline bool
+hop_gives_back_route(const struct hop *hop, enum hop_rank worst)
+{
+    return hop->step == HOP_STEP_GIVE_BACK && hop->own_rank <= worst;
+}
 
 /* The best hop that the call has not tried. It is valid until the tables change. `scratch` holds nothing that the result needs. */
 struct hop next_hop_choose(

@@ -52,7 +52,19 @@ record_attempt(
                          : INSTANT_NEVER };
 }
 
-/* true: the call has a new attempt of the rank `worst` or better. *error is replaced when only the retry budget forbids that, or when a hub gives the call back. */
+/* A call is given back although this bridge still has a route. The error must let the caller come back if its other route fails too. */
+static void
+mark_temporary(const struct bridge *bridge, const struct hop *hop, struct call_error *error)
+{
+    if (!is_declined(error)) {
+        *error = bridge_call_error(
+            bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");
+        error->not_run = true;
+    }
+    error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED);
+}
+
+/* true: the call has a new attempt of the rank `worst` or better. *error changes if only the retry budget forbids that, or if the call is given back. */
 static bool
 try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum hop_rank worst,
     struct call_error *error)
@@ -102,12 +114,8 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     if (!is_final) {
         copy->tried_count = tried_before;
     }
-    /* The caller would take this refusal as final, and would not come back if its other route fails too. */
-    if (is_final && call->origin == CALL_FROM_LINK && hop.is_expected && worst == HOP_UNREACHABLE &&
-        !ran_before) {
-        *error = bridge_call_error(
-            bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");
-        error->not_run = true;
+    if (attempt == ATTEMPT_NOT_RUN && !ran_before && hop_gives_back_route(&hop, worst)) {
+        mark_temporary(bridge, &hop, error);
     }
     call->may_have_run = ran_before;
     return false;

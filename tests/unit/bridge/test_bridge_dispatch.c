@@ -5,112 +5,14 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/inbound.h"
-#include "tests/support/bridge_calls.h"
+#include "tests/support/bridge_routes.h"
 #include "tests/support/check_failed.h"
-
-/* The links of us-1: two bridges of eu, and the callers in transit. */
-enum { EU_1, EU_2, AP, AF, LINK_COUNT };
-static const char *const federations[] = { "eu", "eu", "ap", "af" };
-static const char *const bridges[] = { "eu-1", "eu-2", "ap-1", "af-1" };
-static uint32_t far[LINK_COUNT];
-
-static const struct policy_rule_source through[] = {
-    { .id = T("through"), .transit = true, .action = POLICY_ACCEPT },
-};
-static const struct policy_rule_source preferring[] = {
-    { .id = T("all"), .has_preference = true, .preference = 200, .action = POLICY_ACCEPT },
-};
-static const struct policy_rule_source tiny[] = {
-    { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
-};
-
-static const struct rib_route plain = { .route_id = 1, .name = "f" };
-static const struct rib_route idempotent = { .route_id = 1,
-    .name = "f",
-    .tags = LIST(T("idempotent")) };
-/* eu is a hub for it. */
-static const struct rib_route behind = { .route_id = 1,
-    .name = "f",
-    .origin = T("sa"),
-    .path = LIST(T("sa"), T("eu")) };
-
-/* `first`: the import rule of the link to eu-1. */
-static void
-open_links(const struct policy_rule_source *exports, const struct policy_rule_source *first)
-{
-    struct rig_link links[LINK_COUNT];
-    for (uint32_t i = 0; i < LINK_COUNT; i++) {
-        links[i] = (struct rig_link){ federations[i], NULL,
-            rig_policy(&rig, exports, 1, i == EU_1 ? first : all, 1) };
-    }
-    rig.resume_window_ns = WINDOW_NS;
-    rig.stale_time_ns = STALE_NS;
-    rig.far_bridges = bridges;
-    rig_add_bridge(&rig, "us", links, LINK_COUNT);
-    rig_start(&rig);
-    node = rig_peer_join(&rig, US, "ws://us-node:1");
-    for (uint32_t i = 0; i < LINK_COUNT; i++) {
-        far[i] = rig_far_join(&rig, US, federations[i], bridges[i]);
-    }
-}
-
-static void
-announce(uint32_t link, uint64_t sequence, struct rib_route route)
-{
-    rig_far_announce(&rig, far[link], sequence, federations[link], route);
-}
-
-/* Both bridges of eu have the route, and eu-1 is preferred. */
-static void
-open_pair(struct rib_route route)
-{
-    open_links(through, preferring);
-    announce(EU_1, 2, route);
-    announce(EU_2, 2, route);
-}
-
-/* The last of them is in `frame`. */
-static uint32_t
-heard(uint32_t link, enum link_frame_type type)
-{
-    return rig_far_heard(&rig, far[link], type, &frame);
-}
-
-static void
-cut(uint32_t link)
-{
-    rig_disconnect(&rig, far[link], SPAN("reset"));
-    rig_run(&rig);
-}
-
-static void
-call_in_transit(uint32_t link, struct link_call call)
-{
-    call.route_id = route_of("f");
-    call.timeout_ms = 20000;
-    call.hops_left = 4;
-    call.path = (struct text_list){ &rig.bridges[US].config.links[link].session.federation, 1 };
-    call.args = call.args.size > 0 ? call.args : SPAN("[1]");
-    call.kwargs = SPAN("{}");
-    rig_far_send(&rig, far[link], &(struct link_frame){ .type = LINK_FRAME_CALL, .call = call });
-}
 
 static bool
 says_not_run(struct span call)
 {
     return member_error_did_not_run(
         rig.bridges[US].bridge->member, rig_peer_answered(&rig, node, call)->error);
-}
-
-static void
-refuse_unexecuted(uint32_t link, enum call_code code)
-{
-    const struct link_reply reply = { .call_id = far_called(far[link])->call_id,
-        .status = LINK_REPLY_ERROR,
-        .code = (uint16_t)code,
-        .not_run = true,
-        .body = SPAN("no") };
-    rig_far_send(&rig, far[link], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = reply });
 }
 
 START_TEST(working_link_beats_a_preferred_one_that_is_cut)
@@ -327,236 +229,7 @@ START_TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
 }
 END_TEST
 
-#define RECALL_FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_RECALL)
-#define SEGMENT_SIZE    ((size_t)32 * 1024)
-
-/* Replace the link's session by one whose far bridge has these features. */
-static void
-rejoin(uint32_t link, uint64_t features)
-{
-    cut(link);
-    far[link] = rig_far_connect(&rig, US, federations[link], bridges[link]);
-    rig_far_greet(&rig, far[link], federations[link], bridges[link],
-        (struct link_hello){ .features = features });
-    rig_far_send(
-        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
-}
-
-/* _i: whether the hub knows RECALL. */
-START_TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
-{
-    struct rib_route lost = behind;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, all);
-    rejoin(EU_1, _i == 1 ? RECALL_FEATURES : LINK_FEATURE_SEGMENTS);
-    announce(EU_1, 2, lost);
-    rig_pass(&rig, SEC_NS);
-    rig_peer_call(&rig, node, "f", "[1]");
-    uint64_t call_id = far_called(far[EU_1])->call_id;
-    ck_assert(!frame.call.has_other_way);
-    rig_far_send(&rig, far[EU_1], &(struct link_frame){ .type = LINK_FRAME_ACK, .sequence = 1 });
-    rig_pass(&rig, 600 * MS_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 0);
-
-    announce(EU_2, 2, behind);
-    rig_pass(&rig, SEC_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), (uint32_t)_i);
-    ck_assert(_i == 0 || frame.recall == call_id);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 0);
-    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
-}
-END_TEST
-
-/* A call waits at eu-2, and is recalled when eu-1 announces a route. `first`: the import rule of the link to eu-1. */
-static void
-recall_from_second_hub(const struct policy_rule_source *first)
-{
-    struct rib_route lost = behind;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, first);
-    rejoin(EU_2, RECALL_FEATURES);
-    announce(EU_2, 2, lost);
-    rig_peer_call(&rig, node, "f", "[1]");
-    announce(EU_1, 2, behind);
-    rig_pass(&rig, 600 * MS_NS);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
-}
-
-START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
-{
-    recall_from_second_hub(tiny);
-    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
-    ck_assert(!frame.call.has_other_way);
-
-    /* The next recalls follow after 1 s and 2 s. The one after them is not due within this time. */
-    for (uint32_t step = 0, answered = 1; step < 50; step++) {
-        rig_pass(&rig, 100 * MS_NS);
-        if (heard(EU_2, LINK_FRAME_RECALL) > answered) {
-            answered++;
-            refuse_unexecuted(EU_2, CALL_LINK_DOWN);
-        }
-    }
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 3);
-}
-END_TEST
-
-START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
-{
-    recall_from_second_hub(all);
-    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
-    refuse_unexecuted(EU_1, CALL_OVERLOADED);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
-}
-END_TEST
-
-/* The call was recalled from eu-2, and is held for ap. The rule of the link to eu-1 refuses it. */
-static struct span
-hold_recalled_call(void)
-{
-    const struct rib_route over_ap = {
-        .route_id = 1, .name = "f", .origin = T("sa"), .path = LIST(T("sa"), T("ap"))
-    };
-    struct rib_route lost = behind;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, tiny);
-    rejoin(EU_2, RECALL_FEATURES);
-    announce(EU_2, 2, lost);
-    struct span call = rig_peer_call(&rig, node, "f", "[1]");
-    announce(AP, 2, over_ap);
-    rig_pass(&rig, 600 * MS_NS);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
-    cut(AP);
-    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
-    return call;
-}
-
-START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
-{
-    hold_recalled_call();
-    announce(EU_1, 2, behind);
-    rig_pass(&rig, 100 * MS_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
-}
-END_TEST
-
-START_TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
-{
-    struct span call = hold_recalled_call();
-    cut(EU_2);
-    announce(EU_1, 2, behind);
-    rig_pass(&rig, 100 * MS_NS);
-    expect_near_error_by_rule("recalled", call, CALL_PAYLOAD_TOO_LARGE, "us-1", "near", "tiny");
-}
-END_TEST
-
-START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
-{
-    struct rib_route working = behind;
-    working.tags = idempotent.tags;
-    struct rib_route lost = working;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, all);
-    rejoin(EU_2, RECALL_FEATURES);
-    announce(EU_2, 2, lost);
-    struct span call = rig_peer_call(&rig, node, "f", "[1]");
-    const struct link_reply result = { .call_id = far_called(far[EU_2])->call_id,
-        .body = SPAN("2") };
-    announce(EU_1, 2, working);
-    rig_pass(&rig, 600 * MS_NS);
-    refuse_unexecuted(EU_1, CALL_OVERLOADED);
-    rig_pass(&rig, 1200 * MS_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 0);
-    rig_far_send(
-        &rig, far[EU_2], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = result });
-    ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
-}
-END_TEST
-
 /* As a hub. */
-
-START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
-{
-    struct link_call call = { .call_id = 7, .id = SPAN("0123456789abcdef") };
-    struct rib_route working = behind;
-    working.tags = idempotent.tags;
-    struct rib_route lost = working;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, all);
-    rejoin(EU_2, RECALL_FEATURES);
-    announce(EU_2, 2, lost);
-    call_in_transit(AP, call);
-    announce(EU_1, 2, working);
-    rig_pass(&rig, 600 * MS_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
-
-    rejoin(AP, 0);
-    refuse_unexecuted(EU_1, CALL_OVERLOADED);
-    call_in_transit(AP, call);
-    ck_assert_uint_eq(rig.bridges[US].bridge->counters.calls_recognised, 1);
-    rig_pass(&rig, 1200 * MS_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 0);
-    far_replies(far[EU_2], far_called(far[EU_2])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
-    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
-    ck_assert(span_is(frame.reply.body, "2"));
-}
-END_TEST
-
-static void
-recall_in_transit(uint32_t link, uint64_t call_id)
-{
-    rig_far_send(
-        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_RECALL, .recall = call_id });
-}
-
-START_TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
-{
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, all);
-    rejoin(AP, RECALL_FEATURES);
-    announce(EU_1, 2, plain);
-    call_in_transit(AP, (struct link_call){ .call_id = 7 });
-    cut(EU_1);
-    call_in_transit(AP, (struct link_call){ .call_id = 8 });
-    recall_in_transit(AP, 7); /* it has crossed the link */
-    recall_in_transit(AP, 9); /* unknown */
-    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 0);
-    recall_in_transit(AP, 8);
-    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
-    ck_assert(frame.reply.call_id == 8 && frame.reply.not_run);
-}
-END_TEST
-
-START_TEST(hub_passes_a_recall_on_to_the_next_hub)
-{
-    struct rib_route lost = behind;
-    lost.unreachable = true;
-    rig.fragment_size = SEGMENT_SIZE;
-    open_links(through, all);
-    rejoin(EU_1, RECALL_FEATURES);
-    rejoin(AP, RECALL_FEATURES);
-    announce(EU_1, 2, lost);
-    call_in_transit(AP, (struct link_call){ .call_id = 7 });
-    recall_in_transit(AP, 7);
-    rig_pass(&rig, 600 * MS_NS);
-    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 1);
-    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 0);
-    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
-    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
-    ck_assert(frame.reply.call_id == 7 && frame.reply.not_run);
-}
-END_TEST
 
 static bool
 is_announced_unreachable(void)
@@ -583,22 +256,32 @@ START_TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
 }
 END_TEST
 
+/* eu-1 refuses with `first`. eu-2 is cut, or refuses with remote_failed. */
+static const struct {
+    enum call_code first;
+    bool is_second_cut;
+    enum call_code passed_on;
+} refusals[] = {
+    { CALL_REMOTE_FAILED, false, CALL_REMOTE_FAILED }, { CALL_REMOTE_FAILED, true, CALL_LINK_DOWN },
+    { CALL_DRAINING, true, CALL_DRAINING },
+    { CALL_LINK_DOWN, false, CALL_LINK_DOWN }, /* eu-1 is a hub, and would hold the call */
+};
+
 /* Only link_down and draining let the caller come back, and ask the hub to hold the call. */
 START_TEST(hub_that_expects_a_way_hides_the_refusal_of_its_other_route)
 {
-    const enum call_code codes[] = { CALL_REMOTE_FAILED, CALL_LINK_DOWN, CALL_DRAINING };
-    open_pair(plain);
-    if (_i > 0) {
+    open_pair(refusals[_i].first == CALL_LINK_DOWN ? behind : plain);
+    if (refusals[_i].is_second_cut) {
         cut(EU_2);
     }
     call_in_transit(AP, (struct link_call){ .call_id = 7, .has_other_way = true });
-    refuse_unexecuted(EU_1, _i == 2 ? CALL_DRAINING : CALL_REMOTE_FAILED);
-    if (_i == 0) {
+    refuse_unexecuted(EU_1, refusals[_i].first);
+    if (!refusals[_i].is_second_cut) {
         refuse_unexecuted(EU_2, CALL_REMOTE_FAILED);
     }
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(frame.reply.not_run);
-    ck_assert_uint_eq(frame.reply.code, codes[_i]);
+    ck_assert_uint_eq(frame.reply.code, refusals[_i].passed_on);
 }
 END_TEST
 
@@ -853,20 +536,12 @@ main(void)
     tcase_add_test(tcase, duplicates_are_few_and_held_to_the_limits_of_their_rule);
     tcase_add_test(tcase, call_that_may_have_run_is_never_reported_as_not_executed);
     tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
-    tcase_add_loop_test(tcase, call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2);
-    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_refuses_it);
-    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded);
-    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
-    tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
-    tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
-    tcase_add_test(tcase, call_that_lost_its_caller_remembers_an_overloaded_route);
-    tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
-    tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
     tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
     tcase_add_test(tcase, hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails);
     tcase_add_test(tcase, preferred_hub_that_has_lost_its_way_is_the_last_choice);
     tcase_add_test(tcase, hub_without_a_way_refuses_or_holds_and_tells_its_partners);
-    tcase_add_loop_test(tcase, hub_that_expects_a_way_hides_the_refusal_of_its_other_route, 0, 3);
+    tcase_add_loop_test(
+        tcase, hub_that_expects_a_way_hides_the_refusal_of_its_other_route, 0, COUNT_OF(refusals));
     tcase_add_test(tcase, calls_in_transit_are_spread_over_the_far_bridges);
     tcase_add_loop_test(
         tcase, call_in_transit_takes_only_imports_that_the_export_rule_accepts, 0, 3);

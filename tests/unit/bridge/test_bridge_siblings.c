@@ -99,6 +99,22 @@ START_TEST(sibling_with_a_target_is_told_that_a_way_is_expected)
 }
 END_TEST
 
+static const enum call_code refusals[] = { CALL_DRAINING, CALL_NOT_FOUND };
+
+START_TEST(sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner)
+{
+    uint32_t far = add_sibling(open_lasting());
+    struct span call = rig_peer_call_target(&rig, sibling, "f", "[1]", "eu");
+    uint64_t call_id = far_called(far)->call_id;
+    rig_far_send(
+        &rig, far, &(struct link_frame){ .type = LINK_FRAME_DRAIN, .restart_ns = 10 * SEC_NS });
+    far_replies(far, call_id, LINK_REPLY_ERROR, (uint16_t)refusals[_i], SPAN("no"));
+    struct span error = rig_peer_answered(&rig, sibling, call)->error;
+    ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
+    ck_assert(call_error_expects_way(error, &rig.bridges[US].bridge->tape));
+}
+END_TEST
+
 START_TEST(call_waits_while_a_sibling_expects_a_way)
 {
     add_sibling(open_lasting());
@@ -156,7 +172,7 @@ START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its
 END_TEST
 
 /* The sibling's link breaks and it withdraws its offer. Then our partner's bridge stops for good. */
-static void
+static uint32_t
 lose_both_routes(bool sibling_withdraws_first)
 {
     uint32_t far = add_sibling(open_lasting());
@@ -168,6 +184,7 @@ lose_both_routes(bool sibling_withdraws_first)
     if (!sibling_withdraws_first) {
         rig_peer_retract(&rig, sibling, stale);
     }
+    return far;
 }
 
 /* Row 0: the sibling's session resumes. Row 1: it does not. */
@@ -186,6 +203,24 @@ START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
         rig_pass(&rig, WINDOW_NS / 2 + SEC_NS);
         expect_near_error("not resumed", call, CALL_DRAINING, "us-1", "near");
     }
+}
+END_TEST
+
+START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
+{
+    uint32_t far = lose_both_routes(true);
+    rig.bridges[US].bridge->config.live.stale_time_ns = 0;
+    rig_peer_offer(&rig, sibling, stale);
+    cut(far);
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+    far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_hello(&rig, far, "eu", "eu-1");
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    rig_far_announce(&rig, far, 1, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
+    rig_pass(&rig, 100 * MS_NS);
+    ck_assert(span_is(far_called(far)->args, "[1]"));
 }
 END_TEST
 
@@ -372,6 +407,10 @@ main(void)
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
+    tcase_add_loop_test(tcase,
+        sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner, 0,
+        COUNT_OF(refusals));
+    tcase_add_test(tcase, call_waits_for_that_sibling_while_our_next_session_syncs);
     tcase_add_loop_test(tcase, call_waits_for_that_sibling_only_in_an_outage, 0, 2);
     tcase_add_loop_test(tcase, call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2);
     tcase_add_test(tcase, call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us);

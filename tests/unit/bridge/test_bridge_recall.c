@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_recall.c - a call that waits at a hub is recalled when another route works, and returns if that route refuses it. */
+#include <stdlib.h>
+
+#include "bridge/bridge_state.h"
+#include "tests/support/bridge_routes.h"
+#include "tests/support/check_failed.h"
+
+static const struct policy_rule_source tiny[] = {
+    { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
+};
+
+#define RECALL_FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_RECALL)
+#define SEGMENT_SIZE    ((size_t)32 * 1024)
+
+/* Replace the link's session by one whose far bridge has these features. */
+static void
+rejoin(uint32_t link, uint64_t features)
+{
+    cut(link);
+    far[link] = rig_far_connect(&rig, US, federations[link], bridges[link]);
+    rig_far_greet(&rig, far[link], federations[link], bridges[link],
+        (struct link_hello){ .features = features });
+    rig_far_send(
+        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+}
+
+/* _i: whether the hub knows RECALL. */
+START_TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_1, _i == 1 ? RECALL_FEATURES : LINK_FEATURE_SEGMENTS);
+    announce(EU_1, 2, lost);
+    rig_pass(&rig, SEC_NS);
+    rig_peer_call(&rig, node, "f", "[1]");
+    uint64_t call_id = far_called(far[EU_1])->call_id;
+    ck_assert(!frame.call.has_other_way);
+    rig_far_send(&rig, far[EU_1], &(struct link_frame){ .type = LINK_FRAME_ACK, .sequence = 1 });
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 0);
+
+    announce(EU_2, 2, behind);
+    rig_pass(&rig, SEC_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), (uint32_t)_i);
+    ck_assert(_i == 0 || frame.recall == call_id);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 0);
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+}
+END_TEST
+
+/* A call waits at eu-2, and is recalled when eu-1 announces a route. `first`: the import rule of the link to eu-1. */
+static void
+recall_from_second_hub(const struct policy_rule_source *first)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, first);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    rig_peer_call(&rig, node, "f", "[1]");
+    announce(EU_1, 2, behind);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
+}
+
+START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
+{
+    recall_from_second_hub(tiny);
+    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+    ck_assert(!frame.call.has_other_way);
+
+    /* The next recalls follow after 1 s and 2 s. The one after them is not due within this time. */
+    for (uint32_t step = 0, answered = 1; step < 50; step++) {
+        rig_pass(&rig, 100 * MS_NS);
+        if (heard(EU_2, LINK_FRAME_RECALL) > answered) {
+            answered++;
+            refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+        }
+    }
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 3);
+}
+END_TEST
+
+START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
+{
+    recall_from_second_hub(all);
+    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+}
+END_TEST
+
+/* The call was recalled from eu-2, and is held for ap. The rule of the link to eu-1 refuses it. */
+static struct span
+hold_recalled_call(void)
+{
+    const struct rib_route over_ap = {
+        .route_id = 1, .name = "f", .origin = T("sa"), .path = LIST(T("sa"), T("ap"))
+    };
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, tiny);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    announce(AP, 2, over_ap);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
+    cut(AP);
+    refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+    return call;
+}
+
+START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
+{
+    hold_recalled_call();
+    announce(EU_1, 2, behind);
+    rig_pass(&rig, 100 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+}
+END_TEST
+
+START_TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
+{
+    struct span call = hold_recalled_call();
+    cut(EU_2);
+    announce(EU_1, 2, behind);
+    rig_pass(&rig, 100 * MS_NS);
+    expect_near_error_by_rule("recalled", call, CALL_PAYLOAD_TOO_LARGE, "us-1", "near", "tiny");
+}
+END_TEST
+
+START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
+{
+    struct rib_route working = behind;
+    working.tags = idempotent.tags;
+    struct rib_route lost = working;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    const struct link_reply result = { .call_id = far_called(far[EU_2])->call_id,
+        .body = SPAN("2") };
+    announce(EU_1, 2, working);
+    rig_pass(&rig, 600 * MS_NS);
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    rig_pass(&rig, 1200 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 0);
+    rig_far_send(
+        &rig, far[EU_2], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = result });
+    ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
+}
+END_TEST
+
+/* As a hub. */
+
+START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
+{
+    struct link_call call = { .call_id = 7, .id = SPAN("0123456789abcdef") };
+    struct rib_route working = behind;
+    working.tags = idempotent.tags;
+    struct rib_route lost = working;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_2, RECALL_FEATURES);
+    announce(EU_2, 2, lost);
+    call_in_transit(AP, call);
+    announce(EU_1, 2, working);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+
+    rejoin(AP, 0);
+    refuse_unexecuted(EU_1, CALL_OVERLOADED);
+    call_in_transit(AP, call);
+    ck_assert_uint_eq(rig.bridges[US].bridge->counters.calls_recognised, 1);
+    rig_pass(&rig, 1200 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 0);
+    far_replies(far[EU_2], far_called(far[EU_2])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(span_is(frame.reply.body, "2"));
+}
+END_TEST
+
+static void
+recall_in_transit(uint32_t link, uint64_t call_id)
+{
+    rig_far_send(
+        &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_RECALL, .recall = call_id });
+}
+
+START_TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
+{
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(AP, RECALL_FEATURES);
+    announce(EU_1, 2, plain);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    cut(EU_1);
+    call_in_transit(AP, (struct link_call){ .call_id = 8 });
+    recall_in_transit(AP, 7); /* it has crossed the link */
+    recall_in_transit(AP, 9); /* unknown */
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 0);
+    recall_in_transit(AP, 8);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.call_id == 8 && frame.reply.not_run);
+}
+END_TEST
+
+START_TEST(hub_passes_a_recall_on_to_the_next_hub)
+{
+    struct rib_route lost = behind;
+    lost.unreachable = true;
+    rig.fragment_size = SEGMENT_SIZE;
+    open_links(through, all);
+    rejoin(EU_1, RECALL_FEATURES);
+    rejoin(AP, RECALL_FEATURES);
+    announce(EU_1, 2, lost);
+    call_in_transit(AP, (struct link_call){ .call_id = 7 });
+    recall_in_transit(AP, 7);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_RECALL), 1);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 0);
+    refuse_unexecuted(EU_1, CALL_LINK_DOWN);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
+    ck_assert(frame.reply.call_id == 7 && frame.reply.not_run);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_recall");
+    TCase *tcase = tcase_create("bridge_recall");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_loop_test(tcase, call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2);
+    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_refuses_it);
+    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded);
+    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
+    tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
+    tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
+    tcase_add_test(tcase, call_that_lost_its_caller_remembers_an_overloaded_route);
+    tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
+    tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
