@@ -35,7 +35,8 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     } else if (bridge->stopping) {
         code = CALL_DRAINING;
         text = "this bridge is shutting down";
-    } else if (hop->import == NULL && (call->state != CALL_HELD || session == NULL)) {
+    } else if (hop->import == NULL &&
+               (call->state != CALL_HELD || session == NULL || session->state == LINK_UP)) {
         code = CALL_NOT_FOUND;
         text = "this bridge does not offer the function any more; look it up again";
     } else if (session->state == LINK_DRAINING) {

@@ -52,16 +52,20 @@ record_attempt(
                          : INSTANT_NEVER };
 }
 
-/* A call is given back although this bridge still has a route. The error must let the caller come back if its other route fails too. */
+/* A call is given back although this bridge still has a route. Adjust the error so that the caller can come back for that route. */
 static void
-mark_temporary(const struct bridge *bridge, const struct hop *hop, struct call_error *error)
+mark_temporary(const struct bridge *bridge, const struct call *call, const struct hop *hop,
+    struct call_error *error)
 {
-    if (!is_declined(error)) {
+    if (call->origin == CALL_FROM_CLUSTER) {
+        /* A sibling asks again each second. That must not repeat the call to a working route that refuses it. */
+        error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED) &&
+                             (is_declined(error) || hop->session == call->out.session);
+    } else if (!is_declined(error)) {
         *error = bridge_call_error(
             bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");
         error->not_run = true;
     }
-    error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED);
 }
 
 /* true: the call has a new attempt of the rank `worst` or better. *error changes if only the retry budget forbids that, or if the call is given back. */
@@ -115,7 +119,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         copy->tried_count = tried_before;
     }
     if (attempt == ATTEMPT_NOT_RUN && !ran_before && hop_gives_back_route(&hop, worst)) {
-        mark_temporary(bridge, &hop, error);
+        mark_temporary(bridge, call, &hop, error);
     }
     call->may_have_run = ran_before;
     return false;

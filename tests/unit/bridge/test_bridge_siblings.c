@@ -115,6 +115,23 @@ START_TEST(sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner
 }
 END_TEST
 
+/* The sibling would ask again each second, and each question would be a new call to the partner that refuses. */
+START_TEST(sibling_is_not_told_to_wait_while_a_working_route_refuses)
+{
+    uint32_t far = add_sibling(open_lasting());
+    uint32_t other = rig_far_join(&rig, US, "ap", "ap-1");
+    rig_far_announce(&rig, other, 2, "ap",
+        (struct rib_route){
+            .route_id = 1, .name = "f", .origin = T("eu"), .path = LIST(T("eu"), T("ap")) });
+    cut(other);
+    struct span call = rig_peer_call_target(&rig, sibling, "f", "[1]", "eu");
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_NOT_FOUND, SPAN("no"));
+    struct span error = rig_peer_answered(&rig, sibling, call)->error;
+    ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
+    ck_assert(!call_error_expects_way(error, &rig.bridges[US].bridge->tape));
+}
+END_TEST
+
 START_TEST(call_waits_while_a_sibling_expects_a_way)
 {
     add_sibling(open_lasting());
@@ -206,6 +223,7 @@ START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
 }
 END_TEST
 
+/* Row 0: the new table has the function. Row 1: it does not. */
 START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
 {
     uint32_t far = lose_both_routes(true);
@@ -218,9 +236,16 @@ START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
     rig_far_hello(&rig, far, "eu", "eu-1");
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
-    rig_far_announce(&rig, far, 1, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
-    rig_pass(&rig, 100 * MS_NS);
-    ck_assert(span_is(far_called(far)->args, "[1]"));
+    if (_i == 0) {
+        rig_far_announce(&rig, far, 1, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
+        rig_pass(&rig, 100 * MS_NS);
+        ck_assert(span_is(far_called(far)->args, "[1]"));
+    } else {
+        rig_far_send(
+            &rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+        rig_pass(&rig, 100 * MS_NS);
+        expect_near_error("not in the table", call, CALL_NOT_FOUND, "us-1", "near");
+    }
 }
 END_TEST
 
@@ -405,12 +430,13 @@ main(void)
         tcase, held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
+    tcase_add_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
     tcase_add_loop_test(tcase,
         sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner, 0,
         COUNT_OF(refusals));
-    tcase_add_test(tcase, call_waits_for_that_sibling_while_our_next_session_syncs);
+    tcase_add_loop_test(tcase, call_waits_for_that_sibling_while_our_next_session_syncs, 0, 2);
     tcase_add_loop_test(tcase, call_waits_for_that_sibling_only_in_an_outage, 0, 2);
     tcase_add_loop_test(tcase, call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2);
     tcase_add_test(tcase, call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us);
