@@ -60,7 +60,7 @@ mark_temporary(const struct bridge *bridge, const struct call *call, const struc
     if (call->origin == CALL_FROM_CLUSTER) {
         /* A sibling asks again each second. That must not repeat the call to a working route that refuses it. */
         error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED) &&
-                             (is_declined(error) || hop->session == call->out.session);
+                             !session_carries(bridge_session(bridge, call->out.session));
     } else if (!is_declined(error)) {
         *error = bridge_call_error(
             bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");

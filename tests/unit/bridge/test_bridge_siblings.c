@@ -125,7 +125,12 @@ START_TEST(sibling_is_not_told_to_wait_while_a_working_route_refuses)
             .route_id = 1, .name = "f", .origin = T("eu"), .path = LIST(T("eu"), T("ap")) });
     cut(other);
     struct span call = rig_peer_call_target(&rig, sibling, "f", "[1]", "eu");
-    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_NOT_FOUND, SPAN("no"));
+    const struct link_reply reply = { .call_id = far_called(far)->call_id,
+        .status = LINK_REPLY_ERROR,
+        .code = _i == 0 ? CALL_NOT_FOUND : CALL_LINK_DOWN,
+        .not_run = true,
+        .body = SPAN("no") };
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = reply });
     struct span error = rig_peer_answered(&rig, sibling, call)->error;
     ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
     ck_assert(!call_error_expects_way(error, &rig.bridges[US].bridge->tape));
@@ -430,7 +435,7 @@ main(void)
         tcase, held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
-    tcase_add_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses);
+    tcase_add_loop_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses, 0, 2);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
     tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
     tcase_add_loop_test(tcase,
