@@ -199,6 +199,8 @@ bridge_link_stats(const struct bridge *bridge, uint32_t index)
         }
         stats.bridges_up += link_session_shown_state(&session->protocol) == LINK_UP;
     }
+    /* Several sessions may have the same function. */
+    stats.stale = min_u64(stats.stale, stats.import_accepted + stats.import_rejected);
     return stats;
 }
 

@@ -122,6 +122,20 @@ START_TEST(a_session_is_made_when_its_bridge_connects)
 }
 END_TEST
 
+START_TEST(a_link_counts_each_stale_function_once)
+{
+    const struct bridge *bridge = start_accepting();
+    rig.bridges[US].bridge->config.live.stale_time_ns = STALE_NS;
+    uint32_t first = join_with_f("eu-1");
+    uint32_t second = join_with_f("eu-2");
+    rig_far_announce(&rig, second, 3, "eu", (struct rib_route){ .route_id = 2, .name = "g" });
+    rig_disconnect(&rig, first, SPAN("reset"));
+    rig_disconnect(&rig, second, SPAN("reset"));
+    rig_run(&rig);
+    ck_assert_uint_eq(bridge_link_stats(bridge, 0).stale, 2);
+}
+END_TEST
+
 START_TEST(a_link_counts_each_function_once)
 {
     const struct bridge *bridge = start_accepting();
@@ -294,6 +308,7 @@ main(void)
     tcase_add_loop_test(
         tcase, a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one, 0, 2);
     tcase_add_test(tcase, a_session_is_made_when_its_bridge_connects);
+    tcase_add_test(tcase, a_link_counts_each_stale_function_once);
     tcase_add_test(tcase, a_link_counts_each_function_once);
     tcase_add_test(tcase, a_link_is_up_while_any_session_is);
     tcase_add_test(tcase, each_session_sends_changes_and_withdrawals);
