@@ -137,7 +137,8 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     case COVER_FRESH:
         break;
     }
-    bool waited = rib_session_is_unreachable(bridge->rib, offer->chosen->session);
+    bool waited =
+        reachability_allows_withdrawal(bridge, bridge_session(bridge, offer->chosen->session));
     return waited || offer->standing == RIB_WITHDRAWN ? RIB_WITHDRAWN : RIB_OFFERED_STALE;
 }
 

@@ -14,8 +14,9 @@
 void
 reachability_init(struct reachability *reachability)
 {
-    *reachability =
-        (struct reachability){ .unreachable_at = INSTANT_NEVER, .review_at = INSTANT_NEVER };
+    *reachability = (struct reachability){
+        .unreachable_at = INSTANT_NEVER, .withdraw_at = INSTANT_NEVER, .review_at = INSTANT_NEVER
+    };
 }
 
 static enum reachability_state
@@ -48,17 +49,33 @@ reachability_poll(struct bridge *bridge, struct session *session)
         own->unreachable_at = own->state == REACHABILITY_WORKING
                                   ? INSTANT_NEVER
                                   : instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
+        own->withdraw_at = INSTANT_NEVER;
         rib_mark_unreachable(bridge->rib, session->id, false);
     } else if (instant_reached(own->unreachable_at, bridge->now.mono)) {
         own->unreachable_at = INSTANT_NEVER;
+        if (own->state == REACHABILITY_SILENT) {
+            own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
+        }
         rib_mark_unreachable(bridge->rib, session->id, true);
         losses.session = true;
+    } else if (instant_reached(own->withdraw_at, bridge->now.mono)) {
+        own->withdraw_at = INSTANT_NEVER;
+        if (bridge->siblings.offers > 0) {
+            rib_review_session(bridge->rib, session->id);
+        }
     }
     if (instant_reached(own->review_at, bridge->now.mono)) {
         own->review_at = INSTANT_NEVER;
         losses.routes = true;
     }
     return losses;
+}
+
+bool
+reachability_allows_withdrawal(const struct bridge *bridge, const struct session *session)
+{
+    return rib_session_is_unreachable(bridge->rib, session->id) &&
+           session->reachability.withdraw_at.ns == INSTANT_NEVER.ns;
 }
 
 void
@@ -157,6 +174,6 @@ struct instant
 reachability_deadline(const struct bridge *bridge, const struct session *session)
 {
     const struct reachability *own = &session->reachability;
-    return instant_earlier(
-        instant_earlier(own->unreachable_at, own->review_at), damping_ends_at(bridge, session));
+    return instant_earlier(instant_earlier(own->unreachable_at, own->withdraw_at),
+        instant_earlier(own->review_at, damping_ends_at(bridge, session)));
 }

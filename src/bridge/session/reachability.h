@@ -9,6 +9,9 @@
  * The remote bridge and the path cause the transitions, and reachability_poll() detects them once a step. A session that has left
  * WORKING for REACHABILITY_OUTAGE_NS is unreachable in the RIB, so partners and siblings learn of it.
  *
+ * Its offers carry the stale tag for REACHABILITY_OUTAGE_NS before they are left to a sibling (siblings.h). A closed session's get the
+ * tag at once. A silent session's get it only when it becomes unreachable, so that a short stall causes no gossip.
+ *
  * A session that ends too often is damped (docs/adr/0021-damping.md). It stays connected and carries calls, but other routes are
  * preferred. A break after which the session resumes does not count.
  */
@@ -34,6 +37,7 @@ struct reachability {
     bool is_congested;             /* the host's send queue is full */
     bool is_interrupted; /* the connection is lost, and the session has neither ended nor resumed */
     struct instant unreachable_at; /* INSTANT_NEVER: no timer */
+    struct instant withdraw_at;    /* of the offers of a silent session; likewise */
     struct instant
         review_at; /* of the calls on routes that were announced as unreachable; likewise */
     struct damping damping;
@@ -48,6 +52,8 @@ struct reachability_losses {
 void reachability_init(struct reachability *reachability);
 
 struct reachability_losses reachability_poll(struct bridge *bridge, struct session *session);
+/* Whether the session's offers have been stale for long enough to be left to a sibling. */
+bool reachability_allows_withdrawal(const struct bridge *bridge, const struct session *session);
 /* End the damping when its time is over. */
 void reachability_tick(struct bridge *bridge, struct session *session);
 struct instant reachability_deadline(const struct bridge *bridge, const struct session *session);

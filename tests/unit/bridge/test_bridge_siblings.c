@@ -81,6 +81,30 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 }
 END_TEST
 
+/* The sibling holds calls for our link only if it has seen the tag before the withdrawal. */
+START_TEST(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn)
+{
+    rig.fragment_size = (size_t)32 * 1024;
+    cut(open_lasting());
+    uint32_t far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_greet(
+        &rig, far, "eu", "eu-1", (struct link_hello){ .features = LINK_FEATURE_SEGMENTS });
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+    rig_far_announce(
+        &rig, add_sibling(far), 2, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
+    rig_peer_call(&rig, node, "f", "[1]"); /* never acknowledged */
+    uint64_t tagged_ns = 0;
+    for (int step = 0; step < 50 && rig_peer_sees(&rig, node, "f") != NULL; step++) {
+        tagged_ns += is_marked() ? 100 * MS_NS : 0;
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    ck_assert_int_eq(
+        bridge_session(rig.bridges[US].bridge, 0)->reachability.state, REACHABILITY_SILENT);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+    ck_assert_uint_eq(tagged_ns, REACHABILITY_OUTAGE_NS);
+}
+END_TEST
+
 START_TEST(call_of_a_sibling_is_not_handed_back)
 {
     cut(add_sibling(open_lasting()));
@@ -433,6 +457,7 @@ main(void)
     tcase_add_test(tcase, stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh);
     tcase_add_loop_test(
         tcase, held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2);
+    tcase_add_test(tcase, offer_of_a_silent_link_is_tagged_before_it_is_withdrawn);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_loop_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses, 0, 2);
