@@ -59,8 +59,10 @@ mark_temporary(const struct bridge *bridge, const struct call *call, const struc
 {
     if (call->origin == CALL_FROM_CLUSTER) {
         /* A sibling asks again each second. That must not repeat the call to a working route that refuses it. */
-        error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED) &&
-                             !session_carries(bridge_session(bridge, call->out.session));
+        const struct session *tried = bridge_session(bridge, call->out.session);
+        bool still_works = session_carries(tried) &&
+                           call->out.generation == (uint32_t)tried->protocol.stats.sessions;
+        error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED) && !still_works;
     } else if (!is_declined(error)) {
         *error = bridge_call_error(
             bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");

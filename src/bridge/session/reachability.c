@@ -39,6 +39,9 @@ reachability_poll(struct bridge *bridge, struct session *session)
     if ((before == REACHABILITY_CLOSED) != (own->state == REACHABILITY_CLOSED)) {
         topics_wake(&bridge->topics);
         hold_wake(bridge);
+        if (before == REACHABILITY_SILENT && own->unreachable_at.ns != INSTANT_NEVER.ns) {
+            own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
+        }
         if (bridge->siblings.offers > 0) {
             rib_review_session(bridge->rib, session->id);
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_siblings.c - a bridge without a working route leaves calls to a sibling, and repeats only what did not run. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/next_hop.h"
@@ -81,8 +82,9 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 }
 END_TEST
 
-/* The sibling holds calls for our link only if it has seen the tag before the withdrawal. */
-START_TEST(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn)
+/* A session with flow control, whose far bridge acknowledges nothing. */
+static uint32_t
+open_unacknowledged(void)
 {
     rig.fragment_size = (size_t)32 * 1024;
     cut(open_lasting());
@@ -92,14 +94,25 @@ START_TEST(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn)
     rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
     rig_far_announce(
         &rig, add_sibling(far), 2, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
-    rig_peer_call(&rig, node, "f", "[1]"); /* never acknowledged */
+    return far;
+}
+
+/* The sibling holds calls for our link only if it has seen the tag before the withdrawal. Row 1: the silent connection breaks. */
+START_TEST(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn)
+{
+    uint32_t far = open_unacknowledged();
+    const struct reachability *own = &bridge_session(rig.bridges[US].bridge, 0)->reachability;
+    rig_peer_call(&rig, node, "f", "[1]");
     uint64_t tagged_ns = 0;
     for (int step = 0; step < 50 && rig_peer_sees(&rig, node, "f") != NULL; step++) {
+        if (_i == 1 && own->state == REACHABILITY_SILENT &&
+            instant_between(rig.now.mono, own->unreachable_at) < 300 * MS_NS) {
+            cut(far);
+        }
         tagged_ns += is_marked() ? 100 * MS_NS : 0;
         rig_pass(&rig, 100 * MS_NS);
     }
-    ck_assert_int_eq(
-        bridge_session(rig.bridges[US].bridge, 0)->reachability.state, REACHABILITY_SILENT);
+    ck_assert_int_eq(own->state, _i == 0 ? REACHABILITY_SILENT : REACHABILITY_CLOSED);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
     ck_assert_uint_eq(tagged_ns, REACHABILITY_OUTAGE_NS);
 }
@@ -158,6 +171,24 @@ START_TEST(sibling_is_not_told_to_wait_while_a_working_route_refuses)
     struct span error = rig_peer_answered(&rig, sibling, call)->error;
     ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
     ck_assert(!call_error_expects_way(error, &rig.bridges[US].bridge->tape));
+}
+END_TEST
+
+START_TEST(sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call)
+{
+    static char args[400 * 1024]; /* more than the link's window, so the call stays queued */
+    memset(args, ' ', sizeof(args) - 1);
+    args[0] = '[';
+    args[1] = '"';
+    args[sizeof(args) - 3] = '"';
+    args[sizeof(args) - 2] = ']';
+    (void)open_unacknowledged();
+    struct span call = rig_peer_call_target(&rig, sibling, "f", args, "eu");
+    ck_assert_ptr_null(rig_peer_answered(&rig, sibling, call));
+    rig_far_hello(&rig, rig_far_connect(&rig, US, "eu", "eu-1"), "eu", "eu-1");
+    struct span error = rig_peer_answered(&rig, sibling, call)->error;
+    ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
+    ck_assert(call_error_expects_way(error, &rig.bridges[US].bridge->tape));
 }
 END_TEST
 
@@ -457,7 +488,9 @@ main(void)
     tcase_add_test(tcase, stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh);
     tcase_add_loop_test(
         tcase, held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2);
-    tcase_add_test(tcase, offer_of_a_silent_link_is_tagged_before_it_is_withdrawn);
+    tcase_add_loop_test(tcase, offer_of_a_silent_link_is_tagged_before_it_is_withdrawn, 0, 2);
+    tcase_add_test(
+        tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_loop_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses, 0, 2);
