@@ -12,10 +12,10 @@ class PartnerViews(HostsCase):
         super().setUp()
         self.us = self.first_bridge("us").start()
 
-    def add_partner(self, name, bridge_count):
-        """Returns its bridges, which dial us-1."""
+    def add_partner(self, name, bridge_count, imports="", exports=""):
+        """Returns its bridges, which dial us-1. `imports` and `exports` are options for the partner's functions."""
         bridges = [self.first_bridge(name).start()]
-        self.pair(self.us, bridges[0], "--export 'math.*'", "--import 'math.*' --prefix us.")
+        self.pair(self.us, bridges[0], f"--export 'math.*' {imports}", f"--import 'math.*' --prefix us. {exports}")
         bridges[0].await_link("us")
         if bridge_count == 2:
             bridges.append(self.second_bridge(bridges[0]).start())
@@ -46,6 +46,28 @@ class PartnerViews(HostsCase):
         self.us.await_link("af")
         for command in ("explain math.add --export af", "functions", "links"):
             self.assertNotRegex(self.us.ctl(command), "withheld|othing is exported")
+
+    def test_a_function_has_one_row_for_all_bridges_of_a_partner(self):
+        first, _ = self.add_partner("eu", 2, "--import 'math.*' --prefix eu.", "--export 'math.*' --export 'text.*'")
+        await_that("both tables", lambda: self.us.get_json("/v1/functions?side=imported")["total"] == 2
+                   and self.us.get_json("/v1/functions?side=rejected")["total"] == 2)
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(f"{self.us.admin_url}/#/functions")
+        browser.await_text("eu.math.add")
+        rows = browser.run("return [...document.querySelector('main table').tBodies[0].rows]"
+                           ".map((row) => [...row.cells].map((cell) => cell.innerText.trim()))")
+        self.assertEqual([(row[1], row[5]) for row in rows if row[2] == "imported"], [("eu", "2 bridges")])
+        self.assertEqual([row[1] for row in rows if row[2] == "rejected"], ["eu"])
+        self.assertEqual(browser.complaints(), [])
+
+        def only_row(side):
+            _, row = self.us.ctl(f"functions --side {side}").splitlines()
+            return row
+        self.assertRegex(only_row("imported"), r"^eu +imported +eu\.math\.add .*  2 bridges$")
+        self.assertRegex(only_row("rejected"), r"^eu +rejected +text\.upper .*; 2 bridges$")
+        self.stop_bridge(first)
+        self.assertRegex(only_row("imported"), r"^eu +imported +eu\.math\.add .*  -$")
 
     def test_doctor_has_one_name_for_a_partner_and_only_the_clocks_of_connected_bridges(self):
         first, _ = self.add_partner("eu", 2)

@@ -49,6 +49,22 @@ export async function load([link]) {
 const keyOf = (one) => [one.link, one.side, one.name, one.function_id, one.version, one.source_name].join(" ");
 
 /** @param {any} one */
+const rankOf = (one) => 2 * Number(one.offer === "standby") + Number(one.stale === true);
+
+/** One entry for a function that several bridges of a partner have announced: the chosen import, or else one that is not stale. @param {any[]} list */
+function byPartner(list) {
+  const groups = new Map();
+  for (const one of list) {
+    const link = one.link.split("~")[0];
+    const key = JSON.stringify([keyOf({ ...one, link }), one.origin, one.rule, one.reason, one.resources]);
+    const before = groups.get(key);
+    const best = before === undefined || rankOf(one) < rankOf(before) ? one : before;
+    groups.set(key, { ...best, partner: link, bridges: (before?.bridges ?? 0) + Number(one.stale !== true) });
+  }
+  return [...groups.values()];
+}
+
+/** @param {any} one */
 async function explain(one) {
   const direction = one.side === "exported" || one.side === "denied" ? "export" : "import";
   const answer = await get("/v1/policy/explain", { function: one.source_name ?? one.name, link: one.link, direction });
@@ -95,7 +111,8 @@ function functionRows(one, page) {
     }
   }) }, one.name);
   const was = one.source_name !== undefined && one.source_name !== one.name && h("small", {}, `was ${one.source_name}`);
-  const rows = [row(key, [[name, was], linkTo(one.link), sides[one.side], one.version, h("code", {}, one.rule ?? "–"), whyOf(one)])];
+  const why = [whyOf(one), one.bridges > 1 && `${one.bridges} bridges`].filter(Boolean).join("; ");
+  const rows = [row(key, [[name, was], linkTo(one.partner), sides[one.side], one.version, h("code", {}, one.rule ?? "–"), why])];
   if (is_open) {
     rows.push(h("tr", { "data-key": `why ${key}` }, h("td", { colspan: 6 }, explanation(open?.answer))));
   }
@@ -122,7 +139,7 @@ export function draw({ links }, page) {
       select("link", "Link", [["", "all"], ...links.map((/** @type {any} */ one) => [one.name, one.name])], wanted.link, choose("link")),
       select("side", "Side", [["", "all"], .../** @type {[string, string][]} */ (Object.entries(sides))], wanted.side, choose("side"))),
     table("Functions; choose a name to see the rules", ["Function", "Link", "Side", "Version", "Rule", "Why"],
-      found.list.flatMap((one) => functionRows(one, page)), found.next === null ? "No function fits." : "None found so far."),
+      byPartner(found.list).flatMap((one) => functionRows(one, page)), found.next === null ? "No function fits." : "None found so far."),
     found.next !== null && h("p", {}, h("button", { type: "button", onclick: () => page.act(more) }, "More")),
   ];
 }

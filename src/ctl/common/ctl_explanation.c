@@ -155,7 +155,7 @@ ctl_explanation_print(const json_t *explanation)
 /* ---- The choice among imports ---- */
 
 void
-ctl_choice_write(const json_t *import, char *text, size_t size)
+ctl_choice_write(const json_t *import, size_t shown_count, char *text, size_t size)
 {
     struct reason words;
     const char *offer = ctl_text(import, "offer");
@@ -166,7 +166,7 @@ ctl_choice_write(const json_t *import, char *text, size_t size)
     if (strcmp(offer, "standby") == 0) {
         reason_add(&words, "%s%s%s%s", link[0] == '\0' ? "" : ": link ", link,
             by[0] == '\0' ? "" : " by ", by);
-    } else if (candidates >= 2) {
+    } else if (candidates > (json_int_t)shown_count) {
         /* It is the one, or would be: of how many, and by which step. */
         reason_add(&words, "%sfirst of %" JSON_INTEGER_FORMAT " by %s",
             words.text[0] == '\0' ? "" : ", ", candidates, by);

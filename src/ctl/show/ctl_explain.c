@@ -45,7 +45,7 @@ static void
 print_choice(const json_t *explanation)
 {
     char text[512];
-    ctl_choice_write(explanation, text, sizeof(text));
+    ctl_choice_write(explanation, 1, text, sizeof(text));
     if (json_object_get(explanation, "offer") != NULL) {
         ctl_print_line("  choice       %s", text[0] == '\0' ? "the only one" : text);
     }

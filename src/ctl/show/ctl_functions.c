@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/reason.h"
 #include "ctl/common/ctl_explanation.h"
 #include "ctl/show/ctl_view.h"
 
 /* Why it is where it is: nothing when it is where the rule wants it, and the only one. */
-static const char *
-explain(const json_t *function, char *text, size_t size)
+static void
+explain(const json_t *function, size_t bridge_count, char *text, size_t size)
 {
     const char *reason = ctl_text(function, "reason");
     const char *words = ctl_text(function, "text");
@@ -26,37 +27,97 @@ explain(const json_t *function, char *text, size_t size)
         (void)snprintf(text, size, "%s%s%s", reason, words[0] == '\0' ? "" : ": ", words);
     } else {
         const char *caveat = ctl_text(function, "caveat");
-        ctl_choice_write(function, text, size);
+        ctl_choice_write(function, bridge_count, text, size);
         size_t used = strlen(text);
         (void)snprintf(
             &text[used], size - used, "%s%s", used > 0 && caveat[0] != '\0' ? "; " : "", caveat);
     }
-    return text;
 }
 
-/* An order that does not change from call to call. */
-static int
-compare(const void *a, const void *b)
+/* `link` names a session, such as eu~2. */
+static struct span
+link_of(const json_t *function)
 {
-    static const char *const keys[] = { "link", "side", "name", "version", "node" };
-    const json_t *const *first = a;
-    const json_t *const *second = b;
-    int order = 0;
-    for (size_t i = 0; order == 0 && i < COUNT_OF(keys); i++) {
-        order = strcmp(ctl_text(*first, keys[i]), ctl_text(*second, keys[i]));
+    const char *session = ctl_text(function, "link");
+    return span_from(session, strcspn(session, "~"));
+}
+
+static int
+compare_resources(const json_t *first, const json_t *second)
+{
+    const json_t *a = json_object_get(first, "resources");
+    const json_t *b = json_object_get(second, "resources");
+    int order =
+        (json_array_size(a) > json_array_size(b)) - (json_array_size(a) < json_array_size(b));
+    for (size_t i = 0; order == 0 && i < json_array_size(a); i++) {
+        const char *of_a = json_string_value(json_array_get(a, i));
+        const char *of_b = json_string_value(json_array_get(b, i));
+        order = strcmp(of_a == NULL ? "" : of_a, of_b == NULL ? "" : of_b);
     }
     return order;
 }
 
-static void
-add_of_bridge(struct ctl_table *table, const json_t *function)
+/* An order that does not change from call to call. One function from several bridges of a partner compares as equal. */
+static int
+compare(const void *a, const void *b)
 {
+    static const char *const keys[] = { "side", "name", "version", "node", "function_id",
+        "source_name", "origin", "rule", "reason" };
+    const json_t *const *first = a;
+    const json_t *const *second = b;
+    int order = span_compare(link_of(*first), link_of(*second));
+    for (size_t i = 0; order == 0 && i < COUNT_OF(keys); i++) {
+        order = strcmp(ctl_text(*first, keys[i]), ctl_text(*second, keys[i]));
+    }
+    return order != 0 ? order : compare_resources(*first, *second);
+}
+
+/* The entries of one function, one for each bridge of the partner that has announced it. */
+struct group {
+    const json_t *best; /* the chosen import, or else one that is not stale */
+    size_t count;
+    size_t fresh_count;
+};
+
+static int
+rank_of(const json_t *function)
+{
+    return 2 * (strcmp(ctl_text(function, "offer"), "standby") == 0) + ctl_flag(function, "stale");
+}
+
+/* `sorted` ends with NULL. */
+static struct group
+first_group(const json_t *const *sorted)
+{
+    struct group group = { .best = sorted[0] };
+    for (; sorted[group.count] != NULL && compare(sorted, &sorted[group.count]) == 0;
+         group.count++) {
+        const json_t *function = sorted[group.count];
+        group.best = rank_of(function) < rank_of(group.best) ? function : group.best;
+        group.fresh_count += !ctl_flag(function, "stale");
+    }
+    return group;
+}
+
+static void
+add_of_bridge(struct ctl_table *table, const struct group *group)
+{
+    const json_t *function = group->best;
+    const struct span name = link_of(function);
     char why[512];
-    CTL_ROW(table, ctl_text(function, "link"),
+    struct reason link;
+    reason_set(&link, "%.*s", (int)name.size, (const char *)name.data);
+    explain(function, group->count, why, sizeof(why));
+    if (group->fresh_count > 1) {
+        size_t used = strlen(why);
+        (void)snprintf(&why[used], sizeof(why) - used, "%s%zu bridges", used > 0 ? "; " : "",
+            group->fresh_count);
+    }
+    CTL_ROW(table, link.text,
         ctl_text(function, "link_closed")[0] != '\0' ? "withheld" : ctl_text(function, "side"),
         ctl_text(function, "name"), ctl_text(function, "version"),
         ctl_text(function, "source_name"), ctl_text(function, "origin"), ctl_text(function, "rule"),
-        explain(function, why, sizeof(why)));
+        why);
 }
 
 static void
@@ -80,12 +141,19 @@ print_table(const json_t *answer)
     ctl_table_init(
         &table, is_node ? node_heads : heads, is_node ? COUNT_OF(node_heads) : COUNT_OF(heads));
     table.ranks = is_node ? NULL : ranks;
-    for (size_t i = 0; sorted != NULL && i < json_array_size(list); i++) {
-        (is_node ? add_of_node : add_of_bridge)(&table, sorted[i]);
+    size_t listed = 0;
+    while (sorted != NULL && listed < json_array_size(list)) {
+        if (is_node) {
+            add_of_node(&table, sorted[listed++]);
+        } else {
+            const struct group group = first_group(&sorted[listed]);
+            add_of_bridge(&table, &group);
+            listed += group.count;
+        }
     }
     ctl_table_print(&table, stdout);
     free(sorted);
-    json_int_t hidden = ctl_integer(answer, "total") - (json_int_t)table.row_count;
+    json_int_t hidden = ctl_integer(answer, "total") - (json_int_t)listed;
     if (hidden > 0) {
         (void)printf(
             "... and %" JSON_INTEGER_FORMAT " more; see --link, --side and --limit\n", hidden);

@@ -44,7 +44,7 @@ START_TEST(words_say_which_step_decided)
     }
     json_t *import = json_loads(json, 0, NULL);
     ck_assert_ptr_nonnull(import);
-    ctl_choice_write(import, text, sizeof(text));
+    ctl_choice_write(import, 1, text, sizeof(text));
     ck_assert_str_eq(text, c->words);
     json_decref(import);
 }
