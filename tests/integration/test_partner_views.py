@@ -65,7 +65,9 @@ class PartnerViews(HostsCase):
             _, row = self.us.ctl(f"functions --side {side}").splitlines()
             return row
         self.assertRegex(only_row("imported"), r"^eu +imported +eu\.math\.add .*  2 bridges$")
-        self.assertRegex(only_row("rejected"), r"^eu +rejected +text\.upper .*; 2 bridges$")
+        self.assertRegex(only_row("rejected"), r"^eu +rejected +text\.upper ")
+        self.assertRegex(self.us.ctl("functions --side imported --link eu~2").splitlines()[1],
+                         r"^eu~2 .* standby: link eu by |^eu .* first of 2 by round_trip")
         self.stop_bridge(first)
         self.assertRegex(only_row("imported"), r"^eu +imported +eu\.math\.add .*  -$")
 

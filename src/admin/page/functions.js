@@ -24,7 +24,7 @@ async function more() {
   const list = found.asked === asked ? found.list : [];
   /** @type {string | null} */
   let next = found.asked === asked ? found.next : "";
-  for (let tries = 0, before = list.length; next !== null && list.length === before && tries < PATIENCE; tries++) {
+  for (let tries = 0, before = byPartner(list).length; next !== null && byPartner(list).length === before && tries < PATIENCE; tries++) {
     const answer = await get("/v1/functions", { ...wanted, after: next, limit: PAGE });
     list.push(...answer.functions);
     next = answer.next;
@@ -49,9 +49,9 @@ export async function load([link]) {
 const keyOf = (one) => [one.link, one.side, one.name, one.function_id, one.version, one.source_name].join(" ");
 
 /** @param {any} one */
-const rankOf = (one) => 2 * Number(one.offer === "standby") + Number(one.stale === true);
+const rankOf = (one) => 4 * Number(one.offer === "standby") + 2 * Number(one.stale === true) + Number(one.doubted === true);
 
-/** One entry for a function that several bridges of a partner have announced: the chosen import, or else one that is not stale. @param {any[]} list */
+/** One entry for a function that several bridges of a partner have announced: the chosen import, or else the healthiest one. @param {any[]} list */
 function byPartner(list) {
   const groups = new Map();
   for (const one of list) {
@@ -59,7 +59,7 @@ function byPartner(list) {
     const key = JSON.stringify([keyOf({ ...one, link }), one.origin, one.rule, one.reason, one.resources]);
     const before = groups.get(key);
     const best = before === undefined || rankOf(one) < rankOf(before) ? one : before;
-    groups.set(key, { ...best, partner: link, bridges: (before?.bridges ?? 0) + Number(one.stale !== true) });
+    groups.set(key, { ...best, partner: link, bridges: (before?.bridges ?? 0) + Number(one.side === "imported" && !one.stale) });
   }
   return [...groups.values()];
 }
@@ -90,7 +90,9 @@ function explanation(answer) {
 function whyOf(one) {
   if (one.side === "imported") {
     const lost = one.chosen_link !== null && one.chosen_link !== one.link;
-    return one.offer === "offered" ? "" : one.offer === "standby"
+    // The partner's chosen import may be on a page that is not loaded yet.
+    const is_served = one.offer === "offered" || (lost && one.chosen_link.split("~")[0] === one.partner);
+    return is_served ? "" : one.offer === "standby"
       ? `standby${lost ? `: link ${one.chosen_link} by ${one.decided_by}` : ""}` : one.offer.replaceAll("_", " ");
   }
   if (one.link_closed) {

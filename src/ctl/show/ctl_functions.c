@@ -34,11 +34,11 @@ explain(const json_t *function, size_t bridge_count, char *text, size_t size)
     }
 }
 
-/* `link` names a session, such as eu~2. */
+/* The member `key` names a session, such as eu~2. */
 static struct span
-link_of(const json_t *function)
+link_of(const json_t *function, const char *key)
 {
-    const char *session = ctl_text(function, "link");
+    const char *session = ctl_text(function, key);
     return span_from(session, strcspn(session, "~"));
 }
 
@@ -65,7 +65,7 @@ compare(const void *a, const void *b)
         "source_name", "origin", "rule", "reason" };
     const json_t *const *first = a;
     const json_t *const *second = b;
-    int order = span_compare(link_of(*first), link_of(*second));
+    int order = span_compare(link_of(*first, "link"), link_of(*second, "link"));
     for (size_t i = 0; order == 0 && i < COUNT_OF(keys); i++) {
         order = strcmp(ctl_text(*first, keys[i]), ctl_text(*second, keys[i]));
     }
@@ -74,15 +74,16 @@ compare(const void *a, const void *b)
 
 /* The entries of one function, one for each bridge of the partner that has announced it. */
 struct group {
-    const json_t *best; /* the chosen import, or else one that is not stale */
+    const json_t *best; /* the chosen import, or else the healthiest one */
     size_t count;
-    size_t fresh_count;
+    size_t fresh_count; /* of accepted imports that are not stale */
 };
 
 static int
 rank_of(const json_t *function)
 {
-    return 2 * (strcmp(ctl_text(function, "offer"), "standby") == 0) + ctl_flag(function, "stale");
+    return 4 * ctl_is(function, "offer", "standby") + 2 * ctl_flag(function, "stale") +
+           ctl_flag(function, "doubted");
 }
 
 /* `sorted` ends with NULL. */
@@ -94,7 +95,7 @@ first_group(const json_t *const *sorted)
          group.count++) {
         const json_t *function = sorted[group.count];
         group.best = rank_of(function) < rank_of(group.best) ? function : group.best;
-        group.fresh_count += !ctl_flag(function, "stale");
+        group.fresh_count += ctl_is(function, "side", "imported") && !ctl_flag(function, "stale");
     }
     return group;
 }
@@ -103,7 +104,12 @@ static void
 add_of_bridge(struct ctl_table *table, const struct group *group)
 {
     const json_t *function = group->best;
-    const struct span name = link_of(function);
+    struct span name = link_of(function, "link");
+    /* --link or --limit has left out the partner's chosen import, so the row is that of one session. */
+    if (ctl_is(function, "offer", "standby") &&
+        span_equal(name, link_of(function, "chosen_link"))) {
+        name = span_from_text(ctl_text(function, "link"));
+    }
     char why[512];
     struct reason link;
     reason_set(&link, "%.*s", (int)name.size, (const char *)name.data);
