@@ -97,8 +97,10 @@ struct member {
     bool refreshes_descriptor; /* it is due only because of its age */
 
     struct instant started_at;
-    struct now before;      /* of the last step */
-    struct instant dial_at; /* of the node that is dialed next, if `dial_at_known` */
+    struct now before;            /* of the last step */
+    struct instant paused_at;     /* the start of this process's last pause, such as a VM freeze */
+    struct instant backlog_until; /* messages read before this may have arrived during that pause */
+    struct instant dial_at;       /* of the node that is dialed next, if `dial_at_known` */
     bool dial_at_known;
     struct instant warn_full_at;
     bool warned_large;
@@ -341,6 +343,8 @@ void member_count_too_large(struct member *member, uint32_t count);
 
 /* At each step. true: time has passed in which we did nothing, as in a suspension. */
 bool member_watch_clock(struct member *member);
+/* The earliest time of reading which proves that a message has arrived at `since` or later. */
+struct instant member_read_after(const struct member *member, struct instant since);
 void member_note_clock(
     struct member *member, struct roster_node *node, const struct status *status);
 

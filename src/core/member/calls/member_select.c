@@ -94,12 +94,15 @@ is_unavailable_here(const struct member *member, struct span function)
 static bool
 has_stalled(const struct chooser *chooser, const struct roster_node *node)
 {
-    if (!node->status.known ||
-        instant_between(node->status.received_at, chooser->now) <= STALLED_AFTER_NS) {
+    if (!node->status.known || chooser->now.ns < STALLED_AFTER_NS) {
+        return false;
+    }
+    const struct instant since =
+        member_read_after(chooser->member, (struct instant){ chooser->now.ns - STALLED_AFTER_NS });
+    if (node->status.received_at.ns >= since.ns) {
         return false;
     }
     const struct peer *dialed = member_peer(chooser->member, node->dialed);
-    const struct instant since = { chooser->now.ns - STALLED_AFTER_NS };
     return dialed != NULL && !member_was_heard_since(chooser->member, dialed, since);
 }
 

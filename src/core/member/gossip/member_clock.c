@@ -10,6 +10,12 @@
 /* Slower than that, a clock is being adjusted and not set. */
 #define CLOCK_STEP_NS ((int64_t)SEC_NS)
 
+/* This process was paused if its STATUS timer is so late. */
+#define PAUSE_NS SEC_NS
+
+/* The time to read what has arrived during a pause. */
+#define BACKLOG_NS (250 * MS_NS)
+
 static uint64_t
 size_of(int64_t offset_ns)
 {
@@ -41,7 +47,18 @@ member_watch_clock(struct member *member)
     if (step_ns > CLOCK_STEP_NS || step_ns < -CLOCK_STEP_NS) {
         note_step(member, step_ns);
     }
+    if (passed_ns > PAUSE_NS && instant_between(member->status_at, member->now->mono) > PAUSE_NS) {
+        member->paused_at = before.mono;
+        member->backlog_until = instant_after(member->now->mono, BACKLOG_NS);
+    }
     return passed_ns >= MEMBER_REFRESH_NS / 2;
+}
+
+struct instant
+member_read_after(const struct member *member, struct instant since)
+{
+    bool is_in_pause = member->paused_at.ns < since.ns && since.ns < member->backlog_until.ns;
+    return is_in_pause ? member->backlog_until : since;
 }
 
 void

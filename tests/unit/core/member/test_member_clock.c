@@ -84,6 +84,34 @@ is_selected(const char *name)
     return member_select(rig.member, &query) != NULL;
 }
 
+static bool
+is_chosen(const char *url)
+{
+    const struct catalog_query query = { .function = SPAN("f") };
+    return span_is(catalog_endpoint(member_select(rig.member, &query)).key.node_id, url);
+}
+
+/* A has frozen during our own pause. B has more clients, so only a stall makes it the better choice. */
+START_TEST(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs)
+{
+    static const char busy[] = "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"server_url\":\"" B
+                               "\",\"cluster_id\":\"c1\",\"active_clients\":4}}";
+    struct conn_id b = rig_peer_in(&rig, B);
+    tell("f", A, 0);
+    tell("f", B, 0);
+    rig_await_dial(&rig, A);
+    show_clock(rig_open(&rig, A), A, 0);
+    rig.now.mono.ns += 16 * SEC_NS;
+    rig.now.wall.ns += 16 * SECOND;
+    show_clock(a, A, -15 * SECOND);
+    rig_run(&rig, 2 * SEC_NS);
+    rig_hear(&rig, b, "%s", busy);
+    ck_assert(is_chosen(B));
+    show_clock(a, A, 0);
+    ck_assert(is_chosen(A));
+}
+END_TEST
+
 /* A STATUS every 20 s. */
 static void
 run_with_a(uint64_t duration_ns, int64_t offset_ns)
@@ -236,6 +264,7 @@ member_clock_suite(void)
     tcase_add_checked_fixture(claims, start, stop);
     tcase_add_loop_test(claims, a_step_of_our_clock_ends_nothing_and_is_said_once, 0, steps);
     tcase_add_loop_test(claims, after_a_step_of_our_clock_news_are_as_young_as_before, 0, steps);
+    tcase_add_test(claims, messages_that_waited_during_our_pause_do_not_show_that_a_node_runs);
     tcase_add_test(claims, a_clock_that_runs_evenly_has_no_step);
     tcase_add_loop_test(claims, a_node_whose_clock_is_wrong_is_believed_by_its_own, 0, steps);
     tcase_add_test(claims, nobodys_clock_makes_entries_of_others_younger);
