@@ -175,7 +175,10 @@ statuses_due(struct member *member)
     if (!instant_reached(member->status_at, member->now->mono)) {
         return;
     }
-    member->status_at = instant_after(member->now->mono, MEMBER_STATUS_NS);
+    /* After a pause, the answers to a second STATUS come behind the backlog, and show who still runs. */
+    member->status_at = instant_reached(member->backlog_until, member->now->mono)
+                            ? instant_after(member->now->mono, MEMBER_STATUS_NS)
+                            : member->backlog_until;
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
         if (peer_is_up(peer) && (peer->dialed || member->status_changed)) {

@@ -47,7 +47,10 @@ member_watch_clock(struct member *member)
     if (step_ns > CLOCK_STEP_NS || step_ns < -CLOCK_STEP_NS) {
         note_step(member, step_ns);
     }
-    if (passed_ns > PAUSE_NS && instant_between(member->status_at, member->now->mono) > PAUSE_NS) {
+    /* A changed STATUS sets the timer back, which is no sign of a pause. */
+    uint64_t late_ns =
+        member->status_changed ? 0 : instant_between(member->status_at, member->now->mono);
+    if (passed_ns > PAUSE_NS + MEMBER_STATUS_NS || (passed_ns > PAUSE_NS && late_ns > PAUSE_NS)) {
         member->paused_at = before.mono;
         member->backlog_until = instant_after(member->now->mono, BACKLOG_NS);
     }

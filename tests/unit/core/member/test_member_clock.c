@@ -100,11 +100,15 @@ START_TEST(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs)
     tell("f", A, 0);
     tell("f", B, 0);
     rig_await_dial(&rig, A);
-    show_clock(rig_open(&rig, A), A, 0);
+    struct conn_id dialed = rig_open(&rig, A);
+    show_clock(dialed, A, 0);
     rig.now.mono.ns += 16 * SEC_NS;
     rig.now.wall.ns += 16 * SECOND;
     show_clock(a, A, -15 * SECOND);
-    rig_run(&rig, 2 * SEC_NS);
+    rig_run(&rig, 200 * MS_NS);
+    rig_forget(&rig);
+    rig_run(&rig, 100 * MS_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "\"what\":\"STATUS\""), 1);
     rig_hear(&rig, b, "%s", busy);
     ck_assert(is_chosen(B));
     show_clock(a, A, 0);
