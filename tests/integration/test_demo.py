@@ -147,9 +147,8 @@ class DemoTest(unittest.TestCase):
 
     def test_a_busy_port_is_one_clear_line(self):
         base = free_port_base(SHIFTS)
-        with socket.socket() as busy:
-            busy.bind(("127.0.0.1", base + 143))
-            busy.listen()
+        # create_server sets SO_REUSEADDR: a free port may still have an earlier test's connection in TIME_WAIT.
+        with socket.create_server(("127.0.0.1", base + 143)):
             code, out, err = self.run_demo("--once", "--port-base", str(base))
         self.assertEqual((code, out), (1, ""))
         self.assert_one_line(err, f"port {base + 143}, for the link of eu: address already in use")
