@@ -401,15 +401,15 @@ draw_federation(struct sim_world *world, uint32_t index)
 void
 sim_world_init_empty(struct sim_world *world, uint64_t seed, bool trace)
 {
-    *world = (struct sim_world){
-        .seed = seed,
-        .prng = { .state = seed },
-        .clocks = { .state = seed + INT64_MAX },
-        .renewals = { .state = seed ^ UINT64_C(0x72656e6577) },
-        .hash = UINT64_C(0xcbf29ce484222325),
-        .trace = trace,
-        .congested_above = { (size_t)256 * 1024, (size_t)256 * 1024 },
-    };
+    /* A compound literal of this size overflows the stack of an unoptimised build. */
+    memset(world, 0, sizeof(*world));
+    world->seed = seed;
+    world->prng.state = seed;
+    world->clocks.state = seed + INT64_MAX;
+    world->renewals.state = seed ^ UINT64_C(0x72656e6577);
+    world->hash = UINT64_C(0xcbf29ce484222325);
+    world->trace = trace;
+    world->congested_above[0] = world->congested_above[1] = (size_t)256 * 1024;
     mem_init(&world->mem, (size_t)1024 * 1024 * 1024);
     heap_init(&world->due, &world->mem);
     list_init(&world->streams);
