@@ -343,8 +343,8 @@ void member_count_too_large(struct member *member, uint32_t count);
 
 /* At each step. true: time has passed in which we did nothing, as in a suspension. */
 bool member_watch_clock(struct member *member);
-/* The earliest time of reading which proves that a message has arrived at `since` or later. */
-struct instant member_read_after(const struct member *member, struct instant since);
+/* A node has stalled if its last message was read before this instant. */
+struct instant member_stall_threshold(const struct member *member, struct instant now);
 void member_note_clock(
     struct member *member, struct roster_node *node, const struct status *status);
 

@@ -17,8 +17,6 @@
 #define PENALTY_SILENT      6u
 #define PENALTY_UNAVAILABLE 7u
 
-#define STALLED_AFTER_NS (3 * MEMBER_STATUS_NS)
-
 struct chooser {
     const struct member *member;
     struct span function;
@@ -61,8 +59,7 @@ score_of(const struct chooser *chooser, struct span node_id, uint64_t penalty,
         key.node = node_number(member, node_id);
         uint32_t weight = breakers_weight(&member->breakers, key, chooser->now);
         penalty = weight == UINT32_MAX && penalty < PENALTY_FAILING ? PENALTY_FAILING : penalty;
-        /* After a pause of this process, all providers count as stalled until they answer. */
-        open_calls += weight == UINT32_MAX && penalty != PENALTY_STALLED ? 0 : weight;
+        open_calls += weight == UINT32_MAX ? 0 : weight;
     }
     uint64_t age = member->turn - load.turn;
     uint64_t score = append(penalty, OPEN_BITS, open_calls);
@@ -95,12 +92,8 @@ is_unavailable_here(const struct member *member, struct span function)
 static bool
 has_stalled(const struct chooser *chooser, const struct roster_node *node)
 {
-    if (!node->status.known || chooser->now.ns < STALLED_AFTER_NS) {
-        return false;
-    }
-    const struct instant since =
-        member_read_after(chooser->member, (struct instant){ chooser->now.ns - STALLED_AFTER_NS });
-    if (node->status.received_at.ns >= since.ns) {
+    const struct instant since = member_stall_threshold(chooser->member, chooser->now);
+    if (!node->status.known || node->status.received_at.ns >= since.ns) {
         return false;
     }
     const struct peer *dialed = member_peer(chooser->member, node->dialed);

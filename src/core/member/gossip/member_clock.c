@@ -16,6 +16,11 @@
 /* The time to read what has arrived during a pause. */
 #define BACKLOG_NS (250 * MS_NS)
 
+/* The time that peers get to answer the STATUS which follows the backlog. */
+#define ANSWER_NS (500 * MS_NS)
+
+#define STALLED_AFTER_NS (3 * MEMBER_STATUS_NS)
+
 static uint64_t
 size_of(int64_t offset_ns)
 {
@@ -51,17 +56,25 @@ member_watch_clock(struct member *member)
     uint64_t late_ns =
         member->status_changed ? 0 : instant_between(member->status_at, member->now->mono);
     if (passed_ns > PAUSE_NS + MEMBER_STATUS_NS || (passed_ns > PAUSE_NS && late_ns > PAUSE_NS)) {
-        member->paused_at = before.mono;
+        /* Pauses in quick succession count as one, since the backlog of the first may still seem recent. */
+        if (member->backlog_until.ns == 0 ||
+            instant_between(member->backlog_until, member->now->mono) > STALLED_AFTER_NS) {
+            member->paused_at = before.mono;
+        }
         member->backlog_until = instant_after(member->now->mono, BACKLOG_NS);
     }
     return passed_ns >= MEMBER_REFRESH_NS / 2;
 }
 
 struct instant
-member_read_after(const struct member *member, struct instant since)
+member_stall_threshold(const struct member *member, struct instant now)
 {
+    const struct instant since = { now.ns < STALLED_AFTER_NS ? 0 : now.ns - STALLED_AFTER_NS };
+    /* A message of the backlog may be as old as the pause. It stops counting once live peers have had time to answer. */
     bool is_in_pause = member->paused_at.ns < since.ns && since.ns < member->backlog_until.ns;
-    return is_in_pause ? member->backlog_until : since;
+    return is_in_pause && instant_between(member->backlog_until, now) >= ANSWER_NS
+               ? member->backlog_until
+               : since;
 }
 
 void

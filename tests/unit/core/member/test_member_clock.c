@@ -91,28 +91,110 @@ is_chosen(const char *url)
     return span_is(catalog_endpoint(member_select(rig.member, &query)).key.node_id, url);
 }
 
-/* A has frozen during our own pause. B has more clients, so only a stall makes it the better choice. */
-START_TEST(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs)
+/* A and B provide f, and we have dialed both. B has more clients, so only a penalty of A makes it the better choice. */
+static struct {
+    struct conn_id b;
+    struct conn_id to_a;
+    struct conn_id to_b;
+} pair;
+
+static void
+hear_b(void)
 {
-    static const char busy[] = "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"server_url\":\"" B
-                               "\",\"cluster_id\":\"c1\",\"active_clients\":4}}";
-    struct conn_id b = rig_peer_in(&rig, B);
+    rig_hear(&rig, pair.b,
+        "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"server_url\":\"" B
+        "\",\"cluster_id\":\"c1\",\"active_clients\":4}}");
+}
+
+static void
+answer_status(struct conn_id dialed)
+{
+    rig_hear(&rig, dialed, "{\"r\":\"STATUS\",\"error\":null,\"u\":\"u\"}");
+}
+
+static void
+connect_pair(void)
+{
+    pair.b = rig_peer_in(&rig, B);
     tell("f", A, 0);
     tell("f", B, 0);
-    rig_await_dial(&rig, A);
-    struct conn_id dialed = rig_open(&rig, A);
-    show_clock(dialed, A, 0);
-    rig.now.mono.ns += 16 * SEC_NS;
-    rig.now.wall.ns += 16 * SECOND;
-    show_clock(a, A, -15 * SECOND);
+    pair.to_a = rig_peer_out(&rig, A);
+    pair.to_b = rig_peer_out(&rig, B);
+    show_clock(a, A, 0);
+    hear_b();
+    ck_assert(is_chosen(A));
+}
+
+static void
+freeze(uint64_t duration_ns)
+{
+    rig.now.mono.ns += duration_ns;
+    rig.now.wall.ns += (int64_t)duration_ns;
+}
+
+/* A has frozen during our own pause. _i: whether a second pause follows at once. */
+START_TEST(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs)
+{
+    connect_pair();
+    freeze(20 * SEC_NS);
+    show_clock(a, A, -19 * SECOND);
+    if (_i == 1) {
+        rig_run(&rig, 100 * MS_NS);
+        freeze(1500 * MS_NS);
+    }
+    hear_b();
     rig_run(&rig, 200 * MS_NS);
     rig_forget(&rig);
     rig_run(&rig, 100 * MS_NS);
-    ck_assert_uint_eq(rig_count(&rig, dialed, "\"what\":\"STATUS\""), 1);
-    rig_hear(&rig, b, "%s", busy);
+    ck_assert_uint_eq(rig_count(&rig, pair.to_a, "\"what\":\"STATUS\""), 1);
+    answer_status(pair.to_b);
+    rig_run(&rig, 500 * MS_NS);
     ck_assert(is_chosen(B));
-    show_clock(a, A, 0);
+    answer_status(pair.to_a);
     ck_assert(is_chosen(A));
+}
+END_TEST
+
+START_TEST(a_node_that_froze_before_our_pause_gets_none_of_the_calls_that_waited)
+{
+    connect_pair();
+    freeze(20 * SEC_NS);
+    hear_b();
+    ck_assert(is_chosen(B));
+}
+END_TEST
+
+/* B answers late, and A at once. */
+START_TEST(an_open_breaker_keeps_its_effect_right_after_a_pause)
+{
+    connect_pair();
+    freeze(20 * SEC_NS);
+    show_clock(a, A, -SECOND);
+    hear_b();
+    struct breakers *breakers = member_breakers(rig.member);
+    const struct breaker_key key = member_breaker_key(rig.member, SPAN("f"), SPAN(A));
+    for (uint32_t i = 0; i < breakers->config.failures; i++) {
+        breakers_note_failure(breakers, key, rig.now.mono);
+    }
+    ck_assert(is_chosen(B));
+    rig_run(&rig, 300 * MS_NS);
+    answer_status(pair.to_a);
+    ck_assert(is_chosen(B));
+}
+END_TEST
+
+START_TEST(a_changed_status_of_an_idle_member_is_no_pause)
+{
+    struct conn_id dialed = rig_peer_out(&rig, A);
+    rig_run(&rig, SEC_NS);
+    member_set_load_penalty(rig.member, 1); /* starts the STATUS period anew */
+    rig_tick(&rig);
+    ck_assert_uint_gt(member_deadline(rig.member, rig.now).ns, rig.now.mono.ns + 2 * SEC_NS);
+    rig_run(&rig, 2 * SEC_NS);
+    rig_forget(&rig);
+    member_set_degraded(rig.member, true);
+    rig_run(&rig, SEC_NS);
+    ck_assert_uint_eq(rig_count(&rig, dialed, "\"what\":\"STATUS\""), 1);
 }
 END_TEST
 
@@ -268,7 +350,11 @@ member_clock_suite(void)
     tcase_add_checked_fixture(claims, start, stop);
     tcase_add_loop_test(claims, a_step_of_our_clock_ends_nothing_and_is_said_once, 0, steps);
     tcase_add_loop_test(claims, after_a_step_of_our_clock_news_are_as_young_as_before, 0, steps);
-    tcase_add_test(claims, messages_that_waited_during_our_pause_do_not_show_that_a_node_runs);
+    tcase_add_loop_test(
+        claims, messages_that_waited_during_our_pause_do_not_show_that_a_node_runs, 0, 2);
+    tcase_add_test(claims, a_node_that_froze_before_our_pause_gets_none_of_the_calls_that_waited);
+    tcase_add_test(claims, an_open_breaker_keeps_its_effect_right_after_a_pause);
+    tcase_add_test(claims, a_changed_status_of_an_idle_member_is_no_pause);
     tcase_add_test(claims, a_clock_that_runs_evenly_has_no_step);
     tcase_add_loop_test(claims, a_node_whose_clock_is_wrong_is_believed_by_its_own, 0, steps);
     tcase_add_test(claims, nobodys_clock_makes_entries_of_others_younger);
