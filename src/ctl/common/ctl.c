@@ -20,6 +20,7 @@
 #include "base/reason.h"
 #include "config/value/suggest.h"
 #include "config/yaml/yaml_errors.h"
+#include "core/session_id.h"
 #include "ctl/common/ctl_screen.h"
 #include "ctl/ctl_commands.h"
 
@@ -271,6 +272,12 @@ bool
 ctl_flag(const json_t *object, const char *path)
 {
     return json_is_true(ctl_at(object, path));
+}
+
+struct span
+ctl_link_name(const json_t *object, const char *path)
+{
+    return session_name_link(span_from_text(ctl_text(object, path)));
 }
 
 bool

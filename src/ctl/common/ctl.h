@@ -171,6 +171,9 @@ double ctl_real(const json_t *object, const char *path);
 /* Whether a member is true. */
 bool ctl_flag(const json_t *object, const char *path);
 
+/* The link of the session that a member names: "eu" for "eu~2". */
+struct span ctl_link_name(const json_t *object, const char *path);
+
 /* Whether ctl_text() of a member is `text`. */
 bool ctl_is(const json_t *object, const char *path, const char *text);
 

@@ -284,8 +284,7 @@ ctl_local_link(const json_t *links, const char *name)
 {
     CTL_EACH (link, links) {
         /* A member that is up stands for its group. */
-        if (span_is(session_name_link(span_from_text(ctl_text(link, "name"))), name) &&
-            !ctl_flag(link, "spare")) {
+        if (span_is(ctl_link_name(link, "name"), name) && !ctl_flag(link, "spare")) {
             return link;
         }
     }

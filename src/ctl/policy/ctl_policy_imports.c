@@ -22,7 +22,7 @@ static void
 sum_members(struct link_imports *link, const json_t *links)
 {
     CTL_EACH (member, links) {
-        if (span_is(session_name_link(span_from_text(ctl_text(member, "name"))), link->name)) {
+        if (span_is(ctl_link_name(member, "name"), link->name)) {
             link->counted = ctl_at(member, "table.counted");
             link->updates += ctl_real(member, "announcements.received") +
                              ctl_real(member, "announcements.received_withdrawn");

@@ -123,12 +123,11 @@ doctor_link_is_closed(const json_t *link)
 struct reason
 doctor_session_label(const struct doctor *doctor, const json_t *session)
 {
-    const struct span link = session_name_link(span_from_text(ctl_text(session, "name")));
+    const struct span link = ctl_link_name(session, "name");
     const char *bridge = ctl_text(session, "far_bridge");
     size_t session_count = 0;
     CTL_EACH (other, doctor->links) {
-        session_count +=
-            span_equal(session_name_link(span_from_text(ctl_text(other, "name"))), link);
+        session_count += span_equal(ctl_link_name(other, "name"), link);
     }
     struct reason label;
     reason_set(&label, "%.*s", SPAN_ARGS(link));

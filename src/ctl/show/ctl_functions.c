@@ -34,14 +34,6 @@ explain(const json_t *function, size_t bridge_count, char *text, size_t size)
     }
 }
 
-/* The member `key` names a session, such as eu~2. */
-static struct span
-link_of(const json_t *function, const char *key)
-{
-    const char *session = ctl_text(function, key);
-    return span_from(session, strcspn(session, "~"));
-}
-
 static int
 compare_resources(const json_t *first, const json_t *second)
 {
@@ -65,7 +57,7 @@ compare(const void *a, const void *b)
         "source_name", "origin", "rule", "reason" };
     const json_t *const *first = a;
     const json_t *const *second = b;
-    int order = span_compare(link_of(*first, "link"), link_of(*second, "link"));
+    int order = span_compare(ctl_link_name(*first, "link"), ctl_link_name(*second, "link"));
     for (size_t i = 0; order == 0 && i < COUNT_OF(keys); i++) {
         order = strcmp(ctl_text(*first, keys[i]), ctl_text(*second, keys[i]));
     }
@@ -104,10 +96,10 @@ static void
 add_of_bridge(struct ctl_table *table, const struct group *group)
 {
     const json_t *function = group->best;
-    struct span name = link_of(function, "link");
+    struct span name = ctl_link_name(function, "link");
     /* --link or --limit has left out the partner's chosen import, so the row is that of one session. */
     if (ctl_is(function, "offer", "standby") &&
-        span_equal(name, link_of(function, "chosen_link"))) {
+        span_equal(name, ctl_link_name(function, "chosen_link"))) {
         name = span_from_text(ctl_text(function, "link"));
     }
     char why[512];

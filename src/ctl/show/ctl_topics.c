@@ -18,20 +18,13 @@ struct question {
 
 /* ---- Selection ---- */
 
-/* "eu" for "eu~2". */
-static struct span
-group_of(const json_t *item, const char *key)
-{
-    return session_name_link(span_from_text(ctl_text(item, key)));
-}
-
 /* Remove the items whose member `key` is not `wanted`. For a link, `key` is "name" or "link". */
 static void
 select_link(json_t *list, const char *key, const char *wanted)
 {
     for (size_t i = json_array_size(list); wanted != NULL && i-- > 0;) {
         const json_t *item = json_array_get(list, i);
-        if (!ctl_is(item, key, wanted) && !span_is(group_of(item, key), wanted)) {
+        if (!ctl_is(item, key, wanted) && !span_is(ctl_link_name(item, key), wanted)) {
             (void)json_array_remove(list, i);
         }
     }
@@ -72,7 +65,7 @@ is_shown(const json_t *links, size_t index, size_t direction)
 {
     const json_t *link = json_array_get(links, index);
     CTL_EACH (other, links) {
-        if (span_equal(group_of(other, "name"), group_of(link, "name")) &&
+        if (span_equal(ctl_link_name(other, "name"), ctl_link_name(link, "name")) &&
             ctl_is(other, "bridge", ctl_text(link, "bridge")) &&
             rank_of(other, direction) + (other_at < index) > rank_of(link, direction)) {
             return false;
@@ -260,7 +253,7 @@ print_services(const json_t *answer)
     CTL_EACH (item, ctl_at(answer, "services")) {
         json_t *row = json_deep_copy(item);
         (void)json_object_set_new(
-            row, "link", json_sprintf("%.*s", SPAN_ARGS(group_of(item, "link"))));
+            row, "link", json_sprintf("%.*s", SPAN_ARGS(ctl_link_name(item, "link"))));
         char *key = json_dumps(row, 0);
         if (json_object_get(seen, key) == NULL) {
             (void)json_object_set_new(seen, key, json_true());
