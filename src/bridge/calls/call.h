@@ -42,8 +42,8 @@ struct call_tried {
     uint64_t route_id;
     uint32_t session;
     uint32_t
-        generation; /* link_session_stats.sessions; after a new greeting the session may be tried again */
-    bool open;          /* the call has left the session, which may still answer */
+        generation; /* session_generation(); after a new greeting the session may be tried again */
+    bool open;      /* the call has left the session, which may still answer */
     bool had_other_way; /* call_outbound.has_other_way of that attempt */
     bool may_hold;      /* a hub refused it since we had another way, and would hold it otherwise */
     struct instant
@@ -140,8 +140,9 @@ struct call {
     struct call_inbound in;
     struct call_outbound out;
     struct call_recall recall;
-    bool idempotent;   /* the caller was told so, and may have made the call before */
-    bool may_have_run; /* in an earlier attempt */
+    bool idempotent;     /* the caller was told so, and may have made the call before */
+    bool may_have_run;   /* in an earlier attempt */
+    bool has_retry_rule; /* an import rule has set `repeats_left` */
     bool uncompressed;
     bool sampled;                 /* the caller asks for a trace */
     uint8_t repeats_left;         /* attempts that may follow one that may have run */

@@ -25,7 +25,7 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
     const struct link_session *session =
         hop->session == SESSION_NONE ? NULL : &bridge_session(bridge, hop->session)->protocol;
     enum call_code code = CALL_LINK_DOWN;
-    const char *text = "the link to the federation that serves it is down";
+    const char *text = DISPATCH_TEXT_LINK_DOWN;
     if (hop->kind == CALL_AT_NODE) {
         code = CALL_REMOTE_FAILED;
         text = "the node that serves it is not connected to the partner's bridge";

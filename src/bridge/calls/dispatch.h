@@ -5,6 +5,8 @@
 
 #include "bridge/calls/outbound.h"
 
+#define DISPATCH_TEXT_LINK_DOWN "the link to the federation that serves it is down"
+
 /* next_hop_choose(), and advance the round robin. */
 struct hop dispatch_choose(struct bridge *bridge, const struct call *call);
 

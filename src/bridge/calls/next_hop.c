@@ -48,8 +48,7 @@ next_hop_find_tried(const struct bridge *bridge, const struct call *call, uint32
         struct call_tried *tried = &call->copy->tried[i - 1];
         const struct session *taken = bridge_session(bridge, tried->session);
         if ((session == SESSION_NONE ? tried->open : tried->session == session) &&
-            tried->generation == (uint32_t)taken->protocol.stats.sessions &&
-            session_is_established(taken)) {
+            tried->generation == session_generation(taken) && session_is_established(taken)) {
             return tried;
         }
     }

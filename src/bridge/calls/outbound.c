@@ -106,8 +106,7 @@ enter_link(struct bridge *bridge, struct call *call, const struct rib_import *im
     enter(bridge, call, CALL_AT_LINK);
     count_on_session(bridge, call, import->session);
     call->out.route_id = import->route_id;
-    call->out.generation =
-        (uint32_t)bridge_session(bridge, import->session)->protocol.stats.sessions;
+    call->out.generation = session_generation(bridge_session(bridge, import->session));
     if (call->origin == CALL_FROM_LINK) {
         note_served_as(call, import->in.identity);
     }
@@ -340,6 +339,7 @@ send_over_link(
     }
     if (!call->may_have_run) {
         call->repeats_left = (uint8_t)call_route_repeats(import);
+        call->has_retry_rule = import->retries > 0;
     }
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
         retry_budget_note_call(&session->link->retry_budget);

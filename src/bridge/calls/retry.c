@@ -60,14 +60,31 @@ mark_temporary(const struct bridge *bridge, const struct call *call, const struc
     if (call->origin == CALL_FROM_CLUSTER) {
         /* A sibling asks again each second. That must not repeat the call to a working route that refuses it. */
         const struct session *tried = bridge_session(bridge, call->out.session);
-        bool still_works = session_carries(tried) &&
-                           call->out.generation == (uint32_t)tried->protocol.stats.sessions;
+        bool still_works =
+            session_carries(tried) && call->out.generation == session_generation(tried);
         error->expects_way = hop_gives_back_route(hop, HOP_EXPECTED) && !still_works;
     } else if (!is_declined(error)) {
-        *error = bridge_call_error(
-            bridge, CALL_LINK_DOWN, "the link to the federation that serves it is down");
+        *error = bridge_call_error(bridge, CALL_LINK_DOWN, DISPATCH_TEXT_LINK_DOWN);
         error->not_run = true;
     }
+}
+
+static bool
+is_unreachable(const struct rib_import *import)
+{
+    return import != NULL && kept_attributes(&import->in)->unreachable;
+}
+
+/* Several hubs may lead to one silent bridge, and each learns of it only from a call. So a move away from a broken route does not use up the repeat of an idempotent call. A rule's own limit counts all repeats. */
+static bool
+has_free_repeat(const struct bridge *bridge, const struct call *call)
+{
+    const struct rib_import *import =
+        call->state == CALL_AT_LINK
+            ? rib_find_import(bridge->rib, call->out.session, call->out.route_id)
+            : NULL;
+    return is_unreachable(import) && !call->has_retry_rule && import->retries == 0 &&
+           call_route_is_idempotent(import);
 }
 
 /* true: the call has a new attempt of the rank `worst` or better. *error changes if only the retry budget forbids that, or if the call is given back. */
@@ -77,8 +94,9 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
 {
     struct call_copy *copy = call->copy;
     bool repeats = attempt == ATTEMPT_MAY_HAVE_RUN;
+    bool uses_repeat = repeats && !has_free_repeat(bridge, call);
     if (copy == NULL || copy->tried_count == CALL_LINKS_MAX ||
-        (repeats && call->repeats_left == 0)) {
+        (uses_repeat && call->repeats_left == 0)) {
         return false;
     }
     /* The call may go on waiting for an earlier attempt. It must then remember a refusal that is final for this session. */
@@ -105,7 +123,7 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
         *error = bridge_call_error(bridge, CALL_BREAKER_OPEN,
             "a link went down and the retry budget is spent; the call may have been executed");
     } else if (dispatch_to(bridge, call, &hop, &refusal)) {
-        call->repeats_left -= repeats;
+        call->repeats_left -= uses_repeat;
         if (session != NULL && repeats) {
             retry_budget_note_repeat(&session->link->retry_budget);
         }
@@ -240,12 +258,6 @@ pop(struct list *gathered)
     }
     list_remove(first);
     return CONTAINER_OF(first, struct call, gathered);
-}
-
-static bool
-is_unreachable(const struct rib_import *import)
-{
-    return import != NULL && kept_attributes(&import->in)->unreachable;
 }
 
 /* A hub may hold the call. Ask for it back if another hop works now, and if an attempt remains for returning to this hub. */

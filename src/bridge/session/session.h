@@ -82,6 +82,13 @@ session_is_established(const struct session *session)
            link_session_is_suspended(&session->protocol);
 }
 
+/* A number that changes with each new greeting, but not with a resume. */
+static inline uint32_t
+session_generation(const struct session *session)
+{
+    return (uint32_t)session->protocol.stats.sessions;
+}
+
 /* The remote bridge has announced a restart, and its time is not over. */
 static inline bool
 session_awaits_restart(const struct session *session, struct instant now)

@@ -165,6 +165,42 @@ START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
 }
 END_TEST
 
+/* One fault behind two hubs. _i: whether the first import rule limits the repeats to one. */
+START_TEST(idempotent_call_leaves_each_hub_whose_route_breaks)
+{
+    static const struct policy_rule_source limited[] = {
+        { .id = T("once"), .retries = 1, .action = POLICY_ACCEPT },
+    };
+    struct rib_route working = behind;
+    working.tags = idempotent.tags;
+    struct rib_route lost = working;
+    lost.unreachable = true;
+    struct rib_route over_ap = working;
+    over_ap.path = (struct text_list)LIST(T("sa"), T("ap"));
+    open_links(through, _i == 1 ? limited : all);
+    announce(EU_1, 2, working);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    announce(EU_2, 2, working);
+    announce(EU_1, 3, lost);
+    rig_pass(&rig, 200 * MS_NS);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+
+    announce(AP, 2, over_ap);
+    announce(EU_2, 3, lost);
+    rig_pass(&rig, 200 * MS_NS);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_CALL), _i == 1 ? 0 : 1);
+
+    /* A hub that has the call does not get it again when its route returns. */
+    over_ap.unreachable = true;
+    announce(EU_1, 4, working);
+    announce(AP, 3, over_ap);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    far_replies(far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
+    ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
+}
+END_TEST
+
 /* As a hub. */
 
 START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
@@ -253,6 +289,7 @@ main(void)
     tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
     tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
     tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
+    tcase_add_loop_test(tcase, idempotent_call_leaves_each_hub_whose_route_breaks, 0, 2);
     tcase_add_test(tcase, call_that_lost_its_caller_remembers_an_overloaded_route);
     tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
     tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);

@@ -283,7 +283,7 @@ START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
 }
 END_TEST
 
-/* Row 0: the new table has the function. Row 1: it does not. */
+/* Row 0: the new table has the function. Row 1: it does not. Row 2: it has, and the partner refuses the call. */
 START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
 {
     uint32_t far = lose_both_routes(true);
@@ -296,10 +296,15 @@ START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
     rig_far_hello(&rig, far, "eu", "eu-1");
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
-    if (_i == 0) {
+    if (_i != 1) {
         rig_far_announce(&rig, far, 1, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
         rig_pass(&rig, 100 * MS_NS);
         ck_assert(span_is(far_called(far)->args, "[1]"));
+        if (_i == 2) {
+            far_replies(
+                far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_NOT_FOUND, SPAN("no"));
+            ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
+        }
     } else {
         rig_far_send(
             &rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
@@ -499,7 +504,7 @@ main(void)
     tcase_add_loop_test(tcase,
         sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner, 0,
         COUNT_OF(refusals));
-    tcase_add_loop_test(tcase, call_waits_for_that_sibling_while_our_next_session_syncs, 0, 2);
+    tcase_add_loop_test(tcase, call_waits_for_that_sibling_while_our_next_session_syncs, 0, 3);
     tcase_add_loop_test(tcase, call_waits_for_that_sibling_only_in_an_outage, 0, 2);
     tcase_add_loop_test(tcase, call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2);
     tcase_add_test(tcase, call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us);
