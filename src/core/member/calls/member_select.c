@@ -59,7 +59,8 @@ score_of(const struct chooser *chooser, struct span node_id, uint64_t penalty,
         key.node = node_number(member, node_id);
         uint32_t weight = breakers_weight(&member->breakers, key, chooser->now);
         penalty = weight == UINT32_MAX && penalty < PENALTY_FAILING ? PENALTY_FAILING : penalty;
-        open_calls += weight == UINT32_MAX ? 0 : weight;
+        /* After a pause of this process, all providers count as stalled until they are heard. */
+        open_calls += weight == UINT32_MAX && penalty != PENALTY_STALLED ? 0 : weight;
     }
     uint64_t age = member->turn - load.turn;
     uint64_t score = append(penalty, OPEN_BITS, open_calls);

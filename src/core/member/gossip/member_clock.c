@@ -39,6 +39,24 @@ note_step(struct member *member, int64_t step_ns)
                            "again, look at its time service (NTP)"));
 }
 
+/* Only one pause is kept. A longer one can make messages seem newer by more, so a short one does not replace it while it matters. */
+static void
+note_pause(struct member *member, struct instant began_at)
+{
+    const struct instant now = member->now->mono;
+    bool continues_last = member->backlog_until.ns != 0 &&
+                          instant_between(member->backlog_until, began_at) < ANSWER_NS;
+    if (!continues_last) {
+        if (instant_between(member->backlog_until, now) < STALLED_AFTER_NS &&
+            instant_between(began_at, now) <
+                instant_between(member->paused_at, member->backlog_until)) {
+            return;
+        }
+        member->paused_at = began_at;
+    }
+    member->backlog_until = instant_after(now, BACKLOG_NS);
+}
+
 bool
 member_watch_clock(struct member *member)
 {
@@ -56,12 +74,7 @@ member_watch_clock(struct member *member)
     uint64_t late_ns =
         member->status_changed ? 0 : instant_between(member->status_at, member->now->mono);
     if (passed_ns > PAUSE_NS + MEMBER_STATUS_NS || (passed_ns > PAUSE_NS && late_ns > PAUSE_NS)) {
-        /* Pauses in quick succession count as one, since the backlog of the first may still seem recent. */
-        if (member->backlog_until.ns == 0 ||
-            instant_between(member->backlog_until, member->now->mono) > STALLED_AFTER_NS) {
-            member->paused_at = before.mono;
-        }
-        member->backlog_until = instant_after(member->now->mono, BACKLOG_NS);
+        note_pause(member, before.mono);
     }
     return passed_ns >= MEMBER_REFRESH_NS / 2;
 }

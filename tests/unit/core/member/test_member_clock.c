@@ -169,17 +169,35 @@ START_TEST(an_open_breaker_keeps_its_effect_right_after_a_pause)
 {
     connect_pair();
     freeze(20 * SEC_NS);
-    show_clock(a, A, -SECOND);
-    hear_b();
     struct breakers *breakers = member_breakers(rig.member);
     const struct breaker_key key = member_breaker_key(rig.member, SPAN("f"), SPAN(A));
     for (uint32_t i = 0; i < breakers->config.failures; i++) {
         breakers_note_failure(breakers, key, rig.now.mono);
     }
     ck_assert(is_chosen(B));
+    show_clock(a, A, -SECOND);
+    hear_b();
+    ck_assert(is_chosen(B));
     rig_run(&rig, 300 * MS_NS);
     answer_status(pair.to_a);
     ck_assert(is_chosen(B));
+}
+END_TEST
+
+/* A is busy with a long function after the first pause. Row 1: it has frozen during that pause, which was long. */
+START_TEST(a_later_short_pause_changes_no_verdict)
+{
+    connect_pair();
+    freeze((_i == 0 ? 7 : 20) * SEC_NS);
+    show_clock(a, A, -SECOND);
+    rig_run(&rig, SEC_NS);
+    if (_i == 0) {
+        answer_status(pair.to_a);
+    }
+    freeze(6500 * MS_NS);
+    rig_run(&rig, 3 * SEC_NS);
+    hear_b();
+    ck_assert(is_chosen(_i == 0 ? A : B));
 }
 END_TEST
 
@@ -354,6 +372,7 @@ member_clock_suite(void)
         claims, messages_that_waited_during_our_pause_do_not_show_that_a_node_runs, 0, 2);
     tcase_add_test(claims, a_node_that_froze_before_our_pause_gets_none_of_the_calls_that_waited);
     tcase_add_test(claims, an_open_breaker_keeps_its_effect_right_after_a_pause);
+    tcase_add_loop_test(claims, a_later_short_pause_changes_no_verdict, 0, 2);
     tcase_add_test(claims, a_changed_status_of_an_idle_member_is_no_pause);
     tcase_add_test(claims, a_clock_that_runs_evenly_has_no_step);
     tcase_add_loop_test(claims, a_node_whose_clock_is_wrong_is_believed_by_its_own, 0, steps);
