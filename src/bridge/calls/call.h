@@ -115,8 +115,10 @@ struct call_outbound {
     struct breaker_totals provider_totals; /* when it was sent */
     bool has_tried_link;                   /* this attempt, or an earlier one, went over a link */
     bool counted;                          /* in the in_flight of `session` */
-    bool runs_on;         /* the node cannot cancel, so the call keeps its limit until the answer */
-    bool has_other_way;   /* the hub was told that the call has another way */
+    bool runs_on;       /* the node cannot cancel, so the call keeps its limit until the answer */
+    bool has_other_way; /* the hub was told that the call has another way */
+    bool
+        may_leave_freely; /* if its route becomes unreachable, a repeat does not lower `repeats_left` */
     bool sibling_expects; /* a sibling of the last round expects a way */
     uint8_t node_count;
     uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */
@@ -142,7 +144,7 @@ struct call {
     struct call_recall recall;
     bool idempotent;     /* the caller was told so, and may have made the call before */
     bool may_have_run;   /* in an earlier attempt */
-    bool has_retry_rule; /* an import rule has set `repeats_left` */
+    bool has_retry_rule; /* it has taken an import whose rule has `retry` */
     bool uncompressed;
     bool sampled;                 /* the caller asks for a trace */
     uint8_t repeats_left;         /* attempts that may follow one that may have run */

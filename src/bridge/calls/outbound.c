@@ -112,18 +112,34 @@ enter_link(struct bridge *bridge, struct call *call, const struct rib_import *im
     }
 }
 
+/* The newest open attempt whose route is still accepted, or NULL. *import is that route. */
+static struct call_tried *
+find_open_attempt(const struct bridge *bridge, const struct call *call, uint32_t session,
+    const struct rib_import **import)
+{
+    for (uint32_t i = call->copy == NULL ? 0 : call->copy->tried_count; i > 0; i--) {
+        struct call_tried *tried = &call->copy->tried[i - 1];
+        if (tried->open && (session == SESSION_NONE || session == tried->session) &&
+            tried == next_hop_find_tried(bridge, call, tried->session)) {
+            *import = rib_find_import(bridge->rib, tried->session, tried->route_id);
+            if (*import != NULL && (*import)->state == RIB_IMPORT_CANDIDATE) {
+                return tried;
+            }
+        }
+    }
+    return NULL;
+}
+
 bool
 outbound_return(struct bridge *bridge, struct call *call, uint32_t session)
 {
-    struct call_tried *tried = next_hop_find_tried(bridge, call, session);
-    const struct rib_import *import =
-        tried != NULL && tried->open ? rib_find_import(bridge->rib, tried->session, tried->route_id)
-                                     : NULL;
-    if (import == NULL || import->state != RIB_IMPORT_CANDIDATE ||
-        !call_table_set_timer(&bridge->calls, call, call->deadline)) {
+    const struct rib_import *import = NULL;
+    struct call_tried *tried = find_open_attempt(bridge, call, session, &import);
+    if (tried == NULL || !call_table_set_timer(&bridge->calls, call, call->deadline)) {
         return false;
     }
     tried->open = false;
+    call->out.may_leave_freely = false;
     outbound_leave(bridge, call, true);
     enter_link(bridge, call, import);
     call->out.has_other_way = tried->had_other_way;
@@ -339,8 +355,9 @@ send_over_link(
     }
     if (!call->may_have_run) {
         call->repeats_left = (uint8_t)call_route_repeats(import);
-        call->has_retry_rule = import->retries > 0;
     }
+    call->has_retry_rule = call->has_retry_rule || import->retries > 0;
+    call->out.may_leave_freely = !call->has_retry_rule && call_route_is_idempotent(import);
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
         retry_budget_note_call(&session->link->retry_budget);
     }

@@ -75,16 +75,12 @@ is_unreachable(const struct rib_import *import)
     return import != NULL && kept_attributes(&import->in)->unreachable;
 }
 
-/* Several hubs may lead to one silent bridge, and each learns of it only from a call. So a move away from a broken route does not use up the repeat of an idempotent call. A rule's own limit counts all repeats. */
+/* Several hubs may lead to one silent bridge, and each learns of it only from a call. So a move away from an unreachable route does not use up the repeat of an idempotent call. */
 static bool
 has_free_repeat(const struct bridge *bridge, const struct call *call)
 {
-    const struct rib_import *import =
-        call->state == CALL_AT_LINK
-            ? rib_find_import(bridge->rib, call->out.session, call->out.route_id)
-            : NULL;
-    return is_unreachable(import) && !call->has_retry_rule && import->retries == 0 &&
-           call_route_is_idempotent(import);
+    return call->state == CALL_AT_LINK && call->out.may_leave_freely &&
+           is_unreachable(rib_find_import(bridge->rib, call->out.session, call->out.route_id));
 }
 
 /* true: the call has a new attempt of the rank `worst` or better. *error changes if only the retry budget forbids that, or if the call is given back. */

@@ -3,7 +3,8 @@
  * retry.h - the end of an attempt: the call ends with it, or is tried again.
  *
  * A call that certainly did not run always takes another hop. One that may have run does so only as often as its function allows
- * (call_route_repeats()), and after a link within its retry budget. The outcome also goes to providers.h.
+ * (call_route_repeats()), and after a link within its retry budget. An idempotent call may also leave each unreachable route once.
+ * The outcome also goes to providers.h.
  */
 #ifndef BRIDGE_CALLS_RETRY_H
 #define BRIDGE_CALLS_RETRY_H

@@ -10,6 +10,10 @@ static const struct policy_rule_source tiny[] = {
     { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
 };
 
+static const struct policy_rule_source one_retry[] = {
+    { .id = T("once"), .retries = 1, .action = POLICY_ACCEPT },
+};
+
 #define RECALL_FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_RECALL)
 #define SEGMENT_SIZE    ((size_t)32 * 1024)
 
@@ -165,37 +169,99 @@ START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
 }
 END_TEST
 
-/* One fault behind two hubs. _i: whether the first import rule limits the repeats to one. */
+/* An idempotent function of sa, as the hub on this link announces it. */
+static void
+announce_idempotent(uint32_t link, uint64_t sequence, bool unreachable)
+{
+    struct rib_route route = behind;
+    const struct span path[] = { SPAN("sa"), span_from_text(federations[link]) };
+    route.path = (struct text_list){ path, COUNT_OF(path) };
+    route.tags = idempotent.tags;
+    route.unreachable = unreachable;
+    announce(link, sequence, route);
+}
+
+/* A call goes to the hub `first`, whose route then breaks. It is repeated at `second`. */
+static struct span
+leave_first_hub(uint32_t first, uint32_t second, const struct policy_rule_source *rule_of_eu_1)
+{
+    open_links(through, rule_of_eu_1);
+    announce_idempotent(first, 2, false);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    announce_idempotent(second, 2, false);
+    announce_idempotent(first, 3, true);
+    rig_pass(&rig, 200 * MS_NS);
+    ck_assert_uint_eq(heard(second, LINK_FRAME_CALL), 1);
+    return call;
+}
+
+/* One fault behind two hubs. Row 0: no rule has `retry`. Row 1: that of the first hub allows one repeat. */
 START_TEST(idempotent_call_leaves_each_hub_whose_route_breaks)
 {
-    static const struct policy_rule_source limited[] = {
-        { .id = T("once"), .retries = 1, .action = POLICY_ACCEPT },
-    };
-    struct rib_route working = behind;
-    working.tags = idempotent.tags;
-    struct rib_route lost = working;
-    lost.unreachable = true;
-    struct rib_route over_ap = working;
-    over_ap.path = (struct text_list)LIST(T("sa"), T("ap"));
-    open_links(through, _i == 1 ? limited : all);
-    announce(EU_1, 2, working);
-    struct span call = rig_peer_call(&rig, node, "f", "[1]");
-    announce(EU_2, 2, working);
-    announce(EU_1, 3, lost);
-    rig_pass(&rig, 200 * MS_NS);
-    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
-
-    announce(AP, 2, over_ap);
-    announce(EU_2, 3, lost);
+    struct span call = leave_first_hub(EU_1, EU_2, _i == 1 ? one_retry : all);
+    announce_idempotent(AP, 2, false);
+    announce_idempotent(EU_2, 3, true);
     rig_pass(&rig, 200 * MS_NS);
     ck_assert_uint_eq(heard(AP, LINK_FRAME_CALL), _i == 1 ? 0 : 1);
 
     /* A hub that has the call does not get it again when its route returns. */
-    over_ap.unreachable = true;
-    announce(EU_1, 4, working);
-    announce(AP, 3, over_ap);
+    announce_idempotent(EU_1, 4, false);
+    announce_idempotent(AP, 3, true);
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
+    far_replies(far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
+    ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
+}
+END_TEST
+
+START_TEST(retry_rule_of_a_later_hub_limits_the_repeats_from_there_on)
+{
+    leave_first_hub(EU_2, EU_1, one_retry);
+    announce_idempotent(AP, 2, false);
+    announce_idempotent(EU_1, 3, true);
+    rig_pass(&rig, 200 * MS_NS);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_CALL), 1);
+    announce_idempotent(AF, 2, false);
+    announce_idempotent(AP, 3, true);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(AF, LINK_FRAME_CALL), 0);
+}
+END_TEST
+
+START_TEST(call_is_not_repeated_because_its_route_became_idempotent_later)
+{
+    open_links(through, all);
+    announce(EU_1, 2, behind);
+    rig_peer_call(&rig, node, "f", "[1]");
+    announce_idempotent(EU_2, 2, false);
+    announce_idempotent(EU_1, 3, true);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 0);
+}
+END_TEST
+
+START_TEST(call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it)
+{
+    leave_first_hub(EU_1, EU_2, all);
+    for (uint32_t step = 0, refused = 0; step < 80; step++) {
+        if (heard(EU_2, LINK_FRAME_CALL) > refused) {
+            refused++;
+            refuse_unexecuted(EU_2, CALL_LINK_DOWN);
+        }
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
+}
+END_TEST
+
+START_TEST(refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its_route)
+{
+    struct span call = leave_first_hub(EU_1, EU_2, all);
+    announce_idempotent(AP, 2, false);
+    announce_idempotent(EU_2, 3, true);
+    rig_pass(&rig, 200 * MS_NS);
+    rig_far_withdraw(&rig, far[EU_2], 4, behind.route_id);
+    refuse_unexecuted(AP, CALL_OVERLOADED);
     far_replies(far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
     ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
 }
@@ -290,6 +356,11 @@ main(void)
     tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
     tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
     tcase_add_loop_test(tcase, idempotent_call_leaves_each_hub_whose_route_breaks, 0, 2);
+    tcase_add_test(tcase, retry_rule_of_a_later_hub_limits_the_repeats_from_there_on);
+    tcase_add_test(tcase, call_is_not_repeated_because_its_route_became_idempotent_later);
+    tcase_add_test(tcase, call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it);
+    tcase_add_test(
+        tcase, refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its_route);
     tcase_add_test(tcase, call_that_lost_its_caller_remembers_an_overloaded_route);
     tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
     tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
