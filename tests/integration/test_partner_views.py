@@ -71,6 +71,28 @@ class PartnerViews(HostsCase):
         self.stop_bridge(first)
         self.assertRegex(only_row("imported"), r"^eu +imported +eu\.math\.add .*  -$")
 
+    def test_more_skips_pages_that_only_repeat_a_function_and_keeps_its_healthiest_copy(self):
+        def imported(name, link, stale):
+            return {"name": name, "link": link, "side": "imported", "version": "1.0.0", "stale": stale,
+                    "offer": "standby" if stale else "offered", "chosen_link": None, "rule": "all"}
+        pages = {"": {"functions": [imported("f", "eu", True)], "next": "2"},
+                 "2": {"functions": [imported("f", "eu~2", False)], "next": "3"},
+                 "3": {"functions": [imported("g", "eu", False)], "next": None}}
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(f"{self.us.admin_url}/")
+        browser.run("""const [pages] = arguments, original = window.fetch;
+            window.fetch = async (url, options) => url.startsWith("./v1/functions?")
+                ? Response.json(pages[new URL(url, location.href).searchParams.get("after") ?? ""]) : original(url, options);
+            location.hash = "#/functions";""", pages)
+        browser.await_text("More", "main")
+        browser.run("[...document.querySelectorAll('main button')].find((one) => one.innerText === 'More').click()")
+        await_that("the last page", lambda: "More" not in browser.text("main"))
+        rows = browser.run("return [...document.querySelector('main table').tBodies[0].rows]"
+                           ".map((row) => [0, 1, 5].map((column) => row.cells[column].innerText.trim()))")
+        self.assertEqual(rows, [["f", "eu", ""], ["g", "eu", ""]])
+        self.assertEqual(browser.complaints(), [])
+
     def test_doctor_has_one_name_for_a_partner_and_only_the_clocks_of_connected_bridges(self):
         first, _ = self.add_partner("eu", 2)
         def assert_clocks_of(*bridges):
