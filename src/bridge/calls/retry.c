@@ -91,13 +91,13 @@ try_again(struct bridge *bridge, struct call *call, enum attempt attempt, enum h
     struct call_copy *copy = call->copy;
     bool repeats = attempt == ATTEMPT_MAY_HAVE_RUN;
     bool uses_repeat = repeats && !has_free_repeat(bridge, call);
-    if (copy == NULL || copy->tried_count == CALL_LINKS_MAX ||
-        (uses_repeat && call->repeats_left == 0)) {
+    if (copy == NULL || copy->tried_count == CALL_LINKS_MAX) {
         return false;
     }
-    /* The call may go on waiting for an earlier attempt. It must then remember a refusal that is final for this session. */
-    const bool is_final = attempt == ATTEMPT_NOT_RUN && !is_declined(error);
-    if (call->in.orphaned) {
+    /* The call may go on waiting for an earlier attempt. It must then remember an answer that is final for this session. */
+    const bool is_final =
+        attempt == ATTEMPT_NOT_RUN ? !is_declined(error) : repeats && call->state != CALL_AT_LINK;
+    if (call->in.orphaned || (uses_repeat && call->repeats_left == 0)) {
         if (is_final) {
             record_attempt(bridge, call, attempt, error);
         }
@@ -226,10 +226,10 @@ retry_take_reply(struct bridge *bridge, struct session *session, const struct li
     if (call->state != CALL_AT_LINK || call->out.session != session->id) {
         /* A link that the call has left may be faster than the repeat. Its result counts, by its own import rule. */
         struct call_tried *tried = next_hop_find_tried(bridge, call, session->id);
-        if (tried != NULL && reply->status == LINK_REPLY_ERROR) {
-            tried->open = false;
-        }
-        if (!outbound_return(bridge, call, session->id)) {
+        if (reply->status == LINK_REPLY_ERROR || !outbound_return(bridge, call, session->id)) {
+            if (tried != NULL) {
+                tried->open = false;
+            }
             return;
         }
     }

@@ -267,6 +267,28 @@ START_TEST(refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its
 }
 END_TEST
 
+START_TEST(call_is_not_sent_again_to_a_hub_that_has_lost_it)
+{
+    leave_first_hub(EU_1, EU_2, all);
+    far_replies(
+        far[EU_2], far_called(far[EU_2])->call_id, LINK_REPLY_ERROR, CALL_LINK_DOWN, SPAN("lost"));
+    rig_pass(&rig, 1200 * MS_NS);
+    ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
+}
+END_TEST
+
+START_TEST(call_does_not_return_to_a_hub_whose_result_was_dropped)
+{
+    struct span call = leave_first_hub(EU_1, EU_2, all);
+    rig_far_withdraw(&rig, far[EU_1], 4, behind.route_id);
+    far_replies(far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    announce_idempotent(EU_1, 6, false); /* the reply had number 5 */
+    refuse_unexecuted(EU_2, CALL_OVERLOADED);
+    ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
+}
+END_TEST
+
 /* As a hub. */
 
 START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
@@ -356,6 +378,8 @@ main(void)
     tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
     tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
     tcase_add_loop_test(tcase, idempotent_call_leaves_each_hub_whose_route_breaks, 0, 2);
+    tcase_add_test(tcase, call_is_not_sent_again_to_a_hub_that_has_lost_it);
+    tcase_add_test(tcase, call_does_not_return_to_a_hub_whose_result_was_dropped);
     tcase_add_test(tcase, retry_rule_of_a_later_hub_limits_the_repeats_from_there_on);
     tcase_add_test(tcase, call_is_not_repeated_because_its_route_became_idempotent_later);
     tcase_add_test(tcase, call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it);

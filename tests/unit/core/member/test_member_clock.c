@@ -191,6 +191,7 @@ START_TEST(a_later_short_pause_changes_no_verdict)
     freeze((_i == 0 ? 7 : 20) * SEC_NS);
     show_clock(a, A, -SECOND);
     rig_run(&rig, SEC_NS);
+    rig_tick(&rig);
     if (_i == 0) {
         answer_status(pair.to_a);
     }
