@@ -94,6 +94,10 @@ void
 member_note_clock(struct member *member, struct roster_node *node, const struct status *status)
 {
     struct roster_clock *clock = &node->clock;
+    /* A STATUS that has waited during our pause shows an old time. */
+    if (clock->count > 0 && !instant_reached(member->backlog_until, member->now->mono)) {
+        return;
+    }
     roster_note_clock(node, status->timestamp, member->now->mono);
     int64_t offset_ns = roster_clock_offset(node, *member->now);
     if (size_of(offset_ns) < ROSTER_CLOCK_OFFSET_MAX_NS / 2) {

@@ -338,6 +338,18 @@ START_TEST(a_status_that_was_long_on_its_way_is_no_clock_behind)
 }
 END_TEST
 
+START_TEST(statuses_that_waited_during_our_pause_are_no_clock_behind)
+{
+    show_clock(a, A, 0);
+    show_clock(a, A, 0);
+    freeze(25 * SEC_NS);
+    for (int64_t age_s = 20; age_s > 0; age_s -= 5) {
+        show_clock(a, A, -age_s * SECOND);
+    }
+    ck_assert_uint_eq(told.offsets, 0);
+}
+END_TEST
+
 START_TEST(after_a_suspension_nothing_that_is_over_is_used)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
@@ -380,6 +392,7 @@ member_clock_suite(void)
     tcase_add_test(claims, nobodys_clock_makes_entries_of_others_younger);
     tcase_add_test(claims, who_differs_is_named_once_until_it_changes);
     tcase_add_test(claims, a_status_that_was_long_on_its_way_is_no_clock_behind);
+    tcase_add_test(claims, statuses_that_waited_during_our_pause_are_no_clock_behind);
     tcase_add_test(claims, after_a_suspension_nothing_that_is_over_is_used);
     suite_add_tcase(suite, claims);
     return suite;
