@@ -77,16 +77,22 @@ take_hop(struct bridge *bridge, struct call *call, struct hop *hop, struct call_
     return outbound_hold(bridge, call, hop, error);
 }
 
+static bool
+is_sent_to_member(const struct hop *hop)
+{
+    return hop->node != NULL && hop->rank != HOP_EXPECTED && hop->rank != HOP_CLOSED;
+}
+
 bool
 dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
 {
     struct call_error unused;
     bool taken = take_hop(bridge, call, hop, error);
     /* A node or sibling that could not take the call counts as tried, so this ends. */
-    for (bool again = !taken && hop->node != NULL && hop->rank == HOP_HEALTHY; again;) {
+    for (bool again = !taken && is_sent_to_member(hop); again;) {
         struct hop next = dispatch_choose(bridge, call);
         taken = take_hop(bridge, call, &next, hop->kind == CALL_AT_SIBLING ? error : &unused);
-        again = !taken && next.node != NULL && next.rank == HOP_HEALTHY;
+        again = !taken && is_sent_to_member(&next);
     }
     return taken;
 }

@@ -228,6 +228,14 @@ is_untried_sibling(void *owner, const struct catalog_entry *entry)
 }
 
 static bool
+is_untried_stale_sibling(void *owner, const struct catalog_entry *entry)
+{
+    const struct search *search = owner;
+    return siblings_is_stale(search->bridge, entry) && fits_repeats(search->call, entry) &&
+           !has_tried_node(search->call, entry->node);
+}
+
+static bool
 is_restarting_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct member *member = ((const struct search *)owner)->bridge->member;
@@ -488,6 +496,21 @@ expects_route(struct search *search, const struct options *options, struct insta
     return false;
 }
 
+/* Siblings that lose their routes together all keep their offers, and only each one knows whether its route may return. */
+static const struct catalog_node *
+find_stale_sibling(struct search *search, const struct options *options)
+{
+    const struct bridge *bridge = search->bridge;
+    const struct call *call = search->call;
+    uint32_t session = options->route.session;
+    /* A call with a target has asked each sibling already. A refusal by the partner is no outage. */
+    bool may_ask = options->wants_sibling && call->origin == CALL_FROM_CLUSTER &&
+                   !call->in.from_sibling && !call->may_have_run && !bridge->stopping &&
+                   call->request->message.target.size == 0 && session != SESSION_NONE &&
+                   !session_carries(bridge_session(bridge, session));
+    return may_ask ? select_sibling(search, is_untried_stale_sibling) : NULL;
+}
+
 static enum hop_step
 find_step(struct search *search, struct options *options)
 {
@@ -509,9 +532,10 @@ find_step(struct search *search, struct options *options)
         return HOP_STEP_HOLD;
     }
     if (route->rank == HOP_UNREACHABLE) {
-        return HOP_STEP_BROKEN_HUB;
+        return HOP_STEP_BROKEN_ROUTE;
     }
-    return HOP_STEP_REFUSE;
+    options->sibling = find_stale_sibling(search, options);
+    return options->sibling != NULL ? HOP_STEP_BROKEN_ROUTE : HOP_STEP_REFUSE;
 }
 
 /* For a call that goes to a hub: whether we or our caller could take another route if the hub refused it. */
@@ -527,6 +551,21 @@ has_other_route(struct search *search, const struct rib_import *chosen)
 }
 
 static void
+take_link(struct search *search, struct hop *hop)
+{
+    hop->has_other_way =
+        kept_attributes(&hop->import->in)->path.count > 1 && has_other_route(search, hop->import);
+}
+
+static void
+take_sibling(struct hop *hop, const struct catalog_node *sibling, enum hop_rank rank)
+{
+    hop->kind = CALL_AT_SIBLING;
+    hop->node = sibling;
+    hop->rank = rank;
+}
+
+static void
 choose_route(struct search *search, struct options *options)
 {
     struct hop *hop = &options->route;
@@ -535,14 +574,17 @@ choose_route(struct search *search, struct options *options)
     switch (hop->step) {
     case HOP_STEP_HEALTHY:
     case HOP_STEP_DEGRADED:
-    case HOP_STEP_BROKEN_HUB:
-        hop->has_other_way = kept_attributes(&hop->import->in)->path.count > 1 &&
-                             has_other_route(search, hop->import);
+        take_link(search, hop);
         break;
     case HOP_STEP_SIBLING:
-        hop->kind = CALL_AT_SIBLING;
-        hop->node = options->sibling;
-        hop->rank = HOP_HEALTHY;
+        take_sibling(hop, options->sibling, HOP_HEALTHY);
+        break;
+    case HOP_STEP_BROKEN_ROUTE:
+        if (hop->rank == HOP_UNREACHABLE) {
+            take_link(search, hop);
+        } else {
+            take_sibling(hop, options->sibling, HOP_UNREACHABLE);
+        }
         break;
     case HOP_STEP_GIVE_BACK:
         hop->own_rank = hop->rank;
@@ -646,7 +688,7 @@ next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct
     /* Only its offer shows that a sibling has a route. It may have gained one since it refused the call. */
     struct search search = { .bridge = bridge, .call = call, .scratch = scratch };
     return call->origin == CALL_FROM_CLUSTER &&
-           (hop.step == HOP_STEP_SIBLING || hop.step == HOP_STEP_BROKEN_HUB) &&
+           (hop.step == HOP_STEP_SIBLING || hop.step == HOP_STEP_BROKEN_ROUTE) &&
            select_sibling(&search, is_working_sibling) != NULL;
 }
 
@@ -664,6 +706,6 @@ next_hop_return_to_hub(const struct bridge *bridge, const struct call *call)
         (search.exported != NULL && rib_export_import(search.exported) != NULL)) {
         search_links(&search, &hop);
     }
-    hop.step = hop.rank == HOP_UNREACHABLE ? HOP_STEP_BROKEN_HUB : step_of_rank(hop.rank);
+    hop.step = hop.rank == HOP_UNREACHABLE ? HOP_STEP_BROKEN_ROUTE : step_of_rank(hop.rank);
     return hop;
 }

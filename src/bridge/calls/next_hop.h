@@ -9,7 +9,7 @@
  *   3  a degraded route
  *   4  back to a caller that has another route
  *   5  the queue of held calls
- *   6  a hub that reports its own route as broken
+ *   6  a hub, or else a sibling, that reports its own route as broken
  *   7  a refusal
  *
  * Among routes of one rank the RIB decides (rib_decide.h), among nodes the member (member_select()). A partner's call for our own
@@ -26,7 +26,7 @@ enum hop_step {
     HOP_STEP_DEGRADED,
     HOP_STEP_GIVE_BACK,
     HOP_STEP_HOLD,
-    HOP_STEP_BROKEN_HUB,
+    HOP_STEP_BROKEN_ROUTE,
     HOP_STEP_REFUSE,
 };
 
@@ -36,7 +36,7 @@ enum hop_rank {
     HOP_FAILING,  /* its circuit breaker is open, or its session still syncs */
     HOP_FULL,     /* it works, but has no room for this call */
     HOP_EXPECTED, /* it is silent, resumes, restarts, syncs or is being dialed: the call is held */
-    HOP_UNREACHABLE, /* the far bridge is a hub, and says that its own way is broken */
+    HOP_UNREACHABLE, /* a hub or a sibling says that its own route is broken */
     HOP_CLOSED,
 };
 

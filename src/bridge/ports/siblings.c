@@ -35,6 +35,12 @@ is_import(const struct catalog_entry *entry)
 }
 
 static bool
+has_stale_tag(const struct catalog_entry *entry)
+{
+    return text_list_has(&entry->facts->tags, SPAN(SIBLINGS_TAG_STALE));
+}
+
+static bool
 route_works(void *owner, const struct rib_import *import)
 {
     const struct bridge *bridge = owner;
@@ -57,6 +63,19 @@ note_withdrawal(struct bridge *bridge, const struct catalog_entry *entry)
     }
 }
 
+/* A sibling has a new offer. Members may not have it yet, so ours must not go at once. */
+static void
+note_new_offer(struct bridge *bridge, const struct catalog_entry *entry)
+{
+    const struct catalog_query query = { .function = identity_name(entry->identity) };
+    const struct rib_offer *offer = NULL;
+    while ((offer = rib_next_fitting_offer(bridge->rib, &query, false, offer)) != NULL) {
+        if (offer->chosen != NULL && offer->standing != RIB_WITHDRAWN) {
+            reachability_delay_withdrawal(bridge, bridge_session(bridge, offer->chosen->session));
+        }
+    }
+}
+
 void
 siblings_note_change(struct bridge *bridge, const struct catalog_change *change)
 {
@@ -65,8 +84,10 @@ siblings_note_change(struct bridge *bridge, const struct catalog_change *change)
     bool after = change->kind != CATALOG_REMOVED && is_import(change->entry);
     bridge->siblings.offers += after;
     bridge->siblings.offers -= before;
-    if (before && !after && text_list_has(&old->facts->tags, SPAN(SIBLINGS_TAG_STALE))) {
+    if (before && !after && has_stale_tag(old)) {
         note_withdrawal(bridge, old);
+    } else if (after && !before) {
+        note_new_offer(bridge, change->entry);
     }
     if (before || after) {
         rib_reconsider(bridge->rib, identity_name(change->entry->identity));
@@ -80,13 +101,24 @@ siblings_is_covering(const struct bridge *bridge, uint32_t session)
         bridge_session(bridge, session)->link->covers_sibling_until, bridge->now.mono);
 }
 
+static bool
+is_of_connected_sibling(const struct bridge *bridge, const struct catalog_entry *entry)
+{
+    struct span node_id = entry->node->descriptor.key.node_id;
+    return is_import(entry) && member_connected(bridge->member, node_id) &&
+           member_is_answering(bridge->member, node_id);
+}
+
 bool
 siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry)
 {
-    struct span node_id = entry->node->descriptor.key.node_id;
-    return is_import(entry) && !text_list_has(&entry->facts->tags, SPAN(SIBLINGS_TAG_STALE)) &&
-           member_connected(bridge->member, node_id) &&
-           member_is_answering(bridge->member, node_id);
+    return !has_stale_tag(entry) && is_of_connected_sibling(bridge, entry);
+}
+
+bool
+siblings_is_stale(const struct bridge *bridge, const struct catalog_entry *entry)
+{
+    return has_stale_tag(entry) && is_of_connected_sibling(bridge, entry);
 }
 
 enum cover {

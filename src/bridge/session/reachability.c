@@ -82,6 +82,16 @@ reachability_allows_withdrawal(const struct bridge *bridge, const struct session
 }
 
 void
+reachability_delay_withdrawal(struct bridge *bridge, struct session *session)
+{
+    struct reachability *own = &session->reachability;
+    if (own->state != REACHABILITY_WORKING) {
+        own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
+        work_scheduler_mark_by(bridge, session, own->withdraw_at);
+    }
+}
+
+void
 reachability_interrupt(struct reachability *reachability)
 {
     reachability->is_congested = false;

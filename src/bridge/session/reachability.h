@@ -37,7 +37,7 @@ struct reachability {
     bool is_congested;             /* the host's send queue is full */
     bool is_interrupted; /* the connection is lost, and the session has neither ended nor resumed */
     struct instant unreachable_at; /* INSTANT_NEVER: no timer */
-    struct instant withdraw_at;    /* of the offers of a silent session; likewise */
+    struct instant withdraw_at;    /* the offers stay at least until then; likewise */
     struct instant
         review_at; /* of the calls on routes that were announced as unreachable; likewise */
     struct damping damping;
@@ -54,6 +54,8 @@ void reachability_init(struct reachability *reachability);
 struct reachability_losses reachability_poll(struct bridge *bridge, struct session *session);
 /* Whether the session's offers have been stale for long enough to be left to a sibling. */
 bool reachability_allows_withdrawal(const struct bridge *bridge, const struct session *session);
+/* A sibling has begun to offer one of the session's functions. Wait until the cluster has learnt of that. */
+void reachability_delay_withdrawal(struct bridge *bridge, struct session *session);
 /* End the damping when its time is over. */
 void reachability_tick(struct bridge *bridge, struct session *session);
 struct instant reachability_deadline(const struct bridge *bridge, const struct session *session);

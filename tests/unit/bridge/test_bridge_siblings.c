@@ -82,6 +82,21 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 }
 END_TEST
 
+/* A member may get our withdrawal before the sibling's offer, which comes over another connection. */
+START_TEST(offer_outlasts_a_new_offer_of_a_sibling)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_retract(&rig, sibling, fresh);
+    cut(far);
+    rig_pass(&rig, 2 * REACHABILITY_OUTAGE_NS);
+    rig_peer_offer(&rig, sibling, fresh);
+    rig_pass(&rig, REACHABILITY_OUTAGE_NS / 2);
+    ck_assert(is_marked());
+    rig_pass(&rig, REACHABILITY_OUTAGE_NS / 2);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+}
+END_TEST
+
 /* A session with flow control, whose far bridge acknowledges nothing. */
 static uint32_t
 open_unacknowledged(void)
@@ -331,6 +346,36 @@ START_TEST(call_waits_for_that_sibling_only_in_an_outage)
 }
 END_TEST
 
+/* Both bridges have lost their routes within a second, so neither has withdrawn. Row 0: the sibling holds the call. Row 1: it refuses. */
+START_TEST(call_without_a_route_goes_to_a_sibling_whose_offer_is_stale)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_DRAIN });
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    if (_i == 0) {
+        expect_handed_over(call);
+        return;
+    }
+    const struct fabric_request *handed = rig_peer_called(&rig, sibling);
+    ck_assert_ptr_nonnull(handed);
+    rig_peer_answer(&rig, sibling, handed, false, SPAN("{\"details\":{\"executed\":false}}"));
+    expect_near_error("no route", call, CALL_DRAINING, "us-1", "near");
+    struct span of_sibling = rig_peer_call(&rig, sibling, "f", "[1]");
+    ck_assert_ptr_nonnull(rig_peer_answered(&rig, sibling, of_sibling));
+}
+END_TEST
+
+START_TEST(refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_NOT_FOUND, SPAN("no"));
+    ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
+}
+END_TEST
+
 START_TEST(call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us)
 {
     lose_both_routes(false);
@@ -399,6 +444,7 @@ static const struct {
     bool is_from_sibling;
     bool is_unreachable;
     bool is_disabled;
+    bool both_are_lost; /* the partner drains, and the sibling's offer is stale */
 } situations[] = {
     { "a healthy route comes before a sibling", 1, .has_sibling = true },
     { "a sibling comes before a route that may return", 2, .has_sibling = true, .is_cut = true },
@@ -408,6 +454,9 @@ static const struct {
         .is_from_sibling = true },
     { "a suspended session is awaited", 5, .is_cut = true },
     { "a broken hub is the last route", 6, .is_unreachable = true },
+    { "a stale sibling comes before a refusal", 6, .has_sibling = true, .both_are_lost = true },
+    { "a stale sibling does not bypass a block", 7, .has_sibling = true, .both_are_lost = true,
+        .is_disabled = true },
     { "a sibling does not bypass a block", 7, .has_sibling = true, .is_disabled = true },
 };
 
@@ -421,6 +470,10 @@ set_up_situation(uint32_t row)
     if (situations[row].is_unreachable) {
         rig_far_announce(&rig, far, 3, "eu",
             (struct rib_route){ .route_id = 1, .name = "f", .unreachable = true });
+    }
+    if (situations[row].both_are_lost) {
+        rig_peer_offer(&rig, sibling, stale);
+        rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_DRAIN });
     }
     if (situations[row].is_cut) {
         cut(far);
@@ -497,6 +550,9 @@ main(void)
     tcase_add_test(
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
+    tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
+    tcase_add_loop_test(tcase, call_without_a_route_goes_to_a_sibling_whose_offer_is_stale, 0, 2);
+    tcase_add_test(tcase, refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
     tcase_add_loop_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses, 0, 2);
     tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
