@@ -92,6 +92,20 @@ class ServersFailoverTest(BetweenServers):
         await_that("the near bridge has withdrawn", withdrawn)
         self.assertEqual([self.world.us.call("eu.same", number) for number in range(20)], list(range(20)))
 
+    def test_a_call_waits_for_the_twin_when_both_far_bridges_go_together(self):
+        near, far = self.begin(2)
+        twin, far_twin = next(pair for pair in self.world.pairs if pair[0] is not near)
+        far_twin.kill()
+        far.popen.send_signal(signal.SIGINT)
+        twin.await_link("eu", "suspended")
+        await_that("the near bridge has lost its link", lambda: near.link("eu")["state"] != "up")
+        with ThreadPoolExecutor(1) as threads:
+            answer = threads.submit(self.world.us.call, "eu.same", 7)
+            await_that("the call waits", lambda: answer.done() or any(
+                bridge.metric("mpreg_calls_in_flight") for bridge in (near, twin)))
+            far_twin.start()
+            self.assertEqual(answer.result(), 7)
+
     def test_a_link_drains_beside_its_twin(self):
         near, _ = self.begin(2)
         with self.calls_from("us", "eu"):

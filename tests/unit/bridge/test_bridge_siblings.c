@@ -366,6 +366,19 @@ START_TEST(call_without_a_route_goes_to_a_sibling_whose_offer_is_stale)
 }
 END_TEST
 
+START_TEST(block_does_not_send_a_held_call_to_a_stale_sibling)
+{
+    uint32_t far = add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    cut(far);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    command(LINK_VERB_DISABLE);
+    ck_assert_ptr_null(rig_peer_called(&rig, sibling));
+    ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
+}
+END_TEST
+
 START_TEST(refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling)
 {
     uint32_t far = add_sibling(open_lasting());
@@ -455,8 +468,6 @@ static const struct {
     { "a suspended session is awaited", 5, .is_cut = true },
     { "a broken hub is the last route", 6, .is_unreachable = true },
     { "a stale sibling comes before a refusal", 6, .has_sibling = true, .both_are_lost = true },
-    { "a stale sibling does not bypass a block", 7, .has_sibling = true, .both_are_lost = true,
-        .is_disabled = true },
     { "a sibling does not bypass a block", 7, .has_sibling = true, .is_disabled = true },
 };
 
@@ -551,6 +562,7 @@ main(void)
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
+    tcase_add_test(tcase, block_does_not_send_a_held_call_to_a_stale_sibling);
     tcase_add_loop_test(tcase, call_without_a_route_goes_to_a_sibling_whose_offer_is_stale, 0, 2);
     tcase_add_test(tcase, refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling);
     tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
