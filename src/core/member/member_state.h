@@ -343,6 +343,8 @@ void member_count_too_large(struct member *member, uint32_t count);
 
 /* At each step. true: time has passed in which we did nothing, as in a suspension. */
 bool member_watch_clock(struct member *member);
+/* Whether a message that is read now may have arrived during a pause of this process. */
+bool member_reads_backlog(const struct member *member);
 /* A node has stalled if its last message was read before this instant. */
 struct instant member_stall_threshold(const struct member *member, struct instant now);
 void member_note_clock(

@@ -79,6 +79,12 @@ member_watch_clock(struct member *member)
     return passed_ns >= MEMBER_REFRESH_NS / 2;
 }
 
+bool
+member_reads_backlog(const struct member *member)
+{
+    return !instant_reached(member->backlog_until, member->now->mono);
+}
+
 struct instant
 member_stall_threshold(const struct member *member, struct instant now)
 {
@@ -95,7 +101,7 @@ member_note_clock(struct member *member, struct roster_node *node, const struct 
 {
     struct roster_clock *clock = &node->clock;
     /* A STATUS that has waited during our pause shows an old time. */
-    if (clock->count > 0 && !instant_reached(member->backlog_until, member->now->mono)) {
+    if (clock->count > 0 && member_reads_backlog(member)) {
         return;
     }
     roster_note_clock(node, status->timestamp, member->now->mono);

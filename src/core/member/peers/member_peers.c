@@ -587,6 +587,11 @@ member_farewell(
         node->departed_until = instant_after(member->now->mono, MEMBER_DEPARTED_NS);
         node->departed_instance = peer->instance_id;
         await_return(member, node);
+        /* A GOODBYE that has waited during our pause may be old, and its sender back. */
+        if (!node->is_awaited && member_reads_backlog(member)) {
+            node->is_awaited = true;
+            node->awaited_until = node->departed_until;
+        }
         node->restart_grace_ns = 0;
     }
 }

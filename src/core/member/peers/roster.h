@@ -72,7 +72,7 @@ struct roster_node {
     struct peer_text alias;      /* of a seed: the id of the node that answers there */
     bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
-    bool is_awaited;              /* a server that has gone, and that a bridge dials like a seed */
+    bool is_awaited;              /* it has gone, and is dialed like a seed because it may return */
     struct instant awaited_until; /* or later, while the bridge has no other server or node */
     bool described;               /* the catalog has its descriptor */
     bool distant;                 /* it may be no peer, and is called by way of others */

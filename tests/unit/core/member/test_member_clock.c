@@ -350,6 +350,20 @@ START_TEST(statuses_that_waited_during_our_pause_are_no_clock_behind)
 }
 END_TEST
 
+/* Row 1: the GOODBYE has waited during our pause, so its sender may be back. */
+START_TEST(an_old_goodbye_does_not_keep_us_from_dialing)
+{
+    tell("f", A, 0);
+    struct conn_id dialed = rig_peer_out(&rig, A);
+    freeze(_i == 1 ? 20 * SEC_NS : 0);
+    rig_goodbye(&rig, a, A, RIG_CLUSTER);
+    rig_end(&rig, a);
+    rig_end(&rig, dialed);
+    rig_run(&rig, 200 * MS_NS);
+    ck_assert_int_eq(rig_dial(&rig, A) != NULL, _i);
+}
+END_TEST
+
 START_TEST(after_a_suspension_nothing_that_is_over_is_used)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
@@ -393,6 +407,7 @@ member_clock_suite(void)
     tcase_add_test(claims, who_differs_is_named_once_until_it_changes);
     tcase_add_test(claims, a_status_that_was_long_on_its_way_is_no_clock_behind);
     tcase_add_test(claims, statuses_that_waited_during_our_pause_are_no_clock_behind);
+    tcase_add_loop_test(claims, an_old_goodbye_does_not_keep_us_from_dialing, 0, 2);
     tcase_add_test(claims, after_a_suspension_nothing_that_is_over_is_used);
     suite_add_tcase(suite, claims);
     return suite;
