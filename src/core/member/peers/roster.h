@@ -72,18 +72,19 @@ struct roster_node {
     struct peer_text alias;      /* of a seed: the id of the node that answers there */
     bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
-    bool is_awaited;              /* it has gone, and is dialed like a seed because it may return */
-    struct instant awaited_until; /* or later, while the bridge has no other server or node */
-    bool described;               /* the catalog has its descriptor */
-    bool distant;                 /* it may be no peer, and is called by way of others */
-    bool has_message;             /* false outside of member_pass_on() */
-    struct conn_id told_by;       /* who told of it last: a way to it */
-    struct conn_id dialed;        /* our connection to it, UP; or CONN_NONE */
-    struct conn_id inbound;       /* its newest connection to us, UP; or CONN_NONE */
-    uint64_t dial_ticket;         /* a dial or greeting under way; 0: none */
-    uint32_t failures;            /* dials since the last success */
-    struct peer_text failure;     /* why the last of them failed */
-    bool was_refused;             /* `failure` is the answer to the dial that is about to close */
+    bool is_awaited; /* it has gone, and is dialed like a seed because it may return */
+    struct instant
+        awaited_until;        /* a server longer, while the bridge has no other server or node */
+    bool described;           /* the catalog has its descriptor */
+    bool distant;             /* it may be no peer, and is called by way of others */
+    bool has_message;         /* false outside of member_pass_on() */
+    struct conn_id told_by;   /* who told of it last: a way to it */
+    struct conn_id dialed;    /* our connection to it, UP; or CONN_NONE */
+    struct conn_id inbound;   /* its newest connection to us, UP; or CONN_NONE */
+    uint64_t dial_ticket;     /* a dial or greeting under way; 0: none */
+    uint32_t failures;        /* dials since the last success */
+    struct peer_text failure; /* why the last of them failed */
+    bool was_refused;         /* `failure` is the answer to the dial that is about to close */
     struct instant failing_since;
     bool told_missing; /* a seed: there was a warning */
     uint64_t pause_ns;

@@ -361,6 +361,13 @@ START_TEST(an_old_goodbye_does_not_keep_us_from_dialing)
     rig_end(&rig, dialed);
     rig_run(&rig, 200 * MS_NS);
     ck_assert_int_eq(rig_dial(&rig, A) != NULL, _i);
+    for (int step = 0; step < 120; step++) {
+        if (rig_dial(&rig, A) != NULL) {
+            ck_assert_int_lt(step, 105);
+            rig_refuse(&rig, A);
+        }
+        rig_run(&rig, 100 * MS_NS);
+    }
 }
 END_TEST
 
