@@ -376,7 +376,7 @@ find_outage(const struct bridge *bridge, const struct call *call, struct hop *ro
 
 /*
  * Servers may still call what the previous process offered over a link that has had no session yet. No decision of ours
- * refuses that if no link is blocked, and the others are up and have rejected nothing.
+ * refuses that if no link is blocked, and the others are enabled and have rejected nothing.
  */
 static bool
 is_new_and_incomplete(const struct bridge *bridge)
@@ -392,7 +392,7 @@ is_new_and_incomplete(const struct bridge *bridge)
         LINK_EACH_SESSION (link, session) {
             is_new = is_new && session->protocol.stats.sessions == 0;
         }
-        bool accepts_all = best->protocol.state == LINK_UP && session_is_enabled(best) &&
+        bool accepts_all = session_is_enabled(best) &&
                            rib_link_counts(bridge->rib, link->index)->imports_rejected == 0;
         if (session_is_blocked(best) || !(is_new || accepts_all)) {
             return false;

@@ -416,6 +416,31 @@ END_TEST
 static const enum call_code far_codes[] = { CALL_DRAINING, CALL_LINK_DOWN, CALL_RATE_LIMITED,
     CALL_OVERLOADED };
 
+/* eu has not connected to this process. The link to ap: row 0 is up, row 1 is broken, row 2 has rejected an import. */
+START_TEST(new_process_hands_over_an_unknown_function_unless_it_has_rejected_one)
+{
+    static const struct policy_rule_source none[] = { { .id = T("none"),
+        .action = POLICY_REJECT } };
+    const struct rig_link links[] = {
+        { "eu", NULL, rig_policy(&rig, all, 1, all, 1) },
+        { "ap", NULL, rig_policy(&rig, all, 1, _i == 2 ? none : all, 1) },
+    };
+    rig.resume_window_ns = WINDOW_NS;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    uint32_t far = add_sibling(rig_far_join(&rig, US, "ap", "ap-1"));
+    rig_far_announce(&rig, far, 2, "ap", (struct rib_route){ .route_id = 1, .name = "g" });
+    rig_pass(&rig, rig.bridges[US].config.live.restart_grace_ns + SEC_NS);
+    rig_peer_status(&rig, sibling);
+    if (_i == 1) {
+        cut(far);
+    }
+    rig_peer_call(&rig, node, "f", "[1]");
+    ck_assert_int_eq(rig_peer_called(&rig, sibling) != NULL, _i != 2);
+}
+END_TEST
+
 START_TEST(only_a_call_that_an_outage_kept_from_running_is_handed_over)
 {
     uint32_t far = add_sibling(open_lasting());
@@ -562,6 +587,8 @@ main(void)
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
+    tcase_add_loop_test(
+        tcase, new_process_hands_over_an_unknown_function_unless_it_has_rejected_one, 0, 3);
     tcase_add_test(tcase, block_does_not_send_a_held_call_to_a_stale_sibling);
     tcase_add_loop_test(tcase, call_without_a_route_goes_to_a_sibling_whose_offer_is_stale, 0, 2);
     tcase_add_test(tcase, refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling);
