@@ -392,8 +392,11 @@ is_new_and_incomplete(const struct bridge *bridge)
         LINK_EACH_SESSION (link, session) {
             is_new = is_new && session->protocol.stats.sessions == 0;
         }
-        bool accepts_all = session_is_enabled(best) &&
-                           rib_link_counts(bridge->rib, link->index)->imports_rejected == 0;
+        const struct rib_link_counts *counts = rib_link_counts(bridge->rib, link->index);
+        /* A table that was dropped no longer shows what was rejected. */
+        bool has_table = best->protocol.state == LINK_UP ||
+                         link_session_is_suspended(&best->protocol) || counts->imports_accepted > 0;
+        bool accepts_all = has_table && session_is_enabled(best) && counts->imports_rejected == 0;
         if (session_is_blocked(best) || !(is_new || accepts_all)) {
             return false;
         }
@@ -402,7 +405,7 @@ is_new_and_incomplete(const struct bridge *bridge)
     return lacks_table;
 }
 
-/* A sibling is better than an outage, a failing route, or a table that this new process lacks. It never bypasses a block. */
+/* A sibling is better than an outage, a failing route, or a table that this new process lacks. The outage of a blocked link does not count. */
 static void
 find_fallbacks(struct search *search, struct options *options)
 {

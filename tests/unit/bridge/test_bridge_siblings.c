@@ -416,14 +416,14 @@ END_TEST
 static const enum call_code far_codes[] = { CALL_DRAINING, CALL_LINK_DOWN, CALL_RATE_LIMITED,
     CALL_OVERLOADED };
 
-/* eu has not connected to this process. The link to ap: row 0 is up, row 1 is broken, row 2 has rejected an import. */
+/* eu has not connected to this process. The link to ap: row 0 is up, row 1 is broken, row 2 has rejected an import, row 3 has then broken, and row 4 has then lost its table. */
 START_TEST(new_process_hands_over_an_unknown_function_unless_it_has_rejected_one)
 {
     static const struct policy_rule_source none[] = { { .id = T("none"),
         .action = POLICY_REJECT } };
     const struct rig_link links[] = {
+        { "ap", NULL, rig_policy(&rig, all, 1, _i >= 2 ? none : all, 1) },
         { "eu", NULL, rig_policy(&rig, all, 1, all, 1) },
-        { "ap", NULL, rig_policy(&rig, all, 1, _i == 2 ? none : all, 1) },
     };
     rig.resume_window_ns = WINDOW_NS;
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
@@ -433,11 +433,15 @@ START_TEST(new_process_hands_over_an_unknown_function_unless_it_has_rejected_one
     rig_far_announce(&rig, far, 2, "ap", (struct rib_route){ .route_id = 1, .name = "g" });
     rig_pass(&rig, rig.bridges[US].config.live.restart_grace_ns + SEC_NS);
     rig_peer_status(&rig, sibling);
-    if (_i == 1) {
+    if (_i == 1 || _i >= 3) {
         cut(far);
     }
+    if (_i == 4) {
+        command(LINK_VERB_DISABLE);
+        command(LINK_VERB_ENABLE);
+    }
     rig_peer_call(&rig, node, "f", "[1]");
-    ck_assert_int_eq(rig_peer_called(&rig, sibling) != NULL, _i != 2);
+    ck_assert_int_eq(rig_peer_called(&rig, sibling) != NULL, _i < 2);
 }
 END_TEST
 
@@ -588,7 +592,7 @@ main(void)
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
     tcase_add_loop_test(
-        tcase, new_process_hands_over_an_unknown_function_unless_it_has_rejected_one, 0, 3);
+        tcase, new_process_hands_over_an_unknown_function_unless_it_has_rejected_one, 0, 5);
     tcase_add_test(tcase, block_does_not_send_a_held_call_to_a_stale_sibling);
     tcase_add_loop_test(tcase, call_without_a_route_goes_to_a_sibling_whose_offer_is_stale, 0, 2);
     tcase_add_test(tcase, refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling);

@@ -361,13 +361,16 @@ START_TEST(an_old_goodbye_does_not_keep_us_from_dialing)
     rig_end(&rig, dialed);
     rig_run(&rig, 200 * MS_NS);
     ck_assert_int_eq(rig_dial(&rig, A) != NULL, _i);
+    int last_dial = 0;
     for (int step = 0; step < 120; step++) {
         if (rig_dial(&rig, A) != NULL) {
-            ck_assert_int_lt(step, 105);
+            last_dial = step;
             rig_refuse(&rig, A);
         }
         rig_run(&rig, 100 * MS_NS);
     }
+    ck_assert_int_ge(last_dial, _i * 40);
+    ck_assert_int_le(last_dial, _i * 104);
 }
 END_TEST
 
