@@ -19,6 +19,9 @@
 /* Reference servers choose by reported load alone. With this much, the bridge loses against each local provider. */
 #define FALLBACK_LOAD 100000u
 
+/* The time that a ring gets to announce another route. */
+#define REROUTE_NS SEC_NS
+
 /* Catalog to RIB. */
 
 /* With its spec as links carry it, which says nothing of the node. One that cannot be read is none, but stays known. */
@@ -259,6 +262,26 @@ make_offer(struct bridge *bridge, struct rib_offer *offer)
     return result == CATALOG_ID_CONFLICT ? RIB_OFFER_CONFLICT : RIB_OFFER_NO_ROOM;
 }
 
+/*
+ * After an outage another route may be announced within moments, as in a ring. A server that missed the function in between would
+ * cache "not found" for 30 s. Beside siblings the offer goes at once, since they would take it for a working route.
+ */
+static void
+withdraw_offer(struct bridge *bridge, const struct rib_offer *offer)
+{
+    const struct function_identity identity = rib_offer_identity(offer);
+    const struct text_list resources = rib_offer_resources(offer);
+    if (offer->chosen == NULL && offer->lost_to_outage && bridge->siblings.offers == 0 &&
+        bridge->stop.phase == STOP_NONE &&
+        !session_is_blocked(bridge_session(bridge, offer->last_session)) &&
+        member_has_servers(bridge->member)) {
+        member_withdraw_later(
+            bridge->member, &identity, &resources, instant_after(bridge->now.mono, REROUTE_NS));
+    } else {
+        member_withdraw(bridge->member, &identity, &resources, PRUNE_WITHDRAWN);
+    }
+}
+
 static void
 settle_changes(struct bridge *bridge)
 {
@@ -271,9 +294,7 @@ settle_changes(struct bridge *bridge)
             state = make_offer(bridge, offer);
         }
         if (state != RIB_OFFER_MADE && offer->state == RIB_OFFER_MADE) {
-            const struct function_identity identity = rib_offer_identity(offer);
-            const struct text_list resources = rib_offer_resources(offer);
-            member_withdraw(bridge->member, &identity, &resources, PRUNE_WITHDRAWN);
+            withdraw_offer(bridge, offer);
         }
         rib_offer_done(bridge->rib, offer, state);
     }

@@ -223,6 +223,9 @@ MUST_CHECK enum catalog_result member_offer(
 /* CATALOG_OK or CATALOG_UNKNOWN. */
 enum catalog_result member_withdraw(struct member *member, const struct function_identity *identity,
     const struct text_list *resources, enum prune_reason reason);
+/* Withdraw it by then, unless it is offered again. Its calls have no context meanwhile. */
+void member_withdraw_later(struct member *member, const struct function_identity *identity,
+    const struct text_list *resources, struct instant at);
 
 /*
  * Topics, queues, services and caches. Ours are refreshed, told to whoever comes, and withdrawn when we leave.

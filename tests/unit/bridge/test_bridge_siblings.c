@@ -97,6 +97,39 @@ START_TEST(offer_outlasts_a_new_offer_of_a_sibling)
 }
 END_TEST
 
+enum { NO_ROUTE_RETURNS, ROUTE_RETURNS, NO_SERVER, BESIDE_SIBLING, BLOCKED, LOSS_COUNT };
+
+START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
+{
+    const struct rib_route behind = {
+        .route_id = 1, .name = "f", .origin = T("sa"), .path = LIST(T("sa"), T("eu"))
+    };
+    uint32_t far = open_lasting();
+    struct member *member = rig.bridges[US].bridge->member;
+    rig_far_announce(&rig, far, 3, "eu", behind);
+    if (_i == BESIDE_SIBLING) {
+        add_sibling(far);
+    }
+    member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = _i != NO_SERVER;
+    if (_i == BLOCKED) {
+        ck_assert_int_eq(
+            bridge_link_command(rig.bridges[US].bridge, 0, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    } else {
+        rig_far_withdraw(&rig, far, 4, behind.route_id);
+    }
+    rig_pass(&rig, SEC_NS / 2);
+    ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, _i <= ROUTE_RETURNS);
+    if (_i == ROUTE_RETURNS) {
+        rig_far_announce(&rig, far, 5, "eu", behind);
+    } else if (_i == NO_ROUTE_RETURNS) {
+        expect_near_error(
+            "gone", rig_peer_call(&rig, node, "f", "[1]"), CALL_NOT_FOUND, "us-1", "near");
+    }
+    rig_pass(&rig, SEC_NS);
+    ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, _i == ROUTE_RETURNS);
+}
+END_TEST
+
 /* A session with flow control, whose far bridge acknowledges nothing. */
 static uint32_t
 open_unacknowledged(void)
@@ -591,6 +624,8 @@ main(void)
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
+    tcase_add_loop_test(
+        tcase, offer_outlasts_the_withdrawal_by_a_hub_only_for_servers, 0, LOSS_COUNT);
     tcase_add_loop_test(
         tcase, new_process_hands_over_an_unknown_function_unless_it_has_rejected_one, 0, 5);
     tcase_add_test(tcase, block_does_not_send_a_held_call_to_a_stale_sibling);

@@ -253,6 +253,7 @@ member_offer(struct member *member, const struct member_offer *from)
     enum catalog_result result = catalog_put(member->catalog, &endpoint, &hearing);
     if (result == CATALOG_OK || result == CATALOG_REFRESHED) {
         as_function(offer)->context = from->context;
+        offer->is_ending = false;
         queue_advertisement(member, offer);
     }
     return result;
@@ -270,6 +271,28 @@ member_withdraw(struct member *member, const struct function_identity *identity,
     as_function(entry->context)->context = NULL;
     queue_removal(member, entry->context);
     return catalog_remove(member->catalog, &key, reason);
+}
+
+void
+member_withdraw_later(struct member *member, const struct function_identity *identity,
+    const struct text_list *resources, struct instant at)
+{
+    const struct function_key key = offer_key(member, identity, resources);
+    const struct catalog_entry *entry = catalog_find(member->catalog, &key);
+    if (entry != NULL) {
+        struct offer *offer = entry->context;
+        as_function(offer)->context = NULL;
+        offer->is_ending = true;
+        heap_move(&member->offers[OFFER_FUNCTION].refreshes, &offer->refresh, heap_time(at));
+    }
+}
+
+static void
+withdraw_function(
+    struct member *member, const struct function_offer *function, enum prune_reason reason)
+{
+    const struct function_identity identity = identity_view(function->identity);
+    member_withdraw(member, &identity, &function->resources, reason);
 }
 
 static void
@@ -505,7 +528,9 @@ next_to_refresh(const struct offer_queue *queue, uint32_t count, struct instant 
     struct heap_node *due = heap_due(&queue->refreshes, until);
     struct offer *offer = due != NULL ? CONTAINER_OF(due, struct offer, refresh) : NULL;
     bool is_early = due != NULL && due->at > heap_time(now);
-    return is_early && (offer->awaits_repeat || !list_empty(&offer->queued)) ? NULL : offer;
+    return is_early && (offer->awaits_repeat || offer->is_ending || !list_empty(&offer->queued))
+               ? NULL
+               : offer;
 }
 
 static void
@@ -516,6 +541,10 @@ refresh_queue(struct member *member, struct offer_queue *queue)
     bool large = heap_count(&queue->refreshes) >= LARGE_TABLE_COUNT &&
                  next_to_refresh(queue, 0, now) != NULL && member_has_servers(member);
     for (uint32_t count = 0; (offer = next_to_refresh(queue, count, now)) != NULL; count++) {
+        if (offer->is_ending) {
+            withdraw_function(member, as_function(offer), PRUNE_WITHDRAWN);
+            continue;
+        }
         uint64_t chosen_ns = chosen_ttl_ns(offer);
         uint64_t extra_ns = large && chosen_ns == 0 ? LARGE_TABLE_EXTRA_NS : 0;
         uint64_t ttl_ns = chosen_ns == 0 ? MEMBER_TTL_NS + extra_ns : chosen_ns;
@@ -753,9 +782,7 @@ member_retire(struct member *member)
     const struct catalog_node *self = catalog_find_node(member->catalog, member->config.url);
     while (self != NULL && !list_empty(&self->functions)) {
         const struct catalog_entry *entry = catalog_next_of_node(self, NULL);
-        const struct function_offer *function = as_function(entry->context);
-        const struct function_identity identity = identity_view(function->identity);
-        member_withdraw(member, &identity, &function->resources, PRUNE_OPERATOR);
+        withdraw_function(member, as_function(entry->context), PRUNE_OPERATOR);
         self = catalog_find_node(member->catalog, member->config.url);
     }
     member_flush(member);

@@ -19,6 +19,7 @@ struct offer {
     uint8_t kind;             /* enum offer_kind */
     bool is_disputed;         /* its next refresh is a correction, which is sent twice */
     bool awaits_repeat;       /* its next refresh is the second one, which must not leave early */
+    bool is_ending;           /* it is withdrawn in the place of its next refresh */
 };
 
 struct function_offer {

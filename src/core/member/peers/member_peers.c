@@ -435,8 +435,7 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
 static void
 restart_stalled_dial(struct member *member, struct roster_node *node)
 {
-    bool is_stalled = node->dialed.v == 0 && node->dial_ticket != 0 &&
-                      instant_between(node->dial_at, member->now->mono) >= SEC_NS;
+    bool is_stalled = node->dialed.v == 0 && node->dial_ticket != 0;
     for (uint32_t slot = 0; slot < member->peer_room && is_stalled; slot++) {
         is_stalled =
             member->peers[slot] == NULL || member->peers[slot]->dial_ticket != node->dial_ticket;
