@@ -115,9 +115,10 @@ struct bridge {
     struct bridge_topics topics;
     struct bridge_services services;
     struct instant started_at;
-    struct instant learnt_at; /* a node came, or told of a function that was not known */
-    bool reconfigured;        /* the next step is due at once */
-    bool are_dials_paused;    /* bridge_note_dials_paused() */
+    struct instant learnt_at;            /* a node came, or told of a function that was not known */
+    struct instant keeps_fallback_until; /* a fallback offer without a route is still advertised */
+    bool reconfigured;                   /* the next step is due at once */
+    bool are_dials_paused;               /* bridge_note_dials_paused() */
     struct block_list block_list;
     bool has_disabled_link; /* false: no link has ever had bridge_link_config.is_disabled */
     bool names_freed;       /* offers that conflicted may have room now */

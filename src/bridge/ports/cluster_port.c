@@ -262,21 +262,47 @@ make_offer(struct bridge *bridge, struct rib_offer *offer)
     return result == CATALOG_ID_CONFLICT ? RIB_OFFER_CONFLICT : RIB_OFFER_NO_ROOM;
 }
 
+/* Whether another member can serve the calls that name the offer's resources. */
+static bool
+has_other_provider(const struct bridge *bridge, const struct rib_offer *offer)
+{
+    const struct catalog *catalog = member_catalog(bridge->member);
+    const struct text_list resources = rib_offer_resources(offer);
+    const struct catalog_entry *entry = NULL;
+    while ((entry = catalog_next_named(catalog, rib_offer_identity(offer).name, entry)) != NULL) {
+        const struct function_key key = catalog_endpoint(entry).key;
+        if (!span_equal(key.node_id, bridge->config.member.url) &&
+            text_list_includes(&key.resources, &resources)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /*
  * After an outage another route may be announced within moments, as in a ring. A server that missed the function in between would
- * cache "not found" for 30 s. Beside siblings the offer goes at once, since they would take it for a working route.
+ * cache "not found" for 30 s. But a kept offer must not draw calls from a provider, and siblings would take it for a working route.
  */
+static bool
+awaits_reroute(const struct bridge *bridge, const struct rib_offer *offer)
+{
+    return offer->chosen == NULL && offer->lost_to_outage && bridge->siblings.offers == 0 &&
+           bridge->stop.phase == STOP_NONE &&
+           !session_is_blocked(bridge_session(bridge, offer->last_session)) &&
+           member_has_servers(bridge->member) && !has_other_provider(bridge, offer);
+}
+
 static void
 withdraw_offer(struct bridge *bridge, const struct rib_offer *offer)
 {
     const struct function_identity identity = rib_offer_identity(offer);
     const struct text_list resources = rib_offer_resources(offer);
-    if (offer->chosen == NULL && offer->lost_to_outage && bridge->siblings.offers == 0 &&
-        bridge->stop.phase == STOP_NONE &&
-        !session_is_blocked(bridge_session(bridge, offer->last_session)) &&
-        member_has_servers(bridge->member)) {
-        member_withdraw_later(
-            bridge->member, &identity, &resources, instant_after(bridge->now.mono, REROUTE_NS));
+    if (awaits_reroute(bridge, offer)) {
+        const struct instant until = instant_after(bridge->now.mono, REROUTE_NS);
+        member_withdraw_later(bridge->member, &identity, &resources, until);
+        if (offer->fallback) {
+            bridge->keeps_fallback_until = until;
+        }
     } else {
         member_withdraw(bridge->member, &identity, &resources, PRUNE_WITHDRAWN);
     }
@@ -310,8 +336,9 @@ cluster_port_settle(struct bridge *bridge)
         rib_retry_offers(bridge->rib);
         settle_changes(bridge);
     }
-    member_set_load_penalty(
-        bridge->member, rib_counts(bridge->rib)->fallbacks > 0 ? FALLBACK_LOAD : 0);
+    bool has_fallback = rib_counts(bridge->rib)->fallbacks > 0 ||
+                        !instant_reached(bridge->keeps_fallback_until, bridge->now.mono);
+    member_set_load_penalty(bridge->member, has_fallback ? FALLBACK_LOAD : 0);
 }
 
 /* Clients are not served here. */

@@ -97,7 +97,15 @@ START_TEST(offer_outlasts_a_new_offer_of_a_sibling)
 }
 END_TEST
 
-enum { NO_ROUTE_RETURNS, ROUTE_RETURNS, NO_SERVER, BESIDE_SIBLING, BLOCKED, LOSS_COUNT };
+enum {
+    NO_ROUTE_RETURNS,
+    ROUTE_RETURNS,
+    NO_SERVER,
+    BESIDE_SIBLING,
+    BESIDE_PROVIDER,
+    BLOCKED,
+    LOSS_COUNT
+};
 
 START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
 {
@@ -109,6 +117,10 @@ START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
     rig_far_announce(&rig, far, 3, "eu", behind);
     if (_i == BESIDE_SIBLING) {
         add_sibling(far);
+    } else if (_i == BESIDE_PROVIDER) {
+        rig_peer_offer(&rig, rig_peer_join(&rig, US, "ws://us-other:1"),
+            (struct rib_facts){ .name = "f", .version = "0.1.0" });
+        ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
     }
     member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = _i != NO_SERVER;
     if (_i == BLOCKED) {
@@ -127,6 +139,27 @@ START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
     }
     rig_pass(&rig, SEC_NS);
     ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, _i == ROUTE_RETURNS);
+}
+END_TEST
+
+/* Servers choose by load alone, so the penalty must last as long as the offer. */
+START_TEST(kept_fallback_offer_keeps_its_load_penalty)
+{
+    const struct rib_route behind = { .route_id = 1,
+        .name = "f",
+        .origin = T("sa"),
+        .path = LIST(T("sa"), T("eu")),
+        .resources = LIST(T("gpu")) };
+    uint32_t far = open_lasting();
+    struct member *member = rig.bridges[US].bridge->member;
+    rig_far_announce(&rig, far, 3, "eu", behind);
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f", .version = "0.1.0" });
+    member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = true;
+    rig_far_withdraw(&rig, far, 4, behind.route_id);
+    rig_pass(&rig, SEC_NS / 2);
+    ck_assert_uint_gt(member->load_penalty, 0);
+    rig_pass(&rig, SEC_NS);
+    ck_assert_uint_eq(member->load_penalty, 0);
 }
 END_TEST
 
@@ -624,6 +657,7 @@ main(void)
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
+    tcase_add_test(tcase, kept_fallback_offer_keeps_its_load_penalty);
     tcase_add_loop_test(
         tcase, offer_outlasts_the_withdrawal_by_a_hub_only_for_servers, 0, LOSS_COUNT);
     tcase_add_loop_test(
