@@ -435,7 +435,8 @@ met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
 static void
 restart_stalled_dial(struct member *member, struct roster_node *node)
 {
-    bool is_stalled = node->dialed.v == 0 && node->dial_ticket != 0;
+    bool is_stalled = node->dialed.v == 0;
+    node->has_dialed_in = false;
     for (uint32_t slot = 0; slot < member->peer_room && is_stalled; slot++) {
         is_stalled =
             member->peers[slot] == NULL || member->peers[slot]->dial_ticket != node->dial_ticket;
@@ -491,9 +492,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         }
     } else {
         node->inbound = peer->conn;
-        if (peer->serial) {
-            restart_stalled_dial(member, node);
-        }
+        node->has_dialed_in = peer->serial;
     }
     member_tell_reached(member, node);
     /* Snapshots are not relayed. Members that join at the same moment find each other by this update, which is. */
@@ -684,6 +683,9 @@ void
 member_dial_due(struct member *member)
 {
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
+        if (instant_reached(roster_dial_stalls_at(node), member->now->mono)) {
+            restart_stalled_dial(member, node);
+        }
         if (!roster_wants_dial(&member->roster, node, member->now->mono)) {
             continue;
         }
@@ -694,6 +696,7 @@ member_dial_due(struct member *member)
         node->dial_ticket = dial->ticket;
         node->dial_at = member->now->mono;
         node->doubted = false;
+        node->has_dialed_in = false;
         if (node->seed) {
             dial->after = node->reached.size == 0
                               ? SPAN("")

@@ -151,10 +151,17 @@ roster_expects(const struct roster *roster, const struct roster_node *node, stru
 }
 
 struct instant
+roster_dial_stalls_at(const struct roster_node *node)
+{
+    return node->has_dialed_in && node->dial_ticket != 0 ? instant_after(node->dial_at, SEC_NS)
+                                                         : INSTANT_NEVER;
+}
+
+struct instant
 roster_dial_deadline(const struct roster *roster, const struct roster_node *node)
 {
     if (!may_be_dialed(roster, node)) {
-        return INSTANT_NEVER;
+        return roster_dial_stalls_at(node);
     }
     return !is_dialed_like_seed(node) && node->departed_until.ns > node->dial_at.ns
                ? node->departed_until

@@ -72,7 +72,8 @@ struct roster_node {
     struct peer_text alias;      /* of a seed: the id of the node that answers there */
     bool may_dial_id;            /* `url` and `dial_url` are tried in turn */
     bool seed;
-    bool is_awaited; /* it has gone, and is dialed like a seed because it may return */
+    bool has_dialed_in; /* a server has connected to us since our last dial began */
+    bool is_awaited;    /* it has gone, and is dialed like a seed because it may return */
     struct instant
         awaited_until;        /* a server longer, while the bridge has no other server or node */
     bool described;           /* the catalog has its descriptor */
@@ -172,6 +173,9 @@ void roster_dialed_closed(struct roster_node *node, struct instant now);
 
 /* Somebody has just met it: that earlier dials failed says nothing any more, and it is dialed at once. */
 void roster_became_known(struct roster_node *node, struct instant now);
+
+/* When our pending dial is given up for a new one, because the server has shown that it is reachable. Or INSTANT_NEVER. */
+struct instant roster_dial_stalls_at(const struct roster_node *node);
 
 /* Whether `instance_id` of this node said goodbye and is still within the grace period. */
 bool roster_departed(const struct roster_node *node, struct span instance_id, struct instant now);

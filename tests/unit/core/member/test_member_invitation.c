@@ -54,13 +54,13 @@ tear_down(void)
     rig_destroy(&rig);
 }
 
-START_TEST(a_pending_dial_starts_again_when_its_server_dials_in)
+START_TEST(a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in)
 {
     start(true);
     rig_end(&rig, dialed);
     rig_await_dial(&rig, SERVER)->ticket = 0; /* it hangs */
     (void)server_dials();
-    rig_run(&rig, 10 * MS_NS);
+    rig_run(&rig, SEC_NS + 10 * MS_NS);
     ck_assert_ptr_nonnull(rig_dial(&rig, SERVER));
 }
 END_TEST
@@ -313,7 +313,7 @@ main(void)
     tcase_add_test(tcase, it_ends_with_the_dial_and_returns_when_that_closes);
     tcase_add_test(tcase, it_ends_if_the_server_never_dials);
     tcase_add_test(tcase, a_node_stays_a_member);
-    tcase_add_test(tcase, a_pending_dial_starts_again_when_its_server_dials_in);
+    tcase_add_test(tcase, a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in);
     tcase_add_test(tcase, a_removal_is_relayed_in_the_background);
     tcase_add_test(tcase, a_restarted_bridge_reuses_no_sequence_number);
     tcase_add_test(tcase, only_the_first_bridge_entry_is_relayed_at_once);
