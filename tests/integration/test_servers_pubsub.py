@@ -61,6 +61,12 @@ class Peer(mpreg.FakeServer):
         for connection in self.own_connections():
             connection.send(mpreg.gossip(self.url, "us", **delta))
 
+    def announce_only_to(self, server: Server, **delta: Any) -> None:
+        """No server relays it. A relayed copy could arrive after a GOODBYE, and bring the entry back."""
+        message = mpreg.gossip(self.url, "us", **delta)
+        message["payload"].update(ttl=0, max_hops=0)
+        self.dialed[server.url].send(message)
+
     def entry(self, **fields: Any) -> dict[str, Any]:
         return {"node_id": self.url, "cluster_id": "us", "advertised_at": time.time(), "ttl_seconds": 120, **fields}
 
@@ -123,7 +129,8 @@ class TopicHabitsTest(ServersCase):
 
     def test_goodbye_ends_the_subscriptions_of_a_member(self) -> None:
         peer = self.keep(Peer(self.servers))
-        peer.subscribe(self.servers, self.topic)
+        peer.announce_only_to(self.a, topics=[peer.entry(subscription_id=mpreg.unique(), patterns=[self.topic])])
+        pubsub.await_subscription(self.a, self.topic, of=peer)
         peer.say_goodbye()
         await_that("the subscription ends", lambda: all(entry["node_id"] != peer.url for entry in pubsub.subscriptions(self.a)))
 
@@ -301,9 +308,7 @@ class ServiceHabitsTest(ServersCase):
 
     def test_a_record_is_relayed_to_all_members_unless_it_may_not_travel(self) -> None:
         peer = self.add_peer()
-        staying = mpreg.gossip(peer.url, "us", services=[self.record(peer, "stays")])
-        staying["payload"].update(ttl=0, max_hops=0)
-        peer.dialed[self.a.url].send(staying)
+        peer.announce_only_to(self.a, services=[self.record(peer, "stays")])
         peer.dialed[self.a.url].send(mpreg.gossip(peer.url, "us", services=[self.record(peer, "travels")]))
         self.await_names(self.b, ["travels"])
         self.await_names(self.a, ["stays", "travels"])
@@ -312,10 +317,9 @@ class ServiceHabitsTest(ServersCase):
     def test_goodbye_leaves_the_services(self) -> None:
         peer = self.keep(Peer(self.servers))
         peer.announce(services=[self.record(peer, "db")])
-        peer.offer(self.topic, (), lambda: None)
+        peer.announce_only_to(self.a, functions=[mpreg.endpoint(self.topic, peer.url, "us", ())])
         self.await_names(self.a, ["db"])
         self.a.await_offers(peer, self.topic)
-        peer.functions.clear()
         peer.say_goodbye()
         await_that("its function is gone", lambda: not self.a.providers(self.topic))
         self.assertEqual([item["node_id"] for item in pubsub.list_services(self.a, namespace=self.topic)], [peer.url])
