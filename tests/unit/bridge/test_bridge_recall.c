@@ -228,6 +228,20 @@ START_TEST(retry_rule_of_a_later_hub_limits_the_repeats_from_there_on)
 }
 END_TEST
 
+START_TEST(move_away_from_a_hub_needs_the_retry_budget)
+{
+    leave_first_hub(EU_1, EU_2, all);
+    struct retry_budget *budget = &bridge_link(rig.bridges[US].bridge, EU_2)->retry_budget;
+    while (retry_budget_allows(budget)) {
+        retry_budget_note_repeat(budget);
+    }
+    announce_idempotent(AP, 2, false);
+    announce_idempotent(EU_2, 3, true);
+    rig_pass(&rig, 600 * MS_NS);
+    ck_assert_uint_eq(heard(AP, LINK_FRAME_CALL), 0);
+}
+END_TEST
+
 START_TEST(call_is_not_repeated_because_its_route_became_idempotent_later)
 {
     open_links(through, all);
@@ -381,6 +395,7 @@ main(void)
     tcase_add_test(tcase, call_is_not_sent_again_to_a_hub_that_has_lost_it);
     tcase_add_test(tcase, call_does_not_return_to_a_hub_whose_result_was_dropped);
     tcase_add_test(tcase, retry_rule_of_a_later_hub_limits_the_repeats_from_there_on);
+    tcase_add_test(tcase, move_away_from_a_hub_needs_the_retry_budget);
     tcase_add_test(tcase, call_is_not_repeated_because_its_route_became_idempotent_later);
     tcase_add_test(tcase, call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it);
     tcase_add_test(

@@ -103,6 +103,7 @@ enum {
     NO_SERVER,
     BESIDE_SIBLING,
     BESIDE_PROVIDER,
+    STOPPING,
     BLOCKED,
     LOSS_COUNT
 };
@@ -123,7 +124,12 @@ START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
         ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
     }
     member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = _i != NO_SERVER;
-    if (_i == BLOCKED) {
+    if (_i == STOPPING) {
+        /* The open call keeps the bridge in its cluster. */
+        rig_peer_call(&rig, node, "f", "[1]");
+        rig_stop(&rig, US);
+        rig_far_withdraw(&rig, far, 4, behind.route_id);
+    } else if (_i == BLOCKED) {
         ck_assert_int_eq(
             bridge_link_command(rig.bridges[US].bridge, 0, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     } else {
