@@ -450,27 +450,33 @@ awaits_sibling_route(const struct bridge *bridge, const struct call *call)
                !instant_reached(call->out.siblings_after, bridge->now.mono));
 }
 
+/* Whether the call may use a sibling that has no working offer now, by waiting for it or by going to it. */
+static bool
+may_rely_on_sibling(const struct search *search)
+{
+    const struct call *call = search->call;
+    return call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling && !call->may_have_run &&
+           !search->bridge->stopping;
+}
+
 /* A server's cached route leads here, and the server cannot wait for the sibling that restarts. */
 static bool
 awaits_sibling_restart(struct search *search)
 {
-    const struct call *call = search->call;
-    return call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling && !call->may_have_run &&
-           !search->bridge->stopping && select_sibling(search, is_restarting_sibling) != NULL;
+    return may_rely_on_sibling(search) && select_sibling(search, is_restarting_sibling) != NULL;
 }
 
 /* The sibling would have held the call for its own link, had it not withdrawn its offer in favour of ours. */
 static bool
 awaits_sibling_resume(const struct search *search, const struct hop *route)
 {
-    const struct call *call = search->call;
-    if (call->may_have_run || call->origin != CALL_FROM_CLUSTER || call->in.from_sibling ||
-        search->bridge->stopping || route->session == SESSION_NONE) {
+    if (!may_rely_on_sibling(search) || route->session == SESSION_NONE) {
         return false;
     }
     /* A refusal by the partner or a drain by our operator is no outage. */
     const struct session *session = bridge_session(search->bridge, route->session);
-    bool awaits_table = session->protocol.state == LINK_SYNCING && !call->out.has_tried_link;
+    bool awaits_table =
+        session->protocol.state == LINK_SYNCING && !search->call->out.has_tried_link;
     return (!session_carries(session) || awaits_table) && session_is_enabled(session) &&
            siblings_is_covering(search->bridge, route->session);
 }
@@ -507,8 +513,7 @@ find_stale_sibling(struct search *search, const struct options *options)
     const struct call *call = search->call;
     uint32_t session = options->route.session;
     /* A call with a target has asked each sibling already. A refusal by the partner is no outage. */
-    bool may_ask = options->wants_sibling && call->origin == CALL_FROM_CLUSTER &&
-                   !call->in.from_sibling && !call->may_have_run && !bridge->stopping &&
+    bool may_ask = options->wants_sibling && may_rely_on_sibling(search) &&
                    call->request->message.target.size == 0 && session != SESSION_NONE &&
                    !session_carries(bridge_session(bridge, session));
     return may_ask ? select_sibling(search, is_untried_stale_sibling) : NULL;

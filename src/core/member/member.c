@@ -176,9 +176,9 @@ statuses_due(struct member *member)
         return;
     }
     /* After a pause, the answers to a second STATUS come behind the backlog, and show who still runs. */
-    member->status_at = instant_reached(member->backlog_until, member->now->mono)
-                            ? instant_after(member->now->mono, MEMBER_STATUS_NS)
-                            : member->backlog_until;
+    member->status_at = member_reads_backlog(member)
+                            ? member->backlog_until
+                            : instant_after(member->now->mono, MEMBER_STATUS_NS);
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
         const struct peer *peer = member->peers[slot];
         if (peer_is_up(peer) && (peer->dialed || member->status_changed)) {

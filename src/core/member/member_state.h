@@ -160,6 +160,13 @@ member_runs_bridge(const struct member *member)
     return text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
 }
 
+/* No server dials a bridge by itself, and other servers relay the descriptor of a returned one only after 10 s or more. */
+static inline bool
+member_must_redial(const struct member *member, const struct roster_node *node)
+{
+    return node->status.is_server && member_runs_bridge(member);
+}
+
 /* Whether our snapshots have the functions and items of this node. */
 static inline bool
 member_may_relay(const struct member *member, struct span node_id)

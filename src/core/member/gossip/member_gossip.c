@@ -460,8 +460,7 @@ member_sync_roster(struct member *member)
             catalog_find_node(member->catalog, peer_text_span(&node->url));
         node->described = node->described && known != NULL && known->described;
         if (node->is_awaited && instant_reached(node->awaited_until, member->now->mono)) {
-            node->is_awaited = node->status.is_server && member_runs_bridge(member) &&
-                               !member_has_provider(member);
+            node->is_awaited = member_must_redial(member, node) && !member_has_provider(member);
         }
         roster_forget_if_idle(&member->roster, node, member->now->mono);
     }

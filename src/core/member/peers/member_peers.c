@@ -127,11 +127,10 @@ member_dial_opened(struct member *member, const struct event *event)
     member_send_status(member, event->conn);
 }
 
-/* No server dials a bridge by itself, and other servers relay the descriptor of a returned one only after 10 s or more. */
 static void
 await_return(const struct member *member, struct roster_node *node)
 {
-    node->is_awaited = node->status.is_server && member_runs_bridge(member);
+    node->is_awaited = member_must_redial(member, node);
     node->awaited_until = instant_after(member->now->mono, MEMBER_SERVER_AWAITED_NS);
 }
 
