@@ -150,6 +150,8 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .stale_for_ns = until(bridge, session->receiver.stale_until),
         .suspended = link_session_is_suspended(protocol) && !is_moving,
         .suspended_for_ns = until(bridge, protocol->suspension.until),
+        .is_silent = link_session_shown_state(protocol) == LINK_UP &&
+                     reachability_is_silent(&session->reachability),
         .penalty = damping_penalty(damping, &bridge->config.live.link_damping, bridge->now.mono),
         .damped = is_damped,
         .damped_for_ns = is_damped ? until(bridge, damping_reuse_at(damping)) : 0,

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """max_bridges: one link to several bridges of a federation."""
+import signal
+
+from browser import Browser
 from partners import PartnersCase
 from world import await_that, free_port
 
@@ -76,6 +79,52 @@ class MaxBridges(PartnersCase):
         second.stop()
         await_that("the first member reports the outage", lambda: not hub.link("eu")["spare"])
         self.assertGreaterEqual(availability("eu"), availability("eu~2"))
+
+    def test_a_partner_is_shown_as_silent_while_none_of_its_bridges_answers(self):
+        """With this keepalive no connection times out, and only a call reveals a silence."""
+        self.world.write("hub.yaml", "{policy: p, links: eu, import: {rules: [{id: all, action: accept}]}}")
+        self.world.write("eu.yaml", "{policy: p, links: us, export: {rules: [{id: all, action: accept}]}}")
+
+        def cluster(node, federation):
+            return {"cluster_id": federation, "listen": f"ws://127.0.0.1:{free_port()}", "seeds": node.url}
+
+        caller = self.world.node("node", "us", free_port(), [], []).start()
+        hub = self.hub(self.link("eu", max_bridges=2, policy="hub.yaml"), keepalive="1m", cluster=cluster(caller, "us"))
+        far = {}
+        for function, name in ("math.add", "eu-1"), ("text.upper", "eu-2"):
+            node = self.world.node(f"{name}-node", "eu", free_port(), [], [(function, "")]).start()
+            link = self.link("us", accept=None, connect=f"127.0.0.1:{self.port}", policy="eu.yaml")
+            far[function] = self.bridge(name, [link], keepalive="1m", cluster=cluster(node, "eu"))
+            self.addCleanup(far[function].popen.send_signal, signal.SIGCONT)
+            caller.await_knows(function)
+
+        def freeze(function, session):
+            far[function].popen.send_signal(signal.SIGSTOP)
+            self.world.ctl("call", "--url", caller.url, "--timeout", "1s", function)
+            await_that(f"{session} is silent", lambda: hub.link(session)["session"]["silent"])
+
+        def show(*verb):
+            return self.world.ctl("--admin", hub.admin_url, *verb).stdout
+
+        freeze("math.add", "eu")
+        self.assertRegex(show("links"), r"\neu .* 2 bridges +up  .*\n- eu .* eu-1 +up, silent .*\n- eu~2 .* eu-2 +up  ")
+        self.assertIn("links      1 of 1 up\n", show("status").replace(";", "\n"))
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(hub.admin_url)
+        browser.await_text("eu-1 (silent), eu-2")
+
+        freeze("text.upper", "eu~2")
+        self.assertRegex(show("links"), r"(?s)\neu +eu +2 bridges +up, silent .*eu: the partner's bridge does not answer")
+        self.assertIn("1 of 1 up (1 silent)", show("status"))
+        self.assertRegex(show("top", "-n", "1"), r"\neu +up, silent ")
+        browser.await_text("eu-1, eu-2: silent")
+        browser.open(f"{hub.admin_url}/#/link/eu")
+        browser.await_text("the partner's bridge does not answer")
+
+        for bridge in far.values():
+            bridge.popen.send_signal(signal.SIGCONT)
+        await_that("both bridges answer", lambda: "silent" not in show("links"))
 
     def test_each_bridge_is_held_once_whatever_leads_to_it(self):
         """eu-1 has two addresses, and eu-3 also dials."""

@@ -81,6 +81,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     struct admin_bridge *admin = self;
     struct bridge_stats stats = bridge_stats(admin->bridge);
     uint64_t up = 0;
+    uint64_t silent = 0;
     uint64_t suspended = 0;
     uint64_t stale = 0;
     uint64_t count = 0;
@@ -88,6 +89,7 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
         struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
         count += bridge_link_is_there(admin->bridge, i);
         up += link.state == LINK_UP;
+        silent += link.is_silent;
         suspended += bridge_link_view(&link) == BRIDGE_LINK_SUSPENDED;
         stale += link.stale;
     }
@@ -111,8 +113,8 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(
         status, "cluster", admin_cluster(bridge_member(admin->bridge), &stats.member, call->now));
     (void)json_object_set_new(status, "links",
-        json_pack("{s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "suspended",
-            admin_u64(suspended)));
+        json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "silent",
+            admin_u64(silent), "suspended", admin_u64(suspended)));
     (void)json_object_set_new(status, "blocked_partners", admin_blocks_describe(&admin->blocks));
     (void)json_object_set_new(
         status, "blocks_unconfirmed_by", admin_blocks_describe_unconfirmed(admin));

@@ -119,6 +119,22 @@ admin_link_redial_error(const struct admin_bridge *admin, const struct bridge_li
                : NULL;
 }
 
+/* NULL: the link or session has no fault. */
+static const char *
+find_remedy(const struct bridge_link_stats *stats)
+{
+    if (stats->session->stalls > 0) {
+        return LINK_STALL_ADVICE;
+    }
+    if (stats->is_silent) {
+        return "the partner's bridge does not answer; look for a frozen process, or a path that "
+               "drops packets";
+    }
+    bool is_fault =
+        stats->state != LINK_UP && !stats->is_vacant && !stats->disabled && !stats->drained;
+    return is_fault ? link_remedy(stats->session->last_reason) : NULL;
+}
+
 static json_t *
 describe_row(const struct admin_link *link)
 {
@@ -139,12 +155,7 @@ describe_row(const struct admin_link *link)
             ? json_null()
             : json_string(link_error_code_name(session->last_error)));
     set_path(json, "session.last_reason", admin_string_or_null(session->last_reason));
-    bool is_fault =
-        stats->state != LINK_UP && !stats->is_vacant && !stats->disabled && !stats->drained;
-    set_path(json, "session.remedy",
-        admin_string_or_null(session->stalls > 0 ? LINK_STALL_ADVICE
-                             : is_fault          ? link_remedy(session->last_reason)
-                                                 : NULL));
+    set_path(json, "session.remedy", admin_string_or_null(find_remedy(stats)));
     set_path(json, "link", admin_text(session_name_link(stats->name)));
     set_path(json, "blocked_by",
         admin_string_or_null(stats->block == LINK_BLOCK_FEDERATION ? "federation"

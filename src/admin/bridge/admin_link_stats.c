@@ -323,6 +323,7 @@ const struct admin_link_stat admin_link_stats[] = {
         "Age of the session; 0 when the link is down.", SECONDS(uptime_ns),
         .zero_if_unknown = true },
     { "session.suspended_seconds_left", SECONDS(suspended_ns) },
+    { "session.silent", FLAG(stats.is_silent) },
     { "session.heard_seconds_ago", SECONDS(silence_ns) },
     { "session.rtt_seconds", SECONDS(rtt_ns) },
 

@@ -54,7 +54,7 @@ export function picture(bridges, links, findings) {
   const failing = new Set(findings.filter((one) => one.severity === "failed" || one.id === "deferred").flatMap((one) => [one.bridge, ...one.also_on ?? []]));
   const failingLinks = new Set(findings.filter((one) => one.severity === "failed").map((one) => one.link));
   /** @param {any} link */
-  const toneOfLink = (link) => (link.state === "up" && (link.recent.isFailing || failingLinks.has(link.name)) ? "bad" : toneOf(link.state));
+  const toneOfLink = (link) => (link.state === "up" && (link.recent.isFailing || failingLinks.has(link.name)) ? "bad" : toneOf(stateOf(link)));
   const partners = partnersOf(links);
   /** @param {any} link */
   const label = (link) => `${cut(bridges[link.from].bridge, 16)}${bridgesOf(link) && ` to ${cut(bridgesOf(link), 24)}`}: ${stateOf(link)}${
@@ -85,5 +85,5 @@ export function picture(bridges, links, findings) {
     h("ul", { class: "tiles" }, partners.map(({ name, own }, index) => h("li", { title: own.map(label).join("\n"), class: index < drawn.length && "drawn" }, name,
       index < drawn.length ? own.map((link) => h("small", {},
         h("a", { class: `mark-${toneOfLink(link)}`, href: addressOfLink(link.name, link.sibling) }, label(link))))
-        : h("small", {}, own.map((link) => h("span", { class: `mark-${toneOfLink(link)}` }, `${link.state} `)), traffic(own))))));
+        : h("small", {}, own.map((link) => h("span", { class: `mark-${toneOfLink(link)}` }, `${stateOf(link)} `)), traffic(own))))));
 }

@@ -4,7 +4,7 @@ import { count, duration, some, time } from "./format.js";
 
 /** @type {Record<string, string>} */
 const tones = {
-  up: "good", greeting: "part", syncing: "part", suspended: "part", draining: "part", down: "bad", held: "bad",
+  up: "good", greeting: "part", syncing: "part", silent: "part", suspended: "part", draining: "part", down: "bad", held: "bad",
   blocked: "off", disabled: "off", drained: "off",
 };
 
@@ -16,18 +16,19 @@ export function badge(state, tone = toneOf(state)) {
   return h("span", { class: `badge mark-${tone}` }, state);
 }
 
-/** The link's state; a block is more than `disabled`. @param {any} link */
-export const stateOf = (link) => (link.blocked_by ? "blocked" : link.state);
+/** The state to show. "blocked" replaces `disabled`, and "silent" replaces `up`. @param {any} link */
+export const stateOf = (link) => (link.blocked_by ? "blocked" : link.session.silent ? "silent" : link.state);
 
 /** The partner's connected bridges, or "" if there is none. @param {any} link */
 export const bridgesOf = (link) => (link.bridges ?? [link]).filter((/** @type {any} */ one) => one.far_bridge)
-  .map((/** @type {any} */ one) => (one.state === link.state ? one.far_bridge : `${one.far_bridge} (${one.state})`)).join(", ");
+  .map((/** @type {any} */ one) => (stateOf(one) === stateOf(link) ? one.far_bridge : `${one.far_bridge} (${stateOf(one)})`)).join(", ");
 
 /** @param {any} link an item of /v1/links */
 export function remarks(link) {
   const left = link.session.suspended_seconds_left;
   return [
     left !== null && `continues if it is back within ${duration(left)}`,
+    link.session.silent && "the partner's bridge does not answer",
     link.damping.damped && `damped for ${duration(link.damping.seconds_left)}: it broke too often`,
     link.doubted && "a probe fails",
     link.table.diverged_seconds !== null && `tables have differed for ${duration(link.table.diverged_seconds)}`,

@@ -44,6 +44,7 @@ enum condition {
     CONDITION_DRAINING,
     CONDITION_SYNCING,
     CONDITION_STALLING,
+    CONDITION_SILENT,
     CONDITION_UP,
 };
 
@@ -56,7 +57,9 @@ condition_of(const struct session *session)
     }
     switch (link_session_shown_state(protocol)) {
     case LINK_UP:
-        return protocol->stats.stalls == 0 ? CONDITION_UP : CONDITION_STALLING;
+        return protocol->stats.stalls > 0                       ? CONDITION_STALLING
+               : reachability_is_silent(&session->reachability) ? CONDITION_SILENT
+                                                                : CONDITION_UP;
     case LINK_SYNCING:
         return CONDITION_SYNCING;
     case LINK_DRAINING:

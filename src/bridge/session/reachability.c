@@ -75,6 +75,13 @@ reachability_poll(struct bridge *bridge, struct session *session)
 }
 
 bool
+reachability_is_silent(const struct reachability *reachability)
+{
+    return reachability->state == REACHABILITY_SILENT &&
+           reachability->unreachable_at.ns == INSTANT_NEVER.ns;
+}
+
+bool
 reachability_allows_withdrawal(const struct bridge *bridge, const struct session *session)
 {
     return rib_session_is_unreachable(bridge->rib, session->id) &&

@@ -52,6 +52,8 @@ struct reachability_losses {
 void reachability_init(struct reachability *reachability);
 
 struct reachability_losses reachability_poll(struct bridge *bridge, struct session *session);
+/* Whether the session is connected, but has been silent for REACHABILITY_OUTAGE_NS. */
+bool reachability_is_silent(const struct reachability *reachability);
 /* Whether the session's offers have been stale for long enough to be left to a sibling. */
 bool reachability_allows_withdrawal(const struct bridge *bridge, const struct session *session);
 /* A sibling has begun to offer one of the session's functions. Wait until the cluster has learnt of that. */

@@ -46,13 +46,13 @@ state_of(const json_t *link)
 {
     const json_t *session = json_object_get(link, "session");
     struct ctl_duration diverged = ctl_seconds(link, "table.diverged_seconds");
-    return ctl_cell("%s%s%s%s%s",
+    return ctl_cell("%s%s%s%s%s%s",
         with_time_left(ctl_link_state(link), session, "suspended_seconds_left").text,
         ctl_is(link, "blocked_by", "federation") ? " (--all)"
         : ctl_is(link, "blocked_by", "files")    ? " (file)"
                                                  : "",
-        ctl_flag(link, "doubted") ? ", doubted" : "", diverged.text[0] == '\0' ? "" : ", diverged ",
-        diverged.text);
+        ctl_flag(session, "silent") ? ", silent" : "", ctl_flag(link, "doubted") ? ", doubted" : "",
+        diverged.text[0] == '\0' ? "" : ", diverged ", diverged.text);
 }
 
 /* A member of `traffic` times `factor`; empty for a bridge that does not report it. */

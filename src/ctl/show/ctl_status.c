@@ -32,12 +32,15 @@ print_identity(const json_t *status)
         ctl_duration(ctl_real(status, "uptime_seconds")).text);
 }
 
-/* "1 of 2 up, 1 suspended; 12 functions stale" */
+/* "2 of 3 up (1 silent), 1 suspended; 12 functions stale" */
 static void
 print_links(const json_t *status, const json_t *links)
 {
     (void)printf(
         "links      %s of %s up", ctl_count(links, "up").text, ctl_count(links, "total").text);
+    if (ctl_integer(links, "silent") > 0) {
+        (void)printf(" (%s silent)", ctl_count(links, "silent").text);
+    }
     if (ctl_integer(links, "suspended") > 0) {
         (void)printf(", %s suspended", ctl_count(links, "suspended").text);
     }

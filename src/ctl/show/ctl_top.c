@@ -64,7 +64,10 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
     const json_t *health = json_object_get(link, "health");
     const struct ctl_calls then = ctl_calls_of(old);
     const struct ctl_calls calls = ctl_calls_of(link);
-    CTL_ROW(table, ctl_text(link, "bridge"), ctl_text(link, "name"), ctl_text(link, "state"),
+    CTL_ROW(table, ctl_text(link, "bridge"), ctl_text(link, "name"),
+        ctl_cell(
+            "%s%s", ctl_text(link, "state"), ctl_flag(link, "session.silent") ? ", silent" : "")
+            .text,
         ctl_cell("%.4g%%", ctl_up_percent(health, "24h")).text,
         ctl_seconds(health, "rtt_smoothed_seconds").text, rate_of(then.out, calls.out, known).text,
         rate_of(then.in, calls.in, known).text, rate_of(then.failed, calls.failed, known).text,
@@ -77,7 +80,7 @@ add_link(struct ctl_table *table, const json_t *before, const json_t *link, doub
         ctl_cell("%.0f", both_ways(link, "services", "passed")).text);
 }
 
-/* Links that are not up come first, when there is no room for all. */
+/* Links that are silent or not up come first, when there is no room for all. */
 static void
 print_links(const struct top *before, const struct top *now, double seconds, size_t room)
 {
@@ -102,8 +105,8 @@ print_links(const struct top *before, const struct top *now, double seconds, siz
     for (int wants_up = 0; wants_up < 2; wants_up++) {
         CTL_EACH (link, links) {
             const char *state = ctl_link_state(link);
-            if (strcmp(state, "unused") != 0 && (strcmp(state, "up") == 0) == (wants_up == 1) &&
-                used++ < room) {
+            bool works = strcmp(state, "up") == 0 && !ctl_flag(link, "session.silent");
+            if (strcmp(state, "unused") != 0 && works == (wants_up == 1) && used++ < room) {
                 add_link(&table, old, link, seconds);
             }
         }
