@@ -188,7 +188,7 @@ struct bridge_link_stats {
     uint64_t stale_for_ns;   /* they go after so long; 0: nothing is stale */
     bool suspended; /* without a connection; the session may go on over another one, for: */
     uint64_t suspended_for_ns;
-    bool is_silent;   /* up, but the partner's bridge has stopped answering */
+    bool is_silent;   /* up and not stalling, but the partner's bridge has stopped answering */
     uint32_t penalty; /* of its flaps, decayed */
     bool damped;      /* what comes over it is the last choice, for: */
     uint64_t damped_for_ns;

@@ -150,7 +150,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .stale_for_ns = until(bridge, session->receiver.stale_until),
         .suspended = link_session_is_suspended(protocol) && !is_moving,
         .suspended_for_ns = until(bridge, protocol->suspension.until),
-        .is_silent = link_session_shown_state(protocol) == LINK_UP &&
+        .is_silent = link_session_shown_state(protocol) == LINK_UP && protocol->stats.stalls == 0 &&
                      reachability_is_silent(&session->reachability),
         .penalty = damping_penalty(damping, &bridge->config.live.link_damping, bridge->now.mono),
         .damped = is_damped,

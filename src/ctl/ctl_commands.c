@@ -399,7 +399,8 @@ static const struct command verbs[] = {
         .text =
             "Shows the links of a bridge, one in each row. A terminal gets the main columns; "
             "--wide and a pipe get all.\n"
-            "STATE\tsuspended: the connection broke; the session can resume within the time shown\n"
+            "STATE\tsuspended: the connection broke; the session can resume within the time shown. "
+            "silent: the partner's bridge does not answer\n"
             "UP\tshare of the last 5 minutes, hour and day in which the link was up\n"
             "CLOCK\thow far the partner's clock is ahead (+) or behind (-)\n"
             "DAMPED\tfor how long other links are still preferred, because this one broke too "

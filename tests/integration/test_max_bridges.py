@@ -99,12 +99,14 @@ class MaxBridges(PartnersCase):
             caller.await_knows(function)
 
         def freeze(function, session):
+            def is_silent_after_a_call():
+                self.world.ctl("call", "--url", caller.url, "--timeout", "1s", function)
+                return hub.link(session)["session"]["silent"]
             far[function].popen.send_signal(signal.SIGSTOP)
-            self.world.ctl("call", "--url", caller.url, "--timeout", "1s", function)
-            await_that(f"{session} is silent", lambda: hub.link(session)["session"]["silent"])
+            await_that(f"{session} is silent", is_silent_after_a_call)
 
         def show(*verb):
-            return self.world.ctl("--admin", hub.admin_url, *verb).stdout
+            return self.world.ctl_ok("--admin", hub.admin_url, *verb)
 
         freeze("math.add", "eu")
         self.assertRegex(show("links"), r"\neu .* 2 bridges +up  .*\n- eu .* eu-1 +up, silent .*\n- eu~2 .* eu-2 +up  ")
@@ -119,6 +121,7 @@ class MaxBridges(PartnersCase):
         self.assertIn("1 of 1 up (1 silent)", show("status"))
         self.assertRegex(show("top", "-n", "1"), r"\neu +up, silent ")
         browser.await_text("eu-1, eu-2: silent")
+        self.assertNotIn("All is well", browser.text("main"))
         browser.open(f"{hub.admin_url}/#/link/eu")
         browser.await_text("the partner's bridge does not answer")
 

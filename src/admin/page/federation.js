@@ -72,7 +72,7 @@ export function picture(bridges, links, findings) {
     drawn.map(({ name, own, top }) => svg("g", {}, own.map((/** @type {any} */ link, /** @type {number} */ row) => {
       const [from, to] = [middle(link.from), top + (row + 1) * ROW];
       return svg("g", { class: `mark-${toneOfLink(link)}` },
-        svg("path", { d: `M210 ${from}C320 ${from} 320 ${to} 430 ${to}H820`, "stroke-dasharray": link.state !== "up" && "5 4",
+        svg("path", { d: `M210 ${from}C320 ${from} 320 ${to} 430 ${to}H820`, "stroke-dasharray": stateOf(link) !== "up" && "5 4",
           "stroke-width": Math.max(1.5, Math.log10(link.recent.calls + 1)) }),
         svg("a", { href: addressOfLink(link.name, link.sibling) }, svg("text", { x: 435, y: to - 6 }, label(link))));
     }), svg("rect", { x: 820, y: top + 4, width: 178, height: own.length * ROW + 8, rx: 8 }),

@@ -70,6 +70,10 @@ function addRecentCalls(links, bridges) {
 /** @param {any} data */
 function summary({ links, findings, status }) {
   const up = links.filter((/** @type {any} */ link) => link.state === "up").length;
+  const silent = links.filter((/** @type {any} */ link) => link.session.silent).length;
+  if (findings.length === 0 && silent > 0) {
+    return h("p", { class: "mark-part", role: "status" }, `${up} of ${some(links.length, "link")} up (${silent} silent).`);
+  }
   return findings.length > 0 ? banner(findings, status.bridge)
     : h("p", { class: "fine", role: "status" }, links.length === 0 ? "No link is configured: see mpregctl peer."
       : `All is well: ${up} of ${some(links.length, "link")} up.`);

@@ -237,6 +237,10 @@ START_TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
     ck_assert_ptr_nonnull(strstr(text_at(json, "findings.0.cause"), "MTU"));
     ck_assert_str_eq(text_at(json, "findings.0.remedy"), LINK_STALL_ADVICE);
     json_decref(json);
+    judge();
+    judge();
+    ck_assert(reachability_is_silent(&bridge_session(rig->bridges[US].bridge, 0)->reachability));
+    ck_assert(!bridge_link_stats(rig->bridges[US].bridge, 0).is_silent);
 }
 END_TEST
 
