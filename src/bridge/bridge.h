@@ -327,6 +327,7 @@ struct member *bridge_member(struct bridge *bridge);
 
 /* Its cluster is joined, and every link is up that the operator has not taken away. */
 bool bridge_ready(const struct bridge *bridge);
+bool bridge_is_stopping(const struct bridge *bridge);
 /* The cluster is joined, and each link is up or has had its chance: a dial failed, or the far side did not come in time. */
 bool bridge_has_tried(const struct bridge *bridge);
 

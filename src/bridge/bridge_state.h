@@ -75,9 +75,10 @@ enum stop_phase {
 
 struct bridge_stop {
     enum stop_phase phase;
-    bool at_once;      /* nothing takes over: new calls are refused from the start */
-    bool told_cluster; /* of a stop `at_once` */
-    uint64_t grace_ns; /* of the announced restart; 0: none */
+    bool at_once;                /* nothing takes over: new calls are refused from the start */
+    bool told_cluster;           /* of a stop `at_once` */
+    uint32_t answering_siblings; /* at the last review of the offers */
+    uint64_t grace_ns;           /* of the announced restart; 0: none */
     struct instant phase_ends;
     struct instant calls_end; /* open calls are given up then */
 };

@@ -305,6 +305,12 @@ bridge_ready(const struct bridge *bridge)
 }
 
 bool
+bridge_is_stopping(const struct bridge *bridge)
+{
+    return bridge->stop.phase != STOP_NONE;
+}
+
+bool
 bridge_has_tried(const struct bridge *bridge)
 {
     return member_ready(bridge->member) && bridge->stop.phase == STOP_NONE &&

@@ -35,6 +35,27 @@ drain_links(struct bridge *bridge)
     }
 }
 
+static uint32_t
+count_answering_siblings(const struct bridge *bridge)
+{
+    uint32_t count = 0;
+    struct span url = SPAN_NONE;
+    while ((url = member_next_bridge(bridge->member, url, MEMBER_BRIDGES_ANSWERING)).size > 0) {
+        count++;
+    }
+    return count;
+}
+
+/* Decide for each offer whether it is left to a sibling (siblings_standing()). */
+static void
+review_offers(struct bridge *bridge)
+{
+    bridge->stop.answering_siblings = count_answering_siblings(bridge);
+    BRIDGE_EACH_SESSION (bridge, session) {
+        rib_review_session(bridge->rib, session->id);
+    }
+}
+
 void
 stopping_begin(struct bridge *bridge, bool for_good)
 {
@@ -68,9 +89,7 @@ stopping_begin(struct bridge *bridge, bool for_good)
     if (waits) {
         rib_mark_leaving(bridge->rib);
     }
-    BRIDGE_EACH_SESSION (bridge, session) {
-        rib_review_session(bridge->rib, session->id);
-    }
+    review_offers(bridge);
 }
 
 /* Whether some link has bytes of calls or tables under way; with `moving`, only links count whose far side answers. */
@@ -164,6 +183,11 @@ void
 stopping_step(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
+    /* A sibling that falls silent causes no event, and its offers stay in the catalog. */
+    if (stop->phase == STOP_WITHDRAWING &&
+        count_answering_siblings(bridge) != stop->answering_siblings) {
+        review_offers(bridge);
+    }
     if (stop->phase == STOP_WITHDRAWING &&
         instant_reached(
             rib_has_work(bridge->rib) ? stop->calls_end : stop->phase_ends, bridge->now.mono)) {

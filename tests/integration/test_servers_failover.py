@@ -90,6 +90,7 @@ class ServersFailoverTest(BetweenServers):
                 raise NotYet("it still offers the function")
             return True
         await_that("the near bridge has withdrawn", withdrawn)
+        self.assertRegex(self.world.ctl_ok("--admin", near.admin_url, "functions"), r"eu\.same .* not offered: left to a sibling")
         self.assertEqual([self.world.us.call("eu.same", number) for number in range(20)], list(range(20)))
 
     def test_a_call_waits_for_the_twin_when_both_far_bridges_go_together(self):
@@ -118,6 +119,24 @@ class ServersFailoverTest(BetweenServers):
         with self.calls_from("us", "eu"):
             near.popen.terminate()
             self.assertEqual(near.popen.wait(leave_seconds + 30), 0)
+        for process in self.world.processes:
+            process.kill()
+
+    def test_a_stopping_bridge_offers_again_when_its_sibling_freezes(self):
+        near, _ = self.begin(2, ROUTE_SECONDS, "leave_time: 2m\n")
+        twin = next(bridge for bridge, _ in self.world.pairs if bridge is not near)
+
+        def show(verb):
+            return self.world.ctl("--admin", near.admin_url, verb).stdout
+
+        near.popen.terminate()
+        await_that("the offer is withdrawn", lambda: near.url not in self.world.us.providers("eu.same"))
+        self.assertRegex(show("status"), r"ready +no\n +the bridge is stopping\n")
+        self.assertRegex(show("functions"), r"eu\.same .* pending; not offered: this bridge is stopping")
+
+        twin.popen.send_signal(signal.SIGSTOP)
+        await_that("the offer is back", lambda: near.url in self.world.us.providers("eu.same"), 60)
+        self.assertRegex(show("status"), fr"{twin.url} +us +up, silent ")
         for process in self.world.processes:
             process.kill()
 

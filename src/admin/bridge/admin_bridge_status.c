@@ -13,6 +13,9 @@ readiness(const struct admin_bridge *admin)
 {
     json_t *reasons =
         json_pack("[s*]", cluster_verdict_reason(cluster_verdict(bridge_member(admin->bridge))));
+    if (bridge_is_stopping(admin->bridge)) {
+        (void)json_array_append_new(reasons, json_string("the bridge is stopping"));
+    }
     if (admin->blocks.is_waiting && !bridge_ready(admin->bridge)) {
         (void)json_array_append_new(
             reasons, json_string("the links wait until the siblings have reported their blocks"));
@@ -38,12 +41,7 @@ void
 admin_bridge_serve_ready(void *self, const struct admin_call *call)
 {
     const struct admin_bridge *admin = self;
-    json_t *reasons = readiness(admin);
-    bool ready = bridge_ready(admin->bridge);
-    if (!ready && json_array_size(reasons) == 0) {
-        (void)json_array_append_new(reasons, json_string("the bridge is stopping"));
-    }
-    admin_reply_ready(call->response, ready, reasons);
+    admin_reply_ready(call->response, bridge_ready(admin->bridge), readiness(admin));
 }
 
 /* Only refusals that begin soon after the start concern a rollout. Later ones would make all replicas unready together. */

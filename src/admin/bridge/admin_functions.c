@@ -228,12 +228,18 @@ damped_for(const struct question *question, const struct rib_import *import)
 }
 
 static const char *
-import_caveat(const struct rib_import *import)
+import_caveat(const struct bridge *bridge, const struct rib_import *import)
 {
     const struct advertisement out = rib_import_out(import);
     if (import->offer != NULL && import->offer->state == RIB_OFFER_UNREADABLE) {
         return "not offered: a part of its version has over 9 digits, so all nodes and bridges of "
                "this cluster need 0.5.0";
+    }
+    if (import->offer != NULL && import->offer->chosen == import &&
+        import->offer->standing == RIB_WITHDRAWN) {
+        return bridge_is_stopping(bridge)
+                   ? "not offered: this bridge is stopping"
+                   : "not offered: left to a sibling that has a working route";
     }
     return function_share_loss(out.spec, identity_name(import->in.identity), out.identity.name);
 }
@@ -262,7 +268,7 @@ list_import(struct question *question, const struct rib_import *import)
             json, "source_name", admin_text(identity_name(import->in.identity)));
         (void)json_object_set_new(json, "rule", admin_text(rib_import_rule_id(rib, import)));
         admin_bridge_describe_choice(question->admin, import, json);
-        describe_caveat(json, import_caveat(import));
+        describe_caveat(json, import_caveat(question->admin->bridge, import));
     }
     admin_stream_add(&question->stream, json);
 }

@@ -81,7 +81,7 @@ function charts(past) {
 
 /** @param {any} data */
 export function draw({ past, paths, cluster }) {
-  const nodes = cluster.nodes.map((/** @type {any} */ node) => row(node.url, [node.url, badge(node.state),
+  const nodes = cluster.nodes.map((/** @type {any} */ node) => row(node.url, [node.url, badge(node.silent ? "silent" : node.state),
     time(node.status_at), node.clock_offset_seconds === null ? "–" : duration(Math.abs(node.clock_offset_seconds))]));
   const missing = cluster.missing_seeds.map((/** @type {any} */ seed) => row(seed.url, [seed.url, badge("missing", "bad"), "never",
     seed.reason]));

@@ -148,14 +148,27 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
     return cover;
 }
 
+/* Two siblings that stop together both withdraw, and both offer again. A second withdrawal would repeat that without end. */
+static enum rib_standing
+standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
+{
+    enum cover cover = cover_of(bridge, offer);
+    if (offer->standing != RIB_WITHDRAWN) {
+        return cover == COVER_FRESH && offer->standing != RIB_OFFERED_AGAIN ? RIB_WITHDRAWN
+                                                                            : offer->standing;
+    }
+    /* A sibling whose offer is only stale holds the calls, and outlasts this process. */
+    bool is_needed = cover == COVER_NONE && bridge->stop.phase == STOP_WITHDRAWING &&
+                     rib_has_route(offer, route_works, bridge);
+    return is_needed ? RIB_OFFERED_AGAIN : RIB_WITHDRAWN;
+}
+
 enum rib_standing
 siblings_standing(void *owner, const struct rib_offer *offer)
 {
     struct bridge *bridge = owner;
     if (bridge->stop.phase != STOP_NONE) {
-        return bridge->stop.grace_ns == 0 || cover_of(bridge, offer) == COVER_FRESH
-                   ? RIB_WITHDRAWN
-                   : offer->standing;
+        return bridge->stop.grace_ns == 0 ? RIB_WITHDRAWN : standing_during_restart(bridge, offer);
     }
     if ((bridge->siblings.offers == 0 && offer->standing == RIB_OFFERED) ||
         rib_has_route(offer, route_works, bridge)) {

@@ -151,6 +151,7 @@ enum rib_standing {
     RIB_OFFERED = 0,
     RIB_OFFERED_STALE, /* marked as having no working route */
     RIB_WITHDRAWN,     /* left to other bridges; calls that still arrive are routed */
+    RIB_OFFERED_AGAIN, /* by a stopping bridge that had withdrawn it; it is not withdrawn twice */
 };
 
 /* One function that links bring to our cluster. Open for reading. */

@@ -105,7 +105,9 @@ print_nodes(const json_t *status)
     table.state_column = 3;
     CTL_EACH (node, ctl_at(status, "cluster.nodes")) {
         CTL_ROW(&table, ctl_text(node, "url"), ctl_text(node, "cluster_id"),
-            ctl_text(node, "state"), ctl_text(node, "status_at"), ctl_text(node, "lost_at"));
+            ctl_cell("%s%s", ctl_text(node, "state"), ctl_flag(node, "silent") ? ", silent" : "")
+                .text,
+            ctl_text(node, "status_at"), ctl_text(node, "lost_at"));
     }
     CTL_EACH (node, ctl_at(status, "cluster.missing_seeds")) {
         char state[512];

@@ -82,6 +82,49 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 }
 END_TEST
 
+enum {
+    SIBLING_WITHDRAWS,
+    SIBLING_FALLS_SILENT,
+    SIBLING_IS_STALE,
+    OWN_LINK_BREAKS,
+    LEAVE_CASE_COUNT
+};
+
+START_TEST(stopping_bridge_offers_again_what_no_sibling_covers)
+{
+    uint32_t far = add_sibling(open_lasting());
+    struct bridge *bridge = rig.bridges[US].bridge;
+    struct member *member = bridge->member;
+    struct roster_node *known = roster_find(&member->roster, sibling->url);
+    member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = true;
+    known->status.extended = true;
+    bridge->config.live.restart_grace_ns = 10 * SEC_NS;
+    bridge->config.live.leave_time_ns = 35 * SEC_NS;
+    rig_stop(&rig, US);
+    rig_pass(&rig, SEC_NS);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+
+    if (_i == OWN_LINK_BREAKS) {
+        cut(far);
+    }
+    if (_i == SIBLING_FALLS_SILENT) {
+        known->status.received_at.ns = rig.now.mono.ns - 14 * SEC_NS;
+    } else if (_i == SIBLING_IS_STALE) {
+        rig_peer_offer(&rig, sibling, stale);
+    } else {
+        rig_peer_retract(&rig, sibling, fresh);
+    }
+    rig_pass(&rig, MEMBER_STATUS_NS);
+    bool is_needed = _i <= SIBLING_FALLS_SILENT;
+    ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, is_needed);
+
+    known->status.received_at = rig.now.mono;
+    rig_peer_offer(&rig, sibling, fresh);
+    rig_pass(&rig, SEC_NS);
+    ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, is_needed);
+}
+END_TEST
+
 /* A member may get our withdrawal before the sibling's offer, which comes over another connection. */
 START_TEST(offer_outlasts_a_new_offer_of_a_sibling)
 {
@@ -662,6 +705,8 @@ main(void)
     tcase_add_test(
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
+    tcase_add_loop_test(
+        tcase, stopping_bridge_offers_again_what_no_sibling_covers, 0, LEAVE_CASE_COUNT);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
     tcase_add_test(tcase, kept_fallback_offer_keeps_its_load_penalty);
     tcase_add_loop_test(
