@@ -122,21 +122,31 @@ class ServersFailoverTest(BetweenServers):
         for process in self.world.processes:
             process.kill()
 
-    def test_a_stopping_bridge_offers_again_when_its_sibling_freezes(self):
-        near, _ = self.begin(2, ROUTE_SECONDS, "leave_time: 2m\n")
+    def test_a_stopping_bridge_offers_again_while_its_sibling_is_frozen_or_dead(self):
+        near, _ = self.begin(2, ROUTE_SECONDS, "leave_time: 5m\n")
         twin = next(bridge for bridge, _ in self.world.pairs if bridge is not near)
 
         def show(verb):
             return self.world.ctl("--admin", near.admin_url, verb).stdout
 
+        def await_offer(is_made):
+            await_that(f"the offer is made: {is_made}", lambda: (near.url in self.world.us.providers("eu.same")) == is_made, 60)
+
         near.popen.terminate()
-        await_that("the offer is withdrawn", lambda: near.url not in self.world.us.providers("eu.same"))
+        await_offer(False)
         self.assertRegex(show("status"), r"ready +no\n +the bridge is stopping\n")
         self.assertRegex(show("functions"), r"eu\.same .* pending; not offered: this bridge is stopping")
 
         twin.popen.send_signal(signal.SIGSTOP)
-        await_that("the offer is back", lambda: near.url in self.world.us.providers("eu.same"), 60)
+        await_offer(True)
         self.assertRegex(show("status"), fr"{twin.url} +us +up, silent ")
+        twin.popen.send_signal(signal.SIGCONT)
+        await_offer(False)
+
+        twin.kill()
+        await_offer(True)
+        twin.start()
+        await_offer(False)
         for process in self.world.processes:
             process.kill()
 

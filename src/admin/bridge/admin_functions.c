@@ -237,9 +237,8 @@ import_caveat(const struct bridge *bridge, const struct rib_import *import)
     }
     if (import->offer != NULL && import->offer->chosen == import &&
         import->offer->standing == RIB_WITHDRAWN) {
-        return bridge_is_stopping(bridge)
-                   ? "not offered: this bridge is stopping"
-                   : "not offered: left to a sibling that has a working route";
+        return bridge_is_stopping(bridge) ? "not offered: this bridge is stopping"
+                                          : "not offered: left to a sibling";
     }
     return function_share_loss(out.spec, identity_name(import->in.identity), out.identity.name);
 }

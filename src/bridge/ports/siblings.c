@@ -148,19 +148,19 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
     return cover;
 }
 
-/* Two siblings that stop together both withdraw, and both offer again. A second withdrawal would repeat that without end. */
+/* An offer that returns has the stale tag, so no sibling withdraws in favour of a bridge that is about to exit. */
 static enum rib_standing
 standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
 {
     enum cover cover = cover_of(bridge, offer);
-    if (offer->standing != RIB_WITHDRAWN) {
-        return cover == COVER_FRESH && offer->standing != RIB_OFFERED_AGAIN ? RIB_WITHDRAWN
-                                                                            : offer->standing;
+    if (cover == COVER_FRESH) {
+        return RIB_WITHDRAWN;
     }
-    /* A sibling whose offer is only stale holds the calls, and outlasts this process. */
-    bool is_needed = cover == COVER_NONE && bridge->stop.phase == STOP_WITHDRAWING &&
-                     rib_has_route(offer, route_works, bridge);
-    return is_needed ? RIB_OFFERED_AGAIN : RIB_WITHDRAWN;
+    /* A sibling that answers may lack the offer because of a new policy, which a stopping bridge does not load. */
+    bool returns = offer->standing == RIB_WITHDRAWN && cover == COVER_NONE &&
+                   bridge->stop.answering_siblings == 0 && bridge->stop.phase == STOP_WITHDRAWING &&
+                   rib_has_route(offer, route_works, bridge);
+    return returns ? RIB_OFFERED_STALE : offer->standing;
 }
 
 enum rib_standing

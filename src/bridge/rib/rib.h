@@ -149,9 +149,8 @@ rib_offer_state_is_waiting(enum rib_offer_state state)
 /* How the owner of the RIB wants a chosen import to appear in the cluster. */
 enum rib_standing {
     RIB_OFFERED = 0,
-    RIB_OFFERED_STALE, /* marked as having no working route */
+    RIB_OFFERED_STALE, /* marked as a last choice, as when it has no working route */
     RIB_WITHDRAWN,     /* left to other bridges; calls that still arrive are routed */
-    RIB_OFFERED_AGAIN, /* by a stopping bridge that had withdrawn it; it is not withdrawn twice */
 };
 
 /* One function that links bring to our cluster. Open for reading. */

@@ -83,14 +83,14 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 END_TEST
 
 enum {
-    SIBLING_WITHDRAWS,
     SIBLING_FALLS_SILENT,
+    SIBLING_WITHDRAWS,
     SIBLING_IS_STALE,
-    OWN_LINK_BREAKS,
+    SILENT_AND_OWN_LINK_BREAKS,
     LEAVE_CASE_COUNT
 };
 
-START_TEST(stopping_bridge_offers_again_what_no_sibling_covers)
+START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
 {
     uint32_t far = add_sibling(open_lasting());
     struct bridge *bridge = rig.bridges[US].bridge;
@@ -104,24 +104,23 @@ START_TEST(stopping_bridge_offers_again_what_no_sibling_covers)
     rig_pass(&rig, SEC_NS);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
 
-    if (_i == OWN_LINK_BREAKS) {
+    if (_i == SILENT_AND_OWN_LINK_BREAKS) {
         cut(far);
     }
-    if (_i == SIBLING_FALLS_SILENT) {
-        known->status.received_at.ns = rig.now.mono.ns - 14 * SEC_NS;
+    if (_i == SIBLING_WITHDRAWS) {
+        rig_peer_retract(&rig, sibling, fresh);
     } else if (_i == SIBLING_IS_STALE) {
         rig_peer_offer(&rig, sibling, stale);
     } else {
-        rig_peer_retract(&rig, sibling, fresh);
+        known->status.received_at.ns = rig.now.mono.ns - 14 * SEC_NS;
     }
     rig_pass(&rig, MEMBER_STATUS_NS);
-    bool is_needed = _i <= SIBLING_FALLS_SILENT;
-    ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, is_needed);
-
-    known->status.received_at = rig.now.mono;
-    rig_peer_offer(&rig, sibling, fresh);
-    rig_pass(&rig, SEC_NS);
-    ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, is_needed);
+    if (_i == SIBLING_FALLS_SILENT) {
+        ck_assert(is_marked());
+        known->status.received_at = rig.now.mono;
+        rig_pass(&rig, MEMBER_STATUS_NS);
+    }
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
 }
 END_TEST
 
@@ -706,7 +705,7 @@ main(void)
         tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_loop_test(
-        tcase, stopping_bridge_offers_again_what_no_sibling_covers, 0, LEAVE_CASE_COUNT);
+        tcase, stopping_bridge_offers_again_only_while_no_sibling_answers, 0, LEAVE_CASE_COUNT);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
     tcase_add_test(tcase, kept_fallback_offer_keeps_its_load_penalty);
     tcase_add_loop_test(
