@@ -170,9 +170,10 @@ static bool
 expects_calls(const struct bridge *bridge)
 {
     const struct rib_counts *counts = rib_counts(bridge->rib);
-    /* A server's cached route may lead to an import that a local function hides. */
-    bool has_cached_routes =
-        counts->offers > 0 && bridge->siblings.offers == 0 && member_has_servers(bridge->member);
+    /* A server's cached route may lead to an import that a local function hides, or that was withdrawn late. */
+    bool has_cached_routes = counts->offers > 0 &&
+                             (bridge->siblings.offers == 0 || bridge->stop.has_withdrawn_late) &&
+                             member_has_servers(bridge->member);
     /* Until the tables have arrived, the cluster has the offers of the previous process. */
     return counts->offers_made > 0 || has_cached_routes || !bridge->hold.has_tables ||
            items_next_of_node(member_items(bridge->member), bridge->config.member.url, NULL) !=
@@ -186,6 +187,7 @@ stopping_step(struct bridge *bridge)
     /* A sibling that falls silent causes no event, and its offers stay in the catalog. */
     if (stop->phase == STOP_WITHDRAWING &&
         count_answering_siblings(bridge) != stop->answering_siblings) {
+        stop->has_withdrawn_late |= stop->answering_siblings == 0;
         review_offers(bridge);
     }
     if (stop->phase == STOP_WITHDRAWING &&

@@ -19,6 +19,9 @@
 /* Reference servers choose by reported load alone. With this much, the bridge loses against each local provider. */
 #define FALLBACK_LOAD 100000u
 
+/* Half of what a server adds for an old STATUS. It then prefers a sibling that it hears, and us to one that it does not. */
+#define STOPPING_LOAD 250u
+
 /* The time that a ring gets to announce another route. */
 #define REROUTE_NS SEC_NS
 
@@ -338,7 +341,13 @@ cluster_port_settle(struct bridge *bridge)
     }
     bool has_fallback = rib_counts(bridge->rib)->fallbacks > 0 ||
                         !instant_reached(bridge->keeps_fallback_until, bridge->now.mono);
-    member_set_load_penalty(bridge->member, has_fallback ? FALLBACK_LOAD : 0);
+    /* The sibling may be silent only for us. */
+    bool covers_while_stopping = bridge->stop.grace_ns > 0 &&
+                                 bridge->stop.answering_siblings == 0 &&
+                                 bridge->siblings.offers > 0;
+    member_set_load_penalty(bridge->member, has_fallback            ? FALLBACK_LOAD
+                                            : covers_while_stopping ? STOPPING_LOAD
+                                                                    : 0);
 }
 
 /* Clients are not served here. */

@@ -156,7 +156,7 @@ standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
     if (cover == COVER_FRESH) {
         return RIB_WITHDRAWN;
     }
-    /* A sibling that answers may lack the offer because of a new policy, which a stopping bridge does not load. */
+    /* A sibling that answers may lack the offer because of a new policy, which this bridge has not loaded. */
     bool returns = offer->standing == RIB_WITHDRAWN && cover == COVER_NONE &&
                    bridge->stop.answering_siblings == 0 && bridge->stop.phase == STOP_WITHDRAWING &&
                    rib_has_route(offer, route_works, bridge);

@@ -39,7 +39,7 @@ bool siblings_is_covering(const struct bridge *bridge, uint32_t session);
 
 /* Whether the entry is an offer of a connected sibling that has a working route for it. */
 bool siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry);
-/* Likewise, but the sibling has no working route for it. */
+/* Likewise, but the sibling has no working route for it, or is about to exit. */
 bool siblings_is_stale(const struct bridge *bridge, const struct catalog_entry *entry);
 
 #endif

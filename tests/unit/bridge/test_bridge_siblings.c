@@ -117,10 +117,23 @@ START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
     rig_pass(&rig, MEMBER_STATUS_NS);
     if (_i == SIBLING_FALLS_SILENT) {
         ck_assert(is_marked());
+        ck_assert_uint_gt(member->load_penalty, 0);
+        ck_assert_uint_lt(member->load_penalty, 500);
         known->status.received_at = rig.now.mono;
         rig_pass(&rig, MEMBER_STATUS_NS);
+        ck_assert_uint_eq(member->load_penalty, 0);
     }
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+
+    /* After a second offer, a server may still have a route to us. So the bridge announces its return. */
+    if (_i == SIBLING_FALLS_SILENT || _i == SIBLING_IS_STALE) {
+        for (uint32_t second = 0; second < 35 && !member->stopping; second++) {
+            known->status.received_at = rig.now.mono;
+            rig_pass(&rig, SEC_NS);
+        }
+        ck_assert(member->stopping);
+        ck_assert_int_eq(member->restart_grace_ns > 0, _i == SIBLING_FALLS_SILENT);
+    }
 }
 END_TEST
 
