@@ -75,9 +75,10 @@ enum stop_phase {
 
 struct bridge_stop {
     enum stop_phase phase;
-    bool at_once;            /* nothing takes over: new calls are refused from the start */
-    bool told_cluster;       /* of a stop `at_once` */
-    bool has_withdrawn_late; /* a sibling has returned, so cached routes may outlast leave_time */
+    bool at_once;                /* nothing takes over: new calls are refused from the start */
+    bool told_cluster;           /* of a stop `at_once` */
+    bool has_offered_late;       /* an offer stood after the first withdrawals */
+    bool has_offered_again;      /* a withdrawn offer has returned */
     uint32_t answering_siblings; /* at the last review of the offers */
     uint64_t grace_ns;           /* of the announced restart; 0: none */
     struct instant phase_ends;

@@ -172,7 +172,7 @@ expects_calls(const struct bridge *bridge)
     const struct rib_counts *counts = rib_counts(bridge->rib);
     /* A server's cached route may lead to an import that a local function hides, or that was withdrawn late. */
     bool has_cached_routes = counts->offers > 0 &&
-                             (bridge->siblings.offers == 0 || bridge->stop.has_withdrawn_late) &&
+                             (bridge->siblings.offers == 0 || bridge->stop.has_offered_late) &&
                              member_has_servers(bridge->member);
     /* Until the tables have arrived, the cluster has the offers of the previous process. */
     return counts->offers_made > 0 || has_cached_routes || !bridge->hold.has_tables ||
@@ -187,8 +187,10 @@ stopping_step(struct bridge *bridge)
     /* A sibling that falls silent causes no event, and its offers stay in the catalog. */
     if (stop->phase == STOP_WITHDRAWING &&
         count_answering_siblings(bridge) != stop->answering_siblings) {
-        stop->has_withdrawn_late |= stop->answering_siblings == 0;
         review_offers(bridge);
+    }
+    if (stop->phase == STOP_WITHDRAWING && !rib_has_work(bridge->rib)) {
+        stop->has_offered_late |= rib_counts(bridge->rib)->offers_made > 0;
     }
     if (stop->phase == STOP_WITHDRAWING &&
         instant_reached(

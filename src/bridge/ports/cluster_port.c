@@ -342,12 +342,10 @@ cluster_port_settle(struct bridge *bridge)
     bool has_fallback = rib_counts(bridge->rib)->fallbacks > 0 ||
                         !instant_reached(bridge->keeps_fallback_until, bridge->now.mono);
     /* The sibling may be silent only for us. */
-    bool covers_while_stopping = bridge->stop.grace_ns > 0 &&
-                                 bridge->stop.answering_siblings == 0 &&
-                                 bridge->siblings.offers > 0;
-    member_set_load_penalty(bridge->member, has_fallback            ? FALLBACK_LOAD
-                                            : covers_while_stopping ? STOPPING_LOAD
-                                                                    : 0);
+    bool covers_while_stopping =
+        bridge->stop.has_offered_again && rib_counts(bridge->rib)->offers_made > 0;
+    member_set_load_penalty(bridge->member,
+        (has_fallback ? FALLBACK_LOAD : 0) + (covers_while_stopping ? STOPPING_LOAD : 0));
 }
 
 /* Clients are not served here. */

@@ -160,6 +160,7 @@ standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
     bool returns = offer->standing == RIB_WITHDRAWN && cover == COVER_NONE &&
                    bridge->stop.answering_siblings == 0 && bridge->stop.phase == STOP_WITHDRAWING &&
                    rib_has_route(offer, route_works, bridge);
+    bridge->stop.has_offered_again |= returns;
     return returns ? RIB_OFFERED_STALE : offer->standing;
 }
 

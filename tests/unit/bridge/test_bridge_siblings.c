@@ -82,6 +82,31 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 }
 END_TEST
 
+static void
+stop_beside_a_server(void)
+{
+    struct bridge *bridge = rig.bridges[US].bridge;
+    struct member *member = bridge->member;
+    member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = true;
+    roster_find(&member->roster, sibling->url)->status.extended = true;
+    bridge->config.live.restart_grace_ns = 10 * SEC_NS;
+    bridge->config.live.leave_time_ns = 35 * SEC_NS;
+    rig_stop(&rig, US);
+}
+
+/* Let the rest of leave_time pass beside a sibling that answers. */
+static bool
+announces_restart(void)
+{
+    const struct member *member = rig.bridges[US].bridge->member;
+    for (uint32_t second = 0; second < 35 && !member->stopping; second++) {
+        roster_find(&member->roster, sibling->url)->status.received_at = rig.now.mono;
+        rig_pass(&rig, SEC_NS);
+    }
+    ck_assert(member->stopping);
+    return member->restart_grace_ns > 0;
+}
+
 enum {
     SIBLING_FALLS_SILENT,
     SIBLING_WITHDRAWS,
@@ -93,14 +118,9 @@ enum {
 START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
 {
     uint32_t far = add_sibling(open_lasting());
-    struct bridge *bridge = rig.bridges[US].bridge;
-    struct member *member = bridge->member;
+    const struct member *member = rig.bridges[US].bridge->member;
     struct roster_node *known = roster_find(&member->roster, sibling->url);
-    member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = true;
-    known->status.extended = true;
-    bridge->config.live.restart_grace_ns = 10 * SEC_NS;
-    bridge->config.live.leave_time_ns = 35 * SEC_NS;
-    rig_stop(&rig, US);
+    stop_beside_a_server();
     rig_pass(&rig, SEC_NS);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
 
@@ -127,13 +147,23 @@ START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
 
     /* After a second offer, a server may still have a route to us. So the bridge announces its return. */
     if (_i == SIBLING_FALLS_SILENT || _i == SIBLING_IS_STALE) {
-        for (uint32_t second = 0; second < 35 && !member->stopping; second++) {
-            known->status.received_at = rig.now.mono;
-            rig_pass(&rig, SEC_NS);
-        }
-        ck_assert(member->stopping);
-        ck_assert_int_eq(member->restart_grace_ns > 0, _i == SIBLING_FALLS_SILENT);
+        ck_assert_int_eq(announces_restart(), _i == SIBLING_FALLS_SILENT);
     }
+}
+END_TEST
+
+/* The sibling's link returns during our leave_time. A server may have cached its route to us just before. */
+START_TEST(late_withdrawal_does_not_end_in_a_goodbye)
+{
+    add_sibling(open_lasting());
+    rig_peer_offer(&rig, sibling, stale);
+    stop_beside_a_server();
+    rig_pass(&rig, 10 * SEC_NS);
+    ck_assert(!is_marked());
+    ck_assert_uint_eq(rig.bridges[US].bridge->member->load_penalty, 0);
+    rig_peer_offer(&rig, sibling, fresh);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+    ck_assert(announces_restart());
 }
 END_TEST
 
@@ -719,6 +749,7 @@ main(void)
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_loop_test(
         tcase, stopping_bridge_offers_again_only_while_no_sibling_answers, 0, LEAVE_CASE_COUNT);
+    tcase_add_test(tcase, late_withdrawal_does_not_end_in_a_goodbye);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
     tcase_add_test(tcase, kept_fallback_offer_keeps_its_load_penalty);
     tcase_add_loop_test(
