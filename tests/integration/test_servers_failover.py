@@ -11,6 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import mpreg
+from browser import Browser
 from servers import REFERENCE, ROUTE_SECONDS, Server, ServerFederations
 from world import NotYet, await_that, free_port
 
@@ -140,6 +141,10 @@ class ServersFailoverTest(BetweenServers):
         twin.popen.send_signal(signal.SIGSTOP)
         await_offer(True)
         self.assertRegex(show("status"), fr"{twin.url} +us +up, silent ")
+        browser = Browser()
+        self.addCleanup(browser.close)
+        browser.open(f"{near.admin_url}/#/cluster")
+        await_that("the page marks the sibling", lambda: re.search(fr"{twin.url}\s+silent", browser.text("main")))
         twin.popen.send_signal(signal.SIGCONT)
         await_offer(False)
 
@@ -147,6 +152,21 @@ class ServersFailoverTest(BetweenServers):
         await_offer(True)
         twin.start()
         await_offer(False)
+        for process in self.world.processes:
+            process.kill()
+
+    def test_a_stopping_bridge_does_not_offer_a_blocked_partner_again(self):
+        near, _ = self.begin(2, ROUTE_SECONDS, "leave_time: 5m\n")
+        twin = next(bridge for bridge, _ in self.world.pairs if bridge is not near)
+        near.popen.terminate()
+        await_that("the offer is withdrawn", lambda: near.url not in self.world.us.providers("eu.same"))
+        self.world.ctl_ok("--admin", twin.admin_url, "--token-file", self.world.token_file, "link", "disable", "eu", "--all")
+        twin.kill()
+        await_that("the sibling is gone", lambda: not any(
+            node["url"] == twin.url and node["state"] == "up" for node in near.get_json("/v1/status")["cluster"]["nodes"]))
+        self.assertEqual(near.get_json("/v1/status")["functions_offered"], 0)
+        self.assertNotEqual(self.world.us.call("eu.same", 7), 7)
+        self.assertNotIn(7, [number for _, (number, *_) in self.world.executed_calls(self.world.eu)])
         for process in self.world.processes:
             process.kill()
 
