@@ -1,20 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sibling_relay.py - a relay in front of a bridge's cluster port, which can refuse the sibling requests of chosen processes."""
+"""sibling_relay.py - a relay in front of a bridge's cluster port, which passes the sibling requests of chosen processes only."""
 import contextlib
 import glob
 import os
 import select
 import socket
+import sys
 import threading
 
 SIBLING_SERVICE = b"\x01"
 
 
-def socket_name(port, relay_port):
-    """The /proc name of the client's end of a connection from `port` to `relay_port`."""
+def proc_address(address, port):
+    """As /proc/net/tcp writes it."""
+    return f"{int.from_bytes(socket.inet_aton(address), sys.byteorder):08X}:{port:04X}"
+
+
+def socket_name(source, destination):
+    """The /proc name of the client's end of a connection; None if it is closed. Ports alone do not identify a connection."""
+    ends = [proc_address(*source), proc_address(*destination)]
     with open("/proc/net/tcp", encoding="ascii") as table:
         for row in (line.split() for line in table):
-            if row[1].endswith(f":{port:04X}") and row[2].endswith(f":{relay_port:04X}") and row[9] != "0":
+            if row[1:3] == ends and row[9] != "0":
                 return f"socket:[{row[9]}]"
     return None
 
@@ -28,10 +35,10 @@ def has_descriptor(pid, name):
 
 
 class SiblingRelay:
-    """`refused_pids()` returns the processes that are cut off at present."""
+    """`allowed_pids()` returns the processes that are not cut off. So a process whose id is not known yet cannot cross a cut."""
 
-    def __init__(self, address, port, target_port, refused_pids):
-        self.port, self.target, self.refused_pids = port, (address, target_port), refused_pids
+    def __init__(self, address, port, target_port, allowed_pids):
+        self.target, self.allowed_pids = (address, target_port), allowed_pids
         self.listener = socket.create_server((address, port))
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -44,13 +51,13 @@ class SiblingRelay:
             while True:
                 threading.Thread(target=self.relay, args=self.listener.accept(), daemon=True).start()
 
-    def is_refused(self, port):
-        name = socket_name(port, self.port)
-        return name is None or any(has_descriptor(pid, name) for pid in self.refused_pids())
+    def is_allowed(self, source, destination):
+        name = socket_name(source, destination)
+        return any(has_descriptor(pid, name) for pid in self.allowed_pids())
 
     def relay(self, near, source):
         with contextlib.suppress(OSError), near:
-            if near.recv(1, socket.MSG_PEEK) == SIBLING_SERVICE and self.is_refused(source[1]):
+            if near.recv(1, socket.MSG_PEEK) == SIBLING_SERVICE and not self.is_allowed(source, near.getsockname()):
                 return
             with socket.create_connection(self.target) as far:
                 while True:

@@ -55,9 +55,9 @@ class BlocksCase(HostsCase):
         self.add_relay(self.us)
 
     def add_relay(self, host):
-        def refused_pids():
-            return [other.popen.pid for other in self.siblings if other.popen and frozenset((host, other)) in self.cuts]
-        self.world.helpers.append(SiblingRelay(host.address, RELAY_PORT, CLUSTER_PORT, refused_pids))
+        def allowed_pids():
+            return [other.popen.pid for other in self.siblings if other.popen and frozenset((host, other)) not in self.cuts]
+        self.world.helpers.append(SiblingRelay(host.address, RELAY_PORT, CLUSTER_PORT, allowed_pids))
 
     def add_partner(self, name):
         partner = self.first_bridge(name).start()
