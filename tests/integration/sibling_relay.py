@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sibling_relay.py - a relay in front of a bridge's cluster port, which passes the sibling requests of chosen processes only."""
+"""sibling_relay.py - relays in front of a bridge, which refuse the requests of chosen siblings, or the listing of siblings."""
 import contextlib
 import glob
 import os
@@ -9,6 +9,7 @@ import sys
 import threading
 
 SIBLING_SERVICE = b"\x01"
+LISTING_REQUEST = b"GET /v1/siblings"
 
 
 def proc_address(address, port):
@@ -34,11 +35,11 @@ def has_descriptor(pid, name):
     return False
 
 
-class SiblingRelay:
-    """`allowed_pids()` returns the processes that are not cut off. So a process whose id is not known yet cannot cross a cut."""
+class Relay:
+    """Passes each connection for which `passes(connection, source)` is true to another port of the same address."""
 
-    def __init__(self, address, port, target_port, allowed_pids):
-        self.target, self.allowed_pids = (address, target_port), allowed_pids
+    def __init__(self, address, port, target_port, passes):
+        self.target, self.passes = (address, target_port), passes
         self.listener = socket.create_server((address, port))
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -51,13 +52,9 @@ class SiblingRelay:
             while True:
                 threading.Thread(target=self.relay, args=self.listener.accept(), daemon=True).start()
 
-    def is_allowed(self, source, destination):
-        name = socket_name(source, destination)
-        return any(has_descriptor(pid, name) for pid in self.allowed_pids())
-
     def relay(self, near, source):
         with contextlib.suppress(OSError), near:
-            if near.recv(1, socket.MSG_PEEK) == SIBLING_SERVICE and not self.is_allowed(source, near.getsockname()):
+            if not self.passes(near, source):
                 return
             with socket.create_connection(self.target) as far:
                 while True:
@@ -66,3 +63,18 @@ class SiblingRelay:
                     if not data:
                         return
                     (far if ready is near else near).sendall(data)
+
+
+def only_siblings_with(allowed_pids):
+    """For a cluster port. `allowed_pids()` lists the processes that are not cut off, so an unknown one cannot cross a cut."""
+    def passes(connection, source):
+        if connection.recv(1, socket.MSG_PEEK) != SIBLING_SERVICE:
+            return True
+        name = socket_name(source, connection.getsockname())
+        return any(has_descriptor(pid, name) for pid in allowed_pids())
+    return passes
+
+
+def all_but_the_listing(connection, _):
+    """For an admin port."""
+    return connection.recv(len(LISTING_REQUEST), socket.MSG_PEEK | socket.MSG_WAITALL) != LISTING_REQUEST

@@ -16,12 +16,13 @@ import threading
 
 import mpreg
 from hosts import HostsCase, absent_node, free_address
-from sibling_relay import SiblingRelay
+from sibling_relay import Relay, all_but_the_listing, only_siblings_with
 from world import NotYet, await_that, free_port, programs_folder
 
 PARTNERS = ("eu", "ap")
 STEPS = 40
 CLUSTER_PORT, RELAY_PORT = 9100, 9101
+ADMIN_PORT, ADMIN_RELAY_PORT = 9180, 9181
 
 
 def blocked_partners(host):
@@ -57,7 +58,7 @@ class BlocksCase(HostsCase):
     def add_relay(self, host):
         def allowed_pids():
             return [other.popen.pid for other in self.siblings if other.popen and frozenset((host, other)) not in self.cuts]
-        self.world.helpers.append(SiblingRelay(host.address, RELAY_PORT, CLUSTER_PORT, allowed_pids))
+        self.world.helpers.append(Relay(host.address, RELAY_PORT, CLUSTER_PORT, only_siblings_with(allowed_pids)))
 
     def add_partner(self, name):
         partner = self.first_bridge(name).start()
@@ -343,6 +344,15 @@ class Blocks(BlocksCase):
         self.start_second().kill()
         self.assertIn("nothing was changed", self.us.ctl("link disable euu --all", 2))
         self.assertEqual(blocked_partners(self.us), set())
+
+    def test_a_command_that_fails_after_the_first_block_says_what_is_in_effect(self):
+        self.world.helpers.append(Relay(self.us.address, ADMIN_RELAY_PORT, ADMIN_PORT, all_but_the_listing))
+        command = f"link disable eu --all --admin {self.us.address}:{ADMIN_RELAY_PORT}"
+        self.world.write("wrong-token", "0" * 64)
+        self.assertNotIn("is blocked", self.us.ctl(f"{command} --token-file ../wrong-token", 1))
+        said = self.us.ctl(f"{command} --token-file token", 1)
+        self.assertIn("eu is blocked on this bridge, but its siblings were not asked", said)
+        self.assertEqual(blocked_partners(self.us), {"eu"})
 
     def test_a_bridge_that_leaves_is_named_and_makes_nothing_stale(self):
         second = self.start_second()

@@ -316,7 +316,17 @@ class SiblingsTest(unittest.TestCase):
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 other.await_link(other_link, state)
                 self.assertEqual("Its version is 0.4.0" in done.stdout, verb == "disable" and other.programs is not None)
+                self.assertEqual("this bridge has version 0.4.0" in done.stderr, verb == "disable" and bridge.programs is not None)
+                self.assertNotIn("no newer bridge", done.stderr)
             self.assertEqual(bridge.get_json("/v1/siblings?fresh=1")["differences"], [])
+
+    def test_a_block_that_only_an_older_bridge_gets_has_a_warning(self):
+        world = self.begin(MixedSiblings)
+        (old, link), (new, _) = sorted(((world.one, "eu"), (world.two, "europe")), key=lambda pair: pair[0].programs is None)
+        new.kill()
+        done = world.run(old, "link", "disable", link, "--all")
+        self.assertIn("no newer bridge has confirmed the block", done.stderr)
+        old.await_link(link, "disabled")
 
     def test_a_block_holds_after_going_back_and_can_be_ended_through_either_version(self):
         world = self.begin(MixedSiblings)

@@ -164,6 +164,12 @@ ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
     block->bridges = begins_here && here == NULL ? NULL : ctl_siblings_list(&asking);
     bool is_done = (block->bridges != NULL || !ctl->all) && resolve_federation(ctl, block);
     bool changes = ctl->all && is_resolved(block);
+    if (here != NULL && block->bridges == NULL) {
+        ctl_warn(ctl,
+            "%s is blocked on this bridge, but its siblings were not asked and may still serve it; "
+            "run mpregctl link disable %s --all, on a sibling if this bridge is down",
+            block->federation.text, block->federation.text);
+    }
     if (here != NULL) {
         (void)json_array_set_new(block->bridges, 0, here);
     }
@@ -239,11 +245,36 @@ print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t
     }
 }
 
+/* A bridge of 0.4.0 only disables its links. The block belongs to the federation once a newer bridge has it. */
+static void
+warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
+{
+    if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+        return;
+    }
+    ctl_warn(ctl,
+        "this bridge has version 0.4.0: it will not block a link to %s that it gets later",
+        block->federation.text);
+    bool is_shared = false;
+    CTL_EACH (bridge, block->bridges) {
+        is_shared = is_shared || (ctl_flag(bridge, "shares_blocks") && !has_error(bridge));
+    }
+    if (!is_shared) {
+        ctl_warn(ctl,
+            "no newer bridge has confirmed the block, so other bridges will not learn it; "
+            "run mpregctl link disable %s --all on an upgraded bridge",
+            block->federation.text);
+    }
+}
+
 int
 ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
 {
     json_t *siblings = json_array();
     bool is_complete = true;
+    if (ctl->all && disables(block) && is_resolved(block)) {
+        warn_if_old_bridge(ctl, block);
+    }
     for (size_t i = 0; i < json_array_size(block->bridges); i++) {
         json_t *bridge = json_array_get(block->bridges, i);
         const json_t *partner = partner_on(bridge, block);
