@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""sibling_relay.py - relays in front of a bridge, which refuse the requests of chosen siblings, or the listing of siblings."""
+"""sibling_relay.py - relays in front of a bridge, which refuse the requests of chosen siblings, or those of mpregctl."""
 import contextlib
 import glob
 import os
@@ -9,7 +9,6 @@ import sys
 import threading
 
 SIBLING_SERVICE = b"\x01"
-LISTING_REQUEST = b"GET /v1/siblings"
 
 
 def proc_address(address, port):
@@ -75,6 +74,11 @@ def only_siblings_with(allowed_pids):
     return passes
 
 
-def all_but_the_listing(connection, _):
-    """For an admin port."""
-    return connection.recv(len(LISTING_REQUEST), socket.MSG_PEEK | socket.MSG_WAITALL) != LISTING_REQUEST
+def until_request(start):
+    """For an admin port. Refuses the first request that begins with `start`, and all later requests."""
+    is_refusing = threading.Event()
+    def passes(connection, _):
+        if connection.recv(len(start), socket.MSG_PEEK | socket.MSG_WAITALL) == start:
+            is_refusing.set()
+        return not is_refusing.is_set()
+    return passes

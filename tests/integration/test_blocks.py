@@ -16,13 +16,14 @@ import threading
 
 import mpreg
 from hosts import HostsCase, absent_node, free_address
-from sibling_relay import Relay, all_but_the_listing, only_siblings_with
+from sibling_relay import Relay, only_siblings_with, until_request
 from world import NotYet, await_that, free_port, programs_folder
 
 PARTNERS = ("eu", "ap")
 STEPS = 40
 CLUSTER_PORT, RELAY_PORT = 9100, 9101
 ADMIN_PORT, ADMIN_RELAY_PORT = 9180, 9181
+NOT_CONFIRMED = "no bridge has confirmed a block, so eu may still be served"
 
 
 def blocked_partners(host):
@@ -345,14 +346,50 @@ class Blocks(BlocksCase):
         self.assertIn("nothing was changed", self.us.ctl("link disable euu --all", 2))
         self.assertEqual(blocked_partners(self.us), set())
 
+    def block_until(self, request):
+        """The output of a block whose bridge stops answering at this request."""
+        self.world.helpers.append(Relay(self.us.address, ADMIN_RELAY_PORT, ADMIN_PORT, until_request(request)))
+        return self.us.ctl(f"link disable eu --all --admin {self.us.address}:{ADMIN_RELAY_PORT} --token-file token", 1)
+
+    def test_a_command_that_fails_before_its_block_says_so(self):
+        self.assertIn(NOT_CONFIRMED, self.block_until(b"POST /v1/partners/"))
+        self.assertEqual(blocked_partners(self.us), set())
+
     def test_a_command_that_fails_after_the_first_block_says_what_is_in_effect(self):
-        self.world.helpers.append(Relay(self.us.address, ADMIN_RELAY_PORT, ADMIN_PORT, all_but_the_listing))
-        command = f"link disable eu --all --admin {self.us.address}:{ADMIN_RELAY_PORT}"
-        self.world.write("wrong-token", "0" * 64)
-        self.assertNotIn("is blocked", self.us.ctl(f"{command} --token-file ../wrong-token", 1))
-        said = self.us.ctl(f"{command} --token-file token", 1)
+        said = self.block_until(b"GET /v1/siblings")
         self.assertIn("eu is blocked on this bridge, but its siblings were not asked", said)
+        self.assertNotIn(NOT_CONFIRMED, said)
         self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_a_command_that_fails_at_its_last_request_says_that_the_change_is_made(self):
+        self.start_second()
+        said = self.block_until(b"POST /v1/siblings/")
+        self.assertIn("this bridge has made the change", said)
+        self.assertIn("sibling us-2 cannot be asked", said)
+        self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_a_block_on_a_dead_bridge_points_to_a_sibling(self):
+        second = self.start_second()
+        self.us.kill()
+        for command, code in (("link disable", 1), ("peer remove", 2)):
+            self.assertIn(f"{NOT_CONFIRMED}; if this bridge is down, run mpregctl link disable eu --all on a sibling",
+                          self.us.ctl(f"{command} eu --all", code))
+        self.assertNotIn(NOT_CONFIRMED, second.ctl("link enable eu --all", 2) + second.ctl("link disable eu --all", 2))
+        self.eu.await_far()
+
+    def test_a_repeated_removal_blocks_the_federation_and_not_the_links_name(self):
+        for name, key in (("peers/eu.yaml", "name"), ("peers/eu.d/policy.yaml", "links?")):
+            self.world.write(f"us-1/{name}", re.sub(fr"({key}: \[?)eu\b", r"\1europe", self.us.read(name)))
+        self.us.ctl("reload")
+        self.us.ctl("peer remove europe")
+        self.us.ctl("peer remove europe --all")
+        self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_the_json_of_a_block_has_no_findings_from_before_it(self):
+        self.start_second()
+        output = self.us.json("link disable eu --all")
+        self.assertIs(output["shares_blocks"], True)
+        self.assertEqual([(sibling["serves"], sibling.keys() & {"findings", "carries"}) for sibling in output["siblings"]], [(False, set())])
 
     def test_a_bridge_that_leaves_is_named_and_makes_nothing_stale(self):
         second = self.start_second()

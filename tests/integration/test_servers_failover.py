@@ -133,6 +133,9 @@ class ServersFailoverTest(BetweenServers):
         def await_offer(is_made):
             await_that(f"the offer is made: {is_made}", lambda: (near.url in self.world.us.providers("eu.same")) == is_made, 60)
 
+        # Started early: the frozen sibling is shown as silent only until its connection times out.
+        browser = Browser()
+        self.addCleanup(browser.close)
         near.popen.terminate()
         await_offer(False)
         self.assertRegex(show("status"), r"ready +no\n +the bridge is stopping\n")
@@ -141,8 +144,6 @@ class ServersFailoverTest(BetweenServers):
         twin.popen.send_signal(signal.SIGSTOP)
         await_offer(True)
         self.assertRegex(show("status"), fr"{twin.url} +us +up, silent ")
-        browser = Browser()
-        self.addCleanup(browser.close)
         browser.open(f"{near.admin_url}/#/cluster")
         await_that("the page marks the sibling", lambda: re.search(fr"{twin.url}\s+silent", browser.text("main")))
         twin.popen.send_signal(signal.SIGCONT)

@@ -323,10 +323,14 @@ class SiblingsTest(unittest.TestCase):
     def test_a_block_that_only_an_older_bridge_gets_has_a_warning(self):
         world = self.begin(MixedSiblings)
         (old, link), (new, _) = sorted(((world.one, "eu"), (world.two, "europe")), key=lambda pair: pair[0].programs is None)
+        await_that("the siblings have met", lambda: len(old.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
         new.kill()
         done = world.run(old, "link", "disable", link, "--all")
+        self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
+        self.assertIn("Repeat this command as soon as it answers", done.stdout)
         self.assertIn("no newer bridge has confirmed the block", done.stderr)
         old.await_link(link, "disabled")
+        self.assertIs(json.loads(world.run(old, "link", "disable", link, "--all", "-o", "json").stdout)["shares_blocks"], False)
 
     def test_a_block_holds_after_going_back_and_can_be_ended_through_either_version(self):
         world = self.begin(MixedSiblings)

@@ -154,6 +154,15 @@ block_here(const struct ctl *ctl, const struct ctl_block *block)
     return bridge;
 }
 
+void
+ctl_block_warn_unconfirmed(const struct ctl *ctl, const char *link)
+{
+    ctl_warn(ctl,
+        "no bridge has confirmed a block, so %s may still be served; if this bridge is down, run "
+        "mpregctl link disable %s --all on a sibling",
+        link, link);
+}
+
 bool
 ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
 {
@@ -169,6 +178,9 @@ ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
             "%s is blocked on this bridge, but its siblings were not asked and may still serve it; "
             "run mpregctl link disable %s --all, on a sibling if this bridge is down",
             block->federation.text, block->federation.text);
+    } else if (ctl->all && disables(block) &&
+               (block->bridges == NULL || has_error(json_array_get(block->bridges, 0)))) {
+        ctl_block_warn_unconfirmed(ctl, block->link);
     }
     if (here != NULL) {
         (void)json_array_set_new(block->bridges, 0, here);
@@ -191,10 +203,12 @@ print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t
     ctl_print_line("sibling %s cannot be asked, and may %s %s: %s", ctl_text(bridge, "bridge"),
         disables(block) ? "still serve" : "still block",
         is_resolved(block) ? block->federation.text : block->link, ctl_text(bridge, "error"));
-    if (ctl->all && is_resolved(block) &&
-        ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
-        ctl_print_line("    It learns of this from its siblings, unless its version is 0.4.0 or "
-                       "older.");
+    if (ctl->all && is_resolved(block)) {
+        ctl_print_line("    %s",
+            ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")
+                ? "It learns of this from its siblings. If its version is 0.4.0 or older, "
+                  "repeat this command when it is back."
+                : "Repeat this command as soon as it answers.");
     }
 }
 
@@ -219,8 +233,7 @@ print_change(const struct ctl_block *block, const json_t *bridge)
     if (json_object_get(bridge, "not_stored") != NULL) {
         ctl_print_line("    %s", ctl_text(bridge, "not_stored"));
     }
-    if (!is_shared && disables(block) &&
-        ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+    if (!is_shared && disables(block)) {
         ctl_print_line(
             "    Its version is 0.4.0: it will not block a link to %s that it gets later, "
             "and passes the block to no sibling.",
@@ -253,7 +266,8 @@ warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
         return;
     }
     ctl_warn(ctl,
-        "this bridge has version 0.4.0: it will not block a link to %s that it gets later",
+        "this bridge has version 0.4.0: it blocks only its present links to %s, and link enable "
+        "without --all opens them",
         block->federation.text);
     bool is_shared = false;
     CTL_EACH (bridge, block->bridges) {
@@ -261,8 +275,9 @@ warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
     }
     if (!is_shared) {
         ctl_warn(ctl,
-            "no newer bridge has confirmed the block, so other bridges will not learn it; "
-            "run mpregctl link disable %s --all on an upgraded bridge",
+            "no newer bridge has confirmed the block, so a bridge that is added later may serve "
+            "%s; "
+            "repeat this command after you have upgraded this bridge",
             block->federation.text);
     }
 }
@@ -288,9 +303,13 @@ ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
                       json_object_get(bridge, "not_stored") == NULL &&
                       (partner == NULL || is_served != disables(block));
         if (i > 0) {
-            (void)json_object_del(bridge, "partners");
+            ctl_siblings_trim(bridge);
             (void)json_array_append(siblings, bridge);
         }
+    }
+    if (ctl->all) {
+        (void)json_object_set_new(output, "shares_blocks",
+            json_boolean(ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")));
     }
     if (json_array_size(siblings) > 0) {
         (void)json_object_set(output, "siblings", siblings);

@@ -147,15 +147,21 @@ ctl_gather(const struct ctl *ctl, const char *path, const char *query)
     return all;
 }
 
+void
+ctl_siblings_trim(json_t *bridge)
+{
+    (void)json_object_del(bridge, "partners");
+    (void)json_object_del(bridge, "blocks");
+    (void)json_object_del(bridge, "findings");
+    (void)json_object_del(bridge, "carries");
+}
+
 int
 ctl_siblings_show(struct ctl *ctl, int (*show)(struct ctl *ctl, void *owner), void *owner)
 {
     ctl->bridges = ctl->all ? ctl_siblings_list(ctl) : NULL;
     CTL_EACH (bridge, ctl->bridges) {
-        (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "partners");
-        (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "blocks");
-        (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "findings");
-        (void)json_object_del(json_array_get(ctl->bridges, bridge_at), "carries");
+        ctl_siblings_trim(json_array_get(ctl->bridges, bridge_at));
     }
     int code = ctl->all && ctl->bridges == NULL ? APP_FAILED : show(ctl, owner);
     CTL_EACH (bridge, code == APP_FAILED ? NULL : ctl->bridges) {

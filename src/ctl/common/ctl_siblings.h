@@ -12,6 +12,9 @@ void ctl_siblings_add_unmet(const char *config_file, json_t *bridges);
 /* The bridge that is asked, followed by its known and expected siblings. NULL: reported. */
 MUST_CHECK json_t *ctl_siblings_list(const struct ctl *ctl);
 
+/* Remove the members that siblings exchange, and that are not part of a command's JSON output. */
+void ctl_siblings_trim(json_t *bridge);
+
 /*
  * Call `show` once. With --all it has ctl->bridges; those that could not be asked are named afterwards, and the exit code
  * is APP_DIFFERENT.

@@ -257,6 +257,19 @@ retire_card(struct peering *peer, const char *name)
     }
 }
 
+/* A link's name may differ from its federation. `federation` stays as it is if the removed link cannot be read. */
+static void
+read_removed_federation(const struct peering *peer, const char *name, struct reason *federation)
+{
+    struct yaml_doc *doc = peering_load_removed_link(peer, name);
+    const struct yaml_node *value =
+        yaml_find(doc == NULL ? NULL : yaml_doc_root(doc), "federation");
+    if (value != NULL && value->kind == YAML_SCALAR) {
+        reason_set(federation, "%s", value->text);
+    }
+    yaml_doc_free(doc);
+}
+
 int
 peering_remove(struct peering *peer)
 {
@@ -291,7 +304,11 @@ peering_remove(struct peering *peer)
     }
     struct ctl_local local;
     struct ctl_block block = { .verb = "disable", .link = name, .may_be_absent = true };
-    reason_set(&block.federation, "%s", link == NULL ? "" : link->federation);
+    if (link != NULL) {
+        reason_set(&block.federation, "%s", link->federation);
+    } else {
+        read_removed_federation(peer, name, &block.federation);
+    }
     int code = peer->files_only ? APP_OK : APP_DIFFERENT;
     if (result == PEERING_RELOADED) {
         bool asks = !peer->files_only && ctl_local_init(&local, peer->ctl, &peer->config->admin);
@@ -299,9 +316,7 @@ peering_remove(struct peering *peer)
                : ctl_block_apply(&local.ctl, &block) ? ctl_block_report(&local.ctl, &block, output)
                                                      : APP_FAILED;
     } else if (peer->ctl->all) {
-        (void)fprintf(stderr,
-            "%s: no sibling was asked; on one of them, run mpregctl link disable %s --all\n",
-            peer->ctl->program, name);
+        ctl_block_warn_unconfirmed(peer->ctl, name);
     }
     peering_print_siblings(peer);
     ctl_print_json(peer->ctl->json && code != APP_FAILED ? json_incref(output) : NULL);

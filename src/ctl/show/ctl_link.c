@@ -110,11 +110,17 @@ change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **outpu
     }
     reason_set(&block->federation, "%s", ctl_text(find_link(links, block->link), "federation"));
     bool is_applied = links != NULL && ctl_block_apply(ctl, block);
+    if (links == NULL && strcmp(block->verb, "disable") == 0) {
+        ctl_block_warn_unconfirmed(ctl, block->link);
+    }
     json_decref(links);
     if (!is_applied) {
         return APP_FAILED;
     }
     *output = report_link(ctl, block);
+    if (*output == NULL && block->federation.text[0] != '\0') {
+        ctl_warn(ctl, "this bridge has made the change; only its link's state could not be read");
+    }
     int code = ctl_block_report(ctl, block, *output);
     return *output == NULL ? APP_FAILED : code;
 }
