@@ -377,13 +377,37 @@ class Blocks(BlocksCase):
         self.assertNotIn(NOT_CONFIRMED, second.ctl("link enable eu --all", 2) + second.ctl("link disable eu --all", 2))
         self.eu.await_far()
 
-    def test_a_repeated_removal_blocks_the_federation_and_not_the_links_name(self):
+    def rename_link_to_europe(self):
         for name, key in (("peers/eu.yaml", "name"), ("peers/eu.d/policy.yaml", "links?")):
             self.world.write(f"us-1/{name}", re.sub(fr"({key}: \[?)eu\b", r"\1europe", self.us.read(name)))
         self.us.ctl("reload")
+
+    def test_a_repeated_removal_blocks_the_federation_and_not_the_links_name(self):
+        self.rename_link_to_europe()
         self.us.ctl("peer remove europe")
         self.us.ctl("peer remove europe --all")
         self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_a_withdrawn_invitation_does_not_block_the_partner_of_an_earlier_link(self):
+        self.rename_link_to_europe()
+        self.us.ctl("peer remove europe")
+        self.us.ctl("peer invite europe --out ../second-invitation")
+        self.us.ctl("peer remove europe --all")
+        self.assertEqual(blocked_partners(self.us), {"europe"})
+
+    def test_advice_names_the_federation_where_siblings_have_other_link_names(self):
+        self.start_second()
+        self.rename_link_to_europe()
+        self.assertIn("for all bridges: mpregctl link disable eu --all", self.us.ctl("peer remove europe"))
+        self.us.kill()
+        self.assertIn("mpregctl link disable eu --all on a sibling", self.us.ctl("peer remove europe --all", 2))
+
+    def test_a_refused_block_says_that_the_partner_may_still_be_served(self):
+        self.rename_link_to_europe()
+        self.world.write("wrong-token", "0" * 64)
+        for command in ("link disable eu", "link disable europe", "peer remove europe"):
+            self.assertIn(NOT_CONFIRMED, self.us.ctl(f"{command} --all --token-file ../wrong-token", 1))
+        self.assertEqual(blocked_partners(self.us), set())
 
     def test_the_json_of_a_block_has_no_findings_from_before_it(self):
         self.start_second()

@@ -9,6 +9,9 @@
 
 #include "ctl/common/ctl_siblings.h"
 
+/* The error with which bridges since 0.4.0 list a sibling that has no sibling channel. */
+#define SIBLING_TOO_OLD "its version is older than 0.4.0"
+
 /* NULL: no memory. */
 static json_t *
 describe_author(void)
@@ -42,6 +45,13 @@ static bool
 is_resolved(const struct ctl_block *block)
 {
     return block->federation.text[0] != '\0';
+}
+
+/* The name that works on any bridge: siblings may have other names for the link. */
+static const char *
+shared_name(const struct ctl_block *block)
+{
+    return is_resolved(block) ? block->federation.text : block->link;
 }
 
 static json_t *
@@ -155,12 +165,14 @@ block_here(const struct ctl *ctl, const struct ctl_block *block)
 }
 
 void
-ctl_block_warn_unconfirmed(const struct ctl *ctl, const char *link)
+ctl_block_warn_unconfirmed(const struct ctl *ctl, const struct ctl_block *block)
 {
     ctl_warn(ctl,
         "no bridge has confirmed a block, so %s may still be served; if this bridge is down, run "
-        "mpregctl link disable %s --all on a sibling",
-        link, link);
+        "mpregctl link disable %s --all on a sibling%s",
+        shared_name(block), shared_name(block),
+        is_resolved(block) ? ""
+                           : ", with the partner's federation if its link has another name there");
 }
 
 bool
@@ -170,24 +182,25 @@ ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
     asking.quiet = !ctl->all; /* older bridges lack the route */
     bool begins_here = ctl->all && disables(block) && is_resolved(block);
     json_t *here = begins_here ? block_here(ctl, block) : NULL;
+    bool is_blocked_here = here != NULL;
     block->bridges = begins_here && here == NULL ? NULL : ctl_siblings_list(&asking);
     bool is_done = (block->bridges != NULL || !ctl->all) && resolve_federation(ctl, block);
     bool changes = ctl->all && is_resolved(block);
-    if (here != NULL && block->bridges == NULL) {
-        ctl_warn(ctl,
-            "%s is blocked on this bridge, but its siblings were not asked and may still serve it; "
-            "run mpregctl link disable %s --all, on a sibling if this bridge is down",
-            block->federation.text, block->federation.text);
-    } else if (ctl->all && disables(block) &&
-               (block->bridges == NULL || has_error(json_array_get(block->bridges, 0)))) {
-        ctl_block_warn_unconfirmed(ctl, block->link);
-    }
     if (here != NULL) {
         (void)json_array_set_new(block->bridges, 0, here);
     }
     for (size_t i = begins_here; is_done && changes && i < json_array_size(block->bridges); i++) {
         change_bridge(ctl, block, json_array_get(block->bridges, i));
         is_done = !has_error(json_array_get(block->bridges, 0));
+    }
+    if (is_blocked_here && block->bridges == NULL) {
+        ctl_warn(ctl,
+            "%s is blocked on this bridge, but its siblings were not asked and may still serve it; "
+            "run mpregctl link disable %s --all, on a sibling if this bridge is down",
+            block->federation.text, block->federation.text);
+    } else if (ctl->all && disables(block) &&
+               (block->bridges == NULL || has_error(json_array_get(block->bridges, 0)))) {
+        ctl_block_warn_unconfirmed(ctl, block);
     }
     if (!is_done) {
         json_decref(block->bridges);
@@ -201,14 +214,18 @@ static void
 print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge)
 {
     ctl_print_line("sibling %s cannot be asked, and may %s %s: %s", ctl_text(bridge, "bridge"),
-        disables(block) ? "still serve" : "still block",
-        is_resolved(block) ? block->federation.text : block->link, ctl_text(bridge, "error"));
-    if (ctl->all && is_resolved(block)) {
-        ctl_print_line("    %s",
-            ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")
-                ? "It learns of this from its siblings. If its version is 0.4.0 or older, "
-                  "repeat this command when it is back."
-                : "Repeat this command as soon as it answers.");
+        disables(block) ? "still serve" : "still block", shared_name(block),
+        ctl_text(bridge, "error"));
+    if (!ctl->all || !is_resolved(block)) {
+        return;
+    }
+    if (ctl_is(bridge, "error", SIBLING_TOO_OLD)) {
+        ctl_print_line("    Run mpregctl link %s on that bridge, without --all.", block->verb);
+    } else if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+        ctl_print_line("    It learns of this from its siblings. If its version is 0.4.0, repeat "
+                       "this command when it is back.");
+    } else {
+        ctl_print_line("    Repeat this command as soon as it answers.");
     }
 }
 
@@ -252,7 +269,7 @@ print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t
         print_change(block, bridge);
     } else if (partner_on(bridge, block) != NULL && ctl_flag(bridge, "serves") == disables(block)) {
         ctl_print_line("sibling %s still %s %s; for all bridges: mpregctl link %s %s --all", name,
-            deed, block->federation.text, block->verb, block->link);
+            deed, block->federation.text, block->verb, shared_name(block));
     } else if (partner_on(bridge, block) != NULL) {
         ctl_print_line("sibling %s %s %s", name, deed, block->federation.text);
     }

@@ -23,8 +23,8 @@ struct ctl_block {
  */
 MUST_CHECK bool ctl_block_apply(const struct ctl *ctl, struct ctl_block *block);
 
-/* For a command with --all that was to block the partner of `link`, and has failed before any bridge confirmed that. */
-void ctl_block_warn_unconfirmed(const struct ctl *ctl, const char *link);
+/* For a command with --all that was to block the partner, and has failed before any bridge confirmed that. */
+void ctl_block_warn_unconfirmed(const struct ctl *ctl, const struct ctl_block *block);
 
 /* Print a line for each sibling, or add "siblings" to `output` with -o json. Frees `bridges`, and returns the exit code. */
 int ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output);

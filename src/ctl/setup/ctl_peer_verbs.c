@@ -285,12 +285,21 @@ peering_remove(struct peering *peer)
     peering_load_partner(peer, name);
     /* A repeated removal reloads too: the first one may not have reached the bridge. */
     bool is_repeat = peer->pending == NULL && exists(peer, name, PEERING_REMOVED_LINK);
+    struct ctl_block block = { .verb = "disable", .link = name, .may_be_absent = true };
+    if (link != NULL) {
+        reason_set(&block.federation, "%s", link->federation);
+    } else if (is_repeat) {
+        read_removed_federation(peer, name, &block.federation);
+    }
     enum peering_reload result = link != NULL ? remove_link(peer, link)
                                  : is_repeat  ? peering_apply(peer)
                                               : PEERING_RELOADED;
     if (result == PEERING_REFUSED) {
         (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s --all\n",
             peer->ctl->program, name);
+        if (peer->ctl->all) {
+            ctl_block_warn_unconfirmed(peer->ctl, &block);
+        }
         return APP_FAILED;
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
@@ -303,12 +312,6 @@ peering_remove(struct peering *peer)
             peering_effect_text(peer, result));
     }
     struct ctl_local local;
-    struct ctl_block block = { .verb = "disable", .link = name, .may_be_absent = true };
-    if (link != NULL) {
-        reason_set(&block.federation, "%s", link->federation);
-    } else {
-        read_removed_federation(peer, name, &block.federation);
-    }
     int code = peer->files_only ? APP_OK : APP_DIFFERENT;
     if (result == PEERING_RELOADED) {
         bool asks = !peer->files_only && ctl_local_init(&local, peer->ctl, &peer->config->admin);
@@ -316,7 +319,7 @@ peering_remove(struct peering *peer)
                : ctl_block_apply(&local.ctl, &block) ? ctl_block_report(&local.ctl, &block, output)
                                                      : APP_FAILED;
     } else if (peer->ctl->all) {
-        ctl_block_warn_unconfirmed(peer->ctl, name);
+        ctl_block_warn_unconfirmed(peer->ctl, &block);
     }
     peering_print_siblings(peer);
     ctl_print_json(peer->ctl->json && code != APP_FAILED ? json_incref(output) : NULL);

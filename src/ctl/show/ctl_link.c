@@ -111,7 +111,7 @@ change_everywhere(const struct ctl *ctl, struct ctl_block *block, json_t **outpu
     reason_set(&block->federation, "%s", ctl_text(find_link(links, block->link), "federation"));
     bool is_applied = links != NULL && ctl_block_apply(ctl, block);
     if (links == NULL && strcmp(block->verb, "disable") == 0) {
-        ctl_block_warn_unconfirmed(ctl, block->link);
+        ctl_block_warn_unconfirmed(ctl, block);
     }
     json_decref(links);
     if (!is_applied) {
