@@ -398,7 +398,10 @@ class Blocks(BlocksCase):
     def test_advice_names_the_federation_where_siblings_have_other_link_names(self):
         self.start_second()
         self.rename_link_to_europe()
+        self.assertIn("for all bridges: mpregctl link disable europe --all", self.us.ctl("link disable europe"))
         self.assertIn("for all bridges: mpregctl link disable eu --all", self.us.ctl("peer remove europe"))
+        self.world.write("wrong-token", "0" * 64)
+        self.assertIn("at once: mpregctl link disable eu --all", self.us.ctl("peer remove europe --token-file ../wrong-token", 1))
         self.us.kill()
         self.assertIn("mpregctl link disable eu --all on a sibling", self.us.ctl("peer remove europe --all", 2))
 

@@ -523,5 +523,5 @@ class OlderSiblingTest(SiblingsCase):
         with ws_member(self.world, capabilities=["mpreg-bridge"]) as (url, _):
             await_that("it is listed", lambda: self.world.errors(self.world.one).get(url) == "its version is older than 0.4.0")
             said = self.ctl(2, "link", "disable", "eu", "--all")
-        self.assertIn("Run mpregctl link disable on that bridge, without --all", said)
+        self.assertIn("Run mpregctl link disable on that bridge, with its name for the link and without --all", said)
         self.assertNotIn("It learns of this", said)

@@ -47,7 +47,7 @@ is_resolved(const struct ctl_block *block)
     return block->federation.text[0] != '\0';
 }
 
-/* The name that works on any bridge: siblings may have other names for the link. */
+/* The name to use on a sibling, which may have another name for the link. */
 static const char *
 shared_name(const struct ctl_block *block)
 {
@@ -220,10 +220,13 @@ print_failure(const struct ctl *ctl, const struct ctl_block *block, const json_t
         return;
     }
     if (ctl_is(bridge, "error", SIBLING_TOO_OLD)) {
-        ctl_print_line("    Run mpregctl link %s on that bridge, without --all.", block->verb);
+        ctl_print_line("    Run mpregctl link %s on that bridge, with its name for the link and "
+                       "without --all.",
+            block->verb);
     } else if (ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
-        ctl_print_line("    It learns of this from its siblings. If its version is 0.4.0, repeat "
-                       "this command when it is back.");
+        ctl_print_line("    It learns of this from its siblings, unless its version is 0.4.0 or "
+                       "older. In that case, %s the link on it when it is back.",
+            block->verb);
     } else {
         ctl_print_line("    Repeat this command as soon as it answers.");
     }
@@ -258,6 +261,15 @@ print_change(const struct ctl_block *block, const json_t *bridge)
     }
 }
 
+/* The name to use on this bridge: that of the link, unless the link has been removed. */
+static const char *
+local_name(const struct ctl_block *block)
+{
+    const json_t *links =
+        json_object_get(partner_on(json_array_get(block->bridges, 0), block), "links");
+    return json_object_size(links) > 0 ? block->link : shared_name(block);
+}
+
 static void
 print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t *bridge)
 {
@@ -269,7 +281,7 @@ print_sibling(const struct ctl *ctl, const struct ctl_block *block, const json_t
         print_change(block, bridge);
     } else if (partner_on(bridge, block) != NULL && ctl_flag(bridge, "serves") == disables(block)) {
         ctl_print_line("sibling %s still %s %s; for all bridges: mpregctl link %s %s --all", name,
-            deed, block->federation.text, block->verb, shared_name(block));
+            deed, block->federation.text, block->verb, local_name(block));
     } else if (partner_on(bridge, block) != NULL) {
         ctl_print_line("sibling %s %s %s", name, deed, block->federation.text);
     }

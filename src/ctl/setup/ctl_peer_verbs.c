@@ -296,7 +296,8 @@ peering_remove(struct peering *peer)
                                               : PEERING_RELOADED;
     if (result == PEERING_REFUSED) {
         (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s --all\n",
-            peer->ctl->program, name);
+            peer->ctl->program,
+            link != NULL || block.federation.text[0] == '\0' ? name : block.federation.text);
         if (peer->ctl->all) {
             ctl_block_warn_unconfirmed(peer->ctl, &block);
         }
