@@ -392,8 +392,19 @@ class Blocks(BlocksCase):
         self.rename_link_to_europe()
         self.us.ctl("peer remove europe")
         self.us.ctl("peer invite europe --out ../second-invitation")
-        self.us.ctl("peer remove europe --all")
-        self.assertEqual(blocked_partners(self.us), {"europe"})
+        for _ in range(2):
+            self.us.ctl("peer remove europe --all")
+            self.assertEqual(blocked_partners(self.us), {"europe"})
+
+    def test_a_withdrawn_invitation_does_not_block_the_partner_of_a_siblings_link(self):
+        self.rename_link_to_europe()
+        second = self.start_second()
+        self.us.ctl("peer remove europe")
+        self.us.ctl("peer invite europe --out ../second-invitation")
+        for _ in range(2):
+            self.us.ctl("peer remove europe --all")
+            self.assertEqual(blocked_partners(second), {"europe"})
+        self.assertEqual(second.link("europe")["state"], "up")
 
     def test_advice_names_the_federation_where_siblings_have_other_link_names(self):
         self.start_second()

@@ -238,9 +238,9 @@ remove_link(const struct peering *peer, const struct config_link *link)
     return result;
 }
 
-/* Note the partner's file in the record, so that accept refuses it from now on. */
+/* Note the partner's file in the record, so that accept refuses it from now on, and the federation for a repeated removal. */
 static void
-retire_card(struct peering *peer, const char *name)
+record_removal(struct peering *peer, const char *name, const char *federation)
 {
     const json_t *far = json_object_get(peer->record, "far");
     /* An invitation without an id cannot be told from the partner's next one. */
@@ -251,23 +251,21 @@ retire_card(struct peering *peer, const char *name)
     (void)json_object_del(peer->record, "invited");
     /* The serial stays, so that the last update is refused as old. */
     (void)json_object_del(json_object_get(peer->record, "update"), "id");
-    if (json_object_del(peer->record, "far") == 0 &&
-        !peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record)) {
+    (void)json_object_set_new(peer->record, "removed_federation", json_string(federation));
+    bool had_card = json_object_del(peer->record, "far") == 0;
+    if (!peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record) &&
+        had_card) {
         ctl_warn(peer->ctl, "the old invitation of %s can still be accepted", name);
     }
 }
 
-/* A link's name may differ from its federation. `federation` stays as it is if the removed link cannot be read. */
-static void
-read_removed_federation(const struct peering *peer, const char *name, struct reason *federation)
+/* A link's name may differ from its federation; an invitation's cannot. Empty: a repeat, and the record does not say. */
+static const char *
+federation_to_remove(const struct peering *peer, const struct config_link *link)
 {
-    struct yaml_doc *doc = peering_load_removed_link(peer, name);
-    const struct yaml_node *value =
-        yaml_find(doc == NULL ? NULL : yaml_doc_root(doc), "federation");
-    if (value != NULL && value->kind == YAML_SCALAR) {
-        reason_set(federation, "%s", value->text);
-    }
-    yaml_doc_free(doc);
+    return link != NULL            ? link->federation
+           : peer->pending != NULL ? peer->argument
+                                   : ctl_text(peer->record, "removed_federation");
 }
 
 int
@@ -286,11 +284,7 @@ peering_remove(struct peering *peer)
     /* A repeated removal reloads too: the first one may not have reached the bridge. */
     bool is_repeat = peer->pending == NULL && exists(peer, name, PEERING_REMOVED_LINK);
     struct ctl_block block = { .verb = "disable", .link = name, .may_be_absent = true };
-    if (link != NULL) {
-        reason_set(&block.federation, "%s", link->federation);
-    } else if (is_repeat) {
-        read_removed_federation(peer, name, &block.federation);
-    }
+    reason_set(&block.federation, "%s", federation_to_remove(peer, link));
     enum peering_reload result = link != NULL ? remove_link(peer, link)
                                  : is_repeat  ? peering_apply(peer)
                                               : PEERING_RELOADED;
@@ -305,7 +299,7 @@ peering_remove(struct peering *peer)
     }
     (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
     (void)unlink(peering_path(peer, name, PEERING_SENT_UPDATE).text);
-    retire_card(peer, name);
+    record_removal(peer, name, block.federation.text);
     json_t *output =
         json_pack("{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED);
     if (!peer->ctl->json) {
