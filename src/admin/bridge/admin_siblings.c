@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/common/expected_siblings.h"
 #include "config/config_bridge.h"
 
 #define ROUND_NS (5 * SEC_NS)
@@ -219,7 +220,7 @@ find_obstacle(const struct admin_bridge *admin, const json_t *entry)
     node = node != NULL && node->described ? node : NULL;
     if (node != NULL &&
         !text_list_has(&node->descriptor.capabilities, SPAN(CONFIG_CAPABILITY_SIBLINGS))) {
-        return "its version is older than 0.4.0";
+        return SIBLING_TOO_OLD;
     }
     return node == NULL && !is_proven(entry) ? "it has left the cluster"
            : admin->tls == NULL              ? "this bridge has no certificate"

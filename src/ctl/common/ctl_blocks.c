@@ -9,9 +9,6 @@
 
 #include "ctl/common/ctl_siblings.h"
 
-/* The error with which bridges since 0.4.0 list a sibling that has no sibling channel. */
-#define SIBLING_TOO_OLD "its version is older than 0.4.0"
-
 /* NULL: no memory. */
 static json_t *
 describe_author(void)
@@ -305,8 +302,7 @@ warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
     if (!is_shared) {
         ctl_warn(ctl,
             "no newer bridge has confirmed the block, so a bridge that is added later may serve "
-            "%s; "
-            "repeat this command after you have upgraded this bridge",
+            "%s; repeat this command after you have upgraded this bridge",
             block->federation.text);
     }
 }
