@@ -6,6 +6,7 @@ BLOCK_SEEDS="7 8" runs other seeds of the model.
 import copy
 import dataclasses
 import itertools
+import json
 import os
 import random
 import re
@@ -387,6 +388,22 @@ class Blocks(BlocksCase):
         self.us.ctl("peer remove europe")
         self.us.ctl("peer remove europe --all")
         self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_a_repeated_removal_needs_only_the_removed_link(self):
+        """0.4.0 notes nothing else about a removal."""
+        self.rename_link_to_europe()
+        self.us.ctl("peer remove europe")
+        self.us.shell("rm -f peers/europe.d/exchange.json")
+        self.us.ctl("peer remove europe --all")
+        self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_an_invitation_that_cannot_be_removed_is_not_reported_as_withdrawn(self):
+        self.us.ctl("peer invite ap --out ../second-invitation")
+        os.chmod(self.us.path("peers/ap.d"), 0o555)
+        self.addCleanup(os.chmod, self.us.path("peers/ap.d"), 0o755)
+        as_owner = "setpriv --bounding-set=-dac_override --inh-caps=-dac_override" if os.geteuid() == 0 else ""
+        self.assertIn("the invitation is still open", json.loads(self.us.shell(f"{as_owner} mpregctl peer remove ap -o json", 1))["error"])
+        self.assertRegex(self.us.ctl("peer list"), r"ap +invited")
 
     def test_a_withdrawn_invitation_does_not_block_the_partner_of_an_earlier_link(self):
         self.rename_link_to_europe()

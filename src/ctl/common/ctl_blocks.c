@@ -264,7 +264,7 @@ local_name(const struct ctl_block *block)
 {
     const json_t *links =
         json_object_get(partner_on(json_array_get(block->bridges, 0), block), "links");
-    return json_object_size(links) > 0 ? block->link : shared_name(block);
+    return json_object_get(links, block->link) != NULL ? block->link : shared_name(block);
 }
 
 static void

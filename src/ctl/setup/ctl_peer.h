@@ -148,7 +148,7 @@ struct ctl_path peering_path(const struct peering *peer, const char *name, const
 /*
  * The last completed exchange. `own` and `far`: the cards. `options`: those of accept. `invited`: PEERING_PENDING at that time.
  * `written`: the generated policy and link keys, to recognize edits. `removed`: codes of the files of ended partnerships.
- * `update`: the last update that was accepted. `removed_federation`: whom the last `peer remove` of this name meant.
+ * `update`: the last update that was accepted. `withdrawn`: the last `peer remove` withdrew an invitation, and removed no link.
  */
 #define PEERING_RECORD ".d/exchange.json"
 
@@ -158,6 +158,9 @@ struct ctl_path peering_path(const struct peering *peer, const char *name, const
 
 /* Set peer->pending and peer->record. */
 void peering_load_partner(struct peering *peer, const char *name);
+
+/* The link that `peer remove` has set aside, for yaml_doc_free(). NULL: there is none, or it is not valid YAML. */
+MUST_CHECK struct yaml_doc *peering_load_removed_link(const struct peering *peer, const char *name);
 
 /* A file or a buffer as a JSON string, for json_decref(). NULL, and nothing is reported: errno says why. */
 MUST_CHECK json_t *peering_read_text(struct peering *peer, const char *path);

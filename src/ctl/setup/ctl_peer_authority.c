@@ -20,8 +20,7 @@ read_removed_link(const struct peering *peer, const char *far, struct own_files 
 {
     static struct yaml_errors errors;
     yaml_errors_init(&errors);
-    struct yaml_doc *doc = yaml_load_file(
-        peering_path(peer, far, PEERING_REMOVED_LINK).text, &yaml_process_environment, &errors);
+    struct yaml_doc *doc = peering_load_removed_link(peer, far);
     const struct yaml_node *link = doc == NULL ? NULL : yaml_doc_root(doc);
     const struct yaml_node *cert = yaml_find(link, "cert_file");
     const struct yaml_node *key = yaml_find(link, "key_file");

@@ -52,6 +52,17 @@ peering_load_partner(struct peering *peer, const char *name)
     json_decref(record);
 }
 
+struct yaml_doc *
+peering_load_removed_link(const struct peering *peer, const char *name)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_file(
+        peering_path(peer, name, PEERING_REMOVED_LINK).text, &yaml_process_environment, &errors);
+    yaml_errors_destroy(&errors);
+    return doc;
+}
+
 json_t *
 peering_read_text(struct peering *peer, const char *path)
 {

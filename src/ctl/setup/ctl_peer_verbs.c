@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_verbs.c - invite, list, remove, and what the verbs share. A link's file stays only if the bridge can use the result. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -238,9 +239,9 @@ remove_link(const struct peering *peer, const struct config_link *link)
     return result;
 }
 
-/* Note the partner's file in the record, so that accept refuses it from now on, and the federation for a repeated removal. */
+/* Note the partner's file in the record, so that accept refuses it from now on, and whether this is a withdrawal. */
 static void
-record_removal(struct peering *peer, const char *name, const char *federation)
+record_removal(struct peering *peer, const char *name, bool is_withdrawal)
 {
     const json_t *far = json_object_get(peer->record, "far");
     /* An invitation without an id cannot be told from the partner's next one. */
@@ -251,21 +252,27 @@ record_removal(struct peering *peer, const char *name, const char *federation)
     (void)json_object_del(peer->record, "invited");
     /* The serial stays, so that the last update is refused as old. */
     (void)json_object_del(json_object_get(peer->record, "update"), "id");
-    (void)json_object_set_new(peer->record, "removed_federation", json_string(federation));
+    bool is_changed = is_withdrawal != ctl_flag(peer->record, "withdrawn");
+    (void)json_object_set_new(peer->record, "withdrawn", json_boolean(is_withdrawal));
     bool had_card = json_object_del(peer->record, "far") == 0;
-    if (!peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record) &&
+    if ((had_card || is_changed) &&
+        !peering_write_json(peer, peering_path(peer, name, PEERING_RECORD).text, peer->record) &&
         had_card) {
         ctl_warn(peer->ctl, "the old invitation of %s can still be accepted", name);
     }
 }
 
-/* A link's name may differ from its federation; an invitation's cannot. Empty: a repeat, and the record does not say. */
-static const char *
-federation_to_remove(const struct peering *peer, const struct config_link *link)
+/* A link's name may differ from its federation. `federation` stays as it is if the removed link cannot be read. */
+static void
+read_removed_federation(const struct peering *peer, const char *name, struct reason *federation)
 {
-    return link != NULL            ? link->federation
-           : peer->pending != NULL ? peer->argument
-                                   : ctl_text(peer->record, "removed_federation");
+    struct yaml_doc *doc = peering_load_removed_link(peer, name);
+    const struct yaml_node *value =
+        yaml_find(doc == NULL ? NULL : yaml_doc_root(doc), "federation");
+    if (value != NULL && value->kind == YAML_SCALAR) {
+        reason_set(federation, "%s", value->text);
+    }
+    yaml_doc_free(doc);
 }
 
 int
@@ -283,8 +290,17 @@ peering_remove(struct peering *peer)
     peering_load_partner(peer, name);
     /* A repeated removal reloads too: the first one may not have reached the bridge. */
     bool is_repeat = peer->pending == NULL && exists(peer, name, PEERING_REMOVED_LINK);
+    /* An invitation is named after its federation, whatever an earlier link of that name led to. */
+    bool is_withdrawal =
+        link == NULL && (peer->pending != NULL || ctl_flag(peer->record, "withdrawn"));
     struct ctl_block block = { .verb = "disable", .link = name, .may_be_absent = true };
-    reason_set(&block.federation, "%s", federation_to_remove(peer, link));
+    if (link != NULL) {
+        reason_set(&block.federation, "%s", link->federation);
+    } else if (is_withdrawal) {
+        reason_set(&block.federation, "%s", name);
+    } else if (is_repeat) {
+        read_removed_federation(peer, name, &block.federation);
+    }
     enum peering_reload result = link != NULL ? remove_link(peer, link)
                                  : is_repeat  ? peering_apply(peer)
                                               : PEERING_RELOADED;
@@ -297,9 +313,13 @@ peering_remove(struct peering *peer)
         }
         return APP_FAILED;
     }
-    (void)unlink(peering_path(peer, name, PEERING_PENDING).text);
+    const struct ctl_path invitation = peering_path(peer, name, PEERING_PENDING);
+    if (unlink(invitation.text) != 0 && link == NULL && peer->pending != NULL) {
+        return ctl_fail(peer->ctl, "cannot remove '%s': %s; the invitation is still open",
+            invitation.text, strerror(errno));
+    }
     (void)unlink(peering_path(peer, name, PEERING_SENT_UPDATE).text);
-    record_removal(peer, name, block.federation.text);
+    record_removal(peer, name, is_withdrawal);
     json_t *output =
         json_pack("{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED);
     if (!peer->ctl->json) {
