@@ -57,6 +57,11 @@ function(profile_train library pattern)
     target_link_libraries(profile_training PRIVATE ${counting})
     add_dependencies(${library} profile)
 
+    # The training needs the system libraries of the trained code. The project's own libraries are built after it.
+    get_target_property(dependencies ${library} LINK_LIBRARIES)
+    list(FILTER dependencies INCLUDE REGEX "::")
+    target_link_libraries(profile_training PRIVATE ${dependencies})
+
     # The empty stamp is included so that new counts compile the source again.
     set(use ${profile_use_options} -include "${profile_stamp}")
     foreach(source IN LISTS sources)
