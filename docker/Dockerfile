@@ -21,7 +21,8 @@ COPY src src
 COPY tests/bench/training tests/bench/training
 COPY tests/support tests/support
 COPY tools/layers.txt tools/layers.txt
-RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF \
+# The compile commands are those of the Debian packages; tests/package/image_build.py checks that.
+RUN cmake --preset release -DMPREG_PROFILE=ON -DBUILD_TESTING=OFF -DCMAKE_COMPILE_WARNING_AS_ERROR=OFF \
     && cmake --build --preset release -j "$(nproc)" \
     && DESTDIR=/image cmake --install build --prefix /usr/local --strip
 
@@ -40,7 +41,7 @@ COPY docker/entrypoint docker/healthcheck /usr/local/lib/mpreg/
 
 # A release passes the commit as REVISION, and the repository's address as SOURCE.
 ARG BASE
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 ARG REVISION=""
 ARG SOURCE=""
 LABEL org.opencontainers.image.title="mpreg-bridge" \

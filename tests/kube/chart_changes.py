@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""chart_changes.py - what the chart renders for a folder that changes: merged values, `kubectl apply`, and the values of 0.4.0."""
+"""chart_changes.py - what the chart renders for a folder that changes: merged values, `kubectl apply`, and the values of earlier releases."""
 import json
 import pathlib
 import re
@@ -139,15 +139,23 @@ class Changes(ChartCase):
             variables = bridge_pod(self.render(f"--set node.enabled=true{options}"))["spec"]["containers"][0]["env"]
             self.assertEqual([item["value"] for item in variables if item["name"] == "MPREG_FALLBACK_DIR"], [folder])
 
-    def test_a_release_of_0_4_0_can_be_upgraded_with_its_values(self):
-        """--reuse-values also keeps the defaults of the old chart, so a copy of this chart gets its values.yaml."""
-        if attempt(f"mkdir old; git -c safe.directory='*' -C {ROOT} archive c670eda deploy | tar -x -C old").returncode != 0:
+    def check_upgrade(self, commit):
+        """Returns the objects that an upgrade from that release removes.
+
+        --reuse-values also keeps the defaults of the old chart, so a copy of this chart gets its values.yaml."""
+        if attempt(f"mkdir old; git -c safe.directory='*' -C {ROOT} archive {commit} deploy | tar -x -C old").returncode != 0:
             self.skipTest("the history is missing")
-        sh(f"cp {ROOT}/tests/released/stored/c670eda/oc-values.yaml before; cp -RL {CHART} new; cp old/deploy/helm/values.yaml new")
+        sh(f"cp {ROOT}/tests/released/stored/{commit}/oc-values.yaml before; cp -RL {CHART} new; cp old/deploy/helm/values.yaml new")
         options = "-f before --set node.enabled=true,node.image=own,monitoring.serviceMonitor=true"
         old, new = self.parse(f"helm template us old/deploy/helm {options} --is-upgrade"), self.parse(f"helm template us new {options} --is-upgrade")
         self.assertEqual(new, self.parse(f"helm template us {CHART} {options} --is-upgrade"))
-        self.assertEqual(sorted(name.rpartition("-")[0] for _, name in old.keys() - new.keys()), ["us", "us-issue"])
         fixed = [json.dumps({key: value for key, value in objects["StatefulSet", "us"]["spec"].items() if key != "template"}) for objects in (old, new)]
         self.assertEqual(*fixed)
         self.assertEqual(*(pod_of(objects["StatefulSet", "us-node"]) for objects in (old, new)))
+        return old.keys() - new.keys()
+
+    def test_a_release_of_0_4_0_can_be_upgraded_with_its_values(self):
+        self.assertEqual(sorted(name.rpartition("-")[0] for _, name in self.check_upgrade("c670eda")), ["us", "us-issue"])
+
+    def test_a_release_of_0_5_0_can_be_upgraded_with_its_values(self):
+        self.assertLessEqual({kind for kind, _ in self.check_upgrade("4b12625")}, {"Job", "Pod"})

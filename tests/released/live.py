@@ -18,6 +18,7 @@ import wire
 from commandline import knows
 from place import EU_POLICY, TOKEN, US_POLICY, Place
 from record import Items
+from test_siblings import Siblings
 from topic_world import TopicWorld
 from world import PATIENCE_SECONDS, await_that, free_port, program
 
@@ -25,7 +26,7 @@ from world import PATIENCE_SECONDS, await_that, free_port, program
 NAMES = ("connections", "isolation_rejects", "results", "prunes", "rejects", "reloads", "trust")
 MONITORING_NAMES = ("transport_health_snapshots", "cluster_details", "connections_by_cluster", "clusters")
 # Labels whose values are the user's, or the version's.
-FREE_LABELS = {"link", "function", "port", "rule", "policy", "version"}
+FREE_LABELS = {"link", "function", "port", "rule", "policy", "version", "subject"}
 # How long a state may take to come; a step that waits in vain fails alone.
 STATE_SECONDS = 15
 POLICY_PAGES = ("/v1/policy", "/v1/policy/versions", "/v1/policy/differences", "/v1/policy/stats")
@@ -233,6 +234,20 @@ class Story:
         self.ctl(0, "backup", "oc-2.bundle", "--sibling", "oc-2", "--config", "oc/bridge.yaml", subject="backup FILE --sibling NAME")
         self.ctl(0, "restore", "oc.backup", "--config", "restored/bridge.yaml", subject="restore FILE")
         self.ctl(0, "restore", "oc-2.bundle", "--address", "127.0.4.2", "--config", "oc-2/bridge.yaml", subject="restore FILE", when="a sibling's")
+
+    def step_blocks(self):
+        """Blocks of the federation came with 0.5.0. They get two federations of their own."""
+        if "blocked_partners" not in self.place.us_bridge.get_json("/v1/status"):
+            return
+        with contextlib.closing(Siblings()) as world:
+            await_that("the siblings have met", lambda: len(world.one.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
+            for verb, state in (("disable", "disabled"), ("enable", "up")):
+                done = world.run(world.one, "link", verb, "eu", "--all", "-o", "json")
+                self.mpregctl.see(f"mpregctl link {verb} eu --all: exit code", done.returncode)
+                self.mpregctl.see_fields(f"mpregctl link {verb} --all -o json", json.loads(done.stdout), NAMES)
+                world.two.await_link("europe", state)
+                if verb == "disable":
+                    self.admin.see_fields("mpreg-bridge GET /v1/status", {"blocked_partners": world.one.get_json("/v1/status")["blocked_partners"]})
 
     def step_topics_and_services(self):
         """Verbs, pages and metrics that came with 0.4.0, in two federations of their own."""

@@ -7,12 +7,16 @@ policy and usage, af with a disabled link, and ap with an open invitation. sa co
 From 0.4.0 on, us also exports topics and services to eu. The folder then has a backup of us, the bundle for its sibling us-2, an update
 for eu that announces that sibling, and the chart's values for a federation oc.
 
+From 0.5.0 on, us has blocked the partner me, and has removed the partner nz with a block. us-fallback has the last good files of us.
+
 Certificates and usage records expire, so the programs run with their wall clock set to an hour after the recording.
 """
 import contextlib
 import fcntl
+import hashlib
 import json
 import os
+import re
 import shutil
 import struct
 import subprocess
@@ -39,6 +43,9 @@ from world import (
 STORED = Path(__file__).resolve().parent / "stored"
 ADDRESSES = {name: f"127.0.3.{number}" for number, name in enumerate(("us", "eu", "af", "ap", "sa"), 1)}
 SIBLING_ADDRESS = "127.0.3.6"
+BLOCKED = {"me": "127.0.3.8", "nz": "127.0.3.9"}
+ADDRESSES |= BLOCKED
+FALLBACK = "us-fallback"
 CALLS = 3
 APPLIED = """policy: us-eu
 links: [eu]
@@ -58,6 +65,7 @@ class Site(World):
     def __init__(self):
         super().__init__()
         self.environment = dict(os.environ)
+        self.falls_back = False  # the bridge of us starts with MPREG_FALLBACK_DIR
         # The addresses are fixed, so runs on one machine take turns.
         self.lock = os.open(tempfile.gettempdir(), os.O_RDONLY)
         fcntl.flock(self.lock, fcntl.LOCK_EX)
@@ -101,12 +109,16 @@ class Site(World):
 
     def start_bridge(self, name, folder, address):
         bridge = Bridge(self, name, "mpreg-bridge", "", (9100, 9180))
+        if self.falls_back and folder == "us":
+            # The last good files have the configuration under the path that the command line gave.
+            bridge.config_file = "us/bridge.yaml"
+            return self.start_process(bridge, address, MPREG_FALLBACK_DIR=FALLBACK)
         bridge.config_file = self.path(f"{folder}/bridge.yaml")
         return self.start_process(bridge, address)
 
-    def start_process(self, process, address):
+    def start_process(self, process, address, **variables):
         process.url, process.admin_url = (url.replace("127.0.0.1", address) for url in (process.url, process.admin_url))
-        self.processes.append(process.start(env=self.environment))
+        self.processes.append(process.start(cwd=self.folder, env={**self.environment, **variables}))
         await_that(f"{process.name} answers", lambda: process.get("/v1/status"))
         return process
 
@@ -115,7 +127,8 @@ def save(site, folder, facts):
     """git keeps neither modes nor empty folders, so the manifest lists both."""
     source = Path(site.folder)
     files = [facts["invitation"]["file"], *facts.get("files", {}).values()]
-    paths = [*(source / name for name in files), *(path for name in ADDRESSES for path in (source / name, *(source / name).rglob("*")))]
+    paths = [*(source / name for name in files), *(path for name in (*ADDRESSES, FALLBACK) if (source / name).exists()
+                                                   for path in (source / name, *(source / name).rglob("*")))]
     modes = {str(path.relative_to(source)) + "/" * path.is_dir(): f"{path.stat().st_mode & 0o777:o}" for path in sorted(paths)}
     shutil.rmtree(folder, ignore_errors=True)
     for name in modes:
@@ -155,6 +168,21 @@ def write_portable_files(site, source):
             "update_code": update["code"]}
 
 
+def add_partner(site, name, *options):
+    invitation = site.peer("us", "invite", name, "--export", "math.*")
+    site.peer("us", "accept", site.peer(name, "accept", invitation["file"], "--import", "math.*", *options)["file"])
+
+
+def block_partners(site, us):
+    """Returns the entry of the manifest."""
+    for name in BLOCKED:
+        site.start(name)
+        add_partner(site, name)
+    site.ask("us", "link", "disable", "me", "--all")
+    site.peer("us", "remove", "nz", "--all")
+    return {"blocked_partners": us.get_json("/v1/status")["blocked_partners"]}
+
+
 def record(commit, source):
     """Let the programs write stored/COMMIT. source: the release's source tree."""
     has_topics = knows(["mpregctl", "topics"])
@@ -162,12 +190,13 @@ def record(commit, source):
         for name, address in ADDRESSES.items():
             far = ("--far", "us", "--connect", f"{ADDRESSES['us']}:9443") if name == "sa" else ()
             site.run("init", "--federation", name, "--address", address, *far)
+        site.falls_back = True
         us_node, us = site.start("us")
         nodes = {}
         for name in ("eu", "af"):
             nodes[name], _ = site.start(name)
-            invitation = site.peer("us", "invite", name, "--export", "math.*")
-            site.peer("us", "accept", site.peer(name, "accept", invitation["file"], "--import", "math.*", "--prefix", "us.")["file"])
+            add_partner(site, name, "--prefix", "us.")
+        blocks = block_partners(site, us) if "blocked_partners" in us.get_json("/v1/status") else {}
         if has_topics:
             with open(site.path("eu/peers/us.d/policy.yaml"), "a", encoding="utf-8") as policy:
                 policy.write(SECTIONS.replace("export", "import"))
@@ -185,10 +214,10 @@ def record(commit, source):
         portable = write_portable_files(site, source) if knows(["mpregctl", "backup"]) else {}
         for process in site.processes:
             process.stop()
-        for name in nodes:
+        for name in (*nodes, *(BLOCKED if blocks else ())):
             shutil.rmtree(site.path(f"{name}/state"))
         os.remove(site.path("us/state/state.db-shm"))  # SQLite's index of the log, which it builds again
-        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable,
+        save(site, STORED / commit, {"recorded_at": int(time.time()), "audit": audit, **portable, **blocks,
                                      "invitation": {key: invitation[key] for key in ("file", "code")}})
 
 
@@ -250,13 +279,17 @@ class StoredTest(StoredCase):
         self.assertEqual(bridge.link("us")["federation"], "us")
 
 
-class RestoredTest(StoredTest):
-    """The same tests, on the folder that today's `restore` makes of the release's backup."""
+class RestoredCase(StoredCase):
+    """Runs on the folder that today's `restore` makes of the release's backup."""
 
     def start_us(self):
         shutil.rmtree(self.site.path("us"))
         self.site.run("restore", self.manifest["files"]["backup"], "--config", "us/bridge.yaml")
         super().start_us()
+
+
+class RestoredTest(RestoredCase, StoredTest):
+    pass
 
 
 class PortableFilesTest(StoredCase):
@@ -283,12 +316,58 @@ class PortableFilesTest(StoredCase):
         self.assertEqual([peer["name"] for peer in self.site.peer("oc", "list", "--files-only")["peers"]], ["an"])
 
 
+class BlocksTest(StoredCase):
+    def assert_blocked(self, bridge):
+        def blocks(partners):
+            return {(partner["federation"], partner["bridge"], partner["author"]) for partner in partners}
+        self.assertEqual({partner["federation"] for partner in self.manifest["blocked_partners"]}, set(BLOCKED))
+        self.assertEqual(blocks(bridge.get_json("/v1/status")["blocked_partners"]), blocks(self.manifest["blocked_partners"]))
+        self.assertEqual((bridge.link("me")["state"], bridge.link("me")["blocked_by"]), ("disabled", "federation"))
+
+    def test_a_block_holds_until_the_federation_ends_it(self):
+        self.assert_blocked(self.us)
+        node, _ = self.site.start("me")
+        self.site.ask("us", "link", "enable", "me", "--all")
+        node.await_knows("math.add")
+
+    def test_a_new_sibling_has_the_blocks(self):
+        self.site.run("restore", self.manifest["files"]["bundle"], "--address", SIBLING_ADDRESS, "--config", "us-2/bridge.yaml")
+        self.us.kill()
+        self.assert_blocked(self.site.start_bridge("us-2", "us-2", SIBLING_ADDRESS))
+
+
+class RestoredBlocksTest(RestoredCase, BlocksTest):
+    pass
+
+
+class LastGoodFilesTest(StoredCase):
+    def start_us(self):
+        # The copy has the absolute paths of the recording, and ends with its SHA-256 in hex.
+        copy = Path(self.site.path(f"{FALLBACK}/last-good-files"))
+        body = re.sub(rb"(?<=\0)/[^\0]*(?=/us/peers/)", os.path.realpath(self.site.folder).encode(), copy.read_bytes()[:-64])
+        copy.write_bytes(body + hashlib.sha256(body).hexdigest().encode())
+        self.site.falls_back = True
+        for name in ("us/bridge.yaml", "us/peers/eu.yaml"):
+            self.site.write(name, "{")
+        super().start_us()
+
+    def test_a_start_with_a_broken_configuration_uses_them(self):
+        await_that("the bridge logs the fallback", lambda: "config.fallback" in self.us.text())
+        node, _ = self.site.start("eu")
+        node.await_knows("us.math.add")
+        self.assertEqual(node.call("us.math.add", 1, 2), 3)
+
+
 def check():
     """The name of each test of each release, and what it found broken."""
     verdicts = {}
     for folder in sorted(STORED.iterdir()):
-        has_files = "files" in json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
-        cases = (StoredTest, RestoredTest, PortableFilesTest) if has_files else (StoredTest,)
+        manifest = json.loads((folder / "manifest.json").read_text(encoding="utf-8"))
+        cases = [StoredTest]
+        if "files" in manifest:
+            cases += [RestoredTest, PortableFilesTest]
+        if "blocked_partners" in manifest:
+            cases += [BlocksTest, RestoredBlocksTest, LastGoodFilesTest]
         for test in (test for case in cases for test in unittest.defaultTestLoader.loadTestsFromTestCase(case)):
             test.folder = folder
             result = test.run(unittest.TestResult())

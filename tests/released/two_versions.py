@@ -179,6 +179,12 @@ def released_has_topics():
                           timeout=PATIENCE_SECONDS, check=False).returncode == 0
 
 
+def released_is_before(*version):
+    said = subprocess.run([program("mpregctl", os.environ["RELEASED_PROGRAMS"]), "--version"], capture_output=True, text=True,
+                          timeout=PATIENCE_SECONDS, check=True).stdout
+    return tuple(map(int, said.split()[1].split("."))) < version
+
+
 def use_released_programs(world, names):
     for process in world.processes:
         process.programs = os.environ["RELEASED_PROGRAMS"] if process.name in names else None
@@ -261,7 +267,10 @@ class LongVersionsTest(unittest.TestCase):
                         connection.send(mpreg.gossip(node.url, "us", nodes=[mpreg.describe_node(node.url, "us")]))
                 node.await_knows("us.own", "job.where")
                 self.assertEqual(node.call("job.where"), "eu")
-                await_that("the long version is withdrawn", lambda: not world.us.providers("job.dated"))
+                if released_is_before(0, 5):
+                    await_that("the long version is withdrawn", lambda: not world.us.providers("job.dated"))
+                else:
+                    node.await_knows("job.dated")
                 self.assertEqual(node.stop(), 0)
                 world.await_whole()
 
@@ -310,17 +319,20 @@ class SiblingsTest(unittest.TestCase):
 
     def test_a_block_reaches_the_sibling_of_the_other_version(self):
         world = self.begin(MixedSiblings)
+        warns = released_is_before(0, 5)
         for (bridge, link), (other, other_link) in itertools.permutations(((world.one, "eu"), (world.two, "europe"))):
             for verb, state in (("disable", "disabled"), ("enable", "up")):
                 done = world.run(bridge, "link", verb, link, "--all")
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
                 other.await_link(other_link, state)
-                self.assertEqual("Its version is 0.4.0" in done.stdout, verb == "disable" and other.programs is not None)
-                self.assertEqual("this bridge has version 0.4.0" in done.stderr, verb == "disable" and bridge.programs is not None)
+                self.assertEqual("Its version is 0.4.0" in done.stdout, warns and verb == "disable" and other.programs is not None)
+                self.assertEqual("this bridge has version 0.4.0" in done.stderr, warns and verb == "disable" and bridge.programs is not None)
                 self.assertNotIn("no newer bridge", done.stderr)
             self.assertEqual(bridge.get_json("/v1/siblings?fresh=1")["differences"], [])
 
     def test_a_block_that_only_an_older_bridge_gets_has_a_warning(self):
+        if not released_is_before(0, 5):
+            self.skipTest("this release shares blocks")
         world = self.begin(MixedSiblings)
         (old, link), (new, _) = sorted(((world.one, "eu"), (world.two, "europe")), key=lambda pair: pair[0].programs is None)
         await_that("the siblings have met", lambda: len(old.get_json("/v1/siblings?fresh=1")["bridges"]) == 2)
