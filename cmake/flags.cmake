@@ -4,10 +4,11 @@ set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 
 if(NOT CMAKE_BUILD_TYPE)
-    set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or Sanitize" FORCE)
+    set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Quick, Debug or Sanitize" FORCE)
 endif()
 # assert() stays on everywhere: what is shipped is what was tested.
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g")
+set(CMAKE_C_FLAGS_QUICK "-O1")
 set(CMAKE_C_FLAGS_DEBUG "-O0 -g3")
 set(CMAKE_C_FLAGS_SANITIZE "-O1 -g1 -fno-omit-frame-pointer")
 
@@ -40,10 +41,13 @@ if(MPREG_SANITIZE)
     add_compile_options(-fsanitize=${MPREG_SANITIZE} -fno-sanitize-recover=all)
     add_compile_definitions(MPREG_SANITIZED)
     add_link_options(-fsanitize=${MPREG_SANITIZE})
-    # A program for each test file: lld links them in half the time.
+endif()
+
+# A program for each test file: lld links them in half the time.
+if((MPREG_SANITIZE AND CMAKE_C_COMPILER_ID STREQUAL "Clang") OR (CMAKE_BUILD_TYPE STREQUAL "Quick" AND NOT MPREG_IPO))
     find_program(LLD_PROGRAM ld.lld)
     mark_as_advanced(LLD_PROGRAM)
-    if(LLD_PROGRAM AND CMAKE_C_COMPILER_ID STREQUAL "Clang")
+    if(LLD_PROGRAM)
         add_link_options(-fuse-ld=lld)
     endif()
 endif()
@@ -52,7 +56,9 @@ if(MPREG_FUZZ)
     add_compile_options(-fsanitize=fuzzer-no-link -fno-sanitize-coverage=stack-depth)
 endif()
 
-if(NOT DEFINED CMAKE_C_COMPILER_LAUNCHER)
+# The quick build does not use ccache. script/test may install it after the demo has built, and the new command lines would compile
+# everything again.
+if(NOT DEFINED CMAKE_C_COMPILER_LAUNCHER AND NOT CMAKE_BUILD_TYPE STREQUAL "Quick")
     find_program(CCACHE_PROGRAM ccache)
     mark_as_advanced(CCACHE_PROGRAM)
     if(CCACHE_PROGRAM)

@@ -140,7 +140,8 @@ function(house_add_preload source)
         LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests")
 endfunction()
 
-# tests/bench/x.c -> bench/x. Only `script/bench` needs the programs, whose optimisation takes long; all compiles their code.
+# tests/bench/x.c -> bench/x. Only `script/bench` needs the programs, whose optimisation takes long.
+# The default target compiles their code, except in the quick build.
 function(house_add_benchmarks)
     add_custom_target(benchmarks)
     house_glob(sources "tests/bench/*.c")
@@ -152,16 +153,16 @@ function(house_add_benchmarks)
         target_link_libraries(bench_${name}_code PRIVATE support)
         flags_ipo_code(bench_${name}_code)
         house_add_test_program(bench_${name} "$<TARGET_OBJECTS:bench_${name}_code>" ${name} "/bench")
-        # script/test counts the instructions of bench_call.
-        if(MPREG_SANITIZE OR NOT name STREQUAL "bench_call")
-            set_target_properties(bench_${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
+        set_target_properties(bench_${name} PROPERTIES EXCLUDE_FROM_ALL TRUE)
+        if(CMAKE_BUILD_TYPE STREQUAL "Quick")
+            set_target_properties(bench_${name}_code PROPERTIES EXCLUDE_FROM_ALL TRUE)
         endif()
         add_dependencies(benchmarks bench_${name})
         flags_ipo_program(bench_${name})
     endforeach()
 endfunction()
 
-# Tests do not make the profile-guided build, so they run its training without counters.
+# The training of the profile-guided build, without counters, as a unit test.
 function(house_add_training_test source)
     house_add_test_program(training ${source} training "/bench")
     flags_ipo_quick_link(training)
@@ -188,8 +189,9 @@ function(house_add_tests kind)
         add_test(NAME ${kind}/${name} COMMAND ${kind}_${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
         set_tests_properties(${kind}/${name} PROPERTIES
             LABELS ${label} TIMEOUT 300 ENVIRONMENT CK_DEFAULT_TIMEOUT=60)
+        # This one takes longer than all other property tests together, so it belongs to `script/test --all`, and starts first.
         if(name STREQUAL "prop_rib_loops")
-            set_tests_properties(${kind}/${name} PROPERTIES COST 100) # the longest: the others run beside it
+            set_tests_properties(${kind}/${name} PROPERTIES LABELS property-slow COST 100 TIMEOUT 600)
         endif()
         if(MPREG_SANITIZE)
             set_tests_properties(${kind}/${name} PROPERTIES ENVIRONMENT

@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-BUILD = ROOT / "build"
+BUILD = ROOT / os.environ.get("BENCH_BUILD", "build")
 ENDS = BUILD / "bench"
 YARDSTICK = ENDS / "yardstick"
 CORES = (sorted(os.sched_getaffinity(0)) * 2)[:2]

@@ -9,6 +9,7 @@ import stat
 import subprocess
 import tempfile
 import unittest
+import urllib.request
 
 from world import PATIENCE_SECONDS, ROOT, await_that, free_port_base, program, programs_folder
 
@@ -55,6 +56,7 @@ class DemoTest(unittest.TestCase):
             if not line:
                 self.fail(f"it ended: {seen} {process.stderr.read()}")
             seen += line
+        self.said = seen
         return process
 
     def members(self):
@@ -136,6 +138,35 @@ class DemoTest(unittest.TestCase):
                 process.send_signal(number)
                 self.assertEqual(process.wait(PATIENCE_SECONDS), 128 + number)
                 self.assert_nothing_left()
+
+    def test_it_names_the_web_pages_and_keeps_traffic_flowing(self):
+        def get(url):
+            with urllib.request.urlopen(url, timeout=PATIENCE_SECONDS) as answer:
+                return answer.read().decode()
+
+        def total(page, metric):
+            return sum(map(float, re.findall(rf"(?m)^{metric}{{.*}} (\S+)$", get(f"{page}metrics"))))
+
+        self.start_and_await_up()
+        pages = re.search(r"web pages of the bridges are (\S+) \(us\) and (\S+) \(eu\)", self.said).groups()
+        for page in pages:
+            self.assertIn("<html", get(page))
+            for metric in ("mpreg_calls_total", "mpreg_publications_total"):
+                before = total(page, metric)
+                await_that(f"{metric} grows", lambda page=page, metric=metric, before=before: total(page, metric) > before)
+
+    def test_a_build_shows_its_progress_and_names_its_error(self):
+        tools = os.path.join(self.folder, "tools")
+        os.mkdir(tools)
+        steps = "for i in $(seq 35); do echo \"[$i/100] Building\"; done; echo 'a.c:1:1: error: no'; exit 1"
+        for name, text in (("dpkg-query", "echo installed"), ("cmake", f'[ "$1" = --build ] || exit 0; {steps}')):
+            path = os.path.join(tools, name)
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(f"#!/bin/sh\n{text}\n")
+            os.chmod(path, stat.S_IRWXU)
+        code, out, err = self.run_demo("--once", path=f"{tools}:", programs=False)
+        self.assertEqual((code, re.findall(r"built (\d+) %", out)), (1, ["10", "20", "30"]))
+        self.assert_one_line(err, "the build failed: a.c:1:1: error: no")
 
     def test_it_tells_which_process_died_and_ends_the_others(self):
         process = self.start_and_await_up()

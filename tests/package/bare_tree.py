@@ -55,6 +55,14 @@ class Installed:
         return [[re.split(r"[\s:(]", choice.strip())[0] for choice in relation.split("|")]
                 for relation in relations.split(",") if relation.strip()]
 
+    @staticmethod
+    def files_of(name: str) -> list[str]:
+        for path in (f"{INFO}/{name}.list", f"{INFO}/{name}:{run('dpkg', '--print-architecture').strip()}.list"):
+            if os.path.exists(path):
+                with open(path, encoding="utf-8") as file:
+                    return file.read().splitlines()
+        raise AssertionError(f"dpkg does not know the files of {name}")
+
     def with_dependencies(self, wanted: Iterable[str]) -> list[str]:
         chosen: list[str] = []
         waiting = list(wanted)
@@ -136,7 +144,7 @@ class BareTree:
     def _copy_files(self, names: list[str]) -> None:
         files = set()
         for name in names:
-            for line in self._files_of(name):
+            for line in Installed.files_of(name):
                 if not LEFT_OUT.match(line) and os.path.lexists(line) and (os.path.islink(line) or not os.path.isdir(line)):
                     files.add(line)
         # /bin is a link to /usr/bin here, and may be one there.
@@ -153,14 +161,6 @@ class BareTree:
             shutil.copy(f"/usr/share/base-passwd/{name}.master", self.path(f"etc/{name}"))
         if not os.path.lexists(self.path("bin/sh")):
             os.symlink("dash", self.path("bin/sh"))
-
-    @staticmethod
-    def _files_of(name: str) -> list[str]:
-        for path in (f"{INFO}/{name}.list", f"{INFO}/{name}:{run('dpkg', '--print-architecture').strip()}.list"):
-            if os.path.exists(path):
-                with open(path, encoding="utf-8") as file:
-                    return file.read().splitlines()
-        raise AssertionError(f"dpkg does not know the files of {name}")
 
     def _make_database(self, records: list[str]) -> None:
         self.write("var/lib/dpkg/status", "\n\n".join(records) + "\n")

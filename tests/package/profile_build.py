@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The profile-guided build. The real one takes minutes, so it is only configured; a small project is built with the same rules."""
+"""The profile-guided build. script/package makes the real one; here it is only configured, and a small project is built with the same rules."""
 from __future__ import annotations
 
 import json
