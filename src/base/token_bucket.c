@@ -8,8 +8,9 @@
 #include "base/check.h"
 #include "base/minmax.h"
 
-void
-token_bucket_init(struct token_bucket *bucket, uint64_t count, uint64_t per_ns, uint64_t burst)
+/* The rate in lowest terms, with a count of at most 32 bits. */
+static struct rate
+reduce_rate(uint64_t count, uint64_t per_ns)
 {
     CHECK(count > 0);
     CHECK(per_ns > 0);
@@ -21,10 +22,24 @@ token_bucket_init(struct token_bucket *bucket, uint64_t count, uint64_t per_ns, 
         count /= 2;
         per_ns = per_ns > 1 ? per_ns / 2 : 1;
     }
-    uint64_t second = count * SEC_NS / per_ns;
-    burst = burst > 0 ? burst : second;
-    burst = burst > UINT32_MAX ? UINT32_MAX : burst;
-    uint64_t others = burst > 0 ? burst - 1 : 0;
+    return (struct rate){ .count = count, .period_ns = per_ns };
+}
+
+uint64_t
+token_bucket_burst(uint64_t count, uint64_t per_ns, uint64_t burst)
+{
+    const struct rate rate = reduce_rate(count, per_ns);
+    burst = burst > 0 ? burst : rate.count * SEC_NS / rate.period_ns;
+    return burst > UINT32_MAX ? UINT32_MAX : burst > 0 ? burst : 1;
+}
+
+void
+token_bucket_init(struct token_bucket *bucket, uint64_t count, uint64_t per_ns, uint64_t burst)
+{
+    uint64_t others = token_bucket_burst(count, per_ns, burst) - 1;
+    const struct rate rate = reduce_rate(count, per_ns);
+    count = rate.count;
+    per_ns = rate.period_ns;
     uint64_t step_ns = per_ns / count;
     uint64_t step_rest = per_ns % count;
     bool endless = others > 0 && step_ns > (UINT64_MAX - others) / others;

@@ -32,6 +32,9 @@ struct token_bucket {
 void token_bucket_init(
     struct token_bucket *bucket, uint64_t count, uint64_t per_ns, uint64_t burst);
 
+/* How many tokens a bucket holds that token_bucket_init() makes of these arguments. */
+uint64_t token_bucket_burst(uint64_t count, uint64_t per_ns, uint64_t burst);
+
 /* Take one token. false: there is none. */
 bool token_bucket_take(struct token_bucket *bucket, struct instant now);
 

@@ -276,6 +276,18 @@ write_sizes(struct buf *out, const char *what, uint64_t size, uint64_t allowed)
     buf_add_decimal(out, allowed);
 }
 
+/* Name `burst` if it is below the rate's count, since it then refuses calls before that count is reached. */
+static void
+write_burst(struct buf *out, const struct policy_call_limits *allowed)
+{
+    uint64_t burst = token_bucket_burst(allowed->rate, allowed->rate_per_ns, allowed->burst);
+    if (burst < allowed->rate) {
+        buf_add_text(out, "; `burst` allows only ");
+        buf_add_decimal(out, burst);
+        buf_add_text(out, " of them at once");
+    }
+}
+
 void
 call_limit_explain(struct buf *out, const struct call_limit *limit, enum call_limit_result result,
     uint64_t amount, struct instant now)
@@ -291,6 +303,7 @@ call_limit_explain(struct buf *out, const struct call_limit *limit, enum call_li
         write_duration(out, allowed->rate_per_ns);
         buf_add_text(out, "; try again in ");
         write_duration(out, token_bucket_wait_ns(&limit->bucket, now));
+        write_burst(out, allowed);
         break;
     case CALL_LIMIT_IN_FLIGHT:
         buf_add_text(out, "the policy allows the functions of this rule ");

@@ -347,7 +347,8 @@ static const struct explain_case {
     const char *want;
 } explain_cases[] = {
     { "rate", CALL_LIMIT_RATE, 0, CALL_RATE_LIMITED,
-        "the policy allows the functions of this rule 3 calls in 1 s; try again in 334 ms" },
+        "the policy allows the functions of this rule 3 calls in 1 s; try again in 334 ms; `burst` "
+        "allows only 1 of them at once" },
     { "in_flight", CALL_LIMIT_IN_FLIGHT, 0, CALL_OVERLOADED,
         "the policy allows the functions of this rule 2 calls at once, and they are under way; "
         "try again when one has ended" },
@@ -361,6 +362,36 @@ static const struct explain_case {
         "no answer came in the 1500 ms that the policy gives the functions of this rule; ask for "
         "less at once; the call may have been executed" },
 };
+
+static const struct burst_case {
+    const char *name;
+    struct policy_call_limits allowed;
+    const char *ending;
+} burst_cases[] = {
+    { "the default of a slow rate", { .rate = 1000, .rate_per_ns = 3600 * SEC_NS },
+        "; `burst` allows only 1 of them at once" },
+    { "the default of a fast rate", { .rate = 600, .rate_per_ns = 60 * SEC_NS },
+        "; `burst` allows only 10 of them at once" },
+    { "the default of a rate a second", { .rate = 4, .rate_per_ns = SEC_NS }, "try again in 0 s" },
+    { "the whole count", { .rate = 1000, .rate_per_ns = 3600 * SEC_NS, .burst = 1000 },
+        "try again in 0 s" },
+};
+
+START_TEST(text_names_a_burst_below_the_rate)
+{
+    const struct burst_case *c = &burst_cases[_i];
+    use_rule("r", c->allowed, 1);
+    struct call_limit *limit = begin("r", 1);
+    struct buf out;
+    buf_init(&out, &mem, 1024);
+    call_limit_explain(&out, limit, CALL_LIMIT_RATE, 0, start);
+    struct span got = buf_span(&out);
+    ck_assert_msg(span_is(span_after(got, got.size - strlen(c->ending)), c->ending), "%s: %.*s",
+        c->name, SPAN_ARGS(got));
+    buf_destroy(&out);
+    call_limit_release(limit);
+}
+END_TEST
 
 START_TEST(text_says_which_limit_and_what_to_do)
 {
@@ -421,6 +452,7 @@ main(void)
     tcase_add_test(tcase, lack_of_memory_changes_nothing_and_there_is_a_way_back);
     tcase_add_loop_test(
         tcase, text_says_which_limit_and_what_to_do, 0, (int)COUNT_OF(explain_cases));
+    tcase_add_loop_test(tcase, text_names_a_burst_below_the_rate, 0, COUNT_OF(burst_cases));
     tcase_add_test(tcase, ok_has_a_name_and_nothing_to_explain);
     suite_add_tcase(suite, tcase);
 
