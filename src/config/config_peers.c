@@ -86,8 +86,13 @@ config_peers_load(struct config_peers *peers, const struct yaml_node *key, const
     peers->docs = (size_t)count > RIB_LINKS_MAX
                       ? NULL
                       : yaml_doc_take(key->doc, ((size_t)count + 1) * sizeof(*peers->docs));
-    if (peers->docs == NULL) {
-        YAML_FAIL(errors, key, "peers_dir has too many files: %d", count);
+    if ((size_t)count > RIB_LINKS_MAX) {
+        YAML_FAIL(errors, key,
+            "peers_dir has too many files: %d, and a bridge has at most %zu links", count,
+            (size_t)RIB_LINKS_MAX);
+        yaml_errors_hint(errors, "remove partners, or give some of them to another bridge");
+    } else if (peers->docs == NULL) {
+        YAML_FAIL(errors, key, "no memory for the files of peers_dir");
     }
     for (int i = 0; i < count; i++) {
         if (peers->docs != NULL) {

@@ -311,8 +311,8 @@ static const struct command_option init_options[] = {
     { 0, "far", "NAME", COMMAND_TEXT, NULL,
         "link to this partner without mpregctl peer, by exchanging authority files" },
     { 0, "connect", "HOST:PORT", COMMAND_TEXT, NULL,
-        "address of the partner's bridge; without it, the partner's bridge connects to this one, "
-        "on port 9443" },
+        "address of the partner's bridge; repeatable. Without it, the partner's bridge connects to "
+        "this one" },
     { 0, "out", "DIR", COMMAND_FOLDER, NULL,
         "the folder to create (the name of the local federation)" },
     { 0, "authority", "FILE", COMMAND_FILE, NULL,
@@ -327,7 +327,11 @@ static const struct command_option init_options[] = {
     { 0, "address", "IP", COMMAND_TEXT, NULL,
         "address to listen on (127.0.0.1 for the cluster, all addresses for links)" },
     { 0, "seed", "URL", COMMAND_TEXT, NULL,
-        "an MPREG server or node of the local cluster (port 9101 of this host)" },
+        "an MPREG server or node of the local cluster; repeatable (port 9101 of this host)" },
+    { 0, "cluster-port", "PORT", COMMAND_TEXT, NULL,
+        "where the members of the cluster connect (9100)" },
+    { 0, "link-port", "PORT", COMMAND_TEXT, NULL, "where partners connect (9443)" },
+    { 0, "admin-port", "PORT", COMMAND_TEXT, NULL, "where mpregctl connects (9180)" },
     FORCE_OPTION,
     END,
 };

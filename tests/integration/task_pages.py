@@ -27,6 +27,7 @@ ELSEWHERE = {
     ("tasks/kubernetes.md", "Install"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Replace the authority"): "tests/kube/federations.py",
     ("tasks/partners.md", "Two sides that only dial"): "tests/integration/test_peer_transit.py",
+    ("tasks/rename.md", "Steps"): "tests/integration/test_setup_mistakes.py",
     ("tasks/second-bridge.md", "Keep them alike"): "tests/integration/hosts.py",
     ("tasks/second-bridge.md", "Set it up"): "tests/integration/hosts.py",
 }

@@ -2,10 +2,13 @@
 """mpregctl init: what it writes is accepted as it is, by all who read it."""
 import json
 import os
+import pty
+import re
 import subprocess
 import tempfile
 import unittest
 
+import yaml
 from world import PATIENCE_SECONDS, program
 
 
@@ -52,6 +55,51 @@ class InitTest(unittest.TestCase):
             with self.subTest(own=own):
                 self.init("--federation", own, "--far", far, *more)
                 self.expect_good(own, far)
+
+    def test_each_seed_and_each_address_of_the_partner_is_kept_once(self):
+        self.init("--federation", "us", "--seed", "ws://a:1", "--seed", "ws://[::1]:2/", "--seed", "ws://a:1/",
+                  "--far", "eu", "--connect", "c:3", "--connect", "d:4")
+        config = yaml.safe_load(self.read("us", "bridge.yaml"))
+        self.assertEqual((config["cluster"]["seeds"], config["links"][0]["connect"]), (["ws://a:1", "ws://[::1]:2"], ["c:3", "d:4"]))
+        self.expect_good("us", "eu")
+
+    def test_options_set_the_ports(self):
+        self.init("--federation", "us", "--far", "eu", "--cluster-port", "7001", "--link-port", "7002", "--admin-port", "7003")
+        config = yaml.safe_load(self.read("us", "bridge.yaml"))
+        self.assertEqual((config["cluster"]["listen"], config["link_listen"], config["admin"]["listen"]),
+                         ("ws://127.0.0.1:7001", "0.0.0.0:7002", "127.0.0.1:7003"))
+        self.assertIn("--connect OUR-HOST:7002\n", self.read("us", "us-to-eu.pem"))
+        self.expect_good("us", "eu")
+
+    def test_only_a_terminal_is_asked(self):
+        self.assertEqual(self.init(answers="us\n").stderr, "")
+        script = f"{program('mpregctl')} init --federation ap >/dev/null\necho next line\n"
+        done = subprocess.run(["bash"], input=script, cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=True)
+        self.assertEqual((done.stdout, done.stderr), ("next line\n", ""))
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"eu\n")
+        done = subprocess.run([program("mpregctl"), "init", "--federation", "af"], stdin=terminal, cwd=self.folder, capture_output=True,
+                              text=True, timeout=PATIENCE_SECONDS, check=True)
+        self.assertIn("A first partner", done.stderr)
+        self.expect_good("af", "eu")
+
+    def test_a_shell_reads_a_printed_path_as_one_word(self):
+        for folder, options in (("my bridge; x", ()), ("it's $(x)", ("--far", "eu")), ("-x", ("--far", "eu"))):
+            with self.subTest(folder):
+                said = self.init("--federation", "us", f"--out={folder}", *options).stdout
+                word = re.search(r"(?:--config|mpregctl doctor) (.*?)(?:, or peer|\n)", said)[1]
+                done = subprocess.run(["sh", "-c", f"cat {word}"], cwd=self.folder, capture_output=True, text=True, check=False)
+                self.assertEqual((done.stdout, done.stderr), (self.read(folder, "bridge.yaml"), ""))
+
+    def test_too_many_partners_are_refused_with_the_limit(self):
+        self.init("--federation", "us")
+        for number in range(1025):
+            with open(os.path.join(self.folder, "us", "peers", f"p{number}.yaml"), "w", encoding="utf-8"):
+                pass
+        self.assertIn("too many files: 1025, and a bridge has at most 1024 links",
+                      self.run_program("mpreg-bridge", "--check", "--config", "us/bridge.yaml", code=2).stderr)
 
     def test_replicas_share_a_certificate_with_an_identity(self):
         self.init("--federation", "us", "--identity", "bridge.us.example")
@@ -183,6 +231,14 @@ class InitTest(unittest.TestCase):
                 ((), "us\neu eu.example\n", "has no port"),
                 (("--address", "here"), "us\neu\n", "--address 'here' is not an IP address"),
                 (("--seed", "node:1"), "us\neu\n", "node:1"),
+                (("--seed", "ws://node:1/path/"), "us\n", "'ws://node:1/path/' has more than"),
+                ([f"--seed=ws://node:{port}" for port in range(1, 18)], "us\n", "--seed is given more than 16 times"),
+                (("--address", "0.0.0.0"), "us\n", "nobody can dial --address 0.0.0.0"),
+                (("--address", "0::0"), "us\n", "nobody can dial --address 0::0"),
+                (("--connect", "https://eu.example:9443"), "us\neu\n", "is a URL; write HOST:PORT, without https://"),
+                (("--link-port", "0"), "us\n", "--link-port '0' is not a number from 1 to 65535"),
+                (("--admin-port", "65536"), "us\n", "--admin-port '65536' is not a number"),
+                (("--cluster-port", "9443"), "us\n", "must differ, but are 9443, 9443 and 9180"),
                 (("--cluster", "a\tb"), "us\neu\n", "has a control character"),
                 (("more",), "us\neu\n", "unexpected argument 'more'")):
             with self.subTest(why=why):

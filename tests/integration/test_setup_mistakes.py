@@ -2,9 +2,15 @@
 """The mistakes that people make while they set up bridges and partners. Each is named, and can be corrected in place."""
 import os
 import re
+import shutil
+import socketserver
+import ssl
+import subprocess
+import threading
+from pathlib import Path
 
-from hosts import HostsCase, absent_node
-from world import await_that
+from hosts import HostsCase, absent_node, printed_commands
+from world import await_that, program
 
 CARRY = "mpregctl backup --sibling us-2 - | ssh us-2 mpregctl restore -"
 # RFC 5737 reserves it for documentation, so a host is unlikely to have it.
@@ -93,7 +99,97 @@ class PeerMistakes(SetupCase):
             self.assertNotIn("Address already in use", said)
 
 
+class OptionMistakes(SetupCase):
+    def test_a_pattern_that_hardly_matches_gets_a_warning(self):
+        us, = self.offline("us")
+        for options, warning in (("--export '*'", "--export '*' matches no name that has a dot; for all names, write '**'"),
+                                 ("--import-topic '*'", "--import-topic '*' matches no name that has a dot; for all names, write '**'"),
+                                 ("--import 'job.>' --prefix eu.", """--import: the '>' in 'job.>' matches only itself; write "job.**\""""),
+                                 ("--export-topic 'job.+'", """--export-topic: the '+' in 'job.+' matches only itself; write "job.*\""""),
+                                 ("--export '**' --import '**' --export-topic '**' --export-service '*.shop'", None)):
+            with self.subTest(options):
+                said = us.ctl(f"peer invite eu --files-only {options}")
+                self.assertEqual(re.findall("warning: (.*)", said), [warning] if warning else [])
+
+    def test_doctor_names_a_star_that_stops_at_a_dot(self):
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(us, eu, "--export '*' --export 'text.*' --export 'absent.*'", "--import '**'")
+        await_that("the bridge knows the functions", lambda: "math.add" in us.ctl("functions --side denied"))
+        warnings = re.findall(r"'(\S+)' in rule '\S+' matches no function, and '(\S+)' is not exported", us.shell("mpregctl doctor || true"))
+        self.assertEqual(warnings, [("*", "math.add")])
+
+    def test_an_address_that_is_a_url_is_called_one(self):
+        us, = self.offline("us")
+        self.assertIn("is a URL; write HOST:PORT, without https://", us.ctl("peer invite eu --address https://us.example:9443", 64))
+
+    def test_a_front_end_that_opens_tls_is_in_the_remedy(self):
+        us, eu = self.offline("us", "eu")
+        eu.ctl("cert ca --out other")
+        eu.ctl("cert issue --ca other --name front --dns eu.example --out front")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(eu.path("front.pem"), eu.path("front.key"))
+        front = socketserver.TCPServer(("127.0.0.1", 0), lambda connection, *_: context.wrap_socket(connection, server_side=True).close())
+        front.handle_error = lambda *_: None
+        threading.Thread(target=front.serve_forever, daemon=True).start()
+        self.addCleanup(front.server_close)
+        self.addCleanup(front.shutdown)
+        self.exchange(us, eu, "--dial", f"--address 127.0.0.1:{front.server_address[1]}")
+        us.start()
+        await_that("the remedy", lambda: "must let TLS pass unopened" in str(us.link("eu")["session"]["remedy"]))
+
+    def test_the_advice_for_a_worker_quotes_its_path(self):
+        worker = self.world.write("worker;x", "#!/bin/sh\n")
+        config = self.world.write("node.yaml", f"node: {{cluster_id: us, listen: '{absent_node()}'}}\nfunctions: [{{name: f, exec: ['{worker}']}}]\n")
+        said = subprocess.run([program("mpreg-node"), "--check", "--config", config], capture_output=True, text=True, check=False).stderr
+        self.assertIn(f"chmod +x '{worker}'", said)
+
+
+class RenamedFederation(SetupCase):
+    def test_init_refuses_a_new_name_while_partners_know_the_old_one(self):
+        us, eu = self.offline("us", "eu")
+        self.exchange(us, eu)
+        for lost in ("token", "bridge.yaml"):
+            os.remove(us.path(lost))
+            before = us.files()
+            self.assertIn("the partner eu knows this federation as us", us.ctl("init --federation am --out . --force", 1))
+            self.assertEqual(us.files(), before)
+        us.ctl("init --federation us --out . --force")
+
+    def test_the_steps_of_the_manual_rename_it(self):
+        hosts = {name: self.first_bridge(name).start() for name in ("us", "eu")}
+        us, eu = hosts.values()
+        self.pair(us, eu, "--export 'text.*'", "--import 'text.*'")
+        for name, command in printed_commands("tasks/rename.md", "Steps"):
+            host = hosts[name]
+            if command.startswith("systemctl"):
+                host.kill()
+                host.start()
+                continue
+            host.shell(f"{command} --out . --address {us.address} --seed {us.node.url}" if " init " in command else command)
+            for file in (*Path(host.folder).glob("am-to-*"), *Path(host.folder).glob("*-to-am.*")):
+                shutil.copyfile(file, (eu if host is us else us).path(file.name))
+        eu.await_far("am-1")
+        await_that("eu imports from am", lambda: "math.add" in eu.ctl("functions --link am --side imported"))
+
+
 class SiblingMistakes(SetupCase):
+    def test_a_sibling_has_its_own_name_in_its_heading(self):
+        us, = self.offline("us")
+        self.assertEqual(self.second_bridge(us).read("bridge.yaml").splitlines()[0], "# Bridge us-2 of the federation us.")
+
+    def test_restore_takes_a_seed_with_a_slash_and_names_one_that_it_drops(self):
+        us, = self.offline("us")
+        second = self.second_bridge(us)
+        self.assertIn("ws://a:1 is not used", self.carry(us, "--files-only --seed ws://a:1 --seed ws://b:2/"))
+        self.assertIn("seeds: ['ws://b:2']", second.read("bridge.yaml"))
+
+    def test_the_command_for_a_sibling_quotes_the_path(self):
+        us, = self.offline("us")
+        self.second_bridge(us)
+        shutil.copytree(us.folder, self.world.path("my bridge; x"))
+        self.assertIn("mpregctl backup --config '../my bridge; x/bridge.yaml' --sibling us-2 -",
+                      us.ctl("peer invite eu --files-only --config '../my bridge; x/bridge.yaml'"))
+
     def test_each_verb_that_changes_files_names_the_sibling_and_the_command(self):
         us, eu = self.offline("us", "eu")
         second = self.second_bridge(us)

@@ -97,6 +97,11 @@ rename_bridge(const struct peering *peer, json_t *text, const char *old, const c
 {
     const struct value state = find(text, NULL, "state_dir", NULL);
     const char *last = strrchr(state.text.text, '/');
+    const struct ctl_path heading = ctl_path("# Bridge %s of ", old);
+    if (span_starts_with(peering_span(text), span_from_text(heading.text))) {
+        replace_part(text, json_string_value(text), strlen(heading.text),
+            ctl_path("# Bridge %s of ", name).text);
+    }
     return set(peer, text, "bridge", "name", name) &&
            set(peer, text, "tls", "cert_file", ctl_path("%s.pem", name).text) &&
            set(peer, text, "tls", "key_file", ctl_path("%s.key", name).text) &&

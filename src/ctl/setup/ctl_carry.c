@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
 #include "host/tls/tls_export.h"
 
@@ -28,11 +29,12 @@ print_sibling(const struct ctl *ctl, const char *config_file, const char *name)
     }
     const struct ctl ordinary = { .config_file = NULL };
     bool is_default = ctl_is_same_file(config_file, ctl_local_config_file(&ordinary));
+    const struct shell_word quoted = shell_quote(shown.text);
     (void)fprintf(out,
         "Sibling %s now differs. To carry the change over:\n"
         "    mpregctl backup%s%s --sibling %s - | ssh %s mpregctl restore -\n",
-        shown.text, is_default ? "" : " --config ", is_default ? "" : config_file, shown.text,
-        shown.text);
+        shown.text, is_default ? "" : " --config ",
+        is_default ? "" : shell_quote_path(config_file).text, quoted.text, quoted.text);
 }
 
 void

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ctl_doctor_exports.c - compares the conditions that should hold functions back with the functions that exist. */
+/* ctl_doctor_exports.c - compares the conditions of export rules with the functions that exist. */
 #include "ctl/setup/ctl_doctor.h"
 
 #include <stdio.h>
@@ -118,6 +118,47 @@ check_conditions(
     }
 }
 
+/* `pattern` with each wildcard `*` replaced by `**`. */
+static struct reason
+widen_wildcards(struct span pattern)
+{
+    struct reason wide = { "" };
+    for (size_t i = 0; i < pattern.size; i++) {
+        bool is_single = pattern.data[i] == '*' && (i == 0 || pattern.data[i - 1] != '*') &&
+                         (i + 1 == pattern.size || pattern.data[i + 1] != '*');
+        reason_add(&wide, "%c%s", pattern.data[i], is_single ? "*" : "");
+    }
+    return wide;
+}
+
+/* Warn of an accepting pattern that matches no function only because its `*` stops at a dot. */
+static void
+check_wildcards(struct survey *survey, const struct policy_rule_source *rule)
+{
+    const struct yaml_place place = policy_yaml_rule_place(rule);
+    for (uint32_t i = 0; i < rule->functions.count; i++) {
+        struct pattern pattern;
+        const struct condition condition = { rule->functions.items[i], &pattern };
+        const struct reason wide = widen_wildcards(condition.text);
+        arena_reset(&survey->arena);
+        if (pattern_compile(condition.text, &survey->arena, &pattern) != PATTERN_OK ||
+            find(survey->exported, "source_name", &condition, matches) != NULL ||
+            find(survey->denied, "name", &condition, matches) != NULL ||
+            pattern_compile(span_from_text(wide.text), &survey->arena, &pattern) != PATTERN_OK) {
+            continue;
+        }
+        const json_t *missed = find(survey->denied, "name", &condition, matches);
+        if (missed != NULL) {
+            struct reason help;
+            reason_set(&help, "* stops at a dot; to export such names, write \"%s\"", wide.text);
+            doctor_find(survey->doctor, DOCTOR_WARNING, help.text,
+                "%s:%u: '%.*s' in rule '%.*s' matches no function, and '%s' is not exported to %s",
+                place.file, place.line, SPAN_ARGS(condition.text), SPAN_ARGS(rule->id),
+                ctl_text(missed, "name"), survey->link);
+        }
+    }
+}
+
 /* Check the rule's conditions that test the attribute with this comparison. */
 static void
 check_attribute(struct survey *survey, uint32_t rule, const struct policy_attribute_row *attribute,
@@ -143,6 +184,8 @@ check_rules(struct survey *survey)
         if (rule->action == POLICY_REJECT) {
             check_conditions(survey, i, &rule->functions, "name");
             check_conditions(survey, i, &rule->function_ids, "function_id");
+        } else {
+            check_wildcards(survey, rule);
         }
         for (size_t j = 0; j < POLICY_ATTRIBUTE_COUNT; j++) {
             const struct policy_attribute_row *attribute = &policy_attributes[j];

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/shell_quote.h"
 #include "config/yaml/yaml_errors.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
@@ -112,7 +113,8 @@ try_file(struct doctor *doctor, const char *user, const char *path)
 {
     struct reason help;
     if (path != NULL && faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) != 0 && errno == EACCES) {
-        reason_set(&help, "chown %s %s, and let that user enter the folders above it", user, path);
+        reason_set(&help, "chown %s %s, and let that user enter the folders above it",
+            shell_quote(user).text, shell_quote_path(path).text);
         doctor_find(doctor, DOCTOR_FAULT, help.text, "the user %s cannot read %s", user, path);
     }
 }

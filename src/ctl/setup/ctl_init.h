@@ -6,6 +6,7 @@
 #define CTL_CTL_INIT_H
 
 #include "base/buf.h"
+#include "base/reason.h"
 #include "ctl/common/ctl.h"
 
 /* How the file begins that the far operator's takes the place of. */
@@ -14,6 +15,20 @@
 /* Longer names would be cut in names of files and certificates. */
 #define CTL_INIT_NAME_MAX 48
 
+/* The most seeds, and the most addresses of a partner, that the options may name. */
+#define CTL_INIT_LIST_MAX 16
+
+struct ctl_init_list {
+    const char *items[CTL_INIT_LIST_MAX];
+    size_t count;
+};
+
+struct ctl_init_ports {
+    uint16_t cluster;
+    uint16_t link;
+    uint16_t admin;
+};
+
 struct ctl_init {
     const char *own;     /* federations; names as config_check_name() has them */
     const char *far;     /* NULL: no link yet */
@@ -21,8 +36,10 @@ struct ctl_init {
     const char *cluster; /* the id */
     const char
         *address; /* of this host: an IP address; NULL: loopback, and links are accepted on all */
-    const char *seed;      /* URL of a node; NULL: on this host */
-    const char *connect;   /* HOST:PORT of the far bridge; NULL: it connects to this one */
+    struct ctl_init_list seeds; /* URLs of members; none: one on this host */
+    struct ctl_init_list
+        connect; /* HOST:PORT of the partner's bridges; none: they connect to this one */
+    struct ctl_init_ports ports;
     const char *authority; /* file of the company's; NULL: an own one is made */
     const char *folder;
     const char *identity;  /* URI or DNS name in the certificate; NULL: the default URI */
@@ -40,6 +57,9 @@ enum ctl_init_text {
 
 /* What is wrong with the name of a federation, which becomes that of links, files and certificates. NULL: nothing. */
 const char *ctl_init_check_name(const char *name);
+
+/* Copy the value of --seed into `url`, without a final slash. Returns APP_OK, or the exit code if it is no URL of a member. */
+int ctl_init_parse_seed(const struct options *line, const char *text, struct reason *url);
 
 /* Append a YAML scalar that reads as exactly this text, which has no control characters. */
 void ctl_init_write_scalar(const char *text, struct buf *out);

@@ -5,10 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <dirent.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shell_quote.h"
+#include "config/yaml/yaml_load.h"
 #include "ctl/common/ctl.h"
 #include "ctl/setup/ctl_carry.h"
 #include "ctl/setup/ctl_changes.h"
@@ -127,6 +130,56 @@ look_at_names(struct making *making)
         }
     }
     return true;
+}
+
+/* Set `federation` to SECTION.federation of a YAML file, if that can be read. `section` may be NULL. */
+static void
+read_federation(const char *path, const char *section, struct reason *federation)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_file(path, &yaml_process_environment, &errors);
+    const struct yaml_node *node = doc == NULL ? NULL : yaml_doc_root(doc);
+    node = yaml_find(section == NULL ? node : yaml_find(node, section), "federation");
+    if (node != NULL && node->kind == YAML_SCALAR && !node->faulty) {
+        reason_set(federation, "%s", node->text);
+    }
+    yaml_doc_free(doc);
+    yaml_errors_destroy(&errors);
+}
+
+/*
+ * Refuse to rename a federation that has partners. Their files stay, but their policies have the old name, so the bridge could not
+ * start; and the partners accept no certificate with the new name. false: reported.
+ */
+static bool
+check_partners(const struct making *making)
+{
+    const struct ctl_init *init = making->init;
+    DIR *peers = opendir(ctl_path("%s/peers", init->folder).text);
+    bool fits = true;
+    for (const struct dirent *entry; fits && peers != NULL && (entry = readdir(peers)) != NULL;) {
+        const char *suffix = strrchr(entry->d_name, '.');
+        if (entry->d_name[0] == '.' || suffix == NULL || strcmp(suffix, ".yaml") != 0) {
+            continue;
+        }
+        const struct span partner = span_from(entry->d_name, (size_t)(suffix - entry->d_name));
+        struct reason known_as;
+        reason_set(&known_as, "%s", init->own);
+        read_federation(making->files[FILE_CONFIG].text, "bridge", &known_as);
+        read_federation(
+            ctl_path("%s/peers/%.*s.d/policy.yaml", init->folder, SPAN_ARGS(partner)).text, NULL,
+            &known_as);
+        fits = strcmp(known_as.text, init->own) == 0 ||
+               ctl_refuse(making->ctl,
+                   "nothing was written: the partner %s knows this federation as %s; to rename it, "
+                   "first remove all partners (docs/tasks/rename.md)",
+                   reason_escape(partner).text, reason_escape(span_from_text(known_as.text)).text);
+    }
+    if (peers != NULL) {
+        (void)closedir(peers);
+    }
+    return fits;
 }
 
 static bool
@@ -359,7 +412,7 @@ print_steps(const struct making *making)
     if (init->far == NULL) {
         (void)printf("%d. Start or restart the bridge.\n%d. mpregctl peer invite NAME --config %s, "
                      "or peer accept with an invitation.\n",
-            step, step + 1, files[FILE_CONFIG].text);
+            step, step + 1, shell_quote_path(files[FILE_CONFIG].text).text);
         if (init->identity != NULL) {
             (void)printf("\nFor Kubernetes, start nothing, and give peer --files-only "
                          "(docs/tasks/kubernetes.md).\n");
@@ -370,7 +423,8 @@ print_steps(const struct making *making)
                  "the place of %s.\n",
         step, files[FILE_HANDOVER].text, init->far, files[FILE_AWAITED].text);
     (void)printf("%d. Say in %s what may pass.\n", step + 1, files[FILE_POLICY].text);
-    (void)printf("%d. mpregctl doctor %s\n", step + 2, files[FILE_CONFIG].text);
+    (void)printf(
+        "%d. mpregctl doctor %s\n", step + 2, shell_quote_path(files[FILE_CONFIG].text).text);
 }
 
 static int
@@ -386,7 +440,7 @@ make(struct making *making)
                    : APP_FAILED;
     }
     if ((making->init->authority != NULL && !read_company_authority(making)) ||
-        !look_at_names(making) ||
+        !look_at_names(making) || !check_partners(making) ||
         !ctl_changes_make_folder(&making->changes, making->init->folder, 0755) ||
         !make_certificates(making) || !make_token(making) || !prepare_for_service(making) ||
         !make_text(making, FILE_HANDOVER, CTL_INIT_HANDOVER) ||

@@ -17,8 +17,8 @@ static const char config_text[] =
     "# The local cluster. Its nodes connect to `listen`; `seeds` are some of them.\n"
     "cluster:\n"
     "  cluster_id: <cluster>\n"
-    "  listen: 'ws://<address.>:9100'\n"
-    "  seeds: [<seed>]\n"
+    "  listen: 'ws://<address.>:<cluster-port.>'\n"
+    "  seeds: [<seeds>]\n"
     "\n"
     "# Who this bridge is.\n"
     "tls: {cert_file: <bridge.>.pem, key_file: <bridge.>.key}\n"
@@ -35,7 +35,7 @@ static const char config_text[] =
     "leave_time: 35s\n"
     "\n"
     "# For mpregctl on this host; changes need the token.\n"
-    "admin: {listen: '<admin.>:9180', token_file: token}\n";
+    "admin: {listen: '<admin.>:<admin-port.>', token_file: token}\n";
 
 static const char dial_text[] =
     "# This bridge connects to that of <far.>.\n"
@@ -45,13 +45,13 @@ static const char dial_text[] =
 
 static const char accept_text[] =
     "# The bridge of <far.> connects to this port, and must be able to reach it.\n"
-    "link_listen: '<listen.>:9443'\n"
+    "link_listen: '<listen.>:<link-port.>'\n"
     "links:\n"
     "  - {name: <far>, federation: <far>, accept: true, ca_file: <far.>-to-<own.>.pem}\n"
     "policies: [<own.>-<far.>.yaml]\n";
 
 static const char listen_text[] = "# Partners connect to this port.\n"
-                                  "link_listen: '<listen.>:9443'\n";
+                                  "link_listen: '<listen.>:<link-port.>'\n";
 
 static const char policy_text[] =
     "# What may pass between the federations <own.> and <far.>. So far nothing does: remove the # "
@@ -183,10 +183,12 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
 {
     const char *host = init->address == NULL ? "127.0.0.1" : init->address;
     const struct ctl_path address = bracketed(host, "", "");
-    const struct ctl_path seed = bracketed(host, "ws://", ":9101");
     const struct ctl_path listen =
         bracketed(init->address == NULL ? "0.0.0.0" : init->address, "", "");
     const struct ctl_path state = bracketed(init->bridge, CTL_LOCAL_STATE_FOLDER "/", "");
+    const struct value_text cluster_port = value_write(VALUE_NUMBER, init->ports.cluster);
+    const struct value_text link_port = value_write(VALUE_NUMBER, init->ports.link);
+    const struct value_text admin_port = value_write(VALUE_NUMBER, init->ports.admin);
     const struct {
         const char *name;
         const char *value;
@@ -195,8 +197,9 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
         { "far", init->far },
         { "bridge", init->bridge },
         { "cluster", init->cluster },
-        { "connect", init->connect },
-        { "seed", init->seed == NULL ? seed.text : init->seed },
+        { "cluster-port", cluster_port.text },
+        { "link-port", link_port.text },
+        { "admin-port", admin_port.text },
         { "state", init->is_packaged ? state.text : "state" },
         { "address", address.text },
         { "listen", listen.text },
@@ -218,6 +221,25 @@ add_named(const struct ctl_init *init, struct span name, struct buf *out)
 }
 
 static void
+add_list(const struct ctl_init_list *list, struct buf *out)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        buf_add_text(out, i == 0 ? "" : ", ");
+        ctl_init_write_scalar(list->items[i], out);
+    }
+}
+
+static void
+add_seeds(const struct ctl_init *init, struct buf *out)
+{
+    if (init->seeds.count == 0) {
+        const char *host = init->address == NULL ? "127.0.0.1" : init->address;
+        ctl_init_write_scalar(bracketed(host, "ws://", ":9101").text, out);
+    }
+    add_list(&init->seeds, out);
+}
+
+static void
 add_filled(const struct ctl_init *init, const char *text, struct buf *out)
 {
     while (text[0] != '\0') {
@@ -229,12 +251,17 @@ add_filled(const struct ctl_init *init, const char *text, struct buf *out)
             struct span name = span_from(&text[1], name_size);
             if (span_is(name, "link")) {
                 add_filled(init,
-                    init->far == NULL       ? listen_text
-                    : init->connect == NULL ? accept_text
-                                            : dial_text,
+                    init->far == NULL          ? listen_text
+                    : init->connect.count == 0 ? accept_text
+                                               : dial_text,
                     out);
             } else if (span_is(name, "how")) {
-                buf_add_text(out, init->connect == NULL ? " --connect OUR-HOST:9443" : "");
+                add_filled(
+                    init, init->connect.count == 0 ? " --connect OUR-HOST:<link-port.>" : "", out);
+            } else if (span_is(name, "seeds")) {
+                add_seeds(init, out);
+            } else if (span_is(name, "connect")) {
+                add_list(&init->connect, out);
             } else {
                 CHECK(add_named(init, name, out));
             }

@@ -76,6 +76,18 @@ parse_address(struct peering *peer, const struct options *line)
 }
 
 static int
+parse_seed(struct peering *peer, const struct options *line)
+{
+    if (peer->seed != NULL) {
+        ctl_warn(peer->ctl,
+            "--seed replaces one seed, so %s is not used; add it to cluster.seeds in bridge.yaml",
+            peer->seed);
+    }
+    peer->seed = peer->seed_url.text;
+    return ctl_init_parse_seed(line, line->value, &peer->seed_url);
+}
+
+static int
 parse_duration(const struct options *line, uint64_t *duration_ns)
 {
     enum value_result result = value_read_duration(line->value, duration_ns);
@@ -109,6 +121,9 @@ take_option(void *owner, const struct options *line)
     if (options_is(line, "address")) {
         return parse_address(peer, line);
     }
+    if (options_is(line, "seed")) {
+        return parse_seed(peer, line);
+    }
     if (options_is(line, "expires")) {
         return parse_duration(line, &peer->expires_ns);
     }
@@ -136,7 +151,6 @@ read_options(struct peering *peer)
     }
     peer->authority = ctl_option(ctl, "authority");
     peer->code = ctl_option(ctl, "code");
-    peer->seed = ctl_option(ctl, "seed");
     peer->out = ctl_option(ctl, "out");
     peer->only_dials = ctl_option(ctl, "dial") != NULL;
     peer->files_only = ctl_option(ctl, "files-only") != NULL;

@@ -27,6 +27,7 @@ struct peering {
     const char *sibling;
     const char *host; /* --address of restore */
     const char *seed;
+    struct reason seed_url; /* the text of `seed`, if the option gave it */
     bool force;
     bool only_dials;
     bool files_only;
@@ -132,7 +133,7 @@ MUST_CHECK json_t *peering_terms_list(const struct peering *peer);
 void peering_terms_print(const struct peering *peer, const char *name);
 
 /* Warn of an option that is probably a mistake. */
-void peering_terms_warn(const struct peering *peer);
+void peering_terms_warn(struct peering *peer);
 /* Whether the rules of this section and direction get `replies: true`. */
 bool peering_terms_allow_replies(
     const struct peering *peer, enum policy_subject subject, const char *direction);

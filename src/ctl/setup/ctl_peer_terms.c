@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/ascii.h"
+#include "base/shell_quote.h"
+#include "config/policy/policy_yaml.h"
 #include "ctl/setup/ctl_peer.h"
 
 static const char *const list_keys[] = { "export", "import", "transit", "export-topic",
@@ -161,15 +163,70 @@ peering_terms_print(const struct peering *peer, const char *name)
     json_decref(shared);
 }
 
-void
-peering_terms_warn(const struct peering *peer)
+/* ---- Warnings ---- */
+
+/* Print the policy loader's warnings about a rule with this pattern, so that they are those of `doctor` and `policy check`. */
+static void
+warn_as_loader(
+    struct peering *peer, enum policy_subject subject, const char *option, const char *pattern)
 {
+    static struct yaml_errors errors;
+    struct buf *text = &peer->text;
+    buf_reset(text);
+    buf_add_text(text, "policy: option\nlinks: partner\n");
+    if (subject != POLICY_FUNCTIONS) {
+        peering_add_line(text, "", policy_subject_name(subject), ":\n  ");
+    }
+    peering_add_line(text, "export: {rules: [{id: option, action: accept, match: {",
+        policy_subject_noun(subject), ": ");
+    peering_add_line(text, "", pattern, "}}]}\n");
+    yaml_errors_init(&errors);
+    policy_yaml_free(policy_yaml_load_text(
+        option, buf_span(text), &yaml_process_environment, &peer->mem, &errors));
+    for (size_t i = 0; i < errors.count; i++) {
+        const struct yaml_error *error = &errors.list[i];
+        /* Only a message about the pattern begins with the path of its key. */
+        const char *path_end = strstr(error->message, ": ");
+        if (error->severity == YAML_WARNING && path_end != NULL &&
+            memmem(error->message, (size_t)(path_end - error->message), ".match.",
+                strlen(".match.")) != NULL) {
+            ctl_warn(peer->ctl, "--%s%s%s%s", option, path_end, HINT_GAP(error->hint), error->hint);
+        }
+    }
+    yaml_errors_destroy(&errors);
+}
+
+static void
+warn_of_patterns(struct peering *peer, enum policy_subject subject, const char *direction)
+{
+    struct reason option;
+    reason_set(&option, "%s", direction);
+    if (subject != POLICY_FUNCTIONS) {
+        reason_add(&option, "-%s", policy_subject_noun(subject));
+    }
+    CTL_EACH (item, peering_terms_patterns(peer, subject, direction)) {
+        const char *pattern = json_string_value(item);
+        if (strcmp(pattern, "*") == 0) {
+            ctl_warn(peer->ctl,
+                "--%s '*' matches no name that has a dot; for all names, write '**'", option.text);
+        }
+        warn_as_loader(peer, subject, option.text, pattern);
+    }
+}
+
+void
+peering_terms_warn(struct peering *peer)
+{
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        warn_of_patterns(peer, subject, "export");
+        warn_of_patterns(peer, subject, "import");
+    }
     const char *prefix = ctl_text(peer->terms, "prefix");
     const char *last = prefix[0] == '\0' ? "." : &prefix[strlen(prefix) - 1];
     if (ascii_is_word(*last) && *last != '_') {
         ctl_warn(peer->ctl,
             "--prefix %s ends without a dot, so an import math.add is named %smath.add; for "
-            "%s.math.add, repeat this command with --prefix %s.",
-            prefix, prefix, prefix, prefix);
+            "%s.math.add, repeat this command with --prefix %s",
+            prefix, prefix, prefix, shell_quote(ctl_path("%s.", prefix).text).text);
     }
 }

@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <unistd.h>
 
+#include "base/shell_quote.h"
 #include "ctl/common/ctl_blocks.h"
 #include "ctl/common/ctl_http.h"
 #include "ctl/setup/ctl_peer.h"
@@ -307,7 +308,9 @@ peering_remove(struct peering *peer)
     if (result == PEERING_REFUSED) {
         (void)fprintf(stderr, "%s: to block it at once: mpregctl link disable %s --all\n",
             peer->ctl->program,
-            link != NULL || block.federation.text[0] == '\0' ? name : block.federation.text);
+            shell_quote(
+                link != NULL || block.federation.text[0] == '\0' ? name : block.federation.text)
+                .text);
         if (peer->ctl->all) {
             ctl_block_warn_unconfirmed(peer->ctl, &block);
         }

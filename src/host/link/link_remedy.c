@@ -31,7 +31,7 @@ static const struct row {
     { { "does not trust" },
         "the partner has removed this bridge, has not accepted its reply yet, or lacks its authority in `ca_file`", true },
     { { "certificate verify failed", "not trusted", "sent no certificate" },
-        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`", true },
+        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`; a load balancer between them must let TLS pass unopened", true },
     { { "proxy" }, "check `proxy` of this link", false },
     { { "does not speak" }, "that port is no bridge's link_listen: correct `connect`, and let TLS pass unopened", false },
     { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts", false },

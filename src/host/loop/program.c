@@ -9,6 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/shell_quote.h"
+
 /* Of a script; the system reads as much of its first line. */
 #define LINE_SIZE_MAX 256
 
@@ -128,7 +130,7 @@ blame_program(const char *name, const char *directory, struct program_fault *fau
     } else if (strchr(name, '/') != NULL && join(directory, name, &path) &&
                access(path.text, F_OK) == 0) {
         reason_set(&fault->what, "'%s' is not executable", path.text);
-        reason_set(&fault->advice, "run chmod +x %s", path.text);
+        reason_set(&fault->advice, "run chmod +x %s", shell_quote_path(path.text).text);
     } else if (strchr(name, '/') != NULL) {
         reason_set(&fault->what, "there is no program '%s'", path.text);
         reason_set(&fault->advice, "correct the name, or install the program");

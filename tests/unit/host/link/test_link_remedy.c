@@ -43,6 +43,8 @@ static const struct {
     { DIAL "the other end refused with TLS alert 48: it does not trust the authority of our "
            "certificate",
         "ca_file" },
+    { DIAL "certificate verify failed: self-signed certificate (link eu)", "let TLS pass" },
+    { "the other end sent no certificate", "let TLS pass" },
     { "cannot connect: proxy 10.0.0.9:3128: connection refused", "`proxy`" },
     { DIAL "the other end does not speak TLS: wrong version number", "link_listen" },
     { "cannot connect: the name eu.example cannot be looked up: unknown node or service", "DNS" },
