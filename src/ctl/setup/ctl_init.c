@@ -174,14 +174,13 @@ complete(struct asking *asking, const struct options *line)
 
 /* ---- Options ---- */
 
-int
-ctl_init_parse_seed(const struct options *line, const char *text, struct reason *url)
+struct reason
+ctl_init_trim_seed(const char *text)
 {
-    struct value_url parsed;
+    struct reason url;
     size_t size = strlen(text);
-    reason_set(url, "%.*s", (int)(size > 0 && text[size - 1] == '/' ? size - 1 : size), text);
-    enum value_result result = value_read_url(url->text, &parsed);
-    return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_URL, result, text);
+    reason_set(&url, "%.*s", (int)(size > 0 && text[size - 1] == '/' ? size - 1 : size), text);
+    return url;
 }
 
 /* An item that the list has already is skipped. */
@@ -222,8 +221,11 @@ parse_option(void *owner, const struct options *line)
     struct ctl_init *init = &asking->init;
     if (options_is(line, "seed")) {
         struct reason *url = &asking->seeds[init->seeds.count];
-        int code = ctl_init_parse_seed(line, line->value, url);
-        return code == APP_OK ? add_item(line, &init->seeds, url->text) : code;
+        struct value_url parsed;
+        *url = ctl_init_trim_seed(line->value);
+        enum value_result result = value_read_url(url->text, &parsed);
+        return result == VALUE_OK ? add_item(line, &init->seeds, url->text)
+                                  : ctl_value_fault(line, VALUE_URL, result, line->value);
     }
     if (options_is(line, "connect")) {
         return add_item(line, &init->connect, line->value);

@@ -58,8 +58,8 @@ enum ctl_init_text {
 /* What is wrong with the name of a federation, which becomes that of links, files and certificates. NULL: nothing. */
 const char *ctl_init_check_name(const char *name);
 
-/* Copy the value of --seed into `url`, without a final slash. Returns APP_OK, or the exit code if it is no URL of a member. */
-int ctl_init_parse_seed(const struct options *line, const char *text, struct reason *url);
+/* The value of --seed without a final slash, which the URL of a member does not have. */
+struct reason ctl_init_trim_seed(const char *text);
 
 /* Append a YAML scalar that reads as exactly this text, which has no control characters. */
 void ctl_init_write_scalar(const char *text, struct buf *out);

@@ -75,7 +75,8 @@ parse_address(struct peering *peer, const struct options *line)
     return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_ADDRESS, result, line->value);
 }
 
-static int
+/* The seed is checked later, with the configuration that it becomes a part of. */
+static void
 parse_seed(struct peering *peer, const struct options *line)
 {
     if (peer->seed != NULL) {
@@ -83,8 +84,8 @@ parse_seed(struct peering *peer, const struct options *line)
             "--seed replaces one seed, so %s is not used; add it to cluster.seeds in bridge.yaml",
             peer->seed);
     }
+    peer->seed_url = ctl_init_trim_seed(line->value);
     peer->seed = peer->seed_url.text;
-    return ctl_init_parse_seed(line, line->value, &peer->seed_url);
 }
 
 static int
@@ -122,7 +123,7 @@ take_option(void *owner, const struct options *line)
         return parse_address(peer, line);
     }
     if (options_is(line, "seed")) {
-        return parse_seed(peer, line);
+        parse_seed(peer, line);
     }
     if (options_is(line, "expires")) {
         return parse_duration(line, &peer->expires_ns);
