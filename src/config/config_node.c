@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "base/hash.h"
+#include "base/map.h"
 #include "config/config_spec.h"
 #include "config/config_write.h"
 #include "core/limits.h"
@@ -223,24 +225,95 @@ same_version(const struct config_function *a, const struct config_function *b)
            version_compare(a_version, b_version) == 0;
 }
 
-/* Two functions of a node: their keys differ, and name and id go together 1:1 (cluster-protocol.md 4.2). */
-static void
-check_pair(const struct config_function *first, const struct config_function *second,
-    struct yaml_errors *errors)
+static bool
+same_name(const void *a, const void *b)
 {
-    bool same_name = strcmp(first->name, second->name) == 0;
-    bool same_id = strcmp(first->function_id, second->function_id) == 0;
-    struct yaml_place before = yaml_place(yaml_find(first->yaml, "name"));
-    struct yaml_place place = yaml_place(yaml_find(second->yaml, "name"));
-    if (same_name != same_id) {
+    return strcmp(((const struct config_function *)a)->name,
+               ((const struct config_function *)b)->name) == 0;
+}
+
+static bool
+same_id(const void *a, const void *b)
+{
+    return strcmp(((const struct config_function *)a)->function_id,
+               ((const struct config_function *)b)->function_id) == 0;
+}
+
+static bool
+same_key(const void *a, const void *b)
+{
+    return same_name(a, b) && same_id(a, b) && same_version(a, b) && same_resources(a, b);
+}
+
+/* The first function of each name, of each id, and of each key. */
+struct function_index {
+    struct map by_name;
+    struct map by_id;
+    struct map by_key;
+    bool lacks_memory;
+};
+
+/* The earlier function that equals `function` in this map. If there is none, `function` is added and returned. */
+static const struct config_function *
+find_or_add(
+    struct function_index *index, struct map *map, uint64_t hash, struct config_function *function)
+{
+    const struct config_function *first = map_find(map, hash, function);
+    if (first == NULL && !map_insert(map, hash, function)) {
+        index->lacks_memory = true;
+    }
+    return first == NULL ? function : first;
+}
+
+static uint64_t
+hash_text(const char *text)
+{
+    static const struct hash_key key = { .k0 = 0, .k1 = 0 };
+    return hash_bytes(&key, span_from_text(text));
+}
+
+/* The earlier function with the same name, id, version and resources, or else `function`. */
+static const struct config_function *
+find_duplicate(struct function_index *index, struct config_function *function)
+{
+    struct version version;
+    if (!version_parse(span_from_text(function->version), &version)) {
+        return function;
+    }
+    /* A sum, because the order of resources does not matter. */
+    uint64_t hash = hash_text(function->name) + 3 * hash_text(function->function_id);
+    for (size_t i = 0; i < function->resource_count; i++) {
+        hash += 5 * hash_text(function->resources[i]);
+    }
+    const uint64_t parts[] = { hash, version.major, version.minor, version.patch };
+    hash = hash_bytes(&(struct hash_key){ 0 }, span_from(parts, sizeof(parts)));
+    return find_or_add(index, &index->by_key, hash, function);
+}
+
+/* The functions of a node differ in their keys, and name and id go together 1:1 (cluster-protocol.md 4.2). */
+static void
+check_against_earlier(
+    struct function_index *index, struct config_function *function, struct yaml_errors *errors)
+{
+    const struct config_function *named =
+        find_or_add(index, &index->by_name, hash_text(function->name), function);
+    const struct config_function *identified =
+        find_or_add(index, &index->by_id, hash_text(function->function_id), function);
+    const struct config_function *duplicate = find_duplicate(index, function);
+    const struct config_function *other = same_id(named, function) ? identified : named;
+    struct yaml_place place = yaml_place(yaml_find(function->yaml, "name"));
+    if (same_name(other, function) != same_id(other, function)) {
         yaml_errors_add(errors, YAML_ERROR, place,
-            "function '%s' has the id '%s', but '%s' in line %u has the id '%s'", second->name,
-            second->function_id, first->name, before.line, first->function_id);
+            "function '%s' has the id '%s', but '%s' in line %u has the id '%s'", function->name,
+            function->function_id, other->name, yaml_place(yaml_find(other->yaml, "name")).line,
+            other->function_id);
         yaml_errors_hint(errors, "in a cluster each name has one id, and each id one name");
-    } else if (same_name && same_version(first, second) && same_resources(first, second)) {
+    }
+    if (duplicate != function) {
+        struct yaml_place before = yaml_place(yaml_find(duplicate->yaml, "name"));
         yaml_errors_add(errors, YAML_ERROR, place,
-            "function '%s' %s is defined twice; the first is in line %u, column %u", second->name,
-            second->version, before.line, before.column);
+            "function '%s' %s is defined twice; the first is in line %u, column %u", function->name,
+            function->version, before.line, before.column);
         yaml_errors_hint(errors, "give one of them another version or other resources");
     }
 }
@@ -259,6 +332,12 @@ resolve_directory(const struct yaml_node *node, const char *folder, struct yaml_
 static void
 check_functions(struct config_node *config, const char *folder, struct yaml_errors *errors)
 {
+    struct mem mem;
+    struct function_index index = { .lacks_memory = false };
+    mem_init(&mem, YAML_MEMORY_MAX);
+    map_init(&index.by_name, &mem, same_name);
+    map_init(&index.by_id, &mem, same_id);
+    map_init(&index.by_key, &mem, same_key);
     for (size_t i = 0; i < config->function_count; i++) {
         struct config_function *function = &config->functions[i];
         config_check_unique(function->yaml, "resources", errors);
@@ -268,13 +347,16 @@ check_functions(struct config_node *config, const char *folder, struct yaml_erro
         }
         function->takes = config_spec_make(&function->spec, errors);
         resolve_directory(function->yaml, folder, errors, &function->directory);
-        for (size_t j = 0; j < i && function->name != NULL && function->function_id != NULL; j++) {
-            const struct config_function *before = &config->functions[j];
-            if (before->name != NULL && before->function_id != NULL) {
-                check_pair(before, function, errors);
-            }
+        if (function->name != NULL && function->function_id != NULL) {
+            check_against_earlier(&index, function, errors);
         }
     }
+    if (index.lacks_memory) {
+        YAML_FAIL(errors, yaml_doc_root(config->doc), "the configuration needs too much memory");
+    }
+    map_destroy(&index.by_name);
+    map_destroy(&index.by_id);
+    map_destroy(&index.by_key);
 }
 
 /* ---- Workers ---- */
