@@ -23,7 +23,7 @@ links: [eu]
 import:
   rules:
     - {id: a, match: {function: "x.**"}, action: accept}
-    - {id: b, match: {function: "x.*.z", tags: {any: [public]}}, action: reject}
+    - {id: b, match: {function: "x.*.z", tags: {any: [public]}}, action: accept}
 """
 
 

@@ -58,7 +58,7 @@ ERRORS = (
 )
 
 WARNINGS = (
-    (rules("topics", "{id: a, match: {topic: 'x.**'}, action: accept}", "{id: b, match: {topic: 'x.*.z'}, action: reject}"),
+    (rules("topics", "{id: a, match: {topic: 'x.**'}, action: accept}", "{id: b, match: {topic: 'x.*.z'}, action: accept}"),
      "rule 'a' before it matches all that it does"),
     (rules("services", "{id: a, action: accept}", "{id: b, match: {service: a.b}, action: reject}"), "matches everything"),
     (rule("topics", "match: {topic: '**'}"), "this rule accepts everything that no rule"),

@@ -8,6 +8,7 @@
 
 #include "base/prng.h"
 #include "config/policy/policy_yaml.h"
+#include "config/policy/policy_yaml_keys.h"
 #include "policy/policy_collision.h"
 #include "policy/policy_include.h"
 #include "tests/support/check_failed.h"
@@ -116,7 +117,10 @@ is_hidden(struct scene *scene, const struct policy_yaml *loaded, enum policy_dir
     for (uint32_t i = 0; i < rule; i++) {
         bool hidden = policy_rule_includes(&scene->views[i], &scene->views[rule], &scene->scratch);
         arena_reset(&scene->scratch);
-        if (hidden && !policy_rule_is_catch_all(&scene->views[i])) {
+        /* The loading has warned of a late reject, in other words. */
+        bool is_late =
+            loaded->file->sections[POLICY_FUNCTIONS].sides[direction].rules[rule].is_late;
+        if (hidden && !policy_rule_is_catch_all(&scene->views[i]) && !is_late) {
             (void)snprintf(want(scene, loaded, direction, rule), TEXT_SIZE, "rule 'r%u' before", i);
             scene->hidden_count++;
         }

@@ -33,6 +33,7 @@ compile(struct policy_yaml_loader *loader, struct mem *mem)
         policy_yaml_report_memory(loader);
         return NULL;
     }
+    policy_yaml_check_rejects(loader, loaded);
     return loaded;
 }
 

@@ -94,7 +94,7 @@ MUST_CHECK struct policy_yaml *policy_yaml_load_sent(const struct policy_yaml_se
  * Add what takes longer to find out than a bridge should wait for at its start. Warnings: rules hidden behind
  * another, rules that nothing fulfils, rules that accept everything, captures that are not used, and functions that
  * come in under one name. Errors: functions that leave under one name, by rules that do not say merge. Rules behind
- * a catch-all were warned of by the loading.
+ * a catch-all, and rejecting rules that come too late, were warned of by the loading.
  *
  * Renames are compared until POLICY_YAML_COLLISIONS_MAX pairs of patterns were looked at closely. Memory
  * is taken from `mem` and given back; without enough of it, a warning says that not all was checked.

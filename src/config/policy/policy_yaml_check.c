@@ -198,6 +198,11 @@ check_side(
             YAML_WARN(loader->errors, rule->yaml,
                 "this rule can never match: the rule in line %u matches everything",
                 catch_all->yaml->line);
+            if (rule->action == POLICY_YAML_REJECT && catch_all->action != POLICY_YAML_REJECT) {
+                policy_yaml_hint_move(
+                    loader->errors, yaml_place(rule->yaml), yaml_place(catch_all->yaml));
+            }
+            rule->is_behind_catch_all = true;
         } else if (rule_is_catch_all(loader, rule, subject, direction)) {
             catch_all = rule;
         }

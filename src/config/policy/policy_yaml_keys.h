@@ -123,6 +123,9 @@ struct policy_yaml_rule {
     enum policy_yaml_compression compression;
     enum policy_yaml_action action;
     const char *reason;
+    /* Not keys: the loader sets these when it warns of the rule, so that later checks do not repeat it. */
+    bool is_behind_catch_all;
+    bool is_late;
 };
 
 struct policy_yaml_table_limit {

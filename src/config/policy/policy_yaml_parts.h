@@ -55,6 +55,13 @@ const struct yaml_node *policy_yaml_text_node(const struct yaml_node *list, size
 /* Links, ids, and by the three below all else in the rules. Fills `ids`. */
 void policy_yaml_check_rules(struct policy_yaml_loader *loader);
 
+/* Warn of rejecting rules that come too late (policy_late_reject.h). Call it after compiling. */
+void policy_yaml_check_rejects(struct policy_yaml_loader *loader, const struct policy_yaml *loaded);
+
+/* Add the fix for such a rule to the last warning. */
+void policy_yaml_hint_move(
+    struct yaml_errors *errors, struct yaml_place reject, struct yaml_place accept);
+
 /* Warn of texts in a rule's `match` that use the wildcards or negations of another language. `match` may be NULL. */
 void policy_yaml_check_notation(struct policy_yaml_loader *loader, const struct yaml_node *match);
 

@@ -474,6 +474,21 @@ extend(struct text_list *list, const struct text_list *more, struct arena *arena
     return items != NULL;
 }
 
+#define LITERAL(text_)                                                                             \
+    {                                                                                              \
+        (const uint8_t *)(text_), sizeof(text_) - 1                                                \
+    }
+
+struct text_list
+prove_barred_names(enum policy_subject subject)
+{
+    static const struct span reserved[] = { LITERAL("mpreg"), LITERAL("mpreg.**"),
+        LITERAL("reply.mpreg-bridge.**") };
+    static const struct span incomplete[] = { LITERAL("*"), LITERAL("*."), LITERAL(".**") };
+    return (struct text_list){ .items = subject == POLICY_TOPICS ? reserved : incomplete,
+        .count = subject == POLICY_FUNCTIONS ? 0 : 3 };
+}
+
 /*
  * policy_evaluate() bars some names of a section whatever its rules say. The search follows only rules, so it gets them as
  * rules of functions, and the barred names as parts of the question.
@@ -482,11 +497,8 @@ static void
 prove_section(const struct policy *section, const struct policy_assert *assert,
     const struct policy_border *border, struct arena *arena, struct policy_proof *proof)
 {
-    const struct span reserved[] = { SPAN("mpreg"), SPAN("mpreg.**"),
-        SPAN("reply.mpreg-bridge.**") };
-    const struct span incomplete[] = { SPAN("*"), SPAN("*."), SPAN(".**") };
     bool of_topics = assert->subject == POLICY_TOPICS;
-    const struct text_list barred = { .items = of_topics ? reserved : incomplete, .count = 3 };
+    const struct text_list barred = prove_barred_names(assert->subject);
     struct policy plain = section == NULL ? (struct policy){ .holders = 0 } : *section;
     struct policy_assert asked = *assert;
     struct policy_verdict verdict;

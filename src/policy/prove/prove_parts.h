@@ -161,6 +161,9 @@ enum prove_fit prove_doubt(struct prover *prover, enum prove_doubt doubt);
 /* No text begins, or ends, as both patterns do. */
 bool prove_patterns_apart(const struct pattern *a, const struct pattern *b);
 
+/* Patterns of the names that a section refuses whatever its rules say. Functions have none. */
+struct text_list prove_barred_names(enum policy_subject subject);
+
 /* Copies in memory that stays. false: no memory. */
 MUST_CHECK bool prove_keep_text(struct arena *arena, struct span *text);
 MUST_CHECK bool prove_keep(struct arena *arena, struct advertisement *advertisement);

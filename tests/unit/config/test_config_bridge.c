@@ -494,7 +494,7 @@ static const struct wrong warned[] = {
         "say; add link_federations: {eu: eu-west}\n" },
     { "warnings of a policy", HEAD TLS LINK "policies: odd.yaml\n",
         "%s/odd.yaml:3:43: warning: this rule can never match: the rule in line 3 matches "
-        "everything\n" },
+        "everything; the first matching rule decides, so move this rule above %s/odd.yaml:3:18\n" },
 };
 
 START_TEST(odd_files_are_warned_of)

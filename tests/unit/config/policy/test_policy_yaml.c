@@ -488,7 +488,7 @@ static const struct fault_case {
         HEAD "    - {id: a, action: accept}\n"
              "    - {id: b, valid: {until: 2027-01-01}, action: reject}\n"
              "    - {id: c, action: reject}\n",
-        "", true },
+        "p.yaml:6:7: warning: this rule holds nothing back: rule 'a' before it accepts 'x'", true },
     { "a catch-all with a condition",
         HEAD "    - {id: a, match: {function: \"**\", scope: zone}, action: reject}\n"
              "    - {id: b, match: {tags: {none: x}}, action: accept}\n"

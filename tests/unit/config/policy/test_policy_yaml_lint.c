@@ -152,7 +152,8 @@ static const struct lint_case export_cases[] = {
         "it rejects\n"
         "p.yaml:6:7: warning: this rule accepts everything that no rule before it rejects" },
     { "everything is accepted for a time",
-        ACCEPT("a", "function: \"**\"", "valid: {until: 2027-01-01}, ") RULE("b", "function: b"),
+        ACCEPT("a", "function: \"**\"", "valid: {until: 2027-01-01}, ")
+            ACCEPT("b", "function: b", ""),
         "" },
     { "rules that leave transit to others",
         ACCEPT("a", "function: \"x.**\"", "") ACCEPT("b", "function: \"x.*\"", "transit: true, ")
