@@ -25,7 +25,7 @@
 #define HTTP_CONFLICT         409
 #define HTTP_UPGRADE_REQUIRED 426
 
-#define PEM_SIZE_MAX ((size_t)4 * 1024 * 1024)
+#define PEM_SIZE_MAX ((size_t)16 * 1024 * 1024)
 
 /* Ten minutes, as long as mpregctl waits for a change of its own. */
 #define TURN_PAUSE_NS     (100 * MS_NS)
@@ -107,8 +107,18 @@ report(const struct ask *ask, CURLcode code)
     const char *cause = is_about_file && ask->file_error.text[0] != '\0' ? ask->file_error.text
                         : ask->fault[0] == '\0'                          ? curl_easy_strerror(code)
                                                                          : ask->fault;
-    if (ask->ctl->refusal != NULL && is_about_file) {
-        reason_set(ask->ctl->refusal, "%s", cause);
+    struct reason pin = { "" };
+    if (code == CURLE_PEER_FAILED_VERIFICATION && ask->ctl->admin_is_pinned) {
+        reason_set(&pin,
+            "; it does not present a valid certificate of %s. A program keeps its earlier "
+            "certificate if it refuses a new one, so correct that file",
+            ask->ctl->admin_ca);
+    }
+    /* A program that answers in the handshake runs, so doctor must not advise a restart. */
+    if (ask->ctl->refusal != NULL &&
+        (is_about_file || code == CURLE_PEER_FAILED_VERIFICATION ||
+            code == CURLE_SSL_CONNECT_ERROR || strstr(cause, " alert ") != NULL)) {
+        reason_set(ask->ctl->refusal, "%s%s", cause, pin.text);
     }
     switch ((int)code) {
     case CURLE_COULDNT_CONNECT:
@@ -125,7 +135,8 @@ report(const struct ask *ask, CURLcode code)
             ask->ctl, "'%s' is not an address; write --admin %s", ask->base, CTL_ADMIN_DEFAULT);
         break;
     case CURLE_PEER_FAILED_VERIFICATION:
-        (void)ctl_fail(ask->ctl, "cannot trust %s: %s; see --admin-ca", ask->base, ask->fault);
+        (void)ctl_fail(
+            ask->ctl, "cannot trust %s: %s%s; see --admin-ca", ask->base, ask->fault, pin.text);
         break;
     case CURLE_SSL_CONNECT_ERROR:
         (void)ctl_fail(ask->ctl, "cannot ask %s: %s%s", ask->base, cause,

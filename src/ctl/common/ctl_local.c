@@ -43,6 +43,7 @@ ctl_local_init(struct ctl_local *local, const struct ctl *given, const struct co
         admin->tls.cert_file == NULL ? "http" : "https", is_any ? loopback : listen->host,
         (unsigned)listen->port);
     ctl->admin = local->address;
+    ctl->admin_ca = ctl_setting(ctl->admin_ca, "MPREG_ADMIN_CA");
     if (ctl->admin_ca == NULL && admin->tls.cert_file != NULL) {
         ctl->admin_ca = admin->tls.cert_file;
         ctl->admin_is_pinned = true;
@@ -176,7 +177,6 @@ ctl_local_find_admin(struct ctl_local *local, const struct ctl *given)
     const char *named = named_address(given);
     struct ctl ctl = *given;
     ctl.admin = NULL;
-    ctl.admin_ca = ctl_setting(ctl.admin_ca, "MPREG_ADMIN_CA");
     ctl.quiet = given->quiet || named != NULL;
     bool is_usable = load_config(&ctl, &config);
     if (config != NULL && !ctl_local_init(local, &ctl, &config->admin)) {
