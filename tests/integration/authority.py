@@ -57,9 +57,10 @@ class Authority:
     def replace(self, name, text):
         os.replace(self.world.write(f"{name}.new", text), self.world.path(name))
 
-    def sign(self, out, extensions, start, end, subject=None):
-        self.openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", subject or f"/CN={out}",
-                     "-keyout", f"{out}.key", "-out", f"{out}.csr", *(f"-addext={one}" for one in extensions))
+    def sign(self, out, extensions, start, end, subject=None, key=None):
+        """With `key`, a file, that key is certified. Otherwise a new one is written to OUT.key."""
+        keys = ["-key", key] if key else ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{out}.key"]
+        self.openssl("req", "-new", *keys, "-subj", subject or f"/CN={out}", "-out", f"{out}.csr", *(f"-addext={one}" for one in extensions))
         text = self.run("-in", f"{out}.csr", "-startdate", stamp(start), "-enddate", stamp(end),
                         *(["-selfsign"] if out == self.name else []))
         self.replace(f"{out}.pem", text + (self.text() if self.parent else ""))

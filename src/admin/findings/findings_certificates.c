@@ -68,6 +68,24 @@ report_outdated(void *owner, const char *link, const char *bridge)
                    .cause = cause.text, .link = span_from_text(link) });
 }
 
+/* A link stays up with its earlier certificate, so no other finding shows that the new one is refused. */
+static void
+check_link_renewals(struct admin_bridge *admin, const struct tls_context *tls)
+{
+    const struct tls_settings *settings = tls_context_settings(tls);
+    for (size_t i = 0; i < settings->link_count; i++) {
+        const char *error = tls_context_link_renewal_fault(tls, i);
+        const char *link = settings->links[i].name;
+        struct reason cause;
+        if (error != NULL) {
+            reason_set(&cause, "New certificate files of link %s are refused: %s", link, error);
+            findings_report(
+                admin, &(struct finding){ FINDING_CERTIFICATE_REFUSED, span_from_text(link),
+                           .cause = cause.text, .link = span_from_text(link) });
+        }
+    }
+}
+
 void
 findings_check_certificates(struct admin_bridge *admin)
 {
@@ -80,6 +98,9 @@ findings_check_certificates(struct admin_bridge *admin)
         if (source->list_expiries != NULL) {
             source->list_expiries(source->owner, use, check_expiry, admin);
         }
+    }
+    if (runtime != NULL && runtime_link_certificates(runtime) != NULL) {
+        check_link_renewals(admin, runtime_link_certificates(runtime));
     }
     if (source->list_expiries != NULL) {
         source->list_expiries(source->owner, RUNTIME_CERTIFICATE_LINKS, check_renewal, admin);

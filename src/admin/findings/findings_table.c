@@ -66,8 +66,9 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("run mpregctl doctor on the partner's host, which dials and is told what is wrong"),
         OUTAGE },
     [FINDING_CERTIFICATE_NOT_ACCEPTED] = { "certificate-not-accepted", "certificates", FINDING_WARNING, CERTIFICATE,
-        REMEDY("the link fails at its next connection if the partner lacks the authority: send it mpregctl peer update NAME "
-               "--authority FILE. With resume_window: 0s at the partner, this warning is normal"),
+        REMEDY("the link fails at its next connection; the partner's log says what it lacks. For an unknown authority, send it "
+               "mpregctl peer update NAME --authority FILE. For a missing CRL, send it the new issuer's revocation list for its "
+               "crl_file. With resume_window: 0s at the partner, this warning is normal"),
         .shown_after_s = 3 },
     [FINDING_RECONNECT_FAILING] = { "reconnect-failing", "alerts", FINDING_WARNING, LINK,
         REMEDY("the link fails at its next break; run mpregctl doctor on both sides"),

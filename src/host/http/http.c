@@ -605,8 +605,9 @@ receive(struct http_conn *conn, struct span bytes)
         return false;
     }
     bool is_open =
-        conn->tls.ssl != NULL || tls_stream_open_buffers(&conn->tls,
-                                     tls_peer_create_server(conn->door->tls), &conn->ciphertext);
+        conn->tls.ssl != NULL ||
+        tls_stream_open_buffers(&conn->tls,
+            tls_peer_create_server(conn->door->tls, conn->door->client_check), &conn->ciphertext);
     if (!is_open || !decrypt(conn, bytes)) {
         linger(conn);
         return false;
@@ -713,10 +714,10 @@ http_server_port(const struct http_server *server)
     return server->socket.port;
 }
 
-bool
-http_server_renew(struct http_server *server, struct ssl_ctx_st *fresh, struct reason *reason)
+void
+http_server_renew(struct http_server *server, struct ssl_ctx_st *fresh)
 {
-    return ws_door_renew(&server->door, fresh, reason);
+    ws_door_renew(&server->door, fresh);
 }
 
 void

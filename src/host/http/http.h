@@ -96,8 +96,7 @@ MUST_CHECK struct http_server *http_listen(
 uint16_t http_server_port(const struct http_server *server);
 
 /* As ws_listener_renew(). */
-MUST_CHECK bool http_server_renew(
-    struct http_server *server, struct ssl_ctx_st *fresh, struct reason *reason);
+void http_server_renew(struct http_server *server, struct ssl_ctx_st *fresh);
 
 /*
  * Accept no more. Answers that are under way go out. The handle dies, as it does in ws_host_stop(), where they have two

@@ -329,26 +329,24 @@ use_links(struct runtime_keeper *keeper, struct tls_context *fresh)
     tls_context_unref(before);
 }
 
+/* The sockets get the same context that the tools list, so a new connection gets what they show. */
 static void
-use_fresh(struct port *port)
+use_fresh(const struct runtime *runtime, struct port *port)
 {
+    bool is_admin = port->use == RUNTIME_CERTIFICATE_ADMIN;
     tls_peer_context_free(port->context);
     port->context = port->fresh;
     port->expiries = port->fresh_expiries;
     port->fresh = NULL;
-}
-
-static bool
-renew_sockets(const struct runtime *runtime, struct port *port)
-{
-    if (port->use == RUNTIME_CERTIFICATE_ADMIN) {
-        return runtime->tls_admin == NULL ||
-               http_server_renew(runtime->tls_admin, port->fresh, &port->fault);
+    if (is_admin && runtime->tls_admin != NULL) {
+        http_server_renew(runtime->tls_admin, port->context);
     }
-    return (runtime->tls_listener == NULL ||
-               ws_listener_renew(runtime->tls_listener, port->fresh, &port->fault)) &&
-           (runtime->tls_dialer == NULL ||
-               ws_dialer_renew(runtime->tls_dialer, port->fresh, &port->fault));
+    if (!is_admin && runtime->tls_listener != NULL) {
+        ws_listener_renew(runtime->tls_listener, port->context);
+    }
+    if (!is_admin && runtime->tls_dialer != NULL) {
+        ws_dialer_renew(runtime->tls_dialer, port->context);
+    }
 }
 
 /* The files are read again when a certificate of the port becomes valid. */
@@ -365,12 +363,11 @@ take_port(struct runtime_keeper *keeper, struct port *port)
 {
     schedule_port(keeper, port);
     port->fault = port->fresh_fault;
-    bool renewed =
-        port->fresh != NULL &&
-        tls_peer_is_valid(port->fresh, port->files.cert_file, keeper->read_at, &port->fault) &&
-        !tls_list_same(port->fresh, port->context) && renew_sockets(keeper->runtime, port);
-    if (renewed) {
-        use_fresh(port);
+    bool is_usable = port->fresh != NULL && tls_peer_is_valid(port->fresh, port->files.cert_file,
+                                                keeper->read_at, &port->fault);
+    bool renewed = is_usable && !tls_list_same(port->fresh, port->context);
+    if (is_usable) {
+        use_fresh(keeper->runtime, port);
     }
     tls_peer_context_free(port->fresh);
     port->fresh = NULL;
@@ -536,9 +533,12 @@ open_port(struct runtime_keeper *keeper, struct port *port, enum runtime_certifi
     };
     read_port(port, runtime_now(keeper->runtime).wall);
     schedule_port(keeper, port);
-    use_fresh(port);
-    *reason = port->fresh_fault;
-    return port->context != NULL;
+    if (port->fresh == NULL) {
+        *reason = port->fresh_fault;
+        return false;
+    }
+    use_fresh(keeper->runtime, port);
+    return true;
 }
 
 bool

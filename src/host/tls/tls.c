@@ -108,6 +108,13 @@ tls_context_link_fault(const struct tls_context *context, struct span name)
     return fault != NULL || link->own == NULL ? fault : text_or_null(&link->own->fault);
 }
 
+const char *
+tls_context_link_renewal_fault(const struct tls_context *context, size_t link)
+{
+    const struct tls_own *own = context->links[link].own;
+    return own == NULL || own->ssl == NULL ? NULL : text_or_null(&own->fault);
+}
+
 bool
 tls_context_link_has_certificate(const struct tls_context *context, struct span name)
 {
@@ -142,7 +149,7 @@ list_files(const struct tls_own *own, const struct tls_bundle *bundle, tls_visit
         tls_list_context(own->ssl, visit, owner);
     }
     if (bundle != NULL && bundle->store != NULL) {
-        tls_list_all(bundle->authorities, bundle->crls, visit, owner);
+        tls_bundle_list(bundle, visit, owner);
     }
 }
 

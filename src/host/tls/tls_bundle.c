@@ -7,8 +7,6 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-/* A chain of leaf, two intermediate authorities and a root; more is a mistake or an attack. */
-#define VERIFY_DEPTH 3
 /* Keys and signatures of at least 112 bits. */
 #define SECURITY_LEVEL 2
 
@@ -50,6 +48,127 @@ waive_list(int good, X509_STORE_CTX *check)
     }
     X509_STORE_CTX_set_error(check, X509_V_OK);
     return 1;
+}
+
+/* ---- Signatures of lists ---- */
+
+/* Whether `key` has signed the list at `index`. A success is remembered, since the check hashes the whole list. */
+static bool
+is_signed_by(const struct tls_bundle *bundle, int index, EVP_PKEY *key)
+{
+    struct tls_crl_summary *summary = &bundle->summaries[index];
+    if (key != NULL && summary->signer != NULL && EVP_PKEY_eq(summary->signer, key) == 1) {
+        return true;
+    }
+    if (key == NULL || X509_CRL_verify(sk_X509_CRL_value(bundle->crls, index), key) != 1) {
+        return false;
+    }
+    EVP_PKEY_free(summary->signer);
+    summary->signer = EVP_PKEY_up_ref(key) == 1 ? key : NULL;
+    return true;
+}
+
+static int
+waive_signature(int good, X509_STORE_CTX *check)
+{
+    if (good == 0 && X509_STORE_CTX_get_error(check) == X509_V_ERR_CRL_SIGNATURE_FAILURE) {
+        X509_STORE_CTX_set_error(check, X509_V_OK);
+        return 1;
+    }
+    return waive_list(good, check);
+}
+
+/*
+ * OpenSSL's check of a list, without hashing the list again. If is_signed_by() holds, OpenSSL gets the list's dates in its
+ * place, and their missing signature is waived. OpenSSL still chooses the list, and checks its scope and entries.
+ */
+static int
+check_list(X509_STORE_CTX *check, X509_CRL *crl)
+{
+    const struct tls_bundle *bundle = X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(check), 0);
+    const X509 *issuer = X509_STORE_CTX_get0_current_issuer(check);
+    int index = sk_X509_CRL_find(bundle->crls, crl);
+    bool is_signed =
+        index >= 0 && issuer != NULL && is_signed_by(bundle, index, X509_get0_pubkey(issuer));
+    X509_STORE_CTX_set_verify_cb(check, is_signed ? waive_signature : waive_list);
+    int good = bundle->openssl_check_crl(check, is_signed ? bundle->summaries[index].dates : crl);
+    X509_STORE_CTX_set_verify_cb(check, waive_list);
+    return good;
+}
+
+/* NULL: no memory. */
+static X509_STORE_CTX_check_crl_fn
+find_openssl_check(void)
+{
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    X509_STORE_CTX_check_crl_fn found =
+        check != NULL && X509_STORE_CTX_init(check, NULL, NULL, NULL) == 1
+            ? X509_STORE_CTX_get_check_crl(check)
+            : NULL;
+    X509_STORE_CTX_free(check);
+    return found;
+}
+
+/* Authorities of two partners may have one name. NULL: the issuer is an intermediate one that peers send. */
+static EVP_PKEY *
+find_signing_key(const struct tls_bundle *bundle, int index)
+{
+    const X509_NAME *issuer = X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, index));
+    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
+        X509 *authority = sk_X509_value(bundle->authorities, i);
+        if (X509_NAME_cmp(X509_get_subject_name(authority), issuer) == 0 &&
+            is_signed_by(bundle, index, X509_get0_pubkey(authority))) {
+            return X509_get0_pubkey(authority);
+        }
+    }
+    return NULL;
+}
+
+static void
+copy_item(void *copy, const struct tls_item *item)
+{
+    *(struct tls_item *)copy = *item;
+}
+
+/* Do the slow work on each list while the file is read, which is not on the loop. false: no memory. */
+static bool
+prepare_lists(struct tls_bundle *bundle)
+{
+    bundle->openssl_check_crl = find_openssl_check();
+    bundle->summaries =
+        OPENSSL_zalloc((size_t)sk_X509_CRL_num(bundle->crls) * sizeof(*bundle->summaries));
+    bool done = bundle->summaries != NULL && bundle->openssl_check_crl != NULL;
+    for (int i = 0; done && i < sk_X509_CRL_num(bundle->crls); i++) {
+        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
+        const ASN1_TIME *next = X509_CRL_get0_nextUpdate(crl);
+        X509_CRL *dates = X509_CRL_new();
+        bundle->summaries[i].dates = dates;
+        done = dates != NULL &&
+               X509_CRL_set1_lastUpdate(dates, X509_CRL_get0_lastUpdate(crl)) == 1 &&
+               (next == NULL || X509_CRL_set1_nextUpdate(dates, next) == 1);
+        tls_list_crl(crl, copy_item, &bundle->summaries[i].item);
+        (void)find_signing_key(bundle, i);
+        /* Otherwise the first lookup would sort them. */
+        sk_X509_REVOKED_sort(X509_CRL_get_REVOKED(crl));
+    }
+    ERR_clear_error();
+    return done;
+}
+
+static void
+clear_summary(struct tls_crl_summary *summary)
+{
+    X509_CRL_free(summary->dates);
+    EVP_PKEY_free(summary->signer);
+}
+
+void
+tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner)
+{
+    tls_list_all(bundle->authorities, NULL, visit, owner);
+    for (int i = 0; bundle->summaries != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        visit(owner, &bundle->summaries[i].item);
+    }
 }
 
 /* OpenSSL would take a delta list for a complete one, and skip the other two kinds. NULL: all lists are complete. */
@@ -100,7 +219,8 @@ build_store(struct tls_bundle *bundle)
 {
     X509_STORE_free(bundle->store);
     bundle->store = X509_STORE_new();
-    bool done = bundle->store != NULL && tls_files_trust(bundle->store, bundle->authorities);
+    bool done = bundle->store != NULL && tls_files_trust(bundle->store, bundle->authorities) &&
+                X509_STORE_set_ex_data(bundle->store, 0, bundle) == 1;
     for (int i = 0; done && i < sk_X509_CRL_num(bundle->crls); i++) {
         done = X509_STORE_add_crl(bundle->store, sk_X509_CRL_value(bundle->crls, i)) == 1;
     }
@@ -112,6 +232,7 @@ build_store(struct tls_bundle *bundle)
         (void)X509_STORE_set_flags(
             bundle->store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
         X509_STORE_set_verify_cb(bundle->store, waive_list);
+        X509_STORE_set_check_crl(bundle->store, check_list);
     }
 }
 
@@ -129,11 +250,14 @@ tls_bundle_read(const char *ca_file, const char *crl_file, struct wall now)
     if (bundle->authorities != NULL && crl_file != NULL) {
         bundle->crls = tls_files_read_crls(crl_file, "revocation list", &bundle->fault);
     }
+    if (bundle->crls != NULL && !prepare_lists(bundle)) {
+        reason_set(&bundle->fault, "out of memory for revocation lists");
+    }
     if (bundle->fault.text[0] != '\0') {
         return bundle;
     }
     struct summary summary = { .bundle = bundle, .now = now };
-    tls_list_all(bundle->authorities, bundle->crls, summarize, &summary);
+    tls_bundle_list(bundle, summarize, &summary);
     struct wall lists_end = bundle->last.of[TLS_ITEM_REVOCATIONS].end;
     if (summary.has_leaf) {
         reason_set(&bundle->fault,
@@ -174,6 +298,10 @@ tls_bundle_unref(struct tls_bundle *bundle)
     }
     X509_STORE_free(bundle->store);
     tls_files_free_certificates(bundle->authorities);
+    for (int i = 0; bundle->summaries != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
+        clear_summary(&bundle->summaries[i]);
+    }
+    OPENSSL_free(bundle->summaries);
     sk_X509_CRL_pop_free(bundle->crls, X509_CRL_free);
     OPENSSL_free(bundle);
 }
@@ -209,40 +337,40 @@ tls_bundle_root_count(const struct tls_bundle *bundle)
 
 /* ---- Items that are not valid yet ---- */
 
-static struct wall
-crl_start(const X509_CRL *crl)
-{
-    return tls_files_time(X509_CRL_get0_lastUpdate(crl));
-}
-
-/* The newest list of this issuer that has begun; `key` NULL: by name alone. NULL: there is none. */
-static X509_CRL *
+/* The index of the newest list of this issuer that has begun; `key` NULL: by name alone. -1: there is none. */
+static int
 find_crl(const struct tls_bundle *bundle, const X509_NAME *issuer, EVP_PKEY *key, struct wall now)
 {
-    X509_CRL *newest = NULL;
+    int newest = -1;
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
-        X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        if (X509_NAME_cmp(X509_CRL_get_issuer(crl), issuer) == 0 && crl_start(crl).ns <= now.ns &&
-            (newest == NULL || crl_start(crl).ns > crl_start(newest).ns) &&
-            (key == NULL || X509_CRL_verify(crl, key) == 1)) {
-            newest = crl;
+        struct wall start = bundle->summaries[i].item.start;
+        if (X509_NAME_cmp(X509_CRL_get_issuer(sk_X509_CRL_value(bundle->crls, i)), issuer) == 0 &&
+            start.ns <= now.ns &&
+            (newest < 0 || start.ns > bundle->summaries[newest].item.start.ns) &&
+            (key == NULL || is_signed_by(bundle, i, key))) {
+            newest = i;
         }
     }
     return newest;
 }
 
-/* Authorities of two partners may have one name. NULL: the issuer is an intermediate one that peers send. */
-static EVP_PKEY *
-find_signing_key(const struct tls_bundle *bundle, X509_CRL *crl)
+/* Put a list of `previous` into the place `index`. false: no memory, and nothing has changed. */
+static bool
+replace_crl(
+    struct tls_bundle *bundle, int index, const struct tls_bundle *previous, int previous_index)
 {
-    for (int i = 0; i < sk_X509_num(bundle->authorities); i++) {
-        X509 *authority = sk_X509_value(bundle->authorities, i);
-        if (X509_NAME_cmp(X509_get_subject_name(authority), X509_CRL_get_issuer(crl)) == 0 &&
-            X509_CRL_verify(crl, X509_get0_pubkey(authority)) == 1) {
-            return X509_get0_pubkey(authority);
-        }
+    X509_CRL *crl = sk_X509_CRL_value(previous->crls, previous_index);
+    struct tls_crl_summary summary = previous->summaries[previous_index];
+    if (X509_CRL_up_ref(crl) != 1) {
+        return false;
     }
-    return NULL;
+    CHECK(X509_CRL_up_ref(summary.dates) == 1);
+    CHECK(summary.signer == NULL || EVP_PKEY_up_ref(summary.signer) == 1);
+    X509_CRL_free(sk_X509_CRL_value(bundle->crls, index));
+    clear_summary(&bundle->summaries[index]);
+    (void)sk_X509_CRL_set(bundle->crls, index, crl);
+    bundle->summaries[index] = summary;
+    return true;
 }
 
 static bool
@@ -268,19 +396,15 @@ tls_bundle_inherit(struct tls_bundle *bundle, const struct tls_bundle *previous,
                        X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP) == 1;
     for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
-        X509_CRL *older = crl_start(crl).ns <= now.ns ? NULL
-                                                      : find_crl(previous, X509_CRL_get_issuer(crl),
-                                                            find_signing_key(bundle, crl), now);
-        if (older != NULL && X509_CRL_up_ref(older) == 1) {
-            (void)sk_X509_CRL_set(bundle->crls, i, older);
-            X509_CRL_free(crl);
-            changed = true;
-        }
+        int older =
+            bundle->summaries[i].item.start.ns <= now.ns
+                ? -1
+                : find_crl(previous, X509_CRL_get_issuer(crl), find_signing_key(bundle, i), now);
+        changed |= older >= 0 && replace_crl(bundle, i, previous, older);
     }
     if (changed) {
         memset(bundle->digest, 0, sizeof(bundle->digest));
-        tls_list_all(bundle->authorities, bundle->crls, summarize,
-            &(struct summary){ .bundle = bundle, .now = now });
+        tls_bundle_list(bundle, summarize, &(struct summary){ .bundle = bundle, .now = now });
         build_store(bundle);
     }
     ERR_clear_error();
@@ -298,11 +422,11 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
     *expiries = (struct tls_expiries){ .anchor = last.of[TLS_ITEM_AUTHORITY] };
     for (int i = 0; i < sk_X509_num(chain); i++) {
         X509 *certificate = sk_X509_value(chain, i);
-        X509_CRL *crl = find_crl(
+        int crl = find_crl(
             bundle, X509_get_subject_name(certificate), X509_get0_pubkey(certificate), now);
         tls_list_certificate(certificate, tls_expiries_keep_first, expiries);
-        if (crl != NULL) {
-            tls_list_crl(crl, tls_expiries_keep_first, expiries);
+        if (crl >= 0) {
+            tls_expiries_keep_first(expiries, &bundle->summaries[crl].item);
         }
     }
 }
@@ -311,12 +435,12 @@ note_expiries(const struct tls_bundle *bundle, STACK_OF(X509) * chain, struct wa
 bool
 tls_bundle_revokes(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
 {
-    for (int i = 0; i < sk_X509_CRL_num(bundle->crls); i++) {
+    for (int i = 0; bundle->summaries != NULL && i < sk_X509_CRL_num(bundle->crls); i++) {
         X509_CRL *crl = sk_X509_CRL_value(bundle->crls, i);
         X509_REVOKED *entry = NULL;
         for (int depth = 0; depth + 1 < sk_X509_num(chain); depth++) {
             if (X509_CRL_get0_by_cert(crl, &entry, sk_X509_value(chain, depth)) == 1 &&
-                X509_CRL_verify(crl, X509_get0_pubkey(sk_X509_value(chain, depth + 1))) == 1) {
+                is_signed_by(bundle, i, X509_get0_pubkey(sk_X509_value(chain, depth + 1)))) {
                 return true;
             }
         }
@@ -324,26 +448,31 @@ tls_bundle_revokes(const struct tls_bundle *bundle, STACK_OF(X509) * chain)
     return false;
 }
 
-int
-tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *peer,
+/* `expiries` NULL: only the chain is verified, without revocation lists. */
+static int
+verify_chain(const struct tls_bundle *bundle, const struct tls_presented *peer,
     const struct wall *now, struct tls_expiries *expiries)
 {
-    if (bundle == NULL || bundle->store == NULL) {
-        return X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
-    }
     X509_STORE_CTX *check = X509_STORE_CTX_new();
     int verdict = X509_V_ERR_OUT_OF_MEM;
     if (check != NULL &&
         X509_STORE_CTX_init(check, bundle->store, peer->certificate, peer->chain) == 1 &&
         X509_STORE_CTX_set_default(check, peer->is_client ? "ssl_client" : "ssl_server") == 1) {
-        X509_STORE_CTX_set_depth(check, VERIFY_DEPTH);
+        X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
         X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), SECURITY_LEVEL);
         if (now == NULL) {
             X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
         } else {
             X509_STORE_CTX_set_time(check, 0, (time_t)(now->ns / (int64_t)SEC_NS));
         }
-        if (X509_verify_cert(check) == 1) {
+        if (expiries == NULL) {
+            (void)X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check),
+                X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL);
+        }
+        bool is_verified = X509_verify_cert(check) == 1;
+        if (is_verified && expiries == NULL) {
+            verdict = X509_V_OK;
+        } else if (is_verified) {
             bool revoked = tls_bundle_revokes(bundle, X509_STORE_CTX_get0_chain(check));
             verdict = revoked ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
             note_expiries(bundle, X509_STORE_CTX_get0_chain(check),
@@ -355,4 +484,16 @@ tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *p
     X509_STORE_CTX_free(check);
     ERR_clear_error();
     return verdict;
+}
+
+int
+tls_bundle_verify(const struct tls_bundle *bundle, const struct tls_presented *peer,
+    const struct wall *now, struct tls_expiries *expiries)
+{
+    if (bundle == NULL || bundle->store == NULL) {
+        return X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
+    }
+    /* Check the chain's signatures first. OpenSSL would begin with the lists, so a forged issuer could have a whole list hashed. */
+    int verdict = bundle->crls == NULL ? X509_V_OK : verify_chain(bundle, peer, now, NULL);
+    return verdict == X509_V_OK ? verify_chain(bundle, peer, now, expiries) : verdict;
 }

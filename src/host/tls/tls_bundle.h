@@ -6,12 +6,21 @@
 #include "host/tls/tls_expiry.h"
 #include "host/tls/tls_files.h"
 
+/* What would need a pass over a whole revocation list, kept so that a handshake does not stall the loop. */
+struct tls_crl_summary {
+    struct tls_item item;
+    X509_CRL *dates;  /* an unsigned list with the same dates and no entries */
+    EVP_PKEY *signer; /* the key that has verified the list; NULL: none yet */
+};
+
 struct tls_bundle {
     size_t refs;
     X509_STORE *store; /* NULL: it trusts nobody, because of */
     struct reason fault;
     STACK_OF(X509) * authorities;
-    STACK_OF(X509_CRL) * crls;            /* NULL: revocation is not checked */
+    STACK_OF(X509_CRL) * crls;         /* NULL: revocation is not checked */
+    struct tls_crl_summary *summaries; /* one for each of `crls`; NULL if there are none */
+    X509_STORE_CTX_check_crl_fn openssl_check_crl;
     uint8_t digest[SHA256_DIGEST_LENGTH]; /* of what is in the store */
     struct wall next_start;   /* of the items that were not valid yet; .ns == INT64_MAX: none */
     struct tls_expiries last; /* when these end, no peer can be verified any more */
@@ -31,6 +40,9 @@ void tls_bundle_unref(struct tls_bundle *bundle);
 /* Let items of `previous`, which came from the same files, stand in for those that are not valid yet. Before first use. */
 void tls_bundle_inherit(
     struct tls_bundle *bundle, const struct tls_bundle *previous, struct wall now);
+
+/* Visit the authorities and the revocation lists. */
+void tls_bundle_list(const struct tls_bundle *bundle, tls_visit visit, void *owner);
 
 /* Whether both trust the same. NULL is allowed. */
 bool tls_bundle_same(const struct tls_bundle *a, const struct tls_bundle *b);

@@ -224,6 +224,8 @@ tls_chain_read(struct tls_chain *chain, const struct tls_chain_files *files, str
         reason_set(reason,
             "key file %s does not belong to %s %s; use the two files that were made together",
             files->key_file, files->is_authority ? "authority" : "certificate", files->cert_file);
+        tls_files_explain_format(
+            files->cert_file, files->is_authority ? "authority file" : "certificate", reason);
     }
     ERR_clear_error();
     return chain->leaf != NULL;
@@ -337,6 +339,18 @@ tls_chain_check_for_links(const struct tls_chain *chain, struct wall now, struct
 bool
 tls_chain_use(const struct tls_chain *chain, int count, SSL_CTX *context, struct reason *reason)
 {
+    /* RFC 8446, 4.4.2: the message has a header of 4 bytes, and 5 more for each certificate. */
+    long size = 4;
+    for (int i = 0; i < count; i++) {
+        size += 5 + i2d_X509(sk_X509_value(chain->certificates, i), NULL);
+    }
+    if (size > TLS_CHAIN_SIZE_MAX) {
+        reason_set(reason,
+            "certificate %s has %ld bytes with its chain, and peers accept %ld; issue one with "
+            "fewer names",
+            chain->files.cert_file, size, TLS_CHAIN_SIZE_MAX);
+        return false;
+    }
     STACK_OF(X509) *issuers = sk_X509_new_reserve(NULL, count);
     for (int i = 1; issuers != NULL && i < count; i++) {
         (void)sk_X509_push(issuers, sk_X509_value(chain->certificates, i));

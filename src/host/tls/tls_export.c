@@ -8,7 +8,7 @@
 #include "host/tls/tls_chain.h"
 #include "host/tls/tls_identity.h"
 
-/* The authorities between a leaf and its root that a link verifies, and the root. */
+/* Issuers of a partner's trust anchor are sent only up to this chain length, which bridges of 0.5.0 can verify. */
 #define AUTHORITIES_MAX 4
 
 static bool

@@ -94,18 +94,18 @@ tidy_pem(struct span text, struct buf *tidy)
 
 /* The text of a PEM file, tidied, or DER as it is. `pem` is initialised here, and destroyed by the caller in any case. */
 static bool
-read_file(
-    const char *path, const char *what, struct mem *mem, struct buf *pem, struct reason *reason)
+read_file(const char *path, const char *what, size_t size_max, struct mem *mem, struct buf *pem,
+    struct reason *reason)
 {
     struct buf content;
     struct buf decoded;
-    mem_init(mem, 8 * TLS_FILES_SIZE_MAX);
-    buf_init(&content, mem, TLS_FILES_SIZE_MAX);
-    buf_init(pem, mem, 2 * TLS_FILES_SIZE_MAX);
+    mem_init(mem, 8 * size_max);
+    buf_init(&content, mem, size_max);
+    buf_init(pem, mem, 2 * size_max);
     bool done = whole_file_read(path, &content);
     if (!done && errno == EFBIG) {
-        reason_set(reason, "%s %s is larger than %zu bytes; is it the right file?", what, path,
-            TLS_FILES_SIZE_MAX);
+        reason_set(reason, "%s %s is larger than %zu MiB; is it the right file?", what, path,
+            size_max / 1024 / 1024);
     } else if (!done) {
         say_unreadable(path, what, errno, reason);
     } else if (is_der(buf_span(&content))) {
@@ -118,6 +118,96 @@ read_file(
     destroy_secret(&content);
     return done;
 }
+
+/* ---- Formats that are not read ---- */
+
+#define INLINE_BOUNDARY                                                                            \
+    "has -----BEGIN behind other text, as in a table or JSON, so that part is not read; save "     \
+    "only the PEM text, with each -----BEGIN at the start of a line"
+
+/* Whether a line of tidied text has "-----BEGIN" behind other words. A line that begins with '#' is a comment. */
+static bool
+has_inline_boundary(struct span text)
+{
+    while (text.size > 0) {
+        struct span line = span_part(text, 0, span_find(text, '\n'));
+        for (size_t at = 1; at < line.size && line.data[0] != '#'; at++) {
+            if (span_starts_with(span_after(line, at), SPAN("-----BEGIN "))) {
+                return true;
+            }
+        }
+        text = span_after(text, line.size + (line.size < text.size));
+    }
+    return false;
+}
+
+static bool
+is_pkcs7(struct span der)
+{
+    const unsigned char *at = der.data;
+    PKCS7 *parsed = d2i_PKCS7(NULL, &at, (long)der.size);
+    bool is_parsed = parsed != NULL;
+    PKCS7_free(parsed);
+    return is_parsed;
+}
+
+/* The problem of the first PEM part that has certificates in another format. NULL: there is none. */
+static const char *
+find_other_format(struct span text)
+{
+    const char *problem = NULL;
+    char *label = NULL;
+    char *header = NULL;
+    unsigned char *data = NULL;
+    long size = 0;
+    BIO *pem = BIO_new_mem_buf(text.data, (int)text.size);
+    while (
+        pem != NULL && problem == NULL && PEM_read_bio(pem, &label, &header, &data, &size) == 1) {
+        if (strcmp(label, PEM_STRING_X509_TRUSTED) == 0) {
+            problem = "has a TRUSTED CERTIFICATE, with OpenSSL's trust settings; convert it: "
+                      "openssl crl2pkcs7 -nocrl -certfile FILE | openssl pkcs7 -print_certs";
+        } else if (is_pkcs7(span_from(data, (size_t)size))) {
+            problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -in FILE";
+        }
+        OPENSSL_free(label);
+        OPENSSL_free(header);
+        OPENSSL_clear_free(data, (size_t)size);
+    }
+    BIO_free(pem);
+    return problem;
+}
+
+static void
+explain_format(struct span content, const char *path, const char *what, struct reason *reason)
+{
+    const char *problem = NULL;
+    if (!is_der(content)) {
+        problem = has_inline_boundary(content) ? INLINE_BOUNDARY : find_other_format(content);
+    } else if (is_pkcs7(content)) {
+        problem = "is PKCS #7; convert it: openssl pkcs7 -print_certs -inform DER -in FILE";
+    } else {
+        problem = "is binary, not PEM; if it is a certificate in DER, convert it: openssl x509 "
+                  "-inform DER -in FILE";
+    }
+    if (problem != NULL) {
+        reason_set(reason, "%s %s %s", what, path, problem);
+    }
+    ERR_clear_error();
+}
+
+void
+tls_files_explain_format(const char *path, const char *what, struct reason *reason)
+{
+    struct mem mem;
+    struct buf pem;
+    struct reason ignored;
+    if (read_file(path, what, TLS_FILES_SIZE_MAX, &mem, &pem, &ignored)) {
+        explain_format(buf_span(&pem), path, what, reason);
+    }
+    destroy_secret(&pem);
+}
+
+/* ---- Certificates, lists and keys ---- */
 
 /* What reads one PEM object and puts it into `list`; false at the end or when it is damaged. */
 typedef bool (*read_object)(BIO *pem, void *list);
@@ -185,12 +275,16 @@ read_objects(
         reason_set(reason, "out of memory");
         return false;
     }
-    bool done = read_file(path, what, &mem, &pem, reason);
+    size_t size_max = read == read_crl ? TLS_FILES_CRL_SIZE_MAX : TLS_FILES_SIZE_MAX;
+    bool done = read_file(path, what, size_max, &mem, &pem, reason);
     if (done && !parse_objects(buf_span(&pem), read, list)) {
         reason_set(reason,
             "%s %s is not a whole PEM file of this kind; it must have a part that "
             "begins with -----BEGIN %s",
             what, path, read == read_crl ? "X509 CRL-----, or be DER" : "CERTIFICATE-----");
+        if (read == read_certificate) {
+            explain_format(buf_span(&pem), path, what, reason);
+        }
         done = false;
     }
     destroy_secret(&pem);
@@ -252,7 +346,7 @@ tls_files_read_key(const char *path, struct reason *reason)
     struct buf content;
     bool encrypted = false;
     EVP_PKEY *key = NULL;
-    if (read_file(path, "key file", &mem, &content, reason)) {
+    if (read_file(path, "key file", TLS_FILES_SIZE_MAX, &mem, &content, reason)) {
         BIO *pem = BIO_new_mem_buf(content.data, (int)content.size);
         key = pem == NULL ? NULL : PEM_read_bio_PrivateKey(pem, NULL, note_password, &encrypted);
         BIO_free(pem);
@@ -267,6 +361,9 @@ tls_files_read_key(const char *path, struct reason *reason)
                 "key file %s is not a PEM private key; it must have a part that "
                 "begins with -----BEGIN PRIVATE KEY-----",
                 path);
+            if (has_inline_boundary(buf_span(&content))) {
+                reason_set(reason, "key file %s " INLINE_BOUNDARY, path);
+            }
         }
     }
     destroy_secret(&content);
@@ -314,8 +411,10 @@ tls_files_judge_dates(
     struct wall end = tls_files_time(X509_get0_notAfter(certificate));
     struct wall start = tls_files_time(X509_get0_notBefore(certificate));
     if (end.ns <= now.ns) {
-        reason_set(reason, "certificate %s has expired on %s; renew it (mpregctl cert renew)", path,
-            tls_files_show_time(end, text));
+        reason_set(reason,
+            "certificate %s has expired on %s; renew it (mpregctl cert renew), or get a new one "
+            "from its issuer",
+            path, tls_files_show_time(end, text));
         return false;
     }
     if (start.ns > now.ns) {

@@ -11,8 +11,14 @@
 #include "base/instant.h"
 #include "base/reason.h"
 
-#define TLS_FILES_SIZE_MAX ((size_t)1024 * 1024)
-#define TLS_FILES_URIS_MAX ((size_t)32)
+/* docs/reference/certificates.md lists these limits. */
+#define TLS_FILES_SIZE_MAX     ((size_t)8 * 1024 * 1024)
+#define TLS_FILES_CRL_SIZE_MAX ((size_t)256 * 1024 * 1024)
+#define TLS_FILES_URIS_MAX     ((size_t)256)
+/* Authorities between a link's certificate and the trusted one. */
+#define TLS_CHAIN_DEPTH_MAX 10
+/* The certificates that one side sends in a handshake. */
+#define TLS_CHAIN_SIZE_MAX ((long)256 * 1024)
 
 /* For signatures: OpenSSL chooses the digest by the key. That is SHA-256 for RSA and ECDSA; EdDSA refuses any. */
 #define TLS_FILES_DIGEST NULL
@@ -27,6 +33,12 @@ MUST_CHECK STACK_OF(X509) * tls_files_parse_certificates(struct span pem);
 /* As tls_files_read_certificates(), but revocation lists, in PEM or DER; freed with sk_X509_CRL_pop_free(). */
 MUST_CHECK STACK_OF(X509_CRL) *
     tls_files_read_crls(const char *path, const char *what, struct reason *reason);
+
+/*
+ * If the file has a PEM part in a form that is not read, such as PKCS #7, set *reason to that and to its conversion.
+ * Otherwise *reason stays.
+ */
+void tls_files_explain_format(const char *path, const char *what, struct reason *reason);
 
 /* The list and what is in it. NULL is allowed. */
 void tls_files_free_certificates(STACK_OF(X509) * list);

@@ -207,7 +207,7 @@ tls_list_file(const char *path, tls_visit visit, void *owner, struct reason *rea
     return found;
 }
 
-/* In any order: the store has one of its own. */
+/* In any order: the store has one of its own. A root may be in both the chain and the store, so XOR would lose it. */
 struct sum {
     size_t count;
     char digits[65];
@@ -219,7 +219,7 @@ add_to_sum(void *owner, const struct tls_item *item)
     struct sum *sum = owner;
     sum->count++;
     for (size_t i = 0; i < sizeof(sum->digits); i++) {
-        sum->digits[i] = (char)(sum->digits[i] ^ item->fingerprint[i]);
+        sum->digits[i] = (char)(sum->digits[i] + item->fingerprint[i]);
     }
 }
 

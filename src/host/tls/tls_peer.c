@@ -45,12 +45,32 @@ use_authorities(SSL_CTX *context, const char *ca_file, struct reason *reason)
     return done;
 }
 
+/* Of a client's list. One without HTTP/1.1 has to live with what it gets. */
+static int
+choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
+    const unsigned char *in, unsigned int in_size, void *unused)
+{
+    static const unsigned char http_1_1[] = "http/1.1";
+    (void)ssl;
+    (void)unused;
+    for (unsigned int at = 0; at < in_size && in[at] < in_size - at; at += 1u + in[at]) {
+        if (span_is(span_from(&in[at + 1], in[at]), "http/1.1")) {
+            *out = http_1_1;
+            *out_size = sizeof(http_1_1) - 1;
+            return SSL_TLSEXT_ERR_OK;
+        }
+    }
+    return SSL_TLSEXT_ERR_NOACK;
+}
+
 static bool
 configure(SSL_CTX *context, const struct tls_peer_files *files, struct reason *reason)
 {
     CHECK(SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1);
     CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
     (void)SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
+    (void)SSL_CTX_set_max_cert_list(context, TLS_CHAIN_SIZE_MAX);
+    SSL_CTX_set_alpn_select_cb(context, choose_protocol, NULL);
     ERR_clear_error();
     return (files->cert_file == NULL || use_certificate(context, files, reason)) &&
            (files->ca_file == NULL || use_authorities(context, files->ca_file, reason));
@@ -71,24 +91,11 @@ tls_peer_context_create(const struct tls_peer_files *files, struct reason *reaso
     return context;
 }
 
-bool
-tls_peer_adopt(SSL_CTX *context, SSL_CTX *fresh, struct reason *reason)
+SSL_CTX *
+tls_peer_context_ref(SSL_CTX *context)
 {
-    X509 *certificate = SSL_CTX_get0_certificate(fresh);
-    X509_STORE *store = SSL_CTX_get_cert_store(fresh);
-    STACK_OF(X509) *chain = NULL;
-    (void)SSL_CTX_get0_chain_certs(fresh, &chain);
-    if (certificate != NULL && SSL_CTX_use_cert_and_key(context, certificate,
-                                   SSL_CTX_get0_privatekey(fresh), chain, 1) != 1) {
-        reason_set(reason, "the certificate cannot replace the previous one: %s",
-            ERR_reason_error_string(ERR_peek_last_error()));
-        ERR_clear_error();
-        return false;
-    }
-    if (sk_X509_OBJECT_num(X509_STORE_get0_objects(store)) > 0) {
-        SSL_CTX_set1_cert_store(context, store);
-    }
-    return true;
+    CHECK(SSL_CTX_up_ref(context) == 1);
+    return context;
 }
 
 bool
@@ -155,10 +162,16 @@ tls_peer_accept_server(const SSL *ssl, const char *host, struct reason *reason)
 }
 
 SSL *
-tls_peer_create_server(SSL_CTX *context)
+tls_peer_create_server(SSL_CTX *context, enum tls_peer_client_check client_check)
 {
+    static const int modes[] = {
+        [TLS_PEER_CLIENT_UNCHECKED] = SSL_VERIFY_NONE,
+        [TLS_PEER_CLIENT_OPTIONAL] = SSL_VERIFY_PEER,
+        [TLS_PEER_CLIENT_REQUIRED] = SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+    };
     SSL *ssl = SSL_new(context);
     if (ssl != NULL) {
+        SSL_set_verify(ssl, modes[client_check], NULL);
         SSL_set_accept_state(ssl);
     }
     return ssl;

@@ -22,16 +22,19 @@ struct tls_peer_files {
     const char *ca_file; /* NULL: none */
 };
 
-/*
- * Take over what is in `fresh` for sessions made from now on. Without authorities there, those of
- * `context` stay. false: *reason says why; nothing has changed.
- */
-MUST_CHECK bool tls_peer_adopt(
-    struct ssl_ctx_st *context, struct ssl_ctx_st *fresh, struct reason *reason);
+/* What a server asks of its clients. */
+enum tls_peer_client_check {
+    TLS_PEER_CLIENT_UNCHECKED = 0,
+    TLS_PEER_CLIENT_OPTIONAL, /* a certificate that is sent must be trusted */
+    TLS_PEER_CLIENT_REQUIRED,
+};
 
 /*
  * A context for both sides, with the files in it: TLS 1.3 only, no session tickets. NULL: *reason names the file and what
  * is wrong with it.
+ *
+ * A context never changes; new files get a new one. OpenSSL keeps one certificate for each key type in a context, so a
+ * certificate of another type would be added beside the old one.
  */
 MUST_CHECK struct ssl_ctx_st *tls_peer_context_create(
     const struct tls_peer_files *files, struct reason *reason);
@@ -44,11 +47,15 @@ MUST_CHECK bool tls_peer_is_valid(const struct ssl_ctx_st *context, const char *
 MUST_CHECK bool tls_peer_check(
     const struct tls_peer_files *files, struct wall now, struct reason *reason);
 
+/* One more reference, which tls_peer_context_free() drops. */
+struct ssl_ctx_st *tls_peer_context_ref(struct ssl_ctx_st *context);
+
 /* NULL is allowed. Connections that use it keep it alive. */
 void tls_peer_context_free(struct ssl_ctx_st *context);
 
 /* A session for tls_stream.h. A client sends `server_name` unless it is NULL, and offers HTTP/1.1. NULL: no memory. */
-MUST_CHECK struct ssl_st *tls_peer_create_server(struct ssl_ctx_st *context);
+MUST_CHECK struct ssl_st *tls_peer_create_server(
+    struct ssl_ctx_st *context, enum tls_peer_client_check client_check);
 MUST_CHECK struct ssl_st *tls_peer_create_client(
     struct ssl_ctx_st *context, const char *server_name);
 

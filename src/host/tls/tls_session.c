@@ -16,8 +16,6 @@
 
 #include "host/tls/tls_state.h"
 
-#define PEER_CHAIN_SIZE_MAX ((long)64 * 1024)
-
 /* From the range for private use (RFC 8446, section 11). */
 #define EXTENSION_CLAIM 0xff4du
 #define CLAIM_PATTERN   "{federation}/*"
@@ -393,7 +391,7 @@ tls_session_make_context(void)
     SSL_CTX_set_security_level(ssl, 2);
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, verify_peer, NULL);
-    SSL_CTX_set_max_cert_list(ssl, PEER_CHAIN_SIZE_MAX);
+    SSL_CTX_set_max_cert_list(ssl, TLS_CHAIN_SIZE_MAX);
     SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION);
     SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF);

@@ -82,6 +82,11 @@ explain_error(const struct tls_chain *chain, const X509_STORE_CTX *check, struct
     if (error == X509_V_ERR_CERT_HAS_EXPIRED) {
         reason_add(reason, "has expired on %s; put a valid certificate of it into the file",
             tls_files_show_time(tls_files_time(X509_get0_notAfter(culprit)), end));
+    } else if (error == X509_V_ERR_CERT_CHAIN_TOO_LONG) {
+        reason_add(reason,
+            "makes the chain longer than %d intermediate authorities; use an issuer nearer to the "
+            "root",
+            TLS_CHAIN_DEPTH_MAX);
     } else if (error == X509_V_ERR_INVALID_PURPOSE) {
         reason_add(reason, "may not issue for both ends of TLS; use an authority whose "
                            "extendedKeyUsage allows serverAuth and clientAuth");
@@ -110,6 +115,9 @@ verify_purpose(
         reason_set(reason, "no memory to verify %s", chain->files.cert_file);
     } else {
         X509_STORE_CTX_set_time(check, 0, (time_t)(work->now.ns / (int64_t)SEC_NS));
+        if (work->is_for_links) {
+            X509_STORE_CTX_set_depth(check, TLS_CHAIN_DEPTH_MAX);
+        }
         X509_STORE_CTX_set_verify_cb(check, allow_future_start);
         result = X509_verify_cert(check) == 1 ? CHAIN_VALID : explain_error(chain, check, reason);
     }

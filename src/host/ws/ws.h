@@ -207,15 +207,11 @@ void ws_listener_add_service(struct ws_listener *listener, const struct ws_diale
 uint16_t ws_listener_port(const struct ws_listener *listener);
 
 /*
- * A listener or a dialer with TLS takes over other certificates and authorities (tls_peer_context_create()) for the
- * connections that it makes from now on; those there are stay as they are.
- *
- * false: *reason says why; nothing has changed.
+ * A listener or a dialer with TLS makes its next connections with `fresh`, from tls_peer_context_create(), and keeps a
+ * reference to it. Open connections do not change.
  */
-MUST_CHECK bool ws_listener_renew(
-    struct ws_listener *listener, struct ssl_ctx_st *fresh, struct reason *reason);
-MUST_CHECK bool ws_dialer_renew(
-    struct ws_dialer *dialer, struct ssl_ctx_st *fresh, struct reason *reason);
+void ws_listener_renew(struct ws_listener *listener, struct ssl_ctx_st *fresh);
+void ws_dialer_renew(struct ws_dialer *dialer, struct ssl_ctx_st *fresh);
 
 /* Accept no more; the port is free at once. Connections live on. The handle dies. */
 void ws_listener_close(struct ws_listener *listener);

@@ -355,10 +355,10 @@ ws_dialer_open(struct ws_host *host, const struct ws_dialer_config *config, stru
     return dialer;
 }
 
-bool
-ws_dialer_renew(struct ws_dialer *dialer, struct ssl_ctx_st *fresh, struct reason *reason)
+void
+ws_dialer_renew(struct ws_dialer *dialer, struct ssl_ctx_st *fresh)
 {
-    return ws_door_renew(&dialer->door, fresh, reason);
+    ws_door_renew(&dialer->door, fresh);
 }
 
 void

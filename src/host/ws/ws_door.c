@@ -3,26 +3,6 @@
 #include "host/tls/tls_peer.h"
 #include "host/ws/ws_internal.h"
 
-#include <openssl/ssl.h>
-
-/* Of a client's list. One without HTTP/1.1 has to live with what it gets. */
-static int
-choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
-    const unsigned char *in, unsigned int in_size, void *unused)
-{
-    static const unsigned char http_1_1[] = "http/1.1";
-    (void)ssl;
-    (void)unused;
-    for (unsigned int at = 0; at < in_size && in[at] < in_size - at; at += 1u + in[at]) {
-        if (span_is(span_from(&in[at + 1], in[at]), "http/1.1")) {
-            *out = http_1_1;
-            *out_size = sizeof(http_1_1) - 1;
-            return SSL_TLSEXT_ERR_OK;
-        }
-    }
-    return SSL_TLSEXT_ERR_NOACK;
-}
-
 static bool
 has_files(const struct ws_tls *tls, bool listens, struct reason *reason)
 {
@@ -55,10 +35,9 @@ read_tls(struct ws_door *door, const struct ws_tls *tls, bool listens, struct re
         return false;
     }
     if (listens && tls->ca_file != NULL) {
-        int required = tls->require_client_cert ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
-        SSL_CTX_set_verify(door->tls, SSL_VERIFY_PEER | required, NULL);
+        door->client_check =
+            tls->require_client_cert ? TLS_PEER_CLIENT_REQUIRED : TLS_PEER_CLIENT_OPTIONAL;
     }
-    SSL_CTX_set_alpn_select_cb(door->tls, choose_protocol, NULL);
     return true;
 }
 
@@ -102,11 +81,13 @@ ws_door_configure(
     }
 }
 
-bool
-ws_door_renew(struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason)
+void
+ws_door_renew(struct ws_door *door, struct ssl_ctx_st *fresh)
 {
-    CHECK(door->tls != NULL);
-    return tls_peer_adopt(door->tls, fresh, reason);
+    struct ssl_ctx_st *previous = door->tls;
+    CHECK(previous != NULL);
+    door->tls = tls_peer_context_ref(fresh);
+    tls_peer_context_free(previous);
 }
 
 void

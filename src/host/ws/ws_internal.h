@@ -34,6 +34,7 @@
 #include "host/system/address.h"
 #include "host/system/descriptors.h"
 #include "host/system/names.h"
+#include "host/tls/tls_peer.h"
 #include "host/tls/tls_stream.h"
 #include "host/ws/ws.h"
 #include "host/ws/ws_reader.h"
@@ -98,7 +99,8 @@ struct ws_host {
 struct ws_door {
     struct list link; /* host->doors */
     struct ws_host *host;
-    struct ssl_ctx_st *tls;                /* NULL: plain */
+    struct ssl_ctx_st *tls; /* NULL: plain */
+    enum tls_peer_client_check client_check;
     bool closed;                           /* by its owner; freed when nobody is in it */
     size_t guest_count;                    /* connections that live */
     size_t handle_count;                   /* uv handles of the door that are not closed yet */
@@ -235,8 +237,7 @@ MUST_CHECK void *ws_door_create(struct ws_host *host, size_t size, const struct 
     void (*on_stop)(struct ws_door *door), struct reason *reason);
 void ws_door_configure(
     struct ws_door *door, const struct ws_limits *limits, const struct ws_events *events);
-MUST_CHECK bool ws_door_renew(
-    struct ws_door *door, struct ssl_ctx_st *fresh, struct reason *reason);
+void ws_door_renew(struct ws_door *door, struct ssl_ctx_st *fresh);
 void ws_door_close(struct ws_door *door);
 /* Free the doors that are closed and empty. */
 void ws_door_sweep(struct ws_host *host);

@@ -13,7 +13,7 @@ create_session(const struct ws_conn *conn)
         return conn->service->create_session(conn->service->owner, conn->dialed);
     }
     if (!conn->dialed) {
-        return tls_peer_create_server(conn->door->tls);
+        return tls_peer_create_server(conn->door->tls, conn->door->client_check);
     }
     const char *name = conn->dial->host_name;
     return tls_peer_create_client(conn->door->tls, names_is_number(name) ? NULL : name);

@@ -248,10 +248,10 @@ ws_listener_port(const struct ws_listener *listener)
     return listener->socket.port;
 }
 
-bool
-ws_listener_renew(struct ws_listener *listener, struct ssl_ctx_st *fresh, struct reason *reason)
+void
+ws_listener_renew(struct ws_listener *listener, struct ssl_ctx_st *fresh)
 {
-    return ws_door_renew(&listener->door, fresh, reason);
+    ws_door_renew(&listener->door, fresh);
 }
 
 void

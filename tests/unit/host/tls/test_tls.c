@@ -333,8 +333,8 @@ have_names_twice(X509 *certificate)
 static void
 have_many_names(X509 *certificate)
 {
-    char names[2048] = "URI:spiffe://a/federation/us/bridge/b";
-    for (size_t i = 0; i < 32; i++) {
+    char names[4096] = "URI:spiffe://a/federation/us/bridge/b";
+    for (size_t i = 0; i < 256; i++) {
         (void)snprintf(&names[strlen(names)], sizeof(names) - strlen(names), ",URI:https://a");
     }
     pki_set_extension(certificate, NID_subject_alt_name, names);
@@ -349,7 +349,7 @@ static const struct odd_case {
     { "server only", be_server_only, "may not be used for both ends of TLS" },
     { "two bridges", be_two_bridges, "names more than one bridge" },
     { "subjectAltName twice", have_names_twice, "has an extension twice" },
-    { "33 URIs", have_many_names, "more than 32 URIs" },
+    { "257 URIs", have_many_names, "more than 256 URIs" },
 };
 
 START_TEST(odd_certificates_are_refused)

@@ -306,12 +306,12 @@ START_TEST(renewed_files_hold_for_new_connections)
     WORLD_WAIT(&world, client.opened_count == 1);
 
     SSL_CTX *fresh = read_context(&new_tls);
-    ck_assert(ws_listener_renew(listener, fresh, &reason));
+    ws_listener_renew(listener, fresh);
     (void)world_dial(old_dialer, ws_listener_port(listener));
     WORLD_WAIT(&world, client.refused_count == 1);
     (void)world_dial(new_dialer, ws_listener_port(listener));
     WORLD_WAIT(&world, client.opened_count == 2);
-    ck_assert(ws_dialer_renew(old_dialer, fresh, &reason));
+    ws_dialer_renew(old_dialer, fresh);
     SSL_CTX_free(fresh);
     (void)world_dial(old_dialer, ws_listener_port(listener));
     WORLD_WAIT(&world, client.opened_count == 3);

@@ -1,0 +1,434 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a new connection gets at each port and dial after each change of the files, and whether the tools say the same."""
+import functools
+import json
+import os
+import pathlib
+import re
+import shutil
+import socket
+import ssl
+import subprocess
+import unittest
+import urllib.request
+
+from authority import DAY, Authority, stamp
+from world import (
+    PATIENCE_SECONDS,
+    NotYet,
+    Process,
+    World,
+    await_that,
+    free_port,
+    program,
+)
+
+LINK, SIBLING, HTTP = "mpreg-link/1", "mpreg-sibling/1", "http/1.1"
+SIBLING_MARK = b'\x01'  # the byte before a sibling's handshake on the cluster port
+KEY_TYPES = {"P-256": "EC -pkeyopt ec_paramgen_curve:P-256", "RSA": "RSA", "Ed25519": "ED25519"}
+# Each certificate file: the program that has it, and its use and link as the tools name them.
+FILES = {"shared": ("us-1", "links", ""), "for-ap": ("us-1", "links", "ap"), "cluster": ("us-1", "cluster", ""), "admin": ("us-1", "admin", ""),
+         "node": ("node", "cluster", ""), "node-admin": ("node", "admin", "")}
+# Each port and dial: its protocol, and the file that it presents.
+PORTS = {"link port": (LINK, "shared"), "sibling port": (SIBLING, "shared"), "cluster port": (HTTP, "cluster"), "admin port": (HTTP, "admin"),
+         "node's port": (HTTP, "node"), "node's admin port": (HTTP, "node-admin")}
+DIALS = {"link dial": (LINK, "shared"), "dial of a link with its own certificate": (LINK, "for-ap"), "cluster dial": (HTTP, "cluster"),
+         "node's dial": (HTTP, "node")}
+PLACES = {**PORTS, **DIALS}
+BRIDGE = """
+bridge: {{name: us-1, federation: us}}
+cluster:
+  cluster_id: us
+  listen: wss://127.0.0.1:{cluster port}
+  seeds: ["wss://127.0.0.1:{cluster dial}"]
+  tls: {{cert_file: cluster.pem, key_file: cluster.key, ca_file: trusted.pem}}
+tls: {{cert_file: shared.pem, key_file: shared.key, ca_file: trusted.pem, crl_file: lists.crl}}
+link_listen: 127.0.0.1:{link port}
+links:
+  - {{name: eu, federation: eu, accept: true, connect: ["127.0.0.1:{link dial}"]}}
+  - {{name: ap, federation: ap, connect: ["127.0.0.1:{dial of a link with its own certificate}"], cert_file: for-ap.pem, key_file: for-ap.key}}
+retry: {{base: 100ms, cap: 200ms}}
+admin: {{listen: "127.0.0.1:{admin port}", tls: {{cert_file: admin.pem, key_file: admin.key, ca_file: trusted.pem}}}}
+log: {{format: json}}
+"""
+NODE = """
+node:
+  cluster_id: us
+  listen: wss://127.0.0.1:{node's port}
+  seeds: ["wss://127.0.0.1:{node's dial}"]
+  tls: {{cert_file: node.pem, key_file: node.key, ca_file: trusted.pem}}
+admin: {{listen: "127.0.0.1:{node's admin port}", tls: {{cert_file: node-admin.pem, key_file: node-admin.key, ca_file: trusted.pem}}}}
+log: {{format: json}}
+"""
+
+
+def certificates_in(text):
+    return re.findall(r"-----BEGIN CERTIFICATE-----\n.*?-----END CERTIFICATE-----\n", text, re.DOTALL)
+
+
+def describe(connection):
+    """The verified certificate of the other end, with the chain that it has sent."""
+    # Python before 3.13 has no public method for the chain.
+    return {**connection.getpeercert(), "chain": [one.public_bytes() for one in connection._sslobj.get_unverified_chain()]}
+
+
+class Programs(World):
+    """A bridge and a node with TLS on every port. The test is the other end of each port and dial, as the bridge eu-1."""
+
+    def __init__(self):
+        super().__init__()
+        self.root = Authority(self, "ca", end=4000 * DAY)
+        os.mkdir(self.path("authority"))
+        for name in ("ca.pem", "ca.key"):
+            shutil.copy(self.path(name), self.path("authority"))
+        self.root.issue("eu-1", "visitor", "URI:spiffe://mpreg/federation/eu/bridge/eu-1,IP:127.0.0.1")
+        self.root.replace("trusted.pem", self.root.text())
+        self.root.replace("lists.crl", self.root.make_list())
+        self.listeners = {name: socket.create_server(("127.0.0.1", free_port())) for name in DIALS}
+        self.helpers += self.listeners.values()
+        self.ports = {name: free_port() for name in PORTS} | {name: one.getsockname()[1] for name, one in self.listeners.items()}
+        self.ports["sibling port"] = self.ports["cluster port"]
+        self.programs = {"us-1": Process(self, "us-1", "mpreg-bridge", BRIDGE.format_map(self.ports)),
+                         "node": Process(self, "node", "mpreg-node", NODE.format_map(self.ports))}
+        self.processes += self.programs.values()
+        self.days = 100
+        self.context = functools.cache(self.make_context)
+
+    def start(self):
+        self.issue(self.root)
+        for process in self.processes:
+            process.start()
+        await_that("the admin ports answer", lambda: all(self.get(name, "/metrics") for name in self.programs))
+
+    def read(self, name):
+        return pathlib.Path(self.path(name)).read_text(encoding="ascii")
+
+    def make_key(self, key_type):
+        self.root.openssl("genpkey", "-algorithm", *KEY_TYPES[key_type].split(), "-out", "next.key")
+        self.root.openssl("req", "-new", "-key", "next.key", "-subj", "/CN=next", "-out", "next.csr",
+                          "-addext", "subjectAltName=URI:spiffe://mpreg/federation/us/bridge/us-1,IP:127.0.0.1")
+
+    def put_key(self, name, text):
+        os.chmod(self.write("key.new", text), 0o600)
+        os.replace(self.path("key.new"), self.path(f"{name}.key"))
+
+    def issue(self, issuer, key_type="P-256", start=-60, end=None, files=FILES):
+        """Replace each file and its key. Each certificate has its own lifetime, by which the metrics tell them apart."""
+        self.make_key(key_type)
+        texts = {}
+        for name in files:
+            self.days += 1
+            texts[name] = issuer.run("-in", "next.csr", "-subj", f"/CN={name}", "-startdate", stamp(start), "-enddate", stamp(end or self.days * DAY))
+        for name, text in texts.items():
+            self.put_key(name, self.read("next.key"))
+            self.root.replace(f"{name}.pem", text + (issuer.text() if issuer.parent else ""))
+
+    def make_context(self, protocol, visitor, serves=False):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER if serves else ssl.PROTOCOL_TLS_CLIENT)
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_verify_locations(self.path("ca.pem"))
+        context.load_cert_chain(self.path(f"{visitor}.pem"), self.path(f"{visitor}.key"))
+        context.set_alpn_protocols([protocol])
+        return context
+
+    def shake_hands(self, place, visitor="visitor"):
+        """describe() of a new connection. Raises SSLError if either end refuses the other."""
+        protocol, _ = PLACES[place]
+        if place in DIALS:
+            self.listeners[place].settimeout(PATIENCE_SECONDS)
+            plain = self.listeners[place].accept()[0]
+        else:
+            plain = socket.create_connection(("127.0.0.1", self.ports[place]))
+        plain.settimeout(PATIENCE_SECONDS)
+        if protocol == SIBLING:
+            plain.sendall(SIBLING_MARK)
+        with plain, self.context(protocol, visitor, place in DIALS).wrap_socket(
+                plain, server_side=place in DIALS, server_hostname=None if place in DIALS else "127.0.0.1") as connection:
+            seen = describe(connection)
+            if place in PORTS and protocol != SIBLING:
+                # A server's refusal comes after the client's handshake.
+                connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                connection.recv(1)
+            return seen
+
+    def accepts(self, place, visitor):
+        try:
+            return bool(self.shake_hands(place, visitor))
+        except ssl.SSLError as error:
+            if "ALERT" not in str(error.reason):
+                raise
+            return False
+
+    def get(self, owner, path):
+        port = self.ports["admin port" if owner == "us-1" else "node's admin port"]
+        with urllib.request.urlopen(f"https://127.0.0.1:{port}{path}", timeout=PATIENCE_SECONDS, context=self.context(HTTP, "visitor")) as answer:
+            return answer.read().decode()
+
+    def ask(self, owner, *words, visitor="visitor", knows_root=True):
+        """Without the root, mpregctl expects the certificate that is in the file of admin.tls."""
+        done = self.ctl(*words, "-o", "json", "--config", self.programs[owner].config_file, MPREG_ADMIN_CERT=self.path(f"{visitor}.pem"),
+                        MPREG_ADMIN_KEY=self.path(f"{visitor}.key"), **({"MPREG_ADMIN_CA": self.path("ca.pem")} if knows_root else {}))
+        return json.loads(done.stdout)
+
+    def findings(self):
+        return [one for one in json.loads(self.get("us-1", "/v1/findings"))["findings"] if one["id"].startswith("certificate-")]
+
+    def complaints(self):
+        """What doctor says of certificates. Its other complaints are about the missing partners."""
+        checks = self.ask("us-1", "doctor")["checks"]
+        return [f"{check['text']}; {check.get('help')}" for check in checks if check["state"] in ("warning", "failed")
+                and re.search(r"\.(pem|key|crl)\b|expire", check["text"]) and "share the 2 authorities" not in check["text"]]
+
+
+class Case(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.world = Programs()
+        self.addCleanup(self.world.close)
+        self.world.start()
+
+    def in_files(self):
+        """Without the root, which an end may send or leave out."""
+        return {name: [one for one in certificates_in(self.world.read(f"{name}.pem")) if one != self.world.root.text()] for name in FILES}
+
+    def await_served(self, chains):
+        """Every port and dial presents its chain of `chains`, and cert show and the metrics name that certificate."""
+        world = self.world
+
+        def probe(place, name):
+            seen = world.shake_hands(place)
+            if [one for one in seen["chain"] if one != world.root.text()] != chains[name]:
+                raise NotYet(f"serial {seen['serialNumber']}, in a chain of {len(seen['chain'])}")
+            return seen
+        served = {name: await_that(f"the {place} presents {name}.pem", lambda place=place, name=name: probe(place, name))
+                  for place, (_, name) in PLACES.items()}
+        shown = {owner: world.ask(owner, "cert", "show")["certificates"] for owner in world.programs}
+        metrics = {owner: world.get(owner, "/metrics") for owner in world.programs}
+        for name, (owner, use, link) in FILES.items():
+            self.assertEqual([int(one["serial"], 16) for one in shown[owner] if (one["kind"], one["use"], one["link"] or "") == ("certificate", use, link)],
+                             [int(served[name]["serialNumber"], 16)], name)
+            lifetime = ssl.cert_time_to_seconds(served[name]["notAfter"]) - ssl.cert_time_to_seconds(served[name]["notBefore"])
+            labels = f'use="{use}",link="{link}",side="own",kind="certificate"'
+            self.assertEqual(float(re.search(rf"mpreg_chain_lifetime_seconds\{{{labels}\}} (\S+)", metrics[owner])[1]), lifetime, name)
+
+    def assert_doctor_advises_no_restart(self, words, **options):
+        text = json.dumps(self.world.ask("us-1", "doctor", **options))
+        self.assertIn(words, text)
+        self.assertNotIn("restart", text)
+
+    def await_content(self):
+        """The files are in use, and no tool complains."""
+        self.await_served(self.in_files())
+        await_that("the findings end", lambda: not self.world.findings())
+        self.assertEqual([self.world.ask(owner, "cert", "show")["refused"] for owner in self.world.programs], [[], []])
+        self.assertEqual(self.world.complaints(), [])
+
+
+class GoodFiles(Case):
+    def test_each_new_key_type_issuer_and_chain_is_served(self):
+        world = self.world
+        issuer = Authority(world, "issuer", world.root)
+
+        def extend_issuer():
+            """Only the chain changes: the same authority, valid for longer."""
+            before = issuer.text()
+            world.root.sign("issuer", ["basicConstraints=critical,CA:TRUE"], -DAY, 900 * DAY, key="issuer.key")
+            for name in FILES:
+                issuer.replace(f"{name}.pem", world.read(f"{name}.pem").replace(before, issuer.text()))
+        # Each row raises on its first failure, since the next one builds on it.
+        for change in (lambda: world.issue(world.root, "RSA"), lambda: world.issue(world.root, "Ed25519"), lambda: world.issue(issuer, "RSA"),
+                       extend_issuer, lambda: world.issue(world.root, "P-256")):
+            change()
+            self.await_content()
+
+    def test_each_port_and_dial_follows_authorities_and_revocation_lists(self):
+        world = self.world
+        other = Authority(world, "other")
+        other.issue("eu-1", "newcomer", "URI:spiffe://mpreg/federation/eu/bridge/eu-1,IP:127.0.0.1")
+        # A sibling needs our own authority, whatever ca_file has.
+        places = [place for place in PLACES if place != "sibling port"]
+        of_links = [place for place in places if PLACES[place][0] == LINK]
+
+        def revoke():
+            other.revoke("newcomer")
+            other.replace("lists.crl", world.read("ca.crl") + other.make_list())
+        for name, change, refusing in (
+                ("an unknown authority", lambda: None, places),
+                ("an authority without a list", lambda: other.replace("trusted.pem", world.root.text() + other.text()), of_links),
+                ("its list", lambda: other.replace("lists.crl", world.read("ca.crl") + other.make_list()), []),
+                ("a revocation", revoke, of_links),
+                ("a removed authority", lambda: other.replace("trusted.pem", world.root.text()), places)):
+            change()
+            for place in places:
+                await_that(f"the {place} follows {name}", lambda place=place, refusing=refusing: world.accepts(place, "newcomer") != (place in refusing))
+            trusted = {one["subject"] for one in world.ask("us-1", "cert", "show")["certificates"] if one["kind"] == "authority"}
+            self.assertEqual("CN=other" in trusted, refusing != places, name)
+        self.assert_doctor_advises_no_restart("cannot be asked", visitor="newcomer")
+        self.await_content()
+
+
+class BadFiles(Case):
+    def await_refused(self, served, words):
+        """The previous certificates stay in use, and each tool names the cause for each file."""
+        world = self.world
+
+        def probe():
+            reasons = [one["reason"] for owner in world.programs for one in world.ask(owner, "cert", "show")["refused"]]
+            found = {name: reason for name in FILES for reason in reasons if f"/{name}.pem" in reason and words in reason}
+            if len(found) < len(FILES):
+                raise NotYet(reasons)
+            return found
+        await_that("cert show names each file", probe)
+        self.await_served(served)
+        of_bridge = [name for name in FILES if FILES[name][0] == "us-1"]
+
+        def lacking(texts):
+            return [name for name in of_bridge if not any(f"/{name}.pem" in text and words in text for text in texts)]
+        await_that("a finding for each file", lambda: not lacking([one["cause"] for one in world.findings() if one["id"] == "certificate-refused"]))
+        self.assertEqual(lacking(world.complaints()), [])
+        # The bridge serves, and would not start with these files.
+        self.assert_doctor_advises_no_restart("so correct that file", knows_root=False)
+        for name, (owner, _, _) in FILES.items():
+            self.assertTrue(world.programs[owner].facts("certificate.refused", reason=f"/{name}.pem.*{re.escape(words)}|{words}.*/{name}.pem"), name)
+
+    def test_a_key_that_does_not_match_and_its_remedy(self):
+        world = self.world
+        served = self.in_files()
+        key = world.read("next.key")
+        world.issue(world.root, "RSA")
+        for name in FILES:
+            world.put_key(name, key)
+        self.await_refused(served, "use the two files that were made together")
+        for name in FILES:
+            world.put_key(name, world.read("next.key"))
+        self.await_content()
+
+    def test_an_expired_certificate_and_its_remedy(self):
+        world = self.world
+        served = self.in_files()
+        world.issue(world.root, "RSA", start=-100 * DAY, end=-DAY)
+        self.await_refused(served, "renew it (mpregctl cert renew), or get a new one from its issuer")
+        self.renew()
+
+    def test_a_certificate_that_ends_soon_and_its_remedy(self):
+        world = self.world
+        world.issue(world.root, start=-100 * DAY, end=2 * DAY)
+        self.await_served(self.in_files())
+        names = {f"CN={name}" for name in FILES if FILES[name][0] == "us-1"}
+        await_that("a finding for each", lambda: {one["subject"] for one in world.findings()} == names)
+        complaints = [text for text in world.complaints() if "mpregctl cert renew" in text]
+        self.assertEqual([name for name in names if not any(name in text for text in complaints)], [])
+        self.renew()
+
+    def renew(self):
+        world = self.world
+        self.assertEqual([one["state"] for one in world.ask("us-1", "cert", "renew")["certificates"]], ["renewed"] * 4)
+        world.issue(world.root, files=("node", "node-admin"))
+        self.await_content()
+
+
+class Formats(unittest.TestCase):
+    def test_each_other_format_is_named_and_its_conversion_works(self):
+        world = World()
+        self.addCleanup(world.close)
+        issuer = Authority(world, "issuer", Authority(world, "ca"))
+        issuer.issue("us-1")
+        bridge = world.bridge("us-1", "us", free_port(), [], ["{name: eu, federation: eu, accept: true}"], link_port=free_port())
+        file = pathlib.Path(world.path("us-1.pem"))
+        good = file.read_bytes()
+        leaf, authority = (text.strip() for text in certificates_in(good.decode()))
+
+        def shell(command):
+            return subprocess.run(command.replace("FILE", "us-1.pem"), shell=True, cwd=world.folder, capture_output=True, check=True).stdout
+
+        def check():
+            return subprocess.run([program("mpreg-bridge"), "--check", "--config", bridge.config_file],
+                                  capture_output=True, text=True, check=False)
+        pkcs7 = shell("openssl crl2pkcs7 -nocrl -certfile FILE")
+        table = f"Key          Value\n---          -----\nca_chain     [{authority} {authority}]\ncertificate  {leaf}\n"
+        for words, content in (("is PKCS #7", pkcs7), ("is PKCS #7", pkcs7.replace(b"PKCS7", b"CERTIFICATE")),
+                               ("is PKCS #7", shell("openssl crl2pkcs7 -nocrl -certfile FILE -outform DER")),
+                               ("is binary", shell("openssl x509 -in FILE -outform DER")),
+                               ("has a TRUSTED CERTIFICATE", shell("openssl x509 -in FILE -addtrust serverAuth")),
+                               ("has -----BEGIN behind other text", table.encode()),
+                               ("has -----BEGIN behind other text", json.dumps({"certificate": leaf}).encode())):
+            with self.subTest(words, content=content[:30]):
+                file.write_bytes(content)
+                done = check()
+                self.assertIn(f"certificate {file} {words}", done.stderr)
+                self.assertNotEqual(done.returncode, 0)
+                conversion = re.search("convert it: (.*)", done.stderr)
+                file.write_bytes(shell(conversion[1]) if conversion else good)
+                self.assertEqual(check().returncode, 0)
+
+
+class Partners(unittest.TestCase):
+    """us-1 dials eu-1, which checks revocation, and presents a certificate of its own on that link."""
+
+    def setUp(self):
+        world = self.world = World()
+        self.addCleanup(world.close)
+        self.root = Authority(world, "ca")
+        for name in ("us-1", "eu-1"):
+            self.root.issue(name)
+        self.root.issue("eu-1", "for-us")
+        self.root.replace("lists.crl", self.root.make_list())
+        port = free_port()
+        self.eu = world.bridge("eu-1", "eu", free_port(), [], link_port=port, links=[
+            "{name: us, federation: us, accept: true, ca_file: ca.pem, crl_file: lists.crl, cert_file: for-us.pem, key_file: for-us.key}"])
+        self.us = world.bridge("us-1", "us", free_port(), [], [f'{{name: eu, federation: eu, connect: ["127.0.0.1:{port}"]}}'],
+                               more="retry: {base: 100ms, cap: 200ms}\n")
+
+    def start(self):
+        self.eu.start().await_fact("bridge.ready")
+        self.us.start().await_link("eu")
+
+    def await_seen(self, bridge, link, days):
+        """The partner's certificate, as the link's connection has verified it."""
+        await_that(f"{bridge.name} sees a certificate of {days} days",
+                   lambda: round(bridge.metric("mpreg_chain_lifetime_seconds", link=link, side="peer", kind="certificate") / DAY) == days)
+
+    def test_a_link_port_presents_the_new_key_type_of_a_link(self):
+        self.start()
+        self.root.openssl("genpkey", "-algorithm", "RSA", "-out", "next.key")
+        self.root.sign("for-us", ["subjectAltName=URI:spiffe://mpreg/federation/eu/bridge/eu-1"], -60, 77 * DAY, key="next.key")
+        os.replace(self.world.path("next.key"), self.world.path("for-us.key"))
+        self.await_seen(self.us, "eu", 77)
+
+    def test_a_new_issuer_needs_its_list_at_the_partner(self):
+        self.start()
+        issuer = Authority(self.world, "issuer", self.root)
+        issuer.issue("us-1", end=77 * DAY)
+
+        def remedies():
+            return [one["remedy"] for one in self.us.get_json("/v1/findings")["findings"] if one["id"] == "certificate-not-accepted"]
+        self.assertIn("For a missing CRL, send it the new issuer's revocation list for its crl_file", await_that("a finding", remedies)[0])
+        self.eu.await_fact("link.rejected", reason="unable to get certificate CRL")
+        self.root.replace("lists.crl", self.root.make_list() + issuer.make_list())
+        self.await_seen(self.eu, "us", 77)
+        await_that("the finding ends", lambda: not remedies())
+
+    def test_a_list_with_a_wrong_signature_is_refused_after_a_good_one(self):
+        self.start()
+        self.root.openssl("crl", "-in", "lists.crl", "-badsig", "-out", "forged.crl")
+        os.replace(self.world.path("forged.crl"), self.world.path("lists.crl"))
+        self.eu.await_fact("link.rejected", reason="CRL signature failure")
+
+    def test_files_as_large_as_those_of_real_authorities(self):
+        world = self.world
+        chain = [self.root]
+        for depth in range(11):
+            chain.append(Authority(world, f"issuer-{depth}", chain[-1]))
+        uris = ",".join(f"URI:https://service-{i}.example" for i in range(255))
+        hosts = ",".join(f"DNS:host-{i}.of-a-long-domain.example" for i in range(2000))
+        chain[10].issue("us-1", names=f"URI:spiffe://mpreg/federation/us/bridge/us-1,{uris},{hosts}")
+        world.write("ca.index", "".join(f"R\t400101000000Z\t200101000000Z\t{0x10**31 + i:X}\tunknown\t/CN=x\n" for i in range(50000)))
+        world.write("lists.crl", "".join(authority.make_list() for authority in chain[:11]))
+        self.assertGreater(os.path.getsize(world.path("lists.crl")), 2 * 2**20)
+        self.root.replace("ca.pem", "# A bundle with its descriptions.\n" * 200000 + self.root.text())
+        self.start()
+        self.us.stop()
+        chain[11].issue("us-1")
+        done = world.ctl("doctor", "-o", "json", "--config", self.us.config_file)
+        self.assertIn("longer than 10 intermediate authorities", done.stdout)
