@@ -99,6 +99,7 @@ networkPolicy:
   egressPorts: []
 
 # The first two need the Prometheus Operator. Rules and dashboard cover all releases, so enable them in one.
+# Only the rule MpregPodMissing, which needs both of the first two, watches just its own release.
 # The dashboard's row Nodes needs node.metrics.
 monitoring:
   serviceMonitor: false

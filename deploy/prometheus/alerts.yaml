@@ -38,6 +38,14 @@ groups:
           summary: A sibling of {{ $labels.instance }} has another policy, trust or block for a partner
           action: mpregctl doctor names the partner and the sibling
           runbook: docs/runbook/symptoms.md#siblings-differ
+      - alert: MpregSiblingUnreachable
+        expr: mpreg_findings{id="sibling-unreachable"} > 0 unless on (job) ALERTS{alertname="MpregDown", alertstate="firing"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach its sibling {{ $labels.subject }}"
+          action: mpregctl doctor names the cause and the remedy
+          runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregLinkClockDiffers
         expr: mpreg_findings{id="clock-differs", link!=""} > 0
         labels: {severity: warning}
@@ -258,7 +266,10 @@ groups:
   - name: mpreg-outside
     rules:
       - alert: MpregDown
-        expr: up{job=~".*mpreg.*"} == 0 or (up == 0 and on (job, instance) last_over_time(mpreg_build_info[7d]))
+        # A replaced pod is a new instance that has never answered. The Prometheus Operator labels it with its container.
+        expr: >-
+          up{job=~".*mpreg.*"} == 0 or up{container=~"mpreg-bridge|mpreg-node"} == 0
+          or (up == 0 and on (job, instance) last_over_time(mpreg_build_info[7d]))
         for: 1m
         labels: {severity: critical}
         annotations:

@@ -142,6 +142,23 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: a new pod that never answers is down, whatever its job, and its sibling raises no second alert
+    interval: 1m
+    input_series:
+      - {series: 'up{instance="10.0.0.3:9180", job="us", container="mpreg-bridge"}', values: "0x20"}
+      - {series: 'up{instance="10.0.0.4:9181", job="us-node", container="mpreg-node"}', values: "0x20"}
+      - {series: 'up{instance="10.0.0.5:80", job="shop", container="web"}', values: "0x20"}
+      - {series: 'mpreg_build_info{instance="10.0.0.1:9180", job="us"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="10.0.0.1:9180", job="us", id="sibling-unreachable", subject="us-1"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="10.0.0.2:9180", job="eu", id="sibling-unreachable", subject="eu-1"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="MpregDown", job="us"}', value: 1}
+          - {labels: '{alertname="MpregDown", job="us-node"}', value: 1}
+          - {labels: '{alertname="MpregSiblingUnreachable", job="eu"}', value: 1}
+
   - name: an outage raises one alert, whatever its symptoms
     interval: 1m
     input_series:

@@ -3,13 +3,47 @@
 {{ dict "items" (kindIs "slice" . | ternary . (compact (list .))) | toJson }}
 {{- end }}
 
+{{/*
+A YAML text as JSON, with each value as a bridge reads it. Helm alone would read 2026.10 as 2026.1, 010 as 8, and no as false.
+So each word that may begin a number or a boolean gets a mark in front, which makes it text. Short numbers, true and false keep
+their spelling, and need none. The marks are removed after parsing, so they do no harm in quotes or comments.
+*/}}
+{{- define "mpreg.parseYaml" -}}
+{{- $mark := "mpregTextMark" }}
+{{- $text := regexReplaceAll `(?m)^%YAML .*$` . "" }}
+{{- $text = regexReplaceAll `(?i)(^|[\s\[{,:])([-+]?\.?_*[0-9]|[-+]?\.(?:inf|nan)\b|(?:y|n|yes|no|on|off|true|false)\b)` $text (print "${1}" $mark "${2}") }}
+{{- $text = regexReplaceAll (print $mark `((?:(?:0|[1-9][0-9]{0,5})(?:\.[0-9]{0,2}[1-9])?|true|false)(?:[\s,\]}]|$))`) $text "${1}" }}
+{{- fromYaml $text | toJson | replace $mark "" }}
+{{- end }}
+
+{{/*
+Find names in the values that Helm has read as numbers or booleans, so that their spelling is lost: (list PATH KEY VALUE).
+Prints the path of each whole number, which is usually unchanged, and fails for the others. Whole numbers of --set are exact.
+*/}}
+{{- define "mpreg.unquotedNames" -}}
+{{- $path := first . }}
+{{- $key := index . 1 }}
+{{- $value := last . }}
+{{- $textKeys := list "name" "federation" "cluster_id" "bridge" "identity" "server_name" "links" "function" "function_id" "tags" "resources" "region" "exec" "allowed_foreign_cluster_ids" "namespace" "namespaces" "owners" "visibility" "visibility_tenants" "policy_version" }}
+{{- if kindIs "map" $value }}
+{{- range $name, $item := $value }}{{ include "mpreg.unquotedNames" (list (print $path "." $name) $name $item) }}{{ end }}
+{{- else if kindIs "slice" $value }}
+{{- range $index, $item := $value }}{{ include "mpreg.unquotedNames" (list (printf "%s[%d]" $path $index) $key $item) }}{{ end }}
+{{- else if and (has $key $textKeys) (has (kindOf $value) (list "float64" "bool")) }}
+{{- if not (regexMatch `^-?[0-9]{1,15}$` (toJson $value)) }}
+{{- fail (printf "%s must be text, but Helm has read it as %s and lost its spelling: put it in quotes, or use --set-string" $path (toJson $value)) }}
+{{- end }}
+{{- print $path " " }}
+{{- end }}
+{{- end }}
+
 {{/* The operator's configuration as JSON, without the keys that the chart sets. */}}
 {{- define "mpreg.config" -}}
-{{- $file := get .Values.files "bridge.yaml" | fromYaml }}
+{{- $file := get .Values.files "bridge.yaml" | include "mpreg.parseYaml" | fromJson }}
 {{- with $file.Error }}{{ fail (print "bridge.yaml is not valid YAML: " .) }}{{ end }}
 {{- $defaults := dict "bridge" dict "cluster" dict "tls" dict "leave_time" "35s" "memory_max" "512MiB" "log" (dict "format" "json") }}
 {{- $config := mergeOverwrite $defaults $file (deepCopy .Values.config) }}
-{{- if not $config.bridge.federation }}
+{{- if has $config.bridge.federation (list "" (first list)) }}
 {{- fail "the federation is missing: pass the output of values-from, or set config.bridge.federation" }}
 {{- end }}
 {{- $seeds := list }}
@@ -27,7 +61,7 @@
 {{- end }}
 {{- $cluster := omit $config.cluster "listen" "advertise" "tls" }}
 {{- $_ := set $cluster "seeds" $seeds }}
-{{- $_ = set $cluster "cluster_id" ($cluster.cluster_id | default $config.bridge.federation) }}
+{{- $_ = set $cluster "cluster_id" (has $cluster.cluster_id (list "" (first list)) | ternary $config.bridge.federation $cluster.cluster_id) }}
 {{- $_ = set $config "cluster" $cluster }}
 {{- $_ = set $config "bridge" (omit $config.bridge "name") }}
 {{- $_ = set $config "tls" (omit $config.tls "cert_file" "key_file") }}

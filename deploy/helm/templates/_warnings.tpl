@@ -7,7 +7,7 @@
 {{- end }}
 {{- end }}
 
-{{/* A line for each value that has no effect. They are no errors, since the chart of 0.4.0 took most of them. */}}
+{{/* A line for each value that has no effect, or may have changed. They are no errors, since the chart of 0.4.0 took most of them. */}}
 {{- define "mpreg.warnings" -}}
 {{- $values := .Values }}
 {{- $ignored := dict }}
@@ -46,5 +46,9 @@
 {{- range $rules }}{{ if index . 1 }}{{ $_ := set $ignored (first .) (last .) }}{{ end }}{{ end }}
 {{- range $key, $reason := $ignored }}
 warning: {{ $key }} is ignored: {{ $reason }}
+{{- end }}
+{{- $numbers := print (include "mpreg.unquotedNames" (list "config" "" $values.config)) (include "mpreg.unquotedNames" (list "node.config" "" $values.node.config)) }}
+{{- range splitList " " $numbers | compact }}
+warning: {{ . }} must be text, but Helm has read it as a number, which turns 010 into 8 and 1.0 into 1: put it in quotes
 {{- end }}
 {{- end }}

@@ -43,6 +43,32 @@ metadata:
   {{- include "mpreg.monitoringMetadata" (list . "") | nindent 2 }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | fromYaml | toYaml | nindent 2 }}
+{{- if .Values.monitoring.serviceMonitor }}
+---
+# A pod that has no address is no target, so MpregDown misses it. These rules compare the targets with the number of replicas.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  {{- include "mpreg.monitoringMetadata" (list . "-pods") | nindent 2 }}
+spec:
+  groups:
+    - name: mpreg-pods
+      rules:
+        {{- $sets := dict (include "mpreg.name" .) .Values.replicas }}
+        {{- if and .Values.node.enabled .Values.node.metrics }}
+        {{- $_ := set $sets (print (include "mpreg.name" .) "-node") .Values.node.replicas }}
+        {{- end }}
+        {{- range $name, $replicas := $sets }}
+        - alert: MpregPodMissing
+          expr: (count(count by (pod) (up{namespace="{{ $.Release.Namespace }}", pod=~"{{ $name }}-[0-9]+"})) or vector(0)) < {{ $replicas }}
+          for: 5m
+          labels: {severity: critical, namespace: {{ quote $.Release.Namespace }}, statefulset: {{ quote $name }}}
+          annotations:
+            summary: A pod of {{ $name }} does not exist, or has no address
+            action: kubectl describe statefulset {{ $name }} and kubectl describe pod say why
+            runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
+        {{- end }}
+{{- end }}
 {{- end }}
 {{- if .Values.monitoring.dashboard }}
 ---

@@ -17,7 +17,7 @@
 {{- $config := merge (include "mpreg.nodeConfig" . | fromJson) (dict "node" dict "leave_time" "35s" "log" (dict "format" "json")) -}}
 node.yaml: |
   node:
-    {{- merge (dict "cluster_id" $cluster.cluster_id "seeds" $seeds) (omit $config.node "listen" "advertise" "tls") | toYaml | nindent 4 }}
+    {{- set (merge (dict "seeds" $seeds) (omit $config.node "listen" "advertise" "tls")) "cluster_id" $cluster.cluster_id | toYaml | nindent 4 }}
     {{- include "mpreg.member" (list . (print (include "mpreg.name" .) "-nodes") 9101) | nindent 4 }}
   admin: {listen: "127.0.0.1:9180"}
   watch_files: true
