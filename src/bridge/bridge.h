@@ -161,6 +161,7 @@ struct bridge_link_stats {
     struct span federation;
     struct span far_bridge;      /* empty until greeted */
     struct span last_far_bridge; /* it stays when the connection ends */
+    uint64_t far_cluster_digest; /* link_hello.cluster; 0 until greeted */
     enum link_state state;
     bool has_topics; /* the session can carry topics and services */
     bool dials;      /* we dial; else the far side does */

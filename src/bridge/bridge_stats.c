@@ -130,6 +130,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .name = session_name(session),
         .federation = link_federation(link),
         .far_bridge = is_moving ? protocol->last_bridge : protocol->far.bridge,
+        .far_cluster_digest = protocol->far.cluster,
         .last_far_bridge = protocol->last_bridge,
         .state = link_session_shown_state(protocol),
         .has_topics = link_session_has_topics(protocol),

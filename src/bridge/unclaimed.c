@@ -4,7 +4,7 @@
 
 #include "bridge/calls/call_error.h"
 #include "core/limits.h"
-#include "core/member/peers/handover_note.h"
+#include "core/member/server/handover_note.h"
 #include "core/wire/envelope.h"
 
 struct pair {

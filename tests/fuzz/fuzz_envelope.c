@@ -153,8 +153,8 @@ check_node(const struct node_descriptor *a, const struct node_descriptor *b)
     CHECK(same_texts(&a->tags, &b->tags));
     CHECK(same_texts(&a->resources, &b->resources));
     CHECK(same_texts(&a->capabilities, &b->capabilities));
-    CHECK(span_equal(a->dial_url, b->dial_url));
-    CHECK(a->dial_url.size <= NAME_SIZE_MAX);
+    CHECK(same_texts(&a->endpoint_urls, &b->endpoint_urls));
+    CHECK(a->endpoint_urls.count == 0 || a->endpoint_urls.items[0].size <= NAME_SIZE_MAX);
     CHECK(a->advertised_at.ns == b->advertised_at.ns);
     CHECK(a->ttl_ns == b->ttl_ns);
 }

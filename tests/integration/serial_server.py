@@ -57,7 +57,8 @@ class Server:
         self.services = serial_services.Services(self)
         self.built_in = {"dns_register": self.services.register, "dns_unregister": self.services.unregister,
                          "dns_list": self.services.query, "catalog_query": self.query_catalog,
-                         "rpc_list": self.list_functions, "cluster_map": self.cluster_map, "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed),
+                         "rpc_list": self.list_functions, "cluster_map": self.cluster_map, "cluster_map_v2": self.local_map,
+                         "propose": self.propose, "stand_in_dialed": lambda _: sorted(self.dialed),
                          "stand_in_held": lambda _: [*self.held], "stand_in_release": lambda _: self.released.set()}
 
     def run(self):
@@ -104,6 +105,11 @@ class Server:
         nodes = [{**node, "advertised_urls": self.statuses.get(node["node_id"], {}).get("advertised_urls") or [node["node_id"]]}
                  for node in self.live_nodes()]
         return {"cluster_id": self.cluster_id, "nodes": [{**self.descriptor(), "advertised_urls": self.status()["server"]["advertised_urls"]}, *nodes]}
+
+    def local_map(self, query):
+        if query.get("scope") != "local":
+            raise ValueError("the stand-in has cluster_map_v2 only with the scope local")
+        return {"cluster_id": self.cluster_id, "nodes": [self.descriptor()]}
 
     def propose(self, _):
         """The votes that a unanimous decision needs: one of each member with a descriptor."""

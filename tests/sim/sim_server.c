@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "core/member/topics/subscribers.h"
+#include "core/wire/self_query.h"
 #include "core/wire/status.h"
 #include "tests/sim/sim_server_items.h"
 
@@ -573,6 +574,11 @@ read_rpc(struct sim_server *server, struct conn_id conn, const struct envelope *
     struct rpc_request rpc;
     require(rpc_decode(envelope, &server->scratch, &rpc, &server->fault));
     const struct rpc_command *command = &rpc.commands[0];
+    if (span_is(command->function, SELF_QUERY_COMMAND)) {
+        sim_catalog_answer_self_query(server->config, rpc.u, &server->out);
+        send_output(server, conn);
+        return;
+    }
     struct server_call *call = begin_call(server, conn, SIM_NO_HOST, rpc.u);
     server->catalog.loads[server->host->index].score = server->accepted_count;
     server->catalog.loads[server->host->index].at = server->now.mono;

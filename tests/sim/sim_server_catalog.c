@@ -198,3 +198,13 @@ sim_catalog_route(struct sim_catalog *catalog, const struct rpc_command *command
     }
     return route->host;
 }
+
+void
+sim_catalog_answer_self_query(const struct member_config *config, struct span u, struct buf *out)
+{
+    char result[4 * SIM_TEXT_MAX];
+    snprintf(result, sizeof(result),
+        "{\"cluster_map_v2\":{\"nodes\":[{\"node_id\":\"%.*s\",\"cluster_id\":\"%.*s\"}]}}",
+        SPAN_ARGS(config->url), SPAN_ARGS(config->cluster_id));
+    answer_encode(out, span_from_text(result), u);
+}

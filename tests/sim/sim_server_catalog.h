@@ -46,4 +46,8 @@ void sim_catalog_encode(const struct sim_catalog *catalog, struct delta delta, s
 uint32_t sim_catalog_route(
     struct sim_catalog *catalog, const struct rpc_command *command, struct now now);
 
+/* The answer to self_query_encode(). */
+void sim_catalog_answer_self_query(
+    const struct member_config *config, struct span u, struct buf *out);
+
 #endif

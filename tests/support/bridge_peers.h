@@ -103,7 +103,6 @@ rig_peer_tell_of_node(struct rig *rig, const struct rig_peer *teller, struct spa
             .node_id = url,
         },
         .scope = SPAN("zone"),
-        .dial_url = url,
         .advertised_at = rig->now.wall,
         .ttl_ns = 3600 * SEC_NS,
     };

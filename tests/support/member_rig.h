@@ -230,6 +230,25 @@ rig_status(struct rig *rig, struct conn_id conn, const char *url, const char *cl
         url, cluster, instance);
 }
 
+/* The answer to the query for a server's id. */
+static inline void
+rig_name_server(struct rig *rig, struct conn_id conn, const char *url, const char *cluster)
+{
+    rig_hear(rig, conn,
+        "{\"r\":{\"cluster_map_v2\":{\"nodes\":[{\"node_id\":\"%s\",\"cluster_id\":\"%s\"}]}},"
+        "\"error\":null,\"u\":\"u\"}",
+        url, cluster);
+}
+
+/* A further connection to the server with this id, which was dialed there. */
+static inline struct conn_id
+rig_open_identified(struct rig *rig, const char *url)
+{
+    struct conn_id conn = rig_open(rig, url);
+    rig_name_server(rig, conn, url, RIG_CLUSTER);
+    return conn;
+}
+
 static inline void
 rig_goodbye(struct rig *rig, struct conn_id conn, const char *url, const char *cluster)
 {

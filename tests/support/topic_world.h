@@ -160,6 +160,11 @@ accept_dial(void)
     uint32_t conn = rig_connect(&rig, PORT_CLUSTER, US, RIG_SCRIPT);
     rig_push_event(&rig, conn, 0, (struct event){ .kind = EVENT_OPENED, .ticket = dial.ticket });
     rig_run(&rig);
+    char text[512];
+    snprintf(text, sizeof(text),
+        "{\"r\":{\"cluster_map_v2\":{\"nodes\":[{\"node_id\":\"%.*s\",\"cluster_id\":\"us\"}]}}}",
+        SPAN_ARGS(server.url));
+    rig_say(&rig, conn, span_from_text(text));
     return conn;
 }
 

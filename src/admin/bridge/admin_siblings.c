@@ -429,7 +429,7 @@ knows_members(const struct admin_bridge *admin)
         }
     }
     /* A member refuses us until it has found that the earlier process with our URL is gone. */
-    if (is_connected || member_is_url_contested(member)) {
+    if (is_connected || member_is_url_contested(member) || member_expects_remembered(member)) {
         return false;
     }
     if (member_ready(member)) {

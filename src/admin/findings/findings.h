@@ -32,6 +32,7 @@ enum finding_kind {
     FINDING_DEFERRED,
     FINDING_SIBLING_UNREACHABLE,
     FINDING_TWO_CARRIERS,
+    FINDING_JOINED_DIRECTLY,
     FINDING_BRIDGE_CLONED,
     FINDING_FUNCTIONS_DROPPED,
     FINDING_MESSAGES_DROPPED,
@@ -68,6 +69,7 @@ enum finding_kind {
     FINDING_RENEWAL_OVERDUE,
     FINDING_SIBLINGS_DIFFER,
     FINDING_POLICY_DIFFERS,
+    FINDING_SEEDS_LOST,
     FINDING_STATE_ON_NETWORK,
     FINDING_ADVERTISEMENTS_SKIPPED,
     FINDING_PATH_LIMITED,
@@ -76,6 +78,7 @@ enum finding_kind {
     FINDING_DIALER_WITHOUT_LINK,
     FINDING_HANDSHAKES_FAILED,
     FINDING_STRANGERS_REFUSED,
+    FINDING_OTHER_CLUSTER,
     FINDING_CLOCK_STEPPED,
     FINDING_LOG_LINES_DROPPED,
 };
@@ -207,6 +210,15 @@ bool findings_has_rule_alert(const struct findings *findings, const struct findi
 
 /* The checks of a round, each in the file of its name. Topics and stored state have theirs beside their data. */
 void findings_check_cluster(struct admin_bridge *admin);
+
+/* findings_entry.c */
+void findings_check_entry(struct admin_bridge *admin);
+/* Add why the last dial has failed at each address of the member. */
+void findings_add_dial_errors(struct reason *cause, const struct member_node *node);
+/* For a server that cannot be dialed; NULL for a node. */
+const char *findings_address_remedy(
+    const struct member_node *node, const struct member_config *config);
+
 void findings_update_known_partners(struct admin_bridge *admin);
 void findings_check_link(struct admin_bridge *admin, uint32_t index);
 void findings_check_path(

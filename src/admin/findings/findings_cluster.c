@@ -6,16 +6,6 @@
 
 #define MEMBER_KEY "member "
 
-/* The error of a dial begins with "URL: ", which the finding has named already. */
-static struct reason
-without_url(struct span error, struct span url)
-{
-    struct reason rest;
-    bool has_url = error.size > url.size + 2 && span_starts_with(error, url);
-    reason_set(&rest, "%.*s", SPAN_ARGS(span_after(error, has_url ? url.size + 2 : 0)));
-    return rest;
-}
-
 /* false: the member has no finding. */
 static bool
 describe_check(const struct member_node *node, struct span own_url, enum finding_kind *kind,
@@ -32,8 +22,9 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         break;
     case MEMBER_CHECK_DISCONNECTED:
         *kind = FINDING_MEMBER_DISCONNECTED;
-        reason_add(cause, "runs, but has no connection with the bridge at %.*s: %s",
-            SPAN_ARGS(own_url), without_url(node->dial_error, node->url).text);
+        reason_add(
+            cause, "runs, but has no connection with the bridge at %.*s: ", SPAN_ARGS(own_url));
+        findings_add_dial_errors(cause, node);
         return true;
     case MEMBER_CHECK_SILENT:
         *kind = FINDING_MEMBER_SILENT;
@@ -52,8 +43,8 @@ describe_check(const struct member_node *node, struct span own_url, enum finding
         return true;
     case MEMBER_CHECK_NOT_DIALED:
         *kind = FINDING_SERVER_NOT_DIALED;
-        reason_add(cause, "cannot be dialed, so it gets no publications and one call at a time: %s",
-            without_url(node->dial_error, node->url).text);
+        reason_add(cause, "cannot be dialed, so it gets no publications and one call at a time: ");
+        findings_add_dial_errors(cause, node);
         return true;
     }
     return false;
@@ -101,7 +92,7 @@ report_member(struct admin_bridge *admin, struct finding finding)
 {
     struct reason key;
     reason_set(&key, MEMBER_KEY "%.*s", SPAN_ARGS(finding.subject));
-    finding.remedy = finding_row(finding.kind)->remedy;
+    finding.remedy = finding.remedy != NULL ? finding.remedy : finding_row(finding.kind)->remedy;
     finding.is_uncovered = !siblings_have_imports(admin);
     finding.kind = findings_keep_kind(
         &admin->alerts.findings, key.text, finding.kind, FINDING_OFFERS_NOT_LISTED);
@@ -147,6 +138,9 @@ check_members(struct admin_bridge *admin, bool is_covered)
             .subject = node.url, .cause = cause.text, .is_mild = is_covered
         };
         if (describe_check(&node, member_config_of(member)->url, &finding.kind, &cause)) {
+            if (node.check == MEMBER_CHECK_DISCONNECTED || node.check == MEMBER_CHECK_NOT_DIALED) {
+                finding.remedy = findings_address_remedy(&node, member_config_of(member));
+            }
             report_member(admin, finding);
             has_failure = true;
         }
@@ -157,25 +151,6 @@ check_members(struct admin_bridge *admin, bool is_covered)
         }
     }
     return has_failure;
-}
-
-/* A seed of another cluster names its id in its refusal. */
-static struct reason
-seed_remedy(const char *error)
-{
-    static const char label[] = "cluster_id mismatch. Local: ";
-    const char *found = strstr(error, label);
-    const char *usual = link_remedy(error);
-    struct reason remedy;
-    if (found != NULL) {
-        const char *id = found + strlen(label);
-        reason_set(&remedy, "set cluster.cluster_id to %.*s, and restart the bridge",
-            (int)strcspn(id, ","), id);
-    } else {
-        reason_set(
-            &remedy, "%s", usual != NULL ? usual : finding_row(FINDING_SEED_NOT_JOINED)->remedy);
-    }
-    return remedy;
 }
 
 static bool
@@ -206,22 +181,6 @@ expects_member(const struct admin_bridge *admin)
                            !member_is_bridge(member, node.url) && !is_sibling_url(admin, node.url));
     }
     return expects;
-}
-
-static void
-check_seeds(struct admin_bridge *admin)
-{
-    struct member_seed seed;
-    for (size_t cursor = 0;
-         member_next_missing_seed(bridge_member(admin->bridge), &cursor, &seed);) {
-        const struct reason error = without_url(seed.reason, seed.url);
-        const struct reason remedy = seed_remedy(error.text);
-        struct reason cause;
-        reason_set(&cause, "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
-            error.text);
-        findings_report(admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url,
-                                   .cause = cause.text, .remedy = remedy.text });
-    }
 }
 
 static void
@@ -318,7 +277,7 @@ findings_check_cluster(struct admin_bridge *admin)
         (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
     bool is_explained = check_members(admin, is_covered) ||
                         ((lacks_member || is_deferred) && report_lost_members(admin, is_covered));
-    check_seeds(admin);
+    findings_check_entry(admin);
     check_skipped(admin);
     if (lacks_member && !is_explained) {
         findings_report(admin, &(struct finding){ .kind = FINDING_CLUSTER_LOST,

@@ -9,6 +9,7 @@
 #define CERTIFICATE  "a-certificate-expires-or-is-refused"
 #define MEMORY       "memory-or-connections-run-out"
 #define SLOW         "calls-are-slow"
+#define DIRECT_PATH  "clusters-are-joined-directly"
 #define STRANGERS    "strangers-connect"
 #define CHECK_DISK   "check the free space and the permissions; the bridge tries again by itself"
 #define RENEW        "run mpregctl cert renew, or write a new one over it; the bridge takes it by itself"
@@ -50,6 +51,12 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_TWO_CARRIERS] = { "two-carriers", "siblings", FINDING_TRAFFIC_FAILS, TOPICS,
         REMEDY("let the bridges reach each other at cluster.listen; see mpregctl status --all"),
         .shown_after_s = 15 },
+    [FINDING_JOINED_DIRECTLY] = { "joined-directly", "ports", FINDING_WARNING, DIRECT_PATH,
+        REMEDY("cut the direct path: docs/tasks/migration.md") },
+    [FINDING_OTHER_CLUSTER] = { "other-cluster", "ports", FINDING_NOTE, DIRECT_PATH,
+        REMEDY("to put that path under a policy too: docs/tasks/migration.md") },
+    [FINDING_SEEDS_LOST] = { "seeds-lost", "ports", FINDING_WARNING, NOT_READY,
+        REMEDY("replace the seeds, or set state_dir: docs/tasks/seeds.md"), .shown_after_s = 3 },
     [FINDING_BRIDGE_CLONED] = { "bridge-cloned", "alerts", FINDING_WARNING, "siblings-differ",
         REMEDY("stop the copy, and set it up with mpregctl backup --sibling NAME"),
         ALERT("clone", "error", 0) },

@@ -213,6 +213,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->acknowledged);
     json_decref(state->firing_alerts);
     json_decref(state->siblings);
+    json_decref(state->members);
     json_decref(state->awaited_alerts);
     json_decref(state->event_reasons);
     json_decref(state->policy_actor);

@@ -65,6 +65,7 @@ struct admin_state {
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
     json_t *firing_alerts; /* without messages */
     json_t *siblings;      /* admin_siblings_list() */
+    json_t *members;       /* stored_members_list() */
     bool is_remote;        /* state_dir is on a network file system */
     bool was_reloaded;     /* the engine gets the new links in its next step */
     bool policies_changed;
@@ -124,6 +125,12 @@ void stored_events_save(struct admin_state *state, struct state_batch *batch);
 void stored_events_restore(struct admin_state *state);
 void stored_history_save(struct admin_state *state, struct state_batch *batch);
 void stored_history_restore(struct admin_state *state, struct now now);
+
+/* ---- stored_members.c ---- */
+
+json_t *stored_members_list(const struct admin_state *state);
+/* Before the engine starts. `stored` is the setting, or NULL. */
+void stored_members_restore(struct admin_state *state, const json_t *stored);
 
 /* ---- lost_functions.c ---- */
 

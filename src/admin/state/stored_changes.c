@@ -240,6 +240,7 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
     restore_firing(state, json_object_get(settings, "firing_alerts"), now);
     admin_siblings_restore(
         &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
+    stored_members_restore(state, json_object_get(settings, "members"));
     json_decref(disabled);
     return is_complete && !json_memory_has_failed();
 }
@@ -286,6 +287,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
     update(state, &state->acknowledged, list_acknowledged(state));
     update(state, &state->firing_alerts, list_firing(state, false));
     update(state, &state->siblings, admin_siblings_list(&state->admin->siblings));
+    update(state, &state->members, stored_members_list(state));
     state->changed += state->policies_changed || json_array_size(state->audit.unsaved) > 0;
 }
 
@@ -302,6 +304,7 @@ collect_changes(struct admin_state *state)
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
     stored_put(batch, STATE_PUT_SETTING, "firing_alerts", list_firing(state, true));
     stored_put(batch, STATE_PUT_SETTING, "siblings", json_incref(state->siblings));
+    stored_put(batch, STATE_PUT_SETTING, "members", json_incref(state->members));
     audit_save(&state->audit, batch);
     if (state->policies_changed) {
         stored_policies_save(state, batch);

@@ -4,7 +4,9 @@
  */
 #include "bridge/link/link_codec.h"
 
+#include "base/ascii.h"
 #include "base/hash.h"
+#include "base/sha256.h"
 #include "base/utf8.h"
 #include "bridge/link/link_field.h"
 #include "core/limits.h"
@@ -176,4 +178,15 @@ link_result_name(enum link_result result)
         return "no memory";
     }
     return "unknown";
+}
+
+uint64_t
+link_cluster_digest(struct span cluster_id)
+{
+    char text[SHA256_TEXT_SIZE];
+    uint64_t digest = 0;
+    sha256_write(cluster_id, text);
+    bool is_hex = ascii_read_hex(span_from(text, 2 * sizeof(digest)), &digest);
+    CHECK(is_hex);
+    return digest;
 }

@@ -111,9 +111,13 @@ struct link_hello {
     uint64_t resume;       /* the receiver's number of the session that shall go on; 0: a new one */
     uint64_t received;     /* with `resume`: the last number of its sequence that came */
     uint64_t stale;        /* routes of earlier sessions that the sender still keeps */
+    uint64_t cluster;      /* link_cluster_digest() of the sender's cluster; 0: not named */
     uint32_t
         frame_size_max; /* payload of the largest frame that the sender takes; 0: LINK_FRAME_SIZE_MAX */
 };
+
+/* The first 8 bytes of the SHA-256 of a cluster_id. A partner can recognize the id by it, but does not learn it. */
+uint64_t link_cluster_digest(struct span cluster_id);
 
 /* One advertisement; route_id names it in WITHDRAW and CALL. */
 struct link_route {

@@ -224,7 +224,7 @@ static enum link_result
 decode_hello(struct span payload, struct link_hello *hello)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_HELLO_FRAME_MAX), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_HELLO_CLUSTER), 0);
     hello->version_min = take_u32(&fields, LINK_TAG_HELLO_VERSION_MIN);
     hello->version_max = take_u32(&fields, LINK_TAG_HELLO_VERSION_MAX);
     hello->features = optional_u64(&fields, LINK_TAG_HELLO_FEATURES);
@@ -239,6 +239,7 @@ decode_hello(struct span payload, struct link_hello *hello)
         hello->received = take_u64(&fields, LINK_TAG_HELLO_RECEIVED);
     }
     hello->stale = optional_u64(&fields, LINK_TAG_HELLO_STALE);
+    hello->cluster = optional_u64(&fields, LINK_TAG_HELLO_CLUSTER);
     if (has(&fields, LINK_TAG_HELLO_FRAME_MAX)) {
         hello->frame_size_max = take_u32(&fields, LINK_TAG_HELLO_FRAME_MAX);
         if (hello->frame_size_max < LINK_FRAME_SIZE_MIN) {

@@ -121,6 +121,7 @@ link_encode_hello(struct buf *out, const struct link_hello *hello)
         CHECK(hello->frame_size_max >= LINK_FRAME_SIZE_MIN);
         add_u32(out, LINK_TAG_HELLO_FRAME_MAX, hello->frame_size_max);
     }
+    add_optional_u64(out, LINK_TAG_HELLO_CLUSTER, hello->cluster);
     end_frame(out, start, 0);
 }
 

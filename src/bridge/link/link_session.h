@@ -112,6 +112,7 @@ struct link_session_config {
     struct span bridge;     /* of it; empty: any */
     struct span own_federation;
     struct span own_bridge;
+    uint64_t own_cluster;         /* link_cluster_digest() */
     const struct span *addresses; /* host:port to dial; none: the far side dials */
     uint32_t address_count;
     uint64_t keepalive_ns;

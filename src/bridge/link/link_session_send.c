@@ -71,6 +71,7 @@ link_session_send_hello(struct link_session *session, const struct link_turn *tu
         .resume = session->offers ? session->suspension.far_number : 0,
         .received = session->offers ? session->stats.sequence_received : 0,
         .stale = session->stale_routes,
+        .cluster = config->own_cluster,
     };
     buf_reset(&session->scratch);
     link_encode_hello(&session->scratch, &hello);

@@ -16,10 +16,12 @@
 
 /* The settings of the link, with the session's name. */
 static struct link_session_config
-protocol_config(struct session *session, const struct bridge_link_config *link)
+protocol_config(
+    const struct bridge *bridge, struct session *session, const struct bridge_link_config *link)
 {
     struct link_session_config config = link->session;
     config.name = session_name_format(&session->name, link->session.name, session->id);
+    config.own_cluster = link_cluster_digest(bridge->config.member.cluster_id);
     return config;
 }
 
@@ -34,7 +36,7 @@ void
 session_init(struct bridge *bridge, struct session *session, struct link *link, uint32_t number)
 {
     *session = (struct session){ .link = link, .id = session_id(link->index, number) };
-    const struct link_session_config config = protocol_config(session, &link->config);
+    const struct link_session_config config = protocol_config(bridge, session, &link->config);
     link_session_init(&session->protocol, &config, &bridge->mem, bridge->log, &bridge->prng);
     share_bandwidth(session, &link->config);
     table_receiver_init(&session->receiver);
@@ -59,7 +61,7 @@ void
 session_reconfigure(
     struct bridge *bridge, struct session *session, const struct bridge_link_config *config)
 {
-    const struct link_session_config protocol = protocol_config(session, config);
+    const struct link_session_config protocol = protocol_config(bridge, session, config);
     link_session_reconfigure(&session->protocol, &protocol);
     share_bandwidth(session, config);
     probes_reconfigure(bridge, session, config);

@@ -3,6 +3,7 @@
 #include "core/member/member.h"
 
 #include "core/member/member_state.h"
+#include "core/member/server/identified_dial.h"
 #include "core/member/topics/feeds.h"
 
 /* What we compose: a batch of gossip, a STATUS, the envelope of an answer. */
@@ -69,6 +70,8 @@ member_create(const struct member_config *config, struct mem *mem, struct hash_k
     json_tape_init(&member->tape, mem);
     buf_init(&member->out, mem, MEMBER_COMPOSE_MAX);
     member_init_offers(member);
+    list_init(&member->seeds);
+    list_init(&member->identified_dials);
     list_init(&member->snapshots);
     list_init(&member->pools);
     list_init(&member->feeds);
@@ -98,6 +101,8 @@ member_free(struct member *member)
     pool_destroy(&member->backs);
     arena_destroy(&member->unavailable_memory);
     calls_destroy(&member->calls);
+    identified_dial_free_all(member);
+    seeds_set(&member->seeds, mem, &(struct text_list){ 0 }, SPAN_NONE, member->started_at);
     roster_destroy(&member->roster);
     skipped_destroy(&member->skipped);
     catalog_free(member->catalog);
@@ -109,16 +114,11 @@ member_free(struct member *member)
 }
 
 static void
-mark_seeds(struct member *member)
+apply_seeds(struct member *member)
 {
-    for (uint32_t i = 0; i < member->config.seeds.count; i++) {
-        struct span url = member->config.seeds.items[i];
-        struct roster_node *node =
-            span_equal(url, member->config.url) ? NULL : roster_ensure(&member->roster, url);
-        if (node != NULL) {
-            node->seed = true;
-        }
-    }
+    seeds_set(
+        &member->seeds, member->mem, &member->config.seeds, member->config.url, member->now->mono);
+    member->dial_at_known = false;
 }
 
 static void
@@ -131,23 +131,17 @@ start(struct member *member)
     member->sequence_number = member->now->wall.ns / (int64_t)MS_NS;
     member->status_at = instant_after(member->now->mono, MEMBER_STATUS_NS);
     member->describe_at = member->now->mono;
-    mark_seeds(member);
+    apply_seeds(member);
+    member_dial_start(member);
 }
 
 void
 member_change_seeds(struct member *member, const struct text_list *seeds)
 {
-    for (uint32_t i = 0; i < member->config.seeds.count; i++) {
-        struct roster_node *node = roster_find(&member->roster, member->config.seeds.items[i]);
-        if (node != NULL && !text_list_has(seeds, member->config.seeds.items[i])) {
-            node->seed = false;
-            roster_forget_if_idle(&member->roster, node, member->now->mono);
-        }
-    }
-    member->dial_at_known = false;
     member->config.seeds = *seeds;
     if (member->started) {
-        mark_seeds(member);
+        apply_seeds(member);
+        member_sync_roster(member);
     }
 }
 
@@ -186,6 +180,7 @@ statuses_due(struct member *member)
         }
     }
     member->status_changed = false;
+    identified_dial_sweep(member);
     server_pool_sweep(member);
     feeds_sweep(member);
     member_watch_silence(member);
@@ -194,22 +189,12 @@ statuses_due(struct member *member)
     watch_catalog_size(member);
 }
 
-static struct instant
-first_dial(const struct member *member)
-{
-    struct instant at = INSTANT_NEVER;
-    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        at = instant_earlier(at, roster_dial_deadline(&member->roster, node));
-    }
-    return at;
-}
-
 /* Calls do not change the roster, so only the first of a row walks over it. */
 static void
 note_first_dial(struct member *member)
 {
     if (!member->dial_at_known) {
-        member->dial_at = first_dial(member);
+        member->dial_at = member_dial_deadline(member);
         member->dial_at_known = true;
     }
 }
@@ -238,13 +223,10 @@ tick(struct member *member)
     member_calls_due(member);
 }
 
-void
-member_step(struct member *member, const struct event *event)
+/* The event with which the dial of a pool, a feed or a peer has ended, or any other. */
+static void
+step(struct member *member, const struct event *event)
 {
-    if (member_watch_clock(member)) {
-        /* Whatever comes first after a suspension meets neither offers nor others that are over. */
-        tick(member);
-    }
     if (event->kind != EVENT_MESSAGE && feeds_step(member, event)) {
         return;
     }
@@ -262,7 +244,7 @@ member_step(struct member *member, const struct event *event)
         break;
     case EVENT_REFUSED:
         if (!server_pool_dialed(member, event)) {
-            member_dial_refused(member, event);
+            member_dial_fail(member, event->ticket, DIAL_END_UNANSWERED, event->reason);
         }
         break;
     case EVENT_MESSAGE:
@@ -299,6 +281,24 @@ member_step(struct member *member, const struct event *event)
     member_flush(member);
 }
 
+void
+member_step(struct member *member, const struct event *event)
+{
+    if (member_watch_clock(member)) {
+        /* Whatever comes first after a suspension meets neither offers nor others that are over. */
+        tick(member);
+    }
+    struct dial_outcome outcome;
+    if (list_empty(&member->identified_dials) || !identified_dial_step(member, event, &outcome)) {
+        step(member, event);
+        return;
+    }
+    if (outcome.other_server.size > 0) {
+        member_dial_fail_at_other(member, outcome.event.ticket, outcome.other_server);
+    }
+    step(member, &outcome.event);
+}
+
 struct instant
 member_deadline(const struct member *member, struct now now)
 {
@@ -319,7 +319,8 @@ member_deadline(const struct member *member, struct now now)
     if (member_has_unsent_offers(member) || member_owes_snapshot(member) || member->feeds_due) {
         at = now.mono;
     }
-    return instant_earlier(at, member->dial_at_known ? member->dial_at : first_dial(member));
+    return instant_earlier(
+        at, member->dial_at_known ? member->dial_at : member_dial_deadline(member));
 }
 
 struct catalog *
@@ -364,9 +365,8 @@ static bool
 has_seed(const struct member *member)
 {
     for (uint32_t i = 0; i < member->config.seeds.count; i++) {
-        const struct roster_node *seed =
-            roster_find(&member->roster, member->config.seeds.items[i]);
-        bool only_us = seed != NULL && seed->surveyed;
+        const struct seed *seed = seeds_find(&member->seeds, member->config.seeds.items[i]);
+        bool only_us = seed != NULL && seed->survey >= SEED_SURVEY_DONE;
         if (!only_us && !span_equal(member->config.seeds.items[i], member->config.url)) {
             return true;
         }

@@ -26,7 +26,9 @@
 #include "core/member/calls/breakers.h"
 #include "core/member/catalog/catalog.h"
 #include "core/member/catalog/items.h"
+#include "core/member/gossip/foreign_clusters.h"
 #include "core/member/gossip/skipped.h"
+#include "core/member/peers/addresses.h"
 #include "core/member/peers/cluster_verdict.h"
 #include "core/member/peers/isolation.h"
 #include "core/member/peers/member_check.h"
@@ -453,8 +455,9 @@ struct member_node {
     bool inbound_up;
     bool is_server;
     enum member_check_result check; /* on a bridge */
-    struct span dial_error;         /* of our last dial, if that has failed */
-    bool known_status;              /* a STATUS was seen */
+    const struct addresses *addresses;
+    struct span dial_error; /* of our last dial, if that has failed */
+    bool known_status;      /* a STATUS was seen */
     struct wall status_at;
     bool status_ok;
     int64_t active_clients;
@@ -485,6 +488,27 @@ struct member_seed {
 /* As member_next_node(), which does not have them. */
 bool member_next_missing_seed(
     const struct member *member, size_t *cursor, struct member_seed *seed);
+
+/* Whether there are seeds, and the last dial of each has failed. */
+bool member_has_lost_all_seeds(const struct member *member);
+
+/* A server or node, and an address where it answers. */
+struct member_known {
+    struct span node_id;
+    struct span address;
+};
+
+/* The servers and nodes that a later process should dial if no seed answers. Iterate as with member_next_node(). */
+bool member_next_known(const struct member *member, size_t *cursor, struct member_known *known);
+
+/* Before EVENT_START. Dial this member of our previous process, until a server or node has been met. */
+void member_remember(struct member *member, const struct member_known *known);
+
+/* Whether a remembered member has not been dialed in vain yet. */
+bool member_expects_remembered(const struct member *member);
+
+/* The other clusters whose entries our members have sent, and that isolation has kept out. */
+const struct foreign_clusters *member_foreign_clusters(const struct member *member);
 
 /* The advertisements of others that cannot be read. Borrowed until the next step. */
 const struct skipped *member_skipped(const struct member *member);

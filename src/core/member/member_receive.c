@@ -125,7 +125,8 @@ circumstances_of(struct member *member, const struct peer *peer, const struct pe
     const struct peer *up = member_peer(member, member_connection(member, node));
     circumstances.url_is_up = up != NULL;
     circumstances.up_instance = up == NULL ? SPAN_NONE : peer_text_span(&up->instance_id);
-    circumstances.url_departed = roster_departed(node, claim->instance_id, member->now->mono);
+    circumstances.url_departed =
+        presence_is_departed(&node->presence, claim->instance_id, member->now->mono);
     circumstances.url_taken = peer_is_up(dialed) && dialed->instance_id.size > 0 &&
                               !span_equal(peer_text_span(&dialed->instance_id), claim->instance_id);
     return circumstances;
@@ -261,7 +262,7 @@ handle(struct member *member, struct peer *peer, const struct received *received
         circumstances.url_taken =
             circumstances.url_taken &&
             !(peer->dialed &&
-                roster_find(&member->roster, claim->url)->dial_ticket == peer->dial_ticket);
+                roster_find(&member->roster, claim->url)->dialer.ticket == peer->dial_ticket);
     }
     switch (peer_judge(peer, &received->claim, &circumstances, &reason)) {
     case PEER_WELCOME:
@@ -348,7 +349,7 @@ identify_by_call(struct member *member, struct peer *peer, const struct envelope
     const struct peer_claim claim = claim_of_fabric(&fabric);
     const struct peer_circumstances circumstances = circumstances_of(member, peer, &claim);
     if (peer_judge(peer, &claim, &circumstances, &reason) != PEER_CALLS) {
-        peer->state = PEER_FRESH; /* it is closed as malformed */
+        peer_undo_verdict(peer, PEER_FRESH); /* it is closed as malformed */
     } else if (peer->state == PEER_BORROWED) {
         accept_large_messages(member, peer);
     }
@@ -404,7 +405,7 @@ receive_call(struct member *member, struct peer *peer, struct span message)
     const struct peer_claim claim = claim_of_fabric(&fabric);
     enum peer_state before = peer->state;
     if (!is_admitted(member, peer, &claim, PEER_CALLS)) {
-        peer->state = before; /* it is judged again, and refused there */
+        peer_undo_verdict(peer, before); /* it is judged again, and refused there */
         return false;
     }
     take_fabric(member, peer, &fabric, message);
@@ -418,7 +419,7 @@ member_receive(struct member *member, const struct event *event)
     if (peer == NULL || peer->state == PEER_CLOSING) {
         return false;
     }
-    peer->heard_at = member->now->mono;
+    peer_note_activity(peer, member->now->mono);
     bool oversized = event->bytes.size > MESSAGE_SIZE_MAX;
     if (!oversized && receive_call(member, peer, event->bytes)) {
         return true;

@@ -76,14 +76,14 @@ member_send(struct member *member, struct conn_id conn)
 }
 
 struct action *
-member_dial(struct member *member, struct span url)
+member_dial(struct member *member, struct span url, uint64_t timeout_ns)
 {
     struct span address = arena_copy(member->actions->arena, url);
     struct action *dial = address.data == NULL ? NULL : actions_add(member->actions, ACTION_DIAL);
     if (dial != NULL) {
         dial->port = PORT_CLUSTER;
         dial->ticket = member->next_ticket++;
-        dial->timeout_ns = MEMBER_DIAL_TIMEOUT_NS;
+        dial->timeout_ns = timeout_ns;
         dial->address = address;
     }
     return dial;
@@ -92,7 +92,7 @@ member_dial(struct member *member, struct span url)
 void
 member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason)
 {
-    peer->state = PEER_CLOSING;
+    peer_close(peer);
     actions_close(member->actions, peer->conn, code, reason);
 }
 
@@ -188,10 +188,14 @@ member_send_request(struct member *member, struct conn_id conn, struct span comm
     }
 }
 
+/* A member whose id is a seed stays in the roster, so that tools show it as lost. */
 void
-member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id)
+member_forget_if_idle(struct member *member, struct roster_node *node)
 {
-    member_send_request(member, conn, SPAN("echos"), SPAN("[]"), request_id);
+    if (node->presence.state == PRESENCE_ABSENT &&
+        seeds_find(&member->seeds, peer_text_span(&node->url)) == NULL) {
+        roster_forget_if_idle(&member->roster, node, member->now->mono);
+    }
 }
 
 bool
@@ -233,7 +237,8 @@ bool
 member_all_read_long_versions(const struct member *member)
 {
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        bool is_member = node->lost || member_connection(member, node).v != 0;
+        bool is_member =
+            node->presence.state == PRESENCE_LOST || member_connection(member, node).v != 0;
         if (is_member && !node->status.reads_long_versions) {
             return false;
         }

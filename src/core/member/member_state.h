@@ -8,11 +8,14 @@
 #include "core/limits.h"
 #include "core/member/calls/calls.h"
 #include "core/member/calls/server_pool.h"
+#include "core/member/gossip/foreign_clusters.h"
 #include "core/member/gossip/member_offers.h"
 #include "core/member/gossip/seen.h"
 #include "core/member/gossip/skipped.h"
 #include "core/member/member.h"
+#include "core/member/peers/member_dial.h"
 #include "core/member/peers/roster.h"
+#include "core/member/peers/seeds.h"
 #include "core/wire/delta.h"
 
 /* A node that owes answers is checked this often. After so many silent checks it is sent a STATUS, and then dialed. */
@@ -62,6 +65,9 @@ struct member {
     struct catalog *catalog;
     struct items *items;
     struct roster roster;
+    struct list seeds;            /* of struct seed */
+    struct list identified_dials; /* of identified_dial.c */
+    struct foreign_clusters foreign_clusters;
     struct pool backs; /* of struct member_back */
     struct calls calls;
     struct seen *seen;
@@ -124,7 +130,7 @@ struct member {
     uint32_t deferred_count;
     size_t deferred_size;
     struct instant stale_dial_at; /* the earliest of the peers' */
-    uint64_t barrier;             /* the number of the newest (barrier.h) */
+    uint64_t echo_count;          /* echo.h */
     struct instant catalog_pending_until;
     struct wall started_wall;
     bool former_withdrawn;
@@ -143,28 +149,21 @@ void member_send(struct member *member, struct conn_id conn);
 void member_send_notice(struct member *member, struct conn_id conn, struct span topic,
     const struct fabric_headers *notice);
 /* Dial a URL under a new ticket. NULL: no memory. */
-struct action *member_dial(struct member *member, struct span url);
+struct action *member_dial(struct member *member, struct span url, uint64_t timeout_ns);
 void member_close(struct member *member, struct peer *peer, uint16_t code, struct span reason);
 
 /* Call a built-in command, without a ticket or deadline. `args` is a JSON array, borrowed until the next step. */
 void member_send_request(struct member *member, struct conn_id conn, struct span command,
     struct span args, struct span request_id);
 
-/* Make a server send an answer that nobody waits for. */
-void member_ask_for_echo(struct member *member, struct conn_id conn, struct span request_id);
+/* roster_forget_if_idle(). `node` may be freed. */
+void member_forget_if_idle(struct member *member, struct roster_node *node);
 
 /* Whether we are a bridge. A bridge relays node descriptors, so that it can be a seed, and no other entry of others. */
 static inline bool
 member_runs_bridge(const struct member *member)
 {
     return text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
-}
-
-/* No server dials a bridge by itself, and other servers relay the descriptor of a returned one only after 10 s or more. */
-static inline bool
-member_must_redial(const struct member *member, const struct roster_node *node)
-{
-    return node->status.is_server && member_runs_bridge(member);
 }
 
 /* Whether our snapshots have the functions and items of this node. */
@@ -221,7 +220,6 @@ bool member_receive(struct member *member, const struct event *event);
 void member_free_peer(struct member *member, struct peer *peer, struct actions *actions);
 void member_accept(struct member *member, const struct event *event);
 void member_dial_opened(struct member *member, const struct event *event);
-void member_dial_refused(struct member *member, const struct event *event);
 void member_closed(struct member *member, const struct event *event);
 /* Whether the node of this connection has sent anything since then, also on its own connection. */
 bool member_was_heard_since(
@@ -236,14 +234,11 @@ void member_refuse(struct member *member, struct peer *peer, enum isolation_reas
 void member_met(struct member *member, struct peer *peer, const struct status *status);
 /* A STATUS with our own URL and instance: a seed's name has led us to ourselves. */
 void member_met_self(struct member *member, struct peer *peer);
-/* Another process may have the URL of a connected node: find out who answers there now, at most once in `pause_ns`. */
-void member_doubt(struct member *member, struct span url, uint64_t pause_ns);
 void member_watch_calls(struct member *member);
 struct instant member_call_watch_deadline(const struct member *member);
 void member_heartbeat(struct member *member, struct peer *peer, const struct status *status);
 void member_farewell(
     struct member *member, struct peer *peer, const struct goodbye *goodbye, struct span u);
-void member_dial_due(struct member *member);
 /* The opposite of member_is_answering(). */
 bool member_is_silent(
     const struct member *member, const struct roster_node *node, struct instant now);
@@ -287,9 +282,6 @@ void member_free_offers(struct member *member);
 void member_note_advertised(struct peer *peer);
 /* false: a removal sent now could overtake an advertisement. The servers in question have been asked for an echo. */
 MUST_CHECK bool member_confirm_ordering(struct member *member);
-/* false: the response is not to such an echo. */
-bool member_take_ordering_echo(
-    struct member *member, const struct peer *peer, struct span request_id);
 
 /* member_snapshot.c */
 void member_begin_snapshot(struct member *member, struct peer *peer);
@@ -297,6 +289,8 @@ void member_begin_snapshot(struct member *member, struct peer *peer);
 void member_snapshot_due(struct member *member);
 bool member_owes_snapshot(const struct member *member);
 void member_end_snapshot(struct peer *peer);
+/* A congested peer has missed an update, and gets another snapshot later. */
+void member_owe_snapshot(struct peer *peer);
 /* It reads no more, or again. */
 void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 
@@ -330,7 +324,6 @@ void member_drop_gossip(
 /* The descriptor of another node, as `peer` reports it. false: it was not accepted. */
 bool member_apply_node(
     struct member *member, const struct peer *peer, const struct node_descriptor *descriptor);
-void member_sync_roster(struct member *member);
 /* All that a node advertised. false: nothing. */
 bool member_drop_node(struct member *member, struct span node_id, enum prune_reason reason);
 
@@ -421,7 +414,9 @@ void member_check_reset(struct member *member, struct roster_node *node);
 void member_check_note_descriptor(
     struct member *member, struct roster_node *node, struct wall advertised_at);
 void member_check_round(struct member *member, struct roster_node *node, bool sends);
-/* true: the response answers a check. */
+/* The member has answered a check's echo, on the connection `peer`. */
+void member_check_note_echo(struct member *member, const struct peer *peer);
+/* true: the response answers another request of a check. */
 bool member_check_receive(
     struct member *member, const struct peer *peer, const struct fabric_response *response);
 
@@ -430,14 +425,25 @@ bool member_check_receive(
 void member_send_descriptor(struct member *member, const struct node_descriptor *self);
 /* A connection of `node` has come up or closed, or our descriptor is due. Does nothing unless we are a bridge and it is a server. */
 void member_update_invitation(struct member *member, const struct roster_node *node);
+/* The server has lost its connection to us, and is invited with our next descriptor. */
+void member_reset_invitation(struct peer *server);
 /* Make a server forget our descriptor. Does nothing unless we are a bridge. */
 void member_withdraw_invitation(struct member *member, struct conn_id conn);
 bool member_is_invitation(const struct node_descriptor *descriptor);
 
-/* member_nodes.c */
+/* member_presence.c */
+/* A round of dials to a lost member has failed: it is dead, and its functions with it. */
+void member_note_death(struct member *member, struct roster_node *node);
+void member_note_goodbye(struct member *member, struct roster_node *node, const struct peer *peer);
+/* `met` has connected. If it is a server or node, the cluster names its members from now on. */
+void member_end_remembering(struct member *member, const struct roster_node *met);
+/* Every few seconds: forget members whose descriptors have expired, or that are awaited no more. */
+void member_sync_roster(struct member *member);
 
-/* A seed where nobody has answered so far. */
-bool member_is_missing(const struct roster_node *node);
+/* member_addresses.c */
+/* Derive the member's addresses anew. `reached_at` is one where it has just answered, or empty. */
+void member_update_addresses(
+    struct member *member, struct roster_node *node, struct span reached_at);
 
 /* member_spread.c */
 

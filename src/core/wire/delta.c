@@ -138,9 +138,12 @@ transport_url(const struct transport *transport, struct arena *arena)
     if (!has_parts(transport)) {
         return transport->endpoint;
     }
-    reason_set(&port, ":%u", (unsigned)transport->port);
-    return ARENA_JOIN(
-        arena, transport->protocol, SPAN("://"), transport->host, span_from_text(port.text));
+    /* A server sends an IPv6 address without its brackets. */
+    bool is_bare = span_find(transport->host, ':') < transport->host.size &&
+                   !span_starts_with(transport->host, SPAN("["));
+    reason_set(&port, "%s:%u", is_bare ? "]" : "", (unsigned)transport->port);
+    return ARENA_JOIN(arena, transport->protocol, is_bare ? SPAN("://[") : SPAN("://"),
+        transport->host, span_from_text(port.text));
 }
 
 static enum message_result
@@ -157,32 +160,46 @@ read_transport(const struct message_reader *reader, uint32_t object, struct tran
     return message_read(reader, object, "transport_endpoints", fields, COUNT_OF(fields));
 }
 
-/* The URL of the best endpoint of the array; node->dial_url keeps its own when there is none. */
-static enum message_result
-read_dial_url(const struct message_reader *reader, uint32_t array, struct node_descriptor *node)
+/* Insert it behind those of at least its rank. The worst one drops out of a full list. */
+static void
+insert_transport(struct transport *best, uint32_t *count, const struct transport *transport)
 {
-    struct transport best = { .port = 0 };
-    uint32_t best_rank = 0;
+    uint32_t at = *count;
+    while (at > 0 && transport_rank(&best[at - 1]) < transport_rank(transport)) {
+        at--;
+    }
+    if (at < NODE_ENDPOINT_URLS_MAX) {
+        *count += *count < NODE_ENDPOINT_URLS_MAX;
+        memmove(&best[at + 1], &best[at], (*count - 1 - at) * sizeof(*best));
+        best[at] = *transport;
+    }
+}
+
+static enum message_result
+read_endpoint_urls(const struct message_reader *reader, uint32_t array, struct text_list *list)
+{
+    struct transport best[NODE_ENDPOINT_URLS_MAX];
+    uint32_t count = 0;
     JSON_EACH_ITEM (reader->doc, array, item) {
         struct transport transport;
         enum message_result result = read_transport(reader, item, &transport);
         if (result != MESSAGE_OK && result != MESSAGE_TOO_LARGE) {
             return result;
         }
-        uint32_t rank = result == MESSAGE_OK ? transport_rank(&transport) : 0;
-        if (rank > best_rank) {
-            best = transport;
-            best_rank = rank;
+        if (result == MESSAGE_OK && transport_rank(&transport) > 0) {
+            insert_transport(best, &count, &transport);
         }
     }
-    struct span url = best_rank == 0 ? node->dial_url : transport_url(&best, reader->arena);
-    if (best_rank > 0 && url.data == NULL) {
-        return message_refuse(reader, MESSAGE_NO_MEMORY, "transport_endpoints");
+    struct span *urls = count == 0 ? NULL : arena_take(reader->arena, count * sizeof(*urls));
+    for (uint32_t i = 0; i < count; i++) {
+        if (urls == NULL || (urls[i] = transport_url(&best[i], reader->arena)).data == NULL) {
+            return message_refuse(reader, MESSAGE_NO_MEMORY, "transport_endpoints");
+        }
     }
-    if (url.size > NAME_SIZE_MAX) {
+    if (count > 0 && urls[0].size > NAME_SIZE_MAX) {
         return message_refuse(reader, MESSAGE_TOO_LARGE, "transport_endpoints");
     }
-    node->dial_url = url;
+    *list = (struct text_list){ .items = urls, .count = count };
     return MESSAGE_OK;
 }
 
@@ -209,12 +226,11 @@ read_node(
     node->ttl_ns = CATALOG_TTL_DEFAULT_NS;
     enum message_result result = message_read(reader, object, "nodes", fields, COUNT_OF(fields));
     node->scope = normal_scope(node->scope);
-    node->dial_url = node->key.node_id;
     if (result != MESSAGE_OK || endpoints == 0) {
         return result;
     }
     node->transport_endpoints = json_raw(reader->doc, endpoints);
-    return read_dial_url(reader, endpoints, node);
+    return read_endpoint_urls(reader, endpoints, &node->endpoint_urls);
 }
 
 static enum message_result

@@ -72,6 +72,8 @@ struct node_key {
     struct span node_id;
 };
 
+#define NODE_ENDPOINT_URLS_MAX 4u
+
 struct node_descriptor {
     struct node_key key;
     struct span region; /* or empty */
@@ -80,7 +82,7 @@ struct node_descriptor {
     struct text_list resources;
     struct text_list capabilities;
     struct span transport_endpoints; /* raw JSON array, or empty */
-    struct span dial_url; /* the best ws:// or wss:// of transport_endpoints, else node_id */
+    struct text_list endpoint_urls;  /* the best ws:// and wss:// URLs of those, best first */
     struct wall advertised_at;
     uint64_t ttl_ns;
 };

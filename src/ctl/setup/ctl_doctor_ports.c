@@ -93,7 +93,7 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     if (result != CTL_ASK_VALUE && result != CTL_ASK_FAILURE) {
         const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
         doctor_find(doctor, DOCTOR_WARNING,
-            "start that node, or correct `cluster.seeds` and `cluster.tls`",
+            "start that node, or correct `cluster.seeds` and `cluster.tls`: docs/tasks/seeds.md",
             "nobody answers at the seed %s:%s", seed->text, after_url);
     } else if (doctor->status == NULL && cluster_id[0] != '\0' &&
                strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {

@@ -136,7 +136,6 @@ START_TEST(a_call_that_goes_back_to_a_sibling_is_counted_there)
         .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
         .scope = SPAN("zone"),
         .capabilities = LIST(T(BRIDGE_CAPABILITY)),
-        .dial_url = sibling->url,
         .advertised_at = wall_after(rig->now.wall, MS_NS),
         .ttl_ns = 3600 * SEC_NS,
     };

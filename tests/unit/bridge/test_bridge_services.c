@@ -420,7 +420,6 @@ add_sibling(void)
         .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
         .scope = SPAN("zone"),
         .capabilities = { &capability, 1 },
-        .dial_url = sibling->url,
         .advertised_at = rig.now.wall,
         .ttl_ns = 3600 * SEC_NS,
     };

@@ -24,7 +24,6 @@ add_sibling(uint32_t far)
         .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
         .scope = SPAN("zone"),
         .capabilities = LIST(T(BRIDGE_CAPABILITY)),
-        .dial_url = sibling->url,
         .advertised_at = wall_after(rig.now.wall, MS_NS),
         .ttl_ns = 3600 * SEC_NS,
     };
@@ -408,8 +407,8 @@ START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its
     command(LINK_VERB_DRAIN);
     struct member *member = rig.bridges[US].bridge->member;
     struct roster_node *restarts = roster_find(&member->roster, sibling->url);
-    restarts->restart_grace_ns = 3 * SEC_NS;
-    restarts->restart_until = instant_after(rig.now.mono, restarts->restart_grace_ns);
+    stop_notice_receive(
+        &restarts->stop, &(struct peer_text){ .size = 0 }, 3 * SEC_NS, rig.now.mono);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     rig_disconnect(&rig, sibling->conn, SPAN("closed"));
     rig_pass(&rig, 2 * SEC_NS);

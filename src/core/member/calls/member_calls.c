@@ -387,6 +387,23 @@ relay_response(
     member_transmit_response(member, conn, &next);
 }
 
+/* A response to no call of the engine. */
+static void
+take_unawaited_response(
+    struct member *member, const struct peer *peer, const struct fabric_response *response)
+{
+    enum echo_purpose purpose;
+    if (!echo_receive(member, peer_text_span(&peer->url), response->request_id, &purpose)) {
+        if (!member_check_receive(member, peer, response)) {
+            relay_response(member, peer, response);
+        }
+    } else if (purpose == ECHO_CHECK) {
+        member_check_note_echo(member, peer);
+    } else if (purpose == ECHO_BARRIER) {
+        barrier_note_echo(member, peer_text_span(&peer->url));
+    }
+}
+
 void
 member_take_response(
     struct member *member, const struct peer *peer, const struct fabric_response *response)
@@ -401,11 +418,7 @@ member_take_response(
             admission_note_late_answer(
                 &member->admission, ticket, response->success, member->now->mono);
         }
-        if (!barrier_take_response(member, peer_text_span(&peer->url), response->request_id) &&
-            !member_take_ordering_echo(member, peer, response->request_id) &&
-            !member_check_receive(member, peer, response)) {
-            relay_response(member, peer, response);
-        }
+        take_unawaited_response(member, peer, response);
         return;
     }
     /* A node that was called can guess the counted ids of calls to others. */

@@ -47,7 +47,7 @@ member_next_hop(
     const struct member *member, const struct node_key *to, const struct fabric_headers *passed_on)
 {
     const struct roster_node *target = roster_find(&member->roster, to->node_id);
-    struct conn_id best = target == NULL || target->restart_grace_ns > 0
+    struct conn_id best = target == NULL || target->stop.state == STOP_RESTARTING
                               ? CONN_NONE
                               : member_connection(member, target);
     if (best.v != 0 || (is_own_cluster(member, to->cluster_id) && passed_on == NULL)) {

@@ -3,6 +3,7 @@
 #include "core/member/calls/server_pool.h"
 
 #include "core/member/member_state.h"
+#include "core/member/server/identified_dial.h"
 
 /* A server that answers after so long a pause may have been unreachable, and have missed the dials of that time. */
 #define PAUSE_NS SEC_NS
@@ -49,9 +50,8 @@ struct server_pool {
     struct list shares;
     size_t queued_size;
     struct instant answered_at;
-    bool dial_failed;   /* since the last sweep */
-    bool reported_full; /* likewise */
-    bool by_seed;       /* dial the address of the peer connection, not the server's own */
+    bool dial_failed;               /* since the last sweep */
+    bool reported_full;             /* likewise */
     uint32_t counts[SLOT_BUSY + 1]; /* of slots, by state */
     struct slot slots[POOL_CONNECTIONS_MAX];
 };
@@ -93,31 +93,12 @@ close_slot(
     set_state(member, pool, slot, SLOT_UNUSED);
 }
 
-/* Such a URL may name another server here than on the server's host. */
-static bool
-is_host_local(struct span url)
-{
-    struct span host = span_starts_with(url, SPAN("ws://")) ? span_after(url, 5) : SPAN_NONE;
-    return span_starts_with(host, SPAN("0.0.0.0:")) || span_starts_with(host, SPAN("127.")) ||
-           span_starts_with(host, SPAN("localhost:")) || span_starts_with(host, SPAN("[::")) ||
-           span_starts_with(host, SPAN("::"));
-}
-
-uint64_t
-server_pool_dial(struct member *member, const struct peer *peer, bool by_seed)
-{
-    struct span url = peer_text_span(&peer->url);
-    const struct action *action =
-        member_dial(member, by_seed || is_host_local(url) ? peer_text_span(&peer->address) : url);
-    return action == NULL ? 0 : action->ticket;
-}
-
 /* false: no memory. */
 static bool
 dial(struct member *member, struct server_pool *pool)
 {
     struct slot *slot = first_slot(pool, SLOT_UNUSED);
-    slot->dial_ticket = server_pool_dial(member, pool->peer, pool->by_seed);
+    slot->dial_ticket = identified_dial_server(member, pool->peer);
     if (slot->dial_ticket != 0) {
         set_state(member, pool, slot, SLOT_DIALING);
     }
@@ -407,7 +388,6 @@ server_pool_dialed(struct member *member, const struct event *event)
     set_state(member, pool, slot, SLOT_UNUSED);
     if (!pool->dial_failed && !was_overdue) {
         pool->dial_failed = true;
-        pool->by_seed = !pool->by_seed;
         LOG_WARN(member->log, "pool.dial_failed",
             LOG_SPAN("node", peer_text_span(&pool->peer->url)), LOG_SPAN("reason", event->reason));
     }

@@ -46,12 +46,6 @@ void server_pool_report_full(struct member *member, const struct pool_call *queu
 /* An answer frees its call's connection, also if nobody waits for it any more. */
 void server_pool_answered(struct member *member, const struct peer *from, struct span request_id);
 
-/*
- * Dial another connection to a dialed peer, and return the ticket; 0: no memory. The server's own URL comes first, since a
- * seed's name may stand for several servers; `by_seed` takes the address of the peer connection instead.
- */
-uint64_t server_pool_dial(struct member *member, const struct peer *peer, bool by_seed);
-
 /* EVENT_OPENED or EVENT_REFUSED. false: the dial is not a pool's. */
 bool server_pool_dialed(struct member *member, const struct event *event);
 

@@ -596,8 +596,9 @@ static size_t
 descriptor_size(const struct node_descriptor *node)
 {
     return node->key.cluster_id.size + node->region.size + node->scope.size +
-           node->transport_endpoints.size + node->dial_url.size + text_list_size(&node->tags) +
-           text_list_size(&node->resources) + text_list_size(&node->capabilities);
+           node->transport_endpoints.size + text_list_size(&node->endpoint_urls) +
+           text_list_size(&node->tags) + text_list_size(&node->resources) +
+           text_list_size(&node->capabilities);
 }
 
 static void
@@ -607,6 +608,7 @@ pack_descriptor(struct catalog_node *node, const struct node_descriptor *from)
     struct span *tags = pack_spans(&packer, from->tags.count);
     struct span *resources = pack_spans(&packer, from->resources.count);
     struct span *capabilities = pack_spans(&packer, from->capabilities.count);
+    struct span *endpoint_urls = pack_spans(&packer, from->endpoint_urls.count);
     struct span node_id = node->descriptor.key.node_id;
 
     node->descriptor = *from;
@@ -619,7 +621,7 @@ pack_descriptor(struct catalog_node *node, const struct node_descriptor *from)
     to->region = pack_text(&packer, from->region);
     to->scope = pack_text(&packer, from->scope);
     to->transport_endpoints = pack_text(&packer, from->transport_endpoints);
-    to->dial_url = pack_text(&packer, from->dial_url);
+    to->endpoint_urls = text_list_pack(&packer, endpoint_urls, &from->endpoint_urls);
     pack_done(&packer);
 }
 
@@ -629,7 +631,7 @@ same_descriptor(const struct node_descriptor *a, const struct node_descriptor *b
     return span_equal(a->key.cluster_id, b->key.cluster_id) && span_equal(a->region, b->region) &&
            span_equal(a->scope, b->scope) && text_list_same(&a->tags, &b->tags) &&
            span_equal(a->transport_endpoints, b->transport_endpoints) &&
-           span_equal(a->dial_url, b->dial_url) && text_list_same(&a->resources, &b->resources) &&
+           text_list_same(&a->resources, &b->resources) &&
            text_list_same(&a->capabilities, &b->capabilities);
 }
 

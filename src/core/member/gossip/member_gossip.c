@@ -234,15 +234,15 @@ learn_node(struct member *member, const struct peer *peer, const struct node_des
         member->stats.rejects[PRUNE_LIMIT_EXCEEDED]++;
         return;
     }
-    if (!node->described) {
-        roster_became_known(node, member->now->mono);
+    if (node->listing == ROSTER_UNLISTED) {
+        dialer_reset(&node->dialer, member->now->mono);
     }
-    /* A seed is dialed where the configuration says, whatever the cluster thinks of it. */
-    bool known =
-        node->seed || roster_set_endpoint(node, descriptor->dial_url, member->config.dials_tls);
-    node->described = known && peer_text_set(&node->cluster_id, descriptor->key.cluster_id);
-    node->distant = isolation_judge(&member->config.isolation, descriptor->key.cluster_id,
-                        descriptor->key.node_id) != ISOLATION_NONE;
+    bool is_distant = isolation_judge(&member->config.isolation, descriptor->key.cluster_id,
+                          descriptor->key.node_id) != ISOLATION_NONE;
+    node->listing = !peer_text_set(&node->cluster_id, descriptor->key.cluster_id) ? ROSTER_UNLISTED
+                    : is_distant                                                  ? ROSTER_DISTANT
+                                                                                  : ROSTER_LISTED;
+    member_update_addresses(member, node, SPAN_NONE);
     node->told_by = peer->conn;
     member_check_note_descriptor(member, node, descriptor->advertised_at);
 }
@@ -361,7 +361,7 @@ tell_news(struct member *member, const struct peer *from, const struct member_ne
             continue;
         }
         if (peer->congested) {
-            peer->behind = true;
+            member_owe_snapshot(peer);
         } else {
             tell_peer_news(member, peer->conn, news);
         }
@@ -448,20 +448,5 @@ member_gossip(struct member *member, struct peer *peer, const struct envelope *e
     if (worth && gossip_may_travel(gossip, member->config.url, clock) &&
         seen_add(member->seen, gossip->message_id)) {
         member_pass_on(member, peer, envelope, gossip, has_long_version);
-    }
-}
-
-/* Forget nodes whose descriptors have expired. */
-void
-member_sync_roster(struct member *member)
-{
-    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
-        const struct catalog_node *known =
-            catalog_find_node(member->catalog, peer_text_span(&node->url));
-        node->described = node->described && known != NULL && known->described;
-        if (node->is_awaited && instant_reached(node->awaited_until, member->now->mono)) {
-            node->is_awaited = member_must_redial(member, node) && !member_has_provider(member);
-        }
-        roster_forget_if_idle(&member->roster, node, member->now->mono);
     }
 }

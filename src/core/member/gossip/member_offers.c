@@ -612,7 +612,6 @@ own_descriptor(struct member *member, struct arena *arena)
         .resources = member->config.resources,
         .capabilities = member->config.capabilities,
         .transport_endpoints = endpoints,
-        .dial_url = url,
         .advertised_at = member_advertising_time(member),
         .ttl_ns = MEMBER_TTL_NS,
     };

@@ -152,7 +152,7 @@ member_broadcast(struct member *member, struct span message, bool can_wait)
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         struct peer *peer = member_peer(member, member_connection(member, node));
         if (peer != NULL && peer->congested && can_wait) {
-            peer->behind = true;
+            member_owe_snapshot(peer);
         } else if (peer != NULL) {
             actions_send(member->actions, peer->conn, message);
             if (can_wait) {
@@ -235,7 +235,7 @@ audience_of(const struct member *member, struct conn_id conn)
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
         const struct peer *peer = member_peer(member, member_connection(member, node));
         audience.has_server |= peer != NULL && peer->serial;
-        audience.is_whole_cluster &= peer != NULL || !node->described;
+        audience.is_whole_cluster &= peer != NULL || node->listing == ROSTER_UNLISTED;
     }
     return audience;
 }

@@ -20,6 +20,9 @@ member_belongs_here(struct member *member, const struct peer *peer, const struct
         return true;
     }
     member->stats.isolation[ISOLATION_FOREIGN_ENTRY]++;
+    if (!span_equal(key->cluster_id, member->config.cluster_id)) {
+        foreign_clusters_note(&member->foreign_clusters, key, member->now->mono);
+    }
     return false;
 }
 
@@ -27,7 +30,7 @@ bool
 member_said_goodbye(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && roster_departed(node, SPAN_NONE, member->now->mono);
+    return node != NULL && presence_is_departed(&node->presence, SPAN_NONE, member->now->mono);
 }
 
 /*
@@ -49,4 +52,10 @@ member_count_too_large(struct member *member, uint32_t count)
 {
     member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += count;
     member->stats.too_large += count;
+}
+
+const struct foreign_clusters *
+member_foreign_clusters(const struct member *member)
+{
+    return &member->foreign_clusters;
 }

@@ -68,7 +68,8 @@ cluster_verdict_reason(enum cluster_verdict verdict)
 static bool
 is_sibling(const struct member *member, const struct roster_node *node)
 {
-    return node->status.has_coverage && !node->stops && member_connection(member, node).v != 0 &&
+    return node->status.has_coverage && node->stop.state == STOP_RUNNING &&
+           member_connection(member, node).v != 0 &&
            span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id);
 }
 
@@ -104,7 +105,7 @@ check_members(struct member *member, bool sends)
         usable_count += result >= MEMBER_CHECK_NOT_DIALED;
         passed_count += result == MEMBER_CHECK_PASSED;
         /* A bridge before 0.5.0 looks like a node until its descriptor has come. */
-        rounds->had_member |= result >= MEMBER_CHECK_SILENT && node->described;
+        rounds->had_member |= result >= MEMBER_CHECK_SILENT && node->listing != ROSTER_UNLISTED;
     }
     rounds->silent_count = connected_count - rounds->answering_count;
     if (usable_count > 0 || connected_count == 0) {

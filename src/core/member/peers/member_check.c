@@ -6,7 +6,6 @@
 #include "core/member/member_state.h"
 #include "core/wire/message_fields.h"
 
-#define ECHO_ID       MEMBER_CHECK_ID_PREFIX "echo"
 #define LISTING_ID    MEMBER_CHECK_ID_PREFIX "listing"
 #define VISIBILITY_ID MEMBER_CHECK_ID_PREFIX "visibility"
 
@@ -61,7 +60,7 @@ member_check_result(const struct member *member, const struct roster_node *node)
         return MEMBER_CHECK_NOT_LISTED;
     }
     return node->status.is_server && node->dialed.v == 0 &&
-                   (node->failures >= DIAL_FAILURES_MAX || check->was_silent)
+                   (node->dialer.failures >= DIAL_FAILURES_MAX || check->was_silent)
                ? MEMBER_CHECK_NOT_DIALED
                : MEMBER_CHECK_PASSED;
 }
@@ -154,7 +153,7 @@ member_check_round(struct member *member, struct roster_node *node, bool sends)
 {
     const struct peer *peer = member_peer(member, member_connection(member, node));
     struct member_check *check = &node->check;
-    if (peer == NULL || node->stops || !is_checked(member, node)) {
+    if (peer == NULL || node->stop.state != STOP_RUNNING || !is_checked(member, node)) {
         return;
     }
     bool has_our_offers =
@@ -166,7 +165,7 @@ member_check_round(struct member *member, struct roster_node *node, bool sends)
         request_listing(member, node, peer);
     }
     if (sends) {
-        member_ask_for_echo(member, peer->conn, SPAN(ECHO_ID));
+        (void)echo_ask(member, peer->conn, ECHO_CHECK);
     }
 }
 
@@ -219,9 +218,10 @@ receive_visibility(
 }
 
 /* A server answers on the connection that it has dialed, and on ours only if it has none. It needs one only to call our offers. */
-static void
-receive_echo(struct member *member, struct roster_node *node, const struct peer *peer)
+void
+member_check_note_echo(struct member *member, const struct peer *peer)
 {
+    struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     struct member_check *check = &node->check;
     if (!peer->dialed || !check->has_answered || !roster_dials_all_members(node) ||
         first_offer(member) == NULL) {
@@ -246,8 +246,6 @@ member_check_receive(
         receive_listing(member, node, response);
     } else if (node != NULL && span_is(response->request_id, VISIBILITY_ID)) {
         receive_visibility(member, &node->check, response);
-    } else if (node != NULL) {
-        receive_echo(member, node, peer);
     }
     return node != NULL;
 }

@@ -6,7 +6,8 @@ static struct conn_id
 connection_to(const struct member *member, struct span url)
 {
     const struct roster_node *node = roster_find(&member->roster, url);
-    return node == NULL || node->restart_grace_ns > 0 ? CONN_NONE : member_connection(member, node);
+    return node == NULL || node->stop.state == STOP_RESTARTING ? CONN_NONE
+                                                               : member_connection(member, node);
 }
 
 bool
@@ -26,10 +27,15 @@ bool
 member_connecting(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && !member->leaving &&
-           (node->restart_grace_ns > 0 ||
-               (member_connection(member, node).v == 0 &&
-                   roster_expects(&member->roster, node, member->now->mono)));
+    if (member->leaving) {
+        return false;
+    }
+    if (node == NULL) {
+        const struct seed *seed = seeds_find(&member->seeds, node_id);
+        return seed != NULL && seed->answer < SEED_ANSWER_MEMBER && seed->dialer.failures == 0;
+    }
+    return node->stop.state == STOP_RESTARTING ||
+           (member_connection(member, node).v == 0 && roster_expects(node, member->now->mono));
 }
 
 uint64_t
@@ -58,7 +64,9 @@ member_is_present(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
     uint64_t interval_ns =
-        node != NULL && node->status.has_coverage && !node->stops ? SEC_NS : MEMBER_STATUS_NS;
+        node != NULL && node->status.has_coverage && node->stop.state == STOP_RUNNING
+            ? SEC_NS
+            : MEMBER_STATUS_NS;
     return member_connected(member, node_id) &&
            member_silence_ns(member, node_id) < 3 * interval_ns;
 }
@@ -67,9 +75,22 @@ member_is_present(const struct member *member, struct span node_id)
 static bool
 is_shown(const struct member *member, const struct roster_node *node)
 {
-    bool is_only_awaited = node->is_awaited && !node->seed && !node->described &&
-                           !roster_departed(node, SPAN_NONE, member->now->mono);
+    bool is_only_awaited = node->presence.state == PRESENCE_AWAITED &&
+                           node->listing == ROSTER_UNLISTED &&
+                           seeds_find(&member->seeds, peer_text_span(&node->url)) == NULL &&
+                           !presence_is_departed(&node->presence, SPAN_NONE, member->now->mono);
     return node->cluster_id.size > 0 && !(is_only_awaited && member_has_provider(member));
+}
+
+/* A member that has gone is dialed only if its id is a seed. */
+static struct span
+dial_error(const struct member *member, const struct roster_node *node)
+{
+    const struct seed *seed = seeds_find(&member->seeds, peer_text_span(&node->url));
+    const struct dialer *dialer = seed != NULL && node->dialer.failures == 0 && node->dialed.v == 0
+                                      ? &seed->dialer
+                                      : &node->dialer;
+    return dialer->failures > 0 ? peer_text_span(&dialer->error) : SPAN_NONE;
 }
 
 bool
@@ -91,7 +112,8 @@ member_next_node(
         .inbound_up = peer_is_up(member_peer(member, node->inbound)),
         .is_server = status->is_server,
         .check = member_check_result(member, node),
-        .dial_error = node->failures > 0 ? peer_text_span(&node->failure) : SPAN_NONE,
+        .dial_error = dial_error(member, node),
+        .addresses = &node->addresses,
         .known_status = status->known,
         .status_at = status->timestamp,
         .status_ok = status->ok,
@@ -102,8 +124,8 @@ member_next_node(
         .server_messages = status->server_messages,
         .other_messages = status->other_messages,
         .load_score = roster_load(node, now.mono),
-        .lost_at = node->lost_at,
-        .lost_ns = instant_between(node->lost_since, now.mono),
+        .lost_at = node->presence.lost_at.wall,
+        .lost_ns = instant_between(node->presence.lost_at.mono, now.mono),
         .known_clock = node->clock.count > 0,
         .clock_differs = roster_clock_differs(node, now),
         .clock_offset_ns = roster_clock_offset(node, now),
@@ -112,28 +134,32 @@ member_next_node(
 }
 
 bool
-member_is_missing(const struct roster_node *node)
+member_next_missing_seed(const struct member *member, size_t *cursor, struct member_seed *missing)
 {
-    return node->seed && !node->names_us && node->failures > 0 && node->cluster_id.size == 0 &&
-           node->alias.size == 0;
+    size_t index = 0;
+    LIST_EACH (const struct seed, seed, &member->seeds, link) {
+        if (index++ >= *cursor && member_seed_is_missing(member, seed)) {
+            *cursor = index;
+            *missing = (struct member_seed){
+                .url = peer_text_span(&seed->url),
+                .reason = peer_text_span(&seed->dialer.error),
+                .failures = seed->dialer.failures,
+            };
+            return true;
+        }
+    }
+    return false;
 }
 
 bool
-member_next_missing_seed(const struct member *member, size_t *cursor, struct member_seed *seed)
+member_has_lost_all_seeds(const struct member *member)
 {
-    const struct roster_node *node;
-    do {
-        node = map_next(&member->roster.by_url, cursor);
-    } while (node != NULL && !member_is_missing(node));
-    if (node == NULL) {
-        return false;
+    LIST_EACH (const struct seed, seed, &member->seeds, link) {
+        if (seed->dialer.failures == 0 || seed->survey != SEED_SURVEY_NONE) {
+            return false;
+        }
     }
-    *seed = (struct member_seed){
-        .url = peer_text_span(&node->url),
-        .reason = peer_text_span(&node->failure),
-        .failures = node->failures,
-    };
-    return true;
+    return !list_empty(&member->seeds);
 }
 
 bool
@@ -152,8 +178,9 @@ member_next_bridge(const struct member *member, struct span after, enum member_b
         if (node->status.extended && span_compare(url, after) > 0 &&
             (next.size == 0 || span_compare(url, next) < 0) &&
             span_equal(peer_text_span(&node->cluster_id), member->config.cluster_id) &&
-            (which == MEMBER_BRIDGES_EXPECTED ? member_connecting(member, url)
-                                              : member_connected(member, url) && !node->stops) &&
+            (which == MEMBER_BRIDGES_EXPECTED
+                    ? member_connecting(member, url)
+                    : member_connected(member, url) && node->stop.state == STOP_RUNNING) &&
             (which != MEMBER_BRIDGES_ANSWERING ||
                 !member_is_silent(member, node, member->now->mono)) &&
             member_is_bridge(member, url)) {
@@ -167,8 +194,7 @@ bool
 member_has_met_bridges(const struct member *member)
 {
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        if (member_connection(member, node).v == 0 &&
-            roster_expects(&member->roster, node, member->now->mono) &&
+        if (member_connection(member, node).v == 0 && roster_expects(node, member->now->mono) &&
             member_is_bridge(member, peer_text_span(&node->url))) {
             return false;
         }
@@ -187,7 +213,7 @@ bool
 member_is_restarting(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && node->restart_grace_ns > 0;
+    return node != NULL && node->stop.state == STOP_RESTARTING;
 }
 
 bool

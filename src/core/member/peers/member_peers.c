@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * member_peers.c - connections of the cluster port: accepted, dialed, met, refused, lost.
+ * member_peers.c - connections of the cluster port: accepted, opened, met, refused, lost.
  *
  * What we dialed is authoritative for a URL: whoever else claims it under another instance_id goes.
  */
@@ -13,9 +13,6 @@
 
 #define STATUS_FUNCTIONS_MAX                                                                       \
     256u /* nobody routes by STATUS.funs (cluster-protocol.md 2); it is shown only */
-
-/* Nodes of a cluster start one after the other: a seed may be silent for so long. */
-#define SEED_SILENT_NS (5 * SEC_NS)
 
 static bool
 make_room(struct member *member, uint32_t slot)
@@ -71,126 +68,25 @@ member_accept(struct member *member, const struct event *event)
     }
     peer_init_accepted(peer, event->conn, event->address);
     member->inbound_count++;
-    peer->heard_at = member->now->mono;
+    peer_note_activity(peer, member->now->mono);
     if (event->bytes.size > 0) {
         member_inherit(member, peer, event->bytes);
     }
 }
 
-static struct roster_node *
-node_dialing(struct member *member, uint64_t ticket)
-{
-    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
-        if (ticket != 0 && node->dial_ticket == ticket) {
-            return node;
-        }
-    }
-    return NULL;
-}
-
-static void
-tell_dial_failed(struct member *member)
-{
-    if (member->events.dial_failed != NULL) {
-        member->events.dial_failed(member->events.owner);
-    }
-}
-
-/* Seeds are dialed address by address, in order. false: a survey has come round to an address that it has seen. */
-static bool
-note_address(struct roster_node *node, struct span address)
-{
-    bool ends = node->surveying && span_compare(address, peer_text_span(&node->reached)) <= 0;
-    node->surveying = node->surveying && !ends;
-    node->surveyed = node->surveyed || ends;
-    return peer_text_set(&node->reached, address) && !ends;
-}
-
 void
 member_dial_opened(struct member *member, const struct event *event)
 {
-    struct roster_node *node = node_dialing(member, event->ticket);
-    struct peer *peer = node == NULL || member->leaving || !note_address(node, event->address)
-                            ? NULL
-                            : add_peer(member, event->conn);
+    const struct dialer *dialer = member->leaving ? NULL : member_dial_open(member, event);
+    struct peer *peer = dialer == NULL ? NULL : add_peer(member, event->conn);
     if (peer == NULL) {
-        if (node != NULL) {
-            node->dial_ticket = 0;
-            roster_back_off(node, true, member->prng, member->now->mono);
-            tell_dial_failed(member);
-        }
+        member_dial_fail(member, event->ticket, DIAL_END_CLOSED, SPAN("not needed any more"));
         actions_close(member->actions, event->conn, CLOSE_NORMAL, SPAN("not needed any more"));
         return;
     }
-    peer_init_dialed(peer, event->conn, event->ticket, roster_dial_url(node));
-    peer->heard_at = member->now->mono;
+    peer_init_dialed(peer, event->conn, event->ticket, peer_text_span(&dialer->address));
+    peer_note_activity(peer, member->now->mono);
     member_send_status(member, event->conn);
-}
-
-static void
-await_return(const struct member *member, struct roster_node *node)
-{
-    node->is_awaited = member_must_redial(member, node);
-    node->awaited_until = instant_after(member->now->mono, MEMBER_SERVER_AWAITED_NS);
-}
-
-/* Nobody answers at a node that was up: it is dead, and its functions with it. */
-static void
-member_node_dead(struct member *member, struct roster_node *node)
-{
-    struct span url = peer_text_span(&node->url);
-    node->lost = false;
-    node->described = false;
-    await_return(member, node);
-    if (member_drop_node(member, url, PRUNE_NODE_DEAD)) {
-        LOG_WARN(member->log, "node.dead", LOG_SPAN("node", url));
-    }
-}
-
-/* One warning for a seed where nobody has answered for a while; after that, it is shown only. */
-static void
-note_failure(struct member *member, struct roster_node *node, struct span reason)
-{
-    size_t size = reason.size < PEER_TEXT_MAX ? reason.size : PEER_TEXT_MAX;
-    CHECK(node->was_refused || peer_text_set(&node->failure, span_part(reason, 0, size)));
-    node->was_refused = false;
-    if (node->failures == 1) {
-        node->failing_since = member->now->mono;
-    }
-    if (!node->told_missing && member_is_missing(node) &&
-        instant_between(node->failing_since, member->now->mono) >= SEED_SILENT_NS) {
-        node->told_missing = true;
-        LOG_WARN(member->log, "seed.unreachable", LOG_SPAN("seed", peer_text_span(&node->url)),
-            LOG_SPAN("reason", peer_text_span(&node->failure)),
-            LOG_TEXT("advice", "check the URL in seeds; it is dialed again until it answers"));
-    }
-}
-
-/* Refused, or opened and ended before the far side said who it is. */
-static void
-dial_failed(struct member *member, struct roster_node *node, const struct event *event)
-{
-    node->dial_ticket = 0;
-    roster_back_off(node, event->kind != EVENT_REFUSED, member->prng, member->now->mono);
-    note_failure(member, node, event->reason);
-    LOG_DEBUG(member->log, "peer.dial_failed", LOG_SPAN("node", peer_text_span(&node->url)),
-        LOG_SPAN("reason", event->reason), LOG_U64("failures", node->failures),
-        LOG_MS("again_in_ms", node->pause_ns));
-    bool tried_all = node->failures > (node->may_dial_id ? 1 : 0);
-    if (node->lost && tried_all && node->restart_grace_ns == 0 && roster_connection(node).v == 0) {
-        member_node_dead(member, node);
-    }
-    roster_forget_if_idle(&member->roster, node, member->now->mono);
-    tell_dial_failed(member);
-}
-
-void
-member_dial_refused(struct member *member, const struct event *event)
-{
-    struct roster_node *node = node_dialing(member, event->ticket);
-    if (node != NULL) {
-        dial_failed(member, node, event);
-    }
 }
 
 /* Handshakes. */
@@ -262,13 +158,14 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
 void
 member_note_refusal(struct member *member, const struct peer *peer, struct span text)
 {
-    struct roster_node *node = node_dialing(member, peer->dial_ticket);
-    if (node != NULL) {
-        node->was_refused = peer_text_set(&node->failure, text);
-        member->is_url_contested |= isolation_is_url_taken_message(text);
-        /* Another cluster has the address now, and would count each further dial as a breach. */
-        node->is_awaited &=
-            !span_starts_with(text, SPAN("Connection rejected: cluster_id mismatch"));
+    if (peer->state != PEER_GREETING) {
+        return;
+    }
+    member->is_url_contested |= isolation_is_url_taken_message(text);
+    if (span_starts_with(text, SPAN("Connection rejected: cluster_id mismatch"))) {
+        member_dial_fail(member, peer->dial_ticket, DIAL_END_STRANGER, text);
+    } else {
+        member_dial_reject(member, peer->dial_ticket, text);
     }
 }
 
@@ -276,9 +173,9 @@ void
 member_refuse(struct member *member, struct peer *peer, enum isolation_reason reason,
     const struct peer_claim *claim, struct span u)
 {
-    struct roster_node *dialed = node_dialing(member, peer->dial_ticket);
-    if (dialed != NULL && reason == ISOLATION_DIALED_FOREIGN) {
-        dialed->is_awaited = false;
+    if (reason == ISOLATION_DIALED_FOREIGN) {
+        member_dial_fail(
+            member, peer->dial_ticket, DIAL_END_STRANGER, span_from_text(isolation_hint(reason)));
     }
     if (isolation_is_breach(reason)) {
         member->stats.isolation[reason]++;
@@ -364,7 +261,7 @@ expel_impostors(struct member *member, struct roster_node *node, const struct pe
             .url = url,
             .cluster_id = peer_text_span(&peer->cluster_id),
         };
-        peer->state = PEER_CLOSING;
+        peer_close(peer);
         member_refuse(member, peer, ISOLATION_URL_TAKEN, &claim, SPAN_NONE);
     }
     if (!peer_is_up(member_peer(member, node->inbound))) {
@@ -387,62 +284,43 @@ close_replaced(struct member *member, const struct peer *old)
     }
 }
 
+/*
+ * Of two connections, a server uses the newer, and forgets us when that closes (cluster-protocol.md 4.5). So the older one goes,
+ * unless it is in use.
+ */
+static bool
+gives_way(const struct member *member, const struct peer *older)
+{
+    return older->stale_dial.state == STALE_DIAL_REPLACING ||
+           (older->serial && older->load.open_calls == 0 &&
+               instant_between(older->up_at, member->now->mono) < MEMBER_DIAL_SHORT_NS);
+}
+
 static void
 met_dialed(struct member *member, struct roster_node *node, struct peer *peer)
 {
-    struct roster_node *target = node_dialing(member, peer->dial_ticket);
-    CHECK(target != NULL);
-    target->dial_ticket = 0;
-    roster_dial_succeeded(node);
-    if (target != node && target->may_dial_id) {
-        /* An id that is local to its host, or a front end of several servers: try its other URL. */
-        roster_back_off(target, true, member->prng, member->now->mono);
-    } else if (target != node) {
-        roster_dial_succeeded(target);
-        /* A seed by another name: remember who answers there. */
-        target->alias = node->url;
-        target->dial_at = instant_after(member->now->mono, MEMBER_DIAL_BASE_NS);
-    }
+    bool was_dialed_for_it = node->dialer.ticket == peer->dial_ticket;
     struct peer *before = member_peer(member, node->dialed);
-    if (before != NULL && target == node &&
+    member_dial_succeed(member, node, peer);
+    if (before != NULL && was_dialed_for_it &&
         !span_equal(peer_text_span(&before->instance_id), peer_text_span(&peer->instance_id))) {
         /* The next claim is checked at once, unless two live processes take the URL from each other. */
         if (!span_equal(
                 peer_text_span(&node->replaced_instance), peer_text_span(&peer->instance_id))) {
-            node->doubt_after = member->now->mono;
+            dialer_allow_recheck(&node->dialer);
         }
         node->replaced_instance = before->instance_id;
         close_replaced(member, before);
         member_check_reset(member, node);
-    } else if (peer_is_up(before) && before->to_be_replaced) {
+    } else if (peer_is_up(before) && gives_way(member, before)) {
         member_close(member, before, CLOSE_NORMAL, SPAN("connected again"));
-    } else if (node->dialed.v != 0 && !conn_equal(node->dialed, peer->conn)) {
-        /* One dialed connection a node (cluster-protocol.md 4.5): the older one stays. */
+    } else if (before != NULL) {
         member_close(member, peer, CLOSE_NORMAL, SPAN("already connected"));
         return;
     }
     node->dialed = peer->conn;
-    node->dialed_since = member->now->mono;
     expel_impostors(member, node, peer);
     member_resume_inherited(member, node);
-}
-
-/*
- * A server has dialed in, so it is reachable again. Our dial from before that may hang until its timeout, and meanwhile the server
- * would run our calls one at a time, on its own connection.
- */
-static void
-restart_stalled_dial(struct member *member, struct roster_node *node)
-{
-    bool is_stalled = node->dialed.v == 0;
-    node->has_dialed_in = false;
-    for (uint32_t slot = 0; slot < member->peer_room && is_stalled; slot++) {
-        is_stalled =
-            member->peers[slot] == NULL || member->peers[slot]->dial_ticket != node->dial_ticket;
-    }
-    if (is_stalled) {
-        node->dial_ticket = 0;
-    }
 }
 
 static bool
@@ -464,20 +342,14 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         member_close(member, peer, CLOSE_AGAIN, SPAN("too many nodes in this cluster"));
         return;
     }
-    peer->serial = status->serial;
-    peer->extended = status->extended;
-    node->is_awaited = false;
+    peer_note_handshake(peer, status, member->now->mono);
     member->is_url_contested = false;
     if (roster_connection(node).v == 0) {
         member_check_reset(member, node);
     }
-    if (!span_equal(peer_text_span(&node->restart_instance), status->instance_id)) {
-        node->restart_grace_ns = 0;
-        node->stops = false;
-    }
+    stop_notice_meet(&node->stop, status->instance_id);
+    presence_connect(&node->presence);
     node->cluster_id = peer->cluster_id;
-    node->departed_until = (struct instant){ 0 };
-    node->lost = false;
     node->clock.count = 0; /* it may be another machine by now */
     note_status(member, node, status);
     LOG_INFO(member->log, "peer.up", LOG_SPAN("peer", peer_text_span(&peer->url)),
@@ -491,8 +363,9 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         }
     } else {
         node->inbound = peer->conn;
-        node->has_dialed_in = peer->serial;
+        member_dial_note_inbound(member, node);
     }
+    member_end_remembering(member, node);
     member_tell_reached(member, node);
     /* Snapshots are not relayed. Members that join at the same moment find each other by this update, which is. */
     member->describe |= is_only_peer(member, peer);
@@ -511,10 +384,9 @@ member_met(struct member *member, struct peer *peer, const struct status *status
 void
 member_met_self(struct member *member, struct peer *peer)
 {
-    struct roster_node *seed = node_dialing(member, peer->dial_ticket);
-    if (seed != NULL) {
-        seed->names_us = true;
-        seed->surveying = true;
+    if (peer->dialed) {
+        member_dial_fail(
+            member, peer->dial_ticket, DIAL_END_SELF, SPAN("this is the node's own address"));
     } else {
         member_send_status(member, peer->conn);
     }
@@ -525,17 +397,6 @@ bool
 member_is_url_contested(const struct member *member)
 {
     return member->is_url_contested;
-}
-
-void
-member_doubt(struct member *member, struct span url, uint64_t pause_ns)
-{
-    struct roster_node *node = roster_find(&member->roster, url);
-    if (node != NULL && instant_reached(node->doubt_after, member->now->mono)) {
-        node->doubted = true;
-        node->doubt_after = instant_after(member->now->mono, pause_ns);
-        node->dial_at = member->now->mono;
-    }
 }
 
 void
@@ -553,7 +414,7 @@ member_heartbeat(struct member *member, struct peer *peer, const struct status *
         }
     }
     /* An empty instance_id may be filled in later; another one on the same connection is nonsense. */
-    if (peer->instance_id.size == 0 && !peer_text_set(&peer->instance_id, status->instance_id)) {
+    if (!peer_note_instance(peer, status->instance_id)) {
         LOG_DEBUG(
             member->log, "peer.instance_too_long", LOG_SPAN("peer", peer_text_span(&peer->url)));
     }
@@ -580,16 +441,7 @@ member_farewell(
         }
     }
     if (node != NULL) {
-        node->described = false;
-        node->departed_until = instant_after(member->now->mono, MEMBER_DEPARTED_NS);
-        node->departed_instance = peer->instance_id;
-        await_return(member, node);
-        /* A GOODBYE that has waited during our pause may be old, and its sender back. */
-        if (!node->is_awaited && member_reads_backlog(member)) {
-            node->is_awaited = true;
-            node->awaited_until = node->departed_until;
-        }
-        node->restart_grace_ns = 0;
+        member_note_goodbye(member, node, peer);
     }
 }
 
@@ -600,7 +452,8 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     const struct event *event)
 {
     if (conn_equal(node->dialed, peer->conn)) {
-        roster_dialed_closed(node, member->now->mono);
+        node->dialed = CONN_NONE;
+        member_dial_note_closed(member, node, instant_between(peer->up_at, member->now->mono));
     } else if (conn_equal(node->inbound, peer->conn)) {
         node->inbound = other_inbound(member, peer);
     } else {
@@ -612,15 +465,10 @@ lose_node(struct member *member, struct roster_node *node, const struct peer *pe
     LOG_INFO(member->log, "peer.down", LOG_SPAN("peer", peer_text_span(&node->url)),
         LOG_SPAN("reason", event->reason));
     member_tell_reached(member, node);
-    bool departed = node->departed_until.ns != 0;
-    node->lost = !departed;
-    node->lost_at = member->now->wall;
-    node->lost_since = member->now->mono;
-    node->restart_until = instant_after(member->now->mono, node->restart_grace_ns);
-    uint64_t pause_ns = instant_between(member->now->mono, node->redial_after);
-    node->dial_at =
-        instant_after(member->now->mono, pause_ns + prng_below(member->prng, MEMBER_DIAL_BASE_NS));
-    roster_forget_if_idle(&member->roster, node, member->now->mono);
+    presence_disconnect(&node->presence, *member->now);
+    stop_notice_disconnect(&node->stop, member->now->mono);
+    member_dial_note_lost(member, node);
+    member_forget_if_idle(member, node);
 }
 
 void
@@ -645,10 +493,7 @@ member_closed(struct member *member, const struct event *event)
         return;
     }
     member->events.client_gone(member->events.owner, event->conn);
-    struct roster_node *dialing = node_dialing(member, peer->dial_ticket);
-    if (dialing != NULL) {
-        dial_failed(member, dialing, event);
-    }
+    member_dial_fail(member, peer->dial_ticket, DIAL_END_CLOSED, event->reason);
     struct roster_node *node =
         peer->url.size == 0 ? NULL : roster_find(&member->roster, peer_text_span(&peer->url));
     bool node_stays = node != NULL && !peer->dialed && node->dialed.v != 0;
@@ -676,33 +521,7 @@ member_closed(struct member *member, const struct event *event)
     }
 }
 
-/* Dialing. */
-
-void
-member_dial_due(struct member *member)
-{
-    LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
-        if (instant_reached(roster_dial_stalls_at(node), member->now->mono)) {
-            restart_stalled_dial(member, node);
-        }
-        if (!roster_wants_dial(&member->roster, node, member->now->mono)) {
-            continue;
-        }
-        struct action *dial = member_dial(member, roster_dial_url(node));
-        if (dial == NULL) {
-            return;
-        }
-        node->dial_ticket = dial->ticket;
-        node->dial_at = member->now->mono;
-        node->doubted = false;
-        node->has_dialed_in = false;
-        if (node->seed) {
-            dial->after = node->reached.size == 0
-                              ? SPAN("")
-                              : arena_copy(member->actions->arena, peer_text_span(&node->reached));
-        }
-    }
-}
+/* Silence. */
 
 /* How long it may say nothing; UINT64_MAX: as long as it likes. */
 static uint64_t

@@ -13,9 +13,6 @@
 
 #define GRACE_MAX_NS (60 * SEC_NS)
 
-/* Added to a grace: for the old process to finish its calls, or for the new one to get its tables. */
-#define DRAIN_NS (5 * SEC_NS)
-
 void
 member_stop_due(struct member *member)
 {
@@ -29,12 +26,11 @@ member_stop_due(struct member *member)
     }
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         struct conn_id conn = tells ? member_connection(member, node) : CONN_NONE;
-        if (conn.v != 0 && node->status.extended && !node->told_stop) {
-            node->told_stop = true;
+        if (conn.v != 0 && node->status.extended && node->stop.own == STOP_NOTICE_UNSENT) {
+            stop_notice_send(&node->stop);
             member_send_notice(member, conn, SPAN(FABRIC_TOPIC_STOPPING), &notice);
         }
-        if (node->restart_grace_ns > 0 && instant_reached(node->restart_until, member->now->mono)) {
-            node->restart_grace_ns = 0;
+        if (stop_notice_expire(&node->stop, member->now->mono)) {
             member_tell_reached(member, node);
         }
     }
@@ -73,7 +69,7 @@ member_hung_up(struct member *member, const struct peer *peer)
     const struct peer *other = member_answer_connection(member, peer);
     member->hung_up_count--;
     if (peer->state == PEER_BORROWED && peer_is_up(other)) {
-        member_ask_for_echo(member, other->conn, SPAN("stop"));
+        (void)echo_ask(member, other->conn, ECHO_STIMULUS);
     }
 }
 
@@ -106,16 +102,14 @@ member_take_stop_notice(struct member *member, const struct peer *peer, const st
         return;
     }
     if (span_is(notice->topic, FABRIC_TOPIC_CONFIRM)) {
-        node->confirmed_stop = node->told_stop;
+        stop_notice_confirm(&node->stop);
     } else if (span_is(notice->topic, FABRIC_TOPIC_STOPPING)) {
         uint64_t grace_ns = notice->other.timeout_ms * MS_NS;
         const struct fabric_headers confirmation = { .correlation_id = SPAN("stop") };
-        node->restart_grace_ns = grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS;
-        node->restart_until = instant_after(member->now->mono, node->restart_grace_ns + DRAIN_NS);
-        node->restart_instance = peer->instance_id;
-        node->stops = true;
+        stop_notice_receive(&node->stop, &peer->instance_id,
+            grace_ns < GRACE_MAX_NS ? grace_ns : GRACE_MAX_NS, member->now->mono);
         if (node->status.has_coverage) {
-            member->bridge_stops_until = node->restart_until;
+            member->bridge_stops_until = node->stop.until;
         }
         member_send_notice(
             member, member_connection(member, node), SPAN(FABRIC_TOPIC_CONFIRM), &confirmation);
@@ -128,8 +122,7 @@ awaits_confirmation(const struct member *member)
 {
     bool unconfirmed = member->hung_up_count > 0;
     LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
-        unconfirmed |=
-            node->told_stop && !node->confirmed_stop && member_connection(member, node).v != 0;
+        unconfirmed |= node->stop.own == STOP_NOTICE_SENT && member_connection(member, node).v != 0;
     }
     return unconfirmed;
 }
@@ -211,7 +204,7 @@ void
 member_leave(struct member *member)
 {
     if (member->restart_grace_ns > 0) {
-        member_shorten_offers(member, member->restart_grace_ns + DRAIN_NS);
+        member_shorten_offers(member, member->restart_grace_ns + STOP_DRAIN_NS);
     } else {
         say_goodbye(member);
     }
@@ -221,7 +214,7 @@ member_leave(struct member *member)
         struct peer *peer = member->peers[slot];
         if (peer != NULL && peer->state != PEER_CLOSING && member_hands_over(member, peer)) {
             member_hand_over(member, peer);
-            peer->state = PEER_CLOSING;
+            peer_close(peer);
         }
     }
     for (uint32_t slot = 0; slot < member->peer_room; slot++) {
@@ -230,7 +223,7 @@ member_leave(struct member *member)
             /* A server closes on GOODBYE. If we closed first, it might drop the removals that it has not read yet. */
             bool closes_itself =
                 member->restart_grace_ns == 0 && peer_is_up(peer) && peer->dialed && peer->serial;
-            peer->state = PEER_CLOSING;
+            peer_close(peer);
             peer->close_deferred = !closes_itself;
         }
     }

@@ -17,13 +17,19 @@ peer_text_set(struct peer_text *text, struct span value)
     return true;
 }
 
+void
+peer_text_set_cut(struct peer_text *text, struct span value)
+{
+    bool fits = peer_text_set(
+        text, value.size > PEER_TEXT_MAX ? span_part(value, 0, PEER_TEXT_MAX) : value);
+    CHECK(fits);
+}
+
 static void
 init(struct peer *peer, struct conn_id conn, struct span address)
 {
     *peer = (struct peer){ .conn = conn };
-    struct span cut = address.size > PEER_TEXT_MAX ? span_part(address, 0, PEER_TEXT_MAX) : address;
-    bool fits = peer_text_set(&peer->address, cut);
-    CHECK(fits);
+    peer_text_set_cut(&peer->address, address);
     list_init(&peer->in_snapshots);
 }
 
@@ -42,6 +48,47 @@ peer_init_dialed(struct peer *peer, struct conn_id conn, uint64_t ticket, struct
     peer->state = PEER_GREETING;
     peer->dialed = true;
     peer->dial_ticket = ticket;
+}
+
+void
+peer_undo_verdict(struct peer *peer, enum peer_state before)
+{
+    peer->state = before;
+}
+
+void
+peer_close(struct peer *peer)
+{
+    peer->state = PEER_CLOSING;
+}
+
+void
+peer_note_handshake(struct peer *peer, const struct status *status, struct instant now)
+{
+    peer->up_at = now;
+    peer->serial = status->serial;
+    peer->extended = status->extended;
+}
+
+bool
+peer_note_instance(struct peer *peer, struct span instance_id)
+{
+    return peer->instance_id.size > 0 || peer_text_set(&peer->instance_id, instance_id);
+}
+
+bool
+peer_inherit(struct peer *peer, struct span url, struct span instance_id)
+{
+    return peer_text_set(&peer->url, url) && peer_text_set(&peer->instance_id, instance_id);
+}
+
+void
+peer_resume(struct peer *peer, const struct peer *dialed, enum peer_state state)
+{
+    CHECK(peer->state == PEER_FRESH && (state == PEER_UP || state == PEER_BORROWED));
+    peer->state = state;
+    peer->cluster_id = dialed->cluster_id;
+    peer->serial = state == PEER_UP && dialed->serial;
 }
 
 static enum peer_verdict

@@ -28,6 +28,7 @@
 #include "core/member/peers/isolation.h"
 #include "core/wire/envelope.h"
 #include "core/wire/fabric.h"
+#include "core/wire/status.h"
 
 /* URLs, cluster and instance ids longer than this are refused with the message that has them. */
 #define PEER_TEXT_MAX 256u
@@ -54,26 +55,48 @@ struct peer_load {
     uint64_t turn; /* member->turn at its last call */
 };
 
-/* The state of the check whether a dialed server still sends to an earlier process with our URL (member_stale_dial.c). */
-enum stale_dial {
+/* The check whether a dialed server still sends to an earlier process with our URL. Only member_stale_dial.c writes it. */
+enum stale_dial_state {
     STALE_DIAL_NONE = 0,
     STALE_DIAL_WATCHED, /* our connection has just come up */
     STALE_DIAL_PROBED,
     STALE_DIAL_ANSWERED, /* the server has answered the probe, on some connection */
+    STALE_DIAL_REPLACING, /* our next connection takes the place of this one, and brings a snapshot */
 };
 
-/* Whether a server has read the advertisements on the connection that it dialed (member_ordering.c). */
-enum ordering {
+struct stale_dial {
+    enum stale_dial_state state;
+    struct instant at; /* of its next check */
+    bool is_asked_for_bridges;
+};
+
+/* Whether a server has read the advertisements on the connection that it dialed. Only member_ordering.c writes it. */
+enum ordering_state {
     ORDERING_CONFIRMED = 0,
     ORDERING_UNCONFIRMED,
     ORDERING_WANTED, /* a removal waits; the echo is requested when the snapshot has ended */
     ORDERING_ASKED,
 };
 
+struct ordering {
+    enum ordering_state state;
+    struct instant until; /* WANTED, ASKED: the end of the wait for the echo */
+};
+
+/* A server's connection across our restart. Only member_handover.c writes it. */
+enum handover_state {
+    HANDOVER_NONE = 0,
+    HANDOVER_HOLDS_CALLS, /* calls of it wait for our next process */
+    HANDOVER_INHERITED, /* FRESH, from our previous process; not read until we have dialed `url` */
+    HANDOVER_INHERITED_BORROWED, /* likewise, and it was BORROWED there */
+};
+
 struct server_pool;
 struct congestion;
 
+/* Each group of fields has one file that writes it. */
 struct peer {
+    /* peer.c */
     struct conn_id conn;
     enum peer_state state;
     bool dialed;
@@ -82,29 +105,29 @@ struct peer {
     struct peer_text url;         /* UP, BORROWED: the node's id */
     struct peer_text cluster_id;  /* UP, BORROWED */
     struct peer_text instance_id; /* UP, BORROWED; may be empty */
+    struct instant up_at;         /* of the handshake */
     struct instant heard_at;      /* last message received */
     bool serial;                  /* as in its STATUS */
     bool extended;                /* likewise */
+    /* member_receive.c */
+    bool has_sent; /* gossip, a call or an answer has come on it */
+    /* member_calls.c */
     struct peer_load load;
-    uint32_t silent_checks;        /* in a row, while it had open calls */
-    struct server_pool *pool;      /* of a dialed, serial peer that has been called; or NULL */
     struct congestion *congestion; /* calls sent while `congested`; or NULL */
-    bool hung_up;                  /* we have sent a close, but serve the calls that crossed it */
-    bool
-        close_deferred; /* CLOSING, but left open until our own connection to its node has closed */
-    bool has_deferred;  /* calls of it wait for our next process */
-    bool inherited;     /* FRESH, from our previous process; not read until we have dialed `url` */
-    bool inherited_borrowed; /* and it was BORROWED there */
-    bool invited; /* a dialed server that was asked to dial us, and has not (member_invitation.c) */
+    /* member_peers.c */
+    uint32_t silent_checks; /* in a row, while it had open calls */
+    /* server_pool.c */
+    struct server_pool *pool; /* of a dialed, serial peer that has been called; or NULL */
+    /* member_stop.c */
+    bool hung_up;        /* we have sent a close, but serve the calls that crossed it */
+    bool close_deferred; /* CLOSING, but open until our own connection to its node has closed */
+    /* member_invitation.c: the end of a dialed server's invitation; .ns 0: it has dialed us, or is not invited yet */
     struct instant invited_until;
-    enum stale_dial stale_dial;
-    struct instant stale_dial_at; /* of its next check */
-    bool is_asked_for_bridges;
-    bool has_sent;       /* gossip, a call or an answer has come on it */
-    bool to_be_replaced; /* by our next connection to this server, which brings a snapshot */
-    enum ordering ordering;
-    struct instant ordering_until; /* WANTED, ASKED: the end of the wait for the echo */
-    uint64_t ordering_echo;        /* ASKED: the number in the request's id */
+    /* The files that their types name */
+    enum handover_state handover;
+    struct stale_dial stale_dial;
+    struct ordering ordering;
+    /* member_snapshot.c */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */
@@ -154,6 +177,29 @@ void peer_init_dialed(struct peer *peer, struct conn_id conn, uint64_t ticket, s
 MUST_CHECK enum peer_verdict peer_judge(struct peer *peer, const struct peer_claim *claim,
     const struct peer_circumstances *circumstances, enum isolation_reason *reason);
 
+/* Take back the change of state that peer_judge() has made, for a message that is judged again or not at all. */
+void peer_undo_verdict(struct peer *peer, enum peer_state before);
+
+void peer_close(struct peer *peer);
+
+/* The STATUS that has made it UP says what kind of member it is. */
+void peer_note_handshake(struct peer *peer, const struct status *status, struct instant now);
+
+/* A later STATUS may fill in an empty instance_id. false: it is too long. */
+MUST_CHECK bool peer_note_instance(struct peer *peer, struct span instance_id);
+
+/* A FRESH connection from our previous process belongs to this server. false: a text is too long. */
+MUST_CHECK bool peer_inherit(struct peer *peer, struct span url, struct span instance_id);
+
+/* The inherited connection becomes UP or BORROWED, on the strength of the handshake on `dialed`. */
+void peer_resume(struct peer *peer, const struct peer *dialed, enum peer_state state);
+
+static inline void
+peer_note_activity(struct peer *peer, struct instant now)
+{
+    peer->heard_at = now;
+}
+
 static inline struct span
 peer_text_span(const struct peer_text *text)
 {
@@ -176,6 +222,9 @@ peer_is_itself(const struct peer *peer, struct span node_id)
 
 /* false: longer than PEER_TEXT_MAX; *text is untouched. */
 MUST_CHECK bool peer_text_set(struct peer_text *text, struct span value);
+
+/* Keeps the first PEER_TEXT_MAX bytes. */
+void peer_text_set_cut(struct peer_text *text, struct span value);
 
 const char *peer_state_name(enum peer_state state);
 

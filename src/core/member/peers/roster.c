@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* roster.c - nodes as places to dial. */
+/* roster.c - see roster.h. */
 #include "core/member/peers/roster.h"
 
-#include "base/ascii.h"
 #include "core/limits.h"
 #include "core/member/member.h"
 
@@ -84,8 +83,8 @@ roster_ensure(struct roster *roster, struct span url)
     if (node == NULL) {
         return NULL;
     }
-    bool fits = peer_text_set(&node->url, url) && peer_text_set(&node->dial_url, url);
-    CHECK(fits);
+    peer_text_set_cut(&node->url, url);
+    addresses_set(&node->addresses, &(struct address_candidate){ .url = url }, 1);
     if (!map_insert(&roster->by_url, hash_bytes(&roster->hash_key, url), node)) {
         mem_give(roster->mem, node, sizeof(*node));
         return NULL;
@@ -96,18 +95,12 @@ roster_ensure(struct roster *roster, struct span url)
     return node;
 }
 
-static bool
-is_dialed_like_seed(const struct roster_node *node)
-{
-    return node->seed || node->is_awaited;
-}
-
 void
 roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct instant now)
 {
-    bool departed = roster_departed(node, SPAN_NONE, now);
-    bool expected = is_dialed_like_seed(node) || node->described || node->lost || departed;
-    if (expected || roster_connection(node).v != 0 || node->dial_ticket != 0) {
+    if (node->listing != ROSTER_UNLISTED || node->presence.state != PRESENCE_ABSENT ||
+        presence_is_departed(&node->presence, SPAN_NONE, now) || roster_connection(node).v != 0 ||
+        node->dialer.ticket != 0) {
         return;
     }
     struct span url = peer_text_span(&node->url);
@@ -117,144 +110,26 @@ roster_forget_if_idle(struct roster *roster, struct roster_node *node, struct in
     node_free(roster, node);
 }
 
-/* A seed by another name is dialed only while the node behind it is not connected. */
-static bool
-alias_is_up(const struct roster *roster, const struct roster_node *node)
+bool
+roster_allows_shared(const struct roster_node *node)
 {
-    const struct roster_node *real =
-        node->alias.size == 0 ? NULL : roster_find(roster, peer_text_span(&node->alias));
-    return !node->surveying && real != NULL && real != node && real->dialed.v != 0;
+    return node->listing == ROSTER_LISTED || !presence_is_hoped_for(&node->presence);
 }
 
-static bool
-may_be_dialed(const struct roster *roster, const struct roster_node *node)
+const struct address *
+roster_next_address(const struct roster_node *node)
 {
-    return (node->dialed.v == 0 || node->doubted) && node->dial_ticket == 0 &&
-           (is_dialed_like_seed(node) || (node->described && !node->distant) ||
-               roster_connection(node).v != 0 || node->lost) &&
-           !alias_is_up(roster, node);
+    bool is_wanted = node->listing == ROSTER_LISTED || node->presence.state != PRESENCE_ABSENT;
+    return is_wanted && node->dialer.state == DIALER_WAITING
+               ? addresses_next(&node->addresses, roster_allows_shared(node))
+               : NULL;
 }
 
 bool
-roster_wants_dial(const struct roster *roster, const struct roster_node *node, struct instant now)
+roster_expects(const struct roster_node *node, struct instant now)
 {
-    bool departed = roster_departed(node, SPAN_NONE, now);
-    return may_be_dialed(roster, node) && (!departed || is_dialed_like_seed(node)) &&
-           instant_reached(node->dial_at, now);
-}
-
-bool
-roster_expects(const struct roster *roster, const struct roster_node *node, struct instant now)
-{
-    bool dialed = node->dial_ticket != 0 || may_be_dialed(roster, node);
-    return dialed && node->failures == 0 && !roster_departed(node, SPAN_NONE, now);
-}
-
-struct instant
-roster_dial_stalls_at(const struct roster_node *node)
-{
-    return node->has_dialed_in && node->dial_ticket != 0 ? instant_after(node->dial_at, SEC_NS)
-                                                         : INSTANT_NEVER;
-}
-
-struct instant
-roster_dial_deadline(const struct roster *roster, const struct roster_node *node)
-{
-    if (!may_be_dialed(roster, node)) {
-        return roster_dial_stalls_at(node);
-    }
-    return !is_dialed_like_seed(node) && node->departed_until.ns > node->dial_at.ns
-               ? node->departed_until
-               : node->dial_at;
-}
-
-struct span
-roster_dial_url(const struct roster_node *node)
-{
-    return peer_text_span(node->dials_id ? &node->url : &node->dial_url);
-}
-
-static bool
-is_secure(struct span url)
-{
-    return ascii_starts_with_any_case(url, SPAN("wss://"));
-}
-
-/*
- * A server lists the front ends of its clients as endpoints too. They may need TLS that we lack, or lead to any server, so its
- * id is dialed first. But who has TLS never falls back from wss:// to ws://.
- */
-bool
-roster_set_endpoint(struct roster_node *node, struct span endpoint, bool dials_tls)
-{
-    const struct span id = peer_text_span(&node->url);
-    if (dials_tls && is_secure(id) && !is_secure(endpoint)) {
-        endpoint = id;
-    }
-    if (span_equal(endpoint, peer_text_span(&node->dial_url))) {
-        return true;
-    }
-    if (!peer_text_set(&node->dial_url, endpoint)) {
-        return false;
-    }
-    node->may_dial_id = !span_equal(endpoint, id) && !(dials_tls && is_secure(endpoint));
-    node->dials_id = node->may_dial_id;
-    return true;
-}
-
-void
-roster_back_off(struct roster_node *node, bool was_answered, struct prng *prng, struct instant now)
-{
-    uint64_t cap_ns =
-        is_dialed_like_seed(node) && !was_answered ? MEMBER_DIAL_SEED_CAP_NS : MEMBER_DIAL_CAP_NS;
-    uint64_t most =
-        node->pause_ns < MEMBER_DIAL_BASE_NS ? MEMBER_DIAL_BASE_NS * 3 : node->pause_ns * 3;
-    uint64_t pause = MEMBER_DIAL_BASE_NS + prng_below(prng, most - MEMBER_DIAL_BASE_NS);
-    node->pause_ns = pause > cap_ns ? cap_ns : pause;
-    node->pause_ns = node->restart_grace_ns > 0 ? MEMBER_DIAL_BASE_NS : node->pause_ns;
-    node->dial_at = instant_after(now, node->pause_ns);
-    node->failures++;
-    node->dials_id = node->may_dial_id && !node->dials_id;
-}
-
-void
-roster_dial_succeeded(struct roster_node *node)
-{
-    node->failures = 0;
-    node->pause_ns = 0;
-    node->lost = false;
-}
-
-void
-roster_dialed_closed(struct roster_node *node, struct instant now)
-{
-    bool was_short = instant_between(node->dialed_since, now) < MEMBER_DIAL_SHORT_NS;
-    node->dialed = CONN_NONE;
-    node->short_connections = was_short ? node->short_connections + 1 : 0;
-    /* The first two may be restarts. */
-    uint64_t pause_ns =
-        node->short_connections > 2 ? (node->short_connections - 2) * 4 * MEMBER_DIAL_BASE_NS : 0;
-    node->redial_after =
-        instant_after(now, pause_ns < MEMBER_DIAL_SHORT_NS ? pause_ns : MEMBER_DIAL_SHORT_NS);
-    node->dial_at = node->dial_at.ns > node->redial_after.ns ? node->dial_at : node->redial_after;
-}
-
-void
-roster_became_known(struct roster_node *node, struct instant now)
-{
-    node->failures = 0;
-    node->pause_ns = 0;
-    node->dial_at = instant_earlier(node->dial_at, now);
-}
-
-bool
-roster_departed(const struct roster_node *node, struct span instance_id, struct instant now)
-{
-    if (node->departed_until.ns == 0 || instant_reached(node->departed_until, now)) {
-        return false;
-    }
-    return instance_id.size == 0 ||
-           span_equal(instance_id, peer_text_span(&node->departed_instance));
+    return (node->dialer.ticket != 0 || roster_next_address(node) != NULL) &&
+           node->dialer.failures == 0 && !presence_is_departed(&node->presence, SPAN_NONE, now);
 }
 
 struct conn_id

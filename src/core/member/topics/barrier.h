@@ -16,7 +16,7 @@
 uint64_t barrier_set(struct member *member);
 /* Whether the node was connected for this barrier or a later one, and has answered neither. */
 bool barrier_is_pending(const struct member *member, uint64_t number, struct span node_id);
-/* For the member. true: the response belongs to a barrier. */
-bool barrier_take_response(struct member *member, struct span node_id, struct span request_id);
+/* For the member: the node has answered the echo of a barrier. */
+void barrier_note_echo(struct member *member, struct span node_id);
 
 #endif

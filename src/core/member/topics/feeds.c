@@ -3,6 +3,7 @@
 #include "core/member/topics/feeds.h"
 
 #include "core/member/member_state.h"
+#include "core/member/server/identified_dial.h"
 
 /* A queue is handed to the host in pieces, so that the host can report congestion in between. */
 #define FLUSH_SIZE_MAX ((size_t)1024 * 1024)
@@ -40,7 +41,6 @@ struct feed {
     struct conn_id conn;
     uint64_t dial_ticket;   /* 0: no dial is under way */
     struct instant dial_at; /* no dial begins sooner */
-    bool by_seed;           /* see server_pool_dial() */
     bool congested;
     struct instant sent_at;
     /* Publications sent since the last sweep without congestion. A blocked server may not have read them. */
@@ -159,7 +159,7 @@ flush(struct member *member, struct feed *feed)
     }
     if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
         instant_reached(feed->dial_at, member->now->mono)) {
-        feed->dial_ticket = server_pool_dial(member, feed->peer, feed->by_seed);
+        feed->dial_ticket = identified_dial_server(member, feed->peer);
     }
 }
 
@@ -308,7 +308,6 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
         feed->dial_at = instant_after(member->now->mono, refused       ? SEC_NS
                                                          : was_blocked ? BLOCKED_PAUSE_NS
                                                                        : 0);
-        feed->by_seed = feed->by_seed != refused;
         LOG_WARN(member->log, "feed.interrupted",
             LOG_SPAN("node", peer_text_span(&feed->peer->url)), LOG_SPAN("reason", event->reason),
             LOG_TEXT("advice", was_blocked

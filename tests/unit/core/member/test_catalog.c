@@ -112,7 +112,6 @@ descriptor_of(const char *node, int64_t advertised_at)
     return (struct node_descriptor){
         .key = { .cluster_id = SPAN("c1"), .node_id = span_from_text(node) },
         .scope = SPAN("zone"),
-        .dial_url = span_from_text(node),
         .advertised_at = { advertised_at },
         .ttl_ns = 120 * SEC_NS,
     };

@@ -48,12 +48,16 @@ send_sibling_status(void)
         world.sibling_members, world.sibling_members + world.sibling_faulty_members);
 }
 
+/* Answers the last request whose id begins with `prefix`. */
 static void
-answer(const char *request_id, const char *result)
+answer(const char *prefix, const char *result)
 {
-    if (world.answers_on.v == 0 || rig_count(&rig, world.dialed, request_id) == 0) {
+    const struct rig_sent *request = rig_last(&rig, world.dialed, prefix);
+    if (world.answers_on.v == 0 || request == NULL) {
         return;
     }
+    const char *start = strstr(request->text, prefix);
+    const char *request_id = rig_text(&rig, "%.*s", (int)strcspn(start, "\""), start);
     rig_hear(&rig, world.answers_on,
         "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"m\",\"topic\":\"mpreg.rpc."
         "response\","

@@ -74,7 +74,7 @@ start(void)
     peer = rig_open(&rig, SERVER);
     run_seconds(1);
     ck_assert_int_eq(publish("\"first\"", true), MEMBER_CALL_OK);
-    own = rig_open(&rig, SERVER);
+    own = rig_open_identified(&rig, SERVER);
 }
 
 static void
@@ -119,7 +119,7 @@ START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
     ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
     ck_assert_ptr_null(rig_dial(&rig, SERVER));
     run_seconds(6);
-    ck_assert_uint_eq(rig_count(&rig, rig_open(&rig, SERVER), "\"later\""), 1);
+    ck_assert_uint_eq(rig_count(&rig, rig_open_identified(&rig, SERVER), "\"later\""), 1);
 }
 END_TEST
 
@@ -130,7 +130,7 @@ START_TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
     ck_assert_ptr_nonnull(rig_dial(&rig, SERVER));
     rig_refuse(&rig, SERVER);
     ck_assert_ptr_null(rig_dial(&rig, SERVER));
-    ck_assert_uint_eq(rig_count(&rig, rig_open(&rig, SERVER), "\"later\""), 1);
+    ck_assert_uint_eq(rig_count(&rig, rig_open_identified(&rig, SERVER), "\"later\""), 1);
 }
 END_TEST
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "core/limits.h"
-#include "core/member/peers/handover_note.h"
+#include "core/member/server/handover_note.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
 

@@ -344,7 +344,7 @@ START_TEST(a_hanging_dial_is_repeated_when_its_server_dials_in)
     rig_run(&rig, 200 * MS_NS);
     const struct roster_node *node = roster_find(&rig.member->roster, SPAN(SERVER));
     ck_assert_msg(
-        (rig_dial(&rig, SERVER) != NULL) == open_dials[_i].dials_again && node->dial_ticket != 0,
+        (rig_dial(&rig, SERVER) != NULL) == open_dials[_i].dials_again && node->dialer.ticket != 0,
         "%s", open_dials[_i].name);
     rig_destroy(&rig);
 }

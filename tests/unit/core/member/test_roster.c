@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_roster.c - nodes as places to dial: when, how often, until when they are remembered. */
+/* test_roster.c - members: when they are dialed, how often, and until when they are kept. test_member_entry.c has the seeds. */
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ START_TEST(a_node_is_one_however_often_it_is_wanted)
     ck_assert_ptr_eq(roster_ensure(&roster, SPAN("ws://a:1")), node);
     ck_assert_ptr_eq(roster_find(&roster, SPAN("ws://a:1")), node);
     ck_assert_ptr_null(roster_find(&roster, SPAN("ws://a:2")));
-    ck_assert(span_is(peer_text_span(&node->dial_url), "ws://a:1"));
+    ck_assert(span_is(peer_text_span(&addresses_best(&node->addresses)->url), "ws://a:1"));
     ck_assert_uint_eq(roster.count, 1);
 }
 END_TEST
@@ -96,25 +96,25 @@ START_TEST(only_who_has_a_reason_is_remembered)
         struct roster_node with;
         bool kept;
     } rows[] = {
-        { "nothing", { .seed = false }, false },
-        { "a seed", { .seed = true }, true },
-        { "described", { .described = true }, true },
+        { "nothing", { .listing = ROSTER_UNLISTED }, false },
+        { "listed", { .listing = ROSTER_LISTED }, true },
+        { "distant", { .listing = ROSTER_DISTANT }, true },
         { "dialed", { .dialed = { 1 } }, true },
         { "inbound", { .inbound = { 1 } }, true },
-        { "being dialed", { .dial_ticket = 1 }, true },
-        { "departed", { .departed_until = { 11 } }, true },
-        { "departed long ago", { .departed_until = { 10 } }, false },
-        { "lost, and not known to be dead", { .lost = true }, true },
+        { "being dialed", { .dialer.ticket = 1 }, true },
+        { "departed", { .presence.departed_until = { 11 } }, true },
+        { "departed long ago", { .presence.departed_until = { 10 } }, false },
+        { "lost, and not known to be dead", { .presence.state = PRESENCE_LOST }, true },
+        { "awaited", { .presence.state = PRESENCE_AWAITED }, true },
+        { "remembered", { .presence.state = PRESENCE_REMEMBERED }, true },
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct roster_node *node = roster_ensure(&roster, SPAN("ws://a:1"));
-        node->seed = rows[i].with.seed;
-        node->described = rows[i].with.described;
+        node->listing = rows[i].with.listing;
         node->dialed = rows[i].with.dialed;
         node->inbound = rows[i].with.inbound;
-        node->dial_ticket = rows[i].with.dial_ticket;
-        node->departed_until = rows[i].with.departed_until;
-        node->lost = rows[i].with.lost;
+        node->dialer = rows[i].with.dialer;
+        node->presence = rows[i].with.presence;
         roster_forget_if_idle(&roster, node, at(10));
         bool kept = roster_find(&roster, SPAN("ws://a:1")) != NULL;
         ck_assert_msg(kept == rows[i].kept, "%s: got %d", rows[i].name, kept);
@@ -124,181 +124,156 @@ START_TEST(only_who_has_a_reason_is_remembered)
 }
 END_TEST
 
-START_TEST(who_is_dialed_and_when)
+#define LISTED           .listing = ROSTER_LISTED
+#define PRESENCE(state_) .presence.state = (state_)
+#define DUE(ns_)         .dialer.at = { (ns_) }
+#define DIALING          .dialer.state = DIALER_CONNECTING, .dialer.ticket = 9
+
+START_TEST(who_is_dialed_when_and_expected_to_be_connected_soon)
 {
     static const struct {
         const char *name;
         struct roster_node with;
-        bool wanted; /* at 10 */
         uint64_t deadline_ns;
+        bool expected; /* at 10 */
     } rows[] = {
-        { "a stranger", { .dial_at = { 5 } }, false, UINT64_MAX },
-        { "a seed", { .seed = true, .dial_at = { 5 } }, true, 5 },
-        { "a seed, later", { .seed = true, .dial_at = { 11 } }, false, 11 },
-        { "described", { .described = true, .dial_at = { 10 } }, true, 10 },
-        { "who is connected to us", { .inbound = { 4 }, .dial_at = { 10 } }, true, 10 },
-        { "who is lost", { .lost = true, .dial_at = { 10 } }, true, 10 },
-        { "who is dialed already", { .seed = true, .dial_ticket = 9 }, false, UINT64_MAX },
-        { "who is up", { .seed = true, .dialed = { 9 } }, false, UINT64_MAX },
-        { "a departed seed, which may be restarting",
-            { .seed = true, .departed_until = { 20 }, .dial_at = { 5 } }, true, 5 },
-        { "departed", { .described = true, .departed_until = { 20 }, .dial_at = { 5 } }, false,
-            20 },
-        { "departed before", { .described = true, .departed_until = { 10 }, .dial_at = { 5 } },
-            true, 10 },
+        { "a stranger", { DUE(5) }, UINT64_MAX, false },
+        { "listed", { LISTED, DUE(10) }, 10, true },
+        { "listed, later", { LISTED, DUE(11) }, 11, true },
+        { "dialed in vain", { LISTED, DUE(5), .dialer.failures = 1 }, 5, false },
+        { "distant", { .listing = ROSTER_DISTANT, DUE(5) }, UINT64_MAX, false },
+        { "who is connected to us", { PRESENCE(PRESENCE_CONNECTED), DUE(10) }, 10, true },
+        { "lost, dialed in a moment", { PRESENCE(PRESENCE_LOST), DUE(11) }, 11, true },
+        { "being dialed", { DIALING }, UINT64_MAX, true },
+        { "being dialed again", { DIALING, .dialer.failures = 1 }, UINT64_MAX, false },
+        { "who is up", { LISTED, .dialer.state = DIALER_CONNECTED }, UINT64_MAX, false },
+        { "departed and awaited, so it may be restarting",
+            { PRESENCE(PRESENCE_AWAITED), .presence.departed_until = { 20 }, DUE(5) }, 5, false },
+        { "departed", { .presence.departed_until = { 20 }, DUE(5) }, UINT64_MAX, false },
+        { "departed before", { LISTED, .presence.departed_until = { 10 }, DUE(5) }, 5, true },
     };
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        const struct roster_node *node = &rows[i].with;
-        bool wanted = roster_wants_dial(&roster, node, at(10));
-        ck_assert_msg(wanted == rows[i].wanted, "%s: got %d", rows[i].name, wanted);
-        uint64_t deadline_ns = roster_dial_deadline(&roster, node).ns;
+        struct roster_node node = rows[i].with;
+        addresses_set(&node.addresses, &(struct address_candidate){ .url = SPAN("ws://a:1") }, 1);
+        uint64_t deadline_ns = dialer_deadline(&node.dialer, roster_next_address(&node) != NULL).ns;
         ck_assert_msg(deadline_ns == rows[i].deadline_ns, "%s: deadline %llu", rows[i].name,
             (unsigned long long)deadline_ns);
-    }
-}
-END_TEST
-
-START_TEST(a_seed_by_another_name_rests_while_the_node_behind_it_is_up)
-{
-    struct roster_node *seed = roster_ensure(&roster, SPAN("ws://name:1"));
-    struct roster_node *real = roster_ensure(&roster, SPAN("ws://real:1"));
-    seed->seed = true;
-    set(&seed->alias, "ws://real:1");
-    ck_assert(roster_wants_dial(&roster, seed, at(1)));
-    real->dialed = (struct conn_id){ 7 };
-    ck_assert(!roster_wants_dial(&roster, seed, at(1)));
-    ck_assert_uint_eq(roster_dial_deadline(&roster, seed).ns, UINT64_MAX);
-    real->dialed = CONN_NONE;
-    real->inbound = (struct conn_id){ 8 };
-    ck_assert(roster_wants_dial(&roster, seed, at(1)));
-    set(&seed->alias, "ws://name:1");
-    ck_assert(roster_wants_dial(&roster, seed, at(1)));
-}
-END_TEST
-
-START_TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
-{
-    struct roster_node node = { .seed = true };
-    for (uint32_t i = 0; i < 1000; i++) {
-        roster_back_off(&node, false, &prng, at(0));
-        ck_assert_uint_le(node.dial_at.ns, MEMBER_DIAL_SEED_CAP_NS);
+        bool expected = roster_expects(&node, at(10));
+        ck_assert_msg(expected == rows[i].expected, "%s: got %d", rows[i].name, expected);
     }
 }
 END_TEST
 
 START_TEST(short_lived_connections_delay_the_next_dial_until_one_lasts)
 {
-    struct roster_node node = { .seed = true };
-    roster_dialed_closed(&node, at(0));
-    ck_assert_uint_eq(node.dial_at.ns, 0);
+    struct dialer dialer = { .state = DIALER_CONNECTED };
+    dialer_disconnect(&dialer, 0, at(0));
+    ck_assert(dialer_is_due(&dialer, at(0)));
     for (uint32_t i = 0; i < 20; i++) {
-        roster_dialed_closed(&node, at(0));
+        dialer_disconnect(&dialer, 0, at(0));
     }
-    ck_assert_uint_eq(node.dial_at.ns, MEMBER_DIAL_SHORT_NS);
-    roster_dialed_closed(&node, at(10 * SEC_NS));
-    ck_assert_uint_eq(node.dial_at.ns, 10 * SEC_NS);
-}
-END_TEST
-
-START_TEST(id_and_endpoint_are_dialed_in_turn_but_tls_is_never_given_up)
-{
-    bool dials_tls = _i == 1;
-    struct roster_node node = { .seed = false };
-    set(&node.url, "ws://a:1");
-    ck_assert(roster_set_endpoint(&node, SPAN("wss://front:443"), dials_tls));
-    for (uint32_t i = 0; i < 4; i++) {
-        ck_assert(span_is(
-            roster_dial_url(&node), dials_tls || i % 2 == 1 ? "wss://front:443" : "ws://a:1"));
-        roster_back_off(&node, false, &prng, at(0));
-        ck_assert(roster_set_endpoint(&node, SPAN("wss://front:443"), dials_tls));
-    }
-    set(&node.url, "wss://a:1");
-    ck_assert(roster_set_endpoint(&node, SPAN("ws://plain:80"), dials_tls));
-    roster_back_off(&node, false, &prng, at(0));
-    ck_assert(span_is(roster_dial_url(&node), dials_tls ? "wss://a:1" : "ws://plain:80"));
+    ck_assert_uint_eq(dialer.at.ns, MEMBER_DIAL_SHORT_NS);
+    dialer_hurry(&dialer, &prng, at(0));
+    ck_assert_uint_ge(dialer.at.ns, MEMBER_DIAL_SHORT_NS);
+    dialer_disconnect(&dialer, 10 * SEC_NS, at(10 * SEC_NS));
+    ck_assert_uint_eq(dialer.at.ns, 10 * SEC_NS);
 }
 END_TEST
 
 START_TEST(pauses_grow_up_to_the_cap_and_start_again_after_a_success)
 {
-    struct roster_node node = { .seed = true };
+    struct dialer dialer = { .state = DIALER_WAITING };
     uint64_t most = 0;
     for (uint32_t i = 1; i <= 100; i++) {
-        roster_back_off(&node, true, &prng, at(1000));
-        ck_assert_uint_eq(node.failures, i);
-        ck_assert_uint_ge(node.pause_ns, MEMBER_DIAL_BASE_NS);
-        ck_assert_uint_le(node.pause_ns, MEMBER_DIAL_CAP_NS);
-        ck_assert_uint_eq(node.dial_at.ns, 1000 + node.pause_ns);
-        most = node.pause_ns > most ? node.pause_ns : most;
+        dialer_fail(&dialer, MEMBER_DIAL_CAP_NS, &prng, at(1000));
+        ck_assert_uint_eq(dialer.failures, i);
+        ck_assert_uint_ge(dialer.pause_ns, MEMBER_DIAL_BASE_NS);
+        ck_assert_uint_le(dialer.pause_ns, MEMBER_DIAL_CAP_NS);
+        ck_assert_uint_eq(dialer.at.ns, 1000 + dialer.pause_ns);
+        most = dialer.pause_ns > most ? dialer.pause_ns : most;
     }
     ck_assert_uint_eq(most, MEMBER_DIAL_CAP_NS);
-    node.lost = true;
-    roster_dial_succeeded(&node);
-    ck_assert(!node.lost);
-    ck_assert_uint_eq(node.failures, 0);
-    roster_back_off(&node, true, &prng, at(0));
-    ck_assert_uint_lt(node.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
-}
-END_TEST
-
-START_TEST(who_is_expected_to_be_connected_soon)
-{
-    static const struct {
-        const char *name;
-        struct roster_node with;
-        bool expected;
-    } rows[] = {
-        { "a stranger", { .failures = 0 }, false },
-        { "a seed", { .seed = true }, true },
-        { "a seed that was dialed in vain", { .seed = true, .failures = 1 }, false },
-        { "described", { .described = true }, true },
-        { "being dialed", { .dial_ticket = 9 }, true },
-        { "being dialed again", { .dial_ticket = 9, .failures = 1 }, false },
-        { "lost, dialed in a moment", { .lost = true, .dial_at = { 11 } }, true },
-        { "who is up", { .seed = true, .dialed = { 9 } }, false },
-        { "departed", { .seed = true, .departed_until = { 11 } }, false },
-        { "departed before", { .seed = true, .departed_until = { 10 } }, true },
-    };
-    for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        bool expected = roster_expects(&roster, &rows[i].with, at(10));
-        ck_assert_msg(expected == rows[i].expected, "%s: got %d", rows[i].name, expected);
-    }
+    dialer_connect(&dialer);
+    ck_assert_uint_eq(dialer.failures, 0);
+    dialer_fail(&dialer, MEMBER_DIAL_CAP_NS, &prng, at(0));
+    ck_assert_uint_lt(dialer.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
 }
 END_TEST
 
 START_TEST(who_becomes_known_is_dialed_as_if_for_the_first_time)
 {
-    struct roster_node node = { .seed = true };
+    struct dialer dialer = { .state = DIALER_WAITING };
     for (uint32_t i = 0; i < 20; i++) {
-        roster_back_off(&node, true, &prng, at(1000));
+        dialer_fail(&dialer, MEMBER_DIAL_CAP_NS, &prng, at(1000));
     }
-    roster_became_known(&node, at(1001));
-    ck_assert(roster_wants_dial(&roster, &node, at(1001)));
-    ck_assert(roster_expects(&roster, &node, at(1001)));
-    roster_back_off(&node, true, &prng, at(1001));
-    ck_assert_uint_lt(node.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
-    node.dial_at = at(5);
-    roster_became_known(&node, at(1001));
-    ck_assert_uint_eq(node.dial_at.ns, 5);
+    dialer_reset(&dialer, at(1001));
+    ck_assert(dialer_is_due(&dialer, at(1001)));
+    ck_assert_uint_eq(dialer.failures, 0);
+    dialer_fail(&dialer, MEMBER_DIAL_CAP_NS, &prng, at(1001));
+    ck_assert_uint_lt(dialer.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
+    dialer_retry(&dialer, at(5));
+    dialer_reset(&dialer, at(1001));
+    ck_assert_uint_eq(dialer.at.ns, 5);
 }
 END_TEST
 
 START_TEST(a_departed_instance_stays_out_and_a_new_one_comes_in)
 {
-    struct roster_node node = { .departed_until = { 100 } };
-    set(&node.departed_instance, "i1");
-    ck_assert(roster_departed(&node, SPAN("i1"), at(99)));
-    ck_assert(roster_departed(&node, SPAN(""), at(99)));
-    ck_assert(!roster_departed(&node, SPAN("i2"), at(99)));
-    ck_assert(!roster_departed(&node, SPAN("i1"), at(100)));
-    node.departed_until = at(0);
-    ck_assert(!roster_departed(&node, SPAN("i1"), at(0)));
+    struct presence presence = { .state = PRESENCE_CONNECTED };
+    struct peer_text instance;
+    set(&instance, "i1");
+    presence_depart(&presence, &instance, at(0));
+    ck_assert(presence_is_departed(&presence, SPAN("i1"), at(MEMBER_DEPARTED_NS - 1)));
+    ck_assert(presence_is_departed(&presence, SPAN(""), at(MEMBER_DEPARTED_NS - 1)));
+    ck_assert(!presence_is_departed(&presence, SPAN("i2"), at(MEMBER_DEPARTED_NS - 1)));
+    ck_assert(!presence_is_departed(&presence, SPAN("i1"), at(MEMBER_DEPARTED_NS)));
+    presence_connect(&presence);
+    ck_assert(!presence_is_departed(&presence, SPAN("i1"), at(0)));
+}
+END_TEST
+
+/* Each letter of `results` is that of one dial to the best address, and `dialed` has those addresses and the next. */
+START_TEST(addresses_are_tried_in_the_order_of_what_has_worked)
+{
+    static const struct address_candidate candidates[] = {
+        { { (const uint8_t *)"a", 1 }, false },
+        { { (const uint8_t *)"b", 1 }, false },
+        { { (const uint8_t *)"s", 1 }, true },
+    };
+    static const struct {
+        const char *name;
+        const char *results; /* Member, Other, Stranger, Nobody */
+        const char *dialed;
+    } rows[] = {
+        { "the first that answers stays", "NMM", "abbb" },
+        { "a shared address is the last resort", "NNM", "abss" },
+        { "failed addresses take turns", "NNNNNN", "absabsa" },
+        { "one that has lapsed is tried again when the shared one misses", "MNNO", "aabsa" },
+        { "one that never answered is not", "NNOO", "absss" },
+        { "an address that leads to another member becomes shared", "OM", "abb" },
+        { "another cluster is worse than another member", "SOO", "absb" },
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct addresses addresses = { .count = 0 };
+        addresses_set(&addresses, candidates, COUNT_OF(candidates));
+        for (size_t k = 0; rows[i].dialed[k] != '\0'; k++) {
+            const struct span url = peer_text_span(&addresses_best(&addresses)->url);
+            ck_assert_msg(url.data[0] == (uint8_t)rows[i].dialed[k], "%s: dial %zu goes to %c",
+                rows[i].name, k, url.data[0]);
+            if (rows[i].results[k] != '\0') {
+                addresses_note(&addresses, url,
+                    (enum address_result)strcspn("MOSN", (char[]){ rows[i].results[k], 0 }),
+                    SPAN_NONE);
+            }
+            addresses_set(&addresses, candidates, COUNT_OF(candidates));
+        }
+    }
 }
 END_TEST
 
 START_TEST(our_own_connection_is_preferred)
 {
-    struct roster_node node = { .seed = false };
+    struct roster_node node = { .dialed = { 0 } };
     ck_assert_uint_eq(roster_connection(&node).v, 0);
     node.inbound = (struct conn_id){ 2 };
     ck_assert_uint_eq(roster_connection(&node).v, 2);
@@ -348,13 +323,10 @@ roster_suite(void)
     tcase_add_test(claims, no_more_nodes_than_the_cap);
     tcase_add_test(claims, without_memory_nothing_is_half_added);
     tcase_add_test(claims, only_who_has_a_reason_is_remembered);
-    tcase_add_test(claims, who_is_dialed_and_when);
-    tcase_add_test(claims, a_seed_by_another_name_rests_while_the_node_behind_it_is_up);
-    tcase_add_test(claims, a_seed_where_nobody_answers_is_dialed_often_forever);
+    tcase_add_test(claims, who_is_dialed_when_and_expected_to_be_connected_soon);
     tcase_add_test(claims, short_lived_connections_delay_the_next_dial_until_one_lasts);
-    tcase_add_loop_test(claims, id_and_endpoint_are_dialed_in_turn_but_tls_is_never_given_up, 0, 2);
+    tcase_add_test(claims, addresses_are_tried_in_the_order_of_what_has_worked);
     tcase_add_test(claims, pauses_grow_up_to_the_cap_and_start_again_after_a_success);
-    tcase_add_test(claims, who_is_expected_to_be_connected_soon);
     tcase_add_test(claims, who_becomes_known_is_dialed_as_if_for_the_first_time);
     tcase_add_test(claims, a_departed_instance_stays_out_and_a_new_one_comes_in);
     tcase_add_test(claims, our_own_connection_is_preferred);

@@ -42,6 +42,12 @@ decode(struct span message, struct delta *delta)
     return delta_decode(&wire.envelope, &gossip, received_at, &wire.scratch, delta, &wire.fault);
 }
 
+static struct span
+best_url(const struct node_descriptor *node)
+{
+    return node->endpoint_urls.count > 0 ? node->endpoint_urls.items[0] : node->key.node_id;
+}
+
 START_TEST(absent_payload_is_an_empty_delta)
 {
     static const char *const messages[] = {
@@ -112,7 +118,7 @@ START_TEST(delta_comes_back_as_it_was_written)
     ck_assert_uint_eq(delta.functions[0].ttl_ns, 120 * SEC_NS);
     ck_assert_span(delta.function_removals[0].identity.name, "sub");
     ck_assert_span(delta.nodes[0].region, "eu");
-    ck_assert_span(delta.nodes[0].dial_url, "ws://n1:1");
+    ck_assert_span(best_url(&delta.nodes[0]), "ws://n1:1");
     ck_assert_span(delta.node_removals[0].node_id, "ws://n2:1");
 
     delta_encode(&wire.out, &delta);
@@ -182,6 +188,12 @@ static const struct dial_case {
     { "parts before the endpoint's own URL",
         "[{\"protocol\":\"ws\",\"host\":\"h\",\"port\":7,\"endpoint\":\"wss://other:1\"}]",
         "ws://h:7" },
+    { "IPv6 gets its brackets", "[{\"protocol\":\"ws\",\"host\":\"fd00::1\",\"port\":7}]",
+        "ws://[fd00::1]:7" },
+    { "the best of many comes last",
+        "[" CLIENT("ws", "1") "," CLIENT("ws", "2") "," CLIENT("ws", "3") "," CLIENT(
+            "ws", "4") "," INTERNAL("ws", "5") "]",
+        "ws://h:5" },
     { "nothing to dial", "[{\"connection_type\":\"internal\"}]", "id" },
 };
 
@@ -195,8 +207,8 @@ START_TEST(best_websocket_endpoint_is_dialed)
     buf_add_text(&wire.out, c->endpoints);
     buf_add_text(&wire.out, "}]}}}");
     ck_assert_int_eq(decode(buf_span(&wire.out), &delta), MESSAGE_OK);
-    ck_assert_msg(span_is(delta.nodes[0].dial_url, c->url), "%s: got %.*s", c->name,
-        SPAN_ARGS(delta.nodes[0].dial_url));
+    ck_assert_msg(span_is(best_url(&delta.nodes[0]), c->url), "%s: got %.*s", c->name,
+        SPAN_ARGS(best_url(&delta.nodes[0])));
 }
 END_TEST
 

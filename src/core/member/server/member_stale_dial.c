@@ -25,11 +25,11 @@
 #define QUERY_ID "stale-dial-bridges"
 
 static void
-check_later(struct member *member, struct peer *peer, enum stale_dial state)
+check_later(struct member *member, struct peer *peer, enum stale_dial_state state)
 {
-    peer->stale_dial = state;
-    peer->stale_dial_at = instant_after(member->now->mono, WAIT_NS);
-    member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
+    peer->stale_dial.state = state;
+    peer->stale_dial.at = instant_after(member->now->mono, WAIT_NS);
+    member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial.at);
 }
 
 void
@@ -43,7 +43,7 @@ member_watch_stale_dial(struct member *member, struct peer *peer)
 void
 member_take_probe_answer(struct member *member, struct peer *peer, struct span u)
 {
-    if (peer->stale_dial == STALE_DIAL_PROBED && span_is(u, PROBE_ID)) {
+    if (peer->stale_dial.state == STALE_DIAL_PROBED && span_is(u, PROBE_ID)) {
         check_later(member, peer, STALE_DIAL_ANSWERED);
     }
 }
@@ -61,7 +61,7 @@ member_take_bridge_list(
     struct delta list;
     struct wall clock = member_clock_of(member, peer_text_span(&peer->url));
     /* An error does not mean that the server rejects us. It may only limit the rate of queries. */
-    if (!peer->is_asked_for_bridges ||
+    if (!peer->stale_dial.is_asked_for_bridges ||
         answer_decode(envelope, &scratch, &answer, &fault) != MESSAGE_OK || answer.failed ||
         !bridge_query_decode_result(answer.r, clock, &scratch, &list)) {
         return true;
@@ -89,7 +89,7 @@ member_has_bridge_list(const struct member *member)
 static void
 ask_for_bridges(struct member *member, struct peer *server)
 {
-    server->is_asked_for_bridges = true;
+    server->stale_dial.is_asked_for_bridges = true;
     buf_reset(&member->out);
     bridge_query_encode(&member->out, SPAN(QUERY_ID), (uint64_t)member->now->wall.ns);
     member_send(member, server->conn);
@@ -145,7 +145,7 @@ evict(struct member *member, struct peer *peer)
     goodbye_encode(&member->out, &goodbye, member_unique(member, member->actions->arena));
     member_send(member, peer->conn);
     member_send_status(member, peer->conn);
-    peer->invited = false;
+    member_reset_invitation(peer);
     member_tell_all_again(member);
 }
 
@@ -160,26 +160,26 @@ has_offers(const struct member *member)
 static void
 check(struct member *member, struct peer *peer)
 {
-    enum stale_dial state = peer->stale_dial;
+    enum stale_dial_state state = peer->stale_dial.state;
     bool sends = sends_to_us(member, peer);
-    peer->stale_dial = STALE_DIAL_NONE;
+    peer->stale_dial.state = STALE_DIAL_NONE;
     if (sends && knows_functions(member, peer)) {
         return;
     }
     member->catalog_pending_until = instant_after(member->now->mono, RECOVERY_NS);
-    if (state == STALE_DIAL_ANSWERED && !peer->is_asked_for_bridges && !sends &&
+    if (state == STALE_DIAL_ANSWERED && !peer->stale_dial.is_asked_for_bridges && !sends &&
         member_runs_bridge(member)) {
         ask_for_bridges(member, peer);
     }
     if (state == STALE_DIAL_WATCHED) {
-        peer->stale_dial = STALE_DIAL_PROBED;
-        member_ask_for_echo(member, peer->conn, SPAN(PROBE_ID));
+        peer->stale_dial.state = STALE_DIAL_PROBED;
+        (void)echo_ask(member, peer->conn, ECHO_STIMULUS);
         member_send_status_as(member, peer->conn, SPAN(PROBE_ID));
     } else if (!sends && !has_offers(member)) {
         check_later(member, peer, STALE_DIAL_ANSWERED);
     } else if (may_repair(member, peer)) {
         if (sends) {
-            peer->to_be_replaced = true;
+            peer->stale_dial.state = STALE_DIAL_REPLACING;
             member_doubt(member, peer_text_span(&peer->url), 0);
         } else {
             evict(member, peer);
@@ -196,14 +196,14 @@ member_stale_dial_due(struct member *member)
     member->stale_dial_at = INSTANT_NEVER;
     for (uint32_t slot = 0; slot < member->peer_room && !member->stopping; slot++) {
         struct peer *peer = member->peers[slot];
-        if (!peer_is_up(peer) || peer->stale_dial == STALE_DIAL_NONE ||
-            peer->stale_dial == STALE_DIAL_PROBED) {
+        if (!peer_is_up(peer) || (peer->stale_dial.state != STALE_DIAL_WATCHED &&
+                                     peer->stale_dial.state != STALE_DIAL_ANSWERED)) {
             continue;
         }
-        if (instant_reached(peer->stale_dial_at, member->now->mono)) {
+        if (instant_reached(peer->stale_dial.at, member->now->mono)) {
             check(member, peer);
         } else {
-            member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial_at);
+            member->stale_dial_at = instant_earlier(member->stale_dial_at, peer->stale_dial.at);
         }
     }
 }

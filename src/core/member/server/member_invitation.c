@@ -32,6 +32,18 @@ member_is_invitation(const struct node_descriptor *descriptor)
            text_list_has(&descriptor->capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
 }
 
+static bool
+is_invited(const struct peer *server)
+{
+    return server->invited_until.ns != 0;
+}
+
+void
+member_reset_invitation(struct peer *server)
+{
+    server->invited_until = (struct instant){ 0 };
+}
+
 /* A server compares a descriptor's expiry with the message's `sent_at` when it stores it, and with its clock when it lists it. */
 static void
 invite(struct member *member, struct peer *server)
@@ -44,8 +56,7 @@ invite(struct member *member, struct peer *server)
         .ttl_ns = INVITATION_TTL_NS,
     };
     server->invited_until =
-        instant_after(member->now->mono, server->invited ? REPEAT_WAIT_NS : INVITATION_WAIT_NS);
-    server->invited = true;
+        instant_after(member->now->mono, is_invited(server) ? REPEAT_WAIT_NS : INVITATION_WAIT_NS);
     member_send_verbatim(member, server->conn,
         (struct delta){
             .sent_at = self.advertised_at, .has_sent_at = true, .nodes = &self, .node_count = 1 });
@@ -82,15 +93,15 @@ member_update_invitation(struct member *member, const struct roster_node *node)
     if (!peer_is_up(server) || !server->serial || !member_runs_bridge(member)) {
         return;
     }
-    bool is_due = !server->invited ||
+    bool is_due = !is_invited(server) ||
                   (member_check_result(member, node) == MEMBER_CHECK_CANNOT_DIAL &&
                       instant_between(server->invited_until, member->now->mono) >= REPEAT_PAUSE_NS);
     if (has_dialed_us(member, server)) {
-        server->invited = false;
+        member_reset_invitation(server);
     } else if (is_due && !member->stopping && !member->leaving) {
         invite(member, server);
     }
-    if (!server->invited || instant_reached(server->invited_until, member->now->mono)) {
+    if (instant_reached(server->invited_until, member->now->mono)) {
         member_withdraw_invitation(member, server->conn);
     }
 }

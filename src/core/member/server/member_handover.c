@@ -6,7 +6,7 @@
  * connection with those calls in front, and reads it once it has a connection of its own to that server.
  */
 #include "core/member/member_state.h"
-#include "core/member/peers/handover_note.h"
+#include "core/member/server/handover_note.h"
 
 /* A server closes a connection on which a ping has no answer for 20 s. */
 #define KEEP_MAX_NS (20 * SEC_NS)
@@ -34,7 +34,7 @@ bool
 member_hands_over(const struct member *member, const struct peer *peer)
 {
     return member->may_hand_over && member->restart_grace_ns > 0 &&
-           (peer->inherited || peer->has_deferred || member_is_server_connection(member, peer));
+           (peer->handover != HANDOVER_NONE || member_is_server_connection(member, peer));
 }
 
 bool
@@ -55,7 +55,7 @@ member_defer_call(struct member *member, struct peer *peer, struct span message)
     list_push(&member->deferred, &call->link);
     member->deferred_size += message.size;
     member->deferred_count++;
-    peer->has_deferred = true;
+    peer->handover = HANDOVER_HOLDS_CALLS;
     return true;
 }
 
@@ -63,7 +63,7 @@ void
 member_hand_over(struct member *member, const struct peer *peer)
 {
     const struct handover_note note = {
-        .borrowed = peer->state == PEER_BORROWED || (peer->inherited && peer->inherited_borrowed),
+        .borrowed = peer->state == PEER_BORROWED || peer->handover == HANDOVER_INHERITED_BORROWED,
         .url = peer_text_span(&peer->url),
         .instance_id = peer_text_span(&peer->instance_id),
     };
@@ -106,7 +106,7 @@ member_free_deferred(struct member *member)
 static void
 drop_inherited(struct member *member, struct peer *peer, struct span reason)
 {
-    peer->inherited = false;
+    peer->handover = HANDOVER_NONE;
     member_close(member, peer, CLOSE_NORMAL, reason);
 }
 
@@ -126,11 +126,10 @@ resume(
     }
     action->conn = peer->conn;
     action->receive_max = MEMBER_SNAPSHOT_SIZE_MAX;
-    peer->inherited = false;
-    peer->cluster_id = dialed->cluster_id;
-    peer->state = peer->inherited_borrowed ? PEER_BORROWED : PEER_UP;
+    peer_resume(
+        peer, dialed, peer->handover == HANDOVER_INHERITED_BORROWED ? PEER_BORROWED : PEER_UP);
+    peer->handover = HANDOVER_NONE;
     if (peer->state == PEER_UP) {
-        peer->serial = dialed->serial;
         node->inbound = node->inbound.v == 0 ? peer->conn : node->inbound;
     }
     LOG_INFO(member->log, "peer.inherited", LOG_SPAN("peer", peer_text_span(&peer->url)),
@@ -143,7 +142,7 @@ member_resume_inherited(struct member *member, struct roster_node *node)
     const struct peer *dialed = member_peer(member, node->dialed);
     for (uint32_t slot = 0; peer_is_up(dialed) && slot < member->peer_room; slot++) {
         struct peer *peer = member->peers[slot];
-        if (peer != NULL && peer->inherited && peer->state == PEER_FRESH &&
+        if (peer != NULL && peer->handover != HANDOVER_NONE && peer->state == PEER_FRESH &&
             span_equal(peer_text_span(&peer->url), peer_text_span(&node->url))) {
             resume(member, node, peer, dialed);
         }
@@ -154,20 +153,17 @@ void
 member_inherit(struct member *member, struct peer *peer, struct span bytes)
 {
     struct handover_note note;
-    bool valid = handover_note_decode(bytes, &note) && peer_text_set(&peer->url, note.url) &&
-                 peer_text_set(&peer->instance_id, note.instance_id);
+    bool valid =
+        handover_note_decode(bytes, &note) && peer_inherit(peer, note.url, note.instance_id);
     struct roster_node *node = valid ? roster_ensure(&member->roster, note.url) : NULL;
     if (node == NULL) {
         drop_inherited(member, peer, SPAN("cannot take this connection over"));
         return;
     }
-    peer->inherited = true;
-    peer->inherited_borrowed = note.borrowed;
+    peer->handover = note.borrowed ? HANDOVER_INHERITED_BORROWED : HANDOVER_INHERITED;
     if (roster_connection(node).v == 0) {
         /* The server will not dial, and it may be no seed. A lost node is dialed. */
-        node->lost = true;
-        node->lost_at = member->now->wall;
-        node->lost_since = member->now->mono;
+        presence_inherit(&node->presence, *member->now);
     }
     member_resume_inherited(member, node);
 }

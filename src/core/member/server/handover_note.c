@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* handover_note.c - one byte for `borrowed`, two for the size of the URL, the URL, the instance id. */
-#include "core/member/peers/handover_note.h"
+#include "core/member/server/handover_note.h"
 
 #define HEAD_SIZE ((size_t)3)
 

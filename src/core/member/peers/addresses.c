@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* addresses.c - see addresses.h. */
+#include "core/member/peers/addresses.h"
+
+#include "core/member/member.h"
+
+#define FIRST_TRY_TIMEOUT_NS SEC_NS
+
+/* `addresses->count` if the list does not have it. */
+static uint32_t
+index_of(const struct addresses *addresses, struct span url)
+{
+    uint32_t index = 0;
+    while (index < addresses->count &&
+           !span_equal(peer_text_span(&addresses->items[index].url), url)) {
+        index++;
+    }
+    return index;
+}
+
+const struct address *
+addresses_find(const struct addresses *addresses, struct span url)
+{
+    uint32_t index = index_of(addresses, url);
+    return index < addresses->count ? &addresses->items[index] : NULL;
+}
+
+void
+addresses_set(struct addresses *addresses, const struct address_candidate *candidates, size_t count)
+{
+    struct addresses next = { .turn = addresses->turn, .round_turn = addresses->round_turn };
+    for (size_t i = 0; i < count && next.count < ADDRESSES_MAX; i++) {
+        const struct address *known = addresses_find(addresses, candidates[i].url);
+        struct address added = { .is_shared = candidates[i].is_shared };
+        if (candidates[i].url.size > 0 && addresses_find(&next, candidates[i].url) == NULL &&
+            peer_text_set(&added.url, candidates[i].url)) {
+            next.items[next.count++] = known == NULL ? added : *known;
+        }
+    }
+    *addresses = next;
+}
+
+/* A shared address is a poor substitute, so an address that once led to the member gets another try. */
+static void
+revive_lapsed(struct addresses *addresses)
+{
+    for (uint32_t i = 0; i < addresses->count; i++) {
+        if (addresses->items[i].state == ADDRESS_LAPSED) {
+            addresses->items[i].state = ADDRESS_UNTRIED;
+        }
+    }
+}
+
+void
+addresses_note(
+    struct addresses *addresses, struct span url, enum address_result result, struct span error)
+{
+    uint32_t index = index_of(addresses, url);
+    if (index == addresses->count) {
+        return;
+    }
+    struct address *address = &addresses->items[index];
+    address->tried_turn = ++addresses->turn;
+    peer_text_set_cut(&address->error, error);
+    switch (result) {
+    case ADDRESS_REACHED_MEMBER:
+        address->state = ADDRESS_ANSWERED;
+        address->has_answered = true;
+        break;
+    case ADDRESS_REACHED_OTHER:
+        address->is_shared = true;
+        address->state = ADDRESS_UNTRIED;
+        revive_lapsed(addresses);
+        break;
+    case ADDRESS_REACHED_STRANGER:
+        address->is_shared = true;
+        address->state = ADDRESS_FAILED;
+        break;
+    case ADDRESS_REACHED_NOBODY:
+        address->state = address->state == ADDRESS_ANSWERED ? ADDRESS_LAPSED : ADDRESS_FAILED;
+        break;
+    }
+}
+
+/* Lower is better. */
+static uint32_t
+rank_of(const struct address *address)
+{
+    if (address_has_failed(address)) {
+        return 3;
+    }
+    if (address->is_shared) {
+        return 2;
+    }
+    return address->state == ADDRESS_ANSWERED ? 0 : 1;
+}
+
+static bool
+is_better(const struct address *address, const struct address *best)
+{
+    if (best == NULL || rank_of(address) != rank_of(best)) {
+        return best == NULL || rank_of(address) < rank_of(best);
+    }
+    /* Doubtful addresses take turns. */
+    return rank_of(address) >= 2 && address->tried_turn < best->tried_turn;
+}
+
+static const struct address *
+choose(const struct addresses *addresses, uint64_t tried_turn_max, bool allows_shared)
+{
+    const struct address *best = NULL;
+    for (uint32_t i = 0; i < addresses->count; i++) {
+        const struct address *address = &addresses->items[i];
+        if (address->tried_turn <= tried_turn_max && (allows_shared || !address->is_shared) &&
+            is_better(address, best)) {
+            best = address;
+        }
+    }
+    return best;
+}
+
+const struct address *
+addresses_best(const struct addresses *addresses)
+{
+    return choose(addresses, UINT64_MAX, true);
+}
+
+const struct address *
+addresses_best_known(const struct addresses *addresses)
+{
+    const struct address *best = NULL;
+    for (uint32_t i = 0; i < addresses->count; i++) {
+        const struct address *address = &addresses->items[i];
+        if (!address->is_shared &&
+            (best == NULL || (address->has_answered && !best->has_answered) ||
+                (address->state == ADDRESS_ANSWERED && best->state != ADDRESS_ANSWERED))) {
+            best = address;
+        }
+    }
+    return best;
+}
+
+const struct address *
+addresses_next(const struct addresses *addresses, bool allows_shared)
+{
+    const struct address *next = choose(addresses, addresses->round_turn, allows_shared);
+    return next != NULL ? next : choose(addresses, UINT64_MAX, allows_shared);
+}
+
+bool
+addresses_round_is_over(const struct addresses *addresses, bool allows_shared)
+{
+    return choose(addresses, addresses->round_turn, allows_shared) == NULL;
+}
+
+void
+addresses_end_round(struct addresses *addresses)
+{
+    addresses->round_turn = addresses->turn;
+}
+
+uint64_t
+addresses_dial_timeout_ns(const struct addresses *addresses, const struct address *address)
+{
+    return address->state == ADDRESS_UNTRIED && !address->is_shared && addresses->count > 1
+               ? FIRST_TRY_TIMEOUT_NS
+               : MEMBER_DIAL_TIMEOUT_NS;
+}

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * addresses.h - the candidate addresses of one member, and which of them to dial next. Only addresses.c writes this state.
+ *
+ *     UNTRIED --- the member answers ---> ANSWERED --- a dial fails ---> LAPSED --- a dial fails ---> FAILED
+ *        \------- a dial fails ------------------------------------------------------------------------/
+ *     LAPSED ---- a shared address leads to another member ---> UNTRIED
+ *
+ * The order is: an exclusive address that has answered, an untried one, a shared one, and then those that have failed, in turn.
+ */
+#ifndef CORE_MEMBER_ADDRESSES_H
+#define CORE_MEMBER_ADDRESSES_H
+
+#include "core/member/peers/peer.h"
+
+/* The id, the endpoints of a descriptor, two replacements of a wildcard host, and seeds. The first ones stay. */
+#define ADDRESSES_MAX 8u
+
+enum address_state {
+    ADDRESS_UNTRIED = 0,
+    ADDRESS_ANSWERED,
+    ADDRESS_LAPSED,
+    ADDRESS_FAILED,
+};
+
+enum address_result {
+    ADDRESS_REACHED_MEMBER = 0,
+    ADDRESS_REACHED_OTHER,    /* another member of our cluster */
+    ADDRESS_REACHED_STRANGER, /* another cluster */
+    ADDRESS_REACHED_NOBODY,
+};
+
+struct address {
+    struct peer_text url;
+    struct peer_text error; /* of the last dial; empty if that has reached the member */
+    enum address_state state;
+    bool is_shared; /* somebody else has answered there, or it is a seed such as a load balancer */
+    bool has_answered;   /* ever */
+    uint64_t tried_turn; /* addresses.turn at its last result */
+};
+
+struct addresses {
+    struct address items[ADDRESSES_MAX];
+    uint32_t count;
+    uint64_t turn;       /* counts results */
+    uint64_t round_turn; /* `turn` when the member's last round of dials ended */
+};
+
+struct address_candidate {
+    struct span url;
+    bool is_shared;
+};
+
+/* Replace the list. An address that stays keeps its state. Repeated URLs and those above PEER_TEXT_MAX are left out. */
+void addresses_set(
+    struct addresses *addresses, const struct address_candidate *candidates, size_t count);
+
+/* NULL: the list does not have it. */
+const struct address *addresses_find(const struct addresses *addresses, struct span url);
+
+/* A dial has ended. Does nothing for a URL that the list does not have. */
+void addresses_note(
+    struct addresses *addresses, struct span url, enum address_result result, struct span error);
+
+/* NULL: the list is empty. */
+const struct address *addresses_best(const struct addresses *addresses);
+
+/* The exclusive address to store for a later process: one that has led to the member, else the first. NULL: there is none. */
+const struct address *addresses_best_known(const struct addresses *addresses);
+
+/* A round of dials tries each address once. This is the best one that is left, else the best of all; NULL: there is none. */
+const struct address *addresses_next(const struct addresses *addresses, bool allows_shared);
+bool addresses_round_is_over(const struct addresses *addresses, bool allows_shared);
+void addresses_end_round(struct addresses *addresses);
+
+/* An untried address gets little time if there are others, since a firewall may drop its packets. */
+uint64_t addresses_dial_timeout_ns(
+    const struct addresses *addresses, const struct address *address);
+
+static inline bool
+address_has_failed(const struct address *address)
+{
+    return address->state == ADDRESS_LAPSED || address->state == ADDRESS_FAILED;
+}
+
+#endif

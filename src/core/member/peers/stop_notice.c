@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stop_notice.c - see stop_notice.h. */
+#include "core/member/peers/stop_notice.h"
+
+void
+stop_notice_receive(struct stop_notice *stop, const struct peer_text *instance_id,
+    uint64_t grace_ns, struct instant now)
+{
+    stop->state = grace_ns > 0 ? STOP_RESTARTING : STOP_STOPPING;
+    stop->instance_id = *instance_id;
+    stop->grace_ns = grace_ns;
+    stop->until = instant_after(now, grace_ns + STOP_DRAIN_NS);
+}
+
+void
+stop_notice_disconnect(struct stop_notice *stop, struct instant now)
+{
+    stop->until = instant_after(now, stop->grace_ns);
+}
+
+bool
+stop_notice_expire(struct stop_notice *stop, struct instant now)
+{
+    bool is_over = stop->state == STOP_RESTARTING && instant_reached(stop->until, now);
+    if (is_over) {
+        stop->state = STOP_STOPPING;
+    }
+    return is_over;
+}
+
+void
+stop_notice_end_restart(struct stop_notice *stop)
+{
+    if (stop->state == STOP_RESTARTING) {
+        stop->state = STOP_STOPPING;
+    }
+}
+
+void
+stop_notice_meet(struct stop_notice *stop, struct span instance_id)
+{
+    if (!span_equal(peer_text_span(&stop->instance_id), instance_id)) {
+        stop->state = STOP_RUNNING;
+    }
+}
+
+void
+stop_notice_send(struct stop_notice *stop)
+{
+    stop->own = STOP_NOTICE_SENT;
+}
+
+void
+stop_notice_confirm(struct stop_notice *stop)
+{
+    if (stop->own == STOP_NOTICE_SENT) {
+        stop->own = STOP_NOTICE_CONFIRMED;
+    }
+}

@@ -1,0 +1,454 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_member_entry.c - how a bridge finds its servers: seeds, load balancers, wildcard ids and remembered members. */
+#include <check.h>
+#include <stdlib.h>
+
+#include "core/member/server/identified_dial.h"
+#include "core/member/topics/feeds.h"
+#include "core/wire/self_query.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/member_rig.h"
+
+#define FIRST    "ws://first:1"
+#define SECOND   "ws://second:1"
+#define BALANCER "ws://balancer:9"
+
+static struct rig rig;
+static struct span seeds[2];
+static struct feed_account account;
+
+static void
+ignore_drops(
+    const struct feed_account *of, struct span label, enum feed_drop_reason reason, uint64_t count)
+{
+    (void)of, (void)label, (void)reason, (void)count;
+}
+
+static void
+configure(const char *seed)
+{
+    static const struct span capabilities[] = { { (const uint8_t *)MEMBER_CAPABILITY_BRIDGE,
+        sizeof(MEMBER_CAPABILITY_BRIDGE) - 1 } };
+    rig_init(&rig);
+    seeds[0] = span_from_text(seed);
+    rig.config.seeds = (struct text_list){ seeds, 1 };
+    rig.config.capabilities = (struct text_list){ capabilities, 1 };
+    account = (struct feed_account){ .dropped = ignore_drops };
+}
+
+static void
+start(const char *seed)
+{
+    configure(seed);
+    rig_start(&rig);
+}
+
+static void
+stop(void)
+{
+    rig_destroy(&rig);
+}
+
+static struct conn_id
+greet(struct conn_id conn, const char *id)
+{
+    rig_hear(&rig, conn,
+        "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"%s\","
+        "\"cluster_id\":\"" RIG_CLUSTER
+        "\",\"instance_id\":\"i\",\"metrics\":{\"route_metrics\":{}}}}",
+        id);
+    return conn;
+}
+
+static struct conn_id
+meet(const char *address, const char *id)
+{
+    return greet(rig_open(&rig, address), id);
+}
+
+/* `endpoint` may be NULL. */
+static void
+describe(struct conn_id conn, const char *sender, const char *id, const char *endpoint)
+{
+    rig_gossip(&rig, conn, sender,
+        rig_text(&rig,
+            "\"nodes\":[{\"node_id\":\"%s\",\"cluster_id\":\"" RIG_CLUSTER
+            "\",\"ttl_seconds\":120,\"transport_endpoints\":[{\"endpoint\":\"%s\"},{\"endpoint\":"
+            "\"%s\"}]}]",
+            id, id, endpoint == NULL ? id : endpoint));
+}
+
+static void
+publish(const char *id)
+{
+    const struct feed_publication publication = {
+        .message = { .topic = SPAN("t"),
+            .message_id = SPAN("m"),
+            .headers = SPAN("{}"),
+            .payload = SPAN("\"payload\"") },
+        .account = &account,
+        .may_queue = true,
+    };
+    rig_begin(&rig);
+    ck_assert_int_eq(feeds_send(rig.member, span_from_text(id), &publication), MEMBER_CALL_OK);
+    rig_perform(&rig);
+}
+
+/* Opens the dial to `address`, where the server `id` answers the query. */
+static struct conn_id
+reach(const char *address, const char *id)
+{
+    struct conn_id conn = rig_open(&rig, address);
+    ck_assert_uint_eq(rig_count(&rig, conn, ""), 1);
+    ck_assert_uint_eq(rig_count(&rig, conn, SELF_QUERY_COMMAND), 1);
+    rig_name_server(&rig, conn, id, RIG_CLUSTER);
+    return conn;
+}
+
+static bool
+carries_publication(struct conn_id conn)
+{
+    return rig_count(&rig, conn, "\"payload\":\"payload\"") > 0;
+}
+
+static uint32_t
+count_known(void)
+{
+    struct member_known known;
+    uint32_t count = 0;
+    for (size_t cursor = 0; member_next_known(rig.member, &cursor, &known);) {
+        count++;
+    }
+    return count;
+}
+
+/* ---- Seeds ---- */
+
+START_TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
+{
+    start(FIRST);
+    for (uint32_t i = 0; i < 300; i++) {
+        rig_refuse(&rig, FIRST);
+        rig_run(&rig, MEMBER_DIAL_SEED_CAP_NS);
+        ck_assert_ptr_nonnull(rig_dial(&rig, FIRST));
+    }
+    ck_assert(member_has_lost_all_seeds(rig.member));
+}
+END_TEST
+
+START_TEST(a_seed_by_another_name_rests_while_its_member_has_our_connection)
+{
+    start(BALANCER);
+    struct conn_id dialed = meet(BALANCER, FIRST);
+    (void)greet(rig_accept(&rig), FIRST);
+    rig_run(&rig, 3 * SEC_NS);
+    ck_assert_ptr_null(rig_dial(&rig, BALANCER));
+    ck_assert(!member_has_lost_all_seeds(rig.member));
+    rig_end(&rig, dialed);
+    (void)rig_await_dial(&rig, BALANCER);
+}
+END_TEST
+
+START_TEST(a_seed_and_the_member_with_its_url_share_one_dial)
+{
+    start(FIRST);
+    rig_end(&rig, meet(FIRST, FIRST));
+    for (uint32_t i = 0; i < 20; i++) {
+        rig_refuse(&rig, FIRST);
+        ck_assert_ptr_null(rig_dial(&rig, FIRST));
+        rig_run(&rig, SEC_NS);
+    }
+}
+END_TEST
+
+START_TEST(a_seed_is_dialed_after_its_goodbye_and_stays_listed_as_lost)
+{
+    struct member_node node;
+    size_t cursor = 0;
+    rig_init(&rig);
+    seeds[0] = SPAN(FIRST);
+    rig.config.seeds = (struct text_list){ seeds, 1 };
+    rig_start(&rig);
+    struct conn_id conn = rig_peer_out(&rig, FIRST);
+    rig_goodbye(&rig, conn, FIRST, RIG_CLUSTER);
+    rig_end(&rig, conn);
+    ck_assert(!member_connecting(rig.member, SPAN(FIRST)));
+    rig_run(&rig, 2 * MEMBER_DIAL_BASE_NS);
+    ck_assert_ptr_nonnull(rig_dial(&rig, FIRST));
+    rig_refuse(&rig, FIRST);
+    rig_run(&rig, 20 * SEC_NS);
+    ck_assert(member_next_node(rig.member, &cursor, rig.now, &node));
+    ck_assert(span_is(node.dial_error, "connection refused"));
+}
+END_TEST
+
+/* ---- Further connections ---- */
+
+START_TEST(a_connection_that_reaches_another_server_carries_nothing)
+{
+    start(BALANCER);
+    (void)meet(BALANCER, FIRST);
+    publish(FIRST);
+    rig_refuse(&rig, FIRST);
+    struct conn_id other = reach(BALANCER, SECOND);
+    ck_assert(rig_conn(&rig, other)->closing);
+    ck_assert(!carries_publication(other));
+    ck_assert(carries_publication(reach(BALANCER, FIRST)));
+}
+END_TEST
+
+START_TEST(a_connection_that_reaches_another_cluster_carries_nothing)
+{
+    start(FIRST);
+    (void)meet(FIRST, FIRST);
+    publish(FIRST);
+    struct conn_id conn = rig_open(&rig, FIRST);
+    rig_name_server(&rig, conn, FIRST, "strangers");
+    ck_assert(rig_conn(&rig, conn)->closing);
+    ck_assert(!carries_publication(conn));
+}
+END_TEST
+
+START_TEST(a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while)
+{
+    start(BALANCER);
+    (void)meet(BALANCER, FIRST);
+    publish(FIRST);
+    rig_refuse(&rig, FIRST);
+    for (uint32_t i = 1; i < IDENTIFIED_DIAL_TRIES_MAX; i++) {
+        ck_assert_ptr_nonnull(rig_dial(&rig, BALANCER));
+        (void)reach(BALANCER, SECOND);
+    }
+    ck_assert_ptr_null(rig_dial(&rig, BALANCER));
+    ck_assert(carries_publication(reach(BALANCER, FIRST)));
+}
+END_TEST
+
+START_TEST(a_server_that_withholds_its_id_is_trusted_only_at_its_own_address)
+{
+    const char *address = _i == 0 ? FIRST : BALANCER;
+    start(BALANCER);
+    (void)meet(BALANCER, FIRST);
+    publish(FIRST);
+    if (_i == 1) {
+        rig_refuse(&rig, FIRST);
+    }
+    struct conn_id conn = rig_open(&rig, address);
+    rig_hear(&rig, conn, "{\"r\":null,\"error\":{\"code\":429},\"u\":\"u\"}");
+    ck_assert(carries_publication(conn) == (_i == 0));
+}
+END_TEST
+
+START_TEST(a_connection_whose_query_has_no_answer_is_closed_and_stays_unused)
+{
+    start(FIRST);
+    (void)meet(FIRST, FIRST);
+    publish(FIRST);
+    struct conn_id conn = rig_open(&rig, FIRST);
+    rig_run(&rig, MEMBER_DIAL_TIMEOUT_NS + MEMBER_STATUS_NS);
+    ck_assert(rig_conn(&rig, conn)->closing);
+    rig_name_server(&rig, conn, FIRST, RIG_CLUSTER);
+    ck_assert(!carries_publication(conn));
+    rig_end(&rig, conn);
+    ck_assert(carries_publication(reach(FIRST, FIRST)));
+}
+END_TEST
+
+/* ---- Peer connections ---- */
+
+START_TEST(a_server_behind_the_balancer_is_found_without_a_second_status_to_another)
+{
+    start(BALANCER);
+    describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
+    rig_refuse(&rig, SECOND);
+    struct conn_id again = reach(BALANCER, FIRST);
+    ck_assert(rig_conn(&rig, again)->closing);
+    ck_assert_uint_eq(rig_count(&rig, again, "STATUS"), 0);
+    struct conn_id second = reach(BALANCER, SECOND);
+    ck_assert_uint_eq(rig_count(&rig, second, "STATUS"), 1);
+    (void)greet(second, SECOND);
+    ck_assert(member_connected(rig.member, SPAN(SECOND)));
+}
+END_TEST
+
+START_TEST(a_dead_server_is_not_looked_for_at_the_balancer)
+{
+    start(BALANCER);
+    describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
+    rig_end(&rig, meet(SECOND, SECOND));
+    rig_refuse(&rig, SECOND);
+    (void)reach(BALANCER, FIRST);
+    for (uint32_t i = 0; i < 20; i++) {
+        rig_refuse(&rig, SECOND);
+        ck_assert_ptr_null(rig_dial(&rig, BALANCER));
+    }
+    const struct catalog_node *listed = catalog_find_node(member_catalog(rig.member), SPAN(SECOND));
+    ck_assert(listed == NULL || !listed->described);
+}
+END_TEST
+
+START_TEST(of_two_young_connections_to_a_server_the_newer_stays)
+{
+    configure(BALANCER);
+    seeds[1] = SPAN(FIRST);
+    rig.config.seeds.count = 2;
+    rig_start(&rig);
+    struct conn_id older = rig_open(&rig, FIRST);
+    struct conn_id newer = rig_open(&rig, BALANCER);
+    (void)greet(older, FIRST);
+    rig_run(&rig, _i == 0 ? 0 : MEMBER_DIAL_SHORT_NS);
+    (void)greet(newer, FIRST);
+    ck_assert(rig_conn(&rig, older)->closing == (_i == 0));
+    ck_assert(rig_conn(&rig, newer)->closing == (_i == 1));
+    rig_end(&rig, _i == 0 ? older : newer);
+    ck_assert(member_connected(rig.member, SPAN(FIRST)));
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    const char *id;
+    const char *endpoint;
+    bool dials_tls;
+    const char *dialed[4];
+} orders[] = {
+    { "the id, then the endpoint", SECOND, "ws://nat:2", false, { SECOND, "ws://nat:2" } },
+    { "without TLS, both", SECOND, "wss://front:443", false, { SECOND, "wss://front:443" } },
+    { "TLS is never given up", SECOND, "wss://front:443", true, { "wss://front:443" } },
+    { "nor for an id", "wss://second:1", "ws://plain:80", true, { "wss://second:1" } },
+    { "a wildcard comes last", "ws://0.0.0.0:2", "ws://nat:7", false,
+        { "ws://nat:7", "ws://first:2", "ws://0.0.0.0:2" } },
+    { "a wildcard stands for the host of the others", "ws://:::2", NULL, false,
+        { "ws://first:2", "ws://:::2" } },
+};
+
+START_TEST(the_addresses_of_a_descriptor_are_dialed_in_turn)
+{
+    configure(FIRST);
+    rig.config.dials_tls = orders[_i].dials_tls;
+    rig_start(&rig);
+    describe(meet(FIRST, FIRST), FIRST, orders[_i].id, orders[_i].endpoint);
+    for (uint32_t round = 0; round < 2; round++) {
+        for (const char *const *address = orders[_i].dialed; *address != NULL; address++) {
+            (void)rig_await_dial(&rig, *address);
+            size_t open_count = 0;
+            for (size_t i = 0; i < rig.dial_count; i++) {
+                open_count += rig.dials[i].ticket != 0;
+            }
+            ck_assert_msg(open_count == 1, "%s: %s is not dialed alone", orders[_i].name, *address);
+            rig_refuse(&rig, *address);
+        }
+    }
+}
+END_TEST
+
+/* ---- Remembered members ---- */
+
+static void
+start_remembering(void)
+{
+    configure(FIRST);
+    rig.member = rig_create(&rig);
+    member_remember(rig.member, &(struct member_known){ SPAN("ws://0.0.0.0:1"), SPAN(SECOND) });
+    rig_step(&rig, &(struct event){ .kind = EVENT_START });
+}
+
+START_TEST(a_remembered_member_is_dialed_while_the_seed_is_silent)
+{
+    struct member_known known;
+    size_t cursor = 0;
+    start_remembering();
+    ck_assert(member_expects_remembered(rig.member));
+    for (uint32_t i = 0; i < 100; i++) {
+        rig_run(&rig, MEMBER_DIAL_SEED_CAP_NS);
+        ck_assert_ptr_nonnull(rig_dial(&rig, SECOND));
+        rig_refuse(&rig, SECOND);
+    }
+    ck_assert(!member_expects_remembered(rig.member));
+    (void)meet(SECOND, "ws://0.0.0.0:1");
+    ck_assert(member_ready(rig.member));
+    ck_assert(member_next_known(rig.member, &cursor, &known));
+    ck_assert(span_is(known.address, SECOND));
+}
+END_TEST
+
+START_TEST(remembered_members_are_forgotten_when_the_seed_answers)
+{
+    start_remembering();
+    (void)meet(FIRST, FIRST);
+    rig_run(&rig, 3 * SEC_NS);
+    ck_assert_ptr_null(rig_dial(&rig, SECOND));
+    ck_assert_uint_eq(count_known(), 1);
+}
+END_TEST
+
+START_TEST(a_remembered_address_of_another_cluster_is_forgotten)
+{
+    start_remembering();
+    struct conn_id conn = rig_open(&rig, SECOND);
+    if (_i == 0) {
+        rig_status(&rig, conn, SECOND, "strangers", "i");
+    } else {
+        rig_hear(&rig, conn,
+            "{\"r\":null,\"error\":{\"code\":1003,\"message\":\"Connection rejected: cluster_id "
+            "mismatch. Local: strangers\"},\"u\":\"u\"}");
+    }
+    rig_end(&rig, conn);
+    rig_run(&rig, 60 * SEC_NS);
+    ck_assert_ptr_null(rig_dial(&rig, SECOND));
+    ck_assert_uint_eq(count_known(), 0);
+}
+END_TEST
+
+/* ---- MPREG's own federation ---- */
+
+START_TEST(a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop)
+{
+    size_t cursor = 0;
+    start(FIRST);
+    rig_gossip(&rig, meet(FIRST, FIRST), FIRST,
+        rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, SECOND, "eu", 0)));
+    const struct foreign_clusters *clusters = member_foreign_clusters(rig.member);
+    const struct foreign_cluster *record = foreign_clusters_next(clusters, &cursor, rig.now.mono);
+    ck_assert(span_is(peer_text_span(&record->cluster_id), "eu"));
+    ck_assert(span_is(peer_text_span(&record->node_id), SECOND));
+    ck_assert_ptr_null(foreign_clusters_next(clusters, &cursor, rig.now.mono));
+    cursor = 0;
+    ck_assert_ptr_null(foreign_clusters_next(
+        clusters, &cursor, instant_after(rig.now.mono, FOREIGN_CLUSTER_LIFE_NS)));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("member_entry");
+    TCase *claims = tcase_create("claims");
+    tcase_add_checked_fixture(claims, NULL, stop);
+    tcase_add_test(claims, a_seed_where_nobody_answers_is_dialed_often_forever);
+    tcase_add_test(claims, a_seed_by_another_name_rests_while_its_member_has_our_connection);
+    tcase_add_test(claims, a_seed_and_the_member_with_its_url_share_one_dial);
+    tcase_add_test(claims, a_seed_is_dialed_after_its_goodbye_and_stays_listed_as_lost);
+    tcase_add_test(claims, a_connection_that_reaches_another_server_carries_nothing);
+    tcase_add_test(claims, a_connection_that_reaches_another_cluster_carries_nothing);
+    tcase_add_test(claims, a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while);
+    tcase_add_loop_test(
+        claims, a_server_that_withholds_its_id_is_trusted_only_at_its_own_address, 0, 2);
+    tcase_add_test(claims, a_connection_whose_query_has_no_answer_is_closed_and_stays_unused);
+    tcase_add_test(
+        claims, a_server_behind_the_balancer_is_found_without_a_second_status_to_another);
+    tcase_add_test(claims, a_dead_server_is_not_looked_for_at_the_balancer);
+    tcase_add_loop_test(claims, of_two_young_connections_to_a_server_the_newer_stays, 0, 2);
+    tcase_add_loop_test(
+        claims, the_addresses_of_a_descriptor_are_dialed_in_turn, 0, (int)COUNT_OF(orders));
+    tcase_add_test(claims, a_remembered_member_is_dialed_while_the_seed_is_silent);
+    tcase_add_test(claims, remembered_members_are_forgotten_when_the_seed_answers);
+    tcase_add_loop_test(claims, a_remembered_address_of_another_cluster_is_forgotten, 0, 2);
+    tcase_add_test(claims, a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop);
+    suite_add_tcase(suite, claims);
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
