@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from mpreg.core.message_queue_manager import create_standard_queue_manager
 from mpreg.datastructures.vector_clock import VectorClock
 from mpreg.fabric.consensus import StateType, StateValue
+from mpreg.fabric.federation_config import create_explicit_bridging_config
 from mpreg.server import MPREGServer, MPREGSettings
 
 # Last in the path: that folder has an mpreg.py of its own.
@@ -25,8 +26,9 @@ def implement(name):
     return run
 
 
+federation = {"federation_config": create_explicit_bridging_config(config["cluster_id"], {config["trusts"]})} if config.get("trusts") else {}
 server = MPREGServer(MPREGSettings(host="127.0.0.1", port=config["port"], cluster_id=config["cluster_id"], peers=config["seeds"],
-                                   advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR"))
+                                   advertised_urls=config["advertised_urls"], monitoring_enabled=False, log_level="ERROR", **federation))
 
 
 async def offer_queue():
