@@ -36,8 +36,9 @@ class Bridges:
     `seeds` has the servers' URLs by federation. Only the federations in `importers` import anything.
     """
 
-    def __init__(self, programs, host, program, seeds, importers):
-        self.programs, self.host, self.seeds, self.importers = programs, host, seeds, importers
+    def __init__(self, programs, deployment, program, seeds, importers):
+        self.programs, self.deployment, self.seeds, self.importers = programs, deployment, seeds, importers
+        self.host = deployment.bridge_host
         self.names = [f"{federation}-{number + 1}" for federation in PARTNER for number in range(program["bridges"])]
         # Servers break ties by URL, so it matters whether a bridge's sorts before or after theirs.
         self.first_port = 7000 if program["bridge_urls_first"] else 7800
@@ -80,9 +81,14 @@ class Bridges:
         federation = name[:2]
         links = [{"name": remote, "federation": PARTNER[federation], "bridge": remote, "accept": federation == "us",
                   **({} if federation == "us" else {"connect": [self.address(remote, 10)]})} for remote in self.of(PARTNER[federation])]
+        cluster = {"cluster_id": federation, "listen": f"ws://{self.address(name)}", "seeds": self.seeds[federation]}
+        if self.host.startswith("["):
+            cluster["advertise"] = cluster["listen"].replace(self.host, "bridges.test")
+        if self.deployment.uses_tls:
+            cluster["tls"] = {"cert_file": f"{name}.pem", "key_file": f"{name}.key", "ca_file": "front.pem"}
         write_private(f"{name}.yaml", {
             "bridge": {"name": name, "federation": federation},
-            "cluster": {"cluster_id": federation, "listen": f"ws://{self.address(name)}", "seeds": self.seeds[federation]},
+            "cluster": cluster,
             "tls": {"cert_file": f"{name}.pem", "key_file": f"{name}.key", "ca_file": "ca.pem"},
             "link_listen": self.address(name, 10), "links": links, "policies": [f"{federation}-policy.yaml"],
             "state_dir": f"{name}-state", "leave_time": f"{LEAVE_SECONDS}s", "admin": {"listen": self.address(name, 20), "token_file": "token"}})
@@ -99,14 +105,14 @@ class Bridges:
 
     async def start(self, name):
         with pathlib.Path(f"{name}.log").open("ab") as log:  # noqa: ASYNC230 - a local file
-            self.processes[name] = await asyncio.create_subprocess_exec(f"{self.programs}/mpreg-bridge", "--config", f"{name}.yaml",
-                                                                        stdin=asyncio.subprocess.DEVNULL, stdout=log, stderr=log)
+            self.processes[name] = await asyncio.create_subprocess_exec(
+                *self.deployment.on_bridge_host, f"{self.programs}/mpreg-bridge", "--config", f"{name}.yaml", stdin=asyncio.subprocess.DEVNULL, stdout=log, stderr=log)
 
     async def get(self, name, path):
         """The JSON of that bridge's admin route, or {} if it does not answer."""
         token = pathlib.Path("token").read_text(encoding="utf-8")
         try:
-            reader, writer = await asyncio.open_connection(*self.address(name, 20).split(":"))
+            reader, writer = await asyncio.open_connection(self.host.strip("[]"), self.address(name, 20).rpartition(":")[2])
             with contextlib.closing(writer):
                 writer.write(f"GET {path} HTTP/1.0\r\nHost: {self.address(name, 20)}\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
                 return json.loads((await reader.read()).partition(b"\r\n\r\n")[2])
@@ -128,6 +134,12 @@ class Bridges:
             readiness = await poll(lambda name=name: self.get(name, "/readyz"), lambda answer: answer.get("ready"))
             if not readiness.get("ready"):
                 raise RuntimeError(f"{name} is not ready after its restart")
+
+    async def crash_all(self):
+        for name in self.names:
+            self.processes[name].kill()
+            await self.processes[name].wait()
+            await self.start(name)
 
     async def reload(self, federation):
         for name in self.of(federation):

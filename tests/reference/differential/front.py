@@ -9,8 +9,9 @@ import subprocess
 
 def issue_certificate(host):
     """Make the front ends' certificate, and let this process and its children trust it like that of a public authority."""
+    kind = "IP" if host[0].isdigit() else "DNS"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", "front.key",
-                    "-out", "front.pem", "-days", "2", "-subj", "/CN=front", "-addext", f"subjectAltName=IP:{host}"], check=True, capture_output=True)
+                    "-out", "front.pem", "-days", "2", "-subj", "/CN=front", "-addext", f"subjectAltName={kind}:{host}"], check=True, capture_output=True)
     os.environ["SSL_CERT_FILE"] = os.path.abspath("front.pem")
 
 

@@ -13,6 +13,7 @@ import tempfile
 import compare
 import launcher
 import program as programs
+from deployment import DEPLOYMENTS
 from loguru import logger
 from play import Pool, Run
 
@@ -26,13 +27,14 @@ def parse_arguments():
     parser.add_argument("--print", action="store_true", help="print the programs, and run nothing")
     parser.add_argument("--shrink", metavar="LABEL", help="print the smallest program found that keeps an unlisted difference with this label")
     parser.add_argument("--only", metavar="KIND,…", help="keep only these scenes: " + ", ".join(programs.SCENES))
+    parser.add_argument("--deployment", choices=DEPLOYMENTS, help="use this one in all programs; all but loopback need root")
     parser.add_argument("--once", action="store_true", help="do not run a program again to confirm its differences")
     parser.add_argument("--jobs", type=int, default=16, help="programs at once (default: 16)")
     parser.add_argument("--keep", type=pathlib.Path, metavar="FOLDER", help="keep logs and observations in this new folder")
     return parser.parse_args()
 
 
-def load_runs(cases, only):
+def load_runs(cases, only, deployment):
     for case in cases:
         first, _, last = case.partition("-")
         if first.isdigit():
@@ -41,6 +43,7 @@ def load_runs(cases, only):
             named = [(pathlib.Path(case).stem, json.loads(pathlib.Path(case).read_bytes()))]
         for name, program in named:
             program["scenes"] = [scene for scene in program["scenes"] if not only or scene["kind"] in only.split(",")]
+            program.update({"deployment": deployment} if deployment else {})
             if program["scenes"]:
                 yield Run(name, program, programs.layouts(program))
 
@@ -83,7 +86,7 @@ def check(pool, waiting, selectors, confirms):
         if verdict == "failed" and any(difference.layout == compare.ANCHOR for difference in found):
             verdict = "void"
         verdicts[verdict] += 1
-        report(name, verdict, found)
+        report(f"{name} ({run.program.get('deployment', 'loopback')})", verdict, found)
     for selector in selectors:
         print(f"{uses[selector]:6} listed as {selector}")
     print(f"{comparisons} observations compared; {verdicts['unstable']} programs differed in only one of two runs; "
@@ -115,7 +118,7 @@ def shrink(pool, run, selectors, label):
 
 def main():
     options = parse_arguments()
-    runs = list(load_runs(options.cases, options.only))
+    runs = list(load_runs(options.cases, options.only, options.deployment))
     if options.print:
         print(*(programs.to_text(run.program) for run in runs), sep="\n")
         return 0

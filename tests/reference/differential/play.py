@@ -11,10 +11,9 @@ import signal
 import time
 import traceback
 
-import front
 import launcher
 import program as programs
-from world import SetupError, World, own_loopback_address
+from world import SetupError, World
 
 WORLD_SECONDS = 600
 STALL_SECONDS = 60
@@ -42,7 +41,7 @@ async def play_scenes(world, observations):
     for scene in scenes:
         scene.configure()
     scenes = [scene for scene in scenes if world.layout in scene.layouts]
-    for name in world.program["servers"]:
+    for name in (*world.deployment.retired, *world.program["servers"]):
         await world.start(name)
     starts_late = world.program["bridges_start_late"]
     if world.bridges and not starts_late:
@@ -52,6 +51,7 @@ async def play_scenes(world, observations):
     if world.bridges and starts_late:
         await world.bridges.start_all()
         await world.wait_for_all_members()
+    await world.retire_seeds()
     await asyncio.gather(*(run_step(scene, scene.play) for scene in scenes if not scene.disturbs))
     for scene in scenes:
         await run_step(scene, scene.play_alone)
@@ -72,9 +72,9 @@ def run_world(program, layout, programs_folder, folder):
     """The main function of a world's process. Writes result.json."""
     os.setpgid(0, 0)
     os.chdir(folder)
-    if any("front" in item for item in program["servers"].values()):
-        front.issue_certificate(own_loopback_address())
-    world, result = World(program, layout, programs_folder, launcher.Launcher()), {"observations": {}}
+    world, result = World(program, layout, programs_folder), {"observations": {}}
+    world.set_up()
+    world.launcher = launcher.Launcher()
     loop = asyncio.new_event_loop()
     faulthandler.register(signal.SIGALRM, chain=True)
     end_on_stall(loop)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Programs: a deployment and its scenes, as plain JSON. Generates them from a seed, prints them and makes them smaller."""
+"""Programs: servers, bridges and scenes, as plain JSON. Generates them from a seed, prints them and makes them smaller."""
 import json
 from random import Random
 
@@ -7,6 +7,7 @@ import scenes_cluster
 import scenes_histories
 import scenes_values
 import values
+from deployment import DEPLOYMENTS
 
 # A program has each of these scenes with that probability…
 STEADY = {scenes_values.Functions: 0.9, scenes_values.Topics: 0.8, scenes_values.Services: 0.7, scenes_values.Replies: 0.25,
@@ -14,7 +15,7 @@ STEADY = {scenes_values.Functions: 0.9, scenes_values.Topics: 0.8, scenes_values
           scenes_cluster.Cache: 0.1, scenes_cluster.Federation: 0.1}
 # …and ends with one history, drawn by these weights.
 HISTORIES = {scenes_histories.Restart: 28, scenes_histories.Join: 8, scenes_histories.Scale: 14, scenes_histories.Failback: 14,
-             scenes_histories.Busy: 10, scenes_histories.BridgeRestart: 10, scenes_histories.Denial: 8,
+             scenes_histories.Busy: 10, scenes_histories.Stall: 8, scenes_histories.BridgeRestart: 10, scenes_histories.Denial: 8,
              scenes_histories.Rename: 6, scenes_histories.Idle: 2}
 SCENES = {scene.__name__: scene for scene in (*STEADY, *HISTORIES)}
 
@@ -30,7 +31,8 @@ def generate(seed):
         scenes.append({"kind": kind.__name__, "name": f"s{number}", "provider": provider, "consumer": consumer, **kind.generate(random)})
     return {"servers": {name: values.draw(random, values.SERVER, (0, 0, 1, 2)) for side in sides for name in side},
             "bridges": random.choice((1, 1, 2)), "bridge_urls_first": random.random() < 0.5, "bridges_start_late": random.random() < 0.3,
-            "one_topic_rule": random.random() < 0.3, "one_seed": random.random() < 0.6, "scenes": scenes}
+            "one_topic_rule": random.random() < 0.3, "one_seed": random.random() < 0.6,
+            "deployment": random.choice(list(DEPLOYMENTS)), "scenes": scenes}
 
 
 def layouts(program):
@@ -66,5 +68,6 @@ def simplifications(program):
     used = {"us1", "eu1"} | {scene[role] for scene in program["scenes"] for role in ("provider", "consumer")}
     candidates += [{**program, "servers": {name: item for name, item in program["servers"].items() if name != unused}}
                    for unused in sorted(program["servers"].keys() - used)]
-    candidates += [{**program, key: plain} for key, plain in (("bridges", 1), ("bridges_start_late", False)) if program[key] != plain]
+    candidates += [{**program, key: plain} for key, plain in (("bridges", 1), ("bridges_start_late", False), ("deployment", "loopback"))
+                   if program.get(key, plain) != plain]
     return sorted(candidates, key=lambda candidate: len(json.dumps(candidate)))

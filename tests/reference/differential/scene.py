@@ -48,7 +48,7 @@ class Scene:
     def record(self, label, where, item, **observation):
         options = {key: value for key, value in self.plan.items() if isinstance(value, str | int) and key not in ("name", "provider", "consumer")}
         provider = {f"provider.{field}": choice for field, choice in self.world.program["servers"][self.provider].items()}
-        bridges = {key: self.world.program[key] for key in ("bridges", "bridge_urls_first")}
+        bridges = {key: self.world.program[key] for key in ("bridges", "bridge_urls_first", "deployment") if key in self.world.program}
         traits = values.traits({**item, **options, **provider, **bridges})
         self.observations[f"{label} {self.name}{where}"] = {"label": label, "traits": traits, **observation}
 

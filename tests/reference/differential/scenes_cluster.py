@@ -18,7 +18,7 @@ class Map(ClusterScene):
     """The consumer reads the cluster's map, its peers and its reports."""
 
     async def play(self):
-        servers = {self.world.url(name): name for name in self.world.program["servers"]}
+        servers = {self.world.node_id(name): name for name in self.world.program["servers"]}
         async with self.world.connect(self.consumer) as connection:
             def has_only_servers(peers):
                 return isinstance(peers, list) and all(peer["url"] in servers or peer["cluster_id"] != "us" for peer in peers)
@@ -51,7 +51,7 @@ class Regions(ClusterScene):
         self.world.settings[self.consumer]["cache_region"] = "north"
 
     async def play(self):
-        servers = {self.world.url(name): name for name in self.world.program["servers"]}
+        servers = {self.world.node_id(name): name for name in self.world.program["servers"]}
         await asyncio.gather(*(self.wait_for_function(name, f"{self.name}.get") for name in servers.values()))
         preferred = None if self.plan["preferred"] == "none" else self.plan["preferred"]
         used, failures = set(), 0
@@ -103,7 +103,7 @@ class Cache(ClusterScene):
 
     async def knows_caches(self):
         caches = await self.world.items(self.consumer, "catalog_query", entry_type="caches")
-        return self.world.url(self.provider) in {cache["node_id"] for cache in caches}
+        return self.world.node_id(self.provider) in {cache["node_id"] for cache in caches}
 
 
 class Federation(ClusterScene):

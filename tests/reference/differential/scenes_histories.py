@@ -209,7 +209,7 @@ class Failback(History):
             if self.plan["leaves_again"]:
                 await self.world.wait_for_members(spare)
                 await self.wait_for_function(self.consumer, self.function,
-                                             lambda entries: any(entry["node_id"] == self.world.url(spare) for entry in entries))
+                                             lambda entries: any(entry["node_id"] == self.world.node_id(spare) for entry in entries))
                 await self.world.stop(spare, says_goodbye=True)
 
 
@@ -236,6 +236,29 @@ class Busy(History):
         async def remaining():
             return sum([await self.is_listed(self.consumer, record) for record in records])
         self.observe_cost("history.services_outlive_removal", await poll(remaining, lambda count: count == 0))
+
+
+class Stall(History):
+    """The provider is frozen for longer than a dial takes, beside another server. Calls come at once, during and after that."""
+
+    STALL_SECONDS = 8
+    RECOVERY_SECONDS = 10  # no event shows that all members have heard from the provider again
+
+    async def count_answers(self, count):
+        results = await asyncio.gather(*(self.world.call(self.consumer, self.function, kwargs={"seconds": 0.2}, seconds=12) for _ in range(count)))
+        return sum("origin" in result for result in results)
+
+    async def play(self):
+        await self.world.start(self.provider[:2] + "3")
+        await self.world.wait_for_all_members()
+        await self.begin()
+        self.world.signal(self.provider, signal.SIGSTOP)
+        during = asyncio.create_task(self.count_answers(8))
+        await asyncio.sleep(self.STALL_SECONDS)
+        self.world.signal(self.provider, signal.SIGCONT)
+        await during
+        await asyncio.sleep(self.RECOVERY_SECONDS)
+        self.observe_cost("history.unanswered_calls", 24 - await self.count_answers(24))
 
 
 class BridgeRestart(History):

@@ -15,43 +15,47 @@ import front
 import values
 from bridges import PARTNER, Bridges
 from client import NO_ANSWER, PATIENCE_SECONDS, Connection, poll
+from deployment import DEPLOYMENTS, DNS_PORT, FRONT_PORT, SERVER_PORT, SERVERS
 from mpreg.client.dns_client import MPREGDnsClient
 
-# The last of us and eu are spares that histories start. ap1 is a cluster of MPREG's own federation.
-SERVERS = ("us1", "us2", "us3", "eu1", "eu2", "eu3", "ap1")
-SERVER_PORT, DNS_PORT, FRONT_PORT = 7100, 7200, 7300
+STORE_SECONDS = 2  # a bridge stores its members each second
 
 
 class SetupError(Exception):
     """A precondition of a scene did not come true."""
 
 
-def own_loopback_address():
-    """An address in 127.0.0.0/8 that no other world has, so that all worlds can use the same ports."""
-    pid = os.getpid()
-    return f"127.{64 + (pid >> 16)}.{pid >> 8 & 255}.{pid & 255}"
-
-
 class World:
-    def __init__(self, program, layout, programs, launcher):
-        self.program, self.layout, self.launcher = program, layout, launcher
-        self.host = own_loopback_address()
+    def __init__(self, program, layout, programs):
+        self.program, self.layout = program, layout
+        self.launcher = None  # set after set_up(), so that servers start in the deployment's namespaces
+        self.deployment = DEPLOYMENTS[program.get("deployment", "loopback")]()
+        self.deployment.cluster_of = self.cluster
+        self.host = self.deployment.host
         self.settings = collections.defaultdict(dict)  # by server: what scenes need beyond the program's choices
         self.functions = collections.defaultdict(list)  # by server: what it registers when it starts
         self.pids = {}
         self.fronts = {}
         self.bridges = None
         if layout != "single":
-            seeds = {cluster: [self.url(name) for name in program["servers"] if self.cluster(name) == cluster] for cluster in PARTNER}
-            if program["one_seed"]:
-                seeds = {cluster: urls[:1] for cluster, urls in seeds.items()}
-            self.bridges = Bridges(programs, self.host, program, seeds, importers=tuple(PARTNER) if layout == "split" else ())
+            names = {cluster: [name for name in program["servers"] if self.cluster(name) == cluster] for cluster in PARTNER}
+            seeds = {cluster: self.deployment.seeds(cluster, listed[:1] if program["one_seed"] else listed) if listed else []
+                     for cluster, listed in names.items()}
+            self.bridges = Bridges(programs, self.deployment, program, seeds, importers=tuple(PARTNER) if layout == "split" else ())
+
+    def set_up(self):
+        self.deployment.set_up()
+        if self.deployment.uses_tls or any("front" in item for item in self.program["servers"].values()):
+            front.issue_certificate(self.host)
 
     def cluster(self, name):
         return "us" if name.startswith("eu") and self.layout != "split" else name[:2]
 
     def url(self, name):
-        return f"ws://{self.host}:{SERVER_PORT + SERVERS.index(name)}"
+        return self.deployment.url(name)
+
+    def node_id(self, name):
+        return f"ws://{self.deployment.settings(name)['host']}:{SERVER_PORT + SERVERS.index(name)}"
 
     def connect(self, name):
         return Connection(self.url(name))
@@ -89,11 +93,15 @@ class World:
     async def server_settings(self, name):
         index = SERVERS.index(name)
         settings = values.resolve(values.SERVER, self.program["servers"].get(name, {}))
+        deployed = self.deployment.settings(name)
+        if "advertised_urls" in deployed:
+            settings.pop("front", None)
+        settings.update(deployed)
         if scheme := settings.pop("front", None):
             settings["advertised_urls"] = (f"{scheme}://{self.host}:{FRONT_PORT + index}",)
             if name not in self.fronts:
                 self.fronts[name] = await front.listen(self.host, FRONT_PORT + index, SERVER_PORT + index, uses_tls=scheme == "wss")
-        return {"name": name, "host": self.host, "port": SERVER_PORT + index, "cluster_id": self.cluster(name),
+        return {"name": name, "port": SERVER_PORT + index, "cluster_id": self.cluster(name),
                 "peers": [self.url(other) for other in self.pids if self.cluster(other) == self.cluster(name)] or None,
                 "dns_gateway_enabled": True, "dns_udp_port": DNS_PORT + index, "dns_tcp_port": DNS_PORT + index,
                 **settings, **self.settings[name]}
@@ -105,9 +113,11 @@ class World:
         async def answers():
             return await self.resolve(name, "up.mpreg", "A") != NO_ANSWER
         await self.require(f"{name} starts", answers)
+        self.deployment.note_running(self.pids)
 
     async def stop(self, name, says_goodbye):
         pid = self.pids.pop(name)
+        self.deployment.note_running(self.pids)
         os.kill(pid, signal.SIGTERM if says_goodbye else signal.SIGKILL)
 
         async def has_ended():
@@ -132,10 +142,10 @@ class World:
     async def wait_for_members(self, name):
         """Wait until the server is connected to all servers and bridges of its cluster."""
         cluster = self.cluster(name)
-        members = {self.url(other) for other in self.pids if other != name and self.cluster(other) == cluster}
+        members = {self.node_id(other) for other in self.pids if other != name and self.cluster(other) == cluster}
 
         async def knows_all():
-            if self.bridges and self.bridges.processes and not await self.bridges.are_connected(cluster, self.url(name)):
+            if self.bridges and self.bridges.processes and not await self.bridges.are_connected(cluster, self.node_id(name)):
                 return False
             peers = await self.call(name, "list_peers")
             return isinstance(peers, list) and members <= {peer["url"] for peer in peers if peer["status"] == "ok"}
@@ -143,3 +153,14 @@ class World:
 
     async def wait_for_all_members(self):
         await asyncio.gather(*map(self.wait_for_members, self.pids))
+
+    async def retire_seeds(self):
+        """Stop the deployment's first servers for good, and crash the bridges that had them as seeds."""
+        if not self.deployment.retired:
+            return
+        await asyncio.sleep(STORE_SECONDS)
+        for name in self.deployment.retired:
+            await self.stop(name, says_goodbye=True)
+        if self.bridges:
+            await self.bridges.crash_all()
+        await self.wait_for_all_members()
