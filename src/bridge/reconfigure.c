@@ -234,7 +234,8 @@ reconfigure_step(struct bridge *bridge)
     bool was_reconfigured = bridge->reconfigured;
     bridge->reconfigured = false;
     BRIDGE_EACH_LINK (bridge, link) {
-        enum link_change change = bridge->stopping ? LINK_STAYS : link->change;
+        /* Also during a stop: a removed link borrows from a configuration that the host will free. */
+        enum link_change change = link->change;
         link->change = LINK_STAYS;
         apply_change(bridge, link, change, was_reconfigured);
         if (link_is_removed(link)) {

@@ -109,7 +109,13 @@ link_admin_start(struct bridge *bridge, struct link *link)
 {
     link->admin.block = link_block_find(bridge, link);
     bridge->has_disabled_link |= link->config.is_disabled;
-    link_admin_apply(bridge, link->sessions[0]);
+    if (bridge->stopping && link_admin_is_enabled(&link->admin)) {
+        link_admin_inherit(link->sessions[0]);
+        session_stop(
+            bridge, link->sessions[0], LINK_ERROR_SHUTDOWN, SPAN("the bridge is shutting down"));
+    } else {
+        link_admin_apply(bridge, link->sessions[0]);
+    }
 }
 
 void

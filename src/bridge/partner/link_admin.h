@@ -50,7 +50,7 @@ link_admin_is_open(enum link_admin_state state)
     return state == LINK_ADMIN_ENABLED || state == LINK_ADMIN_DRAINING;
 }
 
-/* At the bridge's start, or when a reload adds the link: look up its block, and start its first session. */
+/* At the bridge's start, or when a reload adds the link: look up its block, and start its first session, unless the bridge is stopping. */
 void link_admin_start(struct bridge *bridge, struct link *link);
 /* After a reload or a change of the block list. A bridge that is stopping only closes links. */
 void link_admin_follow_block(struct bridge *bridge, struct link *link);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_reconfigure.c - links that come, change and go, and the calls and tables of the others. */
-#include "tests/support/bridge_calls.h"
-
 #include <stdlib.h>
+
+#include "bridge/bridge_state.h"
+#include "tests/support/bridge_calls.h"
 
 /* What us-1 gets. Its links to eu and ap stay at 0 and 1. */
 static struct bridge_link_config links[RIB_LINKS_MAX];
@@ -168,6 +169,43 @@ START_TEST(calls_over_the_others_go_on)
 }
 END_TEST
 
+/* An open call keeps us-1 draining. With `has_left`, its time is over, and the bridge closes its connections. */
+static void
+stop_us(bool has_left)
+{
+    rig_peer_call(&rig, node, "f", "[1]");
+    rig_step(&rig, US, &(struct event){ .kind = EVENT_STOP, .for_good = true });
+    while (has_left && !us()->left) {
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    ck_assert(us()->stopping && us()->left == has_left);
+}
+
+START_TEST(a_link_goes_while_the_bridge_stops)
+{
+    open_us();
+    want_link("sa");
+    reconfigure();
+    stop_us(_i == 1);
+    want_none();
+    reconfigure();
+    ck_assert(!bridge_link_is_there(us(), NEW));
+    ck_assert_uint_eq(us()->link_names[NEW].size, 0);
+}
+END_TEST
+
+START_TEST(a_link_that_comes_while_the_bridge_stops_stays_closed)
+{
+    open_us();
+    stop_us(_i == 1);
+    want_link("sa");
+    reconfigure();
+    ck_assert(bridge_link_is_there(us(), NEW));
+    uint32_t conn = rig_far_connect(&rig, US, "sa", "sa-1");
+    ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_HELLO, &frame), 0);
+}
+END_TEST
+
 START_TEST(without_memory_no_link_comes_and_the_others_stay)
 {
     open_us();
@@ -229,6 +267,8 @@ main(void)
     tcase_add_test(tcase, links_come_together_though_the_first_changes_what_passes_through);
     tcase_add_test(tcase, nothing_waits_for_a_link_that_has_gone);
     tcase_add_test(tcase, calls_over_the_others_go_on);
+    tcase_add_loop_test(tcase, a_link_goes_while_the_bridge_stops, 0, 2);
+    tcase_add_loop_test(tcase, a_link_that_comes_while_the_bridge_stops_stays_closed, 0, 2);
     tcase_add_test(tcase, without_memory_no_link_comes_and_the_others_stay);
     tcase_add_test(tcase, other_damping_forgets_what_was_held_against_a_link);
     tcase_add_test(tcase, other_damping_lets_functions_go_that_it_held_back);
