@@ -313,6 +313,7 @@ start(struct bridge *bridge, const struct event *event)
 {
     bridge->started_at = bridge->now.mono;
     member_step(bridge->member, event);
+    link_block_collect(bridge);
     BRIDGE_EACH_LINK (bridge, link) {
         link_admin_start(bridge, link);
         probes_start(bridge, link->sessions[0]);

@@ -163,9 +163,10 @@ struct bridge_link_stats {
     struct span last_far_bridge; /* it stays when the connection ends */
     uint64_t far_cluster_digest; /* link_hello.cluster; 0 until greeted */
     enum link_state state;
-    bool has_topics; /* the session can carry topics and services */
-    bool dials;      /* we dial; else the far side does */
-    bool is_vacant;  /* a session without a bridge, whose absence is no outage of the link */
+    bool has_topics;          /* the session can carry topics and services */
+    bool ignores_path_limits; /* a connected bridge lacks LINK_FEATURE_PATH_LIMITS */
+    bool dials;               /* we dial; else the far side does */
+    bool is_vacant; /* a session without a bridge, whose absence is no outage of the link */
     uint32_t max_bridges;
     uint32_t bridges_up;
     bool moves; /* the session waits for a new connection, as after a renewal */
@@ -285,6 +286,8 @@ const char *link_verb_name(enum link_verb verb);
 struct block_list {
     const void *owner;
     bool (*has)(const void *owner, struct span federation);
+    /* Write at most `capacity` of them, and return how many. The names must last until the next bridge_note_blocks(). */
+    uint32_t (*list)(const void *owner, struct span *names, uint32_t capacity);
 };
 /* Before the first step. */
 void bridge_use_block_list(struct bridge *bridge, struct block_list list);

@@ -21,6 +21,7 @@
 #include "bridge/bridge.h"
 #include "bridge/calls/call_table.h"
 #include "bridge/partner/link.h"
+#include "bridge/partner/link_block.h"
 #include "bridge/ports/cluster_health.h"
 
 /* A power of two: connections are numbered by their slots. */
@@ -123,7 +124,8 @@ struct bridge {
     bool reconfigured;                   /* the next step is due at once */
     bool are_dials_paused;               /* bridge_note_dials_paused() */
     struct block_list block_list;
-    bool has_disabled_link; /* false: no link has ever had bridge_link_config.is_disabled */
+    struct blocked_names blocked;
+    bool has_disabled_link; /* some link has bridge_link_config.is_disabled */
     bool names_freed;       /* offers that conflicted may have room now */
     struct cluster_health health;
     bool withholds_long_versions; /* a member before 0.5.0 could not read them */

@@ -172,6 +172,7 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
             pass_on_state(bridge, link);
         }
     }
+    link_block_collect(bridge);
     bridge->reconfigured = true;
     return true;
 }
@@ -185,6 +186,7 @@ bridge_use_block_list(struct bridge *bridge, struct block_list list)
 void
 bridge_note_blocks(struct bridge *bridge)
 {
+    link_block_collect(bridge);
     bridge->reconfigured = true;
     work_scheduler_request_full_pass(&bridge->scheduler);
 }
@@ -224,6 +226,7 @@ apply_change(
         LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", link_name(link)));
         link_admin_remove(bridge, link);
         leave_index(bridge, link);
+        link_block_collect(bridge);
         break;
     }
 }

@@ -71,18 +71,23 @@ static const struct command_option program_options[] = { CONFIG_OPTION, ADMIN_OP
     "\nNAME is a link of mpregctl links. With state_dir, a disabled link stays so after a "        \
     "restart; other changes end with it."
 
-static const struct command_option block_options[] = {
-    CTL_ALL_OPTION(
-        "for the partner on all bridges, also later ones; exit code 2: one has not done it"),
-    END
-};
+#define BLOCK_ALL_OPTION                                                                           \
+    CTL_ALL_OPTION(                                                                                \
+        "for the partner on all bridges, also later ones; exit code 2: one has not done it")
+
+static const struct command_option enable_options[] = { BLOCK_ALL_OPTION, END };
+static const struct command_option disable_options[] = { BLOCK_ALL_OPTION,
+    { 0, "force", NULL, COMMAND_TEXT, NULL,
+        "with --all: block the federation NAME although no link or route has it" },
+    END };
 
 static const struct command link_verbs[] = {
-    LINK_VERB("enable", true, block_options, "put a link back into service",
+    LINK_VERB("enable", true, enable_options, "put a link back into service",
         "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
-    LINK_VERB("disable", true, block_options, "take a link out of service; block a partner",
+    LINK_VERB("disable", true, disable_options, "take a link out of service; block a partner",
         "Ends the session and its calls, removes the imported functions, and refuses "
-        "connections. With --all, the partner is blocked until link enable --all." UNTIL_RESTART),
+        "connections. With --all, the partner is blocked until link enable --all. NAME may "
+        "then also be a federation behind a hub." UNTIL_RESTART),
     LINK_VERB("drain", false, NULL, "disable a link when its calls have ended",
         "Removes the imported functions and starts no new call. When the open calls have ended, "
         "the "

@@ -358,6 +358,9 @@ call(void)
     message->target = PICK(targets);
     message->freedom = (uint8_t)(ROUTE_ANY_ORIGIN - (one_in(2) ? choose(3) : 0));
     message->has_other_way = one_in(4);
+    if (one_in(4)) {
+        *(one_in(2) ? &message->via : &message->avoid) = draw_path();
+    }
     message->hops_left = (uint8_t)distort(ADVERTISEMENT_HOPS_DEFAULT, 8);
     message->timeout_ms = (uint32_t)distort(2000, 4);
     message->id = one_in(2) ? PICK(ids) : SPAN_NONE;

@@ -29,6 +29,7 @@ static const struct span tags[] = { TEXT("public"), TEXT("from-eu") };
 static const struct span resources[] = { TEXT("gpu") };
 static const struct span path_one[] = { TEXT("eu") };
 static const struct span path_two[] = { TEXT("ap"), TEXT("eu") };
+static const struct span avoided[] = { TEXT("af") };
 static const uint64_t withdrawn[] = { 1, 2 };
 
 static const struct link_route routes[] = {
@@ -224,6 +225,20 @@ static const struct golden {
                 .hops_left = 4,
                 .id = TEXT("0123456789abcdef"),
                 .path = { .items = path_two, .count = 1 },
+                .args = TEXT("[]"),
+                .kwargs = TEXT("{}"),
+            } } },
+    { "call_limits", "CALL 81 of route 1: by any path to the origin ap, but not through af",
+        { .type = LINK_FRAME_CALL,
+            .call = {
+                .call_id = 81,
+                .route_id = 1,
+                .timeout_ms = 100,
+                .hops_left = 4,
+                .freedom = ROUTE_ANY_PATH,
+                .path = { .items = path_one, .count = 1 },
+                .via = { .items = path_two, .count = 1 },
+                .avoid = { .items = avoided, .count = 1 },
                 .args = TEXT("[]"),
                 .kwargs = TEXT("{}"),
             } } },

@@ -3,6 +3,7 @@
 
 BLOCK_SEEDS="7 8" runs other seeds of the model.
 """
+import contextlib
 import copy
 import dataclasses
 import itertools
@@ -539,6 +540,62 @@ class ThroughHub(HostsCase):
         us.append("peers/eu.yaml", "enabled: false\n")
         us.ctl("reload")
         assert_closed()
+
+    def test_a_federation_on_an_announced_path_is_blocked_by_its_name(self):
+        us, eu, hub = (self.first_bridge(name).start() for name in ("us", "eu", "hb"))
+        for host, far in ((us, "eu"), (eu, "us")):
+            self.pair(hub, host, f"--transit {far} --import '**' --prefix {host.name[:2]}.", f"--export 'math.*' --import '{far}.**'")
+        us.node.await_knows("eu.math.add")
+        eu.node.await_knows("us.math.add")
+        said = us.ctl("link disable eu --all")
+        self.assertIn("federation eu is blocked, also behind hubs", said)
+        self.assertNotIn("warning", said)
+        us.node.await_forgets("eu.math.add")
+        self.assertIn("from or through a blocked partner", eu.shell("mpregctl call us.math.add 1 2 || true"))
+        us.kill()
+        self.assertEqual(blocked_partners(us.start()), {"eu"})
+        us.ctl("link enable eu --all")
+        us.node.await_knows("eu.math.add")
+
+
+class TwoRoutesCase(HostsCase):
+    """The hub hb spreads the calls of us over aa and zz, and announces the route of aa. us has no link to zz."""
+
+    def setUp(self):
+        super().setUp()
+        self.us, self.hub, aa, self.zz = (self.first_bridge(name).start() for name in ("us", "hb", "aa", "zz"))
+        for provider in (aa, self.zz):
+            self.pair(self.hub, provider, "--import 'math.*' --prefix far.", "--export 'math.*'")
+        self.pair(self.hub, self.us, "", "--import 'far.**'")
+        self.world.write("hb-1/peers/us.d/policy.yaml", json.dumps({"policy": "us", "links": ["us"], "export": {"rules": [
+            {"id": "far", "match": {"function": "far.**"}, "transit": True, "action": "accept"}]}}))
+        self.hub.ctl("reload")
+
+    def count_calls_at_zz(self, calls):
+        before = len(self.world.executed(self.zz.node))
+        for _ in range(calls):
+            with contextlib.suppress(mpreg.CallError):
+                self.us.node.call("far.math.add", 1, 2)
+        return len(self.world.executed(self.zz.node)) - before
+
+    def await_spread(self):
+        await_that("a call of us runs at zz", lambda: self.count_calls_at_zz(2))
+        await_that("the hub announces aa", lambda: self.us.get_json("/v1/paths")["paths"] == [["aa", "hb"]])
+
+    def assert_zz_is_avoided(self):
+        await_that("a call succeeds", lambda: "3\n" == self.us.shell("mpregctl call far.math.add 1 2 || true"))
+        self.assertEqual(self.count_calls_at_zz(30), 0)
+
+
+class TwoRoutes(TwoRoutesCase):
+    def test_a_hub_avoids_a_federation_that_its_caller_has_blocked(self):
+        self.await_spread()
+        self.assertIn("add --force", self.us.ctl("link disable typo --all", 1))
+        self.assertIn("--force needs --all", self.us.ctl("link disable zz --force", 64))
+        self.assertEqual(self.us.json("link disable zz --all --force")["open_in_transit"], [])
+        self.assert_zz_is_avoided()
+        self.assertIn("federation zz is not blocked", self.us.ctl("link enable zz --all"))
+        self.await_spread()
 
 
 class AcceptingSibling(BlocksCase):

@@ -184,6 +184,13 @@ class PageTest(SharedTest):
         self.show("cluster")
         await_that("the map marks it", lambda: "eu: down" in self.browser.run("return document.querySelector('.map')?.textContent ?? ''"))
 
+    def test_a_blocked_federation_without_a_link_is_shown(self):
+        bridge = self.world.us_bridge
+        self.world.ctl_ok("--config", bridge.config_file, "link", "disable", "zz", "--all", "--force")
+        self.addCleanup(self.world.ctl_ok, "--config", bridge.config_file, "link", "enable", "zz", "--all")
+        self.show()
+        self.browser.await_text("Blocked on all bridges, also in transit: zz.")
+
     def test_with_many_links_those_with_trouble_come_first(self):
         links = ["{name: fine, federation: fine, accept: true}",
                  *(f"{{name: lost-{i}, federation: lost-{i}, accept: true}}" for i in range(8))]

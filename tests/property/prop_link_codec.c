@@ -195,6 +195,10 @@ draw_call(struct world *world, struct link_call *call)
     call->freedom = (uint8_t)prng_below(&world->prng, ROUTE_ANY_ORIGIN + 1);
     call->has_other_way = prng_chance(&world->prng, 300);
     call->target = prng_chance(&world->prng, 300) ? SPAN("eu") : SPAN_NONE;
+    if (prng_chance(&world->prng, 300)) {
+        call->via = draw_list(world, 0, PATH_COUNT_MAX, 1);
+        call->avoid = draw_list(world, 0, LINK_CALL_AVOID_MAX, 1);
+    }
     call->args = draw_bytes(world);
     call->kwargs = draw_bytes(world);
 }

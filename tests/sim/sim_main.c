@@ -50,6 +50,7 @@ static const struct sim_scenario_kind scenarios[] = {
     { "hole", sim_hole_run },
     { "topics", sim_topics_run },
     { "churn", sim_churn_run },
+    { "blocks", sim_blocks_run },
     { "guards", sim_guards_run },
 };
 

@@ -85,6 +85,7 @@ void sim_failover_run(struct sim_scenario *scenario);
 void sim_liveness_run(struct sim_scenario *scenario);
 void sim_topics_run(struct sim_scenario *scenario);
 void sim_churn_run(struct sim_scenario *scenario);
+void sim_blocks_run(struct sim_scenario *scenario);
 void sim_guards_run(struct sim_scenario *scenario);
 
 struct sim_scenario *sim_scenario_create(const char *name, uint64_t seed, bool trace);

@@ -121,6 +121,23 @@ add_shape(struct sim_topology *topology, uint32_t count_max)
     }
 }
 
+/* A random tree keeps the federations connected. Each other pair has a border with a chance of one in three. */
+static void
+add_mesh(struct sim_topology *topology)
+{
+    topology->world->federation_count =
+        4 + sim_topology_draw(topology, SIM_TOPOLOGY_FEDERATIONS - 3);
+    topology->shape = "mesh";
+    for (uint32_t b = 1; b < topology->world->federation_count; b++) {
+        uint32_t parent = sim_topology_draw(topology, b);
+        for (uint32_t a = 0; a < b; a++) {
+            if (a == parent || one_in(topology, 3)) {
+                add_border(topology, a, b);
+            }
+        }
+    }
+}
+
 /* Links. */
 
 static void
@@ -212,9 +229,8 @@ add_links(struct sim_topology *topology, uint32_t own, uint32_t number, uint32_t
     }
 }
 
-void
-sim_topology_generate(
-    struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max)
+static void
+begin_world(struct sim_topology *topology, struct sim_scenario *scenario)
 {
     struct sim_world *world = &scenario->world;
     *topology = (struct sim_topology){ .scenario = scenario, .world = world };
@@ -228,7 +244,12 @@ sim_topology_generate(
         .suppress = 3000,
         .reuse = 1000,
     };
-    add_shape(topology, federations_max);
+}
+
+static void
+add_hosts_and_links(struct sim_topology *topology)
+{
+    const struct sim_world *world = topology->world;
     for (uint32_t i = 0; i < world->federation_count; i++) {
         add_federation(topology, i);
     }
@@ -239,6 +260,23 @@ sim_topology_generate(
             }
         }
     }
+}
+
+void
+sim_topology_generate(
+    struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max)
+{
+    begin_world(topology, scenario);
+    add_shape(topology, federations_max);
+    add_hosts_and_links(topology);
+}
+
+void
+sim_topology_generate_mesh(struct sim_topology *topology, struct sim_scenario *scenario)
+{
+    begin_world(topology, scenario);
+    add_mesh(topology);
+    add_hosts_and_links(topology);
 }
 
 bool

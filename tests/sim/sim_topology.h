@@ -61,6 +61,8 @@ struct sim_topology {
 /* Add the hosts and links of the scenario's seed. They are not started. */
 void sim_topology_generate(
     struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max);
+/* The same with four to six federations and extra borders, so that hubs have several routes to most origins. */
+void sim_topology_generate_mesh(struct sim_topology *topology, struct sim_scenario *scenario);
 void sim_topology_print(const struct sim_topology *topology, FILE *out);
 
 /* Below `count`. */

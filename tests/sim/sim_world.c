@@ -855,6 +855,7 @@ sim_world_start(struct sim_world *world, struct sim_host *host)
         }
         host->bridge = bridge_create(&host->bridge_config, key, seed, &host->log);
         CHECK(host->bridge != NULL);
+        bridge_use_block_list(host->bridge, host->block_list);
         if (world->scenario == NULL) {
             sim_reload_started(world, host);
         }

@@ -255,6 +255,7 @@ struct sim_host {
     uint32_t seed_count;
     struct node_config node_config;
     struct bridge_config bridge_config;
+    struct block_list block_list;
     struct bridge_link_config links[SIM_LINKS_MAX];
     struct span link_targets[SIM_LINKS_MAX];
     uint32_t link_far[SIM_LINKS_MAX];  /* federations */

@@ -177,6 +177,7 @@ link_frames_same_call(const struct link_call *a, const struct link_call *b)
            link_frames_same_list(&a->path, &b->path) && span_equal(a->id, b->id) &&
            span_equal(a->trace, b->trace) && span_equal(a->tracestate, b->tracestate) &&
            a->uncompressed == b->uncompressed && a->has_other_way == b->has_other_way &&
+           link_frames_same_list(&a->via, &b->via) && link_frames_same_list(&a->avoid, &b->avoid) &&
            a->freedom == b->freedom && span_equal(a->target, b->target) &&
            span_equal(a->args, b->args) && span_equal(a->kwargs, b->kwargs);
 }

@@ -23,13 +23,31 @@ is_blocked(const void *owner, struct span federation)
     return block_set_find(blocks->set, federation) != NULL;
 }
 
+/* The set never drops a federation's entry, so its keys outlive the engine. */
+static uint32_t
+list_blocked(const void *owner, struct span *names, uint32_t capacity)
+{
+    const struct admin_blocks *blocks = owner;
+    uint32_t count = 0;
+    const char *federation = NULL;
+    const json_t *entry = NULL;
+    json_object_foreach(blocks->set, federation, entry)
+    {
+        if (count < capacity && is_blocked(blocks, span_from_text(federation))) {
+            names[count++] = span_from_text(federation);
+        }
+    }
+    return count;
+}
+
 bool
 admin_blocks_begin(struct admin_bridge *admin, const char *config_file)
 {
     admin->siblings.expected = expected_siblings_read(config_file);
     admin->blocks = (struct admin_blocks){ .set = json_object(), .is_waiting = true };
     admin->siblings.channel.blocks = admin->blocks.set;
-    bridge_use_block_list(admin->bridge, (struct block_list){ &admin->blocks, is_blocked });
+    bridge_use_block_list(
+        admin->bridge, (struct block_list){ &admin->blocks, is_blocked, list_blocked });
     runtime_pause_links(admin->admin.runtime);
     bridge_note_dials_paused(admin->bridge, true);
     return admin->blocks.set != NULL;
@@ -203,6 +221,23 @@ remove_block(struct admin_bridge *admin, const struct admin_call *call, const ch
            admin_reply_error(call->response, 500, "no memory to end the block");
 }
 
+/* The links to hubs whose bridges cannot be told to avoid `federation`. NULL: no memory. */
+static json_t *
+list_older_hubs(const struct admin_bridge *admin, const char *federation)
+{
+    json_t *hubs = json_array();
+    for (uint32_t i = 0; hubs != NULL && admin_bridge_seek_link(admin, &i); i++) {
+        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
+        if (link.ignores_path_limits && !span_is(link.federation, federation) &&
+            admin_bridge_is_hub(admin, link.federation) &&
+            json_array_append_new(hubs, admin_text(link.name)) != 0) {
+            json_decref(hubs);
+            hubs = NULL;
+        }
+    }
+    return hubs;
+}
+
 /* The engine makes the change in its next step, so the links still have their former state. */
 static json_t *
 describe_change(const struct admin_bridge *admin, const char *federation, enum link_verb verb)
@@ -222,8 +257,9 @@ describe_change(const struct admin_bridge *admin, const char *federation, enum l
             links = NULL;
         }
     }
-    return json_pack("{s:s,s:s,s:o,s:s?,s:b}", "federation", federation, "verb",
-        link_verb_name(verb), "links", links, "state_before", state_before, "serves", serves);
+    return json_pack("{s:s,s:s,s:o,s:s?,s:b,s:o}", "federation", federation, "verb",
+        link_verb_name(verb), "links", links, "state_before", state_before, "serves", serves,
+        "older_hubs", list_older_hubs(admin, federation));
 }
 
 void

@@ -40,6 +40,23 @@ admin_bridge_list_paths(
     return count;
 }
 
+bool
+admin_bridge_is_hub(const struct admin_bridge *admin, struct span federation)
+{
+    const struct rib *rib = bridge_rib(admin->bridge);
+    const struct advertisement *attributes;
+    size_t cursor = 0;
+    for (uint32_t seen = 0;
+         seen < ATTRIBUTES_SEEN_MAX && (attributes = rib_each_attributes(rib, &cursor)) != NULL;
+         seen++) {
+        const struct text_list *path = &attributes->path;
+        if (path->count > 1 && span_equal(path->items[path->count - 1], federation)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 admin_bridge_serve_paths(void *self, const struct admin_call *call)
 {

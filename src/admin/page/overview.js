@@ -79,6 +79,12 @@ function summary({ links, findings, status }) {
       : `All is well: ${up} of ${some(links.length, "link")} up.`);
 }
 
+/** A blocked federation behind a hub has no link, so the table would not show it. @param {any} status */
+function blockedFederations(status) {
+  const names = (status.blocked_partners ?? []).map((/** @type {any} */ block) => block.federation);
+  return names.length > 0 && h("p", { class: "hint" }, `Blocked on all bridges, also in transit: ${names.join(", ")}.`);
+}
+
 /** @param {(number | null)[] | undefined} values */
 const sum = (values) => (values ?? []).reduce((/** @type {number} */ total, value) => total + (value ?? 0), 0);
 
@@ -110,6 +116,7 @@ export function draw(data) {
   const links = [...data.links].filter((link) => !link.sibling).sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
   return [
     summary(data),
+    blockedFederations(data.status),
     data.links.length > 0 && picture(data.federation.bridges, data.links, data.findings),
     links.length > 0 && table(`Links of ${data.status.bridge}, ${spanOf(data.past)}`,
       ["Link", "State", "Availability", "Round trip", "Throughput", "Calls", "Exported", "Imported"],

@@ -121,8 +121,12 @@ call_table_copy(struct call_table *table, struct call *call)
     struct span *texts[] = { &message->id, &message->trace, &message->tracestate, &message->target,
         &message->args, &message->kwargs, &request.function_id, &request.version_constraint,
         &request.request_id, &request.reply_to };
-    size_t size = sizeof(struct call_copy) + text_list_size(&message->path) +
-                  text_list_size(&request.resources);
+    struct text_list *lists[] = { &message->path, &message->via, &message->avoid,
+        &request.resources };
+    size_t size = sizeof(struct call_copy);
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
+        size += text_list_size(lists[i]);
+    }
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
         size += texts[i]->size;
     }
@@ -134,10 +138,13 @@ call_table_copy(struct call_table *table, struct call *call)
         return false;
     }
     struct packer packer = pack_into(copy + 1, size - sizeof(*copy));
-    struct span *path = pack_spans(&packer, message->path.count);
-    struct span *resources = pack_spans(&packer, request.resources.count);
-    message->path = text_list_pack(&packer, path, &call->request->message.path);
-    request.resources = text_list_pack(&packer, resources, &call->request->resources);
+    struct span *items[COUNT_OF(lists)];
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
+        items[i] = pack_spans(&packer, lists[i]->count);
+    }
+    for (size_t i = 0; i < COUNT_OF(lists); i++) {
+        *lists[i] = text_list_pack(&packer, items[i], lists[i]);
+    }
     for (size_t i = 0; i < COUNT_OF(texts); i++) {
         *texts[i] = pack_text(&packer, *texts[i]);
     }

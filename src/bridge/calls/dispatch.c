@@ -3,6 +3,7 @@
 #include "bridge/calls/dispatch.h"
 
 #include "bridge/calls/finish.h"
+#include "bridge/calls/path_limits.h"
 
 struct hop
 dispatch_choose(struct bridge *bridge, const struct call *call)
@@ -31,7 +32,10 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
         text = "the node that serves it is not connected to the partner's bridge";
     } else if (call->origin == CALL_FROM_LINK && hop->import == NULL) {
         code = CALL_NOT_FOUND;
-        text = hop->exported == NULL ? "the function was withdrawn" : "no node serves it right now";
+        text = hop->exported == NULL ? "the function was withdrawn"
+               : path_limits_exclude_export(bridge, &call->request->message, hop->exported)
+                   ? "its route has changed to one that the caller's blocks or policy exclude"
+                   : "no node serves it right now";
     } else if (bridge->stopping) {
         code = CALL_DRAINING;
         text = "this bridge is shutting down";
@@ -87,6 +91,11 @@ bool
 dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
 {
     struct call_error unused;
+    /* A block may have begun since the call arrived. */
+    if (path_limits_block_caller(bridge, &call->request->message)) {
+        *error = bridge_call_error(bridge, CALL_POLICY_REJECTED, PATH_LIMITS_TEXT_BLOCKED);
+        return false;
+    }
     bool taken = take_hop(bridge, call, hop, error);
     /* A node or sibling that could not take the call counts as tried, so this ends. */
     for (bool again = !taken && is_sent_to_member(hop); again;) {

@@ -6,7 +6,7 @@
 #include "bridge/calls/dispatch.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
-#include "bridge/partner/link_block.h"
+#include "bridge/calls/path_limits.h"
 
 /* From the cluster. */
 
@@ -142,9 +142,8 @@ may_enter(struct bridge *bridge, struct session *session, const struct call_requ
         /* Dispatch relies on the path to keep a call in transit from returning to its caller's federation. */
         *error = bridge_call_error(
             bridge, CALL_INVALID, "the call's path does not end with the federation that sent it");
-    } else if (message->path.count > 1 && link_block_covers_path(bridge, &message->path)) {
-        *error = bridge_call_error(
-            bridge, CALL_POLICY_REJECTED, "the call comes from or through a blocked partner");
+    } else if (path_limits_block_caller(bridge, message)) {
+        *error = bridge_call_error(bridge, CALL_POLICY_REJECTED, PATH_LIMITS_TEXT_BLOCKED);
     } else if (bridge->stop.at_once) {
         *error = bridge_call_error(bridge, CALL_DRAINING, "the partner's bridge is shutting down");
     } else if (message->timeout_ms == 0) {

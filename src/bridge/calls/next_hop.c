@@ -3,6 +3,7 @@
 #include "bridge/calls/next_hop.h"
 
 #include "bridge/calls/link_calls.h"
+#include "bridge/calls/path_limits.h"
 #include "bridge/ports/siblings.h"
 
 /* Calls of one read follow each other within this time. */
@@ -87,6 +88,7 @@ rank_import(void *owner, const struct rib_import *import)
         (search->only_session != NULL && session->id != *search->only_session) ||
         (tried != NULL && tried->open) || (call->idempotent && !call_route_is_idempotent(import)) ||
         (call->may_have_run && call_route_repeats(import) == 0) ||
+        !path_limits_allow_import(bridge, &call->request->message, import) ||
         (search->exported != NULL &&
             !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
         return RIB_ROUTE_EXCLUDED;
@@ -655,7 +657,7 @@ choose_for_partner(struct search *search, struct options *options)
         choose_route(search, options);
         return;
     }
-    if (hop->exported != NULL &&
+    if (hop->exported != NULL && path_limits_allow_nodes(bridge, &call->request->message) &&
         (target.size == 0 || span_equal(target, bridge->config.federation))) {
         search_nodes(search, hop);
     }

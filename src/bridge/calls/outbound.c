@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "base/sha256.h"
 #include "bridge/calls/link_calls.h"
+#include "bridge/calls/path_limits.h"
 
 /* The far side alone cannot make our callers wait longer; an import rule can. */
 #define EXPORTED_TIME_MAX_NS (600 * SEC_NS)
@@ -249,13 +250,6 @@ outbound_hold(
 
 /* Links. */
 
-static uint8_t
-freedom_on(const struct bridge *bridge, uint32_t session, uint8_t at_most)
-{
-    return (uint8_t)min_u64(
-        policy_settings(rib_policy(bridge->rib, session_id_link(session)))->route_freedom, at_most);
-}
-
 /*
  * The id by which a bridge recognises a call that comes twice (repeats.h). It is the same for the same request of the same
  * node, in each bridge of our federation. Without memory an id is empty.
@@ -369,14 +363,7 @@ send_over_link(
     message.route_id = import->route_id;
     message.uncompressed = call->uncompressed;
     message.has_other_way = call->out.has_other_way = copied && hop->has_other_way;
-    if (kept_attributes(&import->in)->path.count > 1) {
-        message.freedom = freedom_on(bridge, import->session,
-            call->origin == CALL_FROM_LINK ? freedom_on(bridge, call->in.session, message.freedom)
-                                           : ROUTE_ANY_ORIGIN);
-    } else {
-        message.freedom = ROUTE_AS_ANNOUNCED;
-        message.target = SPAN_NONE;
-    }
+    path_limits_write(bridge, call, import, &message);
     message.timeout_ms =
         (uint32_t)min_u64(instant_between(bridge->now.mono, call->deadline) / MS_NS, UINT32_MAX);
     call->out.provider_totals = breakers_note_call(bridge->breakers,

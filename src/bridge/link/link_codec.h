@@ -75,13 +75,14 @@ enum link_frame_type {
 };
 
 /* What the sender of a HELLO or MARK accepts. */
-#define LINK_FEATURE_FRAGMENTS     UINT64_C(1)  /* FRAGMENT */
-#define LINK_FEATURE_SEGMENTS      UINT64_C(2)  /* SEGMENT, MARK and CANCEL */
-#define LINK_FEATURE_ZSTD          UINT64_C(4)  /* compressed segments */
-#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8)  /* LINK_LARGE_BATCH_MAX */
-#define LINK_FEATURE_TOPICS        UINT64_C(16) /* INTEREST, PUBLISH, SERVICES and the last lane */
-#define LINK_FEATURE_LONG_VERSIONS UINT64_C(32) /* routes for which version_is_long() */
-#define LINK_FEATURE_RECALL        UINT64_C(64) /* RECALL */
+#define LINK_FEATURE_FRAGMENTS     UINT64_C(1)   /* FRAGMENT */
+#define LINK_FEATURE_SEGMENTS      UINT64_C(2)   /* SEGMENT, MARK and CANCEL */
+#define LINK_FEATURE_ZSTD          UINT64_C(4)   /* compressed segments */
+#define LINK_FEATURE_LARGE_BATCHES UINT64_C(8)   /* LINK_LARGE_BATCH_MAX */
+#define LINK_FEATURE_TOPICS        UINT64_C(16)  /* INTEREST, PUBLISH, SERVICES and the last lane */
+#define LINK_FEATURE_LONG_VERSIONS UINT64_C(32)  /* routes for which version_is_long() */
+#define LINK_FEATURE_RECALL        UINT64_C(64)  /* RECALL */
+#define LINK_FEATURE_PATH_LIMITS   UINT64_C(128) /* link_call.via and .avoid are obeyed */
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))
@@ -178,6 +179,9 @@ struct link_pong {
 /* Of an id that says which call this is, however often and over whichever bridge it comes. */
 #define LINK_CALL_ID_SIZE 16u
 
+/* Federations in link_call.avoid. With the longest names, the fields of a CALL still fit their 16-bit size. */
+#define LINK_CALL_AVOID_MAX 32u
+
 struct link_call {
     uint64_t call_id; /* the caller's, never used twice in a session */
     uint64_t route_id;
@@ -191,6 +195,9 @@ struct link_call {
     struct span trace;      /* traceparent.h; or empty */
     struct span tracestate; /* of W3C Trace Context; or empty */
     struct text_list path;  /* federations the call has passed, the caller's first */
+    struct text_list
+        via; /* the path that the sender accepted, origin first; `freedom` says how much of it binds */
+    struct text_list avoid; /* federations that the call must not enter */
     struct span args;       /* JSON array */
     struct span kwargs;     /* JSON object */
 };

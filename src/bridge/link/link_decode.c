@@ -548,10 +548,11 @@ decode_call_path(struct cursor *cursor, struct arena *arena, uint32_t count, str
 }
 
 static enum link_result
-decode_call_fields(struct span payload, struct link_call *call)
+decode_call_fields(struct span payload, struct arena *arena, struct link_call *call)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_FREEDOM), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CALL_AVOID_FREEDOM),
+        TAG_BIT(LINK_TAG_CALL_VIA) | TAG_BIT(LINK_TAG_CALL_AVOID));
     if (has(&fields, LINK_TAG_CALL_ID)) {
         call->id = fields.value[LINK_TAG_CALL_ID];
         if (call->id.size != LINK_CALL_ID_SIZE) {
@@ -563,7 +564,11 @@ decode_call_fields(struct span payload, struct link_call *call)
         call->tracestate = take_text(&fields, LINK_TAG_CALL_TRACESTATE, LINK_TEXT_ANY);
     }
     call->target = optional_text(&fields, LINK_TAG_CALL_TARGET, LINK_TEXT_NOT_EMPTY);
-    uint32_t freedom = optional_u32(&fields, LINK_TAG_CALL_FREEDOM);
+    call->via = take_list(&fields, LINK_TAG_CALL_VIA, LINK_TEXT_NOT_EMPTY, PATH_COUNT_MAX, arena);
+    call->avoid =
+        take_list(&fields, LINK_TAG_CALL_AVOID, LINK_TEXT_NOT_EMPTY, LINK_CALL_AVOID_MAX, arena);
+    uint32_t freedom = optional_u32(
+        &fields, call->avoid.count > 0 ? LINK_TAG_CALL_AVOID_FREEDOM : LINK_TAG_CALL_FREEDOM);
     call->freedom = freedom <= ROUTE_ANY_ORIGIN ? (uint8_t)freedom : ROUTE_AS_ANNOUNCED;
     call->has_other_way = has(&fields, LINK_TAG_CALL_OTHER_WAY);
     call->uncompressed = has(&fields, LINK_TAG_CALL_UNCOMPRESSED);
@@ -596,7 +601,7 @@ decode_call(struct span payload, struct arena *arena, struct link_call *call)
     call->args = cursor_bytes(&cursor, args_size);
     call->kwargs = cursor_bytes(&cursor, kwargs_size);
     result = judge_end(&cursor);
-    return result == LINK_OK && fields.size > 0 ? decode_call_fields(fields, call) : result;
+    return result == LINK_OK && fields.size > 0 ? decode_call_fields(fields, arena, call) : result;
 }
 
 /* Only LINK_REPLY_ERROR has a code and a rule, and it always has a code. */

@@ -317,6 +317,16 @@ field_size(struct span value)
     return value.size == 0 ? 0 : LINK_FIELD_HEADER_SIZE + value.size;
 }
 
+static size_t
+list_size(const struct text_list *list)
+{
+    size_t size = 0;
+    for (uint32_t i = 0; i < list->count; i++) {
+        size += LINK_FIELD_HEADER_SIZE + list->items[i].size;
+    }
+    return size;
+}
+
 static struct span
 text_or_none(struct span text)
 {
@@ -350,13 +360,14 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
 {
     CHECK(call->path.count > 0);
     CHECK(call->path.count <= PATH_COUNT_MAX);
+    CHECK(call->via.count <= PATH_COUNT_MAX && call->avoid.count <= LINK_CALL_AVOID_MAX);
     CHECK(call->id.size == 0 || call->id.size == LINK_CALL_ID_SIZE);
     struct span trace = text_or_none(call->trace);
     struct span tracestate =
         trace.size > 0 ? text_or_none(shorten_tracestate(call->tracestate)) : SPAN_NONE;
     size_t fields_size =
         field_size(call->id) + field_size(trace) + field_size(tracestate) +
-        field_size(call->target) +
+        field_size(call->target) + list_size(&call->via) + list_size(&call->avoid) +
         (call->freedom > 0 ? LINK_FIELD_HEADER_SIZE + sizeof(uint32_t) : 0) +
         ((size_t)call->uncompressed + call->has_other_way) * LINK_FIELD_HEADER_SIZE;
     size_t start = begin_frame(out, LINK_FRAME_CALL);
@@ -376,8 +387,11 @@ link_encode_call_head(struct buf *out, const struct link_call *call)
     add_optional_text(out, LINK_TAG_CALL_TARGET, call->target);
     add_flag(out, LINK_TAG_CALL_OTHER_WAY, call->has_other_way);
     if (call->freedom > 0) {
-        add_u32(out, LINK_TAG_CALL_FREEDOM, call->freedom);
+        add_u32(out, call->avoid.count > 0 ? LINK_TAG_CALL_AVOID_FREEDOM : LINK_TAG_CALL_FREEDOM,
+            call->freedom);
     }
+    add_list(out, LINK_TAG_CALL_VIA, &call->via);
+    add_list(out, LINK_TAG_CALL_AVOID, &call->avoid);
     bool huge = call->args.size > LINK_FRAME_SIZE_MAX || call->kwargs.size > LINK_FRAME_SIZE_MAX;
     end_frame(out, start, huge ? SIZE_MAX : call->args.size + call->kwargs.size);
 }

@@ -79,6 +79,9 @@ enum link_tag_call {
     LINK_TAG_CALL_TARGET,
     LINK_TAG_CALL_OTHER_WAY,
     LINK_TAG_CALL_FREEDOM,
+    LINK_TAG_CALL_VIA,   /* repeated */
+    LINK_TAG_CALL_AVOID, /* repeated */
+    LINK_TAG_CALL_AVOID_FREEDOM, /* replaces FREEDOM beside AVOID; a hub that knows neither reads freedom 0 */
 };
 
 enum link_tag_cancel {

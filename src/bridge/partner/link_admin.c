@@ -108,7 +108,6 @@ void
 link_admin_start(struct bridge *bridge, struct link *link)
 {
     link->admin.block = link_block_find(bridge, link);
-    bridge->has_disabled_link |= link->config.is_disabled;
     if (bridge->stopping && link_admin_is_enabled(&link->admin)) {
         link_admin_inherit(link->sessions[0]);
         session_stop(
@@ -122,7 +121,6 @@ void
 link_admin_follow_block(struct bridge *bridge, struct link *link)
 {
     enum link_block block = link_block_find(bridge, link);
-    bridge->has_disabled_link |= link->config.is_disabled;
     LINK_EACH_SESSION (link, session) {
         rib_review_paths(bridge->rib, session->id);
     }

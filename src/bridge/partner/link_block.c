@@ -35,8 +35,27 @@ is_disabled_in_files(const struct bridge *bridge, struct span federation)
     return has_link;
 }
 
+void
+link_block_collect(struct bridge *bridge)
+{
+    const struct block_list *list = &bridge->block_list;
+    struct blocked_names *blocked = &bridge->blocked;
+    const uint32_t capacity = COUNT_OF(blocked->items);
+    blocked->count = list->list == NULL ? 0 : list->list(list->owner, blocked->items, capacity);
+    bridge->has_disabled_link = false;
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct text_list known = { blocked->items, blocked->count };
+        const struct span federation = link_federation(link);
+        bridge->has_disabled_link |= link->config.is_disabled;
+        if (link->config.is_disabled && blocked->count < capacity &&
+            !text_list_has(&known, federation) && is_disabled_in_files(bridge, federation)) {
+            blocked->items[blocked->count++] = federation;
+        }
+    }
+}
+
 bool
-link_block_covers_path(void *owner, const struct text_list *path)
+link_block_covers_path(const void *owner, const struct text_list *path)
 {
     const struct bridge *bridge = owner;
     for (uint32_t i = 0; i + 1 < path->count; i++) {

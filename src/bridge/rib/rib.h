@@ -205,7 +205,7 @@ struct rib_config {
     /* Whether a node runs exactly the entry that a call names. Needed with rib_use_catalog(). */
     bool (*is_exact)(void *owner, struct span node_id);
     /* Whether a federation of an import's path, other than the neighbour, is blocked. NULL: none is. */
-    bool (*passes_block)(void *owner, const struct text_list *path);
+    bool (*passes_block)(const void *owner, const struct text_list *path);
     /* Asked whenever an offer with a chosen import is reconsidered. NULL: always RIB_OFFERED. */
     enum rib_standing (*standing)(void *owner, const struct rib_offer *offer);
 };

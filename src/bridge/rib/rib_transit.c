@@ -134,7 +134,10 @@ rib_pass_on(struct rib *rib)
     }
 }
 
-/* Whether the import could have been announced to the caller, and no policy on the way could tell it from `announced`. */
+/*
+ * Whether the import could have been announced to the caller, and no policy on the way could tell it from `announced`. A call with
+ * `via` names the route that its freedom refers to, and calls/path_limits.h compares the import with that one.
+ */
 static bool
 is_equivalent(const struct rib_import *import, const struct rib_import *announced,
     const struct link_call *call)
@@ -147,10 +150,11 @@ is_equivalent(const struct rib_import *import, const struct rib_import *announce
             return false;
         }
     }
-    return call->freedom >=
-               (span_equal(a->origin, b->origin) ? ROUTE_ANY_PATH : ROUTE_ANY_ORIGIN) &&
-           in->hops_left > call->path.count && text_list_same(&a->tags, &b->tags) &&
-           span_equal(a->scope, b->scope) && span_equal(a->spec_digest, b->spec_digest);
+    enum route_freedom needed =
+        span_equal(a->origin, b->origin) ? ROUTE_ANY_PATH : ROUTE_ANY_ORIGIN;
+    return (call->via.count > 0 || call->freedom >= needed) && in->hops_left > call->path.count &&
+           text_list_same(&a->tags, &b->tags) && span_equal(a->scope, b->scope) &&
+           span_equal(a->spec_digest, b->spec_digest);
 }
 
 bool

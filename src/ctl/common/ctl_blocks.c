@@ -79,6 +79,24 @@ find_federation(const json_t *bridges, const char *name)
     return found;
 }
 
+/* Whether a hub announces a route of this federation, or one through it. */
+static bool
+is_on_a_path(const struct ctl *ctl, const char *federation)
+{
+    struct ctl asking = *ctl;
+    asking.quiet = true;
+    json_t *answer = ctl_get(&asking, "/v1/paths", NULL);
+    bool is_found = false;
+    CTL_EACH (path, json_object_get(answer, "paths")) {
+        CTL_EACH (name, path) {
+            is_found = is_found ||
+                       (json_is_string(name) && strcmp(json_string_value(name), federation) == 0);
+        }
+    }
+    json_decref(answer);
+    return is_found;
+}
+
 /* POST the verb to /v1/NOUN/NAME/VERB of one bridge, and note the outcome in `bridge`. */
 static void
 post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, const char *noun,
@@ -90,6 +108,7 @@ post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, 
     const json_t *serves = json_object_get(answer, "serves");
     (void)json_object_set(bridge, "stored", json_object_get(answer, "stored"));
     (void)json_object_set(bridge, "not_stored", json_object_get(answer, "not_stored"));
+    (void)json_object_set(bridge, "older_hubs", json_object_get(answer, "older_hubs"));
     (void)json_object_set_new(partner_on(bridge, block), "blocked",
         json_boolean(serves == NULL ? disables(block) : json_is_false(serves)));
     json_decref(answer);
@@ -135,11 +154,13 @@ resolve_federation(const struct ctl *ctl, struct ctl_block *block)
     if (is_resolved(block)) {
         return true;
     }
-    if (found != NULL || block->may_be_absent) {
+    if (found != NULL || block->may_be_absent || (ctl->all && is_on_a_path(ctl, block->link))) {
         reason_set(&block->federation, "%s", found == NULL ? block->link : found);
     } else if (ctl->all && is_complete) {
-        (void)ctl_fail(
-            ctl, "no bridge has a link or partner '%s'; see mpregctl links --all", block->link);
+        (void)ctl_fail(ctl, "no bridge has a link or partner '%s'; see mpregctl links --all%s",
+            block->link,
+            disables(block) ? ". To block a federation that only calls through a hub, add --force"
+                            : "");
         return false;
     } else if (ctl->all) {
         ctl_warn(ctl, "nothing was changed: no bridge that answers has a link or partner '%s'",
@@ -307,6 +328,47 @@ warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
     }
 }
 
+/* What the block cannot prevent in transit on a bridge that has made it. false: nothing. */
+static bool
+describe_gap(const struct ctl_block *block, const json_t *bridge, struct reason *gap)
+{
+    const char *federation = block->federation.text;
+    const json_t *hubs = json_object_get(bridge, "older_hubs");
+    if (!ctl_flag(bridge, "shares_blocks")) {
+        reason_set(gap,
+            "has version 0.4.0, so calls to and from %s still pass it in transit through a hub; "
+            "upgrade it, or disable its links to hubs",
+            federation);
+    } else if (hubs == NULL) {
+        reason_set(gap,
+            "has version 0.5.0, so a hub with several routes may still send its calls to or "
+            "through %s; upgrade it, or disable its links to hubs",
+            federation);
+    } else if (json_array_size(hubs) > 0) {
+        reason_set(gap,
+            "is linked to a hub of version 0.5.0 or older (link %s%s); calls that are under way "
+            "when that hub changes its route may still reach %s",
+            json_string_value(json_array_get(hubs, 0)),
+            json_array_size(hubs) > 1 ? " and others" : "", federation);
+    }
+    return hubs == NULL || json_array_size(hubs) > 0;
+}
+
+/* Warn of each bridge whose block has a gap in transit, and return their names. */
+static json_t *
+report_gaps(const struct ctl *ctl, const struct ctl_block *block)
+{
+    json_t *names = json_array();
+    CTL_EACH (bridge, block->bridges) {
+        struct reason gap;
+        if (!has_error(bridge) && describe_gap(block, bridge, &gap)) {
+            ctl_warn(ctl, "%s %s", ctl_text(bridge, "bridge"), gap.text);
+            (void)json_array_append(names, json_object_get(bridge, "bridge"));
+        }
+    }
+    return names;
+}
+
 int
 ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
 {
@@ -331,6 +393,9 @@ ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
             ctl_siblings_trim(bridge);
             (void)json_array_append(siblings, bridge);
         }
+    }
+    if (ctl->all && disables(block) && is_resolved(block)) {
+        (void)json_object_set_new(output, "open_in_transit", report_gaps(ctl, block));
     }
     if (ctl->all) {
         (void)json_object_set_new(output, "shares_blocks",

@@ -81,6 +81,11 @@ report_link(const struct ctl *ctl, struct ctl_block *block)
             ctl_is(link, "blocked_by", "files") ? " by enabled: false in its file" : "", imported);
     } else if (answer != NULL && !ctl->json) {
         ctl_print_line("this bridge has no link %s", block->link);
+        if (ctl->all && block->federation.text[0] != '\0' &&
+            ctl_flag(json_array_get(block->bridges, 0), "shares_blocks")) {
+            ctl_print_line("federation %s is %s", block->federation.text,
+                strcmp(block->verb, "disable") == 0 ? "blocked, also behind hubs" : "not blocked");
+        }
     }
     json_decref(answer);
     return output;
@@ -133,6 +138,11 @@ ctl_link_change(struct ctl *ctl)
     json_t *output = NULL;
     if (block.link == NULL) {
         return ctl->exit_code;
+    }
+    block.may_be_absent =
+        command_has_option(ctl->command, "force") && ctl_option(ctl, "force") != NULL;
+    if (block.may_be_absent && !ctl->all) {
+        return options_fault(&ctl->line, "--force needs --all");
     }
     int code =
         ctl->all ? change_everywhere(ctl, &block, &output) : change_here(ctl, &block, &output);

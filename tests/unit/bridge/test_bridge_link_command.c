@@ -312,7 +312,7 @@ static void
 set_block(bool is_blocked)
 {
     is_eu_blocked = is_blocked;
-    bridge_use_block_list(rig.bridges[US].bridge, (struct block_list){ NULL, blocks_eu });
+    bridge_use_block_list(rig.bridges[US].bridge, (struct block_list){ .has = blocks_eu });
     bridge_note_blocks(rig.bridges[US].bridge);
     rig_run(&rig);
 }

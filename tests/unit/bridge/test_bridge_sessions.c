@@ -256,7 +256,7 @@ START_TEST(a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen)
 {
     struct bridge *bridge = start_accepting();
     (void)join_with_f("eu-1");
-    bridge_use_block_list(bridge, (struct block_list){ NULL, blocks_all });
+    bridge_use_block_list(bridge, (struct block_list){ .has = blocks_all });
     bridge_note_blocks(bridge);
     rig_pass(&rig, SEC_NS);
     uint32_t conn = rig_far_connect(&rig, US, "eu", "eu-2");
