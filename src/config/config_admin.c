@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/decode.h"
+#include "base/shell_quote.h"
 #include "config/config_common.h"
 #include "core/limits.h"
 
@@ -139,7 +140,8 @@ read_token(
         yaml_errors_add(errors, YAML_ERROR, place,
             "%s.token_file: '%s' does not contain a token of 16 to 512 printable characters",
             yaml_path(node).text, *file);
-        yaml_errors_hint(errors, "make one: openssl rand -hex 32 > %s", *file);
+        yaml_errors_hint(
+            errors, "make one: openssl rand -hex 32 > %s", shell_quote_path(*file).text);
         return NULL;
     }
     struct span copy = yaml_doc_copy(node->doc, span_from_text(token));

@@ -18,6 +18,7 @@
 #include "base/ascii.h"
 #include "base/hash.h"
 #include "base/map.h"
+#include "base/shell_quote.h"
 #include "core/limits.h"
 #include "core/member/peers/peer.h"
 #include "node/node.h"
@@ -201,7 +202,7 @@ config_warn_of_readers(
     if (path != NULL && stat(path, &status) == 0 && (status.st_mode & S_IRWXO) != 0) {
         YAML_WARN(errors, yaml_find(node, key), "%s.%s: everybody on this machine can read '%s'",
             yaml_path(node).text, key, path);
-        yaml_errors_hint(errors, "chmod 640 %s", path);
+        yaml_errors_hint(errors, "chmod 640 %s", shell_quote_path(path).text);
     }
 }
 

@@ -137,6 +137,13 @@ class OptionMistakes(SetupCase):
         us.start()
         await_that("the remedy", lambda: "must let TLS pass unopened" in str(us.link("eu")["session"]["remedy"]))
 
+    def test_the_advice_for_a_token_quotes_its_path(self):
+        us, = self.offline("us")
+        us.shell("mpregctl init --federation us --out 'a;b' && echo short >'a;b/token' && chmod 644 'a;b/token'")
+        said = us.shell("mpreg-bridge --check --config 'a;b/bridge.yaml'", 2)
+        for command in ("chmod 640", "openssl rand -hex 32 >"):
+            self.assertIn(f"{command} '{os.path.realpath(us.folder)}/a;b/token'", said)
+
     def test_the_advice_for_a_worker_quotes_its_path(self):
         worker = self.world.write("worker;x", "#!/bin/sh\n")
         config = self.world.write("node.yaml", f"node: {{cluster_id: us, listen: '{absent_node()}'}}\nfunctions: [{{name: f, exec: ['{worker}']}}]\n")
@@ -173,6 +180,11 @@ class RenamedFederation(SetupCase):
 
 
 class SiblingMistakes(SetupCase):
+    def test_a_bridge_of_another_federation_in_the_cluster_is_not_to_get_the_authority(self):
+        us = self.first_bridge("us").start()
+        self.first_bridge("eu", "--cluster us", seed=us.node.url).start()
+        await_that("the remedy", lambda: any("compare bridge.federation" in finding["remedy"] for finding in us.get_json("/v1/findings")["findings"]))
+
     def test_a_sibling_has_its_own_name_in_its_heading(self):
         us, = self.offline("us")
         self.assertEqual(self.second_bridge(us).read("bridge.yaml").splitlines()[0], "# Bridge us-2 of the federation us.")

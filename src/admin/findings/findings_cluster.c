@@ -2,6 +2,7 @@
 /* findings_cluster.c - findings about the members of the cluster, and about siblings. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
+#include "base/shell_quote.h"
 #include "host/link/link_remedy.h"
 
 #define MEMBER_KEY "member "
@@ -241,7 +242,10 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
     const char *error = admin_get_text(entry, "error");
     struct reason cause;
     struct reason remedy = {
-        "give it the present authority: docs/tasks/second-bridge.md#keep-them-alike; "
+        "compare bridge.federation of both bridges. If it differs, give it no authority: correct "
+        "that name, or the cluster of one bridge. "
+        "If it is the same, give it the present authority: "
+        "docs/tasks/second-bridge.md#keep-them-alike; "
         "with a company's certificates, all siblings need the same issuing authority"
     };
     if (json_object_size(json_object_get(entry, "carries")) > 0) {
@@ -252,7 +256,7 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
     }
     if (!link_remedy_is_distrust(error)) {
         reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",
-            finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, name);
+            finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, shell_quote(name).text);
     }
     reason_set(&cause, "%s cannot be asked: %s", name, error);
     const struct span carried = find_carried(admin, NULL);

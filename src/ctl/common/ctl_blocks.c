@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
 
 /* NULL: no memory. */
@@ -188,7 +189,7 @@ ctl_block_warn_unconfirmed(const struct ctl *ctl, const struct ctl_block *block)
     ctl_warn(ctl,
         "no bridge has confirmed a block, so %s may still be served; if this bridge is down, run "
         "mpregctl link disable %s --all on a sibling%s",
-        shared_name(block), shared_name(block),
+        shared_name(block), shell_quote(shared_name(block)).text,
         is_resolved(block) ? ""
                            : ", with the partner's federation if its link has another name there");
 }
