@@ -15,6 +15,7 @@ from case import SharedTest
 from servers import Server, ServerFederations
 from world import await_that, free_port
 
+AT_STAKE = "after a restart it would not find its cluster"
 RULES = """\
 export:
   rules: [{id: jobs, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept}]
@@ -90,6 +91,9 @@ class TwoServers(ServerFederations):
     def findings(self, bridge):
         return {finding["id"]: finding for finding in bridge.get_json("/v1/findings?fresh=1")["findings"]}
 
+    def doctor(self, bridge):
+        return " ".join(self.ctl("doctor", "--config", bridge.config_file).stdout.split())
+
     def await_finding(self, bridge, name):
         return await_that(f"the finding {name}", lambda: self.findings(bridge).get(name))
 
@@ -149,8 +153,8 @@ class RetiredSeedTest(unittest.TestCase):
             world.eu_bridge.start()
             world.eu_bridge.await_dialed(world.second)
         await_that("a call crosses", lambda: world.us.call("eu.where") == "second")
-        self.assertIn("docs/tasks/seeds.md", world.ctl("doctor", "--config", world.eu_bridge.config_file).stdout)
-        self.assertNotIn("seeds-lost", world.findings(world.eu_bridge))
+        self.assertIn("docs/tasks/seeds.md", world.doctor(world.eu_bridge))
+        self.assertNotIn(AT_STAKE, world.doctor(world.eu_bridge))
 
     def test_a_bridge_with_none_of_its_former_seeds_remembers_nobody(self):
         world = self.retire_seed(WithState)
@@ -163,11 +167,10 @@ class RetiredSeedTest(unittest.TestCase):
 
     def test_without_state_doctor_says_what_a_restart_would_cost_until_the_seed_is_replaced(self):
         world = self.retire_seed(TwoServers)
-        world.await_finding(world.eu_bridge, "seeds-lost")
-        self.assertIn("after a restart it would not find its cluster", world.ctl("doctor", "--config", world.eu_bridge.config_file).stdout)
+        self.assertIn(AT_STAKE, world.doctor(world.eu_bridge))
         world.edit_eu(lambda text: text.replace(world.first.url, world.second.url))
         world.ctl_ok("--admin", world.eu_bridge.admin_url, "--token-file", world.token_file, "reload")
-        await_that("the finding ends", lambda: "seeds-lost" not in world.findings(world.eu_bridge))
+        self.assertNotIn(AT_STAKE, world.doctor(world.eu_bridge))
         self.assertEqual(world.us.call("eu.where"), "second")
 
 
@@ -190,7 +193,7 @@ class FindingsTest(SharedTest):
             self.assertNotIn("joined-directly", self.world.findings(bridge))
             member.send(mpreg.gossip(url, "eu", nodes=[mpreg.describe_node("ws://127.0.0.1:2", "us")]))
             self.assertEqual(self.world.await_finding(bridge, "joined-directly")["severity"], "warning")
-            self.assertRegex(" ".join(self.world.ctl("doctor", "--config", bridge.config_file).stdout.split()),
+            self.assertRegex(self.world.doctor(bridge),
                              r"also joined directly with the cluster us \(ws://127.0.0.1:2\).* ignores the policy and the blocks of link us")
 
     def test_a_server_that_cannot_be_dialed_is_named_with_each_address_that_was_tried(self):

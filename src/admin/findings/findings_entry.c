@@ -2,7 +2,6 @@
 /* findings_entry.c - findings about the ways into the cluster: seeds, the addresses of members, and MPREG's own federation. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
-#include "admin/state/admin_state_parts.h"
 #include "core/wire/node_url.h"
 #include "host/link/link_remedy.h"
 
@@ -108,13 +107,6 @@ check_seeds(struct admin_bridge *admin)
             error.text);
         findings_report(admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url,
                                    .cause = cause.text, .remedy = remedy.text });
-    }
-    bool remembers = admin->state != NULL && admin->state->disk != NULL;
-    if (!remembers && member_has_provider(member) && member_has_lost_all_seeds(member)) {
-        findings_report(admin,
-            &(struct finding){ .kind = FINDING_SEEDS_LOST,
-                .cause = "no seed answers, and without state_dir the bridge remembers no member: "
-                         "after a restart it would not find its cluster" });
     }
 }
 

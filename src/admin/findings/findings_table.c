@@ -55,8 +55,6 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
         REMEDY("cut the direct path: docs/tasks/migration.md") },
     [FINDING_OTHER_CLUSTER] = { "other-cluster", "ports", FINDING_NOTE, DIRECT_PATH,
         REMEDY("to put that path under a policy too: docs/tasks/migration.md") },
-    [FINDING_SEEDS_LOST] = { "seeds-lost", "ports", FINDING_WARNING, NOT_READY,
-        REMEDY("replace the seeds, or set state_dir: docs/tasks/seeds.md"), .shown_after_s = 3 },
     [FINDING_BRIDGE_CLONED] = { "bridge-cloned", "alerts", FINDING_WARNING, "siblings-differ",
         REMEDY("stop the copy, and set it up with mpregctl backup --sibling NAME"),
         ALERT("clone", "error", 0) },

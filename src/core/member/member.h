@@ -489,9 +489,6 @@ struct member_seed {
 bool member_next_missing_seed(
     const struct member *member, size_t *cursor, struct member_seed *seed);
 
-/* Whether there are seeds, and the last dial of each has failed. */
-bool member_has_lost_all_seeds(const struct member *member);
-
 /* A server or node, and an address where it answers. */
 struct member_known {
     struct span node_id;

@@ -80,8 +80,8 @@ doctor_find_running(struct doctor *doctor)
 
 /* ---- The own cluster ---- */
 
-/* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. */
-static void
+/* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. false: nobody answers. */
+static bool
 look_at_seed(struct doctor *doctor, const struct value_url *seed)
 {
     struct ctl_ask ask;
@@ -90,7 +90,8 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     enum ctl_ask_result result = ctl_ask(&ask);
     json_t *map = result == CTL_ASK_VALUE ? admin_parse(ask.value) : NULL;
     const char *cluster_id = ctl_text(map, "cluster_id");
-    if (result != CTL_ASK_VALUE && result != CTL_ASK_FAILURE) {
+    bool answers = result == CTL_ASK_VALUE || result == CTL_ASK_FAILURE;
+    if (!answers) {
         const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
         doctor_find(doctor, DOCTOR_WARNING,
             "start that node, or correct `cluster.seeds` and `cluster.tls`: docs/tasks/seeds.md",
@@ -106,6 +107,7 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     }
     json_decref(map);
     ctl_ask_destroy(&ask);
+    return answers;
 }
 
 static void
@@ -117,14 +119,25 @@ look_at_seeds(struct doctor *doctor)
             "name some nodes under `cluster.seeds`, unless all nodes have this bridge as a seed",
             "the bridge connects to no node of its cluster");
     }
+    bool has_way_in = cluster->seed_count == 0 || doctor->config->state_dir != NULL;
     for (size_t i = 0; i < cluster->seed_count; i++) {
         bool has_finding = false;
         CTL_EACH (missing, ctl_at(doctor->status, "cluster.missing_seeds")) {
             has_finding = has_finding || ctl_is(missing, "url", cluster->seeds[i].text);
         }
         if (!has_finding) {
-            look_at_seed(doctor, &cluster->seeds[i]);
+            has_way_in |= look_at_seed(doctor, &cluster->seeds[i]);
         }
+    }
+    bool is_connected = false;
+    CTL_EACH (node, ctl_at(doctor->status, "cluster.nodes")) {
+        is_connected = is_connected || ctl_is(node, "state", "up");
+    }
+    if (is_connected && !has_way_in) {
+        doctor_find(doctor, DOCTOR_WARNING,
+            "replace the seeds, or set state_dir: docs/tasks/seeds.md",
+            "no seed answers, and without state_dir the bridge remembers no member: after a "
+            "restart it would not find its cluster");
     }
 }
 

@@ -40,14 +40,30 @@ addresses_set(struct addresses *addresses, const struct address_candidate *candi
     *addresses = next;
 }
 
-/* A shared address is a poor substitute, so an address that once led to the member gets another try. */
 static void
-revive_lapsed(struct addresses *addresses)
+revive(struct addresses *addresses, bool needs_earlier_answer)
 {
     for (uint32_t i = 0; i < addresses->count; i++) {
-        if (addresses->items[i].state == ADDRESS_LAPSED) {
-            addresses->items[i].state = ADDRESS_UNTRIED;
+        struct address *address = &addresses->items[i];
+        if (address->state == ADDRESS_FAILED && !address->is_shared &&
+            (address->has_answered || !needs_earlier_answer)) {
+            address->state = ADDRESS_UNTRIED;
         }
+    }
+}
+
+void
+addresses_revive(struct addresses *addresses)
+{
+    revive(addresses, false);
+}
+
+void
+addresses_make_exclusive(struct addresses *addresses, struct span url)
+{
+    uint32_t index = index_of(addresses, url);
+    if (index < addresses->count) {
+        addresses->items[index].is_shared = false;
     }
 }
 
@@ -70,14 +86,15 @@ addresses_note(
     case ADDRESS_REACHED_OTHER:
         address->is_shared = true;
         address->state = ADDRESS_UNTRIED;
-        revive_lapsed(addresses);
+        /* A shared address is a poor substitute for one that once led to the member. */
+        revive(addresses, true);
         break;
     case ADDRESS_REACHED_STRANGER:
         address->is_shared = true;
         address->state = ADDRESS_FAILED;
         break;
     case ADDRESS_REACHED_NOBODY:
-        address->state = address->state == ADDRESS_ANSWERED ? ADDRESS_LAPSED : ADDRESS_FAILED;
+        address->state = ADDRESS_FAILED;
         break;
     }
 }
@@ -86,7 +103,7 @@ addresses_note(
 static uint32_t
 rank_of(const struct address *address)
 {
-    if (address_has_failed(address)) {
+    if (address->state == ADDRESS_FAILED) {
         return 3;
     }
     if (address->is_shared) {
@@ -162,7 +179,8 @@ addresses_end_round(struct addresses *addresses)
 uint64_t
 addresses_dial_timeout_ns(const struct addresses *addresses, const struct address *address)
 {
-    return address->state == ADDRESS_UNTRIED && !address->is_shared && addresses->count > 1
+    return address->state == ADDRESS_UNTRIED && !address->has_answered && !address->is_shared &&
+                   addresses->count > 1
                ? FIRST_TRY_TIMEOUT_NS
                : MEMBER_DIAL_TIMEOUT_NS;
 }

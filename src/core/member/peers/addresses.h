@@ -2,9 +2,11 @@
 /*
  * addresses.h - the candidate addresses of one member, and which of them to dial next. Only addresses.c writes this state.
  *
- *     UNTRIED --- the member answers ---> ANSWERED --- a dial fails ---> LAPSED --- a dial fails ---> FAILED
- *        \------- a dial fails ------------------------------------------------------------------------/
- *     LAPSED ---- a shared address leads to another member ---> UNTRIED
+ *     any ------ the member answers ----------------------------------------> ANSWERED
+ *     any ------ nobody answers, or another cluster ------------------------> FAILED
+ *     any ------ another member answers ------------------------------------> UNTRIED, and shared
+ *     FAILED --- another member answers elsewhere, if it has ever answered --> UNTRIED
+ *     FAILED --- addresses_revive() ----------------------------------------> UNTRIED
  *
  * The order is: an exclusive address that has answered, an untried one, a shared one, and then those that have failed, in turn.
  */
@@ -19,7 +21,6 @@
 enum address_state {
     ADDRESS_UNTRIED = 0,
     ADDRESS_ANSWERED,
-    ADDRESS_LAPSED,
     ADDRESS_FAILED,
 };
 
@@ -62,6 +63,12 @@ const struct address *addresses_find(const struct addresses *addresses, struct s
 void addresses_note(
     struct addresses *addresses, struct span url, enum address_result result, struct span error);
 
+/* The member has answered at its own id, so whoever else answered there earlier has gone. */
+void addresses_make_exclusive(struct addresses *addresses, struct span url);
+
+/* Shared addresses have led nowhere for long: give each failed exclusive one another try. */
+void addresses_revive(struct addresses *addresses);
+
 /* NULL: the list is empty. */
 const struct address *addresses_best(const struct addresses *addresses);
 
@@ -73,14 +80,8 @@ const struct address *addresses_next(const struct addresses *addresses, bool all
 bool addresses_round_is_over(const struct addresses *addresses, bool allows_shared);
 void addresses_end_round(struct addresses *addresses);
 
-/* An untried address gets little time if there are others, since a firewall may drop its packets. */
+/* An address that has never answered gets little time if there are others, since a firewall may drop its packets. */
 uint64_t addresses_dial_timeout_ns(
     const struct addresses *addresses, const struct address *address);
-
-static inline bool
-address_has_failed(const struct address *address)
-{
-    return address->state == ADDRESS_LAPSED || address->state == ADDRESS_FAILED;
-}
 
 #endif

@@ -355,6 +355,9 @@ member_dial_succeed(struct member *member, struct roster_node *node, const struc
     end_at_member(member, peer->dial_ticket, url, node);
     member_update_addresses(member, node, url);
     addresses_note(&node->addresses, url, ADDRESS_REACHED_MEMBER, SPAN_NONE);
+    if (span_equal(url, peer_text_span(&node->url))) {
+        addresses_make_exclusive(&node->addresses, url);
+    }
 }
 
 /* The events of a member. */

@@ -152,17 +152,6 @@ member_next_missing_seed(const struct member *member, size_t *cursor, struct mem
 }
 
 bool
-member_has_lost_all_seeds(const struct member *member)
-{
-    LIST_EACH (const struct seed, seed, &member->seeds, link) {
-        if (seed->dialer.failures == 0 || seed->survey != SEED_SURVEY_NONE) {
-            return false;
-        }
-    }
-    return !list_empty(&member->seeds);
-}
-
-bool
 member_runs_exactly(const struct member *member, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);

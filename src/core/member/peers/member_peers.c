@@ -497,6 +497,11 @@ member_closed(struct member *member, const struct event *event)
     struct roster_node *node =
         peer->url.size == 0 ? NULL : roster_find(&member->roster, peer_text_span(&peer->url));
     bool node_stays = node != NULL && !peer->dialed && node->dialed.v != 0;
+    if (node != NULL && peer->dialed && peer->serial && !conn_equal(node->dialed, peer->conn) &&
+        peer_is_up(member_peer(member, node->dialed))) {
+        /* A server lists us as disconnected when our second connection closes, until our next STATUS. */
+        member_send_status(member, node->dialed);
+    }
     if (node != NULL) {
         lose_node(member, node, peer, event);
     }

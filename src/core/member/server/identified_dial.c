@@ -16,6 +16,7 @@ struct identified_dial {
     struct peer_text url;
     struct peer_text network_address;
     uint32_t try_count;
+    uint32_t failure_count; /* of tries that have reached no member */
 };
 
 static struct identified_dial *
@@ -101,9 +102,12 @@ fail(struct member *member, struct identified_dial *dial, enum address_result re
     struct roster_node *node = roster_find(&member->roster, peer_text_span(&dial->server_id));
     if (node != NULL && node->dialed.v != 0 && !member->leaving) {
         addresses_note(&node->addresses, peer_text_span(&dial->url), result, error);
-        if (dial->try_count < IDENTIFIED_DIAL_TRIES_MAX &&
-            !address_has_failed(addresses_best(&node->addresses)) &&
-            try_best_address(member, dial, node)) {
+        dial->failure_count += result != ADDRESS_REACHED_OTHER;
+        if (dial->try_count == IDENTIFIED_DIAL_TRIES_MAX) {
+            addresses_revive(&node->addresses);
+        } else if (dial->failure_count < node->addresses.count &&
+                   addresses_best(&node->addresses)->state != ADDRESS_FAILED &&
+                   try_best_address(member, dial, node)) {
             return;
         }
     }
@@ -175,6 +179,8 @@ check_guarded(struct member *member, struct identified_dial *dial, const struct 
     if (is_taken || (node != NULL && node->status.known && !node->status.is_server)) {
         outcome->other_server = arena_copy(member->actions->arena, server->node_id);
         reject(member, dial, ADDRESS_REACHED_OTHER, server, outcome);
+    } else if (server == NULL && seeds_find(&member->seeds, peer_text_span(&dial->url)) != NULL) {
+        reject(member, dial, ADDRESS_REACHED_NOBODY, server, outcome);
     } else {
         succeed(member, dial, outcome);
     }

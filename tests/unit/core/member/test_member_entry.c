@@ -132,7 +132,6 @@ START_TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
         rig_run(&rig, MEMBER_DIAL_SEED_CAP_NS);
         ck_assert_ptr_nonnull(rig_dial(&rig, FIRST));
     }
-    ck_assert(member_has_lost_all_seeds(rig.member));
 }
 END_TEST
 
@@ -143,7 +142,6 @@ START_TEST(a_seed_by_another_name_rests_while_its_member_has_our_connection)
     (void)greet(rig_accept(&rig), FIRST);
     rig_run(&rig, 3 * SEC_NS);
     ck_assert_ptr_null(rig_dial(&rig, BALANCER));
-    ck_assert(!member_has_lost_all_seeds(rig.member));
     rig_end(&rig, dialed);
     (void)rig_await_dial(&rig, BALANCER);
 }
@@ -220,7 +218,47 @@ START_TEST(a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while)
         (void)reach(BALANCER, SECOND);
     }
     ck_assert_ptr_null(rig_dial(&rig, BALANCER));
-    ck_assert(carries_publication(reach(BALANCER, FIRST)));
+    ck_assert(carries_publication(reach(FIRST, FIRST)));
+}
+END_TEST
+
+/* The seed is a name of the first server, and so a candidate for the second. */
+START_TEST(a_server_is_dialed_at_its_own_address_again_after_a_stall)
+{
+    start(BALANCER);
+    describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
+    (void)meet(SECOND, SECOND);
+    publish(SECOND);
+    for (uint32_t i = 0; i < 4; i++) {
+        rig_refuse(&rig, SECOND);
+        (void)reach(BALANCER, FIRST);
+    }
+    ck_assert(carries_publication(reach(SECOND, SECOND)));
+}
+END_TEST
+
+START_TEST(a_seed_gets_no_status_while_its_server_withholds_its_id)
+{
+    start(BALANCER);
+    describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
+    rig_refuse(&rig, SECOND);
+    struct conn_id conn = rig_open(&rig, BALANCER);
+    rig_hear(&rig, conn, "{\"r\":null,\"error\":{\"code\":429},\"u\":\"u\"}");
+    ck_assert(rig_conn(&rig, conn)->closing);
+    ck_assert_uint_eq(rig_count(&rig, conn, "STATUS"), 0);
+}
+END_TEST
+
+START_TEST(a_server_whose_address_a_stranger_had_is_stored_again)
+{
+    start(FIRST);
+    rig_end(&rig, meet(FIRST, FIRST));
+    struct conn_id stranger = rig_open(&rig, FIRST);
+    rig_status(&rig, stranger, FIRST, "strangers", "s");
+    rig_end(&rig, stranger);
+    ck_assert_uint_eq(count_known(), 0);
+    (void)meet(FIRST, FIRST);
+    ck_assert_uint_eq(count_known(), 1);
 }
 END_TEST
 
@@ -300,7 +338,9 @@ START_TEST(of_two_young_connections_to_a_server_the_newer_stays)
     (void)greet(newer, FIRST);
     ck_assert(rig_conn(&rig, older)->closing == (_i == 0));
     ck_assert(rig_conn(&rig, newer)->closing == (_i == 1));
+    rig_forget(&rig);
     rig_end(&rig, _i == 0 ? older : newer);
+    ck_assert_uint_eq(rig_count(&rig, _i == 0 ? newer : older, "STATUS"), 1);
     ck_assert(member_connected(rig.member, SPAN(FIRST)));
 }
 END_TEST
@@ -437,6 +477,9 @@ main(void)
     tcase_add_test(claims, a_connection_whose_query_has_no_answer_is_closed_and_stays_unused);
     tcase_add_test(
         claims, a_server_behind_the_balancer_is_found_without_a_second_status_to_another);
+    tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
+    tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
+    tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
     tcase_add_test(claims, a_dead_server_is_not_looked_for_at_the_balancer);
     tcase_add_loop_test(claims, of_two_young_connections_to_a_server_the_newer_stays, 0, 2);
     tcase_add_loop_test(
