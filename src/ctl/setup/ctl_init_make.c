@@ -23,7 +23,7 @@
 #include "host/tls/tls_issue.h"
 #include "host/tls/tls_verdict.h"
 
-#define TEXT_SIZE_MAX ((size_t)4 * 1024 * 1024)
+#define TEXT_SIZE_MAX ((size_t)32 * 1024 * 1024)
 
 /* Each name in such a folder fits a path. */
 #define FOLDER_SIZE_MAX 1000
