@@ -26,7 +26,9 @@ tear_down(void)
 static struct ctl_init
 sample(void)
 {
-    return (struct ctl_init){ .own = "us", .far = "eu", .bridge = "us-1", .cluster = "us" };
+    return (struct ctl_init){
+        .own = "us", .far = "eu", .bridge = "us-1", .cluster = "us", .ports = { 9100, 9443, 9180 }
+    };
 }
 
 static const char *
@@ -61,7 +63,7 @@ END_TEST
 START_TEST(with_it_the_far_bridge_is_dialed)
 {
     struct ctl_init init = sample();
-    init.connect = "eu.example:9443";
+    init.connect = (struct ctl_init_list){ { "eu.example:9443" }, 1 };
     const char *text = text_of(&init, CTL_INIT_CONFIG);
     expect(text, "connect: ['eu.example:9443']");
     ck_assert_ptr_null(strstr(text, "link_listen"));
