@@ -584,7 +584,9 @@ class TwoRoutesCase(HostsCase):
 
     def assert_zz_is_avoided(self):
         await_that("a call succeeds", lambda: "3\n" == self.us.shell("mpregctl call far.math.add 1 2 || true"))
-        self.assertEqual(self.count_calls_at_zz(30), 0)
+        before = len(self.world.executed(self.zz.node))
+        self.assertEqual([self.us.node.call("far.math.add", 1, 2) for _ in range(30)], [3] * 30)
+        self.assertEqual(len(self.world.executed(self.zz.node)), before)
 
 
 class TwoRoutes(TwoRoutesCase):
@@ -596,6 +598,29 @@ class TwoRoutes(TwoRoutesCase):
         self.assert_zz_is_avoided()
         self.assertIn("federation zz is not blocked", self.us.ctl("link enable zz --all"))
         self.await_spread()
+
+
+class PacedPartner(HostsCase):
+    def test_a_block_does_not_keep_calls_from_a_partner_that_turns_to_transit(self):
+        us, hub, ap = (self.first_bridge(name) for name in ("us", "hb", "ap"))
+        hub.append("bridge.yaml", "advertisement_interval: 5m\n")
+        for host in us, hub, ap:
+            host.start()
+        self.pair(hub, ap, "--import 'math.*'", "--export 'math.*'")
+        self.pair(hub, us, "", "--import 'math.*' --prefix far.")
+        self.world.write("hb-1/peers/us.d/policy.yaml", json.dumps({"policy": "us", "links": ["us"], "export": {"rules": [
+            {"id": "transit", "match": {"function": "math.*"}, "transit": True, "action": "accept"},
+            {"id": "own", "match": {"function": "math.*"}, "action": "accept"}]}}))
+        hub.ctl("reload")
+        us.node.await_knows("far.math.add")
+        us.ctl("link disable qq --all --force")
+        hub.node.stop()
+
+        def runs_at_ap():
+            with contextlib.suppress(mpreg.CallError):
+                us.node.call("far.math.add", 1, 2)
+            return self.world.executed(ap.node)
+        await_that("a call runs at ap", runs_at_ap)
 
 
 class AcceptingSibling(BlocksCase):

@@ -34,7 +34,8 @@ explain_closed(const struct bridge *bridge, const struct call *call, const struc
         code = CALL_NOT_FOUND;
         text = hop->exported == NULL ? "the function was withdrawn"
                : path_limits_exclude_export(bridge, &call->request->message, hop->exported)
-                   ? "its route has changed to one that the caller's blocks or policy exclude"
+                   ? "its route has changed, and the caller's blocks and policy have not accepted "
+                     "the new one"
                    : "no node serves it right now";
     } else if (bridge->stopping) {
         code = CALL_DRAINING;
@@ -122,6 +123,9 @@ dispatch_call(struct bridge *bridge, struct call *call)
 {
     struct call_error error;
     struct hop hop = dispatch_choose(bridge, call);
+    if (hop.exported != NULL && call->request->message.via.count > 0) {
+        path_limits_update_caller(bridge, call, hop.exported);
+    }
     bool taken = dispatch_to(bridge, call, &hop, &error) ||
                  outbound_return(bridge, call, SESSION_NONE) ||
                  dispatch_return_to_hub(bridge, call, &hop);

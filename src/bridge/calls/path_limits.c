@@ -102,3 +102,13 @@ path_limits_exclude_export(
     return import == NULL ? !path_limits_allow_nodes(bridge, message)
                           : !path_limits_allow_import(bridge, message, import);
 }
+
+void
+path_limits_update_caller(
+    struct bridge *bridge, const struct call *call, const struct rib_export *exported)
+{
+    if (path_limits_exclude_export(bridge, &call->request->message, exported) &&
+        rib_announce_at_once(bridge->rib, call->in.session, exported)) {
+        work_scheduler_mark_by(bridge, bridge_session(bridge, call->in.session), bridge->now.mono);
+    }
+}

@@ -24,6 +24,13 @@ bool path_limits_allow_path(
 bool path_limits_exclude_export(const struct bridge *bridge, const struct link_call *message,
     const struct rib_export *exported);
 
+/*
+ * A call keeps to a route that its export has left. Announce the new route at once, since all calls of that session fail or wait until
+ * its bridge has judged it.
+ */
+void path_limits_update_caller(
+    struct bridge *bridge, const struct call *call, const struct rib_export *exported);
+
 static inline bool
 path_limits_allow_import(
     const struct bridge *bridge, const struct link_call *message, const struct rib_import *import)

@@ -588,6 +588,9 @@ const struct rib_export *rib_export_named(
 /* Some link may have it. */
 bool rib_is_exported(const struct rib *rib, const struct function_endpoint *endpoint);
 
+/* End the wait of a change that advertisement_interval delays for this session. false: none waits. */
+bool rib_announce_at_once(struct rib *rib, uint32_t session, const struct rib_export *exported);
+
 /* The import that an export passes on; NULL: it is of our own cluster. */
 const struct rib_import *rib_export_import(const struct rib_export *exported);
 

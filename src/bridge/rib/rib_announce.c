@@ -136,6 +136,18 @@ rib_announce_change(struct rib *rib, struct rib_export *exported)
     }
 }
 
+bool
+rib_announce_at_once(struct rib *rib, uint32_t session, const struct rib_export *exported)
+{
+    struct rib_announcement *record = find_record(exported, session);
+    if (record == NULL || record->due.place == 0 || rib_export_withdrawn(exported)) {
+        return false;
+    }
+    dequeue(rib, record);
+    list_push(&announcing_of(rib, session)->changes, &record->change);
+    return true;
+}
+
 void
 rib_announce_withdrawal(struct rib *rib, struct rib_export *exported)
 {

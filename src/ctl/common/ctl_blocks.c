@@ -216,7 +216,7 @@ ctl_block_apply(const struct ctl *ctl, struct ctl_block *block)
         ctl_warn(ctl,
             "%s is blocked on this bridge, but its siblings were not asked and may still serve it; "
             "run mpregctl link disable %s --all, on a sibling if this bridge is down",
-            block->federation.text, block->federation.text);
+            block->federation.text, shell_quote(block->federation.text).text);
     } else if (ctl->all && disables(block) &&
                (block->bridges == NULL || has_error(json_array_get(block->bridges, 0)))) {
         ctl_block_warn_unconfirmed(ctl, block);
