@@ -317,6 +317,11 @@ class Blocks(BlocksCase):
         self.assertFalse(has_served(second, "ap"))
         self.assertTrue(has_served(second, "eu"))
 
+    def test_the_end_of_a_block_is_reported_for_a_sibling_without_a_link(self):
+        self.start_second()
+        self.us.ctl("link disable zz --all --force")
+        self.assertIn("sibling us-2 does not block zz any more", self.us.ctl("link enable zz --all"))
+
     def test_a_removed_partner_stays_blocked_when_it_is_added_again(self):
         self.us.ctl("peer remove eu --all")
         self.eu.ctl("peer remove us")
@@ -516,6 +521,50 @@ class Blocks(BlocksCase):
             self.assertNotIn("blocks.unconfirmed", self.us.text())
 
 
+class BlocksWithoutEffect(HostsCase):
+    def setUp(self):
+        super().setUp()
+        self.us = self.first_bridge("us").start()
+        self.eu_node = self.world.node("eu-node", "eu", free_port(), [], [("gate.pass", "")]).start()
+        self.pair(self.first_bridge("eu", seed=self.eu_node.url).start(), self.us, "--export 'gate.*'", "--import 'gate.*'")
+
+    def test_a_name_that_would_block_nothing_is_refused(self):
+        self.assertIn("'EU' differs from 'eu' only in case", self.us.ctl("link disable EU --all --force", 1))
+        self.assertIn("own federation", self.us.ctl("link disable us --all --force", 1))
+        self.assertEqual(blocked_partners(self.us), set())
+
+    def test_a_block_that_no_bridge_stores_has_a_warning(self):
+        self.assertNotIn("warning", self.us.ctl("link disable eu --all"))
+        self.us.kill()
+        self.world.write("us-1/bridge.yaml", self.us.read("bridge.yaml").replace("state_dir: state", ""))
+        self.assertIn("no bridge that answers has a state_dir, so the block of eu ends", self.us.start().ctl("link disable eu --all"))
+
+    def test_a_removal_that_ends_the_block_of_a_file_has_a_warning(self):
+        self.us.append("peers/eu.yaml", "enabled: false\n")
+        self.us.ctl("reload")
+        self.assertRegex(self.us.ctl("peer remove eu"), "warning: the block of eu by enabled: false ends .* mpregctl peer remove eu --all")
+        self.assertNotIn("warning", self.us.ctl("peer remove eu --all"))
+        self.assertEqual(blocked_partners(self.us), {"eu"})
+
+    def test_a_removal_that_keeps_the_block_has_no_warning(self):
+        self.us.append("peers/eu.yaml", "enabled: false\n")
+        self.us.ctl("link disable eu --all")
+        self.assertNotIn("warning", self.us.ctl("peer remove eu"))
+
+    def test_a_stopping_bridge_refuses_a_block_and_does_not_blame_its_partner(self):
+        self.us.node.await_knows("gate.pass")
+        self.addCleanup(self.world.open_gate, "gate")
+        with self.us.node.client() as client:
+            client.begin_call("gate.pass", self.world.path("gate"), "")
+            await_that("the call runs", lambda: self.world.executed(self.eu_node))
+            self.us.popen.terminate()
+            self.us.await_link("eu", "draining")
+            remedy, = (finding["remedy"] for finding in self.us.get_json("/v1/findings?fresh=1")["findings"] if finding["id"] == "link-down")
+            self.assertIn("this bridge is stopping", remedy)
+            self.assertIn("the bridge is stopping; repeat the command on a sibling", self.us.ctl("link disable eu --all", 1))
+            self.assertEqual(blocked_partners(self.us), set())
+
+
 class ThroughHub(HostsCase):
     def test_a_blocked_partner_does_not_return_through_a_hub(self):
         us, eu, ap = (self.first_bridge(name).start() for name in ("us", "eu", "ap"))
@@ -547,6 +596,7 @@ class ThroughHub(HostsCase):
             self.pair(hub, host, f"--transit {far} --import '**' --prefix {host.name[:2]}.", f"--export 'math.*' --import '{far}.**'")
         us.node.await_knows("eu.math.add")
         eu.node.await_knows("us.math.add")
+        self.assertIn("'Eu' differs from 'eu' only in case", us.ctl("link disable Eu --all --force", 1))
         said = us.ctl("link disable eu --all")
         self.assertIn("federation eu is blocked, also behind hubs", said)
         self.assertNotIn("warning", said)
@@ -592,9 +642,10 @@ class TwoRoutesCase(HostsCase):
 class TwoRoutes(TwoRoutesCase):
     def test_a_hub_avoids_a_federation_that_its_caller_has_blocked(self):
         self.await_spread()
-        self.assertIn("add --force", self.us.ctl("link disable typo --all", 1))
+        self.assertIn("which a hub does not announce, add --force", self.us.ctl("link disable typo --all", 1))
         self.assertIn("--force needs --all", self.us.ctl("link disable zz --force", 64))
         self.assertEqual(self.us.json("link disable zz --all --force")["open_in_transit"], [])
+        self.assertEqual(self.us.get_json("/v1/status")["block_gaps"], [])
         self.assert_zz_is_avoided()
         self.assertIn("federation zz is not blocked", self.us.ctl("link enable zz --all"))
         self.await_spread()

@@ -221,23 +221,6 @@ remove_block(struct admin_bridge *admin, const struct admin_call *call, const ch
            admin_reply_error(call->response, 500, "no memory to end the block");
 }
 
-/* The links to hubs whose bridges cannot be told to avoid `federation`. NULL: no memory. */
-static json_t *
-list_older_hubs(const struct admin_bridge *admin, const char *federation)
-{
-    json_t *hubs = json_array();
-    for (uint32_t i = 0; hubs != NULL && admin_bridge_seek_link(admin, &i); i++) {
-        const struct bridge_link_stats link = bridge_link_stats(admin->bridge, i);
-        if (link.ignores_path_limits && !span_is(link.federation, federation) &&
-            admin_bridge_is_hub(admin, link.federation) &&
-            json_array_append_new(hubs, admin_text(link.name)) != 0) {
-            json_decref(hubs);
-            hubs = NULL;
-        }
-    }
-    return hubs;
-}
-
 /* The engine makes the change in its next step, so the links still have their former state. */
 static json_t *
 describe_change(const struct admin_bridge *admin, const char *federation, enum link_verb verb)
@@ -257,9 +240,10 @@ describe_change(const struct admin_bridge *admin, const char *federation, enum l
             links = NULL;
         }
     }
-    return json_pack("{s:s,s:s,s:o,s:s?,s:b,s:o}", "federation", federation, "verb",
+    return json_pack("{s:s,s:s,s:o,s:s?,s:b,s:o,s:o}", "federation", federation, "verb",
         link_verb_name(verb), "links", links, "state_before", state_before, "serves", serves,
-        "older_hubs", list_older_hubs(admin, federation));
+        "older_hubs", admin_blocks_list_older_hubs(admin), "non_hubs",
+        admin_blocks_list_non_hubs(admin));
 }
 
 void
@@ -277,6 +261,10 @@ admin_blocks_change(void *self, const struct admin_call *call)
     } else if (!span_is(name, federation.text) ||
                config_check_federation(federation.text) != NULL) {
         admin_reply_error(call->response, 400, "this is not the name of a federation");
+    } else if (bridge_is_stopping(admin->bridge) && call->request->via == NULL) {
+        /* A block ends the calls that keep the process alive, so the answer could not be completed. */
+        admin_reply_error(call->response, 409,
+            "the bridge is stopping; repeat the command on a sibling, or after the next start");
     } else if (verb == LINK_VERB_ENABLE ? remove_block(admin, call, federation.text)
                                         : add_block(admin, call, federation.text)) {
         bridge_note_blocks(admin->bridge);

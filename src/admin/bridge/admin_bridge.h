@@ -137,8 +137,8 @@ void admin_bridge_note_history(struct admin_bridge *admin, struct instant now);
  */
 size_t admin_bridge_list_paths(
     const struct admin_bridge *admin, struct mem *mem, struct text_list *paths, size_t path_max);
-/* Whether this neighbour announces a route of another federation. */
-bool admin_bridge_is_hub(const struct admin_bridge *admin, struct span federation);
+/* The set of neighbours that announce a route of another federation. */
+json_t *admin_bridge_list_hubs(const struct admin_bridge *admin);
 
 /* admin_bridge_monitor.c: after the bridge is there. */
 void admin_bridge_begin_monitor(struct admin_bridge *admin);

@@ -40,9 +40,10 @@ admin_bridge_list_paths(
     return count;
 }
 
-bool
-admin_bridge_is_hub(const struct admin_bridge *admin, struct span federation)
+json_t *
+admin_bridge_list_hubs(const struct admin_bridge *admin)
 {
+    json_t *hubs = json_object();
     const struct rib *rib = bridge_rib(admin->bridge);
     const struct advertisement *attributes;
     size_t cursor = 0;
@@ -50,11 +51,12 @@ admin_bridge_is_hub(const struct admin_bridge *admin, struct span federation)
          seen < ATTRIBUTES_SEEN_MAX && (attributes = rib_each_attributes(rib, &cursor)) != NULL;
          seen++) {
         const struct text_list *path = &attributes->path;
-        if (path->count > 1 && span_equal(path->items[path->count - 1], federation)) {
-            return true;
+        if (path->count > 1) {
+            const struct span last = path->items[path->count - 1];
+            (void)json_object_setn_new(hubs, (const char *)last.data, last.size, json_true());
         }
     }
-    return false;
+    return hubs;
 }
 
 void

@@ -47,6 +47,7 @@ set_fault(json_t *entry, const char *fault)
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
     (void)json_object_del(entry, "carries");
+    (void)json_object_del(entry, "older_hubs");
     (void)json_object_set_new(entry, "error", admin_string(fault));
 }
 
@@ -286,7 +287,7 @@ begin_round(struct admin_bridge *admin, struct instant now)
     }
 }
 
-/* For a member that the answer of 0.4.0 lacks. */
+/* For a member that the answer of an older version lacks. */
 static void
 copy_optional(json_t *entry, const json_t *answer, const char *key)
 {
@@ -310,6 +311,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         (void)json_object_del(sibling->entry, "error");
         copy_optional(sibling->entry, answer, "findings");
         copy_optional(sibling->entry, answer, "carries");
+        copy_optional(sibling->entry, answer, "older_hubs");
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;

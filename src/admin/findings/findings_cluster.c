@@ -269,6 +269,21 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
                                .cause = cause.text, .remedy = remedy.text });
 }
 
+static void
+check_block_gaps(struct admin_bridge *admin)
+{
+    json_t *gaps = admin_blocks_list_gaps(admin);
+    for (size_t i = 0; i < json_array_size(gaps); i++) {
+        const json_t *gap = json_array_get(gaps, i);
+        struct reason cause;
+        reason_set(&cause, "A block is incomplete: %s", admin_get_text(gap, "cause"));
+        findings_report(
+            admin, &(struct finding){ FINDING_BLOCK_INCOMPLETE, admin_get_span(gap, "bridge"),
+                       .cause = cause.text, .remedy = admin_get_text(gap, "remedy") });
+    }
+    json_decref(gaps);
+}
+
 void
 findings_check_cluster(struct admin_bridge *admin)
 {
@@ -296,6 +311,7 @@ findings_check_cluster(struct admin_bridge *admin)
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         check_sibling(admin, admin->siblings.slots[i].entry);
     }
+    check_block_gaps(admin);
     for (size_t i = 0; i < json_array_size(admin->siblings.differences); i++) {
         const json_t *difference = json_array_get(admin->siblings.differences, i);
         findings_report(admin,

@@ -57,13 +57,17 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
+    const char *remedy = error[0] == '\0' && link->dials
+                             ? "look again when the first dial has ended"
+                             : link_remedy(error);
+    if (bridge_is_stopping(admin->bridge)) {
+        remedy = "this bridge is stopping; look again after its next start";
+    }
     const struct span name = session_name_link(link->name);
-    findings_report(admin,
-        &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text,
-            .remedy = error[0] == '\0' && link->dials ? "look again when the first dial has ended"
-                                                      : link_remedy(error),
-            .link = name,
-            .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
+    findings_report(
+        admin, &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
+                   .link = name,
+                   .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
 }
 
 /*

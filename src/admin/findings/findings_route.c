@@ -66,6 +66,35 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
     }
 }
 
+/* An older sibling writes its own remedies, and does not know that opening a link would open a gap in a block. */
+static void
+add_caution(json_t *finding, const json_t *caution)
+{
+    if (caution != NULL) {
+        (void)json_object_set_new(finding, "remedy",
+            json_sprintf("%s; after that, %s", json_string_value(caution),
+                admin_get_text(finding, "remedy")));
+    }
+}
+
+static void
+add_cautions(const struct admin_bridge *admin, json_t *closed_links, json_t *differences)
+{
+    json_t *cautions = admin_blocks_list_cautions(admin);
+    for (size_t i = 0; i < json_array_size(closed_links); i++) {
+        json_t *finding = json_array_get(closed_links, i);
+        struct reason key;
+        reason_set(
+            &key, "%s %s", admin_get_text(finding, "bridge"), admin_get_text(finding, "subject"));
+        add_caution(finding, json_object_get(cautions, key.text));
+    }
+    for (size_t i = 0; i < json_array_size(differences); i++) {
+        json_t *finding = json_array_get(differences, i);
+        add_caution(finding, json_object_get(cautions, admin_get_text(finding, "subject")));
+    }
+    json_decref(cautions);
+}
+
 void
 findings_serve(void *self, const struct admin_call *call)
 {
@@ -85,6 +114,7 @@ findings_serve(void *self, const struct admin_call *call)
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
     }
+    add_cautions(admin, by_kind[FINDING_LINK_CLOSED], by_kind[FINDING_SIBLINGS_DIFFER]);
     json_t *all = json_array();
     for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
         (void)json_array_extend(all, by_kind[i]);

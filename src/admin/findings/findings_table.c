@@ -146,6 +146,8 @@ static const struct finding_row rows[FINDING_KIND_COUNT] = {
     [FINDING_RENEWAL_OVERDUE] = { "renewal-overdue", "certificates", FINDING_WARNING, CERTIFICATE,
         REMEDY("mpregctl cert renew"),
         ALERT("certificate", "warning", 0) },
+    [FINDING_BLOCK_INCOMPLETE] = { "block-incomplete", "siblings", FINDING_WARNING, "siblings-differ",
+        REMEDY("upgrade the older bridge or hub") },
     [FINDING_SIBLINGS_DIFFER] = { "siblings-differ", "siblings", FINDING_WARNING, "siblings-differ",
         REMEDY("on the bridge with the right files: mpregctl backup --sibling NAME - | ssh NAME mpregctl restore -; "
                "for a block: mpregctl link disable|enable LINK --all") },

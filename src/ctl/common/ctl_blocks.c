@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+#include <strings.h>
+
+#include "admin/common/block_gap.h"
 #include "base/shell_quote.h"
 #include "ctl/common/ctl_siblings.h"
 
@@ -80,22 +83,75 @@ find_federation(const json_t *bridges, const char *name)
     return found;
 }
 
-/* Whether a hub announces a route of this federation, or one through it. */
-static bool
-is_on_a_path(const struct ctl *ctl, const char *federation)
+/* What is known of a name that no bridge has as a link, partner or block. */
+struct name_search {
+    const char *name;
+    bool is_own;           /* that of our federation, in any case */
+    bool is_on_a_path;     /* a hub announces a route of this federation, or one through it */
+    struct reason similar; /* a known name that differs only in case; empty: none */
+};
+
+static void
+note_similar(struct name_search *search, const char *known)
 {
+    if (strcasecmp(known, search->name) == 0) {
+        reason_set(&search->similar, "%s", known);
+    }
+}
+
+static void
+search_partners(struct name_search *search, const json_t *bridge)
+{
+    const char *federation = NULL;
+    const json_t *partner = NULL;
+    json_object_foreach(json_object_get(bridge, "partners"), federation, partner)
+    {
+        const char *link = NULL;
+        const json_t *value = NULL;
+        json_object_foreach(json_object_get(partner, "links"), link, value)
+        {
+            note_similar(search, link);
+        }
+        note_similar(search, federation);
+    }
+}
+
+static struct name_search
+search_name(const struct ctl *ctl, const struct ctl_block *block)
+{
+    struct name_search search = { .name = block->link };
     struct ctl asking = *ctl;
     asking.quiet = true;
     json_t *answer = ctl_get(&asking, "/v1/paths", NULL);
-    bool is_found = false;
+    search.is_own = strcasecmp(ctl_text(answer, "federation"), search.name) == 0;
     CTL_EACH (path, json_object_get(answer, "paths")) {
-        CTL_EACH (name, path) {
-            is_found = is_found ||
-                       (json_is_string(name) && strcmp(json_string_value(name), federation) == 0);
+        CTL_EACH (item, path) {
+            const char *known = json_is_string(item) ? json_string_value(item) : "";
+            search.is_on_a_path = search.is_on_a_path || strcmp(known, search.name) == 0;
+            note_similar(&search, known);
         }
     }
     json_decref(answer);
-    return is_found;
+    CTL_EACH (bridge, block->bridges) {
+        search_partners(&search, bridge);
+    }
+    return search;
+}
+
+/* Refuse a block that would protect nothing. false: reported. */
+static bool
+check_name(const struct ctl *ctl, const struct name_search *search)
+{
+    if (search->is_own) {
+        (void)ctl_fail(
+            ctl, "'%s' is this bridge's own federation, so it cannot be blocked", search->name);
+    } else if (search->similar.text[0] != '\0') {
+        (void)ctl_fail(ctl,
+            "'%s' differs from '%s' only in case, and would not block it; run mpregctl link "
+            "disable %s --all",
+            search->name, search->similar.text, shell_quote(search->similar.text).text);
+    }
+    return !search->is_own && search->similar.text[0] == '\0';
 }
 
 /* POST the verb to /v1/NOUN/NAME/VERB of one bridge, and note the outcome in `bridge`. */
@@ -110,6 +166,7 @@ post_verb(const struct ctl *ctl, const struct ctl_block *block, json_t *bridge, 
     (void)json_object_set(bridge, "stored", json_object_get(answer, "stored"));
     (void)json_object_set(bridge, "not_stored", json_object_get(answer, "not_stored"));
     (void)json_object_set(bridge, "older_hubs", json_object_get(answer, "older_hubs"));
+    (void)json_object_set(bridge, "non_hubs", json_object_get(answer, "non_hubs"));
     (void)json_object_set_new(partner_on(bridge, block), "blocked",
         json_boolean(serves == NULL ? disables(block) : json_is_false(serves)));
     json_decref(answer);
@@ -155,12 +212,19 @@ resolve_federation(const struct ctl *ctl, struct ctl_block *block)
     if (is_resolved(block)) {
         return true;
     }
-    if (found != NULL || block->may_be_absent || (ctl->all && is_on_a_path(ctl, block->link))) {
+    const struct name_search search = ctl->all && found == NULL
+                                          ? search_name(ctl, block)
+                                          : (struct name_search){ .name = block->link };
+    if (disables(block) && !search.is_on_a_path && !check_name(ctl, &search)) {
+        return false;
+    }
+    if (found != NULL || block->may_be_absent || search.is_on_a_path) {
         reason_set(&block->federation, "%s", found == NULL ? block->link : found);
     } else if (ctl->all && is_complete) {
         (void)ctl_fail(ctl, "no bridge has a link or partner '%s'; see mpregctl links --all%s",
             block->link,
-            disables(block) ? ". To block a federation that only calls through a hub, add --force"
+            disables(block) ? ". To block a federation that only calls through a hub, or that is "
+                              "on a further route which a hub does not announce, add --force"
                             : "");
         return false;
     } else if (ctl->all) {
@@ -258,8 +322,10 @@ print_change(const struct ctl_block *block, const json_t *bridge)
     const char *federation = block->federation.text;
     bool is_served = ctl_flag(bridge, "serves");
     bool is_shared = ctl_flag(bridge, "shares_blocks");
-    if (partner_on(bridge, block) == NULL && !(is_shared && disables(block))) {
+    if (partner_on(bridge, block) == NULL && !is_shared) {
         ctl_print_line("sibling %s has no link to %s", name, federation);
+    } else if (partner_on(bridge, block) == NULL && !disables(block)) {
+        ctl_print_line("sibling %s does not block %s any more", name, federation);
     } else if (!is_served && !disables(block)) {
         ctl_print_line("sibling %s still blocks %s: its link has enabled: false", name, federation);
     } else {
@@ -329,41 +395,31 @@ warn_if_old_bridge(const struct ctl *ctl, const struct ctl_block *block)
     }
 }
 
-/* What the block cannot prevent in transit on a bridge that has made it. false: nothing. */
-static bool
-describe_gap(const struct ctl_block *block, const json_t *bridge, struct reason *gap)
+static void
+warn_if_not_stored(const struct ctl *ctl, const struct ctl_block *block)
 {
-    const char *federation = block->federation.text;
-    const json_t *hubs = json_object_get(bridge, "older_hubs");
-    if (!ctl_flag(bridge, "shares_blocks")) {
-        reason_set(gap,
-            "has version 0.4.0, so calls to and from %s still pass it in transit through a hub; "
-            "upgrade it, or disable its links to hubs",
-            federation);
-    } else if (hubs == NULL) {
-        reason_set(gap,
-            "has version 0.5.0, so a hub with several routes may still send its calls to or "
-            "through %s; upgrade it, or disable its links to hubs",
-            federation);
-    } else if (json_array_size(hubs) > 0) {
-        reason_set(gap,
-            "is linked to a hub of version 0.5.0 or older (link %s%s); calls that are under way "
-            "when that hub changes its route may still reach %s",
-            json_string_value(json_array_get(hubs, 0)),
-            json_array_size(hubs) > 1 ? " and others" : "", federation);
+    CTL_EACH (bridge, block->bridges) {
+        if (json_object_get(bridge, "stored") != NULL ||
+            json_object_get(bridge, "not_stored") != NULL) {
+            return;
+        }
     }
-    return hubs == NULL || json_array_size(hubs) > 0;
+    ctl_warn(ctl,
+        "no bridge that answers has a state_dir, so the block of %s ends when all bridges are down "
+        "at the same time, as in the restart of an only bridge; set state_dir",
+        block->federation.text);
 }
 
 /* Warn of each bridge whose block has a gap in transit, and return their names. */
 static json_t *
 report_gaps(const struct ctl *ctl, const struct ctl_block *block)
 {
+    const json_t *non_hubs = json_object_get(json_array_get(block->bridges, 0), "non_hubs");
     json_t *names = json_array();
     CTL_EACH (bridge, block->bridges) {
-        struct reason gap;
-        if (!has_error(bridge) && describe_gap(block, bridge, &gap)) {
-            ctl_warn(ctl, "%s %s", ctl_text(bridge, "bridge"), gap.text);
+        struct block_gap gap;
+        if (!has_error(bridge) && block_gap_find(bridge, non_hubs, block->federation.text, &gap)) {
+            ctl_warn(ctl, "%s; %s", gap.cause.text, gap.remedy);
             (void)json_array_append(names, json_object_get(bridge, "bridge"));
         }
     }
@@ -377,6 +433,8 @@ ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
     bool is_complete = true;
     if (ctl->all && disables(block) && is_resolved(block)) {
         warn_if_old_bridge(ctl, block);
+        warn_if_not_stored(ctl, block);
+        (void)json_object_set_new(output, "open_in_transit", report_gaps(ctl, block));
     }
     for (size_t i = 0; i < json_array_size(block->bridges); i++) {
         json_t *bridge = json_array_get(block->bridges, i);
@@ -392,11 +450,9 @@ ctl_block_report(const struct ctl *ctl, struct ctl_block *block, json_t *output)
                       (partner == NULL || is_served != disables(block));
         if (i > 0) {
             ctl_siblings_trim(bridge);
+            (void)json_object_del(bridge, "non_hubs");
             (void)json_array_append(siblings, bridge);
         }
-    }
-    if (ctl->all && disables(block) && is_resolved(block)) {
-        (void)json_object_set_new(output, "open_in_transit", report_gaps(ctl, block));
     }
     if (ctl->all) {
         (void)json_object_set_new(output, "shares_blocks",

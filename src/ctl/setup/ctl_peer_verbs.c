@@ -276,6 +276,30 @@ read_removed_federation(const struct peering *peer, const char *name, struct rea
     yaml_doc_free(doc);
 }
 
+/* `enabled: false` in each link to a federation also blocks it in transit. That ends with its last link. */
+static void
+warn_if_block_ends(struct peering *peer, const struct config_link *link)
+{
+    bool ends = link != NULL && !link->enabled && !peer->ctl->all;
+    for (size_t i = 0; ends && i < peer->config->link_count; i++) {
+        const struct config_link *other = &peer->config->links[i];
+        ends = other == link || strcmp(other->federation, link->federation) != 0;
+    }
+    json_t *blocks = ends && !peer->files_only
+                         ? peering_get(peer, "/v1/status", "blocked_partners", false)
+                         : NULL;
+    CTL_EACH (block, blocks) {
+        ends = ends && !ctl_is(block, "federation", link->federation);
+    }
+    json_decref(blocks);
+    if (ends) {
+        ctl_warn(peer->ctl,
+            "the block of %s by enabled: false ends with its link, so calls may pass to and from "
+            "it through a hub; to keep it blocked: mpregctl peer remove %s --all",
+            link->federation, shell_quote(link->name).text);
+    }
+}
+
 int
 peering_remove(struct peering *peer)
 {
@@ -323,6 +347,7 @@ peering_remove(struct peering *peer)
     }
     (void)unlink(peering_path(peer, name, PEERING_SENT_UPDATE).text);
     record_removal(peer, name, is_withdrawal);
+    warn_if_block_ends(peer, link);
     json_t *output =
         json_pack("{s:b,s:s,s:b}", "ok", 1, "peer", name, "in_effect", result == PEERING_RELOADED);
     if (!peer->ctl->json) {
