@@ -629,8 +629,16 @@ class TwoRoutesCase(HostsCase):
         return len(self.world.executed(self.zz.node)) - before
 
     def await_spread(self):
+        def announces_aa():
+            return self.us.get_json("/v1/paths")["paths"] == [["aa", "hb"]]
         await_that("a call of us runs at zz", lambda: self.count_calls_at_zz(2))
-        await_that("the hub announces aa", lambda: self.us.get_json("/v1/paths")["paths"] == [["aa", "hb"]])
+        # Among equal routes a hub announces the one that it has exported first, and a reload or a start takes them in any order.
+        if not announces_aa():
+            self.hub.ctl("link disable zz")
+            await_that("only aa is left", announces_aa)
+            self.hub.ctl("link enable zz")
+            await_that("a call of us runs at zz again", lambda: self.count_calls_at_zz(2))
+        await_that("the hub announces aa", announces_aa)
 
     def assert_zz_is_avoided(self):
         await_that("a call succeeds", lambda: "3\n" == self.us.shell("mpregctl call far.math.add 1 2 || true"))
