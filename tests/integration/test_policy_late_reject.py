@@ -54,6 +54,17 @@ CASES = {
     "it gives the other names a reason": ([accept("function: orders.get"), reject('function: "orders.*"')], None),
     "it gives the other tags a reason": ([accept('function: "orders.*", tags: {any: public}'), reject('function: "orders.*"')], None),
     "it gives the default a reason": ([accept('function: "**"'), reject('function: "**"')], None),
+    "the patterns overlap": ([ORDERS, reject('function: "*.delete"')], LATE.format("r0", "orders.delete")),
+    "the reject covers longer names too": ([ORDERS, reject('function: "orders.delete**"')], LATE.format("r0", "orders.deletex")),
+    "only a tag": ([accept("function: orders.get"), reject("tags: {any: internal}")], LATE.format("r0", "orders.get")),
+    "only an id": ([ORDERS, reject("function_id: orders.delete")], LATE.format("r0", "orders.x")),
+    "only an origin": ([TRANSIT, reject("origin: ap")], LATE.format("r0", "orders.x")),
+    "an origin that no accept lets through": ([ORDERS, reject("origin: ap")], None),
+    "a later accept has other names": ([PUBLIC, DELETE, accept("function: health.ping")], LATE.format("r0", "orders.delete")),
+    "a later accept needs the reject": ([ORDERS, reject('function: "*.delete"'), accept('function: "users.*"')], None),
+    "the accept excludes the tag": ([accept('function: "orders.*", tags: {none: internal}'), reject("tags: {any: internal}")], None),
+    "an exception by wildcard": ([accept('function: ["orders.v1.*", "users.*"]'), reject('function: "orders.**"')], None),
+    "the accept has ended": ([accept('function: "orders.*"', "valid: {until: 2020-02-01}, "), DELETE], None),
     "other versions": ([accept('function: "orders.*", version: ">=2.0.0"'), reject('function: orders.delete, version: "<2.0.0"')], None),
 }
 
@@ -83,6 +94,13 @@ class Check(PolicyCase):
                 self.assertEqual(warning["message"], LATE.format("r0", "orders.delete"))
                 self.assertEqual(warning["hint"], f"the first matching rule decides, so move this rule above {warning['file']}:{warning['line'] - 1}:5")
                 self.assertEqual(self.warnings(HEAD + side(rules[::-1], section, direction)), [])
+
+    def test_an_origin_is_rejected_too_late_on_import(self):
+        self.assertEqual(self.late(HEAD + side([ORDERS, reject("origin: zz")], direction="import")), [LATE.format("r0", "orders.x")])
+
+    def test_many_rejects_above_their_accepts_stay_within_the_limit(self):
+        rules = [rule for i in range(10000) for rule in (reject(f"function: svc{i}.delete"), accept(f'function: "svc{i}.*"'))]
+        self.assertEqual(self.warnings(HEAD + side(rules)), [])
 
     def test_included_rules_come_first(self):
         for section, direction, noun in SIDES:

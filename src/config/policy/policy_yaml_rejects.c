@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* policy_yaml_rejects.c - warnings for rejecting rules that stand below the rule that accepts their names. */
 #include <string.h>
+#include <time.h>
 
 #include "config/policy/policy_yaml_parts.h"
 #include "policy/prove/policy_late_reject.h"
@@ -43,7 +44,7 @@ check_side(struct policy_yaml_loader *loader, const struct policy_yaml *loaded,
     if (side->rule_count == 0) {
         return;
     }
-    /* A loaded file is reused by later reloads, so the result must not depend on the clock. */
+    /* Rules are compared at all times, so a file that loads without a warning never gets one later. */
     const struct policy_border border = policy_assert_border(loaded, (struct wall){ .ns = 0 });
     struct reporter reporter = { .errors = loader->errors,
         .rules = side->rules,
@@ -52,6 +53,7 @@ check_side(struct policy_yaml_loader *loader, const struct policy_yaml *loaded,
         .subject = subject,
         .direction = direction,
         .border = &border,
+        .now = { .ns = (int64_t)time(NULL) * (int64_t)SEC_NS },
         .mem = &loader->mem,
         .visit = report,
         .host = &reporter };

@@ -3,7 +3,6 @@
 #include "policy/prove/policy_late_reject.h"
 
 #include "core/limits.h"
-#include "policy/pattern_search.h"
 #include "policy/policy_index.h"
 #include "policy/prove/prove_parts.h"
 
@@ -17,8 +16,8 @@ struct checker {
     struct policy plain; /* the section, evaluated as rules of functions */
     const struct policy_rules *rules;
     struct policy_patterns barred;
-    uint32_t *conditional; /* the accepting rules so far that test more than the name */
-    uint32_t conditional_count;
+    uint32_t *wide; /* the accepting rules so far that have a wildcard, or no name pattern */
+    uint32_t wide_count;
     uint32_t accept_end; /* one past the last accepting rule */
     int64_t work_left;
     struct prover prover;
@@ -47,6 +46,13 @@ charge_candidates(struct checker *checker, const struct advertisement *example, 
     return has_candidate;
 }
 
+static bool
+has_ended(const struct checker *checker, uint32_t rule)
+{
+    const struct policy_conditions *more = checker->rules->items[rule]->more;
+    return more != NULL && more->valid_until.ns <= checker->question->now.ns;
+}
+
 /* Record the first accepting rule. The search ends when the target decides an example, or the work is spent. */
 static bool
 visit_example(void *host, const struct prove_case *proven, const struct prove_trail *trail)
@@ -56,7 +62,8 @@ visit_example(void *host, const struct prove_case *proven, const struct prove_tr
     struct span name = proven->in.identity.name;
     checker->work_left -= WORK_PER_EXAMPLE;
     (void)charge_candidates(checker, &proven->in, verdict->rule + 1);
-    if (verdict->action == POLICY_ACCEPT && verdict->rule < checker->late.accepting_rule) {
+    if (verdict->action == POLICY_ACCEPT && verdict->rule < checker->late.accepting_rule &&
+        !has_ended(checker, verdict->rule)) {
         CHECK(name.size <= sizeof(checker->example));
         checker->late.accepting_rule = verdict->rule;
         checker->late.example =
@@ -74,9 +81,10 @@ require_rule(struct prover *prover, struct prove_case *proven, const struct poli
     return fit == PROVE_MET ? prove_fulfil(prover, proven, 0, rule) : fit;
 }
 
-/* Solve a case that the pattern being checked matches. */
+/* Solve a case that `rule` matches, as in require_rule(). On export it is of the local cluster, or of transit. */
 static enum prove_fit
-begin_case(struct checker *checker, uint32_t id_place, struct prove_case *proven)
+begin_case(struct checker *checker, const struct policy_rule *rule, uint32_t id_place,
+    struct prove_case *proven)
 {
     struct prover *prover = &checker->prover;
     const struct prove_demand allowed = {
@@ -91,7 +99,7 @@ begin_case(struct checker *checker, uint32_t id_place, struct prove_case *proven
         (checker->question->direction == POLICY_EXPORT && !prove_demand(prover, proven, &path))) {
         return PROVE_DOUBTFUL;
     }
-    enum prove_fit fit = require_rule(prover, proven, &checker->reject, id_place);
+    enum prove_fit fit = require_rule(prover, proven, rule, id_place);
     return fit == PROVE_MET ? prove_solve(prover, proven) : fit;
 }
 
@@ -124,7 +132,7 @@ find_reach(struct checker *checker)
     for (uint32_t i = 0; reach != REACH_DECIDES && i < prove_choices(&checker->reject.function_ids);
          i++) {
         struct prove_case proven;
-        if (begin_case(checker, i, &proven) == PROVE_MET) {
+        if (begin_case(checker, &checker->reject, i, &proven) == PROVE_MET) {
             bool decides = !charge_candidates(checker, &proven.in, rule) ||
                            reaches_rule(checker, &proven, rule);
             reach = decides ? REACH_DECIDES : REACH_SHADOWED;
@@ -135,32 +143,101 @@ find_reach(struct checker *checker)
     return reach;
 }
 
-/* ---- A pattern behind a wider one with conditions ---- */
+/* ---- A pattern that changes no verdict ---- */
 
-/* Whether `outer` matches every name that `inner` does, and more. */
 static bool
-is_wider(struct checker *checker, const struct pattern *outer, const struct pattern *inner)
+has_conditions(const struct policy_rule *rule)
 {
-    struct arena *scratch = &checker->prover.scratch;
-    struct span witness;
-    if (prove_patterns_apart(outer, inner)) {
-        return false;
-    }
-    checker->work_left -= WORK_PER_EXAMPLE;
-    bool wider = pattern_find_outside(outer, 1, inner, scratch, &witness) == PATTERN_NOWHERE &&
-                 pattern_find_outside(inner, 1, outer, scratch, &witness) == PATTERN_FOUND;
-    arena_reset(scratch);
-    return wider;
+    return rule->more != NULL || rule->function_ids.count > 0;
 }
 
-static bool
-has_wider_pattern(struct checker *checker, const struct policy_rule *accept)
+/* The rule with only its name pattern at `place`. */
+static struct policy_rule
+narrow_rule(const struct policy_rule *rule, uint32_t place)
 {
-    const struct pattern *own = &checker->reject.functions.items[0];
-    bool found = accept->functions.count == 0 && !pattern_is_catch_all(own);
-    checker->work_left -= prove_choices(&accept->functions);
-    for (uint32_t i = 0; !found && i < accept->functions.count; i++) {
-        found = is_wider(checker, &accept->functions.items[i], own);
+    struct policy_rule narrow = *rule;
+    if (rule->functions.count > 1) {
+        narrow.functions = (struct policy_patterns){ &rule->functions.items[place], 1 };
+    }
+    return narrow;
+}
+
+/* A quick test that no name matches both the pattern being checked and the rule's pattern at `place`. */
+static bool
+is_apart(struct checker *checker, const struct policy_rule *rule, uint32_t place)
+{
+    const struct policy_patterns *own = &checker->reject.functions;
+    checker->work_left--;
+    return own->count > 0 && rule->functions.count > 0 &&
+           prove_patterns_apart(&own->items[0], &rule->functions.items[place]);
+}
+
+/* Whether something may match both the pattern being checked and the rule's pattern at `place`. */
+static bool
+may_overlap(struct checker *checker, const struct policy_rule *rule, uint32_t place)
+{
+    if (is_apart(checker, rule, place)) {
+        return false;
+    }
+    struct prover *prover = &checker->prover;
+    const struct policy_rule accept = narrow_rule(rule, place);
+    const uint32_t id_choices = prove_choices(&accept.function_ids);
+    const uint64_t choices = (uint64_t)prove_choices(&checker->reject.function_ids) * id_choices;
+    enum prove_fit fit = PROVE_CONTRADICTION;
+    for (uint64_t i = 0; fit == PROVE_CONTRADICTION && i < choices; i++) {
+        struct prove_case proven;
+        checker->work_left -= WORK_PER_EXAMPLE;
+        fit = checker->work_left >= 0 && prove_begin(prover, &proven)
+                  ? require_rule(prover, &proven, &checker->reject, (uint32_t)(i / id_choices))
+                  : PROVE_DOUBTFUL;
+        fit = fit == PROVE_MET ? require_rule(prover, &proven, &accept, (uint32_t)(i % id_choices))
+                               : fit;
+        fit = fit == PROVE_MET ? prove_solve(prover, &proven) : fit;
+        arena_reset(&prover->arena);
+    }
+    return fit != PROVE_CONTRADICTION;
+}
+
+/* Whether the pattern may keep something from a later accepting rule. Also true if the work is spent. */
+static bool
+may_guard_later_rule(struct checker *checker)
+{
+    for (uint32_t i = checker->late.rule + 1; i < checker->accept_end; i++) {
+        const struct policy_rule *rule = checker->rules->items[i];
+        uint32_t count = rule->action == POLICY_ACCEPT ? prove_choices(&rule->functions) : 0;
+        for (uint32_t place = 0; place < count; place++) {
+            if (may_overlap(checker, rule, place)) {
+                return true;
+            }
+        }
+        if (--checker->work_left < 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether `accept` matches something outside the pattern being checked. If not, it is a deliberate exception to the pattern. */
+static bool
+reaches_outside(struct checker *checker, const struct policy_rule *accept)
+{
+    struct prover *prover = &checker->prover;
+    bool found = false;
+    for (uint32_t i = 0;
+         !found && checker->work_left >= 0 && i < prove_choices(&accept->function_ids); i++) {
+        struct prove_case inside;
+        struct prove_demands escapes;
+        checker->work_left -= WORK_PER_EXAMPLE;
+        bool is_ready =
+            begin_case(checker, accept, i, &inside) == PROVE_MET &&
+            prove_escapes_of(prover, &checker->reject, checker->question->direction, &escapes);
+        for (uint32_t j = 0; is_ready && !found && j < escapes.count; j++) {
+            struct prove_case outside = inside;
+            checker->work_left -= WORK_PER_EXAMPLE;
+            found = prove_require(prover, &outside, 0, &escapes.items[j]) == PROVE_MET &&
+                    prove_solve(prover, &outside) == PROVE_MET;
+        }
+        arena_reset(&prover->arena);
     }
     return found;
 }
@@ -171,24 +248,49 @@ is_searching(const struct checker *checker)
     return checker->late.accepting_rule == POLICY_NO_RULE && checker->work_left >= 0;
 }
 
-/* Search for an example of the pattern that meets the conditions of the rule `target`, whose names include the pattern. */
+/* Search for an example of the pattern that the rule `target` accepts by its pattern at `place`, unless that is an exception. */
 static void
-search_accepted(struct checker *checker, uint32_t target)
+search_accepted(struct checker *checker, uint32_t target, uint32_t place)
 {
     struct prover *prover = &checker->prover;
-    struct policy_rule accept = *checker->rules->items[target];
-    accept.functions.count = 0;
+    const struct policy_rule accept = narrow_rule(checker->rules->items[target], place);
+    if (!reaches_outside(checker, &accept)) {
+        return;
+    }
     for (uint32_t i = 0; i < prove_choices(&checker->reject.function_ids); i++) {
         for (uint32_t j = 0; is_searching(checker) && j < prove_choices(&accept.function_ids);
              j++) {
             struct prove_case proven;
             checker->work_left -= WORK_PER_EXAMPLE;
-            if (begin_case(checker, i, &proven) == PROVE_MET &&
+            if (begin_case(checker, &checker->reject, i, &proven) == PROVE_MET &&
                 require_rule(prover, &proven, &accept, j) == PROVE_MET &&
                 prove_solve(prover, &proven) == PROVE_MET) {
                 (void)reaches_rule(checker, &proven, target);
             }
             arena_reset(&prover->arena);
+        }
+    }
+}
+
+/* Search the earlier accepting rules, if the pattern changes no verdict. */
+static void
+search_overlaps(struct checker *checker)
+{
+    /* An exact name is either apart from a pattern without conditions, or an exception to it. */
+    bool needs_all = has_conditions(&checker->reject);
+    uint32_t count = needs_all ? checker->late.rule : checker->wide_count;
+    if (count == 0 || may_guard_later_rule(checker)) {
+        return;
+    }
+    for (uint32_t i = 0; is_searching(checker) && i < count; i++) {
+        uint32_t target = needs_all ? i : checker->wide[i];
+        const struct policy_rule *rule = checker->rules->items[target];
+        uint32_t places = rule->action == POLICY_ACCEPT ? prove_choices(&rule->functions) : 0;
+        checker->work_left -= places == 0 ? 1 : 0;
+        for (uint32_t place = 0; is_searching(checker) && place < places; place++) {
+            if (may_overlap(checker, rule, place)) {
+                search_accepted(checker, target, place);
+            }
         }
     }
 }
@@ -229,23 +331,21 @@ check_pattern(struct checker *checker)
         reach = find_reach(checker);
     }
     if (reach == REACH_DECIDES) {
-        bool is_trailing =
-            checker->late.rule >= checker->accept_end && checker->reject.functions.count > 0;
         checker->late.accepting_rule = POLICY_NO_RULE;
-        for (uint32_t i = 0; is_trailing && is_searching(checker) && i < checker->conditional_count;
-             i++) {
-            if (has_wider_pattern(checker, checker->rules->items[checker->conditional[i]])) {
-                search_accepted(checker, checker->conditional[i]);
-            }
-        }
+        search_overlaps(checker);
     }
     return checker->late.accepting_rule != POLICY_NO_RULE;
 }
 
 static bool
-has_conditions(const struct policy_rule *rule)
+is_wide(const struct policy_rule *rule)
 {
-    return rule->more != NULL || rule->function_ids.count > 0;
+    bool found = rule->functions.count == 0;
+    for (uint32_t i = 0; !found && i < rule->functions.count; i++) {
+        const struct pattern *pattern = &rule->functions.items[i];
+        found = pattern->prefix.size != pattern->text.size;
+    }
+    return found;
 }
 
 /* false: the work or the memory ran out. */
@@ -259,10 +359,9 @@ check_rule(struct checker *checker, uint32_t index)
             (names->count == 0 || pattern_is_catch_all(&names->items[i]))) {
             continue;
         }
-        checker->reject = *rule;
+        checker->reject = narrow_rule(rule, i);
         checker->late = (struct policy_late_reject){ .rule = index };
         if (names->count > 1) {
-            checker->reject.functions = (struct policy_patterns){ &names->items[i], 1 };
             checker->late.pattern = names->items[i].text;
         }
         if (check_pattern(checker)) {
@@ -291,8 +390,8 @@ check_rules(struct checker *checker)
         if (rule->action == POLICY_REJECT && follows_accept && !check_rule(checker, i)) {
             return i;
         }
-        if (rule->action == POLICY_ACCEPT && has_conditions(rule)) {
-            checker->conditional[checker->conditional_count++] = i;
+        if (rule->action == POLICY_ACCEPT && is_wide(rule)) {
+            checker->wide[checker->wide_count++] = i;
         }
         follows_accept = follows_accept || rule->action == POLICY_ACCEPT;
     }
@@ -309,15 +408,15 @@ policy_find_late_rejects(const struct policy_late_search *search)
     struct arena arena;
     arena_init(&arena, search->mem);
     struct checker *checker = arena_take(&arena, sizeof(*checker));
-    uint32_t *conditional = arena_take(&arena, search->rule_count * sizeof(*conditional));
+    uint32_t *wide = arena_take(&arena, search->rule_count * sizeof(*wide));
     const struct pattern *patterns = pattern_compile_all(barred.items, barred.count, &arena);
     uint32_t unchecked = 0;
-    if (checker != NULL && conditional != NULL && patterns != NULL) {
+    if (checker != NULL && wide != NULL && patterns != NULL) {
         *checker = (struct checker){ .question = search,
             .plain = *policy_section(search->policy, search->subject),
             .rules = &checker->plain.rules[search->direction],
             .barred = { patterns, barred.count },
-            .conditional = conditional,
+            .wide = wide,
             .work_left = WORK_BASE,
             .prover = { .subject = search->subject,
                 .border = search->border,

@@ -4,7 +4,8 @@
  *
  * Each name pattern of a rejecting rule is checked alone. It is late in two cases:
  * - Earlier rules decide everything that it matches, and accept some of it.
- * - No accepting rule follows, so only the reason changes without it. An earlier rule with a wider pattern accepts some of it.
+ * - No later accepting rule overlaps it, so only the reason changes without it. An earlier rule accepts some of it, and also matches
+ *   something outside it. A rule that lies wholly inside the pattern is a deliberate exception.
  *
  * On export, only the local cluster's functions count, unless the rule is about other federations. A rule without any condition
  * is never late: it gives the default a reason. Only proven cases are reported.
@@ -26,6 +27,7 @@ struct policy_late_search {
     enum policy_subject subject;
     enum policy_direction direction;
     const struct policy_border *border;
+    struct wall now;     /* an accepting rule that has ended by then is not reported */
     uint32_t rule_count; /* only this many rules from the top are checked */
     struct mem *mem;
     void (*visit)(void *host, const struct policy_late_reject *late); /* at most once for a rule */

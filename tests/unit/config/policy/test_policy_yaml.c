@@ -261,7 +261,7 @@ START_TEST(included_rules_and_tests_stand_before_the_files_own)
         second);
     write_file(folder, "p.yaml",
         "policy: p\nlinks: eu\ninclude: [first.yaml, second.yaml]\n"
-        "export: {rules: [{id: c, match: {tags: {all: \"@ours\"}}, action: reject}]}\n"
+        "export: {rules: [{id: c, match: {tags: {all: \"@ours\"}}, action: accept}]}\n"
         "tests: [{name: w, export: {function: a}, expect: {rule: default}}]\n",
         own);
     struct policy_yaml *file = policy_yaml_load_file(own, &environment, &mem, &errors);

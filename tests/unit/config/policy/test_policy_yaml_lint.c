@@ -140,7 +140,7 @@ static const struct lint_case {
         "p.yaml:5:55: warning: import.rules[0].match.function_id: the capture 'z' is not used" },
     { "rules of a time",
         ACCEPT("a", "function: \"x.*\"", "valid: {from: 2026-01-01, until: 2027-01-01}, ")
-            RULE("b", "function: x.y")
+            ACCEPT("b", "function: x.y", "")
                 ACCEPT("c", "function: x.z", "valid: {from: 2026-02-01, until: 2026-12-01}, "),
         "p.yaml:7:7: " HIDDEN },
 };
