@@ -328,6 +328,63 @@ class BadFiles(Case):
         self.await_content()
 
 
+class RefusedByPeers(Case):
+    """The bridge adopts these certificates, so only doctor and cert show can name the cause."""
+
+    def warnings(self, config):
+        """Of cert show, which reads the local files. The admin port keeps its good certificate, so that it can be asked."""
+        world = self.world
+        done = world.ctl("cert", "show", "-o", "json", "--config", world.write("tried.yaml", config), MPREG_ADMIN_CERT=world.path("visitor.pem"),
+                         MPREG_ADMIN_KEY=world.path("visitor.key"), MPREG_ADMIN_CA=world.path("ca.pem"))
+        warnings = json.loads(done.stdout).get("warnings", [])
+        self.assertEqual(done.returncode, 2 if warnings else 0)
+        return warnings
+
+    def test_each_cause_is_named_and_ordinary_certificates_pass(self):
+        world = self.world
+        issuer = Authority(world, "issuer", world.root)
+        other = Authority(world, "other")
+        world.issue(issuer, files=("shared",))
+        # Doctor asks only a seed that the running bridge does not report as missing.
+        ports = world.ports | {"cluster dial": free_port()}
+        here = "subjectAltName=IP:127.0.0.1"
+        for key, authority, extensions, has_chain, words in (
+                ("cluster", issuer, [here], True, None),
+                ("cluster", issuer, [here], False, "ends at CN=issuer"),
+                ("cluster", other, [here], True, "ends at CN=other"),
+                ("cluster", issuer, [here, "extendedKeyUsage=serverAuth"], True, "may not be used by a TLS client"),
+                ("admin", issuer, [here, "extendedKeyUsage=serverAuth"], True, None),
+                ("admin", other, [here], False, None),
+                ("admin", issuer, ["subjectAltName=DNS:proxy.example,IP:127.9.9.9"], True, None),
+                ("admin", issuer, ["subjectAltName=IP:127.9.9.9"], True, "is not issued for 127.0.0.1"),
+                ("admin", issuer, [here], False, "lacks its issuing authority CN=issuer"),
+                ("admin", issuer, [here, "extendedKeyUsage=clientAuth"], True, "may not be used by a TLS server")):
+            with self.subTest(key, issuer=authority.name, extensions=extensions, has_chain=has_chain):
+                authority.sign("tried", extensions, -60, 100 * DAY)
+                if not has_chain:
+                    world.write("tried.pem", certificates_in(world.read("tried.pem"))[0])
+                config = BRIDGE.format_map(ports).replace(f"{key}.pem", "tried.pem").replace(f"{key}.key", "tried.key")
+                warnings = self.warnings(config)
+                self.assertEqual([text.startswith(f"{key}.tls: ") and words in text for text in warnings], [True] if words else [], warnings)
+                checks = json.loads(world.ctl("doctor", "-o", "json", "--config", world.path("tried.yaml"), MPREG_ADMIN_CERT=world.path("visitor.pem"),
+                                              MPREG_ADMIN_KEY=world.path("visitor.key"), MPREG_ADMIN_CA=world.path("ca.pem")).stdout)["checks"]
+                self.assertEqual([one["text"] for one in checks if "tried.pem" in one["text"] and one["state"] == "warning"], warnings)
+                self.assertEqual(any("refuses the certificate" in (one.get("help") or "") for one in checks), key == "cluster" and bool(words))
+
+    def test_a_wildcard_address_needs_no_name(self):
+        self.world.root.sign("tried", ["subjectAltName=IP:127.0.0.1"], -60, 100 * DAY)
+        config = BRIDGE.format_map(self.world.ports).replace("admin.pem", "tried.pem").replace("admin.key", "tried.key").replace(
+            'admin: {listen: "127.0.0.1', 'admin: {listen: "0.0.0.0')
+        self.assertEqual(self.warnings(config), [])
+
+    def test_renew_says_that_it_cannot_renew_an_expired_certificate_of_another_authority(self):
+        world = self.world
+        world.issue(Authority(world, "other"), start=-100 * DAY, end=-DAY, files=("cluster",))
+        done = world.ctl("cert", "renew", "--config", world.programs["us-1"].config_file)
+        self.assertRegex(done.stdout, r"cluster.pem has expired on .*; get a new one from that authority")
+        self.assertEqual(done.returncode, 2)
+
+
 class Formats(unittest.TestCase):
     def test_each_other_format_is_named_and_its_conversion_works(self):
         world = World()

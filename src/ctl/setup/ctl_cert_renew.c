@@ -147,6 +147,12 @@ renew_certificate(struct renewing *renewing, const char *authority, const char *
     case TLS_RENEW_OTHER_AUTHORITY:
         if (is_of_links) {
             write_request(renewing, &renewal);
+        } else if (renewal.end.ns <= renewal.now.ns) {
+            reason_set(&text,
+                "has expired on %s, and another authority has issued it; get a new one from that "
+                "authority, and write it over this file",
+                value_write_time(renewal.end).text);
+            report(renewing, cert_file, "skipped", APP_DIFFERENT, text.text);
         } else {
             report(
                 renewing, cert_file, "skipped", APP_OK, "is left to the authority that issued it");

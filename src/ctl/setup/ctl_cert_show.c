@@ -4,6 +4,7 @@
 #include "admin/common/admin_json.h"
 #include "config/value/value.h"
 #include "ctl/common/ctl_siblings.h"
+#include "ctl/setup/ctl_problems.h"
 #include "ctl/show/ctl_view.h"
 #include "host/loop/log_sink.h"
 #include "host/tls/tls_expiry.h"
@@ -96,6 +97,9 @@ print_table(const json_t *answer)
         ctl_print_line(
             "newer files of %s are not in use: %s", place_of(item).text, ctl_text(item, "reason"));
     }
+    CTL_EACH (warning, json_object_get(answer, "warnings")) {
+        ctl_print_line("warning: %s", json_string_value(warning));
+    }
 }
 
 static bool
@@ -113,7 +117,8 @@ needs_somebody(const json_t *answer)
             return true;
         }
     }
-    return json_array_size(json_object_get(answer, "refused")) > 0;
+    return json_array_size(json_object_get(answer, "refused")) > 0 ||
+           json_array_size(json_object_get(answer, "warnings")) > 0;
 }
 
 /* Takes the answer. */
@@ -124,11 +129,37 @@ show(const struct ctl *ctl, json_t *answer)
     return ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
 }
 
+/* What doctor says of the local files. With --admin, they may be those of another bridge. */
+static void
+add_warnings(const struct ctl *ctl, json_t *answer)
+{
+    static struct yaml_errors errors;
+    if (answer == NULL || ctl->admin != NULL) {
+        return;
+    }
+    json_t *warnings = json_array();
+    yaml_errors_init(&errors);
+    struct config_bridge *config = config_bridge_load(
+        ctl_local_config_file(ctl), CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
+    if (config != NULL) {
+        ctl_problems_add_cluster_name(warnings, config);
+        ctl_problems_add_refusals(warnings, config);
+    }
+    if (json_array_size(warnings) > 0) {
+        (void)json_object_set(answer, "warnings", warnings);
+    }
+    json_decref(warnings);
+    config_bridge_free(config);
+    yaml_errors_destroy(&errors);
+}
+
 static int
 show_in_use(struct ctl *ctl, void *owner)
 {
     (void)owner;
-    return show(ctl, ctl_gather(ctl, "/v1/certificates", NULL));
+    json_t *answer = ctl_gather(ctl, "/v1/certificates", NULL);
+    add_warnings(ctl, answer);
+    return show(ctl, answer);
 }
 
 static int

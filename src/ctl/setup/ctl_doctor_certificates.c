@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/setup/ctl_doctor.h"
+#include "ctl/setup/ctl_problems.h"
 #include "host/link/link_remedy.h"
 #include "host/link/link_visit.h"
 #include "host/loop/log_sink.h"
@@ -134,6 +135,12 @@ doctor_look_at_certificates(struct doctor *doctor)
 {
     const struct config_bridge *config = doctor->config;
     doctor_begin(doctor, "certificates");
+    json_t *problems = json_array();
+    ctl_problems_add_refusals(problems, config);
+    CTL_EACH (problem, problems) {
+        doctor_find(doctor, DOCTOR_WARNING, NULL, "%s", json_string_value(problem));
+    }
+    json_decref(problems);
     if (doctor->tls == NULL) {
         return;
     }

@@ -10,6 +10,7 @@
 #include "admin/common/admin_json.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
+#include "ctl/setup/ctl_problems.h"
 #include "ctl/setup/ctl_socket.h"
 
 #define SEED_TIMEOUT_NS (3 * SEC_NS)
@@ -93,8 +94,13 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     bool answers = result == CTL_ASK_VALUE || result == CTL_ASK_FAILURE;
     if (!answers) {
         const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
+        struct reason cause;
+        bool may_be_refused = seed->secure && !ctl_problems_check_cluster(doctor->config, &cause);
         doctor_find(doctor, DOCTOR_WARNING,
-            "start that node, or correct `cluster.seeds` and `cluster.tls`: docs/tasks/seeds.md",
+            may_be_refused ? "if that node runs, it refuses the certificate of `cluster.tls`: see "
+                             "certificates, below"
+                           : "start that node, or correct `cluster.seeds` and `cluster.tls`: "
+                             "docs/tasks/seeds.md",
             "nobody answers at the seed %s:%s", seed->text, after_url);
     } else if (doctor->status == NULL && cluster_id[0] != '\0' &&
                strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {

@@ -282,6 +282,105 @@ tls_verdict_for_port(const struct tls_peer_files *files, struct wall now, struct
     return can_work;
 }
 
+static bool
+check_usage(const struct tls_chain *chain, const struct tls_verdict_use *use, struct reason *reason)
+{
+    bool can_serve =
+        !use->serves || X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_SERVER, 0) == 1;
+    bool can_dial = !use->dials || X509_check_purpose(chain->leaf, X509_PURPOSE_SSL_CLIENT, 0) == 1;
+    if (!can_serve || !can_dial) {
+        reason_set(reason,
+            "certificate %s may not be used by a TLS %s, so peers refuse it; issue it with "
+            "extendedKeyUsage %s",
+            chain->files.cert_file, can_serve ? "client" : "server",
+            use->dials ? "serverAuth and clientAuth" : "serverAuth");
+    }
+    return can_serve && can_dial;
+}
+
+static bool
+check_root(
+    const struct tls_chain *chain, const char *ca_file, struct wall now, struct reason *reason)
+{
+    const struct verification work = { .chain = chain, .now = now };
+    STACK_OF(X509) *known = tls_files_read_certificates(ca_file, "authority file", reason);
+    bool is_unknown = known != NULL && verify(&work, known, NULL, reason) == CHAIN_UNKNOWN_ROOT;
+    tls_files_free_certificates(known);
+    if (is_unknown) {
+        const X509 *top = sk_X509_value(chain->certificates, chain->path_count - 1);
+        reason_set(reason,
+            "certificate %s leads to no authority in ca_file, but ends at %s, so members with "
+            "that ca_file refuse it. If that is an issuing authority, append its certificate to "
+            "the file; if it is a root, add it to ca_file here and at each member",
+            chain->files.cert_file, tls_list_name(X509_get_issuer_name(top)).text);
+    }
+    return !is_unknown;
+}
+
+/* A certificate does not say whether its issuer is a root. Only another file with the issuer shows that. */
+static bool
+check_issuer_is_sent(
+    const struct tls_chain *chain, const char *other_file, struct wall now, struct reason *reason)
+{
+    if (other_file == NULL || chain->path_count > 1) {
+        return true;
+    }
+    STACK_OF(X509) *others = tls_files_read_certificates(other_file, "certificate", reason);
+    X509 *issuer = tls_chain_find_issuer(chain->leaf, others, now);
+    bool is_missing = issuer != NULL && X509_self_signed(issuer, 0) != 1;
+    if (is_missing) {
+        reason_set(reason,
+            "certificate %s lacks its issuing authority %s, so clients that trust only the root "
+            "refuse it; append that certificate, which %s has",
+            chain->files.cert_file, tls_list_name(X509_get_subject_name(issuer)).text, other_file);
+    }
+    tls_files_free_certificates(others);
+    return !is_missing;
+}
+
+/* A DNS name may lead to any address, so only a certificate with addresses and no such name is judged. */
+static bool
+check_address(const struct tls_chain *chain, const char *address, struct reason *reason)
+{
+    GENERAL_NAMES *names = X509_get_ext_d2i(chain->leaf, NID_subject_alt_name, NULL, NULL);
+    bool has_address = false;
+    bool has_name = false;
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        has_address = has_address || sk_GENERAL_NAME_value(names, i)->type == GEN_IPADD;
+        has_name = has_name || sk_GENERAL_NAME_value(names, i)->type == GEN_DNS;
+    }
+    GENERAL_NAMES_free(names);
+    bool fits = !has_address || has_name || tls_peer_names_host(chain->leaf, address);
+    if (!fits) {
+        reason_set(reason, TLS_VERDICT_WRONG_HOST, chain->files.cert_file, address);
+    }
+    return fits;
+}
+
+bool
+tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdict_use *use,
+    struct wall now, struct reason *reason)
+{
+    if (files->cert_file == NULL) {
+        return true;
+    }
+    struct tls_chain chain;
+    const struct tls_chain_files own = {
+        .cert_file = files->cert_file, .key_file = files->key_file, .key_is_optional = true
+    };
+    bool is_read = tls_chain_read(&chain, &own, now, reason);
+    bool fits = is_read && check_usage(&chain, use, reason) &&
+                (use->address == NULL || check_address(&chain, use->address, reason)) &&
+                (!use->shares_ca_file || files->ca_file == NULL ||
+                    check_root(&chain, files->ca_file, now, reason));
+    for (size_t i = 0; fits && i < COUNT_OF(use->other_files); i++) {
+        fits = check_issuer_is_sent(&chain, use->other_files[i], now, reason);
+    }
+    tls_chain_destroy(&chain);
+    ERR_clear_error();
+    return fits || !is_read;
+}
+
 bool
 tls_verdict_names_host(const struct tls_peer_files *files, const char *host)
 {

@@ -11,6 +11,10 @@
 #include "host/tls/tls.h"
 #include "host/tls/tls_peer.h"
 
+/* A format, for the file and the host. */
+#define TLS_VERDICT_WRONG_HOST                                                                     \
+    "certificate %s is not issued for %s, so clients refuse it; issue one for that address"
+
 /* A bridge, as far as its certificates depend on it. */
 struct tls_verdict_bridge {
     struct tls_settings settings; /* without links */
@@ -32,6 +36,22 @@ MUST_CHECK bool tls_verdict_for_links(const struct tls_verdict_bridge *bridge,
 /* The files of cluster.tls or admin.tls. false: likewise. */
 MUST_CHECK bool tls_verdict_for_port(
     const struct tls_peer_files *files, struct wall now, struct reason *reason);
+
+/* How a port's certificate is used. */
+struct tls_verdict_use {
+    bool serves;
+    bool dials;                 /* peers that it dials check it */
+    bool shares_ca_file;        /* peers are expected to trust what its own ca_file has */
+    const char *address;        /* the one IP address that clients reach; or NULL */
+    const char *other_files[2]; /* certificate files that may have its issuing authority; or NULL */
+};
+
+/*
+ * Whether the own files give no sign that peers refuse a port's certificate. What peers trust is not known here, so false is
+ * only a warning; *reason names the file, the cause and what to do. Files that cannot be read pass.
+ */
+MUST_CHECK bool tls_verdict_for_peers(const struct tls_peer_files *files,
+    const struct tls_verdict_use *use, struct wall now, struct reason *reason);
 
 /* false: the certificate can be read, and is not issued for `host`, a name or an address. */
 bool tls_verdict_names_host(const struct tls_peer_files *files, const char *host);

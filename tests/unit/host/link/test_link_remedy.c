@@ -39,6 +39,7 @@ static const struct {
     { DIAL "certificate verify failed: certificate is not yet valid", "clocks" },
     { DIAL "the other end refused with TLS alert 44: our certificate is revoked",
         "new certificate" },
+    { DIAL "certificate verify failed: certificate revoked", "use another authority" },
     { DIAL "certificate verify failed: unable to get local issuer certificate", "ca_file" },
     { DIAL "the other end refused with TLS alert 48: it does not trust the authority of our "
            "certificate",
