@@ -174,6 +174,20 @@ class RetiredSeedTest(unittest.TestCase):
         self.assertEqual(world.us.call("eu.where"), "second")
 
 
+class TakenSeedTest(unittest.TestCase):
+    def test_doctor_warns_of_a_seed_that_another_cluster_has_taken_over(self):
+        self.world = world = TwoServers()
+        self.addCleanup(world.close)
+        world.first.kill()
+        path = pathlib.Path(world.first.config_file)
+        path.write_text(path.read_text(encoding="utf-8").replace('"cluster_id": "eu"', '"cluster_id": "other"'), encoding="utf-8")
+        world.first.start()
+        await_that("the stranger listens", lambda: world.first.call("rpc_list", {}), 120)
+        said = world.doctor(world.eu_bridge)
+        self.assertIn(f"the seed {world.first.url} has the cluster_id other", said)
+        self.assertIn(AT_STAKE, said)
+
+
 class FindingsTest(SharedTest):
     make_world = TwoServers
 

@@ -3,6 +3,7 @@
 #include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
 #include "core/wire/node_url.h"
+#include "core/wire/self_query.h"
 #include "host/link/link_remedy.h"
 
 /* The error of a dial begins with "URL: ", which the finding has named already. */
@@ -41,14 +42,20 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
 {
     bool has_tls_address = false;
     bool has_plain_address = false;
+    bool withholds_id = false;
     for (uint32_t i = 0; i < node->addresses->count; i++) {
         const struct address *address = &node->addresses->items[i];
         bool is_secure = node_url_is_secure(peer_text_span(&address->url));
+        withholds_id |= admin_contains(peer_text_span(&address->error), SPAN(SELF_QUERY_COMMAND));
         has_tls_address |= is_secure;
         has_plain_address |= !is_secure && !address->is_shared;
     }
     if (node->known_status && !node->is_server) {
         return NULL;
+    }
+    if (withholds_id) {
+        return "raise discovery_rate_limit_requests_per_minute on the servers, or let this bridge "
+               "reach each server at an address of its own";
     }
     if (has_tls_address && !config->dials_tls) {
         return "set cluster.tls with the authority of the server's wss:// address, or open a ws:// "

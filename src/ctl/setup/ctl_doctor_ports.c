@@ -81,7 +81,7 @@ doctor_find_running(struct doctor *doctor)
 
 /* ---- The own cluster ---- */
 
-/* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. false: nobody answers. */
+/* As a client: a reference server logs a traceback for a connection without a WebSocket handshake. false: nobody of our cluster answers. */
 static bool
 look_at_seed(struct doctor *doctor, const struct value_url *seed)
 {
@@ -102,10 +102,14 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
                            : "start that node, or correct `cluster.seeds` and `cluster.tls`: "
                              "docs/tasks/seeds.md",
             "nobody answers at the seed %s:%s", seed->text, after_url);
-    } else if (doctor->status == NULL && cluster_id[0] != '\0' &&
+    } else if (cluster_id[0] != '\0' &&
                strcmp(cluster_id, doctor->config->cluster.cluster_id) != 0) {
         struct reason help;
         reason_set(&help, "set cluster.cluster_id to %s", cluster_id);
+        if (doctor->status != NULL) {
+            reason_set(&help, "replace it in cluster.seeds: docs/tasks/seeds.md");
+        }
+        answers = false;
         doctor_find(doctor, DOCTOR_WARNING, help.text, "the seed %s has the cluster_id %s",
             seed->text, cluster_id);
     } else {

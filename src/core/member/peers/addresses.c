@@ -31,10 +31,12 @@ addresses_set(struct addresses *addresses, const struct address_candidate *candi
     struct addresses next = { .turn = addresses->turn, .round_turn = addresses->round_turn };
     for (size_t i = 0; i < count && next.count < ADDRESSES_MAX; i++) {
         const struct address *known = addresses_find(addresses, candidates[i].url);
-        struct address added = { .is_shared = candidates[i].is_shared };
+        struct address added = { .state = ADDRESS_UNTRIED };
         if (candidates[i].url.size > 0 && addresses_find(&next, candidates[i].url) == NULL &&
             peer_text_set(&added.url, candidates[i].url)) {
-            next.items[next.count++] = known == NULL ? added : *known;
+            added = known == NULL ? added : *known;
+            added.is_shared = candidates[i].is_shared || added.has_led_elsewhere;
+            next.items[next.count++] = added;
         }
     }
     *addresses = next;
@@ -64,6 +66,7 @@ addresses_make_exclusive(struct addresses *addresses, struct span url)
     uint32_t index = index_of(addresses, url);
     if (index < addresses->count) {
         addresses->items[index].is_shared = false;
+        addresses->items[index].has_led_elsewhere = false;
     }
 }
 
@@ -78,19 +81,20 @@ addresses_note(
     struct address *address = &addresses->items[index];
     address->tried_turn = ++addresses->turn;
     peer_text_set_cut(&address->error, error);
+    address->has_led_elsewhere |=
+        result == ADDRESS_REACHED_OTHER || result == ADDRESS_REACHED_STRANGER;
+    address->is_shared |= address->has_led_elsewhere;
     switch (result) {
     case ADDRESS_REACHED_MEMBER:
         address->state = ADDRESS_ANSWERED;
         address->has_answered = true;
         break;
     case ADDRESS_REACHED_OTHER:
-        address->is_shared = true;
         address->state = ADDRESS_UNTRIED;
         /* A shared address is a poor substitute for one that once led to the member. */
         revive(addresses, true);
         break;
     case ADDRESS_REACHED_STRANGER:
-        address->is_shared = true;
         address->state = ADDRESS_FAILED;
         break;
     case ADDRESS_REACHED_NOBODY:
@@ -179,8 +183,12 @@ addresses_end_round(struct addresses *addresses)
 uint64_t
 addresses_dial_timeout_ns(const struct addresses *addresses, const struct address *address)
 {
-    return address->state == ADDRESS_UNTRIED && !address->has_answered && !address->is_shared &&
-                   addresses->count > 1
+    bool has_alternative = address->state == ADDRESS_UNTRIED && addresses->count > 1;
+    for (uint32_t i = 0; i < addresses->count; i++) {
+        has_alternative |=
+            addresses->items[i].has_answered && addresses->items[i].state != ADDRESS_FAILED;
+    }
+    return has_alternative && !address->has_answered && !address->is_shared
                ? FIRST_TRY_TIMEOUT_NS
                : MEMBER_DIAL_TIMEOUT_NS;
 }

@@ -35,6 +35,7 @@ struct address {
     struct peer_text url;
     struct peer_text error; /* of the last dial; empty if that has reached the member */
     enum address_state state;
+    bool has_led_elsewhere; /* another member or cluster has answered there */
     bool is_shared; /* somebody else has answered there, or it is a seed such as a load balancer */
     bool has_answered;   /* ever */
     uint64_t tried_turn; /* addresses.turn at its last result */
@@ -80,7 +81,7 @@ const struct address *addresses_next(const struct addresses *addresses, bool all
 bool addresses_round_is_over(const struct addresses *addresses, bool allows_shared);
 void addresses_end_round(struct addresses *addresses);
 
-/* An address that has never answered gets little time if there are others, since a firewall may drop its packets. */
+/* An address that has never answered gets little time at first, and while another one works, since a firewall may drop its packets. */
 uint64_t addresses_dial_timeout_ns(
     const struct addresses *addresses, const struct address *address);
 

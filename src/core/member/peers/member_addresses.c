@@ -114,7 +114,8 @@ member_update_addresses(struct member *member, struct roster_node *node, struct 
     } else {
         /* The addresses of its last descriptor, or of our previous process, are all that is known. */
         for (uint32_t i = 0; i < node->addresses.count && i + 1 < ADDRESSES_MAX; i++) {
-            add(&candidates, peer_text_span(&node->addresses.items[i].url), false);
+            add(&candidates, peer_text_span(&node->addresses.items[i].url),
+                node->addresses.items[i].is_shared);
         }
     }
     add(&candidates, in_use, !span_equal(in_use, id) && seeds_find(&member->seeds, in_use) != NULL);

@@ -262,6 +262,18 @@ START_TEST(a_server_whose_address_a_stranger_had_is_stored_again)
 }
 END_TEST
 
+START_TEST(a_former_seed_that_the_server_advertises_is_stored)
+{
+    struct member_known known;
+    size_t cursor = 0;
+    start(BALANCER);
+    struct conn_id conn = meet(BALANCER, FIRST);
+    describe(conn, FIRST, FIRST, BALANCER);
+    ck_assert(member_next_known(rig.member, &cursor, &known));
+    ck_assert(span_is(known.address, BALANCER));
+}
+END_TEST
+
 START_TEST(a_server_that_withholds_its_id_is_trusted_only_at_its_own_address)
 {
     const char *address = _i == 0 ? FIRST : BALANCER;
@@ -480,6 +492,7 @@ main(void)
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
     tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
+    tcase_add_test(claims, a_former_seed_that_the_server_advertises_is_stored);
     tcase_add_test(claims, a_dead_server_is_not_looked_for_at_the_balancer);
     tcase_add_loop_test(claims, of_two_young_connections_to_a_server_the_newer_stays, 0, 2);
     tcase_add_loop_test(

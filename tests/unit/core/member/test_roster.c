@@ -272,6 +272,21 @@ START_TEST(addresses_are_tried_in_the_order_of_what_has_worked)
 }
 END_TEST
 
+START_TEST(an_address_that_never_answers_delays_little_while_another_works)
+{
+    const struct address_candidate candidates[] = { { SPAN("own"), false },
+        { SPAN("seed"), true } };
+    struct addresses addresses = { .count = 0 };
+    addresses_set(&addresses, candidates, COUNT_OF(candidates));
+    addresses_note(&addresses, SPAN("own"), ADDRESS_REACHED_NOBODY, SPAN_NONE);
+    ck_assert_uint_eq(
+        addresses_dial_timeout_ns(&addresses, &addresses.items[0]), MEMBER_DIAL_TIMEOUT_NS);
+    addresses_note(&addresses, SPAN("seed"), ADDRESS_REACHED_MEMBER, SPAN_NONE);
+    addresses_note(&addresses, SPAN("seed"), ADDRESS_REACHED_OTHER, SPAN_NONE);
+    ck_assert_uint_eq(addresses_dial_timeout_ns(&addresses, &addresses.items[0]), SEC_NS);
+}
+END_TEST
+
 START_TEST(our_own_connection_is_preferred)
 {
     struct roster_node node = { .dialed = { 0 } };
@@ -330,6 +345,7 @@ roster_suite(void)
     tcase_add_test(claims, pauses_grow_up_to_the_cap_and_start_again_after_a_success);
     tcase_add_test(claims, who_becomes_known_is_dialed_as_if_for_the_first_time);
     tcase_add_test(claims, a_departed_instance_stays_out_and_a_new_one_comes_in);
+    tcase_add_test(claims, an_address_that_never_answers_delays_little_while_another_works);
     tcase_add_test(claims, our_own_connection_is_preferred);
     tcase_add_test(claims, load_is_the_references_score);
     suite_add_tcase(suite, claims);
