@@ -290,7 +290,11 @@ void member_snapshot_due(struct member *member);
 bool member_owes_snapshot(const struct member *member);
 void member_end_snapshot(struct peer *peer);
 /* A congested peer has missed an update, and gets another snapshot later. */
-void member_owe_snapshot(struct peer *peer);
+static inline void
+member_owe_snapshot(struct peer *peer)
+{
+    peer->behind = true;
+}
 /* It reads no more, or again. */
 void member_note_congestion(struct member *member, struct peer *peer, bool congested);
 
@@ -430,6 +434,10 @@ void member_reset_invitation(struct peer *server);
 /* Make a server forget our descriptor. Does nothing unless we are a bridge. */
 void member_withdraw_invitation(struct member *member, struct conn_id conn);
 bool member_is_invitation(const struct node_descriptor *descriptor);
+
+/* member_nodes.c */
+/* Whether nobody has answered at the seed so far, and the cluster lists no member with its URL. */
+bool member_seed_is_missing(const struct member *member, const struct seed *seed);
 
 /* member_presence.c */
 /* A round of dials to a lost member has failed: it is dead, and its functions with it. */

@@ -122,14 +122,6 @@ peering_write_json(struct peering *peer, const char *path, const json_t *json)
     return peering_write_text(peer, path, path);
 }
 
-void
-peering_add_line(struct buf *out, const char *before, const char *value, const char *after)
-{
-    buf_add_text(out, before);
-    ctl_init_write_scalar(value, out);
-    buf_add_text(out, after);
-}
-
 /* Begin a line of a rule with `text`. Those of a section are indented one level more. */
 static void
 add_indented(struct buf *out, enum policy_subject subject, const char *text)

@@ -5,6 +5,7 @@
 #include "base/ascii.h"
 #include "base/shell_quote.h"
 #include "config/policy/policy_yaml.h"
+#include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_peer.h"
 
 static const char *const list_keys[] = { "export", "import", "transit", "export-topic",
@@ -19,6 +20,14 @@ peering_has_text(const json_t *array, const char *text)
         }
     }
     return false;
+}
+
+void
+peering_add_line(struct buf *out, const char *before, const char *value, const char *after)
+{
+    buf_add_text(out, before);
+    ctl_init_write_scalar(value, out);
+    buf_add_text(out, after);
 }
 
 bool

@@ -154,12 +154,6 @@ member_note_congestion(struct member *member, struct peer *peer, bool congested)
 }
 
 void
-member_owe_snapshot(struct peer *peer)
-{
-    peer->behind = true;
-}
-
-void
 member_end_snapshot(struct peer *peer)
 {
     catalog_walk_end(&peer->snapshot);

@@ -15,14 +15,6 @@ is_seed_wanted(const struct member *member, const struct seed *seed)
     return seed_is_surveying(seed) || node == NULL || node->dialed.v == 0;
 }
 
-bool
-member_seed_is_missing(const struct member *member, const struct seed *seed)
-{
-    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&seed->url));
-    return seed->answer < SEED_ANSWER_MEMBER && seed->survey == SEED_SURVEY_NONE &&
-           seed->dialer.failures > 0 && (node == NULL || node->cluster_id.size == 0);
-}
-
 /* Seeds get a head start, since they may lead to the remembered members under other addresses. */
 void
 member_dial_start(struct member *member)

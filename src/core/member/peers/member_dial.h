@@ -46,7 +46,4 @@ void member_dial_note_lost(struct member *member, struct roster_node *node);
 /* Another process may have the URL of a connected node: find out who answers there now, at most once in `pause_ns`. */
 void member_doubt(struct member *member, struct span url, uint64_t pause_ns);
 
-/* Whether nobody has answered at the seed so far, and the cluster lists no member with its URL. */
-bool member_seed_is_missing(const struct member *member, const struct seed *seed);
-
 #endif

@@ -134,6 +134,14 @@ member_next_node(
 }
 
 bool
+member_seed_is_missing(const struct member *member, const struct seed *seed)
+{
+    const struct roster_node *node = roster_find(&member->roster, peer_text_span(&seed->url));
+    return seed->answer < SEED_ANSWER_MEMBER && seed->survey == SEED_SURVEY_NONE &&
+           seed->dialer.failures > 0 && (node == NULL || node->cluster_id.size == 0);
+}
+
+bool
 member_next_missing_seed(const struct member *member, size_t *cursor, struct member_seed *missing)
 {
     size_t index = 0;

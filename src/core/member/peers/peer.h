@@ -127,7 +127,7 @@ struct peer {
     enum handover_state handover;
     struct stale_dial stale_dial;
     struct ordering ordering;
-    /* member_snapshot.c */
+    /* member_snapshot.c, and member_owe_snapshot() */
     bool congested;
     bool behind;                  /* it was not told of some functions: another snapshot is due */
     struct catalog_walk snapshot; /* of what it is told of the catalog; until it is over, it is */
