@@ -95,8 +95,6 @@ addresses_note(
         revive(addresses, true);
         break;
     case ADDRESS_REACHED_STRANGER:
-        address->state = ADDRESS_FAILED;
-        break;
     case ADDRESS_REACHED_NOBODY:
         address->state = ADDRESS_FAILED;
         break;
