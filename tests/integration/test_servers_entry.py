@@ -163,7 +163,8 @@ class RetiredSeedTest(unittest.TestCase):
         world.edit_eu(lambda text: text.replace(world.first.url, elsewhere))
         world.eu_bridge.start()
         world.eu_bridge.await_fact("seed.unreachable", seed=elsewhere)
-        self.assertEqual(world.eu_bridge.get_json("/v1/status")["cluster"]["nodes"], [])
+        # A server that still had the invitation at the crash dials the bridge by itself.
+        self.assertIn([fact["direction"] for fact in world.eu_bridge.facts("peer.up")][:1], ([], ["accepted"]))
 
     def test_without_state_doctor_says_what_a_restart_would_cost_until_the_seed_is_replaced(self):
         world = self.retire_seed(TwoServers)
