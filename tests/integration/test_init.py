@@ -235,7 +235,7 @@ class InitTest(unittest.TestCase):
                 ([f"--seed=ws://node:{port}" for port in range(1, 18)], "us\n", "--seed is given more than 16 times"),
                 (("--address", "0.0.0.0"), "us\n", "nobody can dial --address 0.0.0.0"),
                 (("--address", "0::0"), "us\n", "nobody can dial --address 0::0"),
-                (("--connect", "https://eu.example:9443"), "us\neu\n", "is a URL; write HOST:PORT, without https://"),
+                (("--connect", "https://eu.example:9443"), "us\neu\n", "is a URL; write HOST:PORT, without a scheme"),
                 (("--link-port", "0"), "us\n", "--link-port '0' is not a number from 1 to 65535"),
                 (("--admin-port", "65536"), "us\n", "--admin-port '65536' is not a number"),
                 (("--cluster-port", "9443"), "us\n", "must differ, but are 9443, 9443 and 9180"),

@@ -120,7 +120,7 @@ class OptionMistakes(SetupCase):
 
     def test_an_address_that_is_a_url_is_called_one(self):
         us, = self.offline("us")
-        self.assertIn("is a URL; write HOST:PORT, without https://", us.ctl("peer invite eu --address https://us.example:9443", 64))
+        self.assertIn("is a URL; write HOST:PORT, without a scheme", us.ctl("peer invite eu --address https://us.example:9443", 64))
 
     def test_a_front_end_that_opens_tls_is_in_the_remedy(self):
         us, eu = self.offline("us", "eu")

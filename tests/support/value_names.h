@@ -35,6 +35,8 @@ value_result_name(enum value_result result)
         return "bad_host";
     case VALUE_NO_BRACKETS:
         return "no_brackets";
+    case VALUE_IS_URL:
+        return "is_url";
     case VALUE_BAD_SCHEME:
         return "bad_scheme";
     case VALUE_NOT_BARE:

@@ -361,6 +361,9 @@ value_read_address(const char *text, struct value_address *address)
     size_t host_size = strcspn(host, read.is_ipv6 ? "]" : ":");
     const char *after = host + host_size;
 
+    if (strstr(text, "://") != NULL) {
+        return VALUE_IS_URL;
+    }
     if (read.is_ipv6 && after[0] == ']') {
         after++;
     } else if (read.is_ipv6) {

@@ -49,6 +49,7 @@ enum value_result {
     VALUE_BAD_PORT,    /* not a number from 1 to 65535 */
     VALUE_BAD_HOST,    /* neither a host name nor an IP address */
     VALUE_NO_BRACKETS, /* several colons: an IPv6 address, whose end nobody can tell */
+    VALUE_IS_URL,      /* a URL where an address is expected */
     VALUE_BAD_SCHEME,  /* neither ws:// nor wss:// */
     VALUE_NOT_BARE,    /* a URL with a path, query, fragment or user: MPREG's have none */
 };

@@ -220,6 +220,9 @@ explain(enum value_kind kind, enum value_result result, const char *text, struct
             words, "a host is a name, an IPv4 address, or an IPv6 address in brackets: [::1]:9101");
         return result == VALUE_BAD_HOST ? "has no valid host"
                                         : "looks like an IPv6 address without brackets";
+    case VALUE_IS_URL:
+        add_hint(words, "write HOST:PORT, without a scheme or a path");
+        return "is a URL";
     case VALUE_NO_PORT:
     case VALUE_BAD_SCHEME:
     case VALUE_NOT_BARE:

@@ -207,12 +207,6 @@ int
 ctl_value_fault(
     const struct options *line, enum value_kind kind, enum value_result result, const char *text)
 {
-    const char *scheme_end = kind == VALUE_ADDRESS ? strstr(text, "://") : NULL;
-    if (scheme_end != NULL) {
-        return options_fault(line, "%s is a URL; write HOST:PORT, without %s",
-            value_quote(text).text,
-            reason_escape(span_from(text, (size_t)(scheme_end - text) + strlen("://"))).text);
-    }
     struct value_words words = value_explain(kind, result, text);
     return options_fault(line, "%s%s%s", words.message, HINT_GAP(words.hint), words.hint);
 }
