@@ -8,6 +8,7 @@ from world import World, free_port
 
 HEAD = "policy: p\nlinks: eu\n"
 LATE = "this rule holds nothing back: rule '{}' before it accepts '{}'"
+OVERLAP = LATE + ", and the rest is rejected anyway"
 # Each section and direction, with the key of its names.
 SIDES = [(section, direction, noun) for section, noun in ((None, "function"), ("topics", "topic"), ("services", "service"))
          for direction in ("export", "import")]
@@ -46,21 +47,21 @@ CASES = {
     "it stops only transit": ([ORDERS, DELETE, TRANSIT], LATE.format("r0", "orders.delete")),
     "it names the origin of the transit that it stops": ([ORDERS, reject("function: orders.delete, origin: ap"), TRANSIT], None),
     "transit is accepted before": ([TRANSIT, reject("function: orders.delete, origin: ap")], LATE.format("r0", "orders.delete")),
-    "appended below an accept by tag": ([PUBLIC, DELETE], LATE.format("r0", "orders.delete")),
-    "appended below an accept that ends": ([accept('function: "orders.*"', "valid: {until: 2099-01-01}, "), DELETE], LATE.format("r0", "orders.delete")),
+    "appended below an accept by tag": ([PUBLIC, DELETE], OVERLAP.format("r0", "orders.delete")),
+    "appended below an accept that ends": ([accept('function: "orders.*"', "valid: {until: 2099-01-01}, "), DELETE], OVERLAP.format("r0", "orders.delete")),
     "it begins when the accept ends": ([accept('function: "orders.*"', "valid: {until: 2099-01-01}, "),
                                         reject("function: orders.delete", "valid: {from: 2099-01-01}, ")], None),
     "an exception above a reject that is needed": ([PUBLIC, DELETE, ORDERS], None),
     "it gives the other names a reason": ([accept("function: orders.get"), reject('function: "orders.*"')], None),
     "it gives the other tags a reason": ([accept('function: "orders.*", tags: {any: public}'), reject('function: "orders.*"')], None),
     "it gives the default a reason": ([accept('function: "**"'), reject('function: "**"')], None),
-    "the patterns overlap": ([ORDERS, reject('function: "*.delete"')], LATE.format("r0", "orders.delete")),
-    "the reject covers longer names too": ([ORDERS, reject('function: "orders.delete**"')], LATE.format("r0", "orders.deletex")),
-    "only a tag": ([accept("function: orders.get"), reject("tags: {any: internal}")], LATE.format("r0", "orders.get")),
-    "only an id": ([ORDERS, reject("function_id: orders.delete")], LATE.format("r0", "orders.x")),
-    "only an origin": ([TRANSIT, reject("origin: ap")], LATE.format("r0", "orders.x")),
+    "the patterns overlap": ([ORDERS, reject('function: "*.delete"')], OVERLAP.format("r0", "orders.delete")),
+    "the reject covers longer names too": ([ORDERS, reject('function: "orders.delete**"')], OVERLAP.format("r0", "orders.deletex")),
+    "only a tag": ([accept("function: orders.get"), reject("tags: {any: internal}")], OVERLAP.format("r0", "orders.get")),
+    "only an id": ([ORDERS, reject("function_id: orders.delete")], OVERLAP.format("r0", "orders.x")),
+    "only an origin": ([TRANSIT, reject("origin: ap")], OVERLAP.format("r0", "orders.x")),
     "an origin that no accept lets through": ([ORDERS, reject("origin: ap")], None),
-    "a later accept has other names": ([PUBLIC, DELETE, accept("function: health.ping")], LATE.format("r0", "orders.delete")),
+    "a later accept has other names": ([PUBLIC, DELETE, accept("function: health.ping")], OVERLAP.format("r0", "orders.delete")),
     "a later accept needs the reject": ([ORDERS, reject('function: "*.delete"'), accept('function: "users.*"')], None),
     "the accept excludes the tag": ([accept('function: "orders.*", tags: {none: internal}'), reject("tags: {any: internal}")], None),
     "an exception by wildcard": ([accept('function: ["orders.v1.*", "users.*"]'), reject('function: "orders.**"')], None),
@@ -95,8 +96,17 @@ class Check(PolicyCase):
                 self.assertEqual(warning["hint"], f"the first matching rule decides, so move this rule above {warning['file']}:{warning['line'] - 1}:5")
                 self.assertEqual(self.warnings(HEAD + side(rules[::-1], section, direction)), [])
 
+    def test_an_overlap_may_be_meant_so_its_warning_has_both_remedies(self):
+        health, vault = accept('function: "*.health"'), reject('function: "vault.*"')
+        [warning] = self.warnings(HEAD + side([health, vault]))
+        self.assertEqual(warning["message"], OVERLAP.format("r0", "vault.health"))
+        self.assertEqual(warning["hint"], f"to reject that too, move this rule above {warning['file']}:{warning['line'] - 1}:5; "
+                                          "to keep accepting it, remove this rule")
+        for rules in [vault, health], [health], [accept("function: vault.health"), vault, health]:
+            self.assertEqual(self.warnings(HEAD + side(rules)), [])
+
     def test_an_origin_is_rejected_too_late_on_import(self):
-        self.assertEqual(self.late(HEAD + side([ORDERS, reject("origin: zz")], direction="import")), [LATE.format("r0", "orders.x")])
+        self.assertEqual(self.late(HEAD + side([ORDERS, reject("origin: zz")], direction="import")), [OVERLAP.format("r0", "orders.x")])
 
     def test_many_rejects_above_their_accepts_stay_within_the_limit(self):
         rules = [rule for i in range(10000) for rule in (reject(f"function: svc{i}.delete"), accept(f'function: "svc{i}.*"'))]

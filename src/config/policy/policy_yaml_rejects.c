@@ -12,13 +12,18 @@ struct reporter {
     const struct policy_rule_source *sources;
 };
 
+static const char *
+other_file_advice(struct yaml_place reject, struct yaml_place accept)
+{
+    return strcmp(accept.file, reject.file) == 0 ? "" : ", or into a file that is included earlier";
+}
+
 void
 policy_yaml_hint_move(
     struct yaml_errors *errors, struct yaml_place reject, struct yaml_place accept)
 {
     yaml_errors_hint(errors, "the first matching rule decides, so move this rule above %s:%u:%u%s",
-        accept.file, accept.line, accept.column,
-        strcmp(accept.file, reject.file) == 0 ? "" : ", or into a file that is included earlier");
+        accept.file, accept.line, accept.column, other_file_advice(reject, accept));
 }
 
 static void
@@ -30,10 +35,19 @@ report(void *host, const struct policy_late_reject *late)
     bool is_whole = late->pattern.size == 0;
     reporter->rules[late->rule].is_late = true;
     yaml_errors_add(reporter->errors, YAML_WARNING, place,
-        "%s%.*s%sthis rule holds nothing back: rule '%.*s' before it accepts '%.*s'",
+        "%s%.*s%sthis rule holds nothing back: rule '%.*s' before it accepts '%.*s'%s",
         is_whole ? "" : "'", SPAN_ARGS(late->pattern), is_whole ? "" : "' in ",
-        SPAN_ARGS(accept->id), SPAN_ARGS(late->example));
-    policy_yaml_hint_move(reporter->errors, place, policy_yaml_rule_place(accept));
+        SPAN_ARGS(accept->id), SPAN_ARGS(late->example),
+        late->is_overlap ? ", and the rest is rejected anyway" : "");
+    const struct yaml_place above = policy_yaml_rule_place(accept);
+    if (late->is_overlap) {
+        yaml_errors_hint(reporter->errors,
+            "to reject that too, move this rule above %s:%u:%u%s; to keep accepting it, remove %s",
+            above.file, above.line, above.column, other_file_advice(place, above),
+            is_whole ? "this rule" : "this pattern");
+    } else {
+        policy_yaml_hint_move(reporter->errors, place, above);
+    }
 }
 
 static void
@@ -44,7 +58,7 @@ check_side(struct policy_yaml_loader *loader, const struct policy_yaml *loaded,
     if (side->rule_count == 0) {
         return;
     }
-    /* Rules are compared at all times, so a file that loads without a warning never gets one later. */
+    /* Reloads reuse a loaded file, so the clock must not add warnings. It only removes those about accepting rules that have ended. */
     const struct policy_border border = policy_assert_border(loaded, (struct wall){ .ns = 0 });
     struct reporter reporter = { .errors = loader->errors,
         .rules = side->rules,

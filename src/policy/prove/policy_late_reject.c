@@ -332,6 +332,7 @@ check_pattern(struct checker *checker)
     }
     if (reach == REACH_DECIDES) {
         checker->late.accepting_rule = POLICY_NO_RULE;
+        checker->late.is_overlap = true;
         search_overlaps(checker);
     }
     return checker->late.accepting_rule != POLICY_NO_RULE;

@@ -18,6 +18,7 @@
 struct policy_late_reject {
     uint32_t rule;
     struct span pattern; /* the first late one; empty if the rule has no other pattern */
+    bool is_overlap;     /* the second case: the pattern decides some names, as the default would */
     uint32_t accepting_rule;
     struct span example; /* a name that both rules match; valid during the visit */
 };
