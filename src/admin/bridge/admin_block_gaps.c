@@ -16,7 +16,7 @@ has_name(const json_t *set, struct span name)
     return json_object_getn(set, (const char *)name.data, name.size) != NULL;
 }
 
-/* false: nothing is blocked. */
+/* Write the blocked federations into `names`, separated by commas. false: nothing is blocked. */
 static bool
 name_blocked(const struct admin_bridge *admin, struct reason *names)
 {

@@ -262,7 +262,7 @@ admin_blocks_change(void *self, const struct admin_call *call)
                config_check_federation(federation.text) != NULL) {
         admin_reply_error(call->response, 400, "this is not the name of a federation");
     } else if (bridge_is_stopping(admin->bridge) && call->request->via == NULL) {
-        /* A block ends the calls that keep the process alive, so the answer could not be completed. */
+        /* A block would end the calls that the stop waits for, and the process could exit before it has answered. */
         admin_reply_error(call->response, 409,
             "the bridge is stopping; repeat the command on a sibling, or after the next start");
     } else if (verb == LINK_VERB_ENABLE ? remove_block(admin, call, federation.text)

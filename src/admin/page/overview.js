@@ -82,7 +82,7 @@ function summary({ links, findings, status }) {
 /** A blocked federation behind a hub has no link, so the table would not show it. @param {any} status */
 function blockedFederations(status) {
   const names = (status.blocked_partners ?? []).map((/** @type {any} */ block) => block.federation);
-  const gaps = (status.block_gaps ?? []).map((/** @type {any} */ gap) => ` ${gap.cause}.`);
+  const gaps = (status.block_gaps ?? []).map((/** @type {any} */ gap) => ` ${gap.cause}; ${gap.remedy}.`);
   const extent = gaps.length > 0 ? "Blocked, but with gaps in transit" : "Blocked on all bridges, also in transit";
   return names.length > 0 && h("p", { class: "hint" }, `${extent}: ${names.join(", ")}.${gaps.join("")}`);
 }

@@ -25,8 +25,8 @@ bool path_limits_exclude_export(const struct bridge *bridge, const struct link_c
     const struct rib_export *exported);
 
 /*
- * A call keeps to a route that its export has left. Announce the new route at once, since all calls of that session fail or wait until
- * its bridge has judged it.
+ * If the call demands a route that the export no longer has, announce the new route to the caller without the delay of
+ * advertisement_interval. The caller's calls fail or wait until it has accepted that route.
  */
 void path_limits_update_caller(
     struct bridge *bridge, const struct call *call, const struct rib_export *exported);
