@@ -8,11 +8,12 @@
 
 #include "admin/common/peers_json.h"
 #include "app/daemon.h"
+#include "config/config_tls_warnings.h"
 #include "host/tls/tls_verdict.h"
 
-int
-daemon_check_port_certificates(
-    const char *program, const struct config_cluster *cluster, const struct config_admin *admin)
+static int
+check_ports(const char *program, const struct config_cluster *cluster,
+    const struct config_admin *admin, const struct config_tls_warnings *warnings)
 {
     const struct config_tls *const ports[] = { &cluster->tls, &admin->tls };
     int code = APP_OK;
@@ -26,7 +27,19 @@ daemon_check_port_certificates(
             code = APP_DIFFERENT;
         }
     }
+    for (size_t i = 0; i < warnings->count; i++) {
+        const struct config_tls_warning *warning = &warnings->items[i];
+        (void)fprintf(stderr, "warning: %s: %s\n", warning->key, warning->reason.text);
+    }
     return code;
+}
+
+int
+daemon_check_node_certificates(
+    const char *program, const struct config_cluster *node, const struct config_admin *admin)
+{
+    const struct config_tls_warnings warnings = config_tls_check_node(node, admin);
+    return check_ports(program, node, admin, &warnings);
 }
 
 /* deploy/helm/files/check.sh matches the text of this message. */
@@ -74,7 +87,8 @@ int
 daemon_check_bridge_certificates(
     const char *program, const struct config_bridge *config, const struct tls_context *tls)
 {
-    int code = daemon_check_port_certificates(program, &config->cluster, &config->admin);
+    const struct config_tls_warnings warnings = config_tls_check_bridge(config);
+    int code = check_ports(program, &config->cluster, &config->admin, &warnings);
     if (tls == NULL) {
         return config->tls.yaml == NULL ? code : APP_DIFFERENT;
     }

@@ -5,11 +5,11 @@
 
 #include "config/config_bridge.h"
 
-/* The files of cluster.tls and admin.tls. */
-int daemon_check_port_certificates(
-    const char *program, const struct config_cluster *cluster, const struct config_admin *admin);
+/* The files of node.tls and admin.tls. Warnings do not change the exit code. */
+int daemon_check_node_certificates(
+    const char *program, const struct config_cluster *node, const struct config_admin *admin);
 
-/* Those, and the certificates for links. `tls` is what config_bridge_read_tls() has returned. */
+/* The same for a bridge's ports, and the certificates for links. `tls` is what config_bridge_read_tls() has returned. */
 int daemon_check_bridge_certificates(
     const char *program, const struct config_bridge *config, const struct tls_context *tls);
 

@@ -327,7 +327,7 @@ main(int argc, char **argv)
         code = APP_DIFFERENT;
     } else if (options.check) {
         config_write(stdout, &config_node_shape, config);
-        code = daemon_check_port_certificates(PROGRAM, &config->node, &config->admin);
+        code = daemon_check_node_certificates(PROGRAM, &config->node, &config->admin);
     } else {
         code = serve(config, options.config);
     }

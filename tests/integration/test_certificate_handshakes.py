@@ -1,14 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a new connection gets at each port and dial after each change of the files, and whether the tools say the same."""
+import contextlib
 import functools
+import http.server
 import json
 import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
+import socketserver
 import ssl
 import subprocess
+import threading
 import unittest
 import urllib.request
 
@@ -70,6 +75,20 @@ def describe(connection):
     """The verified certificate of the other end, with the chain that it has sent."""
     # Python before 3.13 has no public method for the chain.
     return {**connection.getpeercert(), "chain": [one.public_bytes() for one in connection._sslobj.get_unverified_chain()]}
+
+
+@contextlib.contextmanager
+def serving(port, serve):
+    """Calls serve(socket, address, server) in a thread for each connection."""
+    class Server(socketserver.ThreadingTCPServer):
+        allow_reuse_address = daemon_threads = True
+
+    with Server(("127.0.0.1", port), serve) as server:
+        threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
 
 
 class Programs(World):
@@ -329,16 +348,39 @@ class BadFiles(Case):
 
 
 class RefusedByPeers(Case):
-    """The bridge adopts these certificates, so only doctor and cert show can name the cause."""
+    """The bridge adopts these certificates, so only --check, doctor and cert show can name the cause."""
 
     def warnings(self, config):
-        """Of cert show, which reads the local files. The admin port keeps its good certificate, so that it can be asked."""
+        """Of cert show and --check, which read the local files. The admin port keeps its good certificate, so that it can be asked."""
         world = self.world
         done = world.ctl("cert", "show", "-o", "json", "--config", world.write("tried.yaml", config), MPREG_ADMIN_CERT=world.path("visitor.pem"),
                          MPREG_ADMIN_KEY=world.path("visitor.key"), MPREG_ADMIN_CA=world.path("ca.pem"))
         warnings = json.loads(done.stdout).get("warnings", [])
         self.assertEqual(done.returncode, 2 if warnings else 0)
+        self.assertEqual(self.check("mpreg-bridge", world.path("tried.yaml")), warnings)
         return warnings
+
+    def check(self, name, config_file):
+        done = subprocess.run([program(name), "--check", "--config", config_file], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return re.findall(r"(?m)^warning: (.*)", done.stderr)
+
+    def test_the_check_of_a_node_warns_too(self):
+        world = self.world
+        world.root.sign("tried", ["subjectAltName=IP:127.9.9.9"], -60, 100 * DAY)
+        config = NODE.format_map(world.ports).replace("node.pem", "tried.pem").replace("node.key", "tried.key")
+        self.assertEqual(self.check("mpreg-node", world.programs["node"].config_file), [])
+        [warning] = self.check("mpreg-node", world.write("tried.yaml", config))
+        self.assertRegex(warning, "^node.tls: .*tried.pem is not issued for 127.0.0.1")
+
+    def test_a_file_of_the_webhook_that_cannot_be_loaded_is_named_before_the_first_alert(self):
+        world = self.world
+        config = BRIDGE.format_map(world.ports) + "alerts: {webhook: {url: 'https://127.0.0.1:1/', ca_file: receiver.pem}}\n"
+        world.root.openssl("x509", "-in", "ca.pem", "-addtrust", "serverAuth", "-out", "receiver.pem")
+        self.assertEqual(self.warnings(config), [])
+        world.root.openssl("x509", "-in", "ca.pem", "-outform", "DER", "-out", "receiver.pem")
+        [warning] = self.warnings(config)
+        self.assertRegex(warning, "^alerts.webhook.ca_file: .*receiver.pem is binary")
 
     def test_each_cause_is_named_and_ordinary_certificates_pass(self):
         world = self.world
@@ -383,6 +425,207 @@ class RefusedByPeers(Case):
         done = world.ctl("cert", "renew", "--config", world.programs["us-1"].config_file)
         self.assertRegex(done.stdout, r"cluster.pem has expired on .*; get a new one from that authority")
         self.assertEqual(done.returncode, 2)
+
+
+class SiblingDial(unittest.TestCase):
+    """us-1 has met us-2, and keeps asking it. Then the test takes the port of us-2."""
+
+    def setUp(self):
+        world = self.world = World()
+        self.addCleanup(world.close)
+        self.root = Authority(world, "ca")
+        for name in ("us-1", "us-2"):
+            self.root.issue(name)
+        self.root.replace("lists.crl", self.root.make_list())
+        self.port = free_port()
+        links = ["{name: eu, federation: eu, accept: true}"]
+        self.us = world.bridge("us-1", "us", free_port(), [], links, link_port=free_port())
+        world.write("us-1.yaml", pathlib.Path(self.us.config_file).read_text().replace("ca_file: ca.pem", "ca_file: trusted.pem, crl_file: lists.crl"))
+        self.root.replace("trusted.pem", self.root.text())
+        self.us.start().await_fact("bridge.ready")
+        second = world.bridge("us-2", "us", self.port, [self.us.url], links, link_port=free_port()).start()
+        await_that("us-2 answers", lambda: self.entry()["proven"])
+        second.kill()
+
+    def entry(self):
+        """Begins a round, and waits for its end."""
+        bridges = self.us.get_json("/v1/siblings?fresh=1")["bridges"]
+        if len(bridges) < 2:
+            raise NotYet("us-2 is not known")
+        return bridges[1]
+
+    @contextlib.contextmanager
+    def listening(self, certificate):
+        """Yields a list that gets describe() of each sibling's dial, or its error. Dials of the cluster come to the same port."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_verify_locations(self.world.path("ca.pem"))
+        context.load_cert_chain(self.world.path(f"{certificate}.pem"), self.world.path(f"{certificate}.key"))
+        context.set_alpn_protocols([SIBLING])
+        dials = []
+
+        def serve(plain, *_):
+            try:
+                if plain.recv(1) == SIBLING_MARK:
+                    with context.wrap_socket(plain, server_side=True) as connection:
+                        dials.append(describe(connection))
+            except OSError as error:
+                dials.append(error)
+        with serving(self.port, serve):
+            yield dials
+
+    def await_dial(self, what, is_expected, certificate="us-2"):
+        with self.listening(certificate) as dials:
+            return await_that(what, lambda: self.entry() and dials and is_expected(dials[-1]) and dials[-1])
+
+    def await_presented(self, text):
+        """The dial presents this chain, and cert show and the metrics name its certificate."""
+        chain = [one for one in certificates_in(text) if one != self.root.text()]
+        seen = self.await_dial("the dial presents the chain", lambda dial: isinstance(dial, dict) and
+                               [one for one in dial["chain"] if one != self.root.text()] == chain)
+        shown = self.ask("cert", "show")["certificates"]
+        self.assertEqual([int(one["serial"], 16) for one in shown if one["kind"] == "certificate"], [int(seen["serialNumber"], 16)])
+        self.assertEqual(self.us.metric("mpreg_chain_lifetime_seconds", use="links", side="own", kind="certificate"),
+                         ssl.cert_time_to_seconds(seen["notAfter"]) - ssl.cert_time_to_seconds(seen["notBefore"]))
+
+    def ask(self, *words):
+        return json.loads(self.world.ctl(*words, "-o", "json", "--config", self.us.config_file).stdout)
+
+    def issue(self, issuer, key_type, days, start=-60):
+        """Replaces both files of us-1, and returns the chain."""
+        issuer.openssl("genpkey", "-algorithm", *KEY_TYPES[key_type].split(), "-out", "next.key")
+        issuer.sign("next", ["subjectAltName=URI:spiffe://mpreg/federation/us/bridge/us-1"], start, days * DAY, key="next.key")
+        text = pathlib.Path(self.world.path("next.pem")).read_text()
+        for suffix in ("key", "pem"):
+            os.replace(self.world.path(f"next.{suffix}"), self.world.path(f"us-1.{suffix}"))
+        self.reload()
+        return text
+
+    def reload(self):
+        """Spares the second that the bridge waits after a change of a file."""
+        self.us.popen.send_signal(signal.SIGHUP)
+
+    def test_the_dial_presents_each_good_change_and_no_bad_one(self):
+        issuer = Authority(self.world, "issuer", self.root)
+        for days, (authority, key_type) in enumerate(((self.root, "RSA"), (issuer, "P-256")), 101):
+            served = self.issue(authority, key_type, days)
+            self.await_presented(served)
+        before = issuer.text()
+        self.root.sign("issuer", ["basicConstraints=critical,CA:TRUE"], -DAY, 900 * DAY, key="issuer.key")
+        served = served.replace(before, issuer.text())
+        self.root.replace("us-1.pem", served)
+        self.reload()
+        self.await_presented(served)
+
+        def await_refused(words):
+            await_that(f"cert show says {words}", lambda: any(words in one["reason"] for one in self.ask("cert", "show")["refused"]))
+            self.await_presented(served)
+        os.replace(shutil.copy(self.world.path("us-2.key"), self.world.path("next.key")), self.world.path("us-1.key"))
+        self.reload()
+        await_refused("use the two files that were made together")
+        self.issue(self.root, "RSA", -1, start=-100 * DAY)
+        await_refused("renew it")
+
+    def test_the_dial_refuses_a_bad_certificate_and_the_remedy_fits_the_cause(self):
+        other = Authority(self.world, "other")
+        other.issue("us-2", "foreign")
+        self.root.issue("eu-1")
+        self.root.issue("us-2", "expired", start=-100 * DAY, end=-DAY)
+        self.root.issue("us-2", "revoked")
+        self.root.revoke("revoked")
+        self.await_dial("a certificate passes before its list is there", lambda dial: isinstance(dial, dict), "revoked")
+        self.root.replace("trusted.pem", self.root.text() + other.text())
+        self.root.replace("lists.crl", self.root.make_list() + other.make_list())
+        self.reload()
+        for certificate, cause, remedy in (("revoked", "revoked", "issue a new certificate"), ("expired", "expired", "renew the expired certificate"),
+                                           ("foreign", "issuer", "give it the present authority"), ("eu-1", "rejected", "compare bridge.federation")):
+            def doctor_agrees(cause=cause):
+                return [one["help"] for one in self.ask("doctor")["checks"] if re.search(f"us-2 cannot be asked: .*{cause}", one["text"])]
+            with self.subTest(certificate), self.listening(certificate) as dials:
+                await_that("the entry has the cause", lambda cause=cause: cause in self.entry()["error"])
+                await_that("the handshake is refused", lambda dials=dials: self.entry() and "ALERT" in str(dials[-1:]))
+                self.assertIn(remedy, await_that("doctor has the cause", doctor_agrees)[0])
+        self.await_dial("a good certificate passes", lambda dial: isinstance(dial, dict))
+
+
+class WebhookDial(unittest.TestCase):
+    """The dial has no certificate of its own and no revocation list. It checks the receiver by alerts.webhook.ca_file."""
+
+    def setUp(self):
+        world = self.world = World()
+        self.addCleanup(world.close)
+        self.root = Authority(world, "ca")
+        self.root.issue("us-1")
+        self.port = free_port()
+        self.bridge = world.bridge("us-1", "us", free_port(), [], ["{name: eu, federation: eu, accept: true}"], link_port=free_port())
+        self.config = pathlib.Path(self.bridge.config_file).read_text()
+        self.bridge.start().await_fact("bridge.ready")
+        self.delivered = []
+        self.context = None
+        self.enterContext(serving(self.port, self.serve))
+
+    def serve(self, plain, *more):
+        delivered = self.delivered
+
+        class Receiver(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                delivered.extend(alert["labels"]["alertname"] for alert in json.loads(self.rfile.read(int(self.headers["Content-Length"])))["alerts"])
+                self.wfile.write(b"HTTP/1.0 204 No Content\r\n\r\n")
+        with contextlib.suppress(OSError), self.context.wrap_socket(plain, server_side=True) as connection:
+            Receiver(connection, *more)
+
+    def present(self, issuer, key_type="P-256", address="127.0.0.1", end=DAY, has_chain=True):
+        issuer.openssl("genpkey", "-algorithm", *KEY_TYPES[key_type].split(), "-out", "receiver.key")
+        issuer.sign("receiver", [f"subjectAltName=IP:{address}"], -100 * DAY, end, key="receiver.key")
+        if not has_chain:
+            issuer.replace("receiver.pem", certificates_in(pathlib.Path(self.world.path("receiver.pem")).read_text())[0])
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.world.path("receiver.pem"), self.world.path("receiver.key"))
+        self.context = context
+
+    def raise_alert(self, name):
+        """Each alert has its own URL, so that the pause after an earlier failure does not delay it."""
+        self.world.write("us-1.yaml", self.config + f"alerts: {{webhook: {{url: 'https://127.0.0.1:{self.port}/{name}', wait: 0s, ca_file: receivers.pem}}, "
+                                                    f"rules: [{{name: {name}, when: link_down, for: 0s}}]}}\n")
+        self.bridge.popen.send_signal(signal.SIGHUP)
+
+    def await_complaint(self, cause):
+        """First the finding, then doctor. None: neither complains."""
+        def findings():
+            return [one["cause"] for one in self.bridge.get_json("/v1/findings?fresh=1")["findings"]]
+
+        def doctor():
+            return [one["text"] for one in json.loads(self.world.ctl("doctor", "-o", "json", "--config", self.bridge.config_file).stdout)["checks"]]
+
+        def agrees(tool):
+            complaints = [text for text in tool() if "do not reach the webhook" in text]
+            return any(cause in text for text in complaints) if cause else not complaints
+        for tool in findings, doctor:
+            await_that(f"the complaint of {tool.__name__} is {cause}", functools.partial(agrees, tool))
+
+    def test_each_message_checks_the_receiver_by_the_present_file(self):
+        root, other = self.root, Authority(self.world, "other")
+        issuer = Authority(self.world, "issuer", root)
+        for name, trusted, receiver, cause in (
+                ("rsa", root, {"issuer": root, "key_type": "RSA"}, None),
+                ("no-chain", root, {"issuer": issuer, "has_chain": False}, "unable to get local issuer certificate"),
+                ("chain", root, {"issuer": issuer}, None),
+                ("expired", root, {"issuer": root, "end": -DAY}, "certificate has expired"),
+                ("other-name", root, {"issuer": root, "address": "127.9.9.9"}, "subject name matches"),
+                ("removed-authority", other, {"issuer": root}, "unable to get local issuer certificate"),
+                ("new-authority", other, {"issuer": other}, None)):
+            with self.subTest(name):
+                failed = self.bridge.metric("mpreg_alert_messages_total", result="failed")
+                self.present(**receiver)
+                root.replace("receivers.pem", trusted.text())
+                self.raise_alert(name)
+                if cause:
+                    self.await_complaint(cause)
+                    self.assertGreater(self.bridge.metric("mpreg_alert_messages_total", result="failed"), failed)
+                    self.assertNotIn(name, self.delivered)
+                else:
+                    await_that("the alert arrives", lambda name=name: name in self.delivered)
+                    self.await_complaint(None)
 
 
 class Formats(unittest.TestCase):

@@ -234,11 +234,17 @@ alert_sender_notice(struct alert_sender *sender, struct now now)
     }
 }
 
+static bool
+is_same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
 void
 alert_sender_change_target(struct alert_sender *sender, const struct alert_target *target)
 {
-    const char *before = sender->target.url;
-    bool is_same = before != NULL && target->url != NULL && strcmp(before, target->url) == 0;
+    bool is_same = is_same_text(sender->target.url, target->url) &&
+                   is_same_text(sender->target.ca_file, target->ca_file);
     sender->target = *target;
     sender->book->has_webhook = target->url != NULL;
     if (!is_same && sender->failures > 0) {

@@ -254,7 +254,9 @@ check_sibling(struct admin_bridge *admin, const json_t *entry)
     if (error[0] == '\0') {
         return;
     }
-    if (!link_remedy_is_distrust(error)) {
+    if (link_remedy_is_invalid_certificate(error)) {
+        reason_set(&remedy, "%s", link_remedy(error));
+    } else if (!link_remedy_is_distrust(error)) {
         reason_set(&remedy, "%s; if it is gone for good: mpregctl status --forget %s",
             finding_row(FINDING_SIBLING_UNREACHABLE)->remedy, shell_quote(name).text);
     }

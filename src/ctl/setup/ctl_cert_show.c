@@ -142,8 +142,7 @@ add_warnings(const struct ctl *ctl, json_t *answer)
     struct config_bridge *config = config_bridge_load(
         ctl_local_config_file(ctl), CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
     if (config != NULL) {
-        ctl_problems_add_cluster_name(warnings, config);
-        ctl_problems_add_refusals(warnings, config);
+        ctl_problems_add_warnings(warnings, config);
     }
     if (json_array_size(warnings) > 0) {
         (void)json_object_set(answer, "warnings", warnings);

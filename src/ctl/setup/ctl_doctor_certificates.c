@@ -136,7 +136,7 @@ doctor_look_at_certificates(struct doctor *doctor)
     const struct config_bridge *config = doctor->config;
     doctor_begin(doctor, "certificates");
     json_t *problems = json_array();
-    ctl_problems_add_refusals(problems, config);
+    ctl_problems_add_warnings(problems, config);
     CTL_EACH (problem, problems) {
         doctor_find(doctor, DOCTOR_WARNING, NULL, "%s", json_string_value(problem));
     }

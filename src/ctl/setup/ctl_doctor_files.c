@@ -58,11 +58,6 @@ look_at_certificate_files(struct doctor *doctor)
     CTL_EACH (problem, problems) {
         doctor_find(doctor, DOCTOR_FAULT, NULL, "%s", json_string_value(problem));
     }
-    (void)json_array_clear(problems);
-    ctl_problems_add_cluster_name(problems, config);
-    CTL_EACH (problem, problems) {
-        doctor_find(doctor, DOCTOR_WARNING, NULL, "%s", json_string_value(problem));
-    }
     json_decref(problems);
     if (config->link_count == 0) {
         doctor_find(doctor, DOCTOR_WARNING,

@@ -8,9 +8,9 @@
 #include <sys/socket.h>
 
 #include "admin/common/admin_json.h"
+#include "config/config_tls_warnings.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/setup/ctl_doctor.h"
-#include "ctl/setup/ctl_problems.h"
 #include "ctl/setup/ctl_socket.h"
 
 #define SEED_TIMEOUT_NS (3 * SEC_NS)
@@ -95,7 +95,8 @@ look_at_seed(struct doctor *doctor, const struct value_url *seed)
     if (!answers) {
         const char *after_url = ask.reason.text + strcspn(ask.reason.text, " ");
         struct reason cause;
-        bool may_be_refused = seed->secure && !ctl_problems_check_cluster(doctor->config, &cause);
+        bool may_be_refused =
+            seed->secure && !config_tls_check_cluster_chain(&doctor->config->cluster, &cause);
         doctor_find(doctor, DOCTOR_WARNING,
             may_be_refused ? "if that node runs, it refuses the certificate of `cluster.tls`: see "
                              "certificates, below"

@@ -3,9 +3,9 @@
 #include "ctl/setup/ctl_problems.h"
 
 #include <errno.h>
-#include <string.h>
 
 #include "admin/common/peers_json.h"
+#include "config/config_tls_warnings.h"
 #include "ctl/setup/ctl_socket.h"
 
 static void
@@ -143,54 +143,19 @@ ctl_problems_add_sibling(json_t *problems, const struct config_bridge *config, c
 void
 ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config)
 {
-    const struct config_cluster *cluster = &config->cluster;
-    const char *host = cluster->advertise.address.host;
-    const struct tls_peer_files files = { .cert_file = cluster->tls.cert_file,
-        .key_file = cluster->tls.key_file };
-    if (cluster->advertise.secure && cluster->listen.secure && files.cert_file != NULL &&
-        !tls_verdict_names_host(&files, host)) {
-        add_problem(
-            problems, ctl_path("cluster.tls: " TLS_VERDICT_WRONG_HOST, files.cert_file, host).text);
+    struct reason reason;
+    if (!config_tls_check_cluster_name(&config->cluster, &reason)) {
+        add_problem(problems, ctl_path("cluster.tls: %s", reason.text).text);
     }
-}
-
-static bool
-check_for_peers(
-    const struct config_tls *tls, const struct tls_verdict_use *use, struct reason *reason)
-{
-    const struct tls_peer_files files = {
-        .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
-    };
-    return tls_verdict_for_peers(&files, use, log_sink_now().wall, reason);
-}
-
-bool
-ctl_problems_check_cluster(const struct config_bridge *config, struct reason *reason)
-{
-    const struct config_cluster *cluster = &config->cluster;
-    /* The members are taken to have the same ca_file and require_client_cert. */
-    const struct tls_verdict_use use = { .serves = cluster->listen.secure,
-        .dials = cluster->tls.ca_file != NULL && cluster->tls.require_client_cert,
-        .shares_ca_file = true };
-    return check_for_peers(&cluster->tls, &use, reason);
 }
 
 void
-ctl_problems_add_refusals(json_t *problems, const struct config_bridge *config)
+ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config)
 {
-    struct reason reason;
-    const char *host = config->admin.listen.host;
-    /* A wildcard address has only zeros. */
-    bool is_one_address = config->admin.listen.port != 0 && config_is_numeric(host) &&
-                          host[strspn(host, "0.:")] != '\0';
-    const struct tls_verdict_use admin = { .serves = true,
-        .address = is_one_address ? host : NULL,
-        .other_files = { config->cluster.tls.cert_file, config->tls.cert_file } };
-    if (!ctl_problems_check_cluster(config, &reason)) {
-        add_problem(problems, ctl_path("cluster.tls: %s", reason.text).text);
-    }
-    if (!check_for_peers(&config->admin.tls, &admin, &reason)) {
-        add_problem(problems, ctl_path("admin.tls: %s", reason.text).text);
+    const struct config_tls_warnings warnings = config_tls_check_bridge(config);
+    for (size_t i = 0; i < warnings.count; i++) {
+        const struct config_tls_warning *warning = &warnings.items[i];
+        add_problem(problems, ctl_path("%s: %s", warning->key, warning->reason.text).text);
     }
 }
 

@@ -31,12 +31,8 @@ void ctl_problems_add_sibling(
 /* A certificate of cluster.tls that is not issued for the advertised address. */
 void ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config);
 
-/* tls_verdict_for_peers() for cluster.tls. */
-MUST_CHECK bool ctl_problems_check_cluster(
-    const struct config_bridge *config, struct reason *reason);
-
-/* Certificates of cluster.tls and admin.tls that a bridge serves, but that its peers probably refuse. These are warnings. */
-void ctl_problems_add_refusals(json_t *problems, const struct config_bridge *config);
+/* The warnings of config_tls_check_bridge(). They include the one above. */
+void ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config);
 
 /* Addresses to listen on that this host does not have. */
 void ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config);

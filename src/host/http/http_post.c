@@ -65,12 +65,22 @@ set_options(CURL *curl, const struct http_post *post, const struct curl_slist *h
     }
 }
 
+/* Only libcurl's detailed text has the cause of a TLS failure. For other failures it may quote the URL, so it is not used. */
+static const char *
+describe_failure(CURLcode code, const char *detail)
+{
+    bool is_of_tls = code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE ||
+                     code == CURLE_SSL_CONNECT_ERROR;
+    return is_of_tls && detail[0] != '\0' ? detail : curl_easy_strerror(code);
+}
+
 static bool
-judge(CURL *curl, CURLcode code, struct reason *reason)
+judge(CURL *curl, CURLcode code, const char *detail, struct reason *reason)
 {
     long status = 0;
     if (code != CURLE_OK) {
-        reason_set(reason, "%s", curl_easy_strerror(code));
+        reason_set(
+            reason, "%s", reason_escape(span_from_text(describe_failure(code, detail))).text);
         return false;
     }
     (void)curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
@@ -90,12 +100,14 @@ http_post(const struct http_post *post, struct reason *reason)
 {
     CURL *curl = curl_easy_init();
     struct curl_slist *headers = make_headers(post);
+    char detail[CURL_ERROR_SIZE] = "";
     bool done = false;
     if (curl == NULL || headers == NULL) {
         reason_set(reason, "no memory for a request");
     } else {
         set_options(curl, post, headers);
-        done = judge(curl, curl_easy_perform(curl), reason);
+        (void)curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, detail);
+        done = judge(curl, curl_easy_perform(curl), detail, reason);
         curl_off_t seconds = 0;
         (void)curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
         if (post->retry_after_s != NULL) {

@@ -4,54 +4,60 @@
 
 #include "base/span.h"
 
+enum cause {
+    OTHER = 0,
+    DISTRUST, /* a bridge does not accept the other's authority or identity */
+    INVALID,  /* a certificate has expired, is not valid yet, or is revoked */
+};
+
 /* The first row with a phrase of the reason applies. */
 /* clang-format off */
 static const struct row {
     const char *phrases[4];
     const char *remedy;
-    bool is_distrust;
+    enum cause cause;
 } rows[] = {
     { { "the link is full", "link already held" },
-        "raise max_bridges of this link on the side that refuses, or stop a surplus bridge", false },
+        "raise max_bridges of this link on the side that refuses, or stop a surplus bridge", OTHER },
     { { "replaced by a newer connection" },
-        "if this repeats, two processes run as the same bridge: give each its own name and certificate", false },
+        "if this repeats, two processes run as the same bridge: give each its own name and certificate", OTHER },
     { { "no link is configured", "no link expects", "link is no longer configured" },
-        "add a link for this federation on the side that refuses: mpregctl peer accept", true },
-    { { "has accept: false" }, "set accept: true in the link on that side, or let it dial", true },
+        "add a link for this federation on the side that refuses: mpregctl peer accept", DISTRUST },
+    { { "has accept: false" }, "set accept: true in the link on that side, or let it dial", DISTRUST },
     { { "names another bridge", "does not lead to", "is for another bridge" },
-        "correct or remove `bridge` in the link on the side that refuses", true },
+        "correct or remove `bridge` in the link on the side that refuses", DISTRUST },
     { { "certificate names", "HELLO names", "does not have the name", "certificate's name" },
-        "`federation` and `identity` of each link must match the other side's certificate: mpregctl cert show FILE", true },
-    { { "trusts no certificate: authority" }, "repair the `ca_file` of this link on the side that refuses", true },
+        "`federation` and `identity` of each link must match the other side's certificate: mpregctl cert show FILE", DISTRUST },
+    { { "trusts no certificate: authority" }, "repair the `ca_file` of this link on the side that refuses", DISTRUST },
     { { "CRL", "trusts no certificate" },
-        "renew the revocation list in `crl_file` of the side that refuses; each authority needs a valid one", true },
-    { { "expired" }, "renew the expired certificate, authority or revocation list, and check both clocks: mpregctl cert show FILE", true },
-    { { "not yet valid", "not be valid yet" }, "set the clocks of both hosts, or wait until the certificate is valid", true },
+        "renew the revocation list in `crl_file` of the side that refuses; each authority needs a valid one", DISTRUST },
+    { { "expired" }, "renew the expired certificate, authority or revocation list, and check both clocks: mpregctl cert show FILE", INVALID },
+    { { "not yet valid", "not be valid yet" }, "set the clocks of both hosts, or wait until the certificate is valid", INVALID },
     { { "revoked" },
-        "issue a new certificate for the revoked bridge; if its issuing authority is the revoked one, use another authority", true },
+        "issue a new certificate for the revoked bridge; if its issuing authority is the revoked one, use another authority", INVALID },
     { { "does not trust" },
-        "the partner has removed this bridge, has not accepted its reply yet, or lacks its authority in `ca_file`; if it has a `crl_file`, it needs the list of each of our authorities", true },
+        "the partner has removed this bridge, has not accepted its reply yet, or lacks its authority in `ca_file`; if it has a `crl_file`, it needs the list of each of our authorities", DISTRUST },
     { { "certificate verify failed", "not trusted", "sent no certificate" },
-        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`; a load balancer between them must let TLS pass unopened", true },
-    { { "proxy" }, "check `proxy` of this link", false },
-    { { "does not speak" }, "that port is no bridge's link_listen: correct `connect`, and let TLS pass unopened", false },
-    { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts", false },
-    { { "no common version" }, "upgrade the older bridge", false },
-    { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side", false },
-    { { "enabled" }, "wait: the side that dials tries again by itself", false },
-    { { "disabled", "drained" }, "the operator who closed the link can reopen it with mpregctl link enable", false },
-    { { "stopped by", "shutting down" }, "wait for the partner's bridge, or start it", false },
-    { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it", false },
-    { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the seed, which calls its own Local, and restart the bridge", false },
+        "each side needs the other one's authority in the `ca_file` of its link, and its whole chain in `cert_file`; a load balancer between them must let TLS pass unopened", DISTRUST },
+    { { "proxy" }, "check `proxy` of this link", OTHER },
+    { { "does not speak" }, "that port is no bridge's link_listen: correct `connect`, and let TLS pass unopened", OTHER },
+    { { "cannot be looked up", "looking up the name" }, "correct the name, or add it to the DNS or to /etc/hosts", OTHER },
+    { { "no common version" }, "upgrade the older bridge", OTHER },
+    { { "import.limits", "import policy" }, "export fewer functions, or raise import.limits on the importing side", OTHER },
+    { { "enabled" }, "wait: the side that dials tries again by itself", OTHER },
+    { { "disabled", "drained" }, "the operator who closed the link can reopen it with mpregctl link enable", OTHER },
+    { { "stopped by", "shutting down" }, "wait for the partner's bridge, or start it", OTHER },
+    { { "no memory", "out of memory", "no room" }, "raise memory_max on the side that reports it", OTHER },
+    { { "cluster_id mismatch", "another federation; use" }, "set cluster.cluster_id to that of the seed, which calls its own Local, and restart the bridge", OTHER },
     { { "nothing heard" },
-        "let the link's port through the firewalls, and check that the partner's bridge is not frozen; then check the path for loss and for its MTU (links[].mss)", false },
+        "let the link's port through the firewalls, and check that the partner's bridge is not frozen; then check the path for loss and for its MTU (links[].mss)", OTHER },
     { { "no HELLO came", "handshake was not over", "slow reader" },
-        "check the network for loss and for its MTU (links[].mss), and the partner's host for overload", false },
-    { { "onnection refused" }, "start the program at that address, or correct the address; a firewall may also reject it", false },
+        "check the network for loss and for its MTU (links[].mss), and the partner's host for overload", OTHER },
+    { { "onnection refused" }, "start the program at that address, or correct the address; a firewall may also reject it", OTHER },
     { { "no answer within", "timed out", "unreachable", "no route" },
-        "check the address, and let its port through the firewalls on the way", false },
+        "check the address, and let its port through the firewalls on the way", OTHER },
     { { "frame", "sequence", "invalid fragments", "without its" },
-        "one bridge breaks the link protocol: report it with the logs of both", false },
+        "one bridge breaks the link protocol: report it with the logs of both", OTHER },
 };
 /* clang-format on */
 
@@ -87,5 +93,12 @@ bool
 link_remedy_is_distrust(const char *reason)
 {
     const struct row *row = find_row(reason);
-    return row != NULL && row->is_distrust;
+    return row != NULL && row->cause != OTHER;
+}
+
+bool
+link_remedy_is_invalid_certificate(const char *reason)
+{
+    const struct row *row = find_row(reason);
+    return row != NULL && row->cause == INVALID;
 }

@@ -11,4 +11,7 @@ const char *link_remedy(const char *reason);
 /* Whether the reason says that both bridges are there, but one does not accept the other's certificate or identity. */
 bool link_remedy_is_distrust(const char *reason);
 
+/* Whether that is because a certificate has expired, is not valid yet, or is revoked. */
+bool link_remedy_is_invalid_certificate(const char *reason);
+
 #endif

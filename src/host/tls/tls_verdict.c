@@ -317,7 +317,7 @@ check_root(
     return !is_unknown;
 }
 
-/* A certificate does not say whether its issuer is a root. Only another file with the issuer shows that. */
+/* Check that the file does not lack an intermediate authority. A certificate does not say whether its issuer is one, so look in `other_file`. */
 static bool
 check_issuer_is_sent(
     const struct tls_chain *chain, const char *other_file, struct wall now, struct reason *reason)
@@ -379,6 +379,18 @@ tls_verdict_for_peers(const struct tls_peer_files *files, const struct tls_verdi
     tls_chain_destroy(&chain);
     ERR_clear_error();
     return fits || !is_read;
+}
+
+bool
+tls_verdict_for_webhook(const char *ca_file, struct reason *reason)
+{
+    STACK_OF(X509) *list = tls_files_read_certificates(ca_file, "authority file", reason);
+    X509_STORE *store = list == NULL ? X509_STORE_new() : NULL;
+    bool can_load = list != NULL || (store != NULL && X509_STORE_load_file(store, ca_file) == 1);
+    X509_STORE_free(store);
+    tls_files_free_certificates(list);
+    ERR_clear_error();
+    return can_load;
 }
 
 bool

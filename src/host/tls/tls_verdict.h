@@ -47,11 +47,14 @@ struct tls_verdict_use {
 };
 
 /*
- * Whether the own files give no sign that peers refuse a port's certificate. What peers trust is not known here, so false is
+ * Check a port's certificate for faults that make peers refuse it. What peers trust is not known here, so false is
  * only a warning; *reason names the file, the cause and what to do. Files that cannot be read pass.
  */
 MUST_CHECK bool tls_verdict_for_peers(const struct tls_peer_files *files,
     const struct tls_verdict_use *use, struct wall now, struct reason *reason);
+
+/* Whether libcurl can load this file of authorities. It reads more PEM types than the bridge does. false: *reason names the file and the cause. */
+MUST_CHECK bool tls_verdict_for_webhook(const char *ca_file, struct reason *reason);
 
 /* false: the certificate can be read, and is not issued for `host`, a name or an address. */
 bool tls_verdict_names_host(const struct tls_peer_files *files, const char *host);

@@ -290,6 +290,23 @@ START_TEST(another_target_does_not_wait_for_the_pauses_of_the_last)
 }
 END_TEST
 
+START_TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
+{
+    refuses = true;
+    judge_for(100, "eu", NULL);
+    refuses = false;
+    struct alert_target target = sender.target;
+    target.wait_ns = 0;
+    alert_sender_change_target(&sender, &target);
+    judge_for(1, "eu", NULL);
+    ck_assert_uint_eq(heard_count, 7);
+    target.ca_file = "other.pem";
+    alert_sender_change_target(&sender, &target);
+    judge_for(1, "eu", NULL);
+    ck_assert_uint_eq(heard_count, 8);
+}
+END_TEST
+
 START_TEST(the_end_of_the_program_gives_up_what_is_under_way)
 {
     for (uint32_t i = 0; i < 11; i++) {
@@ -388,6 +405,7 @@ main(void)
     tcase_add_test(tcase, what_ends_while_its_message_is_under_way_is_told_by_the_next);
     tcase_add_test(tcase, who_is_named_later_hears_of_what_fires_alone);
     tcase_add_test(tcase, another_target_does_not_wait_for_the_pauses_of_the_last);
+    tcase_add_test(tcase, only_another_ca_file_ends_the_pause_of_the_same_url);
     tcase_add_test(tcase, the_end_of_the_program_gives_up_what_is_under_way);
     tcase_add_test(tcase, the_group_fires_while_one_alert_does);
     tcase_add_test(tcase, retry_after_is_obeyed_up_to_an_hour);

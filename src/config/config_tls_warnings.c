@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* config_tls_warnings.c - see config_tls_warnings.h. */
+#include "config/config_tls_warnings.h"
+
+#include <string.h>
+
+#include "host/loop/log_sink.h"
+#include "host/tls/tls_verdict.h"
+
+static struct tls_peer_files
+files_of(const struct config_tls *tls)
+{
+    return (struct tls_peer_files){
+        .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
+    };
+}
+
+bool
+config_tls_check_cluster_name(const struct config_cluster *cluster, struct reason *reason)
+{
+    const char *host = cluster->advertise.address.host;
+    const struct tls_peer_files files = files_of(&cluster->tls);
+    if (cluster->advertise.secure && cluster->listen.secure && files.cert_file != NULL &&
+        !tls_verdict_names_host(&files, host)) {
+        reason_set(reason, TLS_VERDICT_WRONG_HOST, files.cert_file, host);
+        return false;
+    }
+    return true;
+}
+
+bool
+config_tls_check_cluster_chain(const struct config_cluster *cluster, struct reason *reason)
+{
+    const struct tls_peer_files files = files_of(&cluster->tls);
+    /* The members are taken to have the same ca_file and require_client_cert. */
+    const struct tls_verdict_use use = { .serves = cluster->listen.secure,
+        .dials = cluster->tls.ca_file != NULL && cluster->tls.require_client_cert,
+        .shares_ca_file = true };
+    return tls_verdict_for_peers(&files, &use, log_sink_now().wall, reason);
+}
+
+static void
+add_warning(struct config_tls_warnings *warnings, const char *key, const struct reason *reason)
+{
+    CHECK(warnings->count < COUNT_OF(warnings->items));
+    warnings->items[warnings->count++] = (struct config_tls_warning){ key, *reason };
+}
+
+/* `link_cert_file` is NULL for a node. */
+static struct config_tls_warnings
+check_ports(const char *cluster_key, const struct config_cluster *cluster,
+    const struct config_admin *admin, const char *link_cert_file)
+{
+    struct config_tls_warnings warnings = { .count = 0 };
+    struct reason reason;
+    if (!config_tls_check_cluster_name(cluster, &reason)) {
+        add_warning(&warnings, cluster_key, &reason);
+    }
+    if (!config_tls_check_cluster_chain(cluster, &reason)) {
+        add_warning(&warnings, cluster_key, &reason);
+    }
+    const char *host = admin->listen.host;
+    /* A wildcard address has only zeros. */
+    bool is_one_address =
+        admin->listen.port != 0 && config_is_numeric(host) && host[strspn(host, "0.:")] != '\0';
+    const struct tls_peer_files files = files_of(&admin->tls);
+    const struct tls_verdict_use use = { .serves = true,
+        .address = is_one_address ? host : NULL,
+        .other_files = { cluster->tls.cert_file, link_cert_file } };
+    if (!tls_verdict_for_peers(&files, &use, log_sink_now().wall, &reason)) {
+        add_warning(&warnings, "admin.tls", &reason);
+    }
+    return warnings;
+}
+
+struct config_tls_warnings
+config_tls_check_bridge(const struct config_bridge *config)
+{
+    struct config_tls_warnings warnings =
+        check_ports("cluster.tls", &config->cluster, &config->admin, config->tls.cert_file);
+    const char *ca_file = config->alerts.webhook.ca_file;
+    struct reason reason;
+    if (ca_file != NULL && !tls_verdict_for_webhook(ca_file, &reason)) {
+        add_warning(&warnings, "alerts.webhook.ca_file", &reason);
+    }
+    return warnings;
+}
+
+struct config_tls_warnings
+config_tls_check_node(const struct config_cluster *node, const struct config_admin *admin)
+{
+    return check_ports("node.tls", node, admin, NULL);
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * config_tls_warnings.h - certificate files with which a program starts, but with which its connections probably fail.
+ *
+ * What the peers trust is not known here, so these are only warnings. --check, doctor and cert show print them.
+ */
+#ifndef CONFIG_CONFIG_TLS_WARNINGS_H
+#define CONFIG_CONFIG_TLS_WARNINGS_H
+
+#include "config/config_bridge.h"
+
+#define CONFIG_TLS_WARNINGS_MAX 4u
+
+struct config_tls_warnings {
+    size_t count;
+    struct config_tls_warning {
+        const char *key;      /* of the configuration */
+        struct reason reason; /* the file, the cause and the remedy */
+    } items[CONFIG_TLS_WARNINGS_MAX];
+};
+
+/* For cluster.tls, admin.tls and alerts.webhook.ca_file. `config` may be loaded partly. */
+struct config_tls_warnings config_tls_check_bridge(const struct config_bridge *config);
+
+/* For node.tls and admin.tls. */
+struct config_tls_warnings config_tls_check_node(
+    const struct config_cluster *node, const struct config_admin *admin);
+
+/* Two of the checks of cluster.tls: that it names the advertised host, and that its chain and usage fit. false: *reason says why not. */
+MUST_CHECK bool config_tls_check_cluster_name(
+    const struct config_cluster *cluster, struct reason *reason);
+MUST_CHECK bool config_tls_check_cluster_chain(
+    const struct config_cluster *cluster, struct reason *reason);
+
+#endif
