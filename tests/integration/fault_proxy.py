@@ -15,10 +15,13 @@ RESET_ON_CLOSE = struct.pack("ii", 1, 0)  # struct linger
 
 
 class Proxy:
-    """Whoever connects to `port` is connected to `target_port`. Each method returns once it is so."""
+    """Whoever connects to `port` is connected to `target_port`. Each method returns once it is so.
 
-    def __init__(self, port, target_port):
-        self.popen = subprocess.Popen([sys.executable, __file__, str(port), str(target_port)], text=True,
+    `delay_ms` holds back each piece of data, so a round trip takes at least twice that.
+    """
+
+    def __init__(self, port, target_port, target_host="127.0.0.1", delay_ms=0):
+        self.popen = subprocess.Popen([sys.executable, __file__, str(port), target_host, str(target_port), str(delay_ms)], text=True,
                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self._await_ok()
 
@@ -57,8 +60,8 @@ class Proxy:
 class Wire:
     """The proxy's process: its connections, and what each command does to them."""
 
-    def __init__(self, target_port):
-        self.target_port = target_port
+    def __init__(self, target, delay_ms):
+        self.target, self.delay_ms = target, delay_ms
         self.transports = set()
         self.is_broken = False
         self.flows = asyncio.Event()
@@ -92,7 +95,7 @@ class Wire:
         self.transports.add(writer.transport)
         try:
             if not self.is_broken:
-                far_reader, far_writer = await asyncio.open_connection("127.0.0.1", self.target_port)
+                far_reader, far_writer = await asyncio.open_connection(*self.target)
                 self.transports.add(far_writer.transport)
                 try:
                     await asyncio.gather(self._copy(reader, far_writer), self._copy(far_reader, writer))
@@ -108,6 +111,8 @@ class Wire:
     async def _copy(self, reader, writer):
         while True:
             data = await reader.read(CHUNK)
+            if self.delay_ms:
+                await asyncio.sleep(self.delay_ms / 1000)
             await self.flows.wait()
             if not data:
                 raise ConnectionError("the end of one is the end of both")
@@ -115,9 +120,9 @@ class Wire:
             await writer.drain()
 
 
-async def serve(port, target_port):
-    wire = Wire(target_port)
-    server = await asyncio.start_server(wire.connect, "127.0.0.1", port)
+async def serve(port, target_host, target_port, delay_ms):
+    wire = Wire((target_host, int(target_port)), int(delay_ms))
+    server = await asyncio.start_server(wire.connect, "127.0.0.1", int(port))
     print("ok", flush=True)
     while command := (await asyncio.to_thread(sys.stdin.readline)).strip():
         getattr(wire, command)()
@@ -129,4 +134,4 @@ async def serve(port, target_port):
 
 
 if __name__ == "__main__":
-    asyncio.run(serve(*(int(argument) for argument in sys.argv[1:])))
+    asyncio.run(serve(*sys.argv[1:]))

@@ -3,6 +3,7 @@
 
 BLOCK_SEEDS="7 8" runs other seeds of the model.
 """
+import concurrent.futures
 import contextlib
 import copy
 import dataclasses
@@ -17,6 +18,7 @@ import struct
 import threading
 
 import mpreg
+from fault_proxy import Proxy
 from hosts import HostsCase, absent_node, free_address
 from sibling_relay import Relay, only_siblings_with, until_request
 from world import NotYet, await_that, free_port, programs_folder
@@ -614,8 +616,11 @@ class TwoRoutesCase(HostsCase):
     def setUp(self):
         super().setUp()
         self.us, self.hub, aa, self.zz = (self.first_bridge(name).start() for name in ("us", "hb", "aa", "zz"))
+        # A hub spreads calls only over links in the same band of round trips. Load can move a link out of any band but the last.
+        port = free_port()
+        self.addCleanup(Proxy(port, 9443, self.hub.address, delay_ms=105).close)
         for provider in (aa, self.zz):
-            self.pair(self.hub, provider, "--import 'math.*' --prefix far.", "--export 'math.*'")
+            self.pair(self.hub, provider, f"--address 127.0.0.1:{port} --import 'math.*' --prefix far.", "--export 'math.*'")
         self.pair(self.hub, self.us, "", "--import 'far.**'")
         self.world.write("hb-1/peers/us.d/policy.yaml", json.dumps({"policy": "us", "links": ["us"], "export": {"rules": [
             {"id": "far", "match": {"function": "far.**"}, "transit": True, "action": "accept"}]}}))
@@ -643,7 +648,8 @@ class TwoRoutesCase(HostsCase):
     def assert_zz_is_avoided(self):
         await_that("a call succeeds", lambda: "3\n" == self.us.shell("mpregctl call far.math.add 1 2 || true"))
         before = len(self.world.executed(self.zz.node))
-        self.assertEqual([self.us.node.call("far.math.add", 1, 2) for _ in range(30)], [3] * 30)
+        with concurrent.futures.ThreadPoolExecutor(5) as pool:
+            self.assertEqual(list(pool.map(lambda _: self.us.node.call("far.math.add", 1, 2), range(30))), [3] * 30)
         self.assertEqual(len(self.world.executed(self.zz.node)), before)
 
 
