@@ -83,12 +83,13 @@ class FindsBridge(PartnersCase):
         self.assertIn("bridge.yaml cannot be used", self.ctl("status", code=1))
         self.ctl("status", "--admin", self.us.admin_url)
 
-    def test_call_asks_the_first_seed(self):
+    def test_call_asks_the_first_seed_that_accepts_a_connection(self):
         node = self.world.node("node", "us", free_port(), [], [("text.upper", "")])
         node.start().await_fact("node.ready")
         node.await_knows("text.upper")
-        self.configure(cluster={**self.us.config["cluster"], "seeds": [node.url]})
+        self.configure(cluster={**self.us.config["cluster"], "seeds": [f"ws://127.0.0.1:{free_port()}", node.url]})
         self.assertEqual(self.ctl("call", "text.upper", "a"), '"A"\n')
+        self.ctl("publish", "news.today", "1")
         self.assertIn("cannot reach", self.ctl("call", "text.upper", "a", MPREG_URL=f"ws://127.0.0.1:{free_port()}", code=1))
 
     @unittest.skipUnless(os.geteuid() == 0, "only root can give a file away")

@@ -141,22 +141,32 @@ judge_answer(struct ctl_ask *ask)
 
 /* ---- The call ---- */
 
+enum client_result
+ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *answer)
+{
+    question.url = &ask->url;
+    question.tls = &ask->tls;
+    enum client_result result = client_ask(&question, answer, &ask->reason);
+    for (size_t i = 0; i < ask->spare_count && result == CLIENT_NOT_CONNECTED; i++) {
+        ask->url = ask->spare_urls[i];
+        ask->url_text = ask->url.text;
+        result = client_ask(&question, answer, &ask->reason);
+    }
+    return result;
+}
+
 static enum ctl_ask_result
 converse(struct ctl_ask *ask)
 {
-    struct reason reason;
     const struct client_question question = {
-        .url = &ask->url,
-        .tls = &ask->tls,
         .message = buf_span(&ask->message),
         .u = span_from_text(ask->u),
         .timeout_ns = ask->timeout_ns,
     };
-    switch (client_ask(&question, &ask->answer, &reason)) {
+    switch (ctl_ask_any(ask, question, &ask->answer)) {
     case CLIENT_OK:
         return judge_answer(ask);
     case CLIENT_NOT_CONNECTED:
-        ask->reason = reason;
         return CTL_ASK_NOT_CONNECTED;
     case CLIENT_TIMED_OUT:
         reason_set(&ask->reason, "%s did not answer within %s", ask->url_text,
@@ -166,6 +176,7 @@ converse(struct ctl_ask *ask)
     case CLIENT_FAILED:
         break;
     }
+    const struct reason reason = ask->reason;
     reason_set(&ask->reason, "%s: %s", ask->url_text, reason.text);
     return CTL_ASK_NO_ANSWER;
 }
@@ -231,7 +242,7 @@ ctl_ask_take_option(struct ctl_ask *ask, const struct options *line)
     return APP_OK;
 }
 
-/* Without --url. The certificate of a configuration goes only to its own seed. false: reported. */
+/* Without --url. The certificate of a configuration goes only to its own seeds. false: reported. */
 static bool
 find_node(struct ctl *ctl, struct ctl_ask *ask)
 {
@@ -248,6 +259,8 @@ find_node(struct ctl *ctl, struct ctl_ask *ask)
         return true;
     }
     ask->url_text = config->cluster.seeds[0].text;
+    ask->spare_urls = config->cluster.seeds + 1;
+    ask->spare_count = config->cluster.seed_count - 1;
     tls->ca_file = tls->ca_file != NULL ? tls->ca_file : config->cluster.tls.ca_file;
     if (tls->cert_file == NULL && tls->key_file == NULL) {
         tls->cert_file = config->cluster.tls.cert_file;

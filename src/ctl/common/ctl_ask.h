@@ -15,6 +15,7 @@
 #include "core/limits.h"
 #include "core/wire/traceparent.h"
 #include "ctl/common/ctl.h"
+#include "ctl/call/client.h"
 #include "host/ws/ws.h"
 
 /* How a call failed. Absent texts are empty. */
@@ -30,6 +31,8 @@ struct ctl_ask {
     const char *function;
     const char *url_text;
     struct value_url url; /* the same, read */
+    const struct value_url *spare_urls; /* dialed in turn while nobody answers */
+    size_t spare_count;
     struct ws_tls tls;    /* for wss:// */
     struct buf args;      /* an array */
     struct buf kwargs;    /* an object, or empty */
@@ -67,6 +70,10 @@ void ctl_ask_add_argument(struct ctl_ask *ask, struct json_writer *args, const c
 
 /* Blocks until the answer is there, or the time is over. */
 MUST_CHECK enum ctl_ask_result ctl_ask(struct ctl_ask *ask);
+
+/* client_ask() at ask->url, then at each spare URL while no connection opens. Sets ask->url to the last, and ask->reason. */
+MUST_CHECK enum client_result ctl_ask_any(
+    struct ctl_ask *ask, struct client_question question, struct buf *answer);
 
 /* ---- For verbs that are clients of a node ---- */
 

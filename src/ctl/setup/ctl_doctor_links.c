@@ -221,7 +221,7 @@ report_call(struct doctor *doctor, const struct ctl_ask *ask, enum ctl_ask_resul
     }
 }
 
-/* As a client of the first node that the bridge knows. */
+/* As a client of the first seed that accepts a connection. */
 static void
 call(struct doctor *doctor)
 {
@@ -233,6 +233,8 @@ call(struct doctor *doctor)
         return;
     }
     doctor_prepare_ask(doctor, &ask, &cluster->seeds[0], doctor->call[0]);
+    ask.spare_urls = cluster->seeds + 1;
+    ask.spare_count = cluster->seed_count - 1;
     ask.timeout_ns = CALL_TIMEOUT_NS;
     struct json_writer args = json_write_into(&ask.args);
     json_begin_array(&args);
