@@ -142,9 +142,14 @@ class RetiredSeedTest(unittest.TestCase):
         return world
 
     def crash_once_stored(self, world):
-        """A change is confirmed when it is on disk, and each batch of changes has the members."""
+        """A change is confirmed when it is on disk, and each batch of changes has the members.
+
+        The next process gets another port, so that no server can dial it with an earlier invitation.
+        """
         world.ctl_ok("--admin", world.eu_bridge.admin_url, "--token-file", world.token_file, "link", "enable", "us")
         world.eu_bridge.kill()
+        former_url, world.eu_bridge.url = world.eu_bridge.url, f"ws://127.0.0.1:{free_port()}"
+        world.edit_eu(lambda text: text.replace(former_url, world.eu_bridge.url))
 
     def test_a_restart_finds_the_cluster_by_a_remembered_member(self):
         world = self.retire_seed(WithState)
@@ -163,8 +168,7 @@ class RetiredSeedTest(unittest.TestCase):
         world.edit_eu(lambda text: text.replace(world.first.url, elsewhere))
         world.eu_bridge.start()
         world.eu_bridge.await_fact("seed.unreachable", seed=elsewhere)
-        # A server that still had the invitation at the crash dials the bridge by itself.
-        self.assertIn([fact["direction"] for fact in world.eu_bridge.facts("peer.up")][:1], ([], ["accepted"]))
+        self.assertEqual(world.eu_bridge.facts("peer.up"), [])
 
     def test_without_state_doctor_says_what_a_restart_would_cost_until_the_seed_is_replaced(self):
         world = self.retire_seed(TwoServers)

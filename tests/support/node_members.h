@@ -50,16 +50,6 @@ rig_dialed(struct rig *rig, uint64_t ticket, uint32_t conn, const char *address)
     rig_step(rig, &event);
 }
 
-/* A dial of the pool succeeds, and ws://n1:1 answers the query for its id. */
-static inline void
-rig_dialed_server(struct rig *rig, uint64_t ticket, uint32_t conn)
-{
-    rig_dialed(rig, ticket, conn, "a");
-    RIG_SEND(rig, conn,
-        "{'r':{'cluster_map_v2':{'nodes':[{'node_id':'ws://n1:1','cluster_id':'%s'}]}},'u':'u'}",
-        RIG_CLUSTER);
-}
-
 static inline void
 rig_notice(struct rig *rig, uint32_t conn, const char *topic, const char *id, uint32_t ms)
 {

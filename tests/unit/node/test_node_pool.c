@@ -35,7 +35,7 @@ static struct rig_json
 call_on_new_connection(void)
 {
     rig_command(&rig, CLIENT, "f", "1");
-    rig_dialed_server(&rig, rig_dial_ticket(&rig), next_conn);
+    rig_dialed(&rig, rig_dial_ticket(&rig), next_conn, "a");
     return rig_copy_sent(&rig, next_conn++);
 }
 
@@ -59,7 +59,7 @@ call_for_share(uint32_t share, const char *node, struct span kwargs)
     actions->count = 0;
     enum member_call_result result = member_call(rig.node->member, &call);
     if (actions->count > 0 && actions->list[0].kind == ACTION_DIAL) {
-        rig_dialed_server(&rig, actions->list[0].ticket, next_conn++);
+        rig_dialed(&rig, actions->list[0].ticket, next_conn++, "a");
     }
     return result;
 }
@@ -101,7 +101,7 @@ START_TEST(server_with_a_growing_queue_gets_only_what_it_can_answer)
             ASSERT_SENT(CLIENT, "the call did not run");
         } else {
             if (rig.actions[0].kind == ACTION_DIAL) {
-                rig_dialed_server(&rig, rig_dial_ticket(&rig), next_conn++);
+                rig_dialed(&rig, rig_dial_ticket(&rig), next_conn++, "a");
             }
             sent[started++] = rig_copy_sent(&rig, (uint32_t)rig.actions[0].conn);
         }
@@ -241,7 +241,7 @@ START_TEST(pool_grows_at_once_when_its_server_answers_after_a_pause)
     }
     rig_command(&rig, CLIENT, "f", "2");
     rig_answer(&rig, SERVER, &first, "'success':true,'result':7");
-    rig_dialed_server(&rig, rig_dial_ticket(&rig), next_conn);
+    rig_dialed(&rig, rig_dial_ticket(&rig), next_conn, "a");
     ASSERT_SENT(next_conn, "'args':[2]");
 }
 END_TEST

@@ -98,7 +98,7 @@ static bool
 dial(struct member *member, struct server_pool *pool)
 {
     struct slot *slot = first_slot(pool, SLOT_UNUSED);
-    slot->dial_ticket = identified_dial_server(member, pool->peer);
+    slot->dial_ticket = identified_dial_server(member, pool->peer, DIAL_FOR_CALLS);
     if (slot->dial_ticket != 0) {
         set_state(member, pool, slot, SLOT_DIALING);
     }

@@ -124,14 +124,27 @@ is_better(const struct address *address, const struct address *best)
     return rank_of(address) >= 2 && address->tried_turn < best->tried_turn;
 }
 
+/* A load balancer may be the only way to the member. It then stays in the round while it leads to others, for a few dials. */
+static bool
+may_repeat(const struct addresses *addresses, const struct address *address)
+{
+    for (uint32_t i = 0; i < addresses->count; i++) {
+        if (addresses->items[i].has_answered && !addresses->items[i].is_shared) {
+            return false;
+        }
+    }
+    return address->is_shared && address->state == ADDRESS_UNTRIED &&
+           addresses->turn - addresses->round_turn < ADDRESSES_ROUND_DIALS;
+}
+
 static const struct address *
 choose(const struct addresses *addresses, uint64_t tried_turn_max, bool allows_shared)
 {
     const struct address *best = NULL;
     for (uint32_t i = 0; i < addresses->count; i++) {
         const struct address *address = &addresses->items[i];
-        if (address->tried_turn <= tried_turn_max && (allows_shared || !address->is_shared) &&
-            is_better(address, best)) {
+        if ((address->tried_turn <= tried_turn_max || may_repeat(addresses, address)) &&
+            (allows_shared || !address->is_shared) && is_better(address, best)) {
             best = address;
         }
     }

@@ -18,6 +18,9 @@
 /* The id, the endpoints of a descriptor, two replacements of a wildcard host, and seeds. The first ones stay. */
 #define ADDRESSES_MAX 8u
 
+/* A round repeats a shared address until it has had this many dials. A round-robin balancer needs one for each of its servers. */
+#define ADDRESSES_ROUND_DIALS 8u
+
 enum address_state {
     ADDRESS_UNTRIED = 0,
     ADDRESS_ANSWERED,
@@ -76,7 +79,7 @@ const struct address *addresses_best(const struct addresses *addresses);
 /* The exclusive address to store for a later process: one that has led to the member, else the first. NULL: there is none. */
 const struct address *addresses_best_known(const struct addresses *addresses);
 
-/* A round of dials tries each address once. This is the best one that is left, else the best of all; NULL: there is none. */
+/* A round of dials tries each address. This is the best one that is left, else the best of all; NULL: there is none. */
 const struct address *addresses_next(const struct addresses *addresses, bool allows_shared);
 bool addresses_round_is_over(const struct addresses *addresses, bool allows_shared);
 void addresses_end_round(struct addresses *addresses);

@@ -4,6 +4,7 @@
 
 #include "base/reason.h"
 #include "core/member/member_state.h"
+#include "core/wire/node_url.h"
 #include "core/wire/self_query.h"
 
 struct identified_dial {
@@ -13,6 +14,7 @@ struct identified_dial {
     struct conn_id conn;     /* of the present try, while it asks; else CONN_NONE */
     struct instant asked_at; /* INSTANT_NEVER: the query is overdue, and `conn` is being closed */
     struct peer_text server_id; /* the wanted server; empty for a guarded dial */
+    enum dial_purpose purpose;
     struct peer_text url;
     struct peer_text network_address;
     uint32_t try_count;
@@ -54,7 +56,7 @@ try_best_address(
 }
 
 uint64_t
-identified_dial_server(struct member *member, const struct peer *peer)
+identified_dial_server(struct member *member, const struct peer *peer, enum dial_purpose purpose)
 {
     const struct roster_node *node = roster_find(&member->roster, peer_text_span(&peer->url));
     struct identified_dial *dial = node == NULL ? NULL : add_dial(member);
@@ -66,6 +68,7 @@ identified_dial_server(struct member *member, const struct peer *peer)
         return 0;
     }
     dial->server_id = peer->url;
+    dial->purpose = purpose;
     dial->owner_ticket = dial->ticket;
     return dial->owner_ticket;
 }
@@ -200,13 +203,34 @@ receive_answer(struct member *member, struct identified_dial *dial, struct span 
     }
 }
 
+/*
+ * Whether the peer connection has identified the server at this address already. No other server of the cluster can listen at
+ * a server's id, and a server of another cluster runs no call that names ours. A burst of calls thus costs no queries, which
+ * would use up the server's discovery rate limit. Publications name no cluster, so their connection always asks.
+ */
+static bool
+is_identified_by_peer(const struct member *member, const struct identified_dial *dial)
+{
+    const struct span id = peer_text_span(&dial->server_id);
+    const struct roster_node *node = roster_find(&member->roster, id);
+    const struct peer *peer = node == NULL ? NULL : member_peer(member, node->dialed);
+    return dial->purpose == DIAL_FOR_CALLS && peer_is_up(peer) && !node_url_is_wildcard(id) &&
+           span_equal(peer_text_span(&dial->url), id) &&
+           span_equal(peer_text_span(&peer->address), id) && is_trusted_address(node, id);
+}
+
 static void
-send_query(struct member *member, struct identified_dial *dial, const struct event *opened)
+identify(struct member *member, struct identified_dial *dial, const struct event *opened,
+    struct dial_outcome *outcome)
 {
     dial->ticket = 0;
     dial->conn = opened->conn;
     dial->asked_at = member->now->mono;
     peer_text_set_cut(&dial->network_address, opened->address);
+    if (is_identified_by_peer(member, dial)) {
+        check_server(member, dial, NULL, outcome);
+        return;
+    }
     buf_reset(&member->out);
     self_query_encode(&member->out);
     member_send(member, dial->conn);
@@ -235,7 +259,7 @@ identified_dial_step(struct member *member, const struct event *event, struct di
     }
     *outcome = (struct dial_outcome){ .event.kind = EVENT_TICK };
     if (event->kind == EVENT_OPENED) {
-        send_query(member, dial, event);
+        identify(member, dial, event, outcome);
     } else if (event->kind == EVENT_MESSAGE) {
         if (dial->asked_at.ns != INSTANT_NEVER.ns) {
             receive_answer(member, dial, event->bytes, outcome);

@@ -16,8 +16,14 @@
 /* A load balancer before 10 servers misses one of them this often in a row in 3 % of dials. */
 #define IDENTIFIED_DIAL_TRIES_MAX 32u
 
-/* Dial a further connection to the server of a dialed peer, for calls or publications. Returns the ticket; 0: no memory. */
-uint64_t identified_dial_server(struct member *member, const struct peer *peer);
+enum dial_purpose {
+    DIAL_FOR_PUBLICATIONS = 0,
+    DIAL_FOR_CALLS, /* needs no query at the server's own address: see is_identified_by_peer() */
+};
+
+/* Dial a further connection to the server of a dialed peer. Returns the ticket; 0: no memory. */
+uint64_t identified_dial_server(
+    struct member *member, const struct peer *peer, enum dial_purpose purpose);
 
 /*
  * The dial of a peer connection may reach any server. It is refused if that server has a connection of ours already: a second

@@ -159,7 +159,7 @@ flush(struct member *member, struct feed *feed)
     }
     if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
         instant_reached(feed->dial_at, member->now->mono)) {
-        feed->dial_ticket = identified_dial_server(member, feed->peer);
+        feed->dial_ticket = identified_dial_server(member, feed->peer, DIAL_FOR_PUBLICATIONS);
     }
 }
 

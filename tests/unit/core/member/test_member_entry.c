@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "core/member/member_state.h"
 #include "core/member/server/identified_dial.h"
 #include "core/member/topics/feeds.h"
 #include "core/wire/self_query.h"
@@ -304,7 +305,51 @@ START_TEST(a_connection_whose_query_has_no_answer_is_closed_and_stays_unused)
 }
 END_TEST
 
+static const struct {
+    const char *id;
+    const char *peer_address;
+    const char *address;
+    size_t query_count;
+} call_dials[] = {
+    { FIRST, FIRST, FIRST, 0 },
+    { FIRST, BALANCER, FIRST, 1 },
+    { FIRST, BALANCER, BALANCER, 1 },
+    { "ws://0.0.0.0:1", "ws://0.0.0.0:1", "ws://0.0.0.0:1", 1 },
+};
+
+START_TEST(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_the_same_id)
+{
+    const char *id = call_dials[_i].id;
+    start(call_dials[_i].peer_address);
+    struct conn_id peer = meet(call_dials[_i].peer_address, id);
+    rig_begin(&rig);
+    ck_assert_uint_ne(
+        identified_dial_server(rig.member, member_peer(rig.member, peer), DIAL_FOR_CALLS), 0);
+    rig_perform(&rig);
+    if (strcmp(call_dials[_i].address, id) != 0) {
+        rig_refuse(&rig, id);
+    }
+    struct conn_id conn = rig_open(&rig, call_dials[_i].address);
+    ck_assert_uint_eq(rig_count(&rig, conn, SELF_QUERY_COMMAND), call_dials[_i].query_count);
+}
+END_TEST
+
 /* ---- Peer connections ---- */
+
+START_TEST(a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address)
+{
+    start(BALANCER);
+    describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
+    rig_refuse(&rig, SECOND);
+    for (uint32_t i = 1; i < ADDRESSES_ROUND_DIALS; i++) {
+        ck_assert_ptr_nonnull(rig_dial(&rig, BALANCER));
+        ck_assert_ptr_null(rig_dial(&rig, SECOND));
+        (void)reach(BALANCER, FIRST);
+    }
+    ck_assert_ptr_null(rig_dial(&rig, BALANCER));
+    ck_assert_uint_eq(rig_count(&rig, reach(BALANCER, SECOND), "STATUS"), 1);
+}
+END_TEST
 
 START_TEST(a_server_behind_the_balancer_is_found_without_a_second_status_to_another)
 {
@@ -489,6 +534,11 @@ main(void)
     tcase_add_test(claims, a_connection_whose_query_has_no_answer_is_closed_and_stays_unused);
     tcase_add_test(
         claims, a_server_behind_the_balancer_is_found_without_a_second_status_to_another);
+    tcase_add_loop_test(claims,
+        a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_the_same_id, 0,
+        (int)COUNT_OF(call_dials));
+    tcase_add_test(
+        claims, a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address);
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
     tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
