@@ -83,7 +83,7 @@ find_federation(const json_t *bridges, const char *name)
     return found;
 }
 
-/* What is known of a name that no bridge has as a link, partner or block. */
+/* The search for a name that no bridge has as a link, partner or block. */
 struct name_search {
     const char *name;
     bool is_own;           /* that of our federation, in any case */

@@ -129,7 +129,7 @@ show(const struct ctl *ctl, json_t *answer)
     return ctl_present(ctl, answer, NULL, print_table) == APP_OK ? code : APP_FAILED;
 }
 
-/* What doctor says of the local files. With --admin, they may be those of another bridge. */
+/* Add doctor's warnings about the local files. With --admin, they may be those of another bridge. */
 static void
 add_warnings(const struct ctl *ctl, json_t *answer)
 {

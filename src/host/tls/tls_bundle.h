@@ -6,7 +6,7 @@
 #include "host/tls/tls_expiry.h"
 #include "host/tls/tls_files.h"
 
-/* What would need a pass over a whole revocation list, kept so that a handshake does not stall the loop. */
+/* Results of a pass over a whole revocation list, stored so that a handshake does not stall the loop. */
 struct tls_crl_summary {
     struct tls_item item;
     X509_CRL *dates;  /* an unsigned list with the same dates and no entries */

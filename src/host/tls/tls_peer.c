@@ -45,7 +45,7 @@ use_authorities(SSL_CTX *context, const char *ca_file, struct reason *reason)
     return done;
 }
 
-/* Of a client's list. One without HTTP/1.1 has to live with what it gets. */
+/* Choose HTTP/1.1 from the client's ALPN list. A client that lacks it gets no protocol. */
 static int
 choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
     const unsigned char *in, unsigned int in_size, void *unused)

@@ -22,7 +22,7 @@ struct tls_peer_files {
     const char *ca_file; /* NULL: none */
 };
 
-/* What a server asks of its clients. */
+/* How a server checks its clients' certificates. */
 enum tls_peer_client_check {
     TLS_PEER_CLIENT_UNCHECKED = 0,
     TLS_PEER_CLIENT_OPTIONAL, /* a certificate that is sent must be trusted */

@@ -55,7 +55,7 @@ MUST_CHECK bool seed_note_address(struct seed *seed, struct span address);
 /* This member has answered at the seed's URL. */
 void seed_note_member(struct seed *seed, struct span member_id, bool is_server);
 
-/* Whoever has answered last did not accept us, and may have been no server. */
+/* The member at this seed has refused our STATUS, so it may be no server. */
 void seed_note_rejection(struct seed *seed);
 
 void seed_note_self(struct seed *seed);
