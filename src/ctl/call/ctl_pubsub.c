@@ -160,9 +160,9 @@ converse(struct pubsub *pubsub)
     if (write_request(pubsub, pubsub->topic == NULL).size == 0) {
         return ctl_fail(pubsub->ctl, "the message is larger than 20 MiB, which no node accepts");
     }
-    const struct client_question question = {
-        .message =
-            pubsub->reply_to[0] == '\0' ? buf_span(&ask->message) : write_request(pubsub, true),
+    const struct client_question question = { .message = pubsub->reply_to[0] == '\0'
+                                                             ? buf_span(&ask->message)
+                                                             : write_request(pubsub, true),
         .timeout_ns = ask->timeout_ns,
         .hear = hear,
         .owner = pubsub };

@@ -14,8 +14,8 @@
 #include "core/json/json_write.h"
 #include "core/limits.h"
 #include "core/wire/traceparent.h"
-#include "ctl/common/ctl.h"
 #include "ctl/call/client.h"
+#include "ctl/common/ctl.h"
 #include "host/ws/ws.h"
 
 /* How a call failed. Absent texts are empty. */
@@ -30,12 +30,12 @@ struct ctl_ask {
     /* The question. After ctl_ask_init() no argument, and 35 s. */
     const char *function;
     const char *url_text;
-    struct value_url url; /* the same, read */
+    struct value_url url;               /* the same, read */
     const struct value_url *spare_urls; /* dialed in turn while nobody answers */
     size_t spare_count;
-    struct ws_tls tls;    /* for wss:// */
-    struct buf args;      /* an array */
-    struct buf kwargs;    /* an object, or empty */
+    struct ws_tls tls; /* for wss:// */
+    struct buf args;   /* an array */
+    struct buf kwargs; /* an object, or empty */
     struct span resources[LIST_COUNT_MAX];
     uint32_t resource_count;
     uint64_t timeout_ns; /* for all of it */
