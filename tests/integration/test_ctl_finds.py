@@ -2,6 +2,7 @@
 """mpregctl finds its bridge, token and node in bridge.yaml."""
 import json
 import os
+import socket
 import subprocess
 import unittest
 
@@ -87,7 +88,12 @@ class FindsBridge(PartnersCase):
         node = self.world.node("node", "us", free_port(), [], [("text.upper", "")])
         node.start().await_fact("node.ready")
         node.await_knows("text.upper")
-        self.configure(cluster={**self.us.config["cluster"], "seeds": [f"ws://127.0.0.1:{free_port()}", node.url]})
+        silent = socket.create_server(("127.0.0.1", free_port()))
+        self.addCleanup(silent.close)
+        dead = [f"ws://127.0.0.1:{free_port()}" for _ in range(2)]
+        self.configure(cluster={**self.us.config["cluster"], "seeds": dead})
+        self.assertRegex(self.ctl("call", "text.upper", "a", code=1), f"cannot reach {dead[0]}: .*; {dead[1]}: ")
+        self.configure(cluster={**self.us.config["cluster"], "seeds": [dead[0], f"ws://127.0.0.1:{silent.getsockname()[1]}", node.url]})
         self.assertEqual(self.ctl("call", "text.upper", "a"), '"A"\n')
         self.ctl("publish", "news.today", "1")
         self.assertIn("cannot reach", self.ctl("call", "text.upper", "a", MPREG_URL=f"ws://127.0.0.1:{free_port()}", code=1))

@@ -71,6 +71,43 @@ left_ns(const struct client *client)
     return now_ns < client->end_ns ? client->end_ns - now_ns : 0;
 }
 
+static bool
+has_connect_timeout(const struct client *client)
+{
+    return client->wsi == NULL && client->question->connect_timeout_ns > 0;
+}
+
+static uint64_t
+timeout_ns(const struct client *client)
+{
+    return has_connect_timeout(client) ? client->question->connect_timeout_ns : left_ns(client);
+}
+
+static enum client_result
+timeout_result(const struct client *client)
+{
+    return has_connect_timeout(client) ? CLIENT_NOT_CONNECTED : CLIENT_TIMED_OUT;
+}
+
+static void
+on_timeout(lws_sorted_usec_list_t *timer)
+{
+    struct client *client = CONTAINER_OF(timer, struct client, timer);
+    client->closed = true;
+    lws_cancel_service(client->context);
+    if (!client->done) {
+        reason_set(client->reason, "no answer in time");
+        finish(client, timeout_result(client));
+    }
+}
+
+static void
+start_timer(struct client *client)
+{
+    lws_sul_schedule(client->context, 0, &client->timer, on_timeout,
+        (lws_usec_t)(timeout_ns(client) / US_NS) + 1);
+}
+
 /* ---- Connections that stay open ---- */
 
 void
@@ -251,7 +288,11 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
         on_refused(client, bytes);
         return 0;
     case LWS_CALLBACK_CLIENT_ESTABLISHED:
+        if (client->done) {
+            return -1;
+        }
         client->wsi = wsi;
+        start_timer(client);
         if (client->question->hear != NULL) {
             lws_sul_schedule(
                 client->context, 0, &client->keepalive, on_keepalive, KEEPALIVE_NS / US_NS);
@@ -275,18 +316,6 @@ on_event(struct lws *wsi, enum lws_callback_reasons event, void *user, void *inp
         return 0;
     default:
         return 0;
-    }
-}
-
-static void
-on_timeout(lws_sorted_usec_list_t *timer)
-{
-    struct client *client = CONTAINER_OF(timer, struct client, timer);
-    client->closed = true;
-    lws_cancel_service(client->context);
-    if (!client->done) {
-        reason_set(client->reason, "no answer in time");
-        finish(client, CLIENT_TIMED_OUT);
     }
 }
 
@@ -362,13 +391,17 @@ converse(struct client *client)
     const struct value_url *url = client->question->url;
     struct search addresses;
     if (!client_find_addresses(
-            url->address.host, left_ns(client) / MS_NS + 1, &addresses, client->reason)) {
-        finish(client, addresses.late ? CLIENT_TIMED_OUT : CLIENT_NOT_CONNECTED);
+            url->address.host, timeout_ns(client) / MS_NS + 1, &addresses, client->reason)) {
+        finish(client, addresses.late ? timeout_result(client) : CLIENT_NOT_CONNECTED);
     }
-    lws_sul_schedule(
-        client->context, 0, &client->timer, on_timeout, (lws_usec_t)(left_ns(client) / US_NS) + 1);
-    for (size_t i = 0; i < addresses.count && !client->done; i++) {
+    start_timer(client);
+    for (size_t i = 0; i < addresses.count && !client->done && client->wsi == NULL; i++) {
         converse_with(client, addresses.texts[i]);
+    }
+    /* After an open connection the message may have been sent, and no other address may get it. */
+    if (client->wsi != NULL && !client->done) {
+        reason_set(client->reason, "the connection is lost");
+        finish(client, CLIENT_CLOSED);
     }
     finish(client, CLIENT_NOT_CONNECTED);
     /* Let the close frame leave: a server may log a connection that ends without one as an error. */

@@ -15,7 +15,7 @@
 
 enum client_result {
     CLIENT_OK = 0,
-    CLIENT_NOT_CONNECTED, /* nobody answers there, or not as a node does */
+    CLIENT_NOT_CONNECTED, /* nobody answers there, or not as a node does; nothing was sent */
     CLIENT_CLOSED,        /* the node closed the connection before it answered */
     CLIENT_TIMED_OUT,
     CLIENT_FAILED, /* on our side: no memory, no sockets, a certificate file */
@@ -28,8 +28,9 @@ struct client_question {
     const struct value_url *url;
     const struct ws_tls *tls; /* for wss:// */
     struct span message;
-    struct span u;       /* of the message */
-    uint64_t timeout_ns; /* for all of it */
+    struct span u;               /* of the message */
+    uint64_t timeout_ns;         /* for all of it */
+    uint64_t connect_timeout_ns; /* optional, and shorter; it ends with CLIENT_NOT_CONNECTED */
     /* Optional: gets every message in the place of `u` and `answer`. true ends with CLIENT_OK. */
     bool (*hear)(void *owner, struct client *client, const struct envelope *envelope);
     void *owner;

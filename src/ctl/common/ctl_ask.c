@@ -4,9 +4,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <uv.h>
 
+#include "base/minmax.h"
 #include "core/wire/rpc.h"
-#include "ctl/call/client.h"
 #include "ctl/common/ctl_local.h"
 #include "ctl/ctl_commands.h"
 #include "host/loop/runtime.h"
@@ -141,18 +142,34 @@ judge_answer(struct ctl_ask *ask)
 
 /* ---- The call ---- */
 
+/* For a URL that has a spare one after it. A retired host may drop all packets. */
+#define CONNECT_TIMEOUT_NS (3 * SEC_NS)
+
 enum client_result
 ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *answer)
 {
+    const uint64_t end_ns = uv_hrtime() + question.timeout_ns;
+    struct reason failures = { .text = "" };
     question.url = &ask->url;
     question.tls = &ask->tls;
-    enum client_result result = client_ask(&question, answer, &ask->reason);
-    for (size_t i = 0; i < ask->spare_count && result == CLIENT_NOT_CONNECTED; i++) {
+    for (size_t i = 0;; i++) {
+        const uint64_t share_ns = question.timeout_ns / (ask->spare_count - i + 1);
+        question.connect_timeout_ns =
+            i == ask->spare_count ? 0 : min_u64(share_ns, CONNECT_TIMEOUT_NS);
+        enum client_result result = client_ask(&question, answer, &ask->reason);
+        if (result != CLIENT_NOT_CONNECTED) {
+            return result;
+        }
+        const uint64_t now_ns = uv_hrtime();
+        reason_add(&failures, "%s%s", i == 0 ? "" : "; ", ask->reason.text);
+        if (i == ask->spare_count || now_ns >= end_ns) {
+            ask->reason = failures;
+            return result;
+        }
+        question.timeout_ns = end_ns - now_ns;
         ask->url = ask->spare_urls[i];
         ask->url_text = ask->url.text;
-        result = client_ask(&question, answer, &ask->reason);
     }
-    return result;
 }
 
 static enum ctl_ask_result
