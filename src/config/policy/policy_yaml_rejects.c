@@ -58,7 +58,7 @@ check_side(struct policy_yaml_loader *loader, const struct policy_yaml *loaded,
     if (side->rule_count == 0) {
         return;
     }
-    /* Reloads reuse a loaded file, so the clock must not add warnings. It only removes those about accepting rules that have ended. */
+    /* Reloads reuse a loaded file, so the clock must not add warnings. It only suppresses those about expired accepting rules. */
     const struct policy_border border = policy_assert_border(loaded, (struct wall){ .ns = 0 });
     struct reporter reporter = { .errors = loader->errors,
         .rules = side->rules,

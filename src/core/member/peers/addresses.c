@@ -124,7 +124,7 @@ is_better(const struct address *address, const struct address *best)
     return rank_of(address) >= 2 && address->tried_turn < best->tried_turn;
 }
 
-/* A load balancer may be the only way to the member. It then stays in the round while it leads to others, for a few dials. */
+/* Whether a round may dial this shared address again. A balancer may be the only way to a member that has answered nowhere else. */
 static bool
 may_repeat(const struct addresses *addresses, const struct address *address)
 {

@@ -18,7 +18,7 @@
 /* The id, the endpoints of a descriptor, two replacements of a wildcard host, and seeds. The first ones stay. */
 #define ADDRESSES_MAX 8u
 
-/* A round repeats a shared address until it has had this many dials. A round-robin balancer needs one for each of its servers. */
+/* A shared address is repeated until the round has had this many dials. A round-robin balancer needs one for each of its servers. */
 #define ADDRESSES_ROUND_DIALS 8u
 
 enum address_state {

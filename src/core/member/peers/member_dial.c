@@ -95,7 +95,9 @@ dial_address(struct member *member, struct span url, uint64_t timeout_ns)
     }
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         const struct address *next = roster_next_address(node);
-        if (next != NULL && span_equal(peer_text_span(&next->url), url)) {
+        /* A miss at a shared address begins a round, so members in their pause would keep each other dialing. */
+        if (next != NULL && span_equal(peer_text_span(&next->url), url) &&
+            (!next->is_shared || dialer_is_due(&node->dialer, member->now->mono))) {
             dialer_share(&node->dialer, dial);
         }
     }

@@ -90,7 +90,6 @@ member_remember(struct member *member, const struct member_known *known)
     struct roster_node *node = is_valid ? roster_ensure(&member->roster, known->node_id) : NULL;
     if (node != NULL) {
         addresses_set(&node->addresses, &(struct address_candidate){ .url = known->address }, 1);
-        addresses_note(&node->addresses, known->address, ADDRESS_REACHED_MEMBER, SPAN_NONE);
         presence_remember(&node->presence);
     }
 }

@@ -228,7 +228,10 @@ identify(struct member *member, struct identified_dial *dial, const struct event
     dial->asked_at = member->now->mono;
     peer_text_set_cut(&dial->network_address, opened->address);
     if (is_identified_by_peer(member, dial)) {
-        check_server(member, dial, NULL, outcome);
+        struct roster_node *node = roster_find(&member->roster, peer_text_span(&dial->server_id));
+        addresses_note(
+            &node->addresses, peer_text_span(&dial->url), ADDRESS_REACHED_MEMBER, SPAN_NONE);
+        succeed(member, dial, outcome);
         return;
     }
     buf_reset(&member->out);

@@ -6,6 +6,8 @@
  *        ^                                        |
  *        \--- another server, or a failure, and a further address is worth a try; else EVENT_REFUSED for the owner
  *
+ * A connection for calls at the server's own id opens without the query (is_identified_by_peer()).
+ *
  * The owner sees an ordinary dial: one EVENT_OPENED or EVENT_REFUSED with its ticket.
  */
 #ifndef CORE_MEMBER_IDENTIFIED_DIAL_H

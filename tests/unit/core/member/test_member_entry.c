@@ -351,6 +351,39 @@ START_TEST(a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_add
 }
 END_TEST
 
+START_TEST(two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing)
+{
+    const char *third = "ws://third:1";
+    start(BALANCER);
+    struct conn_id first = meet(BALANCER, FIRST);
+    describe(first, FIRST, SECOND, NULL);
+    for (uint32_t i = 0; i < 3 * ADDRESSES_ROUND_DIALS; i++) {
+        if (i == 4) {
+            describe(first, FIRST, third, NULL);
+        }
+        if (rig_dial(&rig, SECOND) != NULL || rig_dial(&rig, third) != NULL) {
+            rig_refuse(&rig, rig_dial(&rig, SECOND) != NULL ? SECOND : third);
+        } else if (rig_dial(&rig, BALANCER) != NULL) {
+            (void)reach(BALANCER, FIRST);
+        }
+    }
+    ck_assert_ptr_null(rig_dial(&rig, BALANCER));
+    ck_assert_ptr_null(rig_dial(&rig, SECOND));
+    ck_assert_ptr_null(rig_dial(&rig, third));
+}
+END_TEST
+
+START_TEST(a_stored_address_does_not_keep_the_balancer_from_being_repeated)
+{
+    configure(BALANCER);
+    rig.member = rig_create(&rig);
+    member_remember(rig.member, &(struct member_known){ SPAN(SECOND), SPAN(SECOND) });
+    rig_step(&rig, &(struct event){ .kind = EVENT_START });
+    const struct roster_node *node = roster_find(&rig.member->roster, SPAN(SECOND));
+    ck_assert(!addresses_find(&node->addresses, SPAN(SECOND))->has_answered);
+}
+END_TEST
+
 START_TEST(a_server_behind_the_balancer_is_found_without_a_second_status_to_another)
 {
     start(BALANCER);
@@ -539,6 +572,8 @@ main(void)
         (int)COUNT_OF(call_dials));
     tcase_add_test(
         claims, a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address);
+    tcase_add_test(claims, two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing);
+    tcase_add_test(claims, a_stored_address_does_not_keep_the_balancer_from_being_repeated);
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
     tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
