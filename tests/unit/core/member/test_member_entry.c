@@ -357,9 +357,11 @@ START_TEST(two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing)
     start(BALANCER);
     struct conn_id first = meet(BALANCER, FIRST);
     describe(first, FIRST, SECOND, NULL);
-    for (uint32_t i = 0; i < 3 * ADDRESSES_ROUND_DIALS; i++) {
-        if (i == 4) {
+    (void)rig_await_dial(&rig, SECOND);
+    for (uint32_t i = 0; i < 4 * ADDRESSES_ROUND_DIALS; i++) {
+        if (i == (uint32_t)_i) {
             describe(first, FIRST, third, NULL);
+            (void)rig_await_dial(&rig, third);
         }
         if (rig_dial(&rig, SECOND) != NULL || rig_dial(&rig, third) != NULL) {
             rig_refuse(&rig, rig_dial(&rig, SECOND) != NULL ? SECOND : third);
@@ -572,7 +574,8 @@ main(void)
         (int)COUNT_OF(call_dials));
     tcase_add_test(
         claims, a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address);
-    tcase_add_test(claims, two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing);
+    tcase_add_loop_test(claims, two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing,
+        1, ADDRESSES_ROUND_DIALS);
     tcase_add_test(claims, a_stored_address_does_not_keep_the_balancer_from_being_repeated);
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
