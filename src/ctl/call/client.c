@@ -414,6 +414,12 @@ converse(struct client *client)
     staying = NULL;
 }
 
+uint64_t
+client_now_ns(void)
+{
+    return uv_hrtime();
+}
+
 enum client_result
 client_ask(const struct client_question *question, struct buf *answer, struct reason *reason)
 {

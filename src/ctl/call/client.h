@@ -36,6 +36,9 @@ struct client_question {
     void *owner;
 };
 
+/* The monotonic clock that times a question. */
+uint64_t client_now_ns(void);
+
 /* CLIENT_OK: the answer is appended to `answer`. Otherwise *reason says why. */
 MUST_CHECK enum client_result client_ask(
     const struct client_question *question, struct buf *answer, struct reason *reason);

@@ -4,7 +4,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <uv.h>
 
 #include "base/minmax.h"
 #include "core/wire/rpc.h"
@@ -148,7 +147,7 @@ judge_answer(struct ctl_ask *ask)
 enum client_result
 ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *answer)
 {
-    const uint64_t end_ns = uv_hrtime() + question.timeout_ns;
+    const uint64_t end_ns = client_now_ns() + question.timeout_ns;
     struct reason failures = { .text = "" };
     question.url = &ask->url;
     question.tls = &ask->tls;
@@ -160,7 +159,7 @@ ctl_ask_any(struct ctl_ask *ask, struct client_question question, struct buf *an
         if (result != CLIENT_NOT_CONNECTED) {
             return result;
         }
-        const uint64_t now_ns = uv_hrtime();
+        const uint64_t now_ns = client_now_ns();
         reason_add(&failures, "%s%s", i == 0 ? "" : "; ", ask->reason.text);
         if (i == ask->spare_count || now_ns >= end_ns) {
             ask->reason = failures;
