@@ -16,9 +16,9 @@
 #include "bridge/partner/link_sessions.h"
 #include "bridge/ports/cluster_health.h"
 #include "bridge/ports/cluster_port.h"
-#include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
 #include "bridge/reconfigure.h"
+#include "bridge/siblings/sibling_offers.h"
 #include "bridge/stopping.h"
 #include "core/limits.h"
 
@@ -141,7 +141,8 @@ bridge_create(
     call_table_init(&bridge->calls, &bridge->mem, hash_key);
     bridge->calls.link_count = config->link_count;
     list_init(&bridge->hold.cursor);
-    siblings_init(bridge);
+    siblings_init(bridge, cluster_port_siblings_listener());
+    siblings_init_offers(bridge);
     topics_init_bridge(bridge);
     services_init_bridge(bridge);
     fifo_init(&bridge->traces, &bridge->mem);
@@ -170,6 +171,7 @@ bridge_free(struct bridge *bridge)
     reload_destroy(bridge);
     siblings_expire(bridge, INSTANT_NEVER);
     map_destroy(&bridge->siblings.lost);
+    siblings_destroy(bridge);
     call_table_destroy(&bridge->calls);
     repeats_destroy(&bridge->repeats);
     fifo_destroy(&bridge->traces);
@@ -448,6 +450,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     if (work_scheduler_only_forwarded(bridge, event)) {
         return &bridge->actions;
     }
+    siblings_step(bridge);
     siblings_expire(bridge, now.mono);
     if (work_scheduler_is_full_pass(bridge, event)) {
         work_scheduler_request_full_pass(&bridge->scheduler);
@@ -498,6 +501,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
 {
     struct instant at = member_deadline(bridge->member, now);
     at = instant_earlier(at, cluster_verdict_deadline(bridge->member));
+    at = instant_earlier(at, bridge->siblings.due);
     at = instant_earlier(at, bridge->reload.due);
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));

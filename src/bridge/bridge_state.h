@@ -8,9 +8,10 @@
  *   reconfigure.c    other settings; links that come and go       stopping.c      the order of leaving
  *   reload.c         other policies for all links at once
  *   partner/         links: their sessions, administrative state and limits
- *   session/         the relation with one remote bridge          ports/          the cluster, and our siblings in it
- *   calls/           calls of every origin; they ask ports/siblings.c for other bridges of our cluster
+ *   session/         the relation with one remote bridge          ports/          the cluster
+ *   calls/           calls of every origin
  *   topics/          publications                                 services/       service records
+ *   siblings/        the other bridges of our cluster: their liveness, claims and offers
  *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
  *   bridge_events.c  the last events                              bridge_state.c  composing and errors
  *   work_scheduler.c which sessions a step visits
@@ -23,6 +24,7 @@
 #include "bridge/partner/link.h"
 #include "bridge/partner/link_block.h"
 #include "bridge/ports/cluster_health.h"
+#include "bridge/siblings/siblings.h"
 
 /* A power of two: connections are numbered by their slots. */
 #define BRIDGE_GUESSES 4096u
@@ -40,13 +42,6 @@ struct bridge_specs {
     uint64_t asked;         /* so far */
     bool wanted;            /* some function may have a spec that is not known here */
     struct instant next_at; /* no walk begins sooner */
-};
-
-/* Of siblings.h. */
-struct bridge_siblings {
-    uint64_t offers; /* entries of other bridges in the catalog */
-    struct map lost; /* names that an outage has taken recently */
-    struct list lost_in_order;
 };
 
 /* The state of the queue of held calls; see calls/hold.h. */
@@ -76,12 +71,11 @@ enum stop_phase {
 
 struct bridge_stop {
     enum stop_phase phase;
-    bool at_once;                /* nothing takes over: new calls are refused from the start */
-    bool told_cluster;           /* of a stop `at_once` */
-    bool has_offered_late;       /* an offer stood after the first withdrawals */
-    bool has_offered_again;      /* a withdrawn offer has returned */
-    uint32_t answering_siblings; /* at the last review of the offers */
-    uint64_t grace_ns;           /* of the announced restart; 0: none */
+    bool at_once;           /* nothing takes over: new calls are refused from the start */
+    bool told_cluster;      /* of a stop `at_once` */
+    bool has_offered_late;  /* an offer stood after the first withdrawals */
+    bool has_offered_again; /* a withdrawn offer has returned */
+    uint64_t grace_ns;      /* of the announced restart; 0: none */
     struct instant phase_ends;
     struct instant calls_end; /* open calls are given up then */
 };
@@ -102,7 +96,7 @@ struct bridge {
     uint32_t session_count; /* of all links */
     struct call_table calls;
     struct hold hold;
-    struct bridge_siblings siblings;
+    struct siblings siblings;
     struct repeats repeats;
     struct call_observer observer;
     struct fifo traces; /* of struct call_trace */

@@ -4,7 +4,7 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/partner/link_sessions.h"
-#include "bridge/ports/siblings.h"
+#include "bridge/siblings/sibling_offers.h"
 
 static bool
 has_name(const struct bridge_config *config, uint32_t link)

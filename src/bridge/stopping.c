@@ -5,6 +5,7 @@
 #include "bridge/calls/hold.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/retry.h"
+#include "bridge/siblings/sibling_offers.h"
 
 /* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
 #define CONFIRM_NS SEC_NS
@@ -35,25 +36,19 @@ drain_links(struct bridge *bridge)
     }
 }
 
-static uint32_t
-count_answering_siblings(const struct bridge *bridge)
+/* Whether a sibling is connected and does not stop, even if it is slow. */
+static bool
+has_running_sibling(const struct bridge *bridge)
 {
-    uint32_t count = 0;
-    struct span url = SPAN_NONE;
-    while ((url = member_next_bridge(bridge->member, url, MEMBER_BRIDGES_ANSWERING)).size > 0) {
-        count++;
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        const struct liveness *liveness = &sibling->liveness;
+        if (liveness->is_connected && liveness->state != SIBLING_STOPPING &&
+            liveness->state != SIBLING_RESTARTING) {
+            return true;
+        }
     }
-    return count;
-}
-
-/* Decide for each offer whether it is left to a sibling (siblings_standing()). */
-static void
-review_offers(struct bridge *bridge)
-{
-    bridge->stop.answering_siblings = count_answering_siblings(bridge);
-    BRIDGE_EACH_SESSION (bridge, session) {
-        rib_review_session(bridge->rib, session->id);
-    }
+    return false;
 }
 
 void
@@ -76,9 +71,7 @@ stopping_begin(struct bridge *bridge, bool for_good)
         return;
     }
     /* A sibling that has just started may not get busy topics yet. */
-    bool shares_topics =
-        bridge->topics.exporting_count > 0 &&
-        member_next_bridge(bridge->member, SPAN_NONE, MEMBER_BRIDGES_CONNECTED).size > 0;
+    bool shares_topics = bridge->topics.exporting_count > 0 && has_running_sibling(bridge);
     bool waits =
         (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING,
@@ -89,7 +82,7 @@ stopping_begin(struct bridge *bridge, bool for_good)
     if (waits) {
         rib_mark_leaving(bridge->rib);
     }
-    review_offers(bridge);
+    siblings_review_offers(bridge);
 }
 
 /* Whether some link has bytes of calls or tables under way; with `moving`, only links count whose far side answers. */
@@ -184,11 +177,6 @@ void
 stopping_step(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
-    /* A sibling that falls silent causes no event, and its offers stay in the catalog. */
-    if (stop->phase == STOP_WITHDRAWING &&
-        count_answering_siblings(bridge) != stop->answering_siblings) {
-        review_offers(bridge);
-    }
     if (stop->phase == STOP_WITHDRAWING && !rib_has_work(bridge->rib)) {
         stop->has_offered_late |= rib_counts(bridge->rib)->offers_made > 0;
     }

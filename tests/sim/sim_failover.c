@@ -6,6 +6,8 @@
  *   1. While a healthy way exists, a call made after the fault was detected succeeds.
  *   2. Planned stops lose nothing.
  *   3. No ordinary call runs twice (sim_scenario.c).
+ *
+ * The scenario "siblings" has the same worlds, with episodes that need both bridges of a side.
  */
 #include "tests/sim/sim_scenario.h"
 #include "tests/sim/sim_server_catalog.h"
@@ -162,20 +164,28 @@ restart_only_bridge(struct failover *failover, struct sim_host *bridge)
 }
 
 static void
-command(struct failover *failover, struct sim_host *bridge, enum link_verb verb)
+command(struct failover *failover, struct sim_host *bridge, uint32_t link, enum link_verb verb)
 {
-    enum link_verb_result result = bridge_link_command(bridge->bridge, 0, verb);
+    enum link_verb_result result = bridge_link_command(bridge->bridge, link, verb);
     CHECK(result == LINK_VERB_TAKEN);
     sim_world_wake(failover->world, bridge);
+}
+
+static void
+command_links(struct failover *failover, struct sim_host *bridge, enum link_verb verb)
+{
+    for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
+        command(failover, bridge, link, verb);
+    }
 }
 
 static void
 drain_link(struct failover *failover, struct sim_host *bridge)
 {
     begin(failover, "a link is drained");
-    command(failover, bridge, LINK_VERB_DRAIN);
+    command(failover, bridge, 0, LINK_VERB_DRAIN);
     call_for(failover, sim_scenario_draw(failover->scenario, 2, 40) * SEC_NS);
-    command(failover, bridge, LINK_VERB_ENABLE);
+    command(failover, bridge, 0, LINK_VERB_ENABLE);
 }
 
 static void
@@ -221,6 +231,31 @@ silence_link(struct failover *failover, struct sim_host *bridge)
     call_for(failover, duration_ns);
 }
 
+/* Its sibling has no link meanwhile, so all calls depend on it. */
+static void
+stall_bridge(struct failover *failover, struct side *side)
+{
+    struct sim_world *world = failover->world;
+    uint32_t slow = sim_scenario_one_in(failover->scenario, 2);
+    struct sim_host *other = side->bridges[1 - slow];
+    uint64_t stall_ns = sim_scenario_draw(failover->scenario, 200, 9000) * MS_NS;
+    begin(failover, "the only bridge with a link is slow");
+    command_links(failover, other, LINK_VERB_DRAIN);
+    call_for(failover, sim_scenario_draw(failover->scenario, 3000, 4000) * MS_NS);
+    /* The partner may give the silent connection up, and pause before it dials again. */
+    uint64_t redial_ns = other->links[0].session.retry.cap_ns;
+    failover->within_ns += stall_ns + redial_ns;
+    call_for(failover, PROMPT_NS);
+    side->bridges[slow]->frozen_until = (world->now_ns + stall_ns) | 1;
+    /* Half of the stalls begin without open calls, so that only the missing STATUS shows them. */
+    if (sim_scenario_one_in(failover->scenario, 2)) {
+        sim_scenario_wait(failover->scenario, prng_below(&world->prng, stall_ns));
+    }
+    call_for(failover, stall_ns + redial_ns);
+    command_links(failover, other, LINK_VERB_ENABLE);
+    failover->within_ns = PROMPT_NS;
+}
+
 /* Setup. */
 
 static void
@@ -240,11 +275,11 @@ add_side(struct failover *failover, uint32_t index)
 }
 
 static void
-set_up(struct failover *failover)
+set_up(struct failover *failover, bool needs_siblings)
 {
     struct sim_scenario *scenario = failover->scenario;
     bool mesh = sim_scenario_one_in(scenario, 2);
-    failover->bridge_count = sim_scenario_one_in(scenario, 4) ? 1 : 2;
+    failover->bridge_count = sim_scenario_one_in(scenario, 4) && !needs_siblings ? 1 : 2;
     failover->world->path.delay_ns = sim_scenario_draw(scenario, 1, 50) * MS_NS;
     failover->world->faults.delay_max_ns = sim_scenario_draw(scenario, 1, 8) * MS_NS;
     add_side(failover, 0);
@@ -274,7 +309,7 @@ sim_failover_run(struct sim_scenario *scenario)
         stop_bridge, stop_node, drain_link, kill_bridge, kill_node, silence_link };
     struct sim_world *world = &scenario->world;
     struct failover failover = { .scenario = scenario, .world = world, .within_ns = PROMPT_NS };
-    set_up(&failover);
+    set_up(&failover, false);
     for (uint32_t i = 0; i < EPISODES && !world->failed; i++) {
         const struct side *side = &failover.sides[prng_below(&world->prng, 2)];
         struct sim_host *bridge = side->bridges[prng_below(&world->prng, failover.bridge_count)];
@@ -284,6 +319,20 @@ sim_failover_run(struct sim_scenario *scenario)
             episodes[prng_below(&world->prng, COUNT_OF(episodes))](&failover, bridge);
         }
         /* Longer than a dial and the pause before the next: all links are up again. */
+        call_for(&failover, 20 * SEC_NS);
+        sim_scenario_settle(scenario);
+    }
+}
+
+void
+sim_siblings_run(struct sim_scenario *scenario)
+{
+    struct sim_world *world = &scenario->world;
+    struct failover failover = { .scenario = scenario, .world = world, .within_ns = PROMPT_NS };
+    set_up(&failover, true);
+    for (uint32_t i = 0; i < EPISODES && !world->failed; i++) {
+        struct side *side = &failover.sides[prng_below(&world->prng, 2)];
+        stall_bridge(&failover, side);
         call_for(&failover, 20 * SEC_NS);
         sim_scenario_settle(scenario);
     }

@@ -51,6 +51,8 @@ static const struct sim_scenario_kind scenarios[] = {
     { "topics", sim_topics_run },
     { "churn", sim_churn_run },
     { "blocks", sim_blocks_run },
+    { "siblings", sim_siblings_run },
+    { "carriers", sim_carriers_run },
     { "guards", sim_guards_run },
 };
 

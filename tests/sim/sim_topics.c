@@ -2,6 +2,7 @@
 /*
  * sim_topics.c - the scenario "topics": publications and services in a generated world, with one disturbance at a time.
  * Besides the checks of sim_pubsub.h, publications must arrive while a way exists. --trace prints the measured gaps.
+ * The scenario "carriers" has the same worlds, with episodes about the importing bridges and their view of each other.
  */
 #include <string.h>
 
@@ -32,6 +33,10 @@
 #define SLOW_SHORT_ROUND_TRIP_NS (80 * MS_NS)
 
 #define STABLE_NS (30 * SEC_NS)
+
+/* A carrier that stalls for less loses nothing. One that stalls for longer is replaced within the second time. */
+#define HARMLESS_STALL_NS (1900 * MS_NS)
+#define TAKEOVER_NS       (4200 * MS_NS)
 
 /* Longer than a dial, the pause before the next one, and a server's cache of routes. */
 #define RETURN_NS (15 * SEC_NS + SIM_ROUTE_CACHE_NS)
@@ -622,13 +627,48 @@ start_siblings_together(struct episode *episode)
     (void)find_carrying(episode);
 }
 
-void
-sim_topics_run(struct sim_scenario *scenario)
+/* The importing bridge that carries, if a sibling could take its place. Else NULL. */
+static struct sim_host *
+find_replaceable_carrier(struct episode *episode)
 {
-    static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
-        cut_connection, stop_carrier, stop_carrier, kill_carrier, drain_link, silence_link,
-        refuse_carrier, flood_link, stall_subscriber, change_services, stop_only_carrier,
-        alarm_beside_flood, start_siblings_together };
+    const struct sim_stream *stream = find_carrying(episode);
+    if (stream == NULL) {
+        return NULL;
+    }
+    struct sim_host *hosts = episode->world->hosts;
+    bool accepts = hosts[stream->ends[0].host].federation != episode->target->federation;
+    struct sim_host *carrier = &hosts[stream->ends[accepts].host];
+    return has_other_way(episode, stream, carrier) ? carrier : NULL;
+}
+
+/* The judge excuses duplicates around a frozen bridge, so this episode looks for them itself. */
+static void
+stall_carrier(struct episode *episode)
+{
+    const struct sim_pubsub *pubsub = episode->pubsub;
+    struct sim_host *carrier = find_replaceable_carrier(episode);
+    uint64_t stall_ns = (200 + draw(episode, 6000)) * MS_NS;
+    if (carrier == NULL) {
+        return;
+    }
+    begin(episode, "the importing carrier is slow");
+    publish_for(episode, draw(episode, SEC_NS), CALM_PAUSE_NS);
+    carrier->frozen_until = (episode->world->now_ns + stall_ns) | 1;
+    publish_for(episode, stall_ns + SEC_NS, CALM_PAUSE_NS);
+    expect_gap(episode, stall_ns < HARMLESS_STALL_NS ? 0 : TAKEOVER_NS + episode->round_trip_ns);
+    for (uint32_t i = episode->first; i < pubsub->count; i++) {
+        const struct sim_feeding *fed = pubsub->publications[i].feedings[episode->target->index];
+        if (fed[0].term != 0 && fed[1].term != 0 && fed[0].bridge != fed[1].bridge) {
+            sim_scenario_fail(episode->scenario, NULL, "two bridges deliver one publication");
+        }
+    }
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
+static void
+run_episodes(
+    struct sim_scenario *scenario, void (*const episodes[])(struct episode *), size_t count)
+{
     struct sim_world *world = &scenario->world;
     world->path.rate = RATE;
     struct sim_pubsub *pubsub = sim_pubsub_create(scenario, true);
@@ -642,10 +682,27 @@ sim_topics_run(struct sim_scenario *scenario)
         episode.source = sim_pubsub_draw_node(pubsub, from);
         episode.target = sim_pubsub_draw_node(pubsub, to);
         episode.round_trip_ns = 2 * world->path.delay_ns;
-        episodes[draw(&episode, COUNT_OF(episodes))](&episode);
+        episodes[draw(&episode, count)](&episode);
         sim_scenario_settle(scenario);
         for (uint32_t host = 0; host < world->host_count; host++) {
             sim_pubsub_subscribe(pubsub, &world->hosts[host], NULL);
         }
     }
+}
+
+void
+sim_topics_run(struct sim_scenario *scenario)
+{
+    static void (*const episodes[])(struct episode *) = { publish_everywhere, subscribe_late,
+        cut_connection, stop_carrier, stop_carrier, kill_carrier, drain_link, silence_link,
+        refuse_carrier, flood_link, stall_subscriber, change_services, stop_only_carrier,
+        alarm_beside_flood, start_siblings_together };
+    run_episodes(scenario, episodes, COUNT_OF(episodes));
+}
+
+void
+sim_carriers_run(struct sim_scenario *scenario)
+{
+    static void (*const episodes[])(struct episode *) = { stall_carrier };
+    run_episodes(scenario, episodes, COUNT_OF(episodes));
 }

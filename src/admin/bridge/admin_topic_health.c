@@ -124,11 +124,11 @@ json_t *
 admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction)
 {
     const struct link_topics *topics = admin_topics_of(link);
-    const struct carrier *carrier = topics->carrier;
     const struct session_topics *session = admin_session_topics(link, direction);
+    struct span sibling = bridge_carrying_sibling(link->admin->bridge, link->stats.index);
     uint32_t carrying = bridge_carrying_session(link->admin->bridge, link->stats.index);
     bool is_export = direction == POLICY_EXPORT;
-    bool has_carrier = carrier != NULL && (carrying != SESSION_NONE || carrier->sibling.size > 0);
+    bool has_carrier = carrying != SESSION_NONE || sibling.size > 0;
     if (!topics->sides[direction].accepts) {
         return obstacle("no_rules", "no rule accepts topics", NULL);
     }
@@ -139,7 +139,7 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
         struct reason reason;
         bool is_here = carrying != SESSION_NONE;
         struct span other =
-            is_here ? bridge_session_stats(link->admin->bridge, carrying).name : carrier->sibling;
+            is_here ? bridge_session_stats(link->admin->bridge, carrying).name : sibling;
         reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
         return obstacle("not_carrier", reason.text, NULL);
     }

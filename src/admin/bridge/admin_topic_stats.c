@@ -106,9 +106,8 @@ admin_topics_describe(const struct admin_link *link)
     }
     const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
     bool is_here = carrier != NULL && carrier->session != NULL;
-    struct span url = is_here           ? member_config_of(bridge_member(link->admin->bridge))->url
-                      : carrier != NULL ? carrier->sibling
-                                        : SPAN_NONE;
+    struct span url = is_here ? member_config_of(bridge_member(link->admin->bridge))->url
+                              : bridge_carrying_sibling(link->admin->bridge, link->stats.index);
     return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:o},s:o,s:o}", "carrying",
         admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner", "supports",
         link->stats.has_topics, "exports", heard->exports, "imports", heard->imports, "carrying",

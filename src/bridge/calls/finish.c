@@ -6,7 +6,7 @@
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/link/link_codec.h"
-#include "bridge/ports/siblings.h"
+#include "bridge/siblings/sibling_offers.h"
 #include "core/wire/function_rename.h"
 
 /* The size limit of a trace's hop records, which must fit into the header of a REPLY. */

@@ -4,7 +4,7 @@
 
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
-#include "bridge/ports/siblings.h"
+#include "bridge/siblings/sibling_offers.h"
 
 /* Calls of one read follow each other within this time. */
 #define BURST_GAP_NS    (10 * US_NS)
@@ -238,11 +238,9 @@ is_untried_stale_sibling(void *owner, const struct catalog_entry *entry)
 }
 
 static bool
-is_restarting_sibling(void *owner, const struct catalog_entry *entry)
+is_expected_sibling(void *owner, const struct catalog_entry *entry)
 {
-    const struct member *member = ((const struct search *)owner)->bridge->member;
-    struct span node_id = entry->node->descriptor.key.node_id;
-    return member_is_restarting(member, node_id) && member_is_bridge(member, node_id);
+    return siblings_is_expected(((const struct search *)owner)->bridge, entry);
 }
 
 /* The best sibling that offers the function and passes the filter, or NULL. */
@@ -279,16 +277,20 @@ find_sibling(struct search *search)
     if (asks_each && bridge->stopping && call->state == CALL_IDLE && call->out.hop == CALL_IDLE) {
         return NULL;
     }
+    if (!asks_each) {
+        return select_sibling(search, is_untried_sibling);
+    }
     /* A local function or another federation may hide the sibling's import of the target, so each sibling is asked. */
-    for (struct span id = SPAN_NONE;
-         asks_each &&
-         (id = member_next_bridge(bridge->member, id, MEMBER_BRIDGES_ANSWERING)).size > 0;) {
-        const struct catalog_node *node = catalog_find_node(member_catalog(bridge->member), id);
-        if (!has_tried_node(call, node)) {
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        const struct catalog_node *node =
+            catalog_find_node(member_catalog(bridge->member), sibling->url);
+        if (sibling->liveness.state == SIBLING_ALIVE && node != NULL &&
+            member_runs_exactly(bridge->member, sibling->url) && !has_tried_node(call, node)) {
             return node;
         }
     }
-    return asks_each ? NULL : select_sibling(search, is_untried_sibling);
+    return NULL;
 }
 
 /* Nodes. */
@@ -461,11 +463,11 @@ may_rely_on_sibling(const struct search *search)
            !search->bridge->stopping;
 }
 
-/* A server's cached route leads here, and the server cannot wait for the sibling that restarts. */
+/* A server's cached route leads here, and the server cannot wait for a sibling that is slow or restarts. */
 static bool
-awaits_sibling_restart(struct search *search)
+awaits_sibling_return(struct search *search)
 {
-    return may_rely_on_sibling(search) && select_sibling(search, is_restarting_sibling) != NULL;
+    return may_rely_on_sibling(search) && select_sibling(search, is_expected_sibling) != NULL;
 }
 
 /* The sibling would have held the call for its own link, had it not withdrawn its offer in favour of ours. */
@@ -500,7 +502,7 @@ expects_route(struct search *search, const struct options *options, struct insta
         return true;
     }
     if (is_closed && options->wants_sibling &&
-        (awaits_sibling_restart(search) || awaits_sibling_resume(search, route))) {
+        (awaits_sibling_return(search) || awaits_sibling_resume(search, route))) {
         *until = instant_after(bridge->now.mono, NEXT_HOP_SIBLINGS_PAUSE_NS);
         return true;
     }

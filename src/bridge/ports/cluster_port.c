@@ -10,9 +10,9 @@
 #include "bridge/calls/hold.h"
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/retry.h"
-#include "bridge/ports/siblings.h"
 #include "bridge/ports/specs.h"
 #include "bridge/services/service_lists.h"
+#include "bridge/siblings/sibling_offers.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
 
@@ -87,6 +87,7 @@ item_changed(void *owner, enum item_change change, const struct item *item)
         topics_notice_item(owner, change, item);
     }
     services_notice_item(owner, change, item);
+    siblings_note_item(owner, change, item);
 }
 
 bool
@@ -144,7 +145,8 @@ static void
 reached(void *owner, struct span node_id)
 {
     struct bridge *bridge = owner;
-    note_learnt(bridge); /* what it knows comes next */
+    note_learnt(bridge);   /* what it knows comes next */
+    siblings_step(bridge); /* calls that the member has lost choose again in this step */
     reconsider_functions(bridge, node_id);
     topics_wake(&bridge->topics);
     service_lists_want(bridge, node_id);
@@ -158,6 +160,52 @@ dial_failed(void *owner)
 {
     review_long_versions(owner);
     hold_wake(owner);
+}
+
+/* Siblings. */
+
+static void
+bridge_described(void *owner, struct span node_id)
+{
+    siblings_note_bridge(owner, node_id);
+}
+
+static void
+claim_changed(struct bridge *bridge, enum claim_kind kind)
+{
+    switch (kind) {
+    case CLAIM_CARRIER:
+        topics_wake(&bridge->topics);
+        break;
+    case CLAIM_SERVICES:
+        services_note_claim(bridge);
+        break;
+    }
+}
+
+static void
+sibling_changed(struct bridge *bridge, const struct sibling *sibling)
+{
+    for (enum claim_kind kind = 0; kind < CLAIM_KIND_COUNT; kind++) {
+        if (sibling->claims[kind].count > 0) {
+            claim_changed(bridge, kind);
+        }
+    }
+    if (bridge->stop.phase == STOP_WITHDRAWING) {
+        siblings_review_offers(bridge);
+    } else {
+        reconsider_functions(bridge, sibling->url);
+    }
+    hold_wake(bridge);
+}
+
+struct siblings_listener
+cluster_port_siblings_listener(void)
+{
+    return (struct siblings_listener){
+        .state_changed = sibling_changed,
+        .claim_changed = claim_changed,
+    };
 }
 
 /* RIB to cluster. */
@@ -400,6 +448,7 @@ cluster_port_events(struct bridge *bridge)
         .client_gone = client_gone,
         .reached = reached,
         .workers_changed = reconsider_functions,
+        .bridge_described = bridge_described,
         .dial_failed = dial_failed,
         .catalog = { .owner = bridge, .changed = changed },
         .items = { .owner = bridge, .changed = item_changed },

@@ -6,6 +6,9 @@
 #include "bridge/bridge_state.h"
 
 struct member_events cluster_port_events(struct bridge *bridge);
+
+/* Passes the changes of siblings on to calls, offers, topics and services. */
+struct siblings_listener cluster_port_siblings_listener(void);
 /* Whether a node of the cluster that serves this name can be called now. `owner` is the bridge. */
 bool cluster_port_serves(void *owner, struct span name);
 /* For rib_config.is_exact. */

@@ -3,7 +3,7 @@
  * service_siblings.h - which bridges of our cluster have a current table of a federation's service records.
  *
  * A bridge that has lost its link, or stops, cannot withdraw a record when its provider goes. So it withdraws its copies while a
- * sibling has a current table. Each such bridge advertises a claim: a subscription without patterns, whose tag is its instance id.
+ * sibling has a current table. Each such bridge advertises CLAIM_SERVICES (siblings/claims.h).
  */
 #ifndef BRIDGE_SERVICES_SERVICE_SIBLINGS_H
 #define BRIDGE_SERVICES_SERVICE_SIBLINGS_H
@@ -19,13 +19,6 @@ bool service_table_is_current(const struct session *session);
  * together withdraw their claims.
  */
 bool service_siblings_cover(struct bridge *bridge, const struct session *session);
-
-/* Whether the item is a claim. */
-bool service_siblings_is_claim(const struct item *item);
-
-/* When to look at the siblings' claims again, for a table that is not current. */
-struct instant service_siblings_deadline(
-    const struct bridge *bridge, const struct session *session);
 
 /* After the import, advertise and withdraw our own claims. An incomplete import makes none. false: no memory. */
 MUST_CHECK bool service_siblings_advertise(struct bridge *bridge, bool is_imported);

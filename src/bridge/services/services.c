@@ -155,8 +155,16 @@ void
 services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item)
 {
     if (bridge->services.has_rules && change != ITEM_REFRESHED &&
-        (item->is.key.kind == ITEM_SERVICE || service_siblings_is_claim(item)) &&
+        item->is.key.kind == ITEM_SERVICE &&
         !span_equal(item->is.key.node_id, bridge->config.member.url)) {
+        bridge->services.due.ns = 0;
+    }
+}
+
+void
+services_note_claim(struct bridge *bridge)
+{
+    if (bridge->services.has_rules) {
         bridge->services.due.ns = 0;
     }
 }
@@ -289,7 +297,6 @@ make_tables(struct bridge *bridge)
     BRIDGE_EACH_SESSION (bridge, session) {
         forget_entries(service_state(bridge, session->id));
         due = instant_earlier(due, update_table(bridge, session->id));
-        due = instant_earlier(due, service_siblings_deadline(bridge, session));
         struct wall change =
             service_rules(bridge, session->id) == NULL
                 ? POLICY_VALID_FOR_EVER

@@ -114,6 +114,9 @@ bool services_hear(struct bridge *bridge, uint32_t session, struct span records)
 /* An ITEM_SERVICE of the cluster's catalog has changed. */
 void services_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
 
+/* A sibling's CLAIM_SERVICES has changed, or whether it is in force. */
+void services_note_claim(struct bridge *bridge);
+
 /* A policy has changed, or the bridge stops: the next step makes the tables, without a pause. */
 static inline void
 services_review(struct bridge_services *services)

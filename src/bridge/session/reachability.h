@@ -9,7 +9,7 @@
  * The remote bridge and the path cause the transitions, and reachability_poll() detects them once a step. A session that has left
  * WORKING for REACHABILITY_OUTAGE_NS is unreachable in the RIB, so partners and siblings learn of it.
  *
- * Its offers carry the stale tag for REACHABILITY_OUTAGE_NS before they are left to a sibling (siblings.h). A closed session's get the
+ * Its offers carry the stale tag for REACHABILITY_OUTAGE_NS before they are left to a sibling (sibling_offers.h). A closed session's get the
  * tag at once. A silent session's get it only when it becomes unreachable, so that a short stall causes no gossip.
  *
  * A session that ends too often is damped (docs/adr/0021-damping.md). It stays connected and carries calls, but other routes are

@@ -2,19 +2,10 @@
 /* carriers.c - see carriers.h. */
 #include "bridge/topics/carriers.h"
 
-#include "bridge/topics/interest.h"
-
-#define CLAIM_ID    "carrier/"
-#define TAG_ABLE    ADVERTISEMENT_TAG_RESERVED "able"
-#define TAG_CARRIES ADVERTISEMENT_TAG_RESERVED "carries"
-
-/* In place of TAG_ABLE, so that a sibling of 0.4.0 does not wait for such a bridge. */
-#define TAG_DEGRADED ADVERTISEMENT_TAG_RESERVED "degraded"
-
 /* A bridge that has become able waits so long, so that siblings which became able with it have heard of each other. */
 #define START_DELAY_NS (100 * MS_NS)
 
-/* A silent link, or a carrier that we have lost sight of, has so long to return. A change of carrier loses messages. */
+/* A silent link has so long to return. A change of carrier loses messages. */
 #define GRACE_NS SEC_NS
 /* A broken link has the time of its first redial and handshake, yet a killed partner is replaced within 2 s. */
 #define REDIAL_GRACE_NS (1600 * MS_NS)
@@ -23,22 +14,6 @@
 
 /* A partner's bridge tells all siblings that it is degraded, and their changed claims follow a moment later. */
 #define CLAIM_LAG_NS (500 * MS_NS)
-
-/* A silent sibling that speaks again causes no event. Until an election notices it, two bridges may carry. */
-#define SILENT_CARRIER_POLL_NS (100 * MS_NS)
-
-/* Elections are held each second. A bridge that has missed them for so long was stopped, and may have been replaced. */
-#define STALL_NS (3 * SEC_NS)
-
-struct claim {
-    struct list in_carrier;
-    const struct item *item;
-    bool able;
-    bool degraded;
-    bool carries;
-    uint64_t instance; /* a hash; a claim outlives the process that made it */
-    struct instant absent_since;
-};
 
 /* The carrier state that the siblings advertise. */
 struct survey {
@@ -58,18 +33,8 @@ carriers_init(struct bridge *bridge)
 }
 
 static void
-free_claim(struct bridge *bridge, struct claim *claim)
-{
-    list_remove(&claim->in_carrier);
-    mem_give(&bridge->mem, claim, sizeof(*claim));
-}
-
-static void
 free_carrier(struct bridge *bridge, struct carrier *carrier)
 {
-    LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
-        free_claim(bridge, claim);
-    }
     map_remove(&bridge->topics.carriers_by_federation,
         hash_bytes(&bridge->hash_key, carrier->federation), &carrier->federation);
     list_remove(&carrier->in_all);
@@ -85,7 +50,7 @@ carriers_destroy(struct bridge *bridge)
     map_destroy(&bridge->topics.carriers_by_federation);
 }
 
-/* An election frees a carrier without links and claims. NULL: no memory. */
+/* An election frees a carrier without links. NULL: no memory. */
 static struct carrier *
 ensure_carrier(struct bridge *bridge, struct span federation)
 {
@@ -100,7 +65,6 @@ ensure_carrier(struct bridge *bridge, struct span federation)
         return NULL;
     }
     carrier->able_since = INSTANT_NEVER;
-    list_init(&carrier->claims);
     list_push(&bridge->topics.carriers, &carrier->in_all);
     return carrier;
 }
@@ -124,47 +88,6 @@ carriers_assign(struct bridge *bridge, struct link *link, bool imports)
     return carrier != NULL || !imports;
 }
 
-void
-carriers_notice(
-    struct bridge *bridge, enum item_change change, const struct item *item, struct span what)
-{
-    struct carrier *carrier = span_starts_with(what, SPAN(CLAIM_ID))
-                                  ? ensure_carrier(bridge, span_after(what, SPAN(CLAIM_ID).size))
-                                  : NULL;
-    if (carrier == NULL) {
-        return;
-    }
-    LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
-        if (claim->item == item && change == ITEM_REFRESHED) {
-            return;
-        }
-        if (claim->item == item) {
-            free_claim(bridge, claim);
-        }
-    }
-    carrier->sibling = SPAN_NONE;
-    topics_wake(&bridge->topics);
-    struct message_scratch scratch = { .tape = &bridge->tape, .arena = &bridge->arena };
-    struct text_list tags;
-    /* Without memory, the next refresh is another attempt. */
-    bool is_claim =
-        change != ITEM_GOES && item_read_list(&item->is, "tags", &scratch, &tags) && tags.count > 0;
-    struct claim *claim = is_claim ? mem_take(&bridge->mem, sizeof(*claim)) : NULL;
-    if (claim == NULL) {
-        return;
-    }
-    *claim = (struct claim){ .item = item, .absent_since = INSTANT_NEVER };
-    for (uint32_t i = 0; i < tags.count; i++) {
-        claim->degraded = claim->degraded || span_is(tags.items[i], TAG_DEGRADED);
-        claim->able = claim->able || claim->degraded || span_is(tags.items[i], TAG_ABLE);
-        claim->carries = claim->carries || span_is(tags.items[i], TAG_CARRIES);
-        if (!span_starts_with(tags.items[i], SPAN(ADVERTISEMENT_TAG_RESERVED))) {
-            claim->instance = hash_bytes(&bridge->hash_key, tags.items[i]);
-        }
-    }
-    list_push(&carrier->claims, &claim->in_carrier);
-}
-
 /* The bridge at one end reaches less of its cluster than a sibling does, so the session is the last choice. */
 static bool
 is_degraded(const struct bridge *bridge, const struct session *session)
@@ -173,33 +96,23 @@ is_degraded(const struct bridge *bridge, const struct session *session)
 }
 
 static bool
-advertise(struct bridge *bridge, struct carrier *carrier)
+advertise(struct bridge *bridge, const struct carrier *carrier)
 {
-    struct span id = interest_own_id(bridge, SPAN(CLAIM_ID), carrier->federation);
-    struct span tags[3] = { bridge->config.member.instance_id };
-    uint32_t count = 1;
+    uint32_t flags = carrier->session != NULL ? CLAIM_CARRIES : 0;
     if (carrier->able_since.ns != INSTANT_NEVER.ns) {
-        tags[count++] =
-            is_degraded(bridge, carrier->candidate) ? SPAN(TAG_DEGRADED) : SPAN(TAG_ABLE);
+        flags |= is_degraded(bridge, carrier->candidate) ? CLAIM_DEGRADED : CLAIM_ABLE;
     }
-    if (carrier->session != NULL) {
-        tags[count++] = SPAN(TAG_CARRIES);
-    }
-    if (carrier->link_count == 0) {
-        interest_withdraw(bridge, id, &carrier->told_digest);
-        return true;
-    }
-    return interest_advertise(bridge, id, &(struct text_list){ .count = 0 },
-        &(struct text_list){ tags, count }, &carrier->told_digest);
+    return claims_advertise(bridge, CLAIM_CARRIER, carrier->federation, flags);
+}
+
+/* Whether a sibling imports the federation's topics too. */
+static bool
+is_contested(const struct bridge *bridge, const struct carrier *carrier)
+{
+    return siblings_have_claim(bridge, CLAIM_CARRIER, carrier->federation);
 }
 
 /* ---- The election ---- */
-
-static void
-keep_lower(struct span *lowest, struct span url)
-{
-    *lowest = lowest->size == 0 || span_compare(url, *lowest) < 0 ? url : *lowest;
-}
 
 static bool
 is_below_us(const struct bridge *bridge, struct span url)
@@ -207,35 +120,25 @@ is_below_us(const struct bridge *bridge, struct span url)
     return url.size > 0 && span_compare(url, bridge->config.member.url) < 0;
 }
 
-static struct survey
-survey_siblings(struct bridge *bridge, const struct carrier *carrier, struct instant *due)
+/* The lowest URL of a sibling whose claim is in force and has one of these flags; or empty. */
+static struct span
+first_claimant(const struct bridge *bridge, const struct carrier *carrier, uint32_t flags)
 {
-    struct survey survey = { .carrier = SPAN_NONE };
-    LIST_EACH (struct claim, claim, &carrier->claims, in_carrier) {
-        struct span url = claim->item->is.key.node_id;
-        bool is_present = member_is_present(bridge->member, url);
-        if (is_present && claim->instance != hash_bytes(&bridge->hash_key,
-                                                 member_instance_of(bridge->member, url))) {
-            continue;
-        }
-        claim->absent_since =
-            is_present ? INSTANT_NEVER : instant_earlier(claim->absent_since, bridge->now.mono);
-        struct instant counts_until =
-            is_present ? INSTANT_NEVER : instant_after(claim->absent_since, GRACE_NS);
-        if (claim->carries && !instant_reached(counts_until, bridge->now.mono)) {
-            keep_lower(&survey.carrier, url);
-            *due = instant_earlier(*due, counts_until);
-        } else if (claim->carries && member_connected(bridge->member, url)) {
-            *due = instant_earlier(*due, instant_after(bridge->now.mono, SILENT_CARRIER_POLL_NS));
-        }
-        if (claim->able && is_present) {
-            keep_lower(&survey.able, url);
-        }
-        if (claim->able && is_present && !claim->degraded) {
-            keep_lower(&survey.preferred, url);
+    BRIDGE_EACH_SIBLING(bridge, sibling)
+    {
+        const struct sibling_claim *claim =
+            siblings_claim_in_force(bridge, sibling, CLAIM_CARRIER, carrier->federation);
+        if (claim != NULL && (claim->flags & flags) != 0) {
+            return sibling->url;
         }
     }
-    return survey;
+    return SPAN_NONE;
+}
+
+struct span
+carriers_sibling(const struct bridge *bridge, const struct carrier *carrier)
+{
+    return first_claimant(bridge, carrier, CLAIM_CARRIES);
 }
 
 static bool
@@ -245,11 +148,12 @@ can_carry(const struct bridge *bridge, const struct session *session)
            session->topics.heard.exports && bridge->stop.phase == STOP_NONE;
 }
 
+/* Elections are held each second. A bridge that has missed several was stalled, and may have been replaced. */
 static bool
 was_stalled(const struct bridge *bridge, const struct carrier *carrier)
 {
-    return instant_between(bridge->topics.reviewed_at, bridge->now.mono) > STALL_NS &&
-           !list_empty(&carrier->claims);
+    return instant_between(bridge->topics.reviewed_at, bridge->now.mono) > LIVENESS_STALL_NS &&
+           is_contested(bridge, carrier);
 }
 
 /* Whether a carrier whose session is established gives way. */
@@ -332,12 +236,15 @@ change_session(struct bridge *bridge, struct carrier *carrier, struct session *s
 static void
 elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct instant *due)
 {
-    const struct survey survey = survey_siblings(bridge, carrier, due);
+    const struct survey survey = {
+        .carrier = carriers_sibling(bridge, carrier),
+        .able = first_claimant(bridge, carrier, CLAIM_ABLE | CLAIM_DEGRADED),
+        .preferred = first_claimant(bridge, carrier, CLAIM_ABLE),
+    };
     bool stalled = was_stalled(bridge, carrier);
     bool able = carrier->candidate != NULL && has_joined && !stalled;
     carrier->able_since =
         able ? instant_earlier(carrier->able_since, bridge->now.mono) : INSTANT_NEVER;
-    carrier->sibling = survey.carrier;
     struct session *session = carrier->session;
     if (session != NULL) {
         bool is_over = stalled || !has_joined || !session_is_established(session);
@@ -375,7 +282,7 @@ carriers_elect(struct bridge *bridge, bool has_joined)
         /* With several ways, all must notice a common outage at the same time. */
         if (link_session_is_greeted(&session->protocol) &&
             (carrier->link_count > 1 || session->link->session_count > 1 ||
-                !list_empty(&carrier->claims))) {
+                is_contested(bridge, carrier))) {
             link_session_watch(&session->protocol, bridge->now.mono);
             work_scheduler_mark_sent(bridge, session);
         }
@@ -385,17 +292,22 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             carrier->candidate = session;
         }
     }
+    size_t count_before = bridge->topics.carriers_by_federation.count;
     LIST_EACH (struct carrier, carrier, &bridge->topics.carriers, in_all) {
+        if (carrier->link_count == 0) {
+            free_carrier(bridge, carrier);
+            continue;
+        }
         elect(bridge, carrier, has_joined, &due);
         if (!advertise(bridge, carrier) && carrier->session != NULL &&
-            !list_empty(&carrier->claims)) {
+            is_contested(bridge, carrier)) {
             /* Siblings that do not hear of us would carry too. */
             change_session(bridge, carrier, NULL);
         }
         carrier->candidate = NULL;
-        if (carrier->link_count == 0 && list_empty(&carrier->claims)) {
-            free_carrier(bridge, carrier);
-        }
+    }
+    if (bridge->topics.carriers_by_federation.count < count_before) {
+        claims_withdraw_others(bridge, CLAIM_CARRIER, &bridge->topics.carriers_by_federation);
     }
     return due;
 }

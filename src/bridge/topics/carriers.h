@@ -2,7 +2,7 @@
 /*
  * carriers.h - which bridge of our cluster takes a far federation's publications, and over which session (docs/adr/0049).
  *
- * Each bridge advertises a claim for each federation: a subscription without patterns, whose tags say whether it is able to
+ * Each bridge advertises CLAIM_CARRIER for each federation (siblings/claims.h), whose flags say whether it is able to
  * carry, and whether it does. If none carries, the able bridge with the lowest URL begins. A carrier stays until it is unable
  * and there is another way. Of two carriers, the higher URL stops. A session with a deferring bridge at either end is *degraded*,
  * and carries only while no other one can.
@@ -18,9 +18,8 @@ void carriers_destroy(struct bridge *bridge);
 /* Give the link the carrier of its federation, or none if it imports no topics. false: no memory. */
 MUST_CHECK bool carriers_assign(struct bridge *bridge, struct link *link, bool imports);
 
-/* A subscription of a sibling has changed; `what` is the end of its id. */
-void carriers_notice(
-    struct bridge *bridge, enum item_change change, const struct item *item, struct span what);
+/* The URL of the sibling that carries, or empty. Borrowed until the next step. */
+struct span carriers_sibling(const struct bridge *bridge, const struct carrier *carrier);
 
 /* Hold all elections. Returns when a timer of them ends. */
 struct instant carriers_elect(struct bridge *bridge, bool has_joined);

@@ -31,40 +31,34 @@ add_patterns(struct pattern_set *set, const struct text_list *patterns)
     }
 }
 
-/* ---- Subscriptions of bridges ---- */
+/* ---- Our subscription ---- */
 
-struct span
-interest_own_id(struct bridge *bridge, struct span what, struct span federation)
+/* Advertise these patterns unless they are unchanged, or withdraw the subscription if there are none. false: no memory. */
+static bool
+advertise(struct bridge *bridge, const struct text_list *patterns)
 {
-    return ARENA_JOIN(&bridge->arena, SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/"),
-        what, federation);
-}
-
-bool
-interest_advertise(struct bridge *bridge, struct span id, const struct text_list *patterns,
-    const struct text_list *tags, uint64_t *digest)
-{
+    uint64_t *digest = &bridge->topics.subscription_digest;
+    struct span id = ARENA_JOIN(
+        &bridge->arena, SPAN(FEED_ID_PREFIX), bridge->config.member.url, SPAN("/exports"));
+    if (id.size == 0) {
+        return false;
+    }
+    if (patterns->count == 0) {
+        (void)member_unadvertise(
+            bridge->member, &(struct item_key){ .kind = ITEM_TOPIC, .name = id });
+        *digest = 0;
+        return true;
+    }
     buf_reset(&bridge->out);
-    subscribers_write_item(&bridge->out, id, patterns, tags);
+    subscribers_write_item(&bridge->out, id, patterns, &(struct text_list){ .count = 0 });
     struct span members = bridge_composed(bridge);
     uint64_t fresh = hash_bytes(&bridge->hash_key, members) | 1;
-    if (id.size == 0 || members.size == 0 ||
-        (fresh != *digest &&
-            member_advertise(bridge->member, ITEM_TOPIC, members, 0) != ITEMS_OK)) {
+    if (members.size == 0 || (fresh != *digest && member_advertise(bridge->member, ITEM_TOPIC,
+                                                      members, 0) != ITEMS_OK)) {
         return false;
     }
     *digest = fresh;
     return true;
-}
-
-void
-interest_withdraw(struct bridge *bridge, struct span id, uint64_t *digest)
-{
-    if (*digest != 0) {
-        (void)member_unadvertise(
-            bridge->member, &(struct item_key){ .kind = ITEM_TOPIC, .name = id });
-        *digest = 0;
-    }
 }
 
 /* ---- Subscriptions of our cluster ---- */
@@ -112,7 +106,8 @@ interest_notice(struct bridge *bridge, enum item_change change, const struct ite
 {
     struct subscribers *subscribers = &bridge->topics.subscribers;
     struct message_scratch scratch = { .tape = &bridge->tape, .arena = &bridge->arena };
-    change = interest_own_change(bridge, change, item);
+    /* A bridge may know nodes of other clusters as direct peers. Their subscriptions count as gone. */
+    change = span_equal(item->is.cluster_id, bridge->config.member.cluster_id) ? change : ITEM_GOES;
     if (!bridge->topics.follows_subscribers ||
         (change == ITEM_REFRESHED && subscribers_find(subscribers, item) != NULL)) {
         return;
@@ -158,13 +153,7 @@ interest_subscribe(struct bridge *bridge)
     if (!topics->follows_subscribers) {
         follow_subscribers(bridge);
     }
-    struct span id = interest_own_id(bridge, SPAN("exports"), SPAN_NONE);
-    if (set.list.count == 0) {
-        interest_withdraw(bridge, id, &topics->subscription_digest);
-        return true;
-    }
-    return interest_advertise(
-        bridge, id, &set.list, &(struct text_list){ .count = 0 }, &topics->subscription_digest);
+    return advertise(bridge, &set.list);
 }
 
 /* ---- On the links ---- */

@@ -11,22 +11,6 @@
 
 #include "bridge/bridge_state.h"
 
-/* The id of a subscription of this bridge: "mpreg-bridge:URL/WHAT". It lives for the step; empty: no memory. */
-struct span interest_own_id(struct bridge *bridge, struct span what, struct span federation);
-
-/* A bridge may know nodes of other clusters as direct peers. Their subscriptions count as gone. */
-static inline enum item_change
-interest_own_change(const struct bridge *bridge, enum item_change change, const struct item *item)
-{
-    return span_equal(item->is.cluster_id, bridge->config.member.cluster_id) ? change : ITEM_GOES;
-}
-
-/* Advertise a subscription of this bridge, unless *digest shows that it is unchanged. false: no memory. */
-MUST_CHECK bool interest_advertise(struct bridge *bridge, struct span id,
-    const struct text_list *patterns, const struct text_list *tags, uint64_t *digest);
-/* Withdraw it, if *digest shows that it exists. */
-void interest_withdraw(struct bridge *bridge, struct span id, uint64_t *digest);
-
 /* Policies have changed: renew our subscription, and begin to follow the cluster's if a link needs them. false: no memory. */
 MUST_CHECK bool interest_subscribe(struct bridge *bridge);
 

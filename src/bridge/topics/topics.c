@@ -7,7 +7,7 @@
 #include "bridge/topics/replies.h"
 #include "bridge/topics/topic_queues.h"
 
-/* A sibling that falls silent causes no event. */
+/* Each review expires replies and watches the links. A missed one shows a stall of this process. */
 #define REVIEW_NS SEC_NS
 /* For what found no memory, or no room on a link. */
 #define RETRY_NS (100 * MS_NS)
@@ -86,7 +86,6 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
         interest_notice(bridge, change, item);
     } else if (!span_equal(item->is.key.node_id, bridge->config.member.url)) {
         bridge->topics.has_met_sibling = true;
-        carriers_notice(bridge, interest_own_change(bridge, change, item), item, what);
     }
 }
 
@@ -181,6 +180,13 @@ bridge_carrying_session(const struct bridge *bridge, uint32_t link)
 {
     const struct carrier *carrier = bridge_link(bridge, link)->topics.carrier;
     return carrier == NULL || carrier->session == NULL ? SESSION_NONE : carrier->session->id;
+}
+
+struct span
+bridge_carrying_sibling(const struct bridge *bridge, uint32_t link)
+{
+    const struct carrier *carrier = bridge_link(bridge, link)->topics.carrier;
+    return carrier == NULL ? SPAN_NONE : carriers_sibling(bridge, carrier);
 }
 
 const struct session_topics *

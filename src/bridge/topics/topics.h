@@ -77,9 +77,7 @@ struct session;
 struct carrier {
     struct list in_all;
     struct span federation;  /* behind the struct */
-    struct list claims;      /* of siblings */
     struct session *session; /* that carries; NULL: this bridge does not */
-    struct span sibling;     /* that carries, or empty; borrowed from its claim */
     /* Private to carriers.c. */
     uint32_t link_count;         /* of ours that import topics from the federation */
     struct session *candidate;   /* a session that could carry */
@@ -87,7 +85,6 @@ struct carrier {
     struct instant handover_at;  /* while `session` is interrupted; INSTANT_NEVER: no timer */
     struct instant outranked_at; /* while `session` is degraded and a sibling is not; likewise */
     bool was_alone;              /* during this interruption there was no other way either */
-    uint64_t told_digest;
 };
 
 struct link_topics {
@@ -150,6 +147,9 @@ const struct link_topics *bridge_link_topics(const struct bridge *bridge, uint32
 
 /* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
 uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
+
+/* The URL of the sibling that imports them, or empty. */
+struct span bridge_carrying_sibling(const struct bridge *bridge, uint32_t link);
 
 const struct session_topics *bridge_session_topics(const struct bridge *bridge, uint32_t session);
 

@@ -155,6 +155,8 @@ struct member_events {
     void (*reached)(void *owner, struct span node_id);
     /* A node's list of functions whose worker is down has changed: member_has_worker(). May be left empty. */
     void (*workers_changed)(void *owner, struct span node_id);
+    /* The catalog has taken a descriptor of another bridge of our cluster. May be left empty. */
+    void (*bridge_described)(void *owner, struct span node_id);
     /* A dial was in vain: member_connecting() may say less now. May be left empty. */
     void (*dial_failed)(void *owner);
     /* Hears of changes of the catalog, own offers included; may be left empty. */

@@ -215,12 +215,18 @@ member_was_heard_since(const struct member *member, const struct peer *dialed, s
 }
 
 bool
-member_is_silent(const struct member *member, const struct roster_node *node, struct instant now)
+member_ignores_calls(const struct member *member, const struct roster_node *node)
 {
     const struct peer *dialed = member_peer(member, node->dialed);
     /* The checks stop with the last open call, so a later message must end the doubt. */
-    return (dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT &&
-               !member_was_heard_since(member, dialed, member->calls_watched_at)) ||
+    return dialed != NULL && dialed->silent_checks >= SILENT_CHECKS_DOUBT &&
+           !member_was_heard_since(member, dialed, member->calls_watched_at);
+}
+
+bool
+member_is_silent(const struct member *member, const struct roster_node *node, struct instant now)
+{
+    return member_ignores_calls(member, node) ||
            (node->status.extended && roster_status_is_old(node, now));
 }
 

@@ -239,6 +239,8 @@ struct instant member_call_watch_deadline(const struct member *member);
 void member_heartbeat(struct member *member, struct peer *peer, const struct status *status);
 void member_farewell(
     struct member *member, struct peer *peer, const struct goodbye *goodbye, struct span u);
+/* The node leaves our calls unanswered, and sends nothing else. */
+bool member_ignores_calls(const struct member *member, const struct roster_node *node);
 /* The opposite of member_is_answering(). */
 bool member_is_silent(
     const struct member *member, const struct roster_node *node, struct instant now);

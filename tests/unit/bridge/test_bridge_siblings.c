@@ -5,7 +5,7 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/next_hop.h"
-#include "bridge/ports/siblings.h"
+#include "bridge/siblings/sibling_offers.h"
 #include "core/member/member_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
@@ -87,7 +87,6 @@ stop_beside_a_server(void)
     struct bridge *bridge = rig.bridges[US].bridge;
     struct member *member = bridge->member;
     member_peer(member, roster_find(&member->roster, node->url)->inbound)->serial = true;
-    roster_find(&member->roster, sibling->url)->status.extended = true;
     bridge->config.live.restart_grace_ns = 10 * SEC_NS;
     bridge->config.live.leave_time_ns = 35 * SEC_NS;
     rig_stop(&rig, US);
@@ -99,7 +98,7 @@ announces_restart(void)
 {
     const struct member *member = rig.bridges[US].bridge->member;
     for (uint32_t second = 0; second < 35 && !member->stopping; second++) {
-        roster_find(&member->roster, sibling->url)->status.received_at = rig.now.mono;
+        rig_peer_status(&rig, sibling);
         rig_pass(&rig, SEC_NS);
     }
     ck_assert(member->stopping);
@@ -118,7 +117,6 @@ START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
 {
     uint32_t far = add_sibling(open_lasting());
     const struct member *member = rig.bridges[US].bridge->member;
-    struct roster_node *known = roster_find(&member->roster, sibling->url);
     stop_beside_a_server();
     rig_pass(&rig, SEC_NS);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
@@ -131,14 +129,14 @@ START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
     } else if (_i == SIBLING_IS_STALE) {
         rig_peer_offer(&rig, sibling, stale);
     } else {
-        known->status.received_at.ns = rig.now.mono.ns - 14 * SEC_NS;
+        rig_pass(&rig, 2 * MEMBER_STATUS_NS + SEC_NS);
     }
     rig_pass(&rig, MEMBER_STATUS_NS);
     if (_i == SIBLING_FALLS_SILENT) {
         ck_assert(is_marked());
         ck_assert_uint_gt(member->load_penalty, 0);
         ck_assert_uint_lt(member->load_penalty, 500);
-        known->status.received_at = rig.now.mono;
+        rig_peer_status(&rig, sibling);
         rig_pass(&rig, MEMBER_STATUS_NS);
         ck_assert_uint_eq(member->load_penalty, 0);
     }
@@ -397,6 +395,7 @@ START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
     add_sibling(open_lasting());
     command(LINK_VERB_DRAIN);
     rig_pass(&rig, 30 * SEC_NS);
+    rig_peer_status(&rig, sibling);
     expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
 }
 END_TEST
@@ -409,6 +408,7 @@ START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its
     struct roster_node *restarts = roster_find(&member->roster, sibling->url);
     stop_notice_receive(
         &restarts->stop, &(struct peer_text){ .size = 0 }, 3 * SEC_NS, rig.now.mono);
+    rig_peer_status(&rig, sibling);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
     rig_disconnect(&rig, sibling->conn, SPAN("closed"));
     rig_pass(&rig, 2 * SEC_NS);

@@ -262,6 +262,11 @@ member_apply_node(
     if (is_taken) {
         learn_node(member, peer, descriptor);
     }
+    if (is_taken && member->events.bridge_described != NULL &&
+        span_equal(descriptor->key.cluster_id, member->config.cluster_id) &&
+        member_is_bridge(member, node_id)) {
+        member->events.bridge_described(member->events.owner, node_id);
+    }
     member->stats.rejects[PRUNE_LIMIT_EXCEEDED] += result == CATALOG_FULL;
     member->stats.rejects[PRUNE_TTL_EXPIRED] += result == CATALOG_EXPIRED;
     return is_taken;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * siblings.h - the other bridges of our cluster, which cover for routes that this one has lost (docs/concepts/availability.md).
+ * sibling_offers.h - the offers of siblings, which cover for routes that this bridge has lost (docs/concepts/availability.md).
  *
  * An offer without a working route is first marked stale, and withdrawn REACHABILITY_OUTAGE_NS later if a sibling offers it
  * unmarked. The delay lets siblings that lose their routes together see each other's marks, so they do not all withdraw.
  */
-#ifndef BRIDGE_PORTS_SIBLINGS_H
-#define BRIDGE_PORTS_SIBLINGS_H
+#ifndef BRIDGE_SIBLINGS_SIBLING_OFFERS_H
+#define BRIDGE_SIBLINGS_SIBLING_OFFERS_H
 
 #include "bridge/bridge_state.h"
 
@@ -15,13 +15,16 @@
 /* Reference servers use a cached route for 30 s, so its calls can come this long after the offer has ended. */
 #define SIBLINGS_CACHE_NS (40 * SEC_NS)
 
-void siblings_init(struct bridge *bridge);
+void siblings_init_offers(struct bridge *bridge);
 
 /* An entry of another node came, changed or went. */
 void siblings_note_change(struct bridge *bridge, const struct catalog_change *change);
 
 /* For rib_config.standing. */
 enum rib_standing siblings_standing(void *owner, const struct rib_offer *offer);
+
+/* Decide the standing of all offers again. */
+void siblings_review_offers(struct bridge *bridge);
 
 /* The offer has lost its last route. If an outage is the cause, late calls for its name may still be handed over. */
 void siblings_note_lost(struct bridge *bridge, const struct rib_offer *offer);
@@ -37,9 +40,11 @@ void siblings_expire(struct bridge *bridge, struct instant now);
 /* Whether a sibling has left its calls to this session's link so recently that its own session may still resume. */
 bool siblings_is_covering(const struct bridge *bridge, uint32_t session);
 
-/* Whether the entry is an offer of a connected sibling that has a working route for it. */
+/* Whether the entry is an offer of an ALIVE sibling that has a working route for it. */
 bool siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry);
 /* Likewise, but the sibling has no working route for it, or is about to exit. */
 bool siblings_is_stale(const struct bridge *bridge, const struct catalog_entry *entry);
+/* Whether the entry is an offer of a sibling that gets no calls now, but may get them soon. */
+bool siblings_is_expected(const struct bridge *bridge, const struct catalog_entry *entry);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* siblings.c - see siblings.h. */
-#include "bridge/ports/siblings.h"
+/* sibling_offers.c - see sibling_offers.h. */
+#include "bridge/siblings/sibling_offers.h"
 
 /* Names that are kept only to count their late calls. Calls of further ones are counted without a link. */
 #define LOST_COUNTED_MAX 1000u
@@ -22,7 +22,7 @@ lost_same(const void *item, const void *key)
 }
 
 void
-siblings_init(struct bridge *bridge)
+siblings_init_offers(struct bridge *bridge)
 {
     map_init(&bridge->siblings.lost, &bridge->mem, lost_same);
     list_init(&bridge->siblings.lost_in_order);
@@ -101,31 +101,58 @@ siblings_is_covering(const struct bridge *bridge, uint32_t session)
         bridge_session(bridge, session)->link->covers_sibling_until, bridge->now.mono);
 }
 
-static bool
-is_of_connected_sibling(const struct bridge *bridge, const struct catalog_entry *entry)
+/* The state of the sibling that has made the offer. SIBLING_DOWN also for an entry that is no offer. */
+static enum sibling_state
+state_of_offer(const struct bridge *bridge, const struct catalog_entry *entry)
 {
-    struct span node_id = entry->node->descriptor.key.node_id;
-    return is_import(entry) && member_connected(bridge->member, node_id) &&
-           member_is_answering(bridge->member, node_id);
+    return is_import(entry) ? siblings_state_of(bridge, entry->node->descriptor.key.node_id)
+                            : SIBLING_DOWN;
 }
 
 bool
 siblings_is_fresh(const struct bridge *bridge, const struct catalog_entry *entry)
 {
-    return !has_stale_tag(entry) && is_of_connected_sibling(bridge, entry);
+    return !has_stale_tag(entry) && state_of_offer(bridge, entry) == SIBLING_ALIVE;
 }
 
 bool
 siblings_is_stale(const struct bridge *bridge, const struct catalog_entry *entry)
 {
-    return has_stale_tag(entry) && is_of_connected_sibling(bridge, entry);
+    return has_stale_tag(entry) && state_of_offer(bridge, entry) == SIBLING_ALIVE;
 }
 
+bool
+siblings_is_expected(const struct bridge *bridge, const struct catalog_entry *entry)
+{
+    enum sibling_state state = state_of_offer(bridge, entry);
+    return state != SIBLING_ALIVE && state != SIBLING_DOWN;
+}
+
+/* The best offer of a sibling for one of ours. */
 enum cover {
     COVER_NONE = 0, /* no sibling has the offer */
-    COVER_STALE,
+    COVER_SILENT,   /* only siblings whose work is taken over have it */
+    COVER_STALE,    /* it has the stale tag, or its sibling gets no calls at present */
     COVER_FRESH,
 };
+
+static enum cover
+cover_of_entry(const struct bridge *bridge, const struct catalog_entry *entry)
+{
+    switch (state_of_offer(bridge, entry)) {
+    case SIBLING_ALIVE:
+        return has_stale_tag(entry) ? COVER_STALE : COVER_FRESH;
+    case SIBLING_STOPPING:
+    case SIBLING_SUSPECT:
+    case SIBLING_RESTARTING:
+        return COVER_STALE;
+    case SIBLING_SILENT:
+    case SIBLING_RETURNING:
+    case SIBLING_DOWN:
+        break;
+    }
+    return COVER_SILENT;
+}
 
 static enum cover
 cover_of(struct bridge *bridge, const struct rib_offer *offer)
@@ -139,10 +166,10 @@ cover_of(struct bridge *bridge, const struct rib_offer *offer)
         const struct function_key key = catalog_endpoint(entry).key;
         if (is_import(entry) && !span_equal(key.node_id, bridge->config.member.url) &&
             span_equal(key.cluster_id, bridge->config.member.cluster_id) &&
-            member_is_answering(bridge->member, key.node_id) &&
             function_identity_equal(&key.identity, &own.identity) &&
             text_list_includes(&key.resources, &own.resources)) {
-            cover = siblings_is_fresh(bridge, entry) ? COVER_FRESH : COVER_STALE;
+            enum cover of_entry = cover_of_entry(bridge, entry);
+            cover = of_entry > cover ? of_entry : cover;
         }
     }
     return cover;
@@ -156,9 +183,11 @@ standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
     if (cover == COVER_FRESH) {
         return RIB_WITHDRAWN;
     }
-    /* A sibling that answers may lack the offer because of a new policy, which this bridge has not loaded. */
-    bool returns = offer->standing == RIB_WITHDRAWN && cover == COVER_NONE &&
-                   bridge->stop.answering_siblings == 0 && bridge->stop.phase == STOP_WITHDRAWING &&
+    /* A running sibling may lack the offer because of a new policy, which this bridge has not loaded. */
+    bool returns = offer->standing == RIB_WITHDRAWN && cover <= COVER_SILENT &&
+                   bridge->stop.phase == STOP_WITHDRAWING &&
+                   !siblings_any_in_state(bridge, SIBLING_ALIVE) &&
+                   !siblings_any_in_state(bridge, SIBLING_SUSPECT) &&
                    rib_has_route(offer, route_works, bridge);
     bridge->stop.has_offered_again |= returns;
     return returns ? RIB_OFFERED_STALE : offer->standing;
@@ -177,6 +206,7 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     }
     switch (cover_of(bridge, offer)) {
     case COVER_NONE:
+    case COVER_SILENT:
         return offer->standing == RIB_OFFERED ? RIB_OFFERED : RIB_OFFERED_STALE;
     case COVER_STALE:
         return RIB_OFFERED_STALE;
@@ -186,6 +216,14 @@ siblings_standing(void *owner, const struct rib_offer *offer)
     bool waited =
         reachability_allows_withdrawal(bridge, bridge_session(bridge, offer->chosen->session));
     return waited || offer->standing == RIB_WITHDRAWN ? RIB_WITHDRAWN : RIB_OFFERED_STALE;
+}
+
+void
+siblings_review_offers(struct bridge *bridge)
+{
+    BRIDGE_EACH_SESSION (bridge, session) {
+        rib_review_session(bridge->rib, session->id);
+    }
 }
 
 static struct lost_name *
