@@ -62,6 +62,7 @@ struct round_robin {
 
 enum stop_phase {
     STOP_NONE = 0,
+    STOP_MARKING,     /* siblings learn that this bridge stops; it leaves nothing to them yet */
     STOP_WITHDRAWING, /* offers that a sibling has are withdrawn; all calls are still served */
     STOP_CONFIRMING,  /* the cluster is asked to send no more calls */
     STOP_DRAINING,    /* so are the links; open calls finish. `stopping` is set from here on */

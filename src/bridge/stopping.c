@@ -51,6 +51,27 @@ has_running_sibling(const struct bridge *bridge)
     return false;
 }
 
+static void
+withdraw(struct bridge *bridge)
+{
+    const struct bridge_config *config = &bridge->config;
+    struct bridge_stop *stop = &bridge->stop;
+    services_review(&bridge->services);
+    /* A sibling that has just started may not get busy topics yet. */
+    bool shares_topics = bridge->topics.exporting_count > 0 && has_running_sibling(bridge);
+    bool waits =
+        (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
+    enter(bridge, STOP_WITHDRAWING,
+        instant_after(bridge->now.mono, waits ? config->live.leave_time_ns : 0));
+    stop->calls_end = instant_after(stop->phase_ends,
+        waits || config->live.leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS
+                                                              : config->live.leave_time_ns);
+    if (waits) {
+        rib_mark_leaving(bridge->rib);
+    }
+    siblings_review_offers(bridge);
+}
+
 void
 stopping_begin(struct bridge *bridge, bool for_good)
 {
@@ -70,19 +91,13 @@ stopping_begin(struct bridge *bridge, bool for_good)
         drain_links(bridge);
         return;
     }
-    /* A sibling that has just started may not get busy topics yet. */
-    bool shares_topics = bridge->topics.exporting_count > 0 && has_running_sibling(bridge);
-    bool waits =
-        (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
-    enter(bridge, STOP_WITHDRAWING,
-        instant_after(bridge->now.mono, waits ? config->live.leave_time_ns : 0));
-    stop->calls_end = instant_after(stop->phase_ends,
-        waits || config->live.leave_time_ns < BRIDGE_DRAIN_NS ? BRIDGE_DRAIN_NS
-                                                              : config->live.leave_time_ns);
-    if (waits) {
-        rib_mark_leaving(bridge->rib);
+    /* Siblings that stop together must see each other's marks, or each would leave its work to the other. */
+    if (stop->grace_ns > 0 && has_running_sibling(bridge)) {
+        enter(bridge, STOP_MARKING, instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS));
+        siblings_review_offers(bridge);
+    } else {
+        withdraw(bridge);
     }
-    siblings_review_offers(bridge);
 }
 
 /* Whether some link has bytes of calls or tables under way; with `moving`, only links count whose far side answers. */
@@ -177,6 +192,10 @@ void
 stopping_step(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
+    if (stop->phase == STOP_MARKING && instant_reached(stop->phase_ends, bridge->now.mono)) {
+        withdraw(bridge);
+        return; /* the next step, which is due at once, hands over topics and records */
+    }
     if (stop->phase == STOP_WITHDRAWING && !rib_has_work(bridge->rib)) {
         stop->has_offered_late |= rib_counts(bridge->rib)->offers_made > 0;
     }

@@ -256,6 +256,32 @@ stall_bridge(struct failover *failover, struct side *side)
     failover->within_ns = PROMPT_NS;
 }
 
+/* Each starts again when it has ended. Half of the signals are closer together than a message takes. */
+static void
+restart_both_bridges(struct failover *failover, struct side *side)
+{
+    struct sim_world *world = failover->world;
+    uint64_t apart_ns =
+        sim_scenario_one_in(failover->scenario, 2) ? 0 : prng_below(&world->prng, 2 * SEC_NS);
+    uint64_t end = world->now_ns + LEAVE_TIME_NS + 15 * SEC_NS;
+    failover->within_ns += side->bridges[0]->links[0].session.retry.cap_ns + BRIDGE_DRAIN_NS;
+    begin(failover, "both bridges restart");
+    for (uint32_t i = 0; i < 2; i++) {
+        side->bridges[i]->can_hand_over = true;
+        sim_world_stop(world, side->bridges[i], false);
+        call_for(failover, i == 0 && side->entry->is_server ? apart_ns : 0);
+    }
+    while (world->now_ns < end && !world->failed) {
+        call_once(failover);
+        for (uint32_t i = 0; i < 2; i++) {
+            if (!side->bridges[i]->alive) {
+                start(failover, side->bridges[i]);
+            }
+        }
+    }
+    failover->within_ns = PROMPT_NS;
+}
+
 /* Setup. */
 
 static void
@@ -332,7 +358,7 @@ sim_siblings_run(struct sim_scenario *scenario)
     set_up(&failover, true);
     for (uint32_t i = 0; i < EPISODES && !world->failed; i++) {
         struct side *side = &failover.sides[prng_below(&world->prng, 2)];
-        stall_bridge(&failover, side);
+        (sim_scenario_one_in(scenario, 2) ? stall_bridge : restart_both_bridges)(&failover, side);
         call_for(&failover, 20 * SEC_NS);
         sim_scenario_settle(scenario);
     }

@@ -20,7 +20,8 @@ service_table_is_current(const struct session *session)
 bool
 service_siblings_cover(struct bridge *bridge, const struct session *session)
 {
-    if (bridge->stop.phase == STOP_NONE && !rib_session_is_unreachable(bridge->rib, session->id)) {
+    if (bridge->stop.phase <= STOP_MARKING &&
+        !rib_session_is_unreachable(bridge->rib, session->id)) {
         return false;
     }
     struct span federation = link_federation(session->link);

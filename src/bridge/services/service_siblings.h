@@ -15,8 +15,8 @@ bool service_table_is_current(const struct session *session);
 
 /*
  * Whether the session's records are left to a sibling that claims a current table of its federation. That begins when this bridge
- * stops, or when the session is unreachable. The latter takes REACHABILITY_OUTAGE_NS, in which siblings that lose their links
- * together withdraw their claims.
+ * stops, or when the session is unreachable. Both take REACHABILITY_OUTAGE_NS, in which siblings that stop or lose their
+ * links together withdraw their claims.
  */
 bool service_siblings_cover(struct bridge *bridge, const struct session *session);
 

@@ -181,7 +181,8 @@ standing_during_restart(struct bridge *bridge, const struct rib_offer *offer)
 {
     enum cover cover = cover_of(bridge, offer);
     if (cover == COVER_FRESH) {
-        return RIB_WITHDRAWN;
+        bool marks = bridge->stop.phase == STOP_MARKING && offer->standing != RIB_WITHDRAWN;
+        return marks ? RIB_OFFERED_STALE : RIB_WITHDRAWN;
     }
     /* A running sibling may lack the offer because of a new policy, which this bridge has not loaded. */
     bool returns = offer->standing == RIB_WITHDRAWN && cover <= COVER_SILENT &&

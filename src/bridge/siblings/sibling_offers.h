@@ -4,6 +4,7 @@
  *
  * An offer without a working route is first marked stale, and withdrawn REACHABILITY_OUTAGE_NS later if a sibling offers it
  * unmarked. The delay lets siblings that lose their routes together see each other's marks, so they do not all withdraw.
+ * A bridge that restarts does the same with the offers that a sibling has.
  */
 #ifndef BRIDGE_SIBLINGS_SIBLING_OFFERS_H
 #define BRIDGE_SIBLINGS_SIBLING_OFFERS_H

@@ -145,7 +145,7 @@ static bool
 can_carry(const struct bridge *bridge, const struct session *session)
 {
     return session->reachability.state == REACHABILITY_WORKING && session_is_enabled(session) &&
-           session->topics.heard.exports && bridge->stop.phase == STOP_NONE;
+           session->topics.heard.exports && bridge->stop.phase <= STOP_MARKING;
 }
 
 /* Elections are held each second. A bridge that has missed several was stalled, and may have been replaced. */
@@ -177,7 +177,7 @@ gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *s
                                             ? REDIAL_GRACE_NS
                                             : GRACE_NS));
     bool may_return = session->protocol.state != LINK_DRAINING && session->topics.heard.exports &&
-                      bridge->stop.phase == STOP_NONE;
+                      bridge->stop.phase <= STOP_MARKING;
     return !may_return || survey->carrier.size > 0 ||
            instant_reached(carrier->handover_at, bridge->now.mono);
 }
@@ -286,7 +286,7 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             link_session_watch(&session->protocol, bridge->now.mono);
             work_scheduler_mark_sent(bridge, session);
         }
-        if (can_carry(bridge, session) &&
+        if (bridge->stop.phase == STOP_NONE && can_carry(bridge, session) &&
             (carrier->candidate == NULL ||
                 is_better_candidate(bridge, session, carrier->candidate))) {
             carrier->candidate = session;

@@ -97,7 +97,7 @@ static bool
 announces_restart(void)
 {
     const struct member *member = rig.bridges[US].bridge->member;
-    for (uint32_t second = 0; second < 35 && !member->stopping; second++) {
+    for (uint32_t second = 0; second < 36 && !member->stopping; second++) {
         rig_peer_status(&rig, sibling);
         rig_pass(&rig, SEC_NS);
     }
@@ -145,6 +145,45 @@ START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
     /* After a second offer, a server may still have a route to us. So the bridge announces its return. */
     if (_i == SIBLING_FALLS_SILENT || _i == SIBLING_IS_STALE) {
         ck_assert_int_eq(announces_restart(), _i == SIBLING_FALLS_SILENT);
+    }
+}
+END_TEST
+
+/* Row 0: the sibling marks its offer as we do. Row 1: it withdraws at once, as 0.5.0 does. */
+START_TEST(offer_stays_when_the_sibling_stops_at_the_same_moment)
+{
+    add_sibling(open_lasting());
+    stop_beside_a_server();
+    rig_pass(&rig, 50 * MS_NS);
+    ck_assert(is_marked());
+    if (_i == 0) {
+        rig_peer_offer(&rig, sibling, stale);
+    } else {
+        rig_peer_retract(&rig, sibling, fresh);
+    }
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert(announces_restart());
+    ck_assert(is_marked());
+}
+END_TEST
+
+/* Row 0: the sibling speaks again. Row 1: it does not. */
+START_TEST(call_waits_for_a_slow_sibling_until_it_is_down)
+{
+    add_sibling(open_lasting());
+    command(LINK_VERB_DRAIN);
+    roster_find(&rig.bridges[US].bridge->member->roster, sibling->url)->status.has_coverage = true;
+    rig_pass(&rig, 5 * SEC_NS);
+    struct span call = rig_peer_call(&rig, node, "f", "[1]");
+    rig_pass(&rig, 5 * SEC_NS);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
+    if (_i == 0) {
+        rig_peer_status(&rig, sibling);
+        rig_pass(&rig, SEC_NS / 2);
+        expect_handed_over(call);
+    } else {
+        rig_pass(&rig, 5 * SEC_NS);
+        expect_near_error("down", call, CALL_LINK_DOWN, "us-1", "near");
     }
 }
 END_TEST
@@ -394,8 +433,10 @@ START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 {
     add_sibling(open_lasting());
     command(LINK_VERB_DRAIN);
-    rig_pass(&rig, 30 * SEC_NS);
-    rig_peer_status(&rig, sibling);
+    for (int i = 0; i < 6; i++) {
+        rig_pass(&rig, MEMBER_STATUS_NS);
+        rig_peer_status(&rig, sibling);
+    }
     expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
 }
 END_TEST
@@ -748,6 +789,8 @@ main(void)
     tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
     tcase_add_loop_test(
         tcase, stopping_bridge_offers_again_only_while_no_sibling_answers, 0, LEAVE_CASE_COUNT);
+    tcase_add_loop_test(tcase, offer_stays_when_the_sibling_stops_at_the_same_moment, 0, 2);
+    tcase_add_loop_test(tcase, call_waits_for_a_slow_sibling_until_it_is_down, 0, 2);
     tcase_add_test(tcase, late_withdrawal_does_not_end_in_a_goodbye);
     tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
     tcase_add_test(tcase, kept_fallback_offer_keeps_its_load_penalty);
