@@ -99,7 +99,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: More than 5% of the calls of a function over link {{ $labels.link }} of {{ $labels.instance }} are refused or time out
+          summary: More calls than usual of a function over link {{ $labels.link }} of {{ $labels.instance }} are refused or time out
           action: mpregctl events --kind call names the errors
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregFunctionFails
@@ -109,8 +109,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: More than 5% of the calls of {{ $labels.subject }} on {{ $labels.instance }} fail
-          action: mpregctl usage counts them; ask the function's owner
+          summary: More calls of {{ $labels.subject }} on {{ $labels.instance }} fail than usual
+          action: mpregctl usage --recent shows the errors; ask the function's owner
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregPublicationsLost
         expr: mpreg_findings{id=~"publications-lost|partner-topics-failing", explained_by=""} > 0
@@ -312,14 +312,16 @@ groups:
           action: mpregctl events --link {{ $labels.link }} shows when and why
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregFunctionSlows
-        # Functions differ in speed, so each is compared with its own last day.
+        # A bridge before 0.6.0 lacks the finding, so each of its functions is compared here with its own last day.
         expr: >-
-          histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m])) > 1
+          label_replace(mpreg_findings{id="function-slow", explained_by=""} > 0, "function", "$1", "subject", "[^:]*:[^:]*:(.*)")
+          or histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m])) > 1
           and histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[5m]))
           > 4 * histogram_quantile(0.95, rate(mpreg_function_call_seconds_bucket[1d] offset 30m))
+          unless on (job, instance) mpreg_findings{id="function-slow"}
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.function }} over link {{ $labels.link }} of {{ $labels.instance }} is much slower than usual"
-          action: mpregctl top shows whether the path or the partner takes the time
+          action: mpregctl doctor says whether the path or the provider takes the time
           runbook: docs/runbook/symptoms.md#calls-are-slow

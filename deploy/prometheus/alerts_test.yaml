@@ -127,6 +127,18 @@ tests:
         eval_time: 80m
         exp_samples: [{labels: '{function="quick"}', value: 1}]
 
+  - name: a bridge with a ledger decides itself which function is slow
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="0.1"}', values: "0+10x60 600x20"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="5"}', values: "0+10x81"}
+      - {series: 'mpreg_function_call_seconds_bucket{instance="us-1", function="quick", le="+Inf"}', values: "0+10x81"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-slow", link="eu", subject="eu:import:eu.report"}', values: "1x81"}
+    promql_expr_test:
+      - expr: count by (function) (ALERTS{alertname="MpregFunctionSlows", alertstate="firing"})
+        eval_time: 80m
+        exp_samples: [{labels: '{function="eu.report"}', value: 1}]
+
   - name: a bridge dies, and so does an unrelated target
     interval: 1m
     input_series:

@@ -107,6 +107,7 @@ struct call_record {
     struct instant started_at;
     uint32_t result;                /* call_result_name() */
     const struct call_error *error; /* becomes an event; or NULL */
+    struct span function_error;     /* the error object of a CALL_RESULT_FAILED */
     uint64_t route_id;
     bool is_probe;
     size_t args_size; /* with kwargs */
@@ -115,10 +116,13 @@ struct call_record {
     struct span trace_id; /* or empty */
 };
 
-/* Hears of each call's end, inside the step. It may read the RIB. */
+/* Is told about calls inside the step, and may read the RIB. Each callback may be NULL. */
 struct call_observer {
     void *owner;
     void (*ended)(void *owner, const struct call_record *call, struct now now);
+    /* A call of our cluster has arrived for an import, and asks for a version or for resources. */
+    void (*required)(void *owner, struct span function, struct span version_constraint,
+        const struct text_list *resources, struct now now);
 };
 void bridge_observe_calls(struct bridge *bridge, struct call_observer observer);
 

@@ -127,6 +127,7 @@ struct config_bridge {
     const char *state_dir; /* NULL: nothing is stored */
     uint64_t state_max;
     struct config_access_log access_log;
+    bool error_messages; /* the ledger keeps one for each type of error */
     /* Made by the loader. */
     struct yaml_doc *doc; /* what everything borrows from */
     struct config_peers peers;

@@ -356,6 +356,7 @@ static const struct command_option usage_options[] = {
     { 'S', "since", "TIME", COMMAND_TEXT, NULL, "calls since then: 7d, 2026-12-01 (24h)" },
     { 'l', "link", "LINK", COMMAND_LINK, NULL, "only this link" },
     { 'n', "limit", "N", COMMAND_TEXT, NULL, "the N functions with the most calls (1000)" },
+    { 0, "recent", NULL, COMMAND_TEXT, NULL, "the last minutes of all siblings, with errors" },
     CTL_SHOW_ALL_OPTION,
     END,
 };
@@ -558,8 +559,10 @@ static const struct command verbs[] = {
     { .name = "usage",
         .usage = "[OPTION]...",
         .summary = "calls by link and function, publications by rule",
-        .text = "Shows calls, failures, bytes and latency from the hourly sums of a bridge with "
-                "state_dir (docs/reference/usage.md).",
+        .text =
+            "Shows calls, failures, bytes and latency from the hourly sums of a bridge with "
+            "state_dir. With --recent, shows what callers get now: each function's success rate, "
+            "latency and errors, and whether that is usual for it (docs/reference/usage.md).",
         .options = usage_options,
         .run = ctl_usage },
     { .name = "trace",

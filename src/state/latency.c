@@ -90,12 +90,6 @@ latency_add_encoded(struct latency *latency, struct mem *mem, struct span encode
     }
 }
 
-static uint64_t
-bucket_start_us(uint32_t bucket)
-{
-    return bucket < 8 ? bucket : (uint64_t)(8 + bucket % 8) << (bucket / 8 - 1);
-}
-
 /* The time of the call of this rank, from 1 on. The calls of a bucket are taken to be evenly spread. */
 static int64_t
 time_of_rank_ns(const uint64_t *counts, uint64_t rank, uint64_t max_us)
@@ -104,8 +98,8 @@ time_of_rank_ns(const uint64_t *counts, uint64_t rank, uint64_t max_us)
     for (; bucket + 1 < BUCKET_COUNT && rank > counts[bucket]; bucket++) {
         rank -= counts[bucket];
     }
-    uint64_t end_us = min_u64(bucket_start_us(bucket + 1), max_us);
-    uint64_t start_us = min_u64(bucket_start_us(bucket), end_us);
+    uint64_t end_us = min_u64(latency_bucket_start_us(bucket + 1), max_us);
+    uint64_t start_us = min_u64(latency_bucket_start_us(bucket), end_us);
     double share = rank >= counts[bucket] ? 1 : (double)rank / (double)counts[bucket];
     return (int64_t)(start_us + (uint64_t)(share * (double)(end_us - start_us))) * 1000;
 }

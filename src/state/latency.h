@@ -36,6 +36,18 @@ latency_bucket(uint32_t time_us)
     return shift * 8 + (time_us >> shift);
 }
 
+static inline uint64_t
+latency_bucket_start_us(uint32_t bucket)
+{
+    return bucket < 8 ? bucket : (uint64_t)(8 + bucket % 8) << (bucket / 8 - 1);
+}
+
+static inline uint64_t
+latency_bucket_middle_us(uint32_t bucket)
+{
+    return (latency_bucket_start_us(bucket) + latency_bucket_start_us(bucket + 1)) / 2;
+}
+
 MUST_CHECK bool latency_widen(struct latency_histogram *to, struct mem *mem, uint32_t bucket);
 
 static inline void

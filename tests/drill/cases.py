@@ -281,7 +281,7 @@ def _(world):
     world.bridges["eu"][0].ctl("link disable us --all")
 
 
-@case("function-raises", "text.upper")
+@case("function-raises", r"text.upper.* failed.* with \w+Error")
 def _(world):
     world.traffic.argument = None
 

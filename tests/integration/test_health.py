@@ -69,13 +69,24 @@ class HealthTest(StateTest):
     def test_doctor_and_alerts_name_a_function_whose_calls_fail(self):
         self.start()
         self.await_whole()
-        for _ in range(5):
+        for _ in range(30):
             self.world.eu_node.call("us.math.add", 1)
             with contextlib.suppress(mpreg.CallError):
-                self.world.eu_node.call("us.fail.now", "x")
-        [alert] = await_that("it is noticed", lambda: alerts(self.bridge, "function-failing"))
-        self.assertEqual(alert["message"], "fail.now: of 5 recent calls over link eu, 5 failed and 0 were refused or timed out")
-        self.assertIn(alert["message"], complaints(self.world, self.bridge))
+                self.world.eu_node.call("us.fail.now", "private\nwords")
+        [alert] = await_that("it is noticed", lambda: [one for one in alerts(self.bridge, "function-failing") if "30 of 30" in one["message"]])
+        self.assertRegex(alert["message"], r"^fail.now: 30 of 30 calls over link eu in the last .* failed with ValueError")
+        self.assertRegex(complaints(self.world, self.bridge), r"fail.now: 30 of 30 calls over link eu in the last .* failed with ValueError")
+        self.assertRegex(self.ctl("usage", "--recent", token="viewer"),
+                         r"(?s)\neu +export +fail.now +\w+ +30 +0% .*math.add +usual +30 +100% .*\neu +fail.now +ValueError +30 .*Z +private words\n")
+        self.assertRegex(Terminal(self.bridge, "top", "-n", "1", NO_COLOR="1", size=(40, 100)).end(), r"fail.now +eu +export +- +30 +0% +\w+ +ValueError")
+        for path in ("/v1/ledger", "/v1/findings", "/v1/alerts", "/v1/usage/recent?details=0"):
+            self.assertNotIn("private", self.bridge.get(path), "a message needs a token")
+        self.configure("error_messages: false\n")
+        self.ctl("reload")
+        self.configure()
+        self.ctl("reload")
+        [error] = self.ask("usage", "--recent")["functions"][0]["errors"]
+        self.assertEqual((error["type"], error["count"], error["message"]), ("ValueError", 30, None))
 
     def test_doctor_advises_a_restart_for_a_removed_database(self):
         self.start()

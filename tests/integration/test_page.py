@@ -116,19 +116,19 @@ class PageTest(SharedTest):
         for member in (self.world.us_bridge, bridge):
             self.addCleanup(lambda member=member: (member.stop(), member.start()))  # they forget the failures
         self.addCleanup(self.browser.open, "about:blank")
-        for _ in range(6):
+        for _ in range(30):
             with contextlib.suppress(mpreg.CallError):
                 self.world.eu_node_1.call("us.fail.now")
-        for _ in range(9):
+        for _ in range(39):
             self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show(member=bridge)
-        self.browser.await_text("us.fail.now: of 6 recent calls over link us, 6 failed", "main .worries")
-        self.assertIn("6 errors", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
+        self.browser.await_text("us.fail.now: 30 of 30 calls over link us", "main .worries")
+        self.assertIn("30 errors", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
         self.click("Failures")
         self.browser.await_text("us.fail.now", "main tbody tr")
-        self.assertRegex(self.browser.text("main tbody tr"), r"(?s)/s.*100 %.*6 failed.* m?s")
+        self.assertRegex(self.browser.text("main tbody tr"), r"(?s)/s.*100 %.*30 failed.* m?s")
 
     def test_audit_and_stored_usage(self):
         bridge = self.start_another_bridge("us-3", [], ["{name: ap, federation: ap, accept: true}"], more="state_dir: us-3.state\n")

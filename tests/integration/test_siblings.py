@@ -90,6 +90,17 @@ class Siblings(Federations):
         return self.ctl(*words, "--config", bridge.config_file, USER="anna")
 
 
+def check_ledger_is_the_sum(test, world, function):
+    """The ledger of us-1 has one row for the calls that both bridges have carried, although their links have different names."""
+    def is_the_sum():
+        own = [sum(row["calls"] for row in bridge.get_json("/v1/usage/recent")["functions"] if row["function"] == function)
+               for bridge in (world.one, world.two)]
+        [row] = [row for row in world.one.get_json("/v1/ledger")["functions"] if row["function"] == function]
+        return all(own) and row["calls"] == row["latency"]["total"]["calls"] == sum(own) and row
+    row = await_that("the ledger is the sum", is_the_sum)
+    test.assertEqual((row["link"], row["federation"], row["success_ratio"], row["state"]), ("eu", "eu", 1, "usual"))
+
+
 class SiblingsCase(SharedTest):
     @classmethod
     def make_world(cls):
@@ -118,6 +129,7 @@ class ViewsTest(SiblingsCase):
             world.eu_node.call("us.math.add", 1, 2)
             return {row["bridge"] for row in self.ctl(0, "usage", "--all", "-o", "json")["functions"]} == {"us-1", "us-2"}
         await_that("both bridges have carried calls", both_have_calls)
+        check_ledger_is_the_sum(self, world, "math.add")
         self.assertRegex(self.ctl(0, "usage", "--all"), r"us-2 +europe +export +math.add")
         self.assertRegex(self.ctl(0, "links", "--all"), r"^BRIDGE +LINK.*\nus-1 +eu +eu +eu-1 +up .*\nus-2 +europe +eu +eu-1 +up ")
         self.assertRegex(self.ctl(0, "links"), r"^LINK .*\neu [^\n]*\n$")

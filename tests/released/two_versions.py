@@ -15,7 +15,7 @@ from case import SharedTest
 from record import Items, compare
 from servers import REFERENCE, Server, ServerFederations
 from test_resume import CutFederations
-from test_siblings import Siblings
+from test_siblings import Siblings, check_ledger_is_the_sum
 from topic_world import RULES, TopicWorld, count, topics
 from world import PATIENCE_SECONDS, await_that, free_port, program
 
@@ -316,6 +316,19 @@ class SiblingsTest(unittest.TestCase):
                     self.assertEqual([payload for payload in subscriber.payloads() if payload != "first"], list(range(CALLS)))
             for bridge in world.carrying_pair():
                 self.assertEqual(bridge.stop(), 0)
+
+    def test_the_ledger_counts_the_calls_of_an_older_sibling(self):
+        if released_is_before(0, 5):
+            self.skipTest("this release does not add up its usage by partner")
+        world = self.begin(MixedSiblings)
+        world.eu_node.await_knows("us.math.add")
+
+        def both_have_calls():
+            world.eu_node.call("us.math.add", 1, 2)
+            return all(bridge.get_json("/v1/usage/recent")["functions"] for bridge in (world.one, world.two))
+        await_that("both bridges have carried calls", both_have_calls)
+        check_ledger_is_the_sum(self, world, "math.add")
+        self.assertEqual([bridge["has_ledger"] for bridge in world.one.get_json("/v1/ledger")["bridges"]], [True, not released_is_before(0, 6)])
 
     def test_a_block_reaches_the_sibling_of_the_other_version(self):
         world = self.begin(MixedSiblings)

@@ -51,6 +51,7 @@ static const struct admin_page pages[] = {
     { .path = "/v1/audit/verify", .serve = admin_state_serve_verify },
     { .path = "/v1/usage", .serve = admin_state_serve_usage, .for_siblings = true },
     { .path = "/v1/usage/recent", .serve = admin_state_serve_recent, .for_siblings = true },
+    { .path = "/v1/ledger", .serve = admin_state_serve_ledger, .for_siblings = true },
     { .path = "/v1/policy/source", .serve = admin_state_serve_policy },
     ADMIN_PAGE_FILES,
 };

@@ -4,11 +4,11 @@ import { gather, itemsOf } from "./federation.js";
 import { count, duration, percent, rate, some, time } from "./format.js";
 import { choices, linkTo } from "./parts.js";
 
-/** @typedef {{ link: string, from: number, sibling?: string, direction: string, name: string, calls: number, failed: number, refused: number, seconds: number, latency: any }} Use */
+/** @typedef {{ link: string, from: number, sibling?: string, direction: string, name: string, calls: number, failed: number, refused: number, failing?: boolean, seconds: number, latency: any }} Use */
 
 const ROWS_MAX = 200;
 
-/** A function needs attention above this share of failures, unless there were only a few. */
+/** Stored usage, whole links and bridges before 0.6.0 have no verdict of the ledger. They are marked above this share of failures, unless there were only a few. */
 const FAILING_SHARE = 0.05;
 const FAILING_COUNT = 5;
 
@@ -20,7 +20,7 @@ let order = { head: "Calls", sign: -1 };
 const failureShare = (use) => (use.failed + use.refused) / use.calls;
 
 /** @param {Use} use */
-export const isFailing = (use) => use.failed + use.refused >= FAILING_COUNT && failureShare(use) > FAILING_SHARE;
+export const isFailing = (use) => use.failing ?? (use.failed + use.refused >= FAILING_COUNT && failureShare(use) > FAILING_SHARE);
 
 /** What each column sorts by. @type {Record<string, (use: Use) => string | number>} */
 const columns = {

@@ -12,11 +12,18 @@ static void
 on_call(void *owner, const struct call_record *call, struct now now)
 {
     struct admin_state *state = owner;
-    const struct usage_row *row =
-        usage_count(&state->usage, call, instant_between(call->started_at, now.mono));
+    const struct usage_row *row = usage_count(&state->usage, call, now);
     if (state->access_log.path != NULL) {
         access_log_write(&state->access_log, call, row, now);
     }
+}
+
+static void
+on_requirement(void *owner, struct span function, struct span version_constraint,
+    const struct text_list *resources, struct now now)
+{
+    struct admin_state *state = owner;
+    requirements_count(&state->requirements, function, version_constraint, resources, now.mono);
 }
 
 static void
@@ -94,9 +101,11 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     state->log = log;
     mem_init(&state->mem, SIZE_MAX);
     usage_init(&state->usage, admin, &state->mem, admin_now(admin));
+    ledger_keep_messages(&state->usage.ledger, config->error_messages);
+    requirements_init(&state->requirements, state->usage.hash_key);
     access_log_init(&state->access_log, admin, &state->mem);
     access_log_follow(&state->access_log, &config->access_log);
-    bridge_observe_calls(admin->bridge, (struct call_observer){ state, on_call });
+    bridge_observe_calls(admin->bridge, (struct call_observer){ state, on_call, on_requirement });
     if (config->state_dir == NULL) {
         return true;
     }
@@ -115,6 +124,7 @@ admin_state_follow(struct admin_bridge *admin, const struct config_bridge *confi
 {
     if (admin->state != NULL) {
         access_log_follow(&admin->state->access_log, &config->access_log);
+        ledger_keep_messages(&admin->state->usage.ledger, config->error_messages);
         log_applied(admin->state);
         admin->state->was_reloaded = true;
         admin->state->due.ns = 0;
@@ -155,6 +165,7 @@ admin_state_notice(struct admin_bridge *admin, struct now now)
     if (state->disk != NULL) {
         store(state, now);
     }
+    ledger_update(&state->usage.ledger, now.mono);
     usage_turn(&state->usage, now);
     if (state->was_reloaded) {
         admin->history.due.ns = 0;
@@ -198,13 +209,14 @@ admin_state_stop(struct admin_bridge *admin)
     if (state->changed > 0) {
         store_last(state);
     }
-    bridge_observe_calls(admin->bridge, (struct call_observer){ NULL, NULL });
+    bridge_observe_calls(admin->bridge, (struct call_observer){ .owner = NULL });
     admin->admin.on_answered = NULL;
     admin->blocks.audit = NULL;
     admin->state = NULL;
     state_close(state->disk);
     access_log_destroy(&state->access_log);
     usage_destroy(&state->usage);
+    requirements_destroy(&state->requirements);
     audit_destroy(&state->audit);
     json_decref(state->disabled_links);
     json_decref(state->absent_links);

@@ -52,6 +52,7 @@ void admin_state_serve_verify(void *self, const struct admin_call *call);
 void admin_state_serve_usage(void *self, const struct admin_call *call);
 void admin_state_serve_busy(void *self, const struct admin_call *call);
 void admin_state_serve_recent(void *self, const struct admin_call *call);
+void admin_state_serve_ledger(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
 
 #endif

@@ -3,9 +3,11 @@
 #ifndef ADMIN_STATE_ADMIN_STATE_PARTS_H
 #define ADMIN_STATE_ADMIN_STATE_PARTS_H
 
+#include "admin/ledger/requirements.h"
 #include "admin/state/admin_state.h"
 #include "admin/state/audit.h"
 #include "admin/state/usage.h"
+#include "base/minmax.h"
 #include "base/prng.h"
 #include "config/config_bridge.h"
 #include "host/loop/log_sink.h"
@@ -43,6 +45,7 @@ struct admin_state {
     struct log *log;
     struct mem mem;
     struct usage usage;
+    struct requirements requirements;
     struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
@@ -140,10 +143,26 @@ void lost_functions_restore(struct admin_state *state);
 /* In each round of alerts. */
 void lost_functions_judge(struct admin_state *state, struct now now);
 
-/* Add a link to a stored set of links; `federation` "": any. false: no memory. */
-bool stored_add_link(json_t *links, const char *name, const char *federation);
+/* ---- lost_versions.c, ledger_findings.c: in each round of alerts ---- */
+
+void lost_versions_judge(struct admin_state *state, struct now now);
+void ledger_findings_judge(struct admin_state *state, struct now now);
+
+/* ---- ledger_part.c ---- */
+
+struct ledger_request {
+    size_t limit; /* of the rows of each list */
+    bool shows_messages;
+};
+
+/* The part that ledger_merge_add() takes, with the worst and the busiest rows. */
+json_t *ledger_part_describe(
+    struct usage *usage, const struct ledger_request *request, struct now now);
 
 /* ---- stored_changes.c ---- */
+
+/* Add a link to a stored set of links; `federation` "": any. false: no memory. */
+bool stored_add_link(json_t *links, const char *name, const char *federation);
 
 MUST_CHECK bool stored_changes_restore(
     struct admin_state *state, const json_t *settings, struct now now);

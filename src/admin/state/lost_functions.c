@@ -1,24 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * lost_functions.c - alerts for a function that was called in the last hour and is gone, or whose calls fail.
+ * lost_functions.c - alerts for a function that was called in the last hour and is gone.
  *
  * Once it is gone, its calls fail at the callers' nodes and never reach a bridge, so no count of failures shows it.
  */
 #include <inttypes.h>
 
 #include "admin/state/admin_state_parts.h"
-#include "admin/state/usage_partner.h"
 #include "host/link/link.h"
 
 /* Lost functions per link that get an alert of their own. Further ones share one alert. */
 #define NAMED_MAX 5u
-
-/* A function fails if at least 5 of its recent calls, and more than 5 %, did not succeed. page/usage.js has the same rule. */
-#define FAILING_COUNT   5u
-#define FAILING_PERCENT 5u
-
-/* From this share on, doctor fails. A total outage reaches it within 45 s, since recent calls cover 5 minutes. */
-#define OUTAGE_PERCENT 15u
 
 /* A partner counts as unreachable for so long after its last lost import. */
 #define UNREACHABLE_NS (15 * SEC_NS)
@@ -216,62 +208,12 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
             .cause = message.text, .remedy = remedy, .link = session_name_link(row->key.link) });
 }
 
-static bool
-has_recovered(const struct admin_state *state, const struct usage_group *group, struct span subject)
-{
-    uint64_t failures = 0;
-    for (size_t i = 0; i < group->count; i++) {
-        failures += group->rows[i]->total.failed + group->rows[i]->total.refused;
-    }
-    return findings_has_recovered(
-        &state->admin->alerts.findings, subject, group->total_calls - failures, failures);
-}
-
-/* false: the row's function does not fail. */
-static bool
-raise_failing(struct admin_state *state, const struct usage_row *row)
-{
-    struct usage_group group;
-    if (!usage_group_of(&state->usage, row, true, &group)) {
-        return false;
-    }
-    const struct usage_sums sums = group.recent;
-    const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
-    uint64_t bad = sums.failed + sums.refused;
-    struct reason subject;
-    struct reason message;
-    if (bad < FAILING_COUNT || bad * 100 <= sums.calls * FAILING_PERCENT) {
-        return false;
-    }
-    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(session_name_link(row->key.link)),
-        admin_bridge_direction(row->direction), SPAN_ARGS(name));
-    reason_set(&message,
-        "%.*s: of %" PRIu64 " recent calls%s%.*s, %" PRIu64 " failed and %" PRIu64
-        " were refused or timed out",
-        SPAN_ARGS(name), sums.calls, row->key.link.size > 0 ? " over link " : "",
-        SPAN_ARGS(group.link), sums.failed, sums.refused);
-    const struct finding finding = {
-        .kind = sums.refused > sums.failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING,
-        .subject = span_from_text(subject.text),
-        .cause = message.text,
-        .link = group.link,
-        .has_ended = has_recovered(state, &group, span_from_text(subject.text)),
-        .is_mild = bad * 100 < sums.calls * OUTAGE_PERCENT,
-    };
-    findings_report(state->admin, &finding);
-    return true;
-}
-
 void
 lost_functions_judge(struct admin_state *state, struct now now)
 {
     struct bridge *bridge = state->admin->bridge;
     uint32_t counts[RIB_LINKS_MAX] = { 0 };
-    uint32_t failing_counts[RIB_LINKS_MAX + 1] = { 0 };
     LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
-        if (row->level == USAGE_FUNCTION && failing_counts[row->link] < NAMED_MAX) {
-            failing_counts[row->link] += raise_failing(state, row);
-        }
         uint32_t link = session_id_link(row->last_session);
         if (row->level != USAGE_ROUTE || !row->key.is_routed ||
             !bridge_link_is_there(bridge, link) || counts[link] > NAMED_MAX ||

@@ -52,6 +52,7 @@ usage_init(struct usage *usage, const struct admin_bridge *admin, struct mem *me
         .saved = now,
     };
     mem_init(&usage->latency_memory, USAGE_SIZE_MAX);
+    ledger_init(&usage->ledger, mem, usage->hash_key);
     list_init(&usage->all);
     map_init_by_text(&usage->rows, mem, offsetof(struct usage_row, key.text));
     map_init(&usage->routes, mem, is_same_route);
@@ -90,6 +91,9 @@ free_row(struct usage *usage, struct usage_row *row)
         if (parent != NULL) {
             parent->child_count--;
         }
+        if (row->ledger_item != NULL) {
+            ledger_release(&usage->ledger, row->ledger_item);
+        }
         usage->size -= size;
         usage->link_sizes[row->link] -= size;
         latency_clear(&row->latency[0], &usage->latency_memory);
@@ -109,6 +113,7 @@ usage_destroy(struct usage *usage)
             free_row(usage, row);
         }
     }
+    ledger_destroy(&usage->ledger);
     map_destroy(&usage->rows);
     map_destroy(&usage->routes);
     arena_destroy(&usage->route_memory);
@@ -173,6 +178,10 @@ row_like(struct usage *usage, const struct usage_row *like)
         row->parent->child_count++;
     }
     assign_series(usage, row);
+    if (row->level == USAGE_FUNCTION) {
+        row->ledger_item = ledger_hold(
+            &usage->ledger, session_name_link(row->key.link), row->direction, row->key.function);
+    }
     return row;
 }
 
@@ -303,9 +312,23 @@ count_latency(
     }
 }
 
-const struct usage_row *
-usage_count(struct usage *usage, const struct call_record *call, uint64_t took_ns)
+static void
+count_in_ledger(struct usage *usage, struct ledger_item *item, const struct call_record *call,
+    uint64_t took_ns, struct now now)
 {
+    uint32_t total_us = (uint32_t)min_u64(took_ns / US_NS, UINT32_MAX);
+    if (call->result == CALL_RESULT_OK) {
+        ledger_entry_count_success(&item->entry, latency_bucket(total_us), total_us,
+            (uint32_t)min_u64(call->far_us, total_us));
+    } else {
+        ledger_count_failure(&usage->ledger, item, call, now);
+    }
+}
+
+const struct usage_row *
+usage_count(struct usage *usage, const struct call_record *call, struct now now)
+{
+    uint64_t took_ns = instant_between(call->started_at, now.mono);
     struct usage_row *row = find_row(usage, call);
     const struct usage_sums one = { 1, call->result == CALL_RESULT_FAILED,
         call->result > CALL_RESULT_FAILED, took_ns };
@@ -321,6 +344,9 @@ usage_count(struct usage *usage, const struct call_record *call, uint64_t took_n
         row->series->buckets[bridge_call_bucket(took_ns)]++;
     }
     count_latency(usage, row, call, took_ns);
+    if (row->parent->ledger_item != NULL) {
+        count_in_ledger(usage, row->parent->ledger_item, call, took_ns, now);
+    }
     row->unsaved.args_size += call->args_size;
     row->unsaved.result_size += call->result_size;
     /* The largest call that was carried shows whether a limit would have mattered. */

@@ -10,6 +10,7 @@
 #define ADMIN_STATE_USAGE_H
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/ledger/ledger.h"
 #include "state/latency.h"
 #include "state/state_batch.h"
 
@@ -71,9 +72,10 @@ struct usage_row {
     enum usage_level level;
     uint32_t child_count;
     struct usage_row *parent;
-    struct usage_series *series; /* its own, or its parent's */
-    int64_t hour;                /* of the last call */
-    uint32_t idle_periods;       /* whole periods since then */
+    struct usage_series *series;     /* its own, or its parent's */
+    struct ledger_item *ledger_item; /* of a function, unless there was no memory; else NULL */
+    int64_t hour;                    /* of the last call */
+    uint32_t idle_periods;           /* whole periods since then */
     uint64_t since_ns;        /* of its first call, on the monotonic clock; it may wrap below 0 */
     uint64_t route_id;        /* of the last call */
     uint64_t reported;        /* rib_report_version() when the far side was told of its loss */
@@ -106,6 +108,7 @@ struct usage {
     size_t size;
     size_t link_sizes[RIB_LINKS_MAX + 1];
     struct mem latency_memory;
+    struct ledger ledger;
     uint32_t series_count;
     uint32_t link_series_counts[RIB_LINKS_MAX + 1];
     struct instant period_start[2];
@@ -118,9 +121,9 @@ void usage_init(
     struct usage *usage, const struct admin_bridge *admin, struct mem *mem, struct now now);
 void usage_destroy(struct usage *usage);
 
-/* Returns the row that counted it; NULL: there is no memory. */
+/* Count a call that ends now, also in the ledger. Returns the row that counted it; NULL: there is no memory. */
 const struct usage_row *usage_count(
-    struct usage *usage, const struct call_record *call, uint64_t took_ns);
+    struct usage *usage, const struct call_record *call, struct now now);
 
 /* Add the row of a route whose calls an earlier process has stored. `first` has their link, direction and start. */
 void usage_restore(struct usage *usage, const struct call_record *first,

@@ -19,7 +19,7 @@ struct listing {
 };
 
 static void
-write_group(struct json_writer *json, const struct usage_group *group)
+write_group(struct json_writer *json, const struct usage_group *group, struct instant now)
 {
     const struct usage_row *row = group->rows[0];
     struct latency latencies[LINK_SESSIONS_MAX * COUNT_OF(row->latency)];
@@ -36,6 +36,10 @@ write_group(struct json_writer *json, const struct usage_group *group)
     json_put_u64(json, "failed", group->recent.failed);
     json_put_u64(json, "refused", group->recent.refused);
     json_put_seconds(json, "seconds", (int64_t)group->recent.time_ns);
+    if (row->ledger_item != NULL) {
+        json_put_bool(json, "failing",
+            ledger_entry_failure_status(&row->ledger_item->entry, now).state == BASELINE_DEVIATES);
+    }
     if (row->level != USAGE_ROUTE) {
         for (size_t i = 0; i < group->count; i++) {
             memcpy(&latencies[i * COUNT_OF(row->latency)], group->rows[i]->latency,
@@ -69,7 +73,7 @@ list_recent(void *self)
     if (row->level == listing->level &&
         usage_group_of(&admin->state->usage, row, joins_sessions, &group) &&
         group.recent.calls > 0) {
-        write_group(json, &group);
+        write_group(json, &group, listing->stream.now.mono);
     }
     return true;
 }

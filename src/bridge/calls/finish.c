@@ -20,12 +20,14 @@ trace_id_of(const struct call *call)
     return call->trace_id[0] == '\0' ? SPAN_NONE : span_from(call->trace_id, TRACE_ID_SIZE);
 }
 
+/* `body` is that of the reply, or empty. */
 static struct call_record
-record_of(const struct call *call, uint32_t result)
+record_of(const struct call *call, uint32_t result, struct span body)
 {
     return (struct call_record){
         .started_at = call->started_at,
         .result = result,
+        .function_error = result == CALL_RESULT_FAILED ? body : SPAN_NONE,
         .is_probe = call->origin == CALL_FROM_PROBE,
         .args_size = call->args_size,
         .result_size = call->result_size,
@@ -38,15 +40,15 @@ record_of(const struct call *call, uint32_t result)
  * Of two siblings, the one that ends the call counts it.
  */
 static void
-record_outbound(
-    struct bridge *bridge, const struct call *call, uint32_t result, const struct call_error *error)
+record_outbound(struct bridge *bridge, const struct call *call, uint32_t result,
+    const struct call_error *error, struct span body)
 {
     bool by_sibling = call->out.hop == CALL_AT_SIBLING && error == NULL;
     bool goes_back = call->in.from_sibling && error != NULL && error->not_run;
     if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling || goes_back) {
         return;
     }
-    struct call_record record = record_of(call, result);
+    struct call_record record = record_of(call, result, body);
     record.session = call->out.session == SESSION_NONE
                          ? siblings_last_session(bridge, call->function)
                          : call->out.session;
@@ -60,8 +62,8 @@ record_outbound(
 }
 
 static void
-record_inbound(
-    struct bridge *bridge, const struct call *call, uint32_t result, const struct call_error *error)
+record_inbound(struct bridge *bridge, const struct call *call, uint32_t result,
+    const struct call_error *error, struct span body)
 {
     const struct identity *function = call->out.served_as;
     if (call->out.hop != CALL_AT_NODE) {
@@ -69,7 +71,7 @@ record_inbound(
             rib_find_export(bridge->rib, call->in.session, call->in.route_id);
         function = exported == NULL ? NULL : exported->source;
     }
-    struct call_record record = record_of(call, result);
+    struct call_record record = record_of(call, result, body);
     record.session = call->in.session;
     record.direction = POLICY_EXPORT;
     record.route_id = call->in.route_id;
@@ -187,7 +189,7 @@ reply_error(struct bridge *bridge, const struct call *call, const struct call_er
         struct span text = bridge_composed(bridge);
         told.text = text.size > 0 ? text : error->text;
     }
-    record_inbound(bridge, call, call_result_index(error->code), &told);
+    record_inbound(bridge, call, call_result_index(error->code), &told, SPAN_NONE);
     send_reply(bridge, call,
         (struct link_reply){
             .status = LINK_REPLY_ERROR,
@@ -240,7 +242,7 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
         reply.route_id = call->in.route_id;
         reply.uncompressed = reply.uncompressed || call->uncompressed;
         record_inbound(bridge, call,
-            reply.status == LINK_REPLY_OK ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL);
+            reply.status == LINK_REPLY_OK ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL, reply.body);
         send_reply(bridge, call, reply);
         return true;
     }
@@ -321,7 +323,7 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
             ok ? SPAN_NONE : SPAN("the function answered with an error"));
         break;
     }
-    record_outbound(bridge, call, counted, NULL);
+    record_outbound(bridge, call, counted, NULL, result->body);
     remove_call(bridge, call);
 }
 
@@ -340,7 +342,7 @@ finish_with_error(struct bridge *bridge, struct call *call, const struct call_er
         reply_error(bridge, duplicate, &told);
         remove_call(bridge, duplicate);
     }
-    record_outbound(bridge, call, call_result_index(told.code), &told);
+    record_outbound(bridge, call, call_result_index(told.code), &told, SPAN_NONE);
     remove_call(bridge, call);
 }
 
@@ -350,11 +352,11 @@ finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code)
     CHECK(list_empty(&call->joined));
     outbound_leave(bridge, call, true);
     if (call->origin == CALL_FROM_LINK) {
-        record_inbound(bridge, call, call_result_index(code), NULL);
+        record_inbound(bridge, call, call_result_index(code), NULL, SPAN_NONE);
     } else {
         member_drop(bridge->member, call->in.back);
     }
-    record_outbound(bridge, call, call_result_index(code), NULL);
+    record_outbound(bridge, call, call_result_index(code), NULL, SPAN_NONE);
     remove_call(bridge, call);
 }
 
@@ -364,5 +366,5 @@ finish_refuse(struct bridge *bridge, struct call *call, const struct call_error 
     call->started_at = bridge->now.mono;
     call->out.session = SESSION_NONE;
     answer_error(bridge, call, error);
-    record_outbound(bridge, call, call_result_index(error->code), error);
+    record_outbound(bridge, call, call_result_index(error->code), error, SPAN_NONE);
 }

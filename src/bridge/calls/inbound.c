@@ -72,6 +72,11 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
         finish_refuse(bridge, &refused, &error);
         return;
     }
+    if ((asked->version_constraint.size > 0 || asked->resources.count > 0) && offer != NULL &&
+        bridge->observer.required != NULL) {
+        bridge->observer.required(bridge->observer.owner, asked->command, asked->version_constraint,
+            &asked->resources, bridge->now);
+    }
     call_take_request(call, &request);
     call->in.back = back;
     call->in.from_sibling = from_sibling;

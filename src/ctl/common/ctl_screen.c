@@ -165,6 +165,8 @@ ctl_tone_of_state(struct span text)
         { "syncing", CTL_TONE_PART },
         { "suspended", CTL_TONE_PART },
         { "draining", CTL_TONE_PART },
+        { "slow", CTL_TONE_PART },
+        { "failing", CTL_TONE_BAD },
         { "down", CTL_TONE_BAD },
         { "held", CTL_TONE_BAD },
         { "no", CTL_TONE_BAD },

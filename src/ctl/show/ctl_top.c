@@ -6,6 +6,7 @@
 
 #include "config/value/value.h"
 #include "ctl/show/ctl_figures.h"
+#include "ctl/show/ctl_ledger.h"
 #include "ctl/show/ctl_view.h"
 
 #define EVENTS_SHOWN 8
@@ -125,29 +126,63 @@ compare_calls(const void *a, const void *b)
     return (more > 0) - (more < 0);
 }
 
+/* The bridge's name comes last, since the ledger's rows are sums of all bridges. */
+static const char *const function_keys[] = { "function", "link", "direction", "bridge" };
+
+/* `busy` is an item of /v1/busy, and `sum` the function's row in the ledger. One of them may be NULL. */
 static void
-print_busy(const struct top *before, const struct top *now, double seconds, size_t room)
+add_function(struct ctl_table *table, const struct top *before, const json_t *busy,
+    const json_t *sum, double seconds)
 {
-    static const char *const keys[] = { "function", "link", "direction", "bridge" };
-    const json_t **list = ctl_sorted(json_object_get(now->busy, "functions"), compare_calls);
+    const json_t *names = busy != NULL ? busy : sum;
+    const json_t *old = busy == NULL ? NULL
+                                     : find(json_object_get(before->busy, "functions"), busy,
+                                           function_keys, COUNT_OF(function_keys));
+    double known = old == NULL ? 0 : seconds;
+    CTL_ROW(table, ctl_text(busy, "bridge"), ctl_latency_subject(names), ctl_text(names, "link"),
+        ctl_text(names, "direction"),
+        rate_of(ctl_real(old, "calls"), ctl_real(busy, "calls"), known).text,
+        ctl_count(names, "calls").text, ctl_ledger_percent(sum, "success_ratio").text,
+        ctl_text(sum, "state"), ctl_text(json_array_get(ctl_at(sum, "errors"), 0), "type"));
+}
+
+/* A terminal also gets the ledger's columns, and first the functions that fail or are slow. */
+static void
+print_busy(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds,
+    size_t room)
+{
+    static const char *const heads[] = { "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s",
+        "CALLS", "SUCCESS", "STATE", "LAST ERROR" };
+    const size_t name_count = COUNT_OF(function_keys) - 1;
+    const json_t *functions = json_object_get(now->busy, "functions");
+    const json_t **list = ctl_sorted(functions, compare_calls);
+    struct ctl quiet = *ctl;
     struct ctl_table table;
-    CTL_TABLE(&table, "BRIDGE", "FUNCTION", "LINK", "DIRECTION", "CALLS/s", "CALLS");
+    quiet.quiet = true; /* older bridges lack the route */
+    json_t *ledger = ctl_screen_of(stdout).is_terminal
+                         ? ctl_get(&quiet, "/v1/ledger", ctl->all ? "siblings=1" : "siblings=0")
+                         : NULL;
+    const json_t *sums = json_object_get(ledger, "functions");
+    ctl_table_init(&table, heads, COUNT_OF(heads) - (sums == NULL ? 3 : 0));
     table.clips = true;
+    table.state_column = sums == NULL ? 0 : 8;
     table.omits_first = json_object_get(now->busy, "bridges") == NULL;
-    for (size_t i = 0; list != NULL && list[i] != NULL && i < room; i++) {
+    CTL_EACH (sum, sums) {
+        if (ctl_ledger_deviates(sum) && table.row_count < room) {
+            add_function(
+                &table, before, find(functions, sum, function_keys, name_count), sum, seconds);
+        }
+    }
+    for (size_t i = 0; list != NULL && list[i] != NULL && table.row_count < room; i++) {
         /* The list of one bridge is in the order of recent calls already. */
-        const json_t *function = table.omits_first
-                                     ? json_array_get(json_object_get(now->busy, "functions"), i)
-                                     : list[i];
-        const json_t *old =
-            find(json_object_get(before->busy, "functions"), function, keys, COUNT_OF(keys));
-        double known = old == NULL ? 0 : seconds;
-        CTL_ROW(&table, ctl_text(function, "bridge"), ctl_text(function, "function"),
-            ctl_text(function, "link"), ctl_text(function, "direction"),
-            rate_of(ctl_real(old, "calls"), ctl_real(function, "calls"), known).text,
-            ctl_count(function, "calls").text);
+        const json_t *function = table.omits_first ? json_array_get(functions, i) : list[i];
+        const json_t *sum = find(sums, function, function_keys, name_count);
+        if (!ctl_ledger_deviates(sum)) {
+            add_function(&table, before, function, sum, seconds);
+        }
     }
     free(list);
+    json_decref(ledger);
     ctl_table_show_below(&table);
 }
 
@@ -219,7 +254,7 @@ print_bridge(const struct ctl *ctl, const struct top *before, const struct top *
     /* The table of the slowest takes two more lines for its head. */
     size_t slowest = rows < 10 ? 0 : busy;
     print_links(before, now, seconds, rows - busy - events - (slowest == 0 ? 0 : slowest + 2));
-    print_busy(before, now, seconds, busy);
+    print_busy(ctl, before, now, seconds, busy);
     print_slowest(ctl, slowest);
     /* With --all the titles of the siblings have the room of the events. */
     return ctl->all ? APP_OK : print_events(ctl, events);

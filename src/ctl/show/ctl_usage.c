@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/show/ctl_figures.h"
+#include "ctl/show/ctl_ledger.h"
 #include "ctl/show/ctl_records.h"
 
 static void
@@ -87,6 +88,10 @@ ctl_usage(struct ctl *ctl)
     struct ctl_records_query query;
     if (!ctl_records_read(ctl, &query)) {
         return ctl->exit_code;
+    }
+    if (ctl_option(ctl, "recent") != NULL) {
+        return query.since == NULL ? ctl_ledger_show(ctl, query.link, query.limit)
+                                   : options_fault(&ctl->line, "--recent takes no --since");
     }
     query.view = ctl->json ? NULL : "partners";
     return ctl_siblings_show(ctl, show, &query);

@@ -27,6 +27,12 @@ close_usage(void)
 }
 
 static const struct usage_row *
+count_taking(const struct call_record *call, uint64_t took_ns)
+{
+    return usage_count(&usage, call, (struct now){ .mono = { took_ns }, .wall = now.wall });
+}
+
+static const struct usage_row *
 count_call(uint32_t function)
 {
     char name[NAME_SIZE_MAX];
@@ -34,7 +40,7 @@ count_call(uint32_t function)
     const struct call_record call = {
         .direction = POLICY_IMPORT, .function = span_from_text(name), .route_id = function
     };
-    return usage_count(&usage, &call, MS_NS);
+    return count_taking(&call, MS_NS);
 }
 
 static void
@@ -129,9 +135,9 @@ START_TEST(percentiles_are_close_and_survive_storing)
         struct call_record call = { .direction = POLICY_IMPORT,
             .function = SPAN("f"),
             .far_us = (uint32_t)(i * units_us[_i] / 4) };
-        row = usage_count(&usage, &call, i * units_us[_i] * US_NS);
+        row = count_taking(&call, i * units_us[_i] * US_NS);
         call.result = call_result_index(CALL_RATE_LIMITED);
-        (void)usage_count(&usage, &call, 0);
+        (void)count_taking(&call, 0);
     }
     buf_init(&bytes, &mem, SIZE_MAX);
     latency_encode(&bytes, &row->parent->parent->latency[1]);

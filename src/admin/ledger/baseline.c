@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* baseline.c - see baseline.h. docs/internals/ledger.md has the measurements behind the constants. */
+#include "admin/ledger/baseline.h"
+
+#include <math.h>
+
+#include "base/minmax.h"
+
+#define MINUTE_NS (60 * SEC_NS)
+#define DAY_NS    (1440 * MINUTE_NS)
+
+/* The log-likelihood ratio from which chance is no explanation: odds of about 65 million to one. */
+#define EVIDENCE_MIN 18.0
+
+/* A deviation that outgrows the usual calls and this number without becoming significant is what the function usually does. */
+#define LEARNING_CALLS 100u
+
+/* Fewer usual calls are not halved, so that a quiet function keeps its baseline. */
+#define HALVING_CALLS_MIN 2000u
+
+/* A deviation has ended after good calls for ENDED_NS. It is forgotten after FORGOTTEN_NS, if so many bad calls have not come. */
+#define ENDED_NS       (10 * SEC_NS)
+#define FORGOTTEN_NS   (5 * MINUTE_NS)
+#define MISSED_BAD_MIN 4.0
+
+/* A deviation without calls has ended after three times its longest pause, within these limits. */
+#define SILENCE_MIN_NS MINUTE_NS
+#define SILENCE_MAX_NS (60 * MINUTE_NS)
+
+double
+baseline_share(struct baseline_counts counts)
+{
+    return counts.calls == 0 ? 0 : (double)counts.bad / (double)counts.calls;
+}
+
+static struct baseline_counts
+sum_of(struct baseline_counts a, struct baseline_counts b)
+{
+    return (struct baseline_counts){ a.calls + b.calls, a.bad + b.bad, a.value_sum + b.value_sum };
+}
+
+static void
+move_counts(struct baseline_counts *to, struct baseline_counts *from)
+{
+    *to = sum_of(*to, *from);
+    *from = (struct baseline_counts){ 0 };
+}
+
+/* The logarithm of the probability of these calls, if each is bad with the probability `share`. */
+static double
+log_likelihood(struct baseline_counts counts, double share)
+{
+    uint64_t good = counts.calls - counts.bad;
+    return (counts.bad == 0 ? 0 : (double)counts.bad * log(share)) +
+           (good == 0 ? 0 : (double)good * log1p(-share));
+}
+
+static double
+best_log_likelihood(struct baseline_counts counts)
+{
+    return log_likelihood(counts, baseline_share(counts));
+}
+
+/*
+ * The G-test of two samples, which allows for a usual share that rests on few calls. A function without any usual calls can
+ * still be compared with the highest share that may be usual.
+ */
+static double
+evidence_of(const struct baseline *baseline, const struct baseline_rule *rule)
+{
+    const struct baseline_counts deviation = baseline->deviation;
+    double own = best_log_likelihood(deviation);
+    double against_usual = own + best_log_likelihood(baseline->usual) -
+                           best_log_likelihood(sum_of(baseline->usual, deviation));
+    return baseline_share(deviation) > rule->usual_max
+               ? fmax(against_usual, own - log_likelihood(deviation, rule->usual_max))
+               : against_usual;
+}
+
+static bool
+is_above_limit(const struct baseline *baseline, const struct baseline_rule *rule,
+    struct baseline_counts counts)
+{
+    double usual = fmin(baseline_share(baseline->usual), rule->usual_max);
+    return baseline_share(counts) > usual * rule->factor + rule->margin;
+}
+
+static bool
+has_lasted(const struct baseline *baseline, uint64_t duration_ns)
+{
+    return instant_between(baseline->since, baseline->last_bad_at) >= duration_ns;
+}
+
+static bool
+is_first_run(const struct baseline *baseline, const struct baseline_rule *rule)
+{
+    return rule->run_min > 0 && baseline->usual.bad == 0 &&
+           baseline->deviation.bad == baseline->deviation.calls &&
+           baseline->deviation.bad >= rule->run_min && has_lasted(baseline, rule->lasts_ns);
+}
+
+static void
+learn(struct baseline *baseline, struct baseline_counts *counts, struct instant now)
+{
+    struct baseline_counts *usual = &baseline->usual;
+    if (usual->calls < HALVING_CALLS_MIN) {
+        baseline->halved_at = now;
+    } else if (instant_between(baseline->halved_at, now) >= DAY_NS) {
+        *usual = (struct baseline_counts){ usual->calls / 2, usual->bad / 2, usual->value_sum / 2 };
+        baseline->halved_at = now;
+    }
+    move_counts(usual, counts);
+}
+
+static void
+extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
+    struct baseline_counts counts, struct instant now)
+{
+    struct baseline_counts *deviation = &baseline->deviation;
+    if (deviation->calls == 0) {
+        baseline->since = baseline->last_bad_at = now;
+        baseline->longest_pause_ns = 0;
+    }
+    if (counts.bad > 0) {
+        baseline->longest_pause_ns =
+            max_u64(baseline->longest_pause_ns, instant_between(baseline->last_bad_at, now));
+        baseline->last_bad_at = now;
+    }
+    *deviation = sum_of(*deviation, counts);
+    bool is_above = is_above_limit(baseline, rule, *deviation);
+    baseline->is_significant =
+        is_above && (is_first_run(baseline, rule) || evidence_of(baseline, rule) >= EVIDENCE_MIN);
+    if (!is_above || (!baseline->is_significant &&
+                         deviation->calls >= max_u64(baseline->usual.calls, LEARNING_CALLS))) {
+        learn(baseline, deviation, now);
+    } else if (baseline->is_significant && has_lasted(baseline, DAY_NS) &&
+               baseline_share(*deviation) <= rule->usual_max) {
+        /* The function has changed for good, so its baseline is learned anew. */
+        *baseline = (struct baseline){ 0 };
+    }
+}
+
+static bool
+has_recovered(const struct baseline *baseline, struct instant now)
+{
+    double missed_bad = (double)baseline->recovery.calls * baseline_share(baseline->deviation) -
+                        (double)baseline->recovery.bad;
+    return instant_between(baseline->recovery_since, now) >= FORGOTTEN_NS &&
+           missed_bad >= MISSED_BAD_MIN;
+}
+
+void
+baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
+    struct baseline_counts counts, struct instant now)
+{
+    if (counts.calls == 0) {
+        return;
+    }
+    if (!baseline->is_significant) {
+        extend_deviation(baseline, rule, counts, now);
+        return;
+    }
+    if (baseline->recovery.calls == 0) {
+        baseline->recovery_since = now;
+    }
+    baseline->recovery = sum_of(baseline->recovery, counts);
+    if (is_above_limit(baseline, rule, baseline->recovery)) {
+        counts = baseline->recovery;
+        baseline->recovery = (struct baseline_counts){ 0 };
+        extend_deviation(baseline, rule, counts, now);
+    } else if (has_recovered(baseline, now)) {
+        baseline->deviation = (struct baseline_counts){ 0 };
+        baseline->is_significant = false;
+        learn(baseline, &baseline->recovery, now);
+    }
+}
+
+enum baseline_state
+baseline_state(
+    const struct baseline *baseline, const struct baseline_rule *rule, struct instant now)
+{
+    bool recovers = baseline->recovery.calls > 0;
+    bool is_long_enough = recovers ? has_lasted(baseline, rule->lasts_ns)
+                                   : instant_between(baseline->since, now) >= rule->lasts_ns;
+    if (!baseline->is_significant || !is_long_enough) {
+        return BASELINE_USUAL;
+    }
+    uint64_t pause_ns = instant_between(baseline->last_bad_at, now);
+    uint64_t silence_ns =
+        min_u64(max_u64(3 * baseline->longest_pause_ns, SILENCE_MIN_NS), SILENCE_MAX_NS);
+    if (pause_ns >= silence_ns + FORGOTTEN_NS) {
+        return BASELINE_USUAL;
+    }
+    return pause_ns >= (recovers ? ENDED_NS : silence_ns) ? BASELINE_ENDED : BASELINE_DEVIATES;
+}

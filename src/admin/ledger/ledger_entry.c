@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ledger_entry.c - see ledger_entry.h. */
+#include "admin/ledger/ledger_entry.h"
+
+#include <string.h>
+
+#include "base/minmax.h"
+#include "base/printable.h"
+#include "state/latency.h"
+
+static const struct baseline_rule error_rule = { .factor = 1.2,
+    .margin = 0.05,
+    .usual_max = 0.5,
+    .lasts_ns = 10 * SEC_NS,
+    .run_min = 3 };
+static const struct baseline_rule slow_rule = { .factor = 1,
+    .margin = 0.3,
+    .usual_max = 1,
+    .lasts_ns = 60 * SEC_NS };
+
+/* A call is slow from this many buckets above the typical time, which is a factor of about 2.5. */
+#define SLOW_BUCKETS 11u
+
+/* Shorter times vary too much with the load of the hosts. */
+#define SLOW_MIN_US 100000u
+
+/* No call is slow until the typical time rests on so many. */
+#define TYPICAL_CALLS_MIN 5u
+
+void
+ledger_entry_destroy(struct ledger_entry *entry, struct mem *mem)
+{
+    while (entry->errors != NULL) {
+        struct ledger_error *error = entry->errors;
+        entry->errors = error->next;
+        mem_give(mem, error, sizeof(*error));
+    }
+}
+
+/* Copy whole characters, with a space for each byte that is not printable. */
+static void
+copy_printable(char *to, size_t size_max, struct span text)
+{
+    size_t used = 0;
+    while (used < text.size) {
+        size_t size = printable_size(span_after(text, used));
+        if (used + max_u64(size, 1) > size_max) {
+            break;
+        }
+        if (size == 0) {
+            to[used++] = ' ';
+        } else {
+            memcpy(&to[used], &text.data[used], size);
+            used += size;
+        }
+    }
+    to[used] = '\0';
+}
+
+static struct ledger_error *
+find_error(const struct ledger_entry *entry, const char *type, bool is_refusal)
+{
+    struct ledger_error *error = entry->errors;
+    while (error != NULL && (error->is_refusal != is_refusal || strcmp(error->type, type) != 0)) {
+        error = error->next;
+    }
+    return error;
+}
+
+static uint64_t
+count_successes(const struct baseline *failures)
+{
+    return failures->usual.calls - failures->usual.bad + failures->deviation.calls -
+           failures->deviation.bad + failures->recovery.calls - failures->recovery.bad;
+}
+
+/* Its baseline begins with the successes so far, since none of those calls had this error. NULL: no memory. */
+static struct ledger_error *
+add_error(struct ledger_entry *entry, struct mem *mem, const char *type, struct now now)
+{
+    struct ledger_error *error = mem_take(mem, sizeof(*error));
+    if (error != NULL) {
+        memcpy(error->type, type, strlen(type) + 1);
+        error->baseline.usual.calls = count_successes(&entry->failures);
+        error->baseline.halved_at = now.mono;
+        error->next = entry->errors;
+        entry->errors = error;
+    }
+    return error;
+}
+
+/* Free the type that has not occurred for longest, if the list is full. false: it is full of recent types. */
+static bool
+make_space(struct ledger_entry *entry, struct mem *mem, struct instant now)
+{
+    struct ledger_error **oldest = &entry->errors;
+    uint32_t count = 0;
+    for (struct ledger_error **at = &entry->errors; *at != NULL; at = &(*at)->next) {
+        oldest = (*at)->last_at.mono.ns < (*oldest)->last_at.mono.ns ? at : oldest;
+        count++;
+    }
+    if (count < LEDGER_ERROR_TYPES_MAX) {
+        return true;
+    }
+    struct ledger_error *error = *oldest;
+    if (ledger_error_is_listed(error, now)) {
+        return false;
+    }
+    *oldest = error->next;
+    mem_give(mem, error, sizeof(*error));
+    return true;
+}
+
+void
+ledger_entry_count_failure(struct ledger_entry *entry, struct mem *mem,
+    const struct ledger_failure *failure, struct now now)
+{
+    char own_type[LEDGER_TYPE_SIZE_MAX + 1];
+    copy_printable(own_type, LEDGER_TYPE_SIZE_MAX, failure->type);
+    entry->pending_errors += failure->count;
+    bool has_own_group = find_error(entry, own_type, failure->is_refusal) != NULL ||
+                         make_space(entry, mem, now.mono);
+    const char *type = has_own_group ? own_type : LEDGER_OTHER_TYPE;
+    struct ledger_error *error = find_error(entry, type, failure->is_refusal);
+    error = error != NULL ? error : add_error(entry, mem, type, now);
+    if (error == NULL) {
+        return;
+    }
+    if (error->count == 0 || !ledger_error_is_listed(error, now.mono)) {
+        error->count = 0;
+        error->first_at = now.wall;
+    }
+    error->is_refusal = failure->is_refusal;
+    error->count += failure->count;
+    error->pending += failure->count;
+    error->last_at = now;
+    copy_printable(error->message, LEDGER_MESSAGE_SIZE_MAX, failure->message);
+}
+
+static uint32_t
+typical_bucket(const struct ledger_entry *entry)
+{
+    const struct baseline_counts usual = entry->slowness.usual;
+    return usual.calls == 0 ? 0 : (uint32_t)((usual.value_sum + usual.calls / 2) / usual.calls);
+}
+
+void
+ledger_entry_update(struct ledger_entry *entry, struct instant now)
+{
+    uint64_t successes = entry->pending_successes.calls;
+    if (successes == 0 && entry->pending_errors == 0) {
+        return;
+    }
+    for (struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
+        baseline_add(&error->baseline, &error_rule,
+            (struct baseline_counts){ .calls = successes + error->pending, .bad = error->pending },
+            now);
+        error->pending = 0;
+    }
+    baseline_add(&entry->failures, &error_rule,
+        (struct baseline_counts){
+            .calls = successes + entry->pending_errors, .bad = entry->pending_errors },
+        now);
+    baseline_add(&entry->slowness, &slow_rule, entry->pending_successes, now);
+    if (entry->slowness.deviation.calls == 0) {
+        entry->slow_time = (struct ledger_slow_time){ 0 };
+    }
+    entry->slow_bucket =
+        entry->slowness.usual.calls < TYPICAL_CALLS_MIN
+            ? 0
+            : (uint32_t)max_u64(typical_bucket(entry) + SLOW_BUCKETS, latency_bucket(SLOW_MIN_US));
+    entry->pending_successes = (struct baseline_counts){ 0 };
+    entry->pending_errors = 0;
+}
+
+/* Of two types, the one whose state is more urgent, or else the one with more errors in its deviation. */
+static bool
+is_worse(const struct ledger_status *a, const struct ledger_status *b)
+{
+    return a->state != b->state ? a->state > b->state
+                                : a->baseline->deviation.bad > b->baseline->deviation.bad;
+}
+
+struct ledger_status
+ledger_entry_failure_status(const struct ledger_entry *entry, struct instant now)
+{
+    struct ledger_status worst = { .baseline = &entry->failures };
+    for (const struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
+        const struct ledger_status own = { baseline_state(&error->baseline, &error_rule, now),
+            &error->baseline, error };
+        if (worst.error == NULL || is_worse(&own, &worst)) {
+            worst = own;
+        }
+    }
+    enum baseline_state of_all = baseline_state(&entry->failures, &error_rule, now);
+    if (of_all >= worst.state) {
+        worst.state = of_all;
+        worst.baseline = &entry->failures;
+    }
+    return worst;
+}
+
+struct ledger_status
+ledger_entry_speed_status(const struct ledger_entry *entry, struct instant now)
+{
+    return (struct ledger_status){ .state = baseline_state(&entry->slowness, &slow_rule, now),
+        .baseline = &entry->slowness };
+}
+
+uint64_t
+ledger_entry_typical_us(const struct ledger_entry *entry)
+{
+    return entry->slowness.usual.calls == 0 ? 0 : latency_bucket_middle_us(typical_bucket(entry));
+}

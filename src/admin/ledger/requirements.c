@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* requirements.c - see requirements.h. */
+#include "admin/ledger/requirements.h"
+
+#include "base/pack.h"
+#include "core/wire/traceparent.h"
+
+void
+requirements_init(struct requirements *requirements, struct hash_key hash_key)
+{
+    requirements->hash_key = hash_key;
+    mem_init(&requirements->mem, REQUIREMENTS_SIZE_MAX);
+    map_init_by_text(
+        &requirements->by_name, &requirements->mem, offsetof(struct required_function, name));
+    list_init(&requirements->all);
+}
+
+static void
+free_function(struct requirements *requirements, struct required_function *function)
+{
+    (void)map_remove(&requirements->by_name, hash_bytes(&requirements->hash_key, function->name),
+        &function->name);
+    list_remove(&function->in_all);
+    mem_give(&requirements->mem, function, sizeof(*function) + function->name.size);
+}
+
+void
+requirements_destroy(struct requirements *requirements)
+{
+    LIST_EACH (struct required_function, function, &requirements->all, in_all) {
+        free_function(requirements, function);
+    }
+    map_destroy(&requirements->by_name);
+}
+
+/* NULL: no memory. */
+static struct required_function *
+find_or_add_function(struct requirements *requirements, struct span name)
+{
+    uint64_t hash = hash_bytes(&requirements->hash_key, name);
+    struct required_function *function = map_find(&requirements->by_name, hash, &name);
+    if (function == NULL) {
+        function = map_insert_new(&requirements->by_name, hash, sizeof(*function), name);
+        if (function != NULL) {
+            list_push(&requirements->all, &function->in_all);
+        }
+    }
+    return function;
+}
+
+static bool
+is_same(const struct requirement *known, struct span constraint, const struct text_list *resources)
+{
+    bool same = known->calls > 0 && known->resource_count == resources->count &&
+                span_equal(known->constraint, constraint);
+    for (uint32_t i = 0; same && i < resources->count; i++) {
+        same = span_equal(known->resources[i], resources->items[i]);
+    }
+    return same;
+}
+
+static bool
+is_recordable(struct span constraint, const struct text_list *resources)
+{
+    size_t size = constraint.size;
+    for (uint32_t i = 0; i < resources->count; i++) {
+        size += resources->items[i].size;
+    }
+    /* mpregctl trace hides its trace id in a constraint that every version meets. */
+    return resources->count <= REQUIREMENT_RESOURCES_MAX && size <= REQUIREMENT_TEXT_SIZE_MAX &&
+           !span_starts_with(constraint, SPAN(TRACE_BOUND_START));
+}
+
+void
+requirements_count(struct requirements *requirements, struct span function, struct span constraint,
+    const struct text_list *resources, struct instant now)
+{
+    struct required_function *required =
+        is_recordable(constraint, resources) ? find_or_add_function(requirements, function) : NULL;
+    if (required == NULL) {
+        return;
+    }
+    struct requirement *oldest = &required->slots[0];
+    for (size_t i = 0; i < COUNT_OF(required->slots); i++) {
+        struct requirement *slot = &required->slots[i];
+        if (is_same(slot, constraint, resources)) {
+            slot->calls++;
+            slot->last_at = now;
+            return;
+        }
+        oldest = slot->last_at.ns < oldest->last_at.ns ? slot : oldest;
+    }
+    *oldest = (struct requirement){
+        .calls = 1, .first_at = now, .last_at = now, .resource_count = resources->count
+    };
+    struct packer packer = pack_into(oldest->text, sizeof(oldest->text));
+    oldest->constraint = pack_text(&packer, constraint);
+    (void)text_list_pack(&packer, oldest->resources, resources);
+}
+
+void
+requirements_expire(struct requirements *requirements, struct instant now)
+{
+    LIST_EACH (struct required_function, function, &requirements->all, in_all) {
+        bool is_used = false;
+        for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
+            struct requirement *slot = &function->slots[i];
+            if (slot->calls > 0 && instant_between(slot->last_at, now) >= REQUIREMENT_KEPT_NS) {
+                *slot = (struct requirement){ 0 };
+            }
+            is_used = is_used || slot->calls > 0;
+        }
+        if (!is_used) {
+            free_function(requirements, function);
+        }
+    }
+}
+
+bool
+requirement_is_replaced(
+    const struct required_function *function, const struct requirement *requirement)
+{
+    bool is_replaced = false;
+    for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
+        is_replaced = is_replaced || function->slots[i].first_at.ns > requirement->last_at.ns;
+    }
+    return is_replaced;
+}

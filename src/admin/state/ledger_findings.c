@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * ledger_findings.c - findings for functions that fail more often, or are slower, than they usually are.
+ *
+ * Findings go to webhooks and logs, and can be read without a token. So they name the type of an error, but never its message.
+ */
+#include <inttypes.h>
+
+#include "admin/state/admin_state_parts.h"
+#include "admin/state/usage_partner.h"
+
+/* Functions of a link that are named, for each of the two findings. */
+#define NAMED_MAX 5u
+
+/* If the share of errors is so much above the usual one, doctor fails. Below, it warns. */
+#define OUTAGE_SHARE 0.15
+
+static void
+add_duration(struct reason *text, uint64_t time_us)
+{
+    double seconds = (double)time_us / 1e6;
+    if (seconds < 1) {
+        reason_add(text, "%.*f ms", seconds < 0.01, seconds * 1e3);
+    } else if (seconds < 120) {
+        reason_add(text, "%.*f s", seconds < 10, seconds);
+    } else {
+        reason_add(text, "%.0f min", seconds / 60);
+    }
+}
+
+/* "NAME: 3 of 4 calls over link eu in the last 2 min " */
+static struct reason
+begin_cause(struct span name, struct span link, const struct baseline *baseline, struct instant now)
+{
+    struct reason cause;
+    reason_set(&cause, "%.*s: %" PRIu64 " of %" PRIu64 " calls%s%.*s in the last ", SPAN_ARGS(name),
+        baseline->deviation.bad, baseline->deviation.calls + baseline->recovery.calls,
+        link.size > 0 ? " over link " : "", SPAN_ARGS(link));
+    add_duration(&cause, instant_between(baseline->since, now) / US_NS);
+    return cause;
+}
+
+static void
+describe_failures(struct finding *finding, struct reason *cause, const struct ledger_status *status)
+{
+    const struct baseline *baseline = status->baseline;
+    const struct ledger_error *error = status->error;
+    uint64_t of_type = error == NULL ? 0 : error->baseline.deviation.bad;
+    bool is_refused = of_type > 0 && error->is_refusal;
+    double usual = baseline_share(baseline->usual);
+    reason_add(cause, is_refused ? " were refused or timed out" : " failed");
+    if (of_type > 0) {
+        reason_add(
+            cause, "%s with %s", of_type < baseline->deviation.bad ? ", mostly" : "", error->type);
+    }
+    if (baseline->usual.calls > 0) {
+        reason_add(cause, "; usually %.*f %%", usual > 0 && usual < 0.1, usual * 100);
+    }
+    finding->kind = is_refused ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
+    finding->is_mild = baseline_share(baseline->deviation) - usual < OUTAGE_SHARE;
+}
+
+static void
+describe_slowness(struct finding *finding, struct reason *cause, const struct usage_row *row)
+{
+    const struct ledger_entry *entry = &row->ledger_item->entry;
+    const struct ledger_slow_time time = entry->slow_time;
+    uint64_t calls = max_u64(time.calls, 1);
+    finding->kind = FINDING_FUNCTION_SLOW;
+    reason_add(cause, " were slow, with ");
+    add_duration(cause, time.total_us / calls);
+    reason_add(cause, " on average; usually ");
+    add_duration(cause, ledger_entry_typical_us(entry));
+    if (row->direction == POLICY_EXPORT) {
+        reason_add(cause, ". The provider behind this bridge is slow");
+        finding->remedy = "ask the function's owner; mpregctl trace shows the hops of a call";
+    } else if (time.provider_us > 0) {
+        bool is_path = time.provider_us < time.total_us / 2;
+        reason_add(cause, ". The %s is slow: the path took ", is_path ? "path" : "provider");
+        add_duration(cause, (time.total_us - time.provider_us) / calls);
+        reason_add(cause, ", and the provider ");
+        add_duration(cause, time.provider_us / calls);
+        finding->remedy = is_path ? "mpregctl links --wide shows the link's throughput and queue"
+                                  : "the link is fine: ask the partner";
+    }
+}
+
+/* false: the function is as usual, or another row of it reports. */
+static bool
+report(struct admin_state *state, const struct usage_row *row, bool of_speed, struct instant now)
+{
+    const struct ledger_entry *entry = &row->ledger_item->entry;
+    const struct ledger_status status =
+        of_speed ? ledger_entry_speed_status(entry, now) : ledger_entry_failure_status(entry, now);
+    struct usage_group group;
+    if (status.state == BASELINE_USUAL || !usage_group_of(&state->usage, row, true, &group) ||
+        (row->key.link.size > 0 && !usage_has_link(&state->usage, row))) {
+        return false;
+    }
+    const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
+    struct reason cause = begin_cause(name, group.link, status.baseline, now);
+    struct reason subject;
+    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(group.link),
+        admin_bridge_direction(row->direction), SPAN_ARGS(name));
+    struct finding finding = {
+        .subject = span_from_text(subject.text),
+        .cause = cause.text,
+        .link = group.link,
+        .has_ended = status.state == BASELINE_ENDED,
+    };
+    if (of_speed) {
+        describe_slowness(&finding, &cause, row);
+    } else {
+        describe_failures(&finding, &cause, &status);
+    }
+    findings_report(state->admin, &finding);
+    return true;
+}
+
+void
+ledger_findings_judge(struct admin_state *state, struct now now)
+{
+    uint32_t failing[RIB_LINKS_MAX + 1] = { 0 };
+    uint32_t slow[RIB_LINKS_MAX + 1] = { 0 };
+    LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
+        if (row->ledger_item != NULL && failing[row->link] < NAMED_MAX) {
+            failing[row->link] += report(state, row, false, now.mono);
+        }
+        if (row->ledger_item != NULL && slow[row->link] < NAMED_MAX) {
+            slow[row->link] += report(state, row, true, now.mono);
+        }
+    }
+}

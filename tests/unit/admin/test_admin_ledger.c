@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_ledger.c - calls in simulated time become findings and /v1/ledger, and the ledgers of siblings add up. */
+#include "admin/ledger/ledger_merge.h"
+#include "admin/state/admin_state_parts.h"
+#include "tests/support/admin_world.h"
+
+#define DATABASE_DOWN "{\"error\":\"database\\nis down\",\"error_type\":\"ConnectionError\"}"
+#define KEY_ERROR     "{\"error\":\"'id'\",\"error_type\":\"KeyError\"}"
+
+static struct log quiet = { .level = LOG_LEVEL_ERROR };
+static struct now now; /* of the ledger; it runs ahead of the bridges, whose steps are costly */
+
+static void
+judge_functions(struct admin_bridge *admin, struct now time)
+{
+    lost_versions_judge(admin->state, time);
+    ledger_findings_judge(admin->state, time);
+}
+
+static void
+open_world(void)
+{
+    static const struct beside beside = { 0 };
+    static const struct config_alerts alerts = { .enabled = true };
+    static const struct config_bridge config = { .error_messages = true };
+    struct reason reason;
+    set_up();
+    join_both();
+    admin_alerts_begin(&admin_us, &alerts, &beside, &quiet);
+    ck_assert(admin_state_start(&admin_us, &config, &quiet, &reason));
+    admin_us.alerts.judge_state = judge_functions;
+    now = rig->now;
+}
+
+static void
+close_world(void)
+{
+    admin_state_stop(&admin_us);
+    admin_alerts_end(&admin_us.alerts);
+    tear_down();
+}
+
+/* One call of eu.render ends now. `error` NULL: it succeeds. */
+static void
+end_call(const char *error, uint64_t took_ms, uint32_t far_ms)
+{
+    const struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .started_at = now.mono,
+        .result = error == NULL ? CALL_RESULT_OK : CALL_RESULT_FAILED,
+        .function_error = span_from_text(error == NULL ? "" : error),
+        .far_us = far_ms * 1000 };
+    const struct now end = { instant_after(now.mono, took_ms * MS_NS), now.wall };
+    ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, end));
+    ledger_update(&admin_us.state->usage.ledger, now.mono);
+}
+
+static void
+pass_seconds(uint64_t seconds)
+{
+    now.mono.ns += seconds * SEC_NS;
+    now.wall.ns += (int64_t)(seconds * SEC_NS);
+}
+
+static void
+call_each(uint64_t seconds, uint32_t count, const char *error)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        pass_seconds(seconds);
+        end_call(error, 50, 10);
+    }
+}
+
+/* The cause of the finding with this id after a round; "" if there is none. */
+static const char *
+cause_of(const char *id)
+{
+    admin_alerts_run_round(&admin_us, now);
+    const json_t *list = findings_list(&admin_us.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (strcmp(text_at(json_array_get(list, i), "id"), id) == 0) {
+            return text_at(json_array_get(list, i), "cause");
+        }
+    }
+    return "";
+}
+
+START_TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
+{
+    call_each(60, 10, NULL);
+    call_each(60, 2, DATABASE_DOWN);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    call_each(60, 1, DATABASE_DOWN);
+    ck_assert_str_eq(cause_of("function-failing"),
+        "eu.render: 3 of 3 calls over link eu in the last 2 min failed with ConnectionError; "
+        "usually 0 %");
+    call_each(60, 1, NULL);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "that has stopped"));
+    call_each(60, 5, NULL);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+}
+END_TEST
+
+START_TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
+{
+    for (uint32_t i = 0; i < 200; i++) {
+        call_each(1, 1, KEY_ERROR);
+        ck_assert_str_eq(cause_of("function-failing"), "");
+        call_each(1, 4, NULL);
+    }
+    for (uint32_t i = 0; i < 100; i++) {
+        call_each(1, 1, NULL);
+        call_each(1, 1, KEY_ERROR);
+    }
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "with KeyError; usually 20 %"));
+}
+END_TEST
+
+START_TEST(a_few_mistyped_calls_are_no_finding)
+{
+    call_each(1, 5, KEY_ERROR);
+    pass_seconds(20);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+}
+END_TEST
+
+START_TEST(a_function_that_has_always_failed_never_becomes_usual)
+{
+    call_each(600, 3 * 144, DATABASE_DOWN);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "432 of 432 calls"));
+}
+END_TEST
+
+static const struct {
+    uint32_t far_ms;
+    const char *end;
+} slowdowns[] = {
+    { 11960, "The provider is slow: the path took 40 ms, and the provider 12 s" },
+    { 10, "The path is slow: the path took 12 s, and the provider 10 ms" },
+};
+
+START_TEST(a_slowdown_names_the_path_or_the_provider)
+{
+    call_each(1, 100, NULL);
+    for (uint32_t i = 0; i < 7; i++) {
+        pass_seconds(12);
+        end_call(NULL, 12000, slowdowns[_i].far_ms);
+    }
+    const char *cause = cause_of("function-slow");
+    ck_assert_msg(strstr(cause, "were slow, with 12 s on average; usually 51 ms") != NULL &&
+                      strstr(cause, slowdowns[_i].end) != NULL,
+        "got %s", cause);
+}
+END_TEST
+
+static void
+call_with(const char *constraint, struct text_list resources)
+{
+    const struct fabric_request request = {
+        .headers = { .correlation_id = SPAN("pinned"),
+            .source_cluster = SPAN("us"),
+            .target_cluster = SPAN("us"),
+            .routing_path = { .items = &us_node->url, .count = 1 } },
+        .request_id = SPAN("pinned"),
+        .command = SPAN("eu.render"),
+        .version_constraint = span_from_text(constraint),
+        .resources = resources,
+        .args = SPAN("[]"),
+        .kwargs = SPAN("{}"),
+        .target_node = rig->bridges[US].config.member.url,
+        .reply_to = us_node->url,
+    };
+    buf_reset(&rig->wire.out);
+    wire_join_request(&rig->wire.out, &rig->wire.mem, &request, rig->now.wall);
+    rig_peer_say(rig, us_node);
+    rig_pass(rig, SEC_NS);
+    now = rig->now;
+}
+
+static const struct {
+    const char *constraint;
+    struct text_list resources;
+    const char *cause;
+} deployments[] = {
+    { "<2.0.0", { 0 },
+        "Import eu.render of link eu is no longer offered in version <2.0.0, which 1 call asked "
+        "for; it now has version 2.0.0 with resource tpu" },
+    { "", LIST(T("gpu")),
+        "Import eu.render of link eu is no longer offered with resource gpu, which 1 call asked "
+        "for; it now has version 2.0.0 with resource tpu" },
+    { ">=1.0.0", { 0 }, "" },
+    { "", { 0 }, "" },
+};
+
+START_TEST(a_deployment_is_named_if_it_drops_what_callers_ask_for)
+{
+    const struct text_list tpu = LIST(T("tpu"));
+    call_with(deployments[_i].constraint, deployments[_i].resources);
+    ck_assert_str_eq(cause_of("function-lost"), "");
+    rig_peer_offer(rig, eu_node,
+        (struct rib_facts){ .name = "eu.render", .version = "2.0.0", .resources = tpu });
+    rig_peer_retract(rig, eu_node, render);
+    rig_pass(rig, SEC_NS);
+    now = rig->now;
+    ck_assert_str_eq(cause_of("function-lost"), deployments[_i].cause);
+    call_with(">=2.0.0", tpu);
+    ck_assert_str_eq(cause_of("function-lost"), "");
+}
+END_TEST
+
+static json_t *
+describe_part(bool shows_messages)
+{
+    const struct ledger_request request = { .limit = 10, .shows_messages = shows_messages };
+    return ledger_part_describe(&admin_us.state->usage, &request, now);
+}
+
+START_TEST(types_and_messages_are_bounded_and_need_a_token)
+{
+    char body[1024];
+    for (int i = 0; i < 20; i++) {
+        (void)snprintf(body, sizeof(body), "{\"error\":\"%0500d\",\"error_type\":\"E%d\"}", i, i);
+        call_each(1, 1, i == 0 ? "[not an object" : body);
+    }
+    json_t *part = describe_part(true);
+    ck_assert_uint_eq(json_array_size(at(part, "functions.0.errors")), LEDGER_ERROR_TYPES_MAX + 1);
+    ck_assert_str_eq(text_at(part, "functions.0.errors.0.type"), LEDGER_OTHER_TYPE);
+    ck_assert_int_eq(number_at(part, "functions.0.errors.0.count"), 12);
+    ck_assert_uint_eq(strlen(text_at(part, "functions.0.errors.0.message")), 199);
+    ck_assert_str_eq(text_at(part, "functions.0.errors.8.type"), LEDGER_UNKNOWN_TYPE);
+    json_decref(part);
+    json_t *open = asked("/v1/ledger", "");
+    ck_assert_int_eq(number_at(open, "functions.0.failed"), 20);
+    ck_assert(json_is_null(at(open, "functions.0.errors.0.message")));
+    json_decref(open);
+}
+END_TEST
+
+START_TEST(the_parts_of_siblings_add_up_also_with_an_older_one)
+{
+    json_t *older = json_loads(
+        "{\"seconds\":200,\"functions\":[{\"link\":\"europe\",\"federation\":\"eu\",\"direction\":"
+        "\"import\",\"function\":\"eu.render\",\"calls\":14,\"failed\":0,\"refused\":4,\"latency\":"
+        "{\"total\":{\"calls\":10,\"p50_seconds\":2,\"p95_seconds\":2,\"p99_seconds\":2},"
+        "\"path\":null,\"far\":null,\"max_seconds\":2}}],\"links\":[]}",
+        0, NULL);
+    json_t *sum = json_object();
+    call_each(60, 10, NULL);
+    call_each(60, 3, DATABASE_DOWN);
+    for (int i = 0; i < 2; i++) {
+        json_t *part = describe_part(i == 1);
+        ledger_merge_add(sum, part);
+        json_decref(part);
+    }
+    ledger_merge_add(sum, older);
+    json_t *all = ledger_merge_finish(sum, 10);
+    const json_t *row = at(all, "functions.0");
+    ck_assert_uint_eq(json_array_size(at(all, "functions")), 1);
+    ck_assert_int_eq(number_at(row, "calls"), 40);
+    ck_assert_double_eq_tol(json_number_value(at(row, "success_ratio")), 0.75, 1e-9);
+    ck_assert_double_eq_tol(json_number_value(at(row, "latency.total.p50_seconds")), 0.05, 0.007);
+    ck_assert_double_eq_tol(json_number_value(at(row, "latency.total.p95_seconds")), 2, 0.25);
+    ck_assert_double_eq_tol(json_number_value(at(row, "path_share")), 0.8, 0.03);
+    ck_assert_str_eq(text_at(row, "state"), "failing");
+    ck_assert_int_eq(number_at(row, "errors.0.count"), 6);
+    ck_assert_str_eq(text_at(row, "errors.0.message"), "database is down");
+    json_decref(all);
+    json_decref(older);
+}
+END_TEST
+
+START_TEST(an_unused_function_keeps_its_baseline_for_some_days)
+{
+    struct usage *usage = &admin_us.state->usage;
+    call_each(1, 10, NULL);
+    for (int i = 0; i < 4; i++) {
+        pass_seconds(86400);
+        usage_turn(usage, now);
+        ledger_update(&usage->ledger, now.mono);
+    }
+    ck_assert_uint_eq(usage->size, 0);
+    ck_assert_uint_eq(usage->ledger.items.count, 1);
+    pass_seconds(LEDGER_IDLE_NS / SEC_NS);
+    ledger_update(&usage->ledger, now.mono);
+    ck_assert_uint_eq(usage->ledger.items.count, 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("admin_ledger");
+    TCase *tcase = tcase_create("admin_ledger");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, open_world, close_world);
+    tcase_add_test(tcase, a_quiet_function_is_named_by_its_third_failure_until_it_recovers);
+    tcase_add_test(tcase, a_steady_share_of_errors_is_no_finding_until_it_rises);
+    tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
+    tcase_add_test(tcase, a_function_that_has_always_failed_never_becomes_usual);
+    tcase_add_loop_test(tcase, a_slowdown_names_the_path_or_the_provider, 0, COUNT_OF(slowdowns));
+    tcase_add_loop_test(
+        tcase, a_deployment_is_named_if_it_drops_what_callers_ask_for, 0, COUNT_OF(deployments));
+    tcase_add_test(tcase, types_and_messages_are_bounded_and_need_a_token);
+    tcase_add_test(tcase, the_parts_of_siblings_add_up_also_with_an_older_one);
+    tcase_add_test(tcase, an_unused_function_keeps_its_baseline_for_some_days);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
