@@ -38,12 +38,23 @@ free_dial(struct member *member, struct identified_dial *dial)
     mem_give(member->mem, dial, sizeof(*dial));
 }
 
+/* A stalled server lets all its addresses fail. The address of the peer connection is then the one that is known to work. */
+static const struct address *
+choose_address(const struct member *member, const struct roster_node *node)
+{
+    const struct address *best = addresses_best(&node->addresses);
+    const struct peer *peer = member_peer(member, node->dialed);
+    const struct address *in_use =
+        peer == NULL ? NULL : addresses_find(&node->addresses, peer_text_span(&peer->address));
+    return best->state == ADDRESS_FAILED && in_use != NULL ? in_use : best;
+}
+
 /* false: no memory. */
 static bool
 try_best_address(
     struct member *member, struct identified_dial *dial, const struct roster_node *node)
 {
-    const struct address *address = addresses_best(&node->addresses);
+    const struct address *address = choose_address(member, node);
     const struct action *action = member_dial(member, peer_text_span(&address->url),
         addresses_dial_timeout_ns(&node->addresses, address));
     if (action != NULL) {

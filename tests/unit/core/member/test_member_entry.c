@@ -305,6 +305,15 @@ START_TEST(a_connection_whose_query_has_no_answer_is_closed_and_stays_unused)
 }
 END_TEST
 
+static void
+dial_for_calls(struct conn_id peer)
+{
+    rig_begin(&rig);
+    ck_assert_uint_ne(
+        identified_dial_server(rig.member, member_peer(rig.member, peer), DIAL_FOR_CALLS), 0);
+    rig_perform(&rig);
+}
+
 static const struct {
     const char *id;
     const char *peer_address;
@@ -321,16 +330,28 @@ START_TEST(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_
 {
     const char *id = call_dials[_i].id;
     start(call_dials[_i].peer_address);
-    struct conn_id peer = meet(call_dials[_i].peer_address, id);
-    rig_begin(&rig);
-    ck_assert_uint_ne(
-        identified_dial_server(rig.member, member_peer(rig.member, peer), DIAL_FOR_CALLS), 0);
-    rig_perform(&rig);
+    dial_for_calls(meet(call_dials[_i].peer_address, id));
     if (strcmp(call_dials[_i].address, id) != 0) {
         rig_refuse(&rig, id);
     }
     struct conn_id conn = rig_open(&rig, call_dials[_i].address);
     ck_assert_uint_eq(rig_count(&rig, conn, SELF_QUERY_COMMAND), call_dials[_i].query_count);
+}
+END_TEST
+
+START_TEST(after_a_stall_a_connection_is_dialed_where_the_peer_connection_is)
+{
+    start(FIRST);
+    struct conn_id peer = meet(FIRST, FIRST);
+    describe(peer, FIRST, FIRST, "ws://dead:1");
+    dial_for_calls(peer);
+    dial_for_calls(peer);
+    rig_refuse(&rig, FIRST);
+    rig_refuse(&rig, "ws://dead:1");
+    rig_refuse(&rig, FIRST);
+    dial_for_calls(peer);
+    ck_assert_ptr_null(rig_dial(&rig, "ws://dead:1"));
+    ck_assert_ptr_nonnull(rig_dial(&rig, FIRST));
 }
 END_TEST
 
@@ -578,6 +599,7 @@ main(void)
         1, ADDRESSES_ROUND_DIALS);
     tcase_add_test(claims, a_stored_address_does_not_keep_the_balancer_from_being_repeated);
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
+    tcase_add_test(claims, after_a_stall_a_connection_is_dialed_where_the_peer_connection_is);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
     tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
     tcase_add_test(claims, a_former_seed_that_the_server_advertises_is_stored);
