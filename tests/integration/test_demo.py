@@ -98,7 +98,8 @@ class DemoTest(unittest.TestCase):
         code, out, err = result
         self.assertEqual((code, err), (0, ""), out)
         for words in ("HELLO FROM US", "\n  5\n", "(1001)", "vault.open .*not for export", "demo: all of it was seen",
-                      r"orders\.secret\.card .*card data stays in us"):
+                      r"orders\.secret\.card .*card data stays in us", r"eu-1 is back: \d\d+ calls were answered, and 0 failed",
+                      "reject by rule 'not-public'"):
             self.assertRegex(out, words)
         self.assertEqual(re.findall(r"received in eu: (\S+)", out), ["us.orders.new"])
         self.assertEqual(len(re.findall(r"(eu-1|us-1) +up ", out)), 2, out)
@@ -154,6 +155,17 @@ class DemoTest(unittest.TestCase):
             for metric in ("mpreg_calls_total", "mpreg_publications_total"):
                 before = total(page, metric)
                 await_that(f"{metric} grows", lambda page=page, metric=metric, before=before: total(page, metric) > before)
+
+    def test_the_printed_things_to_try_work_beside_it(self):
+        process = self.start_and_await_up()
+        before = self.members()["eu-1"]
+        commands = re.findall(r"(?m)^  (bash .*)$", self.said)
+        self.assertEqual(len(commands), 2, self.said)
+        for command in commands:
+            done = subprocess.run(command, shell=True, capture_output=True, text=True, timeout=PATIENCE_SECONDS * 3, check=False)
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        self.assertNotEqual(self.members()["eu-1"], before)
+        self.assertIsNone(process.poll())
 
     def test_a_build_shows_its_progress_and_names_its_error(self):
         tools = os.path.join(self.folder, "tools")
