@@ -26,7 +26,7 @@ const struct command daemon_bridge_command = {
     .usage = "--config FILE [--check]",
     .summary = "gateway between federations of MPREG clusters",
     .text =
-        "Joins its own cluster as an ordinary member, holds links to bridges of other "
+        "Connects to the servers of its own cluster, holds links to bridges of other "
         "federations, and passes on the functions that policy allows. mpregctl init writes a "
         "first FILE. With the environment variable MPREG_FALLBACK_DIR, it keeps a copy of its last "
         "good files in that folder, and starts with them if a reload would refuse "
