@@ -109,7 +109,8 @@ member_update_addresses(struct member *member, struct roster_node *node, struct 
     const struct span in_use =
         reached_at.size > 0 || dialed == NULL ? reached_at : peer_text_span(&dialed->address);
     struct candidates candidates = { .count = 0 };
-    if (listed != NULL && listed->described) {
+    const bool is_described = listed != NULL && listed->described;
+    if (is_described) {
         add_own(member, &candidates, node, &listed->descriptor.endpoint_urls);
     } else {
         /* The addresses of its last descriptor, or of our previous process, are all that is known. */
@@ -119,6 +120,9 @@ member_update_addresses(struct member *member, struct roster_node *node, struct 
         }
     }
     add(&candidates, in_use, !span_equal(in_use, id) && seeds_find(&member->seeds, in_use) != NULL);
+    if (!is_described && member->config.dials_tls) {
+        drop_plain(&candidates);
+    }
     add_seeds(member, &candidates, node);
     addresses_set(&node->addresses, candidates.items, candidates.count);
 }

@@ -355,6 +355,17 @@ START_TEST(after_a_stall_a_connection_is_dialed_where_the_peer_connection_is)
 }
 END_TEST
 
+START_TEST(a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descriptor_arrives)
+{
+    configure("wss://front:443");
+    rig.config.dials_tls = true;
+    rig_start(&rig);
+    dial_for_calls(meet("wss://front:443", FIRST));
+    ck_assert_ptr_null(rig_dial(&rig, FIRST));
+    ck_assert_ptr_nonnull(rig_dial(&rig, "wss://front:443"));
+}
+END_TEST
+
 /* ---- Peer connections ---- */
 
 START_TEST(a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address)
@@ -599,6 +610,8 @@ main(void)
         1, ADDRESSES_ROUND_DIALS);
     tcase_add_test(claims, a_stored_address_does_not_keep_the_balancer_from_being_repeated);
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
+    tcase_add_test(
+        claims, a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descriptor_arrives);
     tcase_add_test(claims, after_a_stall_a_connection_is_dialed_where_the_peer_connection_is);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
     tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
