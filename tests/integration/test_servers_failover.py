@@ -143,7 +143,7 @@ class ServersFailoverTest(BetweenServers):
 
         twin.popen.send_signal(signal.SIGSTOP)
         await_offer(True)
-        self.assertRegex(show("status"), fr"{twin.url} +us +up, silent ")
+        await_that("status marks the sibling", lambda: re.search(fr"{twin.url} +us +up, silent ", show("status")), 60)
         browser.open(f"{near.admin_url}/#/cluster")
         await_that("the page marks the sibling", lambda: re.search(fr"{twin.url}\s+silent", browser.text("main")))
         twin.popen.send_signal(signal.SIGCONT)

@@ -269,7 +269,7 @@ restart_both_bridges(struct failover *failover, struct side *side)
     for (uint32_t i = 0; i < 2; i++) {
         side->bridges[i]->can_hand_over = true;
         sim_world_stop(world, side->bridges[i], false);
-        call_for(failover, i == 0 && side->entry->is_server ? apart_ns : 0);
+        call_for(failover, i == 0 ? apart_ns : 0);
     }
     while (world->now_ns < end && !world->failed) {
         call_once(failover);

@@ -30,7 +30,7 @@ enter(struct liveness *liveness, enum sibling_state state, struct instant due)
 static struct instant
 suspicion_ends_at(const struct liveness *liveness, const struct member_contact *contact)
 {
-    uint64_t overdue_ns = contact->is_connected ? contact->overdue_at.ns : 0;
+    uint64_t overdue_ns = contact->is_connected ? liveness->overdue_at.ns : 0;
     return instant_after(
         (struct instant){ max_u64(liveness->suspected_at.ns, overdue_ns) }, SUSPECT_NS);
 }
@@ -43,8 +43,8 @@ note_response(struct liveness *liveness, const struct member_contact *contact, s
         (liveness->state == SIBLING_DOWN && liveness->is_connected)) {
         enter(liveness, SIBLING_RETURNING, instant_after(now, RETURNING_NS));
     } else if (liveness->state != SIBLING_RETURNING || instant_reached(liveness->due, now)) {
-        enter(
-            liveness, contact->is_stopping ? SIBLING_STOPPING : SIBLING_ALIVE, contact->overdue_at);
+        enter(liveness, contact->is_stopping ? SIBLING_STOPPING : SIBLING_ALIVE,
+            liveness->overdue_at);
     }
 }
 
@@ -68,8 +68,13 @@ note_silence(struct liveness *liveness, const struct member_contact *contact, st
 void
 liveness_update(struct liveness *liveness, const struct member_contact *contact, struct instant now)
 {
+    /* Our own stop notice lengthens the STATUS interval, which must not revive a silent sibling. */
+    bool has_spoken = !liveness->is_connected || contact->heard_at.ns != liveness->heard_at.ns;
+    liveness->heard_at = contact->heard_at;
+    liveness->overdue_at = has_spoken ? contact->overdue_at
+                                      : instant_earlier(contact->overdue_at, liveness->overdue_at);
     if (contact->is_connected && !contact->ignores_calls &&
-        !instant_reached(contact->overdue_at, now)) {
+        !instant_reached(liveness->overdue_at, now)) {
         note_response(liveness, contact, now);
     } else {
         note_silence(liveness, contact, now);

@@ -37,6 +37,8 @@ enum sibling_state {
 struct liveness {
     enum sibling_state state;
     bool is_connected;
+    struct instant heard_at;     /* its last message */
+    struct instant overdue_at;   /* of the next one; only a message moves it later */
     struct instant suspected_at; /* INSTANT_NEVER: it responds, or is new */
     struct instant due;          /* the state changes then, unless the contact changes first */
 };

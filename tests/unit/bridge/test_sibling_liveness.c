@@ -62,6 +62,23 @@ START_TEST(ignored_calls_do_not_advance_the_takeover)
 }
 END_TEST
 
+/* This bridge announces its stop at the row's time, and the STATUS interval becomes 5 s. */
+START_TEST(only_a_message_ends_a_silence)
+{
+    static const uint64_t announced_ms[] = { 2000, 3500, 6000 };
+    for (uint64_t ms = 500; ms <= 7000; ms += 500) {
+        contact.overdue_at = at(ms < announced_ms[_i] ? 3000 : 15000);
+        ck_assert_int_eq(state_at(ms), ms < 3000   ? SIBLING_ALIVE
+                                       : ms < 4000 ? SIBLING_SUSPECT
+                                                   : SIBLING_SILENT);
+    }
+    contact.heard_at = at(8000);
+    contact.overdue_at = at(23000);
+    ck_assert_int_eq(state_at(8000), SIBLING_RETURNING);
+    ck_assert_int_eq(state_at(22000), SIBLING_ALIVE);
+}
+END_TEST
+
 START_TEST(a_stall_of_this_process_takes_nothing_from_a_sibling)
 {
     ck_assert_int_eq(state_at(20000), SIBLING_SUSPECT);
@@ -99,6 +116,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_test(tcase, silence_passes_through_each_state_when_it_is_due);
     tcase_add_test(tcase, ignored_calls_do_not_advance_the_takeover);
+    tcase_add_loop_test(tcase, only_a_message_ends_a_silence, 0, 3);
     tcase_add_test(tcase, a_stall_of_this_process_takes_nothing_from_a_sibling);
     tcase_add_test(tcase, a_lost_connection_has_one_second_to_return);
     tcase_add_test(tcase, a_restarting_sibling_keeps_its_work_until_it_exits);
