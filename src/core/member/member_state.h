@@ -451,6 +451,9 @@ void member_end_remembering(struct member *member, const struct roster_node *met
 void member_sync_roster(struct member *member);
 
 /* member_addresses.c */
+/* A member has dialed in. Its descriptor can come many seconds later, so the URLs of its STATUS stand in for the endpoints. */
+void member_note_advertised_urls(
+    struct member *member, struct roster_node *node, const struct text_list *urls);
 /* Derive the member's addresses anew. `reached_at` is one where it has just answered, or empty. */
 void member_update_addresses(
     struct member *member, struct roster_node *node, struct span reached_at);

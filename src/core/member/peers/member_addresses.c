@@ -100,6 +100,34 @@ add_seeds(
     }
 }
 
+/* The addresses of its last descriptor or STATUS, or of our previous process. One place stays free for the address in use. */
+static void
+add_known(struct candidates *candidates, const struct roster_node *node)
+{
+    for (uint32_t i = 0; i < node->addresses.count && i + 1 < ADDRESSES_MAX; i++) {
+        add(candidates, peer_text_span(&node->addresses.items[i].url),
+            node->addresses.items[i].is_shared);
+    }
+}
+
+void
+member_note_advertised_urls(
+    struct member *member, struct roster_node *node, const struct text_list *urls)
+{
+    struct span usable[NODE_ENDPOINT_URLS_MAX];
+    struct text_list endpoints = { .items = usable, .count = 0 };
+    for (uint32_t i = 0; i < urls->count && endpoints.count < COUNT_OF(usable); i++) {
+        if (node_url_is_secure(urls->items[i]) ||
+            span_equal(node_url_split(urls->items[i]).scheme, SPAN("ws://"))) {
+            usable[endpoints.count++] = urls->items[i];
+        }
+    }
+    struct candidates candidates = { .count = 0 };
+    add_own(member, &candidates, node, &endpoints);
+    add_known(&candidates, node);
+    addresses_set(&node->addresses, candidates.items, candidates.count);
+}
+
 void
 member_update_addresses(struct member *member, struct roster_node *node, struct span reached_at)
 {
@@ -113,11 +141,7 @@ member_update_addresses(struct member *member, struct roster_node *node, struct 
     if (is_described) {
         add_own(member, &candidates, node, &listed->descriptor.endpoint_urls);
     } else {
-        /* The addresses of its last descriptor, or of our previous process, are all that is known. */
-        for (uint32_t i = 0; i < node->addresses.count && i + 1 < ADDRESSES_MAX; i++) {
-            add(&candidates, peer_text_span(&node->addresses.items[i].url),
-                node->addresses.items[i].is_shared);
-        }
+        add_known(&candidates, node);
     }
     add(&candidates, in_use, !span_equal(in_use, id) && seeds_find(&member->seeds, in_use) != NULL);
     if (!is_described && member->config.dials_tls) {

@@ -363,6 +363,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
         }
     } else {
         node->inbound = peer->conn;
+        member_note_advertised_urls(member, node, &status->advertised_urls);
         member_dial_note_inbound(member, node);
     }
     member_end_remembering(member, node);

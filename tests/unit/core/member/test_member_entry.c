@@ -506,6 +506,28 @@ START_TEST(the_addresses_of_a_descriptor_are_dialed_in_turn)
 }
 END_TEST
 
+START_TEST(a_server_that_dials_in_before_its_descriptor_is_dialed_at_the_addresses_of_its_status)
+{
+    configure(FIRST);
+    rig.config.dials_tls = orders[_i].dials_tls;
+    rig_start(&rig);
+    (void)meet(FIRST, FIRST);
+    rig_hear(&rig, rig_accept(&rig),
+        "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"%s\","
+        "\"advertised_urls\":[\"tcp://other:1\",\"%s\"],\"cluster_id\":\"" RIG_CLUSTER
+        "\",\"instance_id\":\"i\",\"metrics\":{\"route_metrics\":{}}}}",
+        orders[_i].id, orders[_i].endpoint == NULL ? orders[_i].id : orders[_i].endpoint);
+    for (const char *const *address = orders[_i].dialed; *address != NULL; address++) {
+        if (strncmp(*address, "ws://first:", strlen("ws://first:")) == 0) {
+            rig_refuse(&rig, "ws://10.0.0.9:2"); /* the host from which it has dialed */
+        }
+        (void)rig_await_dial(&rig, *address);
+        ck_assert_ptr_null(rig_dial(&rig, "tcp://other:1"));
+        rig_refuse(&rig, *address);
+    }
+}
+END_TEST
+
 /* ---- Remembered members ---- */
 
 static void
@@ -620,6 +642,9 @@ main(void)
     tcase_add_loop_test(claims, of_two_young_connections_to_a_server_the_newer_stays, 0, 2);
     tcase_add_loop_test(
         claims, the_addresses_of_a_descriptor_are_dialed_in_turn, 0, (int)COUNT_OF(orders));
+    tcase_add_loop_test(claims,
+        a_server_that_dials_in_before_its_descriptor_is_dialed_at_the_addresses_of_its_status, 0,
+        (int)COUNT_OF(orders));
     tcase_add_test(claims, a_remembered_member_is_dialed_while_the_seed_is_silent);
     tcase_add_test(claims, remembered_members_are_forgotten_when_the_seed_answers);
     tcase_add_loop_test(claims, a_remembered_address_of_another_cluster_is_forgotten, 0, 2);
