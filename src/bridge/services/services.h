@@ -105,7 +105,7 @@ void services_destroy_link(struct bridge *bridge, uint32_t session);
 /* The session `id` has begun or ended. The records of a partner that has announced a restart stay for that time. */
 void services_reset_link(struct bridge *bridge, uint32_t id);
 
-/* The session `id` has begun or ceased to work. */
+/* The session `id` has begun or ceased to work, or has become unreachable. */
 void services_note_reachability(struct bridge *bridge, uint32_t id);
 
 /* false: no memory. The partner sends its table again only in another session. */

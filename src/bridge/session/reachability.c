@@ -60,6 +60,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
             own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
         }
         rib_mark_unreachable(bridge->rib, session->id, true);
+        services_note_reachability(bridge, session->id);
         losses.session = true;
     } else if (instant_reached(own->withdraw_at, bridge->now.mono)) {
         own->withdraw_at = INSTANT_NEVER;

@@ -449,12 +449,14 @@ claims_table_of_eu(void)
     return claims;
 }
 
+/* In row 1 the table has long settled, so that no other timer ends with the outage. */
 START_TEST(records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_world(RULES(""));
     claim_table_of_eu(add_sibling(), SIBLING);
     hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
+    pass(_i == 0 ? 0 : 21 * SEC_NS);
     ck_assert(claims_table_of_eu());
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
     pass(800 * MS_NS);
@@ -770,7 +772,8 @@ main(void)
     tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
     tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
     tcase_add_test(tcase, table_of_a_lost_bridge_yields_to_that_of_a_working_one);
-    tcase_add_test(tcase, records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn);
+    tcase_add_loop_test(
+        tcase, records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn, 0, 2);
     tcase_add_test(tcase, claim_of_an_earlier_process_takes_no_records);
     tcase_add_test(tcase, name_stays_with_a_partner_whose_records_are_left_to_a_sibling);
     tcase_add_test(tcase, bridge_that_denies_all_records_claims_no_table);
