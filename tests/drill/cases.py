@@ -19,6 +19,7 @@ POLICY = "peers/eu.d/policy.yaml"
 class Case:
     name: str
     act: Callable  # takes the installation
+    party: str | None = None  # a pattern for the party in the verdict
     cause: str | None = None  # a pattern for doctor's first finding; None: routine work
     side: str = "us"  # whose bridges must name the cause
     is_covered: bool = False  # a second bridge can take over
@@ -72,35 +73,35 @@ MEMBER = r"(server|node|member) ws://|No MPREG server or node"
 
 def add_connection_cases(how):
     # A node needs only one of its two connections.
-    @case(f"member-to-bridge-{how}", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
+    @case(f"member-to-bridge-{how}", "cluster", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
     def _(world):
         world.block(world.members["us"][-1], victim(world), how)
 
-    @case(f"bridge-to-member-{how}", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
+    @case(f"bridge-to-member-{how}", "cluster", MEMBER, is_covered=True, may_pass_unnoticed=how == "refused")
     def _(world):
         world.block(victim(world), world.members["us"][-1], how)
 
     def cut_off(world, side="us"):
         for source, target in itertools.permutations((victim(world, side), world.members[side][-1])):
             world.block(source, target, how)
-    case(f"bridge-and-member-{how}", MEMBER, is_covered=True)(cut_off)
-    case(f"dialing-bridge-and-member-{how}", MEMBER, "eu", is_covered=True)(lambda world: cut_off(world, "eu"))
-    case(f"bridge-and-one-of-two-members-{how}", MEMBER, is_covered=True, member_count=2)(cut_off)
+    case(f"bridge-and-member-{how}", "cluster", MEMBER, is_covered=True)(cut_off)
+    case(f"dialing-bridge-and-member-{how}", "cluster", MEMBER, "eu", is_covered=True)(lambda world: cut_off(world, "eu"))
+    case(f"bridge-and-one-of-two-members-{how}", "cluster", MEMBER, is_covered=True, member_count=2)(cut_off)
 
-    @case(f"bridge-and-whole-cluster-{how}", f"{MEMBER}|cannot be asked", is_covered=True, bridge_counts=(2,))
+    @case(f"bridge-and-whole-cluster-{how}", "cluster|bridge", f"{MEMBER}|cannot be asked", is_covered=True, bridge_counts=(2,))
     def _(world):
         bridge = victim(world)
         for other in {*world.members["us"], *world.bridges["us"]} - {bridge}:
             world.block(bridge, other, how)
             world.block(other, bridge, how)
 
-    @case(f"siblings-{how}", "cannot be asked", is_covered=True, bridge_counts=(2,))
+    @case(f"siblings-{how}", "bridge", "cannot be asked", is_covered=True, bridge_counts=(2,))
     def _(world):
         for source, target in itertools.permutations(world.bridges["us"]):
             world.block(source, target, how)
 
-    case(f"one-link-port-{how}", "link eu", is_covered=True)(lambda world: block_links(world, [victim(world)], how))
-    case(f"all-link-ports-{how}", "link us", "eu")(lambda world: block_links(world, world.bridges["us"], how))
+    case(f"one-link-port-{how}", "path", "link eu", is_covered=True)(lambda world: block_links(world, [victim(world)], how))
+    case(f"all-link-ports-{how}", "path", "link us", "eu")(lambda world: block_links(world, world.bridges["us"], how))
 
 
 add_connection_cases("refused")
@@ -108,7 +109,7 @@ add_connection_cases("silent")
 
 
 def add_uncovered_case(name, verb):
-    @case(name, MEMBER, bridge_counts=(2,), member_count=2, event_count=2)
+    @case(name, "cluster", MEMBER, bridge_counts=(2,), member_count=2, event_count=2)
     def _(world):
         bridge = victim(world)
         for sibling in {*world.bridges["us"]} - {bridge}:
@@ -124,10 +125,10 @@ add_uncovered_case("partner-drained-on-other-bridge", "drain")
 # ---- Clocks
 
 def add_clock_cases(direction, seconds):
-    case(f"bridge-clock-{direction}", "clock", is_covered=True)(lambda world: world.set_clock(victim(world), seconds))
-    case(f"member-clock-{direction}", "clock")(lambda world: world.set_clock(world.members["us"][-1], seconds))
+    case(f"bridge-clock-{direction}", "bridge", "clock", is_covered=True)(lambda world: world.set_clock(victim(world), seconds))
+    case(f"member-clock-{direction}", "cluster", "clock")(lambda world: world.set_clock(world.members["us"][-1], seconds))
 
-    @case(f"partner-clocks-{direction}", "clock")
+    @case(f"partner-clocks-{direction}", "partner_bridge", "clock")
     def _(world):
         for process in (*world.members["eu"], *world.bridges["eu"]):
             world.set_clock(process, seconds)
@@ -139,78 +140,78 @@ add_clock_cases("behind", -600)
 
 # ---- Names and addresses
 
-@case("name-stops-resolving", "us.example", "eu")
+@case("name-stops-resolving", "path", "us.example", "eu")
 def _(world):
     world.set_names()
 
 
-@case("name-missing-at-next-dial", "us.example", "eu")
+@case("name-missing-at-next-dial", "path", "us.example", "eu")
 def _(world):
     world.set_names()
     force_new_dials(world)
 
 
-@case("name-leads-nowhere", "link us.*refused", "eu")
+@case("name-leads-nowhere", "path", "link us.*refused", "eu")
 def _(world):
     world.set_names("127.0.0.99")
     force_new_dials(world)
 
 
-@case("name-leads-to-own-bridge", "link us", "eu")
+@case("name-leads-to-own-bridge", "bridge", "link us", "eu")
 def _(world):
     world.set_names(world.bridges["eu"][0].address)
     force_new_dials(world)
 
 
-@case("partner-address-wrong", "link us.*refused", "eu")
+@case("partner-address-wrong", "path", "link us.*refused", "eu")
 def _(world):
     edit_and_reload(world, "eu", "peers/us.yaml", f":{LINK_PORT}", ":9444")
 
 
-@case("seed-wrong", f"seed|{MEMBER}", is_covered=True)
+@case("seed-wrong", "cluster", f"seed|{MEMBER}", is_covered=True)
 def _(world):
     edit_and_restart(world, [victim(world)], "bridge.yaml", world.members["us"][0].url, "ws://127.0.0.1:1")
 
 
-@case("advertised-address-wrong", f"{MEMBER}|cannot be asked", is_covered=True, may_pass_unnoticed=True)
+@case("advertised-address-wrong", "cluster|bridge", f"{MEMBER}|cannot be asked", is_covered=True, may_pass_unnoticed=True)
 def _(world):
     edit_and_restart(world, [victim(world)], "bridge.yaml", "  seeds:", "  advertise: 'ws://127.0.0.98:9100'\n  seeds:")
 
 
 # ---- Processes
 
-case("bridge-frozen", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: world.freeze(victim(world)))
-case("bridge-killed", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: victim(world).kill())
-case("partner-bridge-frozen", "link eu", is_covered=True, may_pass_unnoticed=True)(lambda world: world.freeze(victim(world, "eu")))
-case("member-frozen", MEMBER, watch_seconds=55)(lambda world: world.freeze(world.members["us"][-1]))
-case("member-killed", MEMBER)(lambda world: world.members["us"][-1].kill())
-case("partner-member-frozen", "link eu: the partner's bridge is silent", watch_seconds=55)(lambda world: world.freeze(world.members["eu"][-1]))
-case("partner-member-killed", "withdrawn by the partner")(lambda world: world.members["eu"][-1].kill())
+case("bridge-frozen", "bridge", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: world.freeze(victim(world)))
+case("bridge-killed", "bridge", "cannot be asked", is_covered=True, bridge_counts=(2,))(lambda world: victim(world).kill())
+case("partner-bridge-frozen", "path|partner_bridge", "link eu", is_covered=True, may_pass_unnoticed=True)(lambda world: world.freeze(victim(world, "eu")))
+case("member-frozen", "cluster", MEMBER, watch_seconds=55)(lambda world: world.freeze(world.members["us"][-1]))
+case("member-killed", "cluster", MEMBER)(lambda world: world.members["us"][-1].kill())
+case("partner-member-frozen", "partner_bridge", "link eu: the partner's bridge is silent", watch_seconds=55)(lambda world: world.freeze(world.members["eu"][-1]))
+case("partner-member-killed", "partner_cluster", "withdrawn by the partner")(lambda world: world.members["eu"][-1].kill())
 
 
 # ---- Disks and certificates
 
-@case("disk-full", "not stored", is_covered=True)
+@case("disk-full", "bridge", "not stored", is_covered=True)
 def _(world):
     bridge = victim(world)
     world.fill_disk(bridge)
     world.ask(bridge, "reload")
 
 
-@case("certificate-file-damaged", r"certificate|\.pem", is_covered=True)
+@case("certificate-file-damaged", "bridge", r"certificate|\.pem", is_covered=True)
 def _(world):
     bridge = victim(world)
     os.truncate(bridge.path(f"{bridge.name}.pem"), 200)
 
 
 # The jump passes the missed renewal, the last week and the expiry at once.
-@case("certificates-expire", "expired", event_count=3)
+@case("certificates-expire", "bridge", "expired", event_count=3)
 def _(world):
     for process in world.processes:
         world.set_clock(process, 400 * DAY_SECONDS)
 
 
-@case("partner-authority-wrong", "link eu")
+@case("partner-authority-wrong", "bridge", "link eu")
 def _(world):
     bridge = world.bridges["us"][0]
     edit_and_reload(world, "us", "peers/eu.d/ca.pem", bridge.read("peers/eu.d/ca.pem"), bridge.read("authority/ca.pem"))
@@ -218,52 +219,52 @@ def _(world):
 
 # ---- Ids, policies and functions
 
-@case("cluster-id-wrong", "cluster_id|cannot be asked", is_covered=True)
+@case("cluster-id-wrong", "cluster|bridge", "cluster_id|cannot be asked", is_covered=True)
 def _(world):
     edit_and_restart(world, [victim(world)], "bridge.yaml", "cluster_id: us", "cluster_id: us-prod")
 
 
-@case("partner-bridge-name-wrong", "link us", "eu")
+@case("partner-bridge-name-wrong", "bridge", "link us", "eu")
 def _(world):
     edit_and_reload(world, "eu", "peers/us.yaml", "max_bridges: 4", "bridge: us-9")
 
 
-@case("policy-key-misspelt", "policy.yaml.*acti?on")
+@case("policy-key-misspelt", "bridge", "policy.yaml.*acti?on")
 def _(world):
     edit_and_reload(world, "us", POLICY, "action", "acton")
 
 
-@case("import-pattern-misspelt", "our import policy rejects it")
+@case("import-pattern-misspelt", "bridge", "our import policy rejects it")
 def _(world):
     edit_and_reload(world, "us", POLICY, "'text.{", "'txet.{")
 
 
-@case("import-prefix-misspelt", "renamed to ue")
+@case("import-prefix-misspelt", "bridge", "renamed to ue")
 def _(world):
     edit_and_reload(world, "us", POLICY, "'eu.text", "'ue.text")
 
 
-@case("export-pattern-misspelt", "our export policy rejects it")
+@case("export-pattern-misspelt", "bridge", "our export policy rejects it")
 def _(world):
     edit_and_reload(world, "us", POLICY, "'text.*", "'txet.*")
 
 
-@case("topic-pattern-misspelt", "topic")
+@case("topic-pattern-misspelt", "bridge", "topic")
 def _(world):
     edit_and_reload(world, "us", POLICY, "'news.*", "'nwes.*")
 
 
-@case("topic-prefix-misspelt", "no rule makes a topic that has a subscriber")
+@case("topic-prefix-misspelt", "bridge", "no rule makes a topic that has a subscriber")
 def _(world):
     edit_and_reload(world, "us", POLICY, "'eu.news", "'ue.news")
 
 
-@case("partner-topic-pattern-misspelt", "link eu: the partner's bridge")
+@case("partner-topic-pattern-misspelt", "partner_bridge", "link eu: the partner's bridge")
 def _(world):
     edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'news.*", "'nwes.*")
 
 
-@case("partner-limits-calls", "refused")
+@case("partner-limits-calls", "partner_bridge", "refused")
 def _(world):
     edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'text.*'}", "'text.*'}\n      limits: {rate: 1/m}")
 
@@ -272,16 +273,16 @@ def limit_publications(world):
     edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'news.*'}", "'news.*'}\n        limits: {rate: 1/m}")
 
 
-case("we-limit-publications", "publications", "eu")(limit_publications)
-case("partner-limits-publications", "link eu: the partner's bridge loses publications")(limit_publications)
+case("we-limit-publications", "bridge", "publications", "eu")(limit_publications)
+case("partner-limits-publications", "partner_bridge", "link eu: the partner's bridge loses publications")(limit_publications)
 
 
-@case("partner-blocks-us", "link eu.*disabled")
+@case("partner-blocks-us", "partner_bridge", "link eu.*disabled")
 def _(world):
     world.bridges["eu"][0].ctl("link disable us --all")
 
 
-@case("function-raises", r"text.upper.* failed.* with \w+Error")
+@case("function-raises", "cluster|partner_cluster", r"text.upper.* failed.* with \w+Error")
 def _(world):
     world.traffic.argument = None
 

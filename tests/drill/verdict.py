@@ -50,6 +50,9 @@ def find_omission(world, case, is_harmed):
             return f"doctor on {bridge.name} says nothing", ""
         if not re.search(case.cause, texts[0], re.IGNORECASE):
             return f"doctor on {bridge.name} does not begin with the cause", texts[0]
+        verdict = bridge.get_json("/v1/status")["verdict"]
+        if not re.fullmatch(case.party, verdict["party"] or ""):
+            return f"the verdict of {bridge.name} blames {verdict['party']}", verdict["text"]
         if is_harmed and code != DOCTOR_FAILED:
             return f"doctor on {bridge.name} does not fail", texts[0]
         if is_harmed and not any(finding["severity"] in ("warning", "failed") for finding in bridge.get_json("/v1/findings")["findings"]):

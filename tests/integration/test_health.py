@@ -79,8 +79,10 @@ class HealthTest(StateTest):
         self.assertRegex(self.ctl("usage", "--recent", token="viewer"),
                          r"(?s)\neu +export +fail.now +\w+ +30 +0% .*math.add +usual +30 +100% .*\neu +fail.now +ValueError +30 .*Z +private words\n")
         self.assertRegex(Terminal(self.bridge, "top", "-n", "1", NO_COLOR="1", size=(40, 100)).end(), r"fail.now +eu +export +- +30 +0% +\w+ +ValueError")
-        for path in ("/v1/ledger", "/v1/findings", "/v1/alerts", "/v1/usage/recent?details=0"):
+        for path in ("/v1/ledger", "/v1/findings", "/v1/status", "/v1/partners", "/v1/alerts", "/v1/usage/recent?details=0"):
             self.assertNotIn("private", self.bridge.get(path), "a message needs a token")
+        verdict = await_that("the message", lambda: (one := self.ask("status")["verdict"])["text"].endswith("private words") and one)
+        self.assertRegex(verdict["text"], r"^fail.now for eu is failing, since .*\. The fault is in our cluster\. Last error: ValueError: ")
         self.configure("error_messages: false\n")
         self.ctl("reload")
         self.configure()

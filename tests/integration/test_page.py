@@ -126,6 +126,9 @@ class PageTest(SharedTest):
         self.assertIn("30 errors", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
+        self.browser.await_text("us.fail.now of us is failing, since ", "header")
+        self.assertRegex(self.browser.run("return `${document.title} ${document.querySelector('link[rel=icon]').href}`"),
+                         r"^\(\d+\) eu-1 .*/page/icon-(warning|failed).svg$")
         self.click("Failures")
         self.browser.await_text("us.fail.now", "main tbody tr")
         self.assertRegex(self.browser.text("main tbody tr"), r"(?s)/s.*100 %.*30 failed.* m?s")
@@ -255,7 +258,7 @@ class PageTest(SharedTest):
                     self.show(view)
                     self.browser.await_text(heading, "main")
                     self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), width)
-                    self.assertNotIn("problem", self.browser.text("header"))
+                    self.assertIsNone(self.browser.run("return document.querySelector('header [role=alert]')"))
 
     def test_a_node_has_its_own_views(self):
         self.show(member=self.world.us_node_1)

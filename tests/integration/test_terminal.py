@@ -36,6 +36,20 @@ class TerminalTest(SharedTest):
             self.assertIn("connect", text)
             self.assertLessEqual(max(map(len, text.splitlines())), 80, text)
 
+    def test_the_verdict_is_on_a_terminal_and_not_in_a_pipe(self):
+        bridge = self.world.us_bridge
+        self.kill(self.world.eu_bridge)
+        await_that("the verdict", lambda: bridge.get_json("/v1/status")["verdict"]["finding"] == "link-down")
+        doctor = ("doctor", bridge.config_file)
+        for command in (("status",), ("top", "-n", "1"), doctor):
+            with self.subTest(command[0]):
+                self.assertIn("\x1b[31mTraffic with eu is interrupted, since ", Terminal(bridge, *command).end())
+                self.assertNotIn("interrupted", self.world.ctl("--admin", bridge.admin_url, *command).stdout)
+        short = Terminal(bridge, *doctor, NO_COLOR="1").end()
+        self.assertRegex(short, r"(?s)failed +link eu is.*--passed lists all\n.*\nTraffic with eu")
+        self.assertNotRegex(short, r"(?m)^  ok ")
+        self.assertRegex(Terminal(bridge, *doctor, "--passed", NO_COLOR="1").end(), r"(?m)^  ok ")
+
     def test_120_columns_keep_state_round_trip_and_failures(self):
         self.kill(self.world.eu_bridge)
         await_that("the link breaks", lambda: self.world.us_bridge.link("eu")["state"] != "up")

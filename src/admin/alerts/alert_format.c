@@ -44,6 +44,14 @@ put_fingerprint(
 }
 
 static void
+put_verdict(const struct alert_batch *batch, struct json_writer *json)
+{
+    if (batch->verdict.text[0] != '\0') {
+        json_put_text(json, "verdict", batch->verdict.text);
+    }
+}
+
+static void
 put_alert(const struct alert_batch *batch, const struct alert *alert, struct json_writer *json)
 {
     const struct alert_sender *sender = batch->sender;
@@ -59,6 +67,7 @@ put_alert(const struct alert_batch *batch, const struct alert *alert, struct jso
     json_put_text(json, "summary", alert->message);
     json_put_text(json, "alert_id", alert->id);
     json_put_text(json, "runbook", "docs/runbook/alerts.md");
+    put_verdict(batch, json);
     json_end_object(json);
     put_time(json, "startsAt", alert->fired_at);
     if (sender->target.format == CONFIG_WEBHOOK_ALERTMANAGER) {
@@ -110,6 +119,7 @@ write_webhook(const struct alert_batch *batch, struct json_writer *json)
     put_origin(sender, json);
     json_end_object(json);
     json_put_object(json, "commonAnnotations");
+    put_verdict(batch, json);
     json_end_object(json);
     json_put_string(json, "externalURL", SPAN(""));
     json_write_key(json, "alerts");
@@ -144,6 +154,10 @@ write_slack(const struct alert_batch *batch, struct buf *body)
             alert->state == ALERT_FIRING ? "Firing" : "Resolved", alert->rule,
             SPAN_ARGS(batch->sender->bridge), alert->severity, alert->message);
         add_slack_text(body, line.text);
+    }
+    if (batch->verdict.text[0] != '\0') {
+        add_slack_text(body, "\n");
+        add_slack_text(body, batch->verdict.text);
     }
     buf_add_text(body, "\"}");
 }

@@ -91,6 +91,9 @@ make_message(const struct alert_sender *sender, struct wall now)
         alerts[batch.count++] = alert;
     }
     message->is_full = batch.count == count_max;
+    if (sender->write_verdict != NULL) {
+        sender->write_verdict(sender, now, &batch.verdict);
+    }
     alert_format_write(&batch, &message->body);
     if (message->url == NULL || message->body.overflowed ||
         (message->ca_file == NULL) != (target->ca_file == NULL)) {

@@ -44,6 +44,8 @@ struct alert_sender {
     bool (*post)(const struct http_post *post, struct reason *reason); /* http_post() */
     struct span bridge;                                                /* labels of each alert */
     struct span federation;
+    /* Writes the federation's verdict for a message, without error messages; or NULL. */
+    void (*write_verdict)(const struct alert_sender *sender, struct wall now, struct reason *text);
     struct alert_target target;
     struct alert_message *message; /* that is under way; or NULL */
     struct instant due;            /* .ns 0: there is nothing to send */
@@ -57,7 +59,7 @@ struct alert_sender {
     struct reason fault; /* why the last one failed; empty: it did not */
 };
 
-/* After each round of the book: they are the sender's clock. `sender` was zero but for its first six members. */
+/* After each round of the book: they are the sender's clock. `sender` was zero but for its first seven members. */
 void alert_sender_notice(struct alert_sender *sender, struct now now);
 
 /* The texts of the target before are not looked at any more. */
@@ -76,6 +78,7 @@ struct alert_batch {
     const struct alert *const *alerts;
     size_t count;
     struct wall now;
+    struct reason verdict; /* may be empty */
 };
 
 void alert_format_write(const struct alert_batch *batch, struct buf *body);

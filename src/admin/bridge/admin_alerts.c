@@ -9,6 +9,7 @@
 
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
+#include "base/printable.h"
 #include "host/link/link.h"
 
 #define PPM 1000000u
@@ -460,6 +461,17 @@ admin_alerts_refresh(struct admin_bridge *admin, struct now now)
 
 /* ---- Life ---- */
 
+/* Without memory, the message goes out without a verdict. */
+static void
+write_verdict(const struct alert_sender *sender, struct wall now, struct reason *text)
+{
+    const struct admin_bridge *admin = CONTAINER_OF(sender, struct admin_bridge, alerts.sender);
+    json_t *verdict = json_memory_keep(findings_describe_verdict(admin, NULL, now));
+    reason_set(text, "%.*s",
+        SPAN_ARGS(printable_cut(admin_get_span(verdict, "text"), sizeof(text->text) - 1)));
+    json_decref(verdict);
+}
+
 void
 admin_alerts_follow(struct admin_alerts *alerts, const struct config_alerts *config)
 {
@@ -485,7 +497,8 @@ admin_alerts_begin(struct admin_bridge *admin, const struct config_alerts *confi
         .beside = *beside,
         .post = http_post,
         .bridge = admin->name,
-        .federation = admin->federation };
+        .federation = admin->federation,
+        .write_verdict = write_verdict };
     admin_alerts_follow(alerts, config);
 }
 

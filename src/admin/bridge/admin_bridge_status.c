@@ -109,6 +109,8 @@ admin_bridge_serve_status(void *self, const struct admin_call *call)
     (void)json_object_set_new(status, "ready", json_boolean(bridge_ready(admin->bridge)));
     (void)json_object_set_new(status, "reasons", readiness(admin));
     (void)json_object_set_new(
+        status, "verdict", findings_describe_verdict(admin, call->token, call->now.wall));
+    (void)json_object_set_new(
         status, "cluster", admin_cluster(bridge_member(admin->bridge), &stats.member, call->now));
     (void)json_object_set_new(status, "links",
         json_pack("{s:o,s:o,s:o,s:o}", "total", admin_u64(count), "up", admin_u64(up), "silent",

@@ -4,22 +4,29 @@
 
 #define RECOVERED_NS (10 * SEC_NS)
 
-bool
-findings_has_lasted(
-    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds)
+struct instant
+findings_first_seen(struct findings *findings, const struct finding *finding, const char *phase)
 {
     struct reason key;
-    if (seconds == 0) {
-        return true;
-    }
     reason_set(&key, "%d %s %.*s", (int)finding->kind, phase, SPAN_ARGS(finding->subject));
     const json_t *known = json_object_get(findings->notes_before, key.text);
     const struct instant since = { known == NULL ? findings->now.mono.ns
                                                  : (uint64_t)json_integer_value(known) };
+    bool is_kept = json_object_set_new_nocheck(
+                       findings->notes, key.text, json_integer((json_int_t)since.ns)) == 0;
+    return is_kept ? since : (struct instant){ 0 };
+}
+
+bool
+findings_has_lasted(
+    struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds)
+{
+    if (seconds == 0) {
+        return true;
+    }
+    const struct instant since = findings_first_seen(findings, finding, phase);
     /* Without memory for its timer, a finding is shown early rather than never. */
-    return json_object_set_new_nocheck(
-               findings->notes, key.text, json_integer((json_int_t)since.ns)) != 0 ||
-           instant_between(since, findings->now.mono) >= seconds * SEC_NS;
+    return since.ns == 0 || instant_between(since, findings->now.mono) >= seconds * SEC_NS;
 }
 
 void

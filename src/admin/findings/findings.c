@@ -13,7 +13,9 @@ void
 findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
-    findings->next = (struct finding_results){ .list = json_array(), .series = json_object() };
+    findings->next = (struct finding_results){
+        .list = json_array(), .series = json_object(), .messages = json_object()
+    };
     findings->notes_before = findings->notes;
     findings->notes = json_object();
     findings->now = now;
@@ -38,6 +40,7 @@ release_results(struct finding_results *results)
 {
     json_decref(results->list);
     json_decref(results->series);
+    json_decref(results->messages);
 }
 
 void
@@ -49,14 +52,6 @@ findings_destroy(struct findings *findings)
     json_decref(findings->notes_before);
     json_decref(findings->known_partners);
     counter_log_destroy(&findings->counters);
-}
-
-const char *
-finding_severity_name(enum finding_severity severity)
-{
-    static const char *const names[FINDING_SEVERITY_COUNT] = { "note", "acknowledged", "warning",
-        "failed" };
-    return names[severity];
 }
 
 static struct span
@@ -105,22 +100,47 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
     return fails ? FINDING_SEVERITY_FAILED : FINDING_SEVERITY_WARNING;
 }
 
+/* The members that the verdict is made of. */
+static json_t *
+describe_fault(struct findings *findings, const struct finding *finding)
+{
+    const struct finding_row *row = finding_row(finding->kind);
+    const struct finding_function *function = &finding->function;
+    const struct instant since =
+        finding->since.ns != 0 ? finding->since : findings_first_seen(findings, finding, "found");
+    const struct wall since_at = { findings->now.wall.ns -
+                                   (int64_t)instant_between(since, findings->now.mono) };
+    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o}", "party",
+        finding_party_name(finding->party != PARTY_OF_ROW ? finding->party : row->party),
+        "party_link", admin_text_or_null(finding->party_link), "since",
+        since_at.ns > 0 ? admin_time(since_at) : json_null(), "covered",
+        finding->is_mild && row->is_outage, "function", admin_text_or_null(function->name),
+        "direction", function->direction, "error_type", admin_string_or_null(function->error_type));
+}
+
 static void
 append(struct admin_bridge *admin, const struct finding *finding, const struct alert *alert,
     enum finding_severity severity, const char *explained_by)
 {
+    struct findings *findings = &admin->alerts.findings;
     const struct finding_row *row = finding_row(finding->kind);
     struct reason cause;
     reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
-    (void)json_array_append_new(admin->alerts.findings.next.list,
-        json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id, "bridge",
-            admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)), "link",
-            admin_text_or_null(finding->link), "severity", finding_severity_name(severity), "group",
-            row->group, "cause", admin_string(cause.text), "remedy",
-            admin_string(finding->remedy != NULL ? finding->remedy : row->remedy), "runbook",
-            "docs/runbook/symptoms.md#", row->runbook, "alert",
-            admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
-            "uncovered", finding->is_uncovered));
+    json_t *item = json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id,
+        "bridge", admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)),
+        "link", admin_text_or_null(finding->link), "severity", finding_severity_name(severity),
+        "group", row->group, "cause", admin_string(cause.text), "remedy",
+        admin_string(finding->remedy != NULL ? finding->remedy : row->remedy), "runbook",
+        "docs/runbook/symptoms.md#", row->runbook, "alert",
+        admin_string_or_null(alert == NULL ? NULL : alert->id), "explained_by", explained_by,
+        "uncovered", finding->is_uncovered);
+    (void)json_object_update_new(item, describe_fault(findings, finding));
+    if (finding->function.error_message != NULL) {
+        (void)json_object_set_new(findings->next.messages, admin_get_text(item, "subject"),
+            json_pack("{s:o}", admin_get_text(item, "error_type"),
+                admin_string(finding->function.error_message)));
+    }
+    (void)json_array_append_new(findings->next.list, item);
 }
 
 void
@@ -131,8 +151,9 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     bool has_alert = describe_alert(admin, finding, &fault);
     const struct alert *firing =
         has_alert ? alert_book_find_firing(&admin->alerts.book, &fault) : NULL;
-    const char *explained_by =
-        finding->is_of_new_partner ? "new-partner" : findings_explain(findings, finding, firing);
+    const char *explained_by = finding->is_of_new_partner
+                                   ? FINDING_NEW_PARTNER
+                                   : findings_explain(findings, finding, firing);
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
@@ -164,14 +185,26 @@ void
 findings_report_clock(
     struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns)
 {
+    static const char *const keys[2][2] = { { "clock of a member behind",
+                                                "clock of a member ahead" },
+        { "clock of a partner behind", "clock of a partner ahead" } };
+    struct findings *findings = &admin->alerts.findings;
     struct reason cause;
-    if (offset_ns > CLOCK_OFFSET_MAX_NS || offset_ns < -CLOCK_OFFSET_MAX_NS) {
-        reason_set(&cause, "the clock of %s is %.0f s %s", whose,
-            (double)offset_ns / (offset_ns > 0 ? 1e9 : -1e9), offset_ns > 0 ? "ahead" : "behind");
-        about.kind = FINDING_CLOCK_DIFFERS;
-        about.cause = cause.text;
-        findings_report(admin, &about);
+    if (offset_ns <= CLOCK_OFFSET_MAX_NS && offset_ns >= -CLOCK_OFFSET_MAX_NS) {
+        return;
     }
+    bool is_partner = about.link.size > 0;
+    bool is_ahead = offset_ns > 0;
+    reason_set(&cause, "the clock of %s is %.0f s %s", whose,
+        (double)offset_ns / (is_ahead ? 1e9 : -1e9), is_ahead ? "ahead" : "behind");
+    findings_add_key(findings, keys[is_partner][is_ahead]);
+    /* If a member and a partner both differ in the same direction, this host's clock is the wrong one. */
+    about.party = findings_had_key(findings, keys[!is_partner][is_ahead]) ? PARTY_BRIDGE
+                  : is_partner                                            ? PARTY_PARTNER_BRIDGE
+                                                                          : PARTY_CLUSTER;
+    about.kind = FINDING_CLOCK_DIFFERS;
+    about.cause = cause.text;
+    findings_report(admin, &about);
 }
 
 static void

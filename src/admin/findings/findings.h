@@ -92,12 +92,39 @@ enum finding_impact {
     FINDING_TRAFFIC_FAILS, /* a failure on all bridges of the federation */
 };
 
+/* Who has the fault, in the order of a call's way to a partner. */
+enum finding_party {
+    PARTY_OF_ROW = 0, /* in a finding: its row's party applies */
+    PARTY_CLUSTER,
+    PARTY_BRIDGE,
+    PARTY_PATH, /* also a partner's host that is silent, which looks the same from here */
+    PARTY_PARTNER_BRIDGE,
+    PARTY_PARTNER_CLUSTER,
+};
+
+const char *finding_party_name(enum finding_party party);
+
+/* What the verdict says is harmed. */
+enum finding_harm {
+    HARM_NONE = 0,
+    HARM_CLUSTER, /* the traffic between the bridge and a member */
+    HARM_LINK,    /* all traffic of a link */
+    HARM_CALLS,
+    HARM_SPEED,
+    HARM_TOPICS,
+};
+
+/* The `explained_by` of a link that is down and has not been up yet. */
+#define FINDING_NEW_PARTNER "new-partner"
+
 struct finding_row {
     const char *id;
     const char *group; /* of doctor's checks */
     enum finding_impact impact;
     const char *runbook; /* a section of docs/runbook/symptoms.md */
-    const char *remedy;  /* for a finding without its own */
+    enum finding_party party;
+    enum finding_harm harm;
+    const char *remedy; /* for a finding without its own */
     /* A symptom raises no alert while an outage of an earlier kind explains it (finding_causes.c). */
     bool is_outage; /* of its link, or without a link of all */
     bool is_symptom;
@@ -111,6 +138,17 @@ struct finding_row {
 };
 
 const struct finding_row *finding_row(enum finding_kind kind);
+
+/* The kind of an item of /v1/findings. FINDING_KIND_COUNT: an id of a later version. */
+uint32_t finding_kind_of(const json_t *item);
+
+/* The function that a finding is about. */
+struct finding_function {
+    struct span name;          /* empty: the finding is about none */
+    const char *direction;     /* admin_bridge_direction() */
+    const char *error_type;    /* or NULL */
+    const char *error_message; /* or NULL. It may hold users' data, so it stays out of the list */
+};
 
 /* The texts are copied. */
 struct finding {
@@ -127,6 +165,10 @@ struct finding {
     const char *alert_message;      /* where several findings share an alert; NULL: `cause` */
     int64_t value_billionths;       /* of the alert */
     const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
+    enum finding_party party;
+    struct span party_link; /* the link or federation that the party belongs to; empty: `link` */
+    struct instant since;   /* .ns 0: the first round that has found it */
+    struct finding_function function;
 };
 
 enum finding_severity {
@@ -138,14 +180,17 @@ enum finding_severity {
 #define FINDING_SEVERITY_COUNT (FINDING_SEVERITY_FAILED + 1)
 
 const char *finding_severity_name(enum finding_severity severity);
+/* Of an item of /v1/findings. A name of a later version counts as a warning. */
+enum finding_severity finding_severity_of(const json_t *item);
 
 /* Further findings of one kind and severity are only counted. */
 #define FINDINGS_OF_KIND_MAX 20u
 
 /* The result of one round. */
 struct finding_results {
-    json_t *list;   /* the items of /v1/findings that are about this bridge */
-    json_t *series; /* of mpreg_findings; findings_metrics.c */
+    json_t *list;     /* the items of /v1/findings that are about this bridge */
+    json_t *series;   /* of mpreg_findings; findings_metrics.c */
+    json_t *messages; /* {subject: {error type: message}} of the listed functions */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     bool is_incomplete; /* the round has lacked memory */
 };
@@ -183,7 +228,10 @@ void findings_end_round(struct admin_bridge *admin);
 json_t *findings_list(const struct findings *findings);
 void findings_destroy(struct findings *findings);
 
-/* finding_memory.c: whether each round of the last `seconds` has asked this for the finding. `phase` tells its timers apart. */
+/* finding_memory.c: since when each round has asked this for the finding. `phase` tells its timers apart. .ns 0: no memory. */
+struct instant findings_first_seen(
+    struct findings *findings, const struct finding *finding, const char *phase);
+/* Whether that is at least `seconds` ago. */
 bool findings_has_lasted(
     struct findings *findings, const struct finding *finding, const char *phase, uint32_t seconds);
 
@@ -234,6 +282,10 @@ void findings_report_clock(
 
 /* /v1/findings, with those of siblings; `self` is a struct admin_bridge. */
 void findings_serve(void *self, const struct admin_call *call);
+
+/* verdict_describe() for the findings of all siblings. Error messages need `token`, which may be NULL. */
+json_t *findings_describe_verdict(
+    const struct admin_bridge *admin, const struct admin_token *token, struct wall now);
 
 /* findings_metrics.c */
 void findings_count_series(

@@ -54,6 +54,7 @@ check_expiry(void *owner, const struct tls_expiry *item)
         .cause = cause.text,
         .remedy = item->of_peer ? "tell the partner" : NULL,
         .link = span_from_text(item->link),
+        .party = item->of_peer ? PARTY_PARTNER_BRIDGE : PARTY_BRIDGE,
     };
     findings_report(admin, &finding);
 }

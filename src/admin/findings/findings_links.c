@@ -50,6 +50,20 @@ report_closed(struct admin_bridge *admin, const struct bridge_link_stats *link)
     report(admin, FINDING_LINK_CLOSED, link, cause.text, remedy.text);
 }
 
+/* A refusal counts against the bridge that refuses. Silence, a reset or a closed port may be the work of a firewall. */
+static enum finding_party
+party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const char *error = link->session->last_reason;
+    if (bridge_is_stopping(admin->bridge)) {
+        return PARTY_BRIDGE;
+    }
+    if (link->session->ended_far || strstr(error, "does not trust") != NULL) {
+        return PARTY_PARTNER_BRIDGE;
+    }
+    return link_remedy_is_distrust(error) ? PARTY_BRIDGE : PARTY_PATH;
+}
+
 static void
 report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
@@ -66,7 +80,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const struct span name = session_name_link(link->name);
     findings_report(
         admin, &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
-                   .link = name,
+                   .link = name, .party = party_of_end(admin, link),
                    .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
 }
 
@@ -117,12 +131,16 @@ static void
 report_clone(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
     bool is_own = session->session->is_own_clone;
-    struct reason error;
-    reason_set(&error, "%.*s, %s bridge of link %.*s; give each its own name and certificate",
+    struct reason cause;
+    reason_set(&cause,
+        "Two processes displace each other as one bridge: %.*s, %s bridge of link %.*s; give each "
+        "its own name and certificate",
         SPAN_ARGS(is_own ? admin->name : session->last_far_bridge),
         is_own ? "this" : "the partner's", SPAN_ARGS(session->name));
-    findings_report_error(admin, FINDING_BRIDGE_CLONED,
-        "Two processes displace each other as one bridge", error.text);
+    findings_report(admin, &(struct finding){ .kind = FINDING_BRIDGE_CLONED,
+                               .cause = cause.text,
+                               .party = is_own ? PARTY_BRIDGE : PARTY_PARTNER_BRIDGE,
+                               .party_link = session_name_link(session->name) });
 }
 
 /* "eu", or "eu (bridge eu-2)" if the link has several sessions. */

@@ -2,29 +2,7 @@
 /* findings_route.c - /v1/findings: the findings of all bridges of the federation, in the order of the table. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
-
-/* FINDING_KIND_COUNT: an id of a later version. */
-static uint32_t
-kind_of(const json_t *finding)
-{
-    uint32_t kind = 0;
-    const char *id = admin_get_text(finding, "id");
-    while (kind < FINDING_KIND_COUNT && strcmp(finding_row(kind)->id, id) != 0) {
-        kind++;
-    }
-    return kind;
-}
-
-static enum finding_severity
-severity_of(const json_t *finding)
-{
-    for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
-        if (span_is(admin_get_span(finding, "severity"), finding_severity_name(severity))) {
-            return severity;
-        }
-    }
-    return FINDING_SEVERITY_WARNING;
-}
+#include "admin/findings/verdict.h"
 
 /* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
 static json_t *
@@ -34,7 +12,7 @@ find_original(const json_t *of_kind, const json_t *finding)
         json_t *listed = json_array_get(of_kind, i);
         if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
             !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
-            severity_of(listed) >= severity_of(finding)) {
+            finding_severity_of(listed) >= finding_severity_of(finding)) {
             return listed;
         }
     }
@@ -48,8 +26,8 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
         (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
     for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
         json_t *finding = json_copy(json_array_get(list, i));
-        uint32_t kind = kind_of(finding);
-        if (is_of_sibling && severity_of(finding) == FINDING_SEVERITY_FAILED &&
+        uint32_t kind = finding_kind_of(finding);
+        if (is_of_sibling && finding_severity_of(finding) == FINDING_SEVERITY_FAILED &&
             !json_is_true(json_object_get(finding, "uncovered")) &&
             (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
             (void)json_object_set_new(finding, "severity", json_string("warning"));
@@ -95,6 +73,50 @@ add_cautions(const struct admin_bridge *admin, json_t *closed_links, json_t *dif
     json_decref(cautions);
 }
 
+/* One list for each kind, and a last one for unknown kinds. */
+static void
+sort_findings(const struct admin_bridge *admin, json_t *by_kind[FINDING_KIND_COUNT + 1])
+{
+    for (size_t i = 0; i <= FINDING_KIND_COUNT; i++) {
+        by_kind[i] = json_array();
+    }
+    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
+    }
+}
+
+/* Takes the lists. */
+static json_t *
+join_findings(json_t *const by_kind[FINDING_KIND_COUNT + 1])
+{
+    json_t *all = json_array();
+    for (size_t i = 0; i <= FINDING_KIND_COUNT; i++) {
+        (void)json_array_extend(all, by_kind[i]);
+        json_decref(by_kind[i]);
+    }
+    return all;
+}
+
+/* A sibling passes on the name of its client's token, or an empty one. */
+static const json_t *
+messages_for(const struct admin_bridge *admin, const struct admin_token *token)
+{
+    return token != NULL && token->name[0] != '\0' ? admin->alerts.findings.shown.messages : NULL;
+}
+
+json_t *
+findings_describe_verdict(
+    const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
+{
+    json_t *by_kind[FINDING_KIND_COUNT + 1];
+    sort_findings(admin, by_kind);
+    json_t *all = join_findings(by_kind);
+    json_t *verdict = verdict_describe(all, messages_for(admin, token), now);
+    json_decref(all);
+    return verdict;
+}
+
 void
 findings_serve(void *self, const struct admin_call *call)
 {
@@ -107,18 +129,9 @@ findings_serve(void *self, const struct admin_call *call)
         admin_alerts_run_round(admin, call->now);
     }
     json_t *by_kind[FINDING_KIND_COUNT + 1];
-    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
-        by_kind[i] = json_array();
-    }
-    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
-    }
+    sort_findings(admin, by_kind);
     add_cautions(admin, by_kind[FINDING_LINK_CLOSED], by_kind[FINDING_SIBLINGS_DIFFER]);
-    json_t *all = json_array();
-    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
-        (void)json_array_extend(all, by_kind[i]);
-        json_decref(by_kind[i]);
-    }
-    admin_reply_json(call->response, json_pack("{s:o}", "findings", all));
+    json_t *all = join_findings(by_kind);
+    json_t *verdict = verdict_describe(all, messages_for(admin, call->token), call->now.wall);
+    admin_reply_json(call->response, json_pack("{s:o,s:o}", "findings", all, "verdict", verdict));
 }

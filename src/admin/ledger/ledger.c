@@ -129,6 +129,31 @@ read_function_error(struct ledger *ledger, struct span body)
     return failure;
 }
 
+static enum ledger_place
+place_of_refusal(const struct call_record *call)
+{
+    static const enum call_code of_provider[] = { CALL_NOT_FOUND, CALL_TIMED_OUT,
+        CALL_DEADLINE_EXCEEDED, CALL_BREAKER_OPEN, CALL_REMOTE_FAILED };
+    for (size_t i = 0; i < COUNT_OF(of_provider); i++) {
+        if (call->result == call_result_index(of_provider[i])) {
+            return LEDGER_AT_PROVIDER;
+        }
+    }
+    if (call->result == call_result_index(CALL_LINK_DOWN)) {
+        return LEDGER_AT_PATH;
+    }
+    if (call->error == NULL || call->direction == POLICY_EXPORT) {
+        return LEDGER_AT_OWN_BRIDGE;
+    }
+    if (call->error->side == CALL_FAR) {
+        return LEDGER_AT_PARTNER_BRIDGE;
+    }
+    /* Without a rule's limit, the link itself is full. */
+    return call->error->code == CALL_OVERLOADED && call->error->rule.size == 0
+               ? LEDGER_AT_PATH
+               : LEDGER_AT_OWN_BRIDGE;
+}
+
 void
 ledger_count_failure(
     struct ledger *ledger, struct ledger_item *item, const struct call_record *call, struct now now)
@@ -141,6 +166,8 @@ ledger_count_failure(
     };
     if (call->result == CALL_RESULT_FAILED) {
         failure = read_function_error(ledger, call->function_error);
+    } else {
+        failure.place = place_of_refusal(call);
     }
     failure.message = ledger->keeps_messages ? failure.message : SPAN_NONE;
     ledger_entry_count_failure(&item->entry, &ledger->error_memory, &failure, now);

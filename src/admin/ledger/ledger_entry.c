@@ -131,6 +131,7 @@ ledger_entry_count_failure(struct ledger_entry *entry, struct mem *mem,
         error->first_at = now.wall;
     }
     error->is_refusal = failure->is_refusal;
+    error->place = failure->place;
     error->count += failure->count;
     error->pending += failure->count;
     error->last_at = now;

@@ -21,12 +21,21 @@
 /* A type that has not occurred for so long is not listed, and then counts from 0. It keeps its baseline. */
 #define LEDGER_ERROR_LISTED_NS (3600 * SEC_NS)
 
+/* Where a call has failed. */
+enum ledger_place {
+    LEDGER_AT_PROVIDER = 0, /* it has returned an error, has not answered in time, or is gone */
+    LEDGER_AT_OWN_BRIDGE,
+    LEDGER_AT_PATH,
+    LEDGER_AT_PARTNER_BRIDGE,
+};
+
 /* The errors of one type. Its texts are printable (base/printable.h). */
 struct ledger_error {
     struct ledger_error *next;
     char type[LEDGER_TYPE_SIZE_MAX + 1];
     char message[LEDGER_MESSAGE_SIZE_MAX + 1]; /* of the last one; it may hold users' data */
     bool is_refusal;                           /* a bridge made it, not the function */
+    enum ledger_place place;                   /* of the last one */
     uint64_t count;
     struct wall first_at;
     struct now last_at;
@@ -80,6 +89,7 @@ struct ledger_failure {
     struct span type;
     struct span message;
     bool is_refusal;
+    enum ledger_place place;
     uint64_t count;
 };
 

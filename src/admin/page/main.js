@@ -6,7 +6,7 @@ import * as cluster from "./cluster.js";
 import { h, morph } from "./dom.js";
 import * as events from "./events.js";
 import * as findings from "./findings.js";
-import { duration } from "./format.js";
+import { duration, some } from "./format.js";
 import * as functions from "./functions.js";
 import * as link from "./link.js";
 import * as overview from "./overview.js";
@@ -22,6 +22,7 @@ import * as usage from "./usage.js";
  */
 
 const EVERY_MS = 2000;
+const HIDDEN_EVERY_MS = 15000;
 
 /** @type {Record<string, { title: string, view: View, of: string[] }>} `of`: the programs that have it */
 const views = {
@@ -37,6 +38,7 @@ const views = {
 };
 
 const header = /** @type {HTMLElement} */ (document.getElementById("header"));
+const icon = /** @type {HTMLElement} */ (document.querySelector("link[rel=icon]"));
 const main = /** @type {HTMLElement} */ (document.getElementById("main"));
 
 let round = 0;
@@ -78,25 +80,49 @@ function signButton() {
     : h("button", { type: "button", onclick: () => { token.set(""); refresh(); } }, "Sign out");
 }
 
+/** @type {Record<string, string>} by the verdict's state */
+const verdictTones = { ok: "good", warning: "part", failed: "bad" };
+
+/** A node has no verdict. @param {any} verdict */
+function stateBadge(verdict) {
+  if (verdict === undefined) {
+    return badge(status.ready ? "ready" : "not ready", status.ready ? "good" : "bad");
+  }
+  const text = verdict.state === "ok" ? "all is well" : some(verdict.count, verdict.state === "failed" ? "problem" : "warning");
+  return h("a", { href: "#/findings" }, badge(text, verdictTones[verdict.state]));
+}
+
+/** The tab shows the verdict too, since operators keep it open in the background. @param {string} name @param {any} verdict */
+function drawTab(name, verdict) {
+  const mark = verdict?.count > 0 ? `(${verdict.count}) ` : status?.ready === false ? "! " : "";
+  const path = verdict?.count > 0 ? `page/icon-${verdict.state}.svg` : "page/icon.svg";
+  document.title = `${mark}${name}`;
+  if (icon.getAttribute("href") !== path) {
+    icon.setAttribute("href", path);
+  }
+}
+
 /** @param {string} current */
 function drawHeader(current) {
   current = current || (shown.split("/")[0] ?? "");
   const known = status !== null;
   const name = !known ? "mpreg" : status.bridge ?? status.cluster.cluster_id;
+  const verdict = status?.verdict;
   const fresh = h("header", { id: "header" },
     h("div", { class: "who" },
       h("h1", {}, name),
       known && h("span", {}, `${status.federation === undefined ? "node" : `federation ${status.federation}`}, ${status.program} ${
         status.version}, up for ${duration(status.uptime_seconds)}`),
-      trouble !== "" ? badge(unreachable ? "no answer" : "problem", "bad") : known && badge(status.ready ? "ready" : "not ready", status.ready ? "good" : "bad"),
+      trouble !== "" ? badge(unreachable ? "no answer" : "problem", "bad") : known && stateBadge(verdict),
       signButton()),
+    verdict?.count > 0 && h("p", { class: `verdict mark-${verdictTones[verdict.state]}` }, verdict.text),
     known && h("nav", { "aria-label": "Views" }, Object.entries(views).filter(([, one]) => one.of.includes(status.program))
       .map(([key, one]) => h("a", { href: `#/${key}`, "aria-current": key === current || (key === "links" && current === "link")
         ? "page" : null }, one.title))),
     signing && signForm(),
     trouble !== "" && h("p", { class: "worries", role: "alert" }, trouble));
   morph(header, fresh);
-  document.title = `${known && !status.ready ? "! " : ""}${name}`;
+  drawTab(name, verdict);
 }
 
 /** @param {unknown} error */
@@ -150,7 +176,20 @@ function refresh() {
   clearTimeout(timer);
   void show().finally(() => {
     clearTimeout(timer);
-    timer = document.hidden ? 0 : window.setTimeout(refresh, EVERY_MS);
+    timer = document.hidden ? window.setTimeout(refreshTab, HIDDEN_EVERY_MS) : window.setTimeout(refresh, EVERY_MS);
+  });
+}
+
+/** A hidden tab shows only its title and icon, so it asks only for the status. */
+function refreshTab() {
+  void get("/v1/status").then((now) => {
+    status = now;
+    drawHeader("");
+  }, tell).finally(() => {
+    if (document.hidden) {
+      clearTimeout(timer);
+      timer = window.setTimeout(refreshTab, HIDDEN_EVERY_MS);
+    }
   });
 }
 

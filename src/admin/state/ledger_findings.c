@@ -2,7 +2,7 @@
 /*
  * ledger_findings.c - findings for functions that fail more often, or are slower, than they usually are.
  *
- * Findings go to webhooks and logs, and can be read without a token. So they name the type of an error, but never its message.
+ * Findings go to webhooks and logs, and can be read without a token. So their cause names the type of an error, but never its message.
  */
 #include <inttypes.h>
 
@@ -40,6 +40,45 @@ begin_cause(struct span name, struct span link, const struct baseline *baseline,
     return cause;
 }
 
+/* The provider of an export is in our cluster, unless this bridge is a hub that has imported the function. */
+static void
+blame_provider(
+    const struct admin_state *state, const struct usage_row *row, struct finding *finding)
+{
+    struct bridge *bridge = state->admin->bridge;
+    finding->party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER;
+    if (row->direction == POLICY_IMPORT || row->key.function.size == 0) {
+        return;
+    }
+    const struct rib_offer *offer = rib_next_fitting_offer(
+        bridge_rib(bridge), &(struct catalog_query){ .function = row->key.function }, true, NULL);
+    if (offer != NULL && offer->chosen != NULL) {
+        finding->party = PARTY_PARTNER_CLUSTER;
+        finding->party_link = bridge_link_stats(bridge, rib_import_link(offer->chosen)).name;
+    }
+}
+
+static void
+blame_error(struct finding *finding, const struct ledger_error *error)
+{
+    finding->function.error_type = error->type;
+    finding->function.error_message = error->message;
+    switch (error->place) {
+    case LEDGER_AT_PROVIDER:
+        return;
+    case LEDGER_AT_OWN_BRIDGE:
+        finding->party = PARTY_BRIDGE;
+        break;
+    case LEDGER_AT_PATH:
+        finding->party = PARTY_PATH;
+        break;
+    case LEDGER_AT_PARTNER_BRIDGE:
+        finding->party = PARTY_PARTNER_BRIDGE;
+        break;
+    }
+    finding->party_link = SPAN_NONE;
+}
+
 static void
 describe_failures(struct finding *finding, struct reason *cause, const struct ledger_status *status)
 {
@@ -52,6 +91,7 @@ describe_failures(struct finding *finding, struct reason *cause, const struct le
     if (of_type > 0) {
         reason_add(
             cause, "%s with %s", of_type < baseline->deviation.bad ? ", mostly" : "", error->type);
+        blame_error(finding, error);
     }
     if (baseline->usual.calls > 0) {
         reason_add(cause, "; usually %.*f %%", usual > 0 && usual < 0.1, usual * 100);
@@ -80,6 +120,7 @@ describe_slowness(struct finding *finding, struct reason *cause, const struct us
         add_duration(cause, (time.total_us - time.provider_us) / calls);
         reason_add(cause, ", and the provider ");
         add_duration(cause, time.provider_us / calls);
+        finding->party = is_path ? PARTY_PATH : finding->party;
         finding->remedy = is_path ? "mpregctl links --wide shows the link's throughput and queue"
                                   : "the link is fine: ask the partner";
     }
@@ -107,7 +148,10 @@ report(struct admin_state *state, const struct usage_row *row, bool of_speed, st
         .cause = cause.text,
         .link = group.link,
         .has_ended = status.state == BASELINE_ENDED,
+        .since = status.baseline->since,
+        .function = { .name = name, .direction = admin_bridge_direction(row->direction) },
     };
+    blame_provider(state, row, &finding);
     if (of_speed) {
         describe_slowness(&finding, &cause, row);
     } else {

@@ -80,47 +80,74 @@ find_event(const struct rib *rib, const struct usage_row *row, enum rib_event_ki
     return event;
 }
 
-/* Returns a remedy; NULL: the usual one. */
-static const char *
-add_cause(struct reason *message, const struct bridge *bridge, const struct usage_row *row)
+/* Returns the party that has withdrawn the function. `facts` are those of the row's key. */
+static enum finding_party
+add_withdrawal(
+    struct reason *message, const struct rib_event *event, bool is_export, const json_t *facts)
+{
+    enum finding_party provider = is_export ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER;
+    if (event == NULL) {
+        reason_add(message, "it is not advertised");
+        return provider;
+    }
+    if (event->renamed_to.size > 0) {
+        reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
+        return PARTY_BRIDGE;
+    }
+    if (event->reason == PRUNE_WITHDRAWN && is_export &&
+        json_array_size(json_object_get(facts, "path")) > 1) {
+        reason_add(message, "this bridge has lost its route to it in federation %s",
+            admin_get_text(facts, "origin"));
+        return PARTY_PATH;
+    }
+    if (event->reason == PRUNE_WITHDRAWN) {
+        reason_add(message,
+            is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
+        return provider;
+    }
+    if (event->reason == PRUNE_POLICY_REJECTED) {
+        reason_add(message, "our %s policy rejects it", is_export ? "export" : "import");
+        return PARTY_BRIDGE;
+    }
+    reason_add(message, "%s", prune_reason_name(event->reason));
+    return provider;
+}
+
+/* Also sets the finding's party, and its remedy if the usual one does not fit. The finding borrows from `key`, the row's. */
+static void
+add_cause(struct reason *message, struct finding *finding, const struct bridge *bridge,
+    const struct usage_row *row, const json_t *key)
 {
     bool is_export = row->direction == POLICY_EXPORT;
     const struct rib_event *event = find_event(bridge_rib(bridge), row, RIB_EVENT_PRUNED);
     const struct rib_event *rejected = find_event(bridge_rib(bridge), row, RIB_EVENT_REJECTED);
     event =
         rejected != NULL && (event == NULL || rejected->number > event->number) ? rejected : event;
-    json_t *key = admin_parse(row->key.text);
     const json_t *facts = json_array_get(json_object_get(key, "facts"), 0);
-    const char *origin = admin_get_text(facts, "origin");
-    if (!row->is_withdrawn && is_export) {
+    finding->party = PARTY_PARTNER_BRIDGE;
+    if (row->is_withdrawn) {
+        finding->party = add_withdrawal(message, event, is_export, facts);
+    } else if (is_export) {
         reason_add(message, "the partner rejects it");
-    } else if (!row->is_withdrawn && json_array_size(json_object_get(facts, "path")) <= 1) {
+    } else if (json_array_size(json_object_get(facts, "path")) <= 1) {
         reason_add(message, "the partner's bridge is silent, or gets no answer from its cluster");
-    } else if (!row->is_withdrawn) {
-        reason_add(message, "a link on the way to federation %s is down", origin);
-    } else if (event == NULL) {
-        reason_add(message, "it is not advertised");
-    } else if (event->renamed_to.size > 0) {
-        reason_add(message, "renamed to %.*s", SPAN_ARGS(event->renamed_to));
-    } else if (event->reason == PRUNE_WITHDRAWN && is_export &&
-               json_array_size(json_object_get(facts, "path")) > 1) {
-        reason_add(message, "this bridge has lost its route to it in federation %s", origin);
-    } else if (event->reason == PRUNE_WITHDRAWN) {
-        reason_add(message,
-            is_export ? "its provider has withdrawn it or is gone" : "withdrawn by the partner");
-    } else if (event->reason == PRUNE_POLICY_REJECTED) {
-        reason_add(message, "our %s policy rejects it", admin_bridge_direction(row->direction));
     } else {
-        reason_add(message, "%s", prune_reason_name(event->reason));
+        reason_add(
+            message, "a link on the way to federation %s is down", admin_get_text(facts, "origin"));
+        finding->party = PARTY_PATH;
     }
-    json_decref(key);
+    if (finding->party == PARTY_PATH) {
+        finding->party_link = admin_get_span(facts, "origin");
+    }
     if (row->is_withdrawn && event != NULL && event->reason == PRUNE_POLICY_REJECTED) {
-        return is_export ? "mpregctl functions --side denied names the rule; correct it, or "
-                           "acknowledge the alert"
-                         : "mpregctl functions --side rejected names the rule; correct it, or "
-                           "acknowledge the alert";
+        finding->remedy = is_export
+                              ? "mpregctl functions --side denied names the rule; correct it, or "
+                                "acknowledge the alert"
+                              : "mpregctl functions --side rejected names the rule; correct it, or "
+                                "acknowledge the alert";
+    } else if (!row->is_withdrawn && !is_export) {
+        finding->remedy = "ask the partner to run mpregctl doctor";
     }
-    return row->is_withdrawn || is_export ? NULL : "ask the partner to run mpregctl doctor";
 }
 
 /* Whether the partner itself serves the import, and says that it cannot reach it. */
@@ -186,7 +213,11 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
 {
     struct reason subject;
     struct reason message;
-    const char *remedy = NULL;
+    json_t *key = is_named ? admin_parse(row->key.text) : NULL;
+    struct finding finding = { .kind = FINDING_FUNCTION_LOST,
+        .cause = message.text,
+        .link = session_name_link(row->key.link),
+        .party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER };
     uint64_t age_ns = now.mono.ns - row->parent->since_ns;
     bool spans_restart = age_ns > instant_between(state->admin->admin.started.mono, now.mono);
     reason_set(&subject, "%.*s", SPAN_ARGS(session_name_link(row->key.link)));
@@ -199,13 +230,15 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
             SPAN_ARGS(session_name_link(row->key.link)), row->parent->total.calls,
             row->parent->total.calls == 1 ? "" : "s", age_ns / (60 * SEC_NS) + 1,
             spans_restart ? ", also before a restart" : "");
-        remedy = add_cause(&message, state->admin->bridge, row);
+        add_cause(&message, &finding, state->admin->bridge, row, key);
+        finding.function.name = row->key.function;
+        finding.function.direction = admin_bridge_direction(row->direction);
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
             SPAN_ARGS(row->key.function));
     }
-    findings_report(state->admin,
-        &(struct finding){ FINDING_FUNCTION_LOST, span_from_text(subject.text),
-            .cause = message.text, .remedy = remedy, .link = session_name_link(row->key.link) });
+    finding.subject = span_from_text(subject.text);
+    findings_report(state->admin, &finding);
+    json_decref(key);
 }
 
 void

@@ -109,7 +109,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
         &(struct finding){ FINDING_FUNCTION_LOST, span_from_text(subject.text), .cause = cause.text,
             .remedy = "these callers get \"not found\": change what they ask for, or ask the "
                       "partner to offer it again; if that was intended, acknowledge the alert",
-            .link = link });
+            .link = link, .function = { .name = function->name, .direction = "import" } });
     return true;
 }
 

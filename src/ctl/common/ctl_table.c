@@ -198,7 +198,7 @@ print_part(struct span *rest, size_t width, bool clips, FILE *out)
     return printable_width(part) + strlen(mark);
 }
 
-void
+size_t
 ctl_print_wrapped(int indent, const char *format, ...)
 {
     char text[8192];
@@ -214,12 +214,14 @@ ctl_print_wrapped(int indent, const char *format, ...)
     size_t width = ctl_screen_of(stdout).width;
     width = width < (size_t)indent + LAST_WIDTH_MIN ? SIZE_MAX : width;
     struct span rest = buf_span(&escaped);
-    for (int margin = 0; rest.size > 0; margin = indent) {
+    size_t line_count = 0;
+    for (int margin = 0; rest.size > 0; margin = indent, line_count++) {
         (void)printf("%*s", margin, "");
         (void)print_part(&rest, width - (size_t)margin, false, stdout);
         (void)putchar('\n');
     }
     buf_destroy(&escaped);
+    return line_count;
 }
 
 static void

@@ -61,7 +61,7 @@ void ctl_table_show(struct ctl_table *table);
 void ctl_table_show_rows(struct ctl_table *table);
 void ctl_table_show_below(struct ctl_table *table);
 
-/* Print a line on stdout. On a terminal it is broken between words, and further lines are indented by `indent`. */
-void ctl_print_wrapped(int indent, const char *format, ...) PRINTF(2);
+/* Print a line on stdout. On a terminal it is broken between words, and further lines are indented by `indent`. Returns the number of lines. */
+size_t ctl_print_wrapped(int indent, const char *format, ...) PRINTF(2);
 
 #endif

@@ -5,23 +5,43 @@
 #include <stdio.h>
 
 #include "ctl/common/ctl_local.h"
+#include "ctl/show/ctl_verdict.h"
+
+static void
+print_summary(const struct doctor *doctor, int code)
+{
+    if (code != APP_OK || doctor->group_is_printed || doctor->hidden_count == 0) {
+        (void)putchar('\n');
+    }
+    if (doctor->hidden_count > 0) {
+        (void)printf("%zu check%s not shown; --passed lists all\n", doctor->hidden_count,
+            doctor->hidden_count == 1 ? " is" : "s are");
+    }
+    if (code == APP_OK) {
+        (void)puts(doctor->status != NULL ? "nothing is wrong"
+                                          : "the bridge does not run; nothing else is wrong");
+    } else {
+        (void)printf("Next steps by symptom: docs/runbook/symptoms.md\n");
+        (void)printf("%zu failed, %zu warning%s\n", doctor->faults, doctor->warnings,
+            doctor->warnings == 1 ? "" : "s");
+    }
+    /* The bridges do not see what doctor finds in the files, so their good verdict would mislead. */
+    if (code == APP_OK || !ctl_is(json_object_get(doctor->report, "verdict"), "state", "ok")) {
+        (void)ctl_verdict_print(doctor->report);
+    }
+}
 
 static int
 conclude(struct doctor *doctor)
 {
     int code = doctor->faults > 0 ? APP_FAILED : doctor->warnings > 0 ? APP_DIFFERENT : APP_OK;
-    if (doctor->findings != NULL) {
-        ctl_print_json(json_pack("{s:b,s:I,s:I,s:O}", "ok", doctor->faults == 0, "failed",
-            (json_int_t)doctor->faults, "warnings", (json_int_t)doctor->warnings, "checks",
-            doctor->findings));
-    } else if (code == APP_OK) {
-        (void)puts(doctor->status != NULL ? "\nnothing is wrong"
-                                          : "\nthe bridge does not run; nothing else is wrong");
-    } else {
-        (void)printf("\nNext steps by symptom: docs/runbook/symptoms.md\n");
-        (void)printf("%zu failed, %zu warning%s\n", doctor->faults, doctor->warnings,
-            doctor->warnings == 1 ? "" : "s");
+    if (doctor->findings == NULL) {
+        print_summary(doctor, code);
+        return code;
     }
+    ctl_print_json(json_pack("{s:b,s:I,s:I,s:O,s:O?}", "ok", doctor->faults == 0, "failed",
+        (json_int_t)doctor->faults, "warnings", (json_int_t)doctor->warnings, "checks",
+        doctor->findings, "verdict", json_object_get(doctor->report, "verdict")));
     return code;
 }
 
@@ -29,6 +49,8 @@ static int
 examine(struct doctor *doctor)
 {
     doctor->findings = doctor->ctl->json ? json_array() : NULL;
+    doctor->hides_passed =
+        !doctor->ctl->json && ctl_screen_of(stdout).is_terminal && !doctor->shows_passed;
     if (doctor_look_at_files(doctor)) {
         doctor_look_at_access(doctor);
         doctor_find_running(doctor);
@@ -43,12 +65,15 @@ examine(struct doctor *doctor)
         doctor_look_at_state(doctor);
         doctor_look_at_siblings(doctor);
         doctor_look_at_paths(doctor);
+        /* The result of a call that the operator has asked for is always shown. */
+        doctor->hides_passed &= doctor->call_size == 0;
         doctor_look_at_calls(doctor);
     } else {
         doctor_show_findings_without_files(doctor);
     }
     int code = conclude(doctor);
     json_decref(doctor->findings);
+    json_decref(doctor->report);
     json_decref(doctor->links);
     json_decref(doctor->siblings);
     json_decref(doctor->status);
@@ -64,6 +89,8 @@ take_argument(void *owner, const struct options *line)
     struct doctor *doctor = owner;
     if (options_is(line, "user")) {
         doctor->user = line->value;
+    } else if (options_is(line, "passed")) {
+        doctor->shows_passed = true;
     } else if (doctor->path == NULL) {
         doctor->path = line->value;
     } else if (doctor->call_size == COUNT_OF(doctor->call)) {

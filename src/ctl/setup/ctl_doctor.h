@@ -42,7 +42,11 @@ struct doctor {
     bool is_blocked;         /* somebody has its port: perhaps itself, and does not tell us */
     const char *group;       /* "files"; printed with its first finding */
     bool group_is_printed;
-    json_t *findings; /* for -o json; else NULL */
+    json_t *findings;  /* for -o json; else NULL */
+    json_t *report;    /* /v1/findings of the running bridge, with the verdict; or NULL */
+    bool shows_passed; /* --passed */
+    bool hides_passed; /* only warnings and faults are printed */
+    size_t hidden_count;
     size_t warnings;
     size_t faults;
 };

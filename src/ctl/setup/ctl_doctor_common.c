@@ -61,6 +61,10 @@ doctor_find(
     va_end(arguments);
     doctor->warnings += state == DOCTOR_WARNING ? 1 : 0;
     doctor->faults += state == DOCTOR_FAULT ? 1 : 0;
+    if (doctor->hides_passed && state < DOCTOR_WARNING) {
+        doctor->hidden_count++;
+        return;
+    }
     if (doctor->findings == NULL) {
         print_finding(doctor, state, what, help);
         return;

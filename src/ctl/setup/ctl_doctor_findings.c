@@ -71,8 +71,8 @@ doctor_show_findings(struct doctor *doctor)
     CTL_EACH (finding, ctl_at(answer, "findings")) {
         show_finding(doctor, finding);
     }
-    doctor_begin(doctor, "findings"); /* the last group's name is freed with the answer */
-    json_decref(answer);
+    doctor_begin(doctor, "findings");
+    doctor->report = answer;
 }
 
 void

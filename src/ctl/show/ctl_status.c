@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "ctl/show/ctl_records.h"
+#include "ctl/show/ctl_verdict.h"
 #include "ctl/show/ctl_view.h"
 
 static void
@@ -150,8 +151,24 @@ print_status(const json_t *status)
 }
 
 static void
+print_verdict(const json_t *status)
+{
+    if (ctl_verdict_print(status) > 0) {
+        (void)putchar('\n');
+    }
+}
+
+static void
+print_one(const json_t *status)
+{
+    print_verdict(status);
+    print_status(status);
+}
+
+static void
 print_all(const json_t *answer)
 {
+    print_verdict(ctl_at(json_array_get(json_object_get(answer, "bridges"), 0), "status"));
     CTL_EACH (bridge, json_object_get(answer, "bridges")) {
         if (json_object_get(bridge, "status") != NULL) {
             print_status(json_object_get(bridge, "status"));
@@ -165,7 +182,7 @@ show(struct ctl *ctl, void *owner)
 {
     (void)owner;
     if (!ctl->all) {
-        return ctl_present(ctl, ctl_get(ctl, "/v1/status", NULL), NULL, print_status);
+        return ctl_present(ctl, ctl_get(ctl, "/v1/status", NULL), NULL, print_one);
     }
     for (size_t i = 0; i < json_array_size(ctl->bridges); i++) {
         json_t *bridge = json_array_get(ctl->bridges, i);

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "config/value/value.h"
 #include "ctl/show/ctl_figures.h"
 #include "ctl/show/ctl_ledger.h"
+#include "ctl/show/ctl_verdict.h"
 #include "ctl/show/ctl_view.h"
 
 #define EVENTS_SHOWN 8
@@ -14,6 +16,9 @@
 
 /* The title, the heads of three tables and the empty lines above them, "... more links", and the cursor. */
 #define LINES_BESIDE_ROWS 9
+
+/* A lower screen has no room for the verdict. */
+#define VERDICT_HEIGHT_MIN 20
 
 /* The answers of the picture before, or NULL. */
 struct top {
@@ -247,6 +252,8 @@ static int
 print_bridge(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds)
 {
     size_t height = ctl_screen_of(stdout).height;
+    height -= height >= VERDICT_HEIGHT_MIN ? min_u64(ctl_verdict_print(now->status), height) : 0;
+    (void)putchar('\n');
     size_t rows = height > LINES_BESIDE_ROWS + 3 ? height - LINES_BESIDE_ROWS : 3;
     size_t part = rows < 4 ? 1 : rows / 4;
     size_t busy = part < BUSY_SHOWN ? part : BUSY_SHOWN;
@@ -340,10 +347,10 @@ show(struct ctl *ctl, void *owner)
             }
             json_decref(status);
         }
-        (void)putchar('\n');
         if (is_bridge) {
             code = print_bridge(ctl, before, &now, seconds);
         } else {
+            (void)putchar('\n');
             print_node(before, &now, seconds);
         }
     }

@@ -121,6 +121,7 @@ START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
     judge();
     ck_assert_uint_eq(told_count, 1);
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"firing\""));
+    ck_assert_ptr_nonnull(strstr(told, "{\"verdict\":\"Traffic with eu is interrupted, since "));
     char *text = metrics_text();
     ck_assert(has_line(text, "mpreg_alerts_firing{severity=\"error\"} 1"));
     ck_assert(has_line(text, "mpreg_alert_messages_total{result=\"sent\"} 1"));

@@ -101,6 +101,59 @@ START_TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
 }
 END_TEST
 
+static void
+expect_verdict(const struct admin_token *token, const char *party, const char *end)
+{
+    admin_alerts_run_round(&admin_us, now);
+    json_t *verdict = findings_describe_verdict(&admin_us, token, now.wall);
+    const char *text = text_at(verdict, "text");
+    const char *found = strstr(text, end);
+    ck_assert_msg(found != NULL && strcmp(found, end) == 0, "got %s", text);
+    ck_assert_str_eq(text_at(verdict, "party"), party);
+    json_decref(verdict);
+}
+
+START_TEST(the_verdict_has_the_last_message_only_for_a_token)
+{
+    call_each(60, 10, NULL);
+    call_each(60, 3, DATABASE_DOWN);
+    expect_verdict(&(struct admin_token){ .name = "viewer" }, "partner_cluster",
+        "(2 min). The link is fine; the fault is in the cluster of eu. Last error: "
+        "ConnectionError: database is down");
+    expect_verdict(&(struct admin_token){ .name = "" }, "partner_cluster", ": ConnectionError");
+    expect_verdict(NULL, "partner_cluster", ": ConnectionError");
+}
+END_TEST
+
+static const struct {
+    struct call_error error;
+    const char *party;
+} refusals[] = {
+    { { .code = CALL_RATE_LIMITED, .side = CALL_NEAR }, "bridge" },
+    { { .code = CALL_RATE_LIMITED, .side = CALL_FAR }, "partner_bridge" },
+    { { .code = CALL_OVERLOADED, .side = CALL_NEAR, .rule = T("limited") }, "bridge" },
+    { { .code = CALL_OVERLOADED, .side = CALL_NEAR }, "path" },
+    { { .code = CALL_LINK_DOWN, .side = CALL_NEAR }, "path" },
+    { { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR }, "partner_cluster" },
+};
+
+START_TEST(a_refusal_counts_against_the_party_that_has_caused_it)
+{
+    call_each(60, 10, NULL);
+    struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .result = call_result_index(refusals[_i].error.code),
+        .error = &refusals[_i].error };
+    for (int i = 0; i < 3; i++) {
+        pass_seconds(60);
+        call.started_at = now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    expect_verdict(NULL, refusals[_i].party, call_result_name(call.result));
+}
+END_TEST
+
 START_TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
 {
     for (uint32_t i = 0; i < 200; i++) {
@@ -294,6 +347,9 @@ main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, open_world, close_world);
     tcase_add_test(tcase, a_quiet_function_is_named_by_its_third_failure_until_it_recovers);
+    tcase_add_test(tcase, the_verdict_has_the_last_message_only_for_a_token);
+    tcase_add_loop_test(
+        tcase, a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals));
     tcase_add_test(tcase, a_steady_share_of_errors_is_no_finding_until_it_rises);
     tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
     tcase_add_test(tcase, a_function_that_has_always_failed_never_becomes_usual);

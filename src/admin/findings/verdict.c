@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * verdict.c - see verdict.h.
+ *
+ * The *lead* is the first of the gravest findings, and gives the harm. The outage that explains it, or else the lead itself, is the
+ * *cause*, and gives the party.
+ */
+#include "admin/findings/verdict.h"
+
+#include <inttypes.h>
+
+#include "admin/findings/findings.h"
+#include "config/value/value.h"
+
+#define DAY_SECONDS 86400u
+
+static bool
+has_text(const json_t *finding, const char *key, const char *text)
+{
+    return span_is(admin_get_span(finding, key), text);
+}
+
+static bool
+have_same(const json_t *finding, const json_t *other, const char *key)
+{
+    return span_equal(admin_get_span(finding, key), admin_get_span(other, key));
+}
+
+/* A link that waits for its first connection has carried nothing, so it is only a warning. */
+static enum finding_severity
+weigh(const json_t *finding)
+{
+    return has_text(finding, "explained_by", FINDING_NEW_PARTNER) ? FINDING_SEVERITY_WARNING
+                                                                  : finding_severity_of(finding);
+}
+
+static enum finding_harm
+harm_of(const json_t *finding)
+{
+    uint32_t kind = finding_kind_of(finding);
+    return kind == FINDING_KIND_COUNT ? HARM_NONE : finding_row(kind)->harm;
+}
+
+/* An older sibling names no party, so the row's applies. */
+static enum finding_party
+party_of(const json_t *finding)
+{
+    for (enum finding_party party = PARTY_CLUSTER; party <= PARTY_PARTNER_CLUSTER; party++) {
+        if (has_text(finding, "party", finding_party_name(party))) {
+            return party;
+        }
+    }
+    uint32_t kind = finding_kind_of(finding);
+    return kind == FINDING_KIND_COUNT ? PARTY_BRIDGE : finding_row(kind)->party;
+}
+
+/* .ns is 0 if the finding does not say. */
+static struct wall
+since_of(const json_t *finding)
+{
+    struct wall since = { 0 };
+    return value_read_time(admin_get_text(finding, "since"), &since) == VALUE_OK && since.ns > 0
+               ? since
+               : (struct wall){ 0 };
+}
+
+/* A member whose clock differs drops the bridge's advertisements. That raises its own alert, so it has no `explained_by`. */
+static bool
+explains(const json_t *finding, const json_t *lead)
+{
+    if (harm_of(lead) == HARM_CLUSTER) {
+        return finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
+               have_same(finding, lead, "subject");
+    }
+    return has_text(lead, "explained_by", admin_get_text(finding, "id")) &&
+           (have_same(finding, lead, "link") || has_text(finding, "link", ""));
+}
+
+static const json_t *
+find_cause(const json_t *findings, const json_t *lead)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (have_same(finding, lead, "bridge") && explains(finding, lead)) {
+            return finding;
+        }
+    }
+    return lead;
+}
+
+/* The functions that share the lead's harm, link and direction. */
+struct extent {
+    size_t function_count;
+    struct wall since; /* the earliest */
+};
+
+static struct extent
+measure(const json_t *findings, const json_t *lead)
+{
+    struct extent extent = { .since = since_of(lead) };
+    json_t *names = json_object();
+    for (size_t i = 0; i < json_array_size(findings) && !has_text(lead, "function", ""); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING && harm_of(finding) == harm_of(lead) &&
+            have_same(finding, lead, "link") && have_same(finding, lead, "direction")) {
+            const struct wall since = since_of(finding);
+            extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
+            (void)json_object_set_new(names, admin_get_text(finding, "function"), json_true());
+        }
+    }
+    extent.function_count = json_object_size(names);
+    json_decref(names);
+    return extent;
+}
+
+static void
+add_functions(struct reason *text, const json_t *lead, size_t count, const char *state)
+{
+    const char *link = admin_get_text(lead, "link");
+    bool is_export = has_text(lead, "direction", "export");
+    if (count == 1) {
+        reason_add(text, "%s", admin_get_text(lead, "function"));
+    } else if (count > 1) {
+        reason_add(text, "%zu functions", count);
+    } else {
+        reason_add(text, "Functions");
+    }
+    if (link[0] != '\0') {
+        reason_add(text, " %s %s", is_export ? "for" : "of", link);
+    }
+    reason_add(text, " %s %s", count == 1 ? "is" : "are", state);
+}
+
+/* false: the lead harms no traffic, or does not say so. */
+static bool
+add_harm(struct reason *text, const json_t *lead, size_t function_count)
+{
+    const char *link = admin_get_text(lead, "link");
+    bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
+    switch (harm_of(lead)) {
+    case HARM_NONE:
+        break;
+    case HARM_CLUSTER:
+        if (has_failed) {
+            reason_add(text, "Traffic between our cluster and %s is interrupted",
+                admin_get_text(lead, "bridge"));
+        }
+        break;
+    case HARM_LINK:
+        if (has_failed) {
+            reason_add(text, "Traffic with %s is interrupted", link);
+        }
+        break;
+    case HARM_CALLS:
+        add_functions(text, lead, function_count, "failing");
+        break;
+    case HARM_SPEED:
+        add_functions(text, lead, function_count, "slow");
+        break;
+    case HARM_TOPICS:
+        reason_add(text, "Publications%s%s are %s", link[0] == '\0' ? "" : " over link ", link,
+            finding_kind_of(lead) == FINDING_TWO_CARRIERS ? "doubled" : "lost");
+        break;
+    }
+    return text->text[0] != '\0';
+}
+
+/* ", since 09:42 UTC (4 min)" */
+static void
+add_since(struct reason *text, struct wall since, struct wall now)
+{
+    if (since.ns == 0) {
+        return;
+    }
+    /* A sibling's clock may be ahead. */
+    uint64_t age_s = since.ns < now.ns ? (uint64_t)(now.ns - since.ns) / SEC_NS : 0;
+    const struct value_text time = value_write_time(since);
+    if (age_s >= 2 * DAY_SECONDS) {
+        reason_add(text, ", since %.10s (%" PRIu64 " days)", time.text, age_s / DAY_SECONDS);
+        return;
+    }
+    uint64_t minute = (uint64_t)since.ns / SEC_NS % DAY_SECONDS / 60;
+    reason_add(text, ", since %02" PRIu64 ":%02" PRIu64 " UTC (", minute / 60, minute % 60);
+    if (age_s < 120) {
+        reason_add(text, "%" PRIu64 " s)", age_s);
+    } else if (age_s < 7200) {
+        reason_add(text, "%" PRIu64 " min)", age_s / 60);
+    } else {
+        reason_add(text, "%" PRIu64 " h)", age_s / 3600);
+    }
+}
+
+static const char *
+party_link_of(const json_t *cause)
+{
+    return admin_get_text(cause, has_text(cause, "party_link", "") ? "link" : "party_link");
+}
+
+static void
+add_party(struct reason *text, const json_t *cause)
+{
+    const char *partner = party_link_of(cause)[0] == '\0' ? "a partner" : party_link_of(cause);
+    switch (party_of(cause)) {
+    case PARTY_OF_ROW:
+    case PARTY_BRIDGE:
+        reason_add(text, "The fault is in our bridge %s", admin_get_text(cause, "bridge"));
+        break;
+    case PARTY_CLUSTER:
+        reason_add(text, "The fault is in our cluster");
+        break;
+    case PARTY_PATH:
+        reason_add(text, "The fault is on the path to %s, or at its end", partner);
+        break;
+    case PARTY_PARTNER_BRIDGE:
+        reason_add(text, "The fault is at the bridge of %s", partner);
+        break;
+    case PARTY_PARTNER_CLUSTER:
+        reason_add(text, "The link is fine; the fault is in the cluster of %s", partner);
+        break;
+    }
+}
+
+static void
+add_detail(struct reason *text, const json_t *cause, const json_t *messages)
+{
+    const char *type = admin_get_text(cause, "error_type");
+    const char *message =
+        admin_get_text(json_object_get(messages, admin_get_text(cause, "subject")), type);
+    if (type[0] == '\0') {
+        reason_add(text, ": %s", admin_get_text(cause, "cause"));
+    } else {
+        reason_add(text, ". Last error: %s%s%s", type, message[0] == '\0' ? "" : ": ", message);
+    }
+}
+
+static json_t *
+describe_problem(
+    const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
+{
+    const json_t *cause = find_cause(findings, lead);
+    const struct extent extent = measure(findings, lead);
+    struct reason text = { "" };
+    if (json_is_true(json_object_get(lead, "covered"))) {
+        reason_add(&text, "Traffic passes with less redundancy");
+    } else if (!add_harm(&text, lead, extent.function_count)) {
+        reason_add(&text, "Bridge %s needs attention", admin_get_text(lead, "bridge"));
+    }
+    add_since(&text, extent.since, now);
+    reason_add(&text, ". ");
+    add_party(&text, cause);
+    add_detail(&text, cause, messages);
+    return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "state", finding_severity_name(weigh(lead)),
+        "text", admin_string(text.text), "since", admin_time_or_null(extent.since), "party",
+        finding_party_name(party_of(cause)), "bridge", admin_text(admin_get_span(cause, "bridge")),
+        "link", admin_string_or_null(party_link_of(cause)), "finding",
+        admin_text(admin_get_span(cause, "id")));
+}
+
+json_t *
+verdict_describe(const json_t *findings, const json_t *messages, struct wall now)
+{
+    const json_t *lead = NULL;
+    size_t count = 0;
+    bool has_acknowledged = false;
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        has_acknowledged |= weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED;
+        if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
+            lead = lead == NULL || weigh(finding) > weigh(lead) ? finding : lead;
+            count++;
+        }
+    }
+    json_t *verdict = lead != NULL
+                          ? describe_problem(findings, lead, messages, now)
+                          : json_pack("{s:s,s:s,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
+                                has_acknowledged ? "The bridges report only acknowledged problems."
+                                                 : "The bridges report no problem.",
+                                "since", "party", "bridge", "link", "finding");
+    (void)json_object_set_new(verdict, "count", admin_u64(count));
+    return verdict;
+}
