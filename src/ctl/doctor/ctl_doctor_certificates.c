@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 #include "ctl/setup/ctl_problems.h"
 #include "host/link/link_remedy.h"
 #include "host/link/link_visit.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor.c - `mpregctl doctor`: all that goes wrong between two federations in practice, in order. */
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "ctl/common/ctl_local.h"
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 /* The files show why a partner's dials may not arrive. */
 static void

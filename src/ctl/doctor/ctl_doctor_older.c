@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_older.c - what doctor checks itself on a bridge or sibling before 0.5.0, which has no findings. */
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 static void
 show_older_link(struct doctor *doctor, const json_t *link)

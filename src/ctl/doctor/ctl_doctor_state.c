@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_state.c - state_dir of a stopped bridge. A running one has findings for it. */
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 #include "host/system/file_system.h"
 #include "state/state_db.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_topics.c - which links carry topics. What stops them is among the bridge's findings. */
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 void
 doctor_look_at_topics(struct doctor *doctor)

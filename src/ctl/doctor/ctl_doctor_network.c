@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "ctl/common/ctl_siblings.h"
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 static void
 show_algorithm(struct doctor *doctor, const struct config_link *link, const json_t *socket)

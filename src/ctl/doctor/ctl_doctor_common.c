@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_doctor_common.c - what all parts of `mpregctl doctor` use: findings, and the running bridge. */
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 #include <stdarg.h>
 #include <stdio.h>

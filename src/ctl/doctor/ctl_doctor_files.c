@@ -10,7 +10,7 @@
 #include "base/shell_quote.h"
 #include "config/yaml/yaml_errors.h"
 #include "ctl/common/ctl_local.h"
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 #include "ctl/setup/ctl_init.h"
 #include "ctl/setup/ctl_problems.h"
 #include "host/system/whole_file.h"

@@ -8,7 +8,7 @@
 
 #include "admin/common/admin_json.h"
 #include "ctl/common/ctl_ask.h"
-#include "ctl/setup/ctl_doctor.h"
+#include "ctl/doctor/ctl_doctor.h"
 
 #define CALL_TIMEOUT_NS (10 * SEC_NS)
 
