@@ -8,12 +8,20 @@ groups:
   - name: mpreg-links
     rules:
       - alert: MpregLinkDown
-        expr: mpreg_findings{id="link-down", explained_by!="new-partner"} > 0
+        expr: mpreg_findings{id="link-down", explained_by!~"new-partner|covered"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: No calls pass over link {{ $labels.link }} of {{ $labels.instance }}
           action: mpregctl doctor names the cause and the remedy
+          runbook: docs/runbook/symptoms.md#a-link-is-down
+      - alert: MpregLinkRedundancyLost
+        expr: mpreg_findings{id="link-down", explained_by="covered"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Link {{ $labels.link }} of {{ $labels.instance }} is down, and a sibling carries its traffic
+          action: mpregctl doctor names the cause; repair it before you stop that sibling
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregLinkFlaps
         expr: mpreg_findings{id="link-flaps"} > 0
@@ -285,7 +293,7 @@ groups:
           action: check the targets and their service discovery
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregNotReady
-        expr: mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregBridgeFault", alertstate="firing"}
+        expr: mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
         for: 5m
         labels: {severity: error}
         annotations:
@@ -305,7 +313,7 @@ groups:
         expr: >-
           count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1
           unless on (job, instance, link) mpreg_findings{explained_by="new-partner"})[24h:30s]) * 30 > 90
-          unless on (job, instance, link) ALERTS{alertname="MpregLinkDown", alertstate="firing"}
+          unless on (job, instance, link) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost", alertstate="firing"}
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} was down for more than 90 s of the day

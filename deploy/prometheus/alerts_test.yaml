@@ -8,6 +8,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'mpreg_findings{instance="us-1", id="link-down", link="eu", subject="eu"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-2", id="link-down", link="ap", subject="ap", explained_by="covered"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="link-flaps", link="eu", subject="eu"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="table-diverged", link="eu", subject="eu"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="clock-differs", link="eu", subject="eu"}', values: "1x20"}
@@ -54,6 +55,7 @@ tests:
           - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}
           - {labels: '{alertname="MpregBridgeTooOld"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}
+          - {labels: '{alertname="MpregLinkRedundancyLost"}', value: 1}
           - {labels: '{alertname="MpregLinkFlaps"}', value: 1}
           - {labels: '{alertname="MpregLinkUnavailable"}', value: 1}
           - {labels: '{alertname="MpregLinkDiverged"}', value: 1}
@@ -224,3 +226,16 @@ tests:
       - expr: count by (alertname) (ALERTS{alertname!="MpregAbsent", alertstate="firing"})
         eval_time: 11m
         exp_samples: [{labels: '{alertname="MpregFunctionFails"}', value: 1}]
+
+  - name: a sibling carries the traffic of a link that is down
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_build_info{instance="us-2", program="mpreg-bridge"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-2"}', values: "0x20"}
+      - {series: 'mpreg_link_up{instance="us-2", link="eu"}', values: "0x20"}
+      - {series: 'mpreg_findings{instance="us-2", id="link-down", link="eu", subject="eu", explained_by="covered"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MpregLinkRedundancyLost", severity="warning"}', value: 1}

@@ -45,6 +45,17 @@ class FindingsTest(HostsCase):
         self.assertIn("--all", second.ctl(f"trace --id {trace}", 1))
         self.assertIn("eu.math.add: ok", second.ctl(f"trace --id {trace} --all"))
 
+    def test_a_link_that_is_down_is_critical_only_if_no_sibling_has_it(self):
+        def severities():
+            return ([one["severity"] for one in findings(second) if one["id"] == "link-down" and one["bridge"] == "us-2"],
+                    [one["severity"] for one in second.get_json("/v1/alerts")["alerts"] if one["rule"] == "link-down"])
+        second = self.second_bridge(self.us)
+        replace(second, "peers/eu.yaml", ":9443", f":{free_port()}")
+        self.addCleanup(second.start().kill)
+        await_that("a warning", lambda: severities() == (["warning"], ["warning"]))
+        self.eu.kill()
+        await_that("an outage", lambda: severities() == (["failed"], ["critical"]))
+
     def test_doctor_shows_findings_beside_a_broken_file_and_names_a_frozen_bridge(self):
         self.eu.kill()
         replace(self.us, POLICY, "accept", "acept")

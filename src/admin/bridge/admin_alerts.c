@@ -20,6 +20,7 @@ struct round {
     const struct config_alert *rule;
     struct now now;
     bool has_recovered; /* the rule's window still has the fault, but the link works again */
+    bool is_covered;    /* a sibling carries the link's traffic, so a critical rule only warns */
 };
 
 static PRINTF(5) void tell(const struct round *round, struct span subject, int64_t value,
@@ -33,7 +34,9 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
     const struct alert_fault fault = { .rule = span_from_text(round->rule->name),
         .subject = subject,
         .condition = config_condition_name(round->rule->when),
-        .severity = round->rule->severity,
+        .severity = round->is_covered && strcmp(round->rule->severity, "critical") == 0
+                        ? "warning"
+                        : round->rule->severity,
         .for_ns = round->rule->for_ns,
         .value_billionths = value,
         .limit_billionths = limit,
@@ -62,11 +65,20 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
 static void
 judge_state(const struct round *round, const struct bridge_link_stats *link)
 {
-    const char *reason = link->session->last_reason;
-    if (link->state != LINK_UP) {
-        tell(round, link->name, 0, (int64_t)SEC_NS, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
-            bridge_link_view_name(bridge_link_view(link)), reason[0] == '\0' ? "" : ": ", reason);
+    if (link->state == LINK_UP) {
+        return;
     }
+    const char *reason = link->session->last_reason;
+    const char *cover = admin_partners_find_cover(round->admin, link);
+    struct round with_state = *round;
+    struct reason message;
+    with_state.is_covered = cover != NULL;
+    reason_set(&message, "Link %.*s is %s%s%s", SPAN_ARGS(link->name),
+        bridge_link_view_name(bridge_link_view(link)), reason[0] == '\0' ? "" : ": ", reason);
+    if (cover != NULL) {
+        reason_add(&message, "; %s carries its traffic", cover);
+    }
+    tell(&with_state, link->name, 0, (int64_t)SEC_NS, "%s", message.text);
 }
 
 static void

@@ -11,7 +11,26 @@ add_to_set(json_t *partner, const char *set, const char *item)
     (void)json_object_set_new(json_object_get(partner, set), item, json_true());
 }
 
-/* {federation: {links, policy, trust, blocked}}. Siblings may name and count their links differently, so these are sets. */
+static struct reason
+digest_policy(const struct admin_bridge *admin, uint32_t link)
+{
+    const struct policy_set *set =
+        admin->policies == NULL ? NULL : &policy_store_in_use(admin->policies)->set;
+    struct reason digest;
+    reason_set(&digest, "%016" PRIx64,
+        set == NULL || set->of_link[link] == NULL ? 0 : set->of_link[link]->rules_hash);
+    return digest;
+}
+
+static bool
+carries_traffic(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    return link->state == LINK_UP && !link->is_silent && !link->disabled && !link->drained &&
+           link->session->stalls == 0 && !bridge_is_stopping(admin->bridge) &&
+           cluster_verdict(bridge_member(admin->bridge)) == CLUSTER_USABLE;
+}
+
+/* {federation: {links, policy, working, trust, blocked}}. Siblings may name and count their links differently, so these are sets. */
 static json_t *
 describe_partners(const struct admin_bridge *admin)
 {
@@ -27,16 +46,20 @@ describe_partners(const struct admin_bridge *admin)
         }
         if (json_object_get(partners, link->federation) == NULL) {
             (void)json_object_set_new(partners, link->federation,
-                json_pack("{s:{},s:{},s:{},s:b}", "links", "policy", "trust", "blocked", true));
+                json_pack("{s:{},s:{},s:{},s:{},s:b}", "links", "policy", "working", "trust",
+                    "blocked", true));
         }
         json_t *partner = json_object_get(partners, link->federation);
-        if (!bridge_link_stats(admin->bridge, i).disabled) {
+        const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, i);
+        if (!stats.disabled) {
             (void)json_object_set_new(partner, "blocked", json_false());
         }
-        struct reason hash;
+        struct reason hash = digest_policy(admin, i);
         add_to_set(partner, "links", link->name);
-        reason_set(&hash, "%016" PRIx64, set->of_link[i] == NULL ? 0 : set->of_link[i]->rules_hash);
         add_to_set(partner, "policy", hash.text);
+        if (carries_traffic(admin, &stats)) {
+            add_to_set(partner, "working", hash.text);
+        }
         const char *identity = tls_context_settings(admin->tls)->links[index].identity;
         reason_set(&hash, "%016" PRIx64 " %s",
             hash_bytes(&(struct hash_key){ 0 },
@@ -68,6 +91,21 @@ admin_partners_describe(const struct admin_bridge *admin)
         "url", admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks",
         true, "blocks", admin->blocks.set, "findings", findings_list(&admin->alerts.findings),
         "carries", describe_carried(admin), "older_hubs", admin_blocks_list_older_hubs(admin));
+}
+
+const char *
+admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        const json_t *partner = json_object_getn(json_object_get(entry, "partners"),
+            (const char *)link->federation.data, link->federation.size);
+        if (partner != NULL && json_object_get(json_object_get(partner, "working"),
+                                   digest_policy(admin, link->index).text) != NULL) {
+            return admin_get_text(entry, "bridge");
+        }
+    }
+    return NULL;
 }
 
 void

@@ -59,6 +59,7 @@ void sibling_request_end(struct sibling_request *request);
 #define ADMIN_SIBLINGS_MAX 64u
 
 struct admin_bridge;
+struct bridge_link_stats;
 
 struct admin_sibling {
     json_t *entry;          /* its item in /v1/siblings; NULL: the slot is free */
@@ -106,6 +107,13 @@ void admin_siblings_add_metrics(
 /* admin_partners.c. The second adds the partners that `a` serves and `b` does not; with `rules`, also another policy or trust. */
 json_t *admin_partners_describe(const struct admin_bridge *admin);
 void admin_partners_compare(json_t *differences, const json_t *a, const json_t *b, bool rules);
+
+/*
+ * A sibling that can carry the link's traffic: its cluster uses it, and it has a working link to that federation with the same
+ * policy. The name lives until the next step. NULL: there is none, or only one before 0.6.0, which does not tell.
+ */
+const char *admin_partners_find_cover(
+    const struct admin_bridge *admin, const struct bridge_link_stats *link);
 
 /* /v1/partners, /v1/siblings, and /v1/siblings/ADDRESS/...; `self` is a struct admin_bridge. */
 void admin_partners_serve(void *self, const struct admin_call *call);

@@ -154,6 +154,10 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const char *explained_by = finding->is_of_new_partner
                                    ? FINDING_NEW_PARTNER
                                    : findings_explain(findings, finding, firing);
+    /* The label lets Prometheus tell lost redundancy from an outage. */
+    if (explained_by == NULL && finding->kind == FINDING_LINK_DOWN && finding->is_mild) {
+        explained_by = FINDING_COVERED;
+    }
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)

@@ -114,8 +114,9 @@ enum finding_harm {
     HARM_TOPICS,
 };
 
-/* The `explained_by` of a link that is down and has not been up yet. */
+/* The `explained_by` of a link that is down: it has not been up yet, or a sibling carries its traffic. */
 #define FINDING_NEW_PARTNER "new-partner"
+#define FINDING_COVERED     "covered"
 
 struct finding_row {
     const char *id;

@@ -71,6 +71,10 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
+    const char *cover = admin_partners_find_cover(admin, link);
+    if (cover != NULL) {
+        reason_add(&cause, "; %s carries its traffic", cover);
+    }
     const char *remedy = error[0] == '\0' && link->dials
                              ? "look again when the first dial has ended"
                              : link_remedy(error);
@@ -80,7 +84,7 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const struct span name = session_name_link(link->name);
     findings_report(
         admin, &(struct finding){ FINDING_LINK_DOWN, name, .cause = cause.text, .remedy = remedy,
-                   .link = name, .party = party_of_end(admin, link),
+                   .link = name, .party = party_of_end(admin, link), .is_mild = cover != NULL,
                    .is_of_new_partner = findings_is_new_partner(&admin->alerts.findings, link) });
 }
 

@@ -137,6 +137,49 @@ START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
 }
 END_TEST
 
+static const struct {
+    const char *name;
+    const char *partners; /* as the sibling tells them */
+    bool is_covered;
+} covers[] = {
+    { "same policy", "{\"eu\":{\"working\":{\"0000000000000000\":true}}}", true },
+    { "another policy", "{\"eu\":{\"working\":{\"00000000000000ff\":true}}}", false },
+    { "down there too", "{\"eu\":{\"working\":{}}}", false },
+    { "another partner", "{\"ap\":{\"working\":{\"0000000000000000\":true}}}", false },
+    { "an older sibling", "{\"eu\":{}}", false },
+};
+
+static void
+expect_link_down(bool is_covered)
+{
+    judge_with_node(1);
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "findings.0.severity"), is_covered ? "warning" : "failed");
+    ck_assert_str_eq(text_at(json, "findings.0.explained_by"), is_covered ? "covered" : "(none)");
+    ck_assert_str_eq(text_at(json, "verdict.state"), is_covered ? "warning" : "failed");
+    ck_assert_str_eq(
+        alert_next(&admin_us.alerts.book.now, NULL)->severity, is_covered ? "warning" : "critical");
+    json_decref(json);
+}
+
+START_TEST(a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    rule.severity = "critical";
+    join_both();
+    cut_off_eu();
+    json_t *sibling = json_pack(
+        "{s:s,s:o}", "bridge", "us-2", "partners", json_loads(covers[_i].partners, 0, NULL));
+    admin_us.siblings.slots[0].entry = sibling;
+    expect_link_down(covers[_i].is_covered);
+    judge_with_node(2);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+    expect_link_down(false);
+    ck_assert_msg(told_count == 1U + covers[_i].is_covered, "%s", covers[_i].name);
+}
+END_TEST
+
 /* One link takes two visits, so this leaves the round open between its findings and its rules. */
 static void
 open_round(void)
@@ -715,6 +758,8 @@ main(void)
     TCase *tests = tcase_create("alerts");
     tcase_add_checked_fixture(tests, set_up, close_world);
     tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
+    tcase_add_loop_test(tests, a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic,
+        0, COUNT_OF(covers));
     tcase_add_test(tests, readers_get_the_last_result_while_a_round_is_open);
     tcase_add_test(tests, a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert);
     tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
