@@ -95,7 +95,7 @@ def check_ledger_is_the_sum(test, world, function):
     def is_the_sum():
         own = [sum(row["calls"] for row in bridge.get_json("/v1/usage/recent")["functions"] if row["function"] == function)
                for bridge in (world.one, world.two)]
-        [row] = [row for row in world.one.get_json("/v1/ledger")["functions"] if row["function"] == function]
+        [row] = [row for row in world.one.get_json("/v1/ledger?link=eu")["functions"] if row["function"] == function]
         return all(own) and row["calls"] == row["latency"]["total"]["calls"] == sum(own) and row
     row = await_that("the ledger is the sum", is_the_sum)
     test.assertEqual((row["link"], row["federation"], row["success_ratio"], row["state"]), ("eu", "eu", 1, "usual"))

@@ -130,11 +130,11 @@ extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
     bool is_above = is_above_limit(baseline, rule, *deviation);
     baseline->is_significant =
         is_above && (is_first_run(baseline, rule) || evidence_of(baseline, rule) >= EVIDENCE_MIN);
-    if (!is_above || (!baseline->is_significant &&
+    bool may_be_usual = baseline_share(*deviation) <= rule->usual_max;
+    if (!is_above || (!baseline->is_significant && may_be_usual &&
                          deviation->calls >= max_u64(baseline->usual.calls, LEARNING_CALLS))) {
         learn(baseline, deviation, now);
-    } else if (baseline->is_significant && has_lasted(baseline, DAY_NS) &&
-               baseline_share(*deviation) <= rule->usual_max) {
+    } else if (baseline->is_significant && has_lasted(baseline, DAY_NS) && may_be_usual) {
         /* The function has changed for good, so its baseline is learned anew. */
         *baseline = (struct baseline){ 0 };
     }

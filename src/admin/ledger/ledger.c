@@ -6,6 +6,8 @@
 
 #include "base/buf.h"
 
+#define EXPIRY_EVERY_NS (60 * SEC_NS)
+
 void
 ledger_init(struct ledger *ledger, struct mem *mem, struct hash_key hash_key)
 {
@@ -174,12 +176,26 @@ ledger_count_failure(
     arena_reset(&ledger->texts);
 }
 
+static void
+expire_errors(struct ledger *ledger, struct instant now)
+{
+    struct ledger_item *item = NULL;
+    size_t cursor = 0;
+    ledger->expiry_due = instant_after(now, EXPIRY_EVERY_NS);
+    while ((item = map_next(&ledger->items, &cursor)) != NULL) {
+        ledger_entry_expire(&item->entry, &ledger->error_memory, now);
+    }
+}
+
 void
 ledger_update(struct ledger *ledger, struct instant now)
 {
     ledger->updated_at = now;
     LIST_EACH (struct ledger_item, item, &ledger->held, in_list) {
         ledger_entry_update(&item->entry, now);
+    }
+    if (instant_reached(ledger->expiry_due, now)) {
+        expire_errors(ledger, now);
     }
     LIST_EACH (struct ledger_item, item, &ledger->idle, in_list) {
         if (instant_between(item->idle_since, now) < LEDGER_IDLE_NS) {

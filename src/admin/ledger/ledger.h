@@ -45,7 +45,8 @@ struct ledger {
     uint32_t idle_count;
     bool keeps_messages;
     struct instant updated_at;
-    struct json_tape tape; /* these two are for reading one error */
+    struct instant expiry_due; /* of the next pass over all error types */
+    struct json_tape tape;     /* these two are for reading one error */
     struct arena texts;
 };
 

@@ -10,7 +10,13 @@
 
 static const struct baseline_rule error_rule = { .factor = 1.2,
     .margin = 0.05,
-    .usual_max = 0.5,
+    .usual_max = 0.35,
+    .lasts_ns = 10 * SEC_NS,
+    .run_min = 3 };
+/* Refusals are no habit of a function, so hardly any share of them is usual. */
+static const struct baseline_rule refusal_rule = { .factor = 1.2,
+    .margin = 0.05,
+    .usual_max = 0.05,
     .lasts_ns = 10 * SEC_NS,
     .run_min = 3 };
 static const struct baseline_rule slow_rule = { .factor = 1,
@@ -35,6 +41,29 @@ ledger_entry_destroy(struct ledger_entry *entry, struct mem *mem)
         entry->errors = error->next;
         mem_give(mem, error, sizeof(*error));
     }
+}
+
+void
+ledger_entry_expire(struct ledger_entry *entry, struct mem *mem, struct instant now)
+{
+    for (struct ledger_error **at = &entry->errors; *at != NULL;) {
+        struct ledger_error *error = *at;
+        if (!ledger_error_is_listed(error, now)) {
+            memset(error->message, 0, sizeof(error->message));
+        }
+        if (!ledger_error_is_listed(error, now) && mem->used > mem->cap / 2) {
+            *at = error->next;
+            mem_give(mem, error, sizeof(*error));
+        } else {
+            at = &error->next;
+        }
+    }
+}
+
+static const struct baseline_rule *
+rule_of(const struct ledger_error *error)
+{
+    return error->is_refusal ? &refusal_rule : &error_rule;
 }
 
 /* Copy whole characters, with a space for each byte that is not printable. */
@@ -153,7 +182,7 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
         return;
     }
     for (struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
-        baseline_add(&error->baseline, &error_rule,
+        baseline_add(&error->baseline, rule_of(error),
             (struct baseline_counts){ .calls = successes + error->pending, .bad = error->pending },
             now);
         error->pending = 0;
@@ -187,7 +216,7 @@ ledger_entry_failure_status(const struct ledger_entry *entry, struct instant now
 {
     struct ledger_status worst = { .baseline = &entry->failures };
     for (const struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
-        const struct ledger_status own = { baseline_state(&error->baseline, &error_rule, now),
+        const struct ledger_status own = { baseline_state(&error->baseline, rule_of(error), now),
             &error->baseline, error };
         if (worst.error == NULL || is_worse(&own, &worst)) {
             worst = own;

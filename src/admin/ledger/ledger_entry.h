@@ -18,7 +18,7 @@
 #define LEDGER_TYPE_SIZE_MAX    63u
 #define LEDGER_MESSAGE_SIZE_MAX 199u
 
-/* A type that has not occurred for so long is not listed, and then counts from 0. It keeps its baseline. */
+/* A type that has not occurred for so long is not listed, and then counts from 0. It keeps its baseline while memory lasts. */
 #define LEDGER_ERROR_LISTED_NS (3600 * SEC_NS)
 
 /* Where a call has failed. */
@@ -68,6 +68,9 @@ struct ledger_entry {
 };
 
 void ledger_entry_destroy(struct ledger_entry *entry, struct mem *mem);
+
+/* Erase the messages of the types that are no longer listed. While `mem` is over half full, free those types. */
+void ledger_entry_expire(struct ledger_entry *entry, struct mem *mem, struct instant now);
 
 /* `bucket` is latency_bucket(total_us). */
 static inline void

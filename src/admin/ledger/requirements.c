@@ -2,8 +2,13 @@
 /* requirements.c - see requirements.h. */
 #include "admin/ledger/requirements.h"
 
+#include "base/minmax.h"
 #include "base/pack.h"
 #include "core/wire/traceparent.h"
+
+/* A requirement is idle after so many of its mean pauses between calls, and at least this time. */
+#define IDLE_PAUSES 5u
+#define IDLE_MIN_NS (120 * SEC_NS)
 
 void
 requirements_init(struct requirements *requirements, struct hash_key hash_key)
@@ -120,9 +125,16 @@ bool
 requirement_is_replaced(
     const struct required_function *function, const struct requirement *requirement)
 {
+    uint64_t pause_ns = instant_between(requirement->first_at, requirement->last_at) /
+                        max_u64(requirement->calls - 1, 1);
+    const struct instant idle_at =
+        instant_after(requirement->last_at, max_u64(IDLE_PAUSES * pause_ns, IDLE_MIN_NS));
+    bool was_idle = requirement->calls > 1 && instant_reached(idle_at, requirement->unmet_since);
     bool is_replaced = false;
     for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
-        is_replaced = is_replaced || function->slots[i].first_at.ns > requirement->last_at.ns;
+        const struct requirement *other = &function->slots[i];
+        is_replaced = is_replaced || other->first_at.ns > requirement->last_at.ns ||
+                      (was_idle && instant_reached(idle_at, other->last_at));
     }
     return is_replaced;
 }

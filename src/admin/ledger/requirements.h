@@ -35,6 +35,7 @@ struct requirement {
     /* For the reader, and zeroed in a new requirement. */
     uint64_t checked_changes; /* rib_changes() at the last check */
     bool is_unmet;
+    struct instant unmet_since;
     uint32_t link; /* that has last met it, plus 1 */
 };
 
@@ -61,7 +62,10 @@ void requirements_count(struct requirements *requirements, struct span function,
 /* Forget the requirements that have had no call for REQUIREMENT_KEPT_NS. */
 void requirements_expire(struct requirements *requirements, struct instant now);
 
-/* Whether the callers have moved on: another requirement of the function had its first call after the last one of this. */
+/*
+ * Whether the callers of an unmet requirement have moved on. Either another requirement of the function had its first call after the
+ * last one of this, or this one was long idle when it became unmet, while another still had calls.
+ */
 bool requirement_is_replaced(
     const struct required_function *function, const struct requirement *requirement);
 

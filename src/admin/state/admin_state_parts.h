@@ -153,6 +153,7 @@ void ledger_findings_judge(struct admin_state *state, struct now now);
 struct ledger_request {
     size_t limit; /* of the rows of each list */
     bool shows_messages;
+    struct reason federation; /* whose rows are wanted; empty: all */
 };
 
 /* The part that ledger_merge_add() takes, with the worst and the busiest rows. */

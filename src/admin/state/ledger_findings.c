@@ -15,6 +15,12 @@
 /* If the share of errors is so much above the usual one, doctor fails. Below, it warns. */
 #define OUTAGE_SHARE 0.15
 
+/* Failures within a shorter time are only a warning, even if no call has followed them. */
+#define BURST_NS (10 * SEC_NS)
+
+/* The share of an older deviation says little about the present, so the recent usage counts. */
+#define RECENT_NS (300 * SEC_NS)
+
 static void
 add_duration(struct reason *text, uint64_t time_us)
 {
@@ -97,7 +103,21 @@ describe_failures(struct finding *finding, struct reason *cause, const struct le
         reason_add(cause, "; usually %.*f %%", usual > 0 && usual < 0.1, usual * 100);
     }
     finding->kind = is_refused ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
-    finding->is_mild = baseline_share(baseline->deviation) - usual < OUTAGE_SHARE;
+}
+
+static void
+weigh_failures(struct finding *finding, struct reason *cause, const struct baseline *baseline,
+    const struct usage_group *group, struct instant now)
+{
+    const struct usage_sums *recent = &group->recent;
+    double excess = baseline_share(baseline->deviation) - baseline_share(baseline->usual);
+    if (instant_between(baseline->since, now) > RECENT_NS && recent->calls > 0) {
+        double share = (double)(recent->failed + recent->refused) / (double)recent->calls;
+        excess = share - baseline_share(group->rows[0]->ledger_item->entry.failures.usual);
+        reason_add(cause, "; in the last minutes %.0f %%", share * 100);
+    }
+    finding->is_mild =
+        excess < OUTAGE_SHARE || instant_between(baseline->since, baseline->last_bad_at) < BURST_NS;
 }
 
 static void
@@ -156,6 +176,7 @@ report(struct admin_state *state, const struct usage_row *row, bool of_speed, st
         describe_slowness(&finding, &cause, row);
     } else {
         describe_failures(&finding, &cause, &status);
+        weigh_failures(&finding, &cause, status.baseline, &group, now);
     }
     findings_report(state->admin, &finding);
     return true;

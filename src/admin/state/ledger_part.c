@@ -135,8 +135,13 @@ add_list(json_t *part, struct usage *usage, enum usage_level level,
         json_memory_fail();
         return;
     }
+    struct reason member;
+    reason_set(&member, ",\"federation\":\"%s\"", request->federation.text);
     LIST_EACH (struct usage_row, row, &usage->all, in_all) {
-        uint64_t rank = row->level == level ? rank_of(usage, row, now.mono) : 0;
+        bool is_wanted = row->level == level && (request->federation.text[0] == '\0' ||
+                                                    memmem(row->key.text.data, row->key.text.size,
+                                                        member.text, strlen(member.text)) != NULL);
+        uint64_t rank = is_wanted ? rank_of(usage, row, now.mono) : 0;
         if (rank > 0) {
             ranked[count++] = (struct ranked_row){ rank, row };
         }

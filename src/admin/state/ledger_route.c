@@ -4,6 +4,7 @@
 
 #include "admin/ledger/ledger_merge.h"
 #include "admin/state/admin_state_parts.h"
+#include "config/config_common.h"
 
 /* The answer is built in one step of the loop, so its size is limited. */
 #define ROWS_DEFAULT 200u
@@ -48,7 +49,8 @@ static void
 ask(struct gathering *gathering, struct asked_sibling *sibling)
 {
     struct reason query;
-    reason_set(&query, "limit=%zu", gathering->request.limit);
+    reason_set(&query, "limit=%zu&federation=%s", gathering->request.limit,
+        gathering->request.federation.text);
     const struct http_request http = { .query = sibling->is_older ? SPAN("details=0&view=partners")
                                                                   : span_from_text(query.text) };
     const struct admin_call call = { .request = &http,
@@ -74,6 +76,17 @@ add_sibling(struct gathering *gathering, const json_t *entry)
     }
 }
 
+/* An older sibling sends the rows of all federations. */
+static void
+keep_wanted(json_t *rows, const char *federation)
+{
+    for (size_t i = json_array_size(rows); federation[0] != '\0' && i-- > 0;) {
+        if (!span_is(admin_get_span(json_array_get(rows, i), "federation"), federation)) {
+            (void)json_array_remove(rows, i);
+        }
+    }
+}
+
 static void
 take_answer(struct gathering *gathering, struct asked_sibling *sibling)
 {
@@ -86,6 +99,8 @@ take_answer(struct gathering *gathering, struct asked_sibling *sibling)
         sibling->is_older = true;
         ask(gathering, sibling);
     } else if (json_is_array(json_object_get(part, "functions"))) {
+        keep_wanted(json_object_get(part, "functions"), gathering->request.federation.text);
+        keep_wanted(json_object_get(part, "links"), gathering->request.federation.text);
         ledger_merge_add(gathering->sum, part);
         (void)json_object_set_new(sibling->status, "has_ledger", json_boolean(!sibling->is_older));
     } else {
@@ -134,18 +149,41 @@ describe_own_part(struct admin_bridge *admin, const struct ledger_request *reque
                                 : ledger_part_describe(&admin->state->usage, request, now);
 }
 
+/* Siblings may name their links differently, so a link stands for its federation. false: answered with an error. */
+static bool
+query_federation(
+    const struct admin_bridge *admin, const struct admin_call *call, struct reason *federation)
+{
+    uint32_t link = ADMIN_ANY_LINK;
+    struct span name = SPAN("");
+    if (!admin_bridge_query_link(admin, call, &link)) {
+        return false;
+    }
+    if (link != ADMIN_ANY_LINK) {
+        name = bridge_link_stats(admin->bridge, session_id_link(link)).federation;
+    } else {
+        (void)admin_query(call, "federation", &name);
+    }
+    reason_set(federation, "%.*s", SPAN_ARGS(name));
+    return name.size == 0 || config_check_federation(federation->text) == NULL ||
+           admin_reply_error(call->response, 400, "this is not the name of a federation");
+}
+
 void
 admin_state_serve_ledger(void *self, const struct admin_call *call)
 {
     struct admin_bridge *admin = self;
     uint64_t limit = ROWS_DEFAULT;
     uint64_t asks_siblings = 1;
-    if (!admin_query_number(call, "limit", ROWS_MAX, &limit) ||
+    struct reason federation;
+    if (!query_federation(admin, call, &federation) ||
+        !admin_query_number(call, "limit", ROWS_MAX, &limit) ||
         !admin_query_number(call, "siblings", 1, &asks_siblings)) {
         return;
     }
     /* A sibling passes on the name of its client's token, or an empty one. */
     const struct ledger_request request = { .limit = limit,
+        .federation = federation,
         .shows_messages = call->token != NULL && call->token->name[0] != '\0' &&
                           admin->state != NULL && admin->state->usage.ledger.keeps_messages };
     json_t *own = describe_own_part(admin, &request, call->now);

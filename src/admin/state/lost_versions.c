@@ -31,12 +31,13 @@ find_import(const struct rib *rib, const struct catalog_query *query)
 /* The search is repeated only when the RIB has changed. */
 static bool
 is_unmet_by_imports(const struct rib *rib, const struct required_function *function,
-    struct requirement *requirement)
+    struct requirement *requirement, struct instant now)
 {
     if (requirement->checked_changes != rib_changes(rib)) {
         const struct catalog_query query = query_of(function, requirement);
         const struct rib_import *import = find_import(rib, &query);
         requirement->checked_changes = rib_changes(rib);
+        requirement->unmet_since = requirement->is_unmet ? requirement->unmet_since : now;
         requirement->is_unmet = import == NULL;
         requirement->link = import == NULL ? requirement->link : rib_import_link(import) + 1;
     }
@@ -123,8 +124,8 @@ lost_versions_judge(struct admin_state *state, struct now now)
         bool is_reported = false;
         for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
             struct requirement *slot = &function->slots[i];
-            if (slot->calls > 0 && is_unmet_by_imports(rib, function, slot) && !is_reported &&
-                count < NAMED_MAX && !requirement_is_replaced(function, slot)) {
+            if (slot->calls > 0 && is_unmet_by_imports(rib, function, slot, now.mono) &&
+                !is_reported && count < NAMED_MAX && !requirement_is_replaced(function, slot)) {
                 is_reported = report(state->admin, function, slot, now.mono);
             }
         }

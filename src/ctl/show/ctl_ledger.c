@@ -96,27 +96,14 @@ print_ledger(const json_t *answer)
     }
 }
 
-static void
-keep_rows_of_link(json_t *rows, const char *link)
-{
-    for (size_t i = json_array_size(rows); i-- > 0;) {
-        if (!ctl_is(json_array_get(rows, i), "link", link)) {
-            (void)json_array_remove(rows, i);
-        }
-    }
-}
-
 int
 ctl_ledger_show(const struct ctl *ctl, const char *link, const char *limit)
 {
-    const char *const arguments[][2] = { { "limit", limit == NULL ? "1000" : limit } };
+    const char *const arguments[][2] = { { "limit", limit == NULL ? "1000" : limit },
+        { "link", link } };
     json_t *answer = ctl_get_query(
         ctl, "/v1/ledger", arguments, COUNT_OF(arguments), 1024, "an option is too long");
     bool is_whole = true;
-    if (link != NULL) {
-        keep_rows_of_link(json_object_get(answer, "functions"), link);
-        keep_rows_of_link(json_object_get(answer, "partners"), link);
-    }
     CTL_EACH (bridge, json_object_get(answer, "bridges")) {
         is_whole = is_whole && json_object_get(bridge, "error") == NULL;
     }

@@ -151,6 +151,27 @@ add_function(struct ctl_table *table, const struct top *before, const json_t *bu
         ctl_text(sum, "state"), ctl_text(json_array_get(ctl_at(sum, "errors"), 0), "type"));
 }
 
+/* The ledger has one row for all links to a federation. `busy` is an item of /v1/busy. */
+static const json_t *
+find_sum(const struct top *now, const json_t *sums, const json_t *busy)
+{
+    const char *federation = "";
+    CTL_EACH (link, json_object_get(now->links, "links")) {
+        if (ctl_is(link, "name", ctl_text(busy, "link")) &&
+            strcmp(ctl_text(link, "bridge"), ctl_text(busy, "bridge")) == 0) {
+            federation = ctl_text(link, "federation");
+        }
+    }
+    CTL_EACH (sum, sums) {
+        if (ctl_is(sum, "federation", federation) &&
+            ctl_is(sum, "function", ctl_text(busy, "function")) &&
+            ctl_is(sum, "direction", ctl_text(busy, "direction"))) {
+            return sum;
+        }
+    }
+    return NULL;
+}
+
 /* A terminal also gets the ledger's columns, and first the functions that fail or are slow. */
 static void
 print_busy(const struct ctl *ctl, const struct top *before, const struct top *now, double seconds,
@@ -181,7 +202,7 @@ print_busy(const struct ctl *ctl, const struct top *before, const struct top *no
     for (size_t i = 0; list != NULL && list[i] != NULL && table.row_count < room; i++) {
         /* The list of one bridge is in the order of recent calls already. */
         const json_t *function = table.omits_first ? json_array_get(functions, i) : list[i];
-        const json_t *sum = find(sums, function, function_keys, name_count);
+        const json_t *sum = find_sum(now, sums, function);
         if (!ctl_ledger_deviates(sum)) {
             add_function(&table, before, function, sum, seconds);
         }

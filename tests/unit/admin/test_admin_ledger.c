@@ -177,6 +177,111 @@ START_TEST(a_few_mistyped_calls_are_no_finding)
 }
 END_TEST
 
+/* Of each 20 calls, `bad_count` fail. A call takes a second. */
+static void
+call_with_errors(uint32_t seconds, uint32_t bad_count)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        call_each(1, 1, i * bad_count % 20 < bad_count ? DATABASE_DOWN : NULL);
+        usage_turn(&admin_us.state->usage, now);
+    }
+}
+
+/* The calls go on for the 11 s after which a finding can be a failure. */
+static void
+expect_severity(uint32_t bad_count, const char *severity)
+{
+    admin_alerts_run_round(&admin_us, now);
+    call_with_errors(11, bad_count);
+    admin_alerts_run_round(&admin_us, now);
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "findings.0.id"), "function-failing");
+    ck_assert_str_eq(text_at(json, "findings.0.severity"), severity);
+    json_decref(json);
+}
+
+START_TEST(a_partial_outage_at_the_start_does_not_become_usual)
+{
+    call_with_errors(_i == 0 ? 300 : 5000, _i == 0 ? 12 : 8);
+    expect_severity(_i == 0 ? 12 : 8, "failed");
+}
+END_TEST
+
+START_TEST(steady_refusals_do_not_become_usual)
+{
+    struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .result = call_result_index(CALL_RATE_LIMITED) };
+    for (int i = 0; i < 100; i++) {
+        call_each(1, 4, NULL);
+        call.started_at = now.mono;
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+    }
+    ck_assert_ptr_nonnull(strstr(cause_of("calls-refused"), "with rate_limited"));
+}
+END_TEST
+
+START_TEST(the_severity_follows_the_present_share_of_errors)
+{
+    call_with_errors(1000, 0);
+    call_with_errors(10000, 2);
+    expect_severity(2, "warning");
+    call_with_errors(60, 20);
+    expect_severity(20, "failed");
+    call_with_errors(5000, 20);
+    call_with_errors(400, 2);
+    expect_severity(2, "warning");
+}
+END_TEST
+
+START_TEST(a_short_burst_before_a_pause_is_only_a_warning)
+{
+    call_each(1, 1000, NULL);
+    call_each(0, 5, DATABASE_DOWN);
+    for (int round = 0; round < 2; round++) {
+        pass_seconds(11);
+        admin_alerts_run_round(&admin_us, now);
+    }
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(text_at(json, "findings.0.severity"), "warning");
+    json_decref(json);
+}
+END_TEST
+
+/* Row 0: the callers have left version 1 long before it is retired. Row 1: they use it until then. */
+START_TEST(a_version_that_its_callers_have_left_is_replaced)
+{
+    struct requirements *all = &admin_us.state->requirements;
+    for (int second = 0; second < 900; second++) {
+        pass_seconds(1);
+        if (second < 300 || _i == 1) {
+            requirements_count(all, SPAN("f"), SPAN("==1.0.0"), &(struct text_list){ 0 }, now.mono);
+        }
+        if (second > 200) {
+            requirements_count(all, SPAN("f"), SPAN("==2.0.0"), &(struct text_list){ 0 }, now.mono);
+        }
+    }
+    struct required_function *function = LIST_FIRST(struct required_function, &all->all, in_all);
+    function->slots[0].unmet_since = now.mono;
+    pass_seconds(600);
+    requirements_count(all, SPAN("f"), SPAN("==2.0.0"), &(struct text_list){ 0 }, now.mono);
+    ck_assert(requirement_is_replaced(function, &function->slots[0]) == (_i == 0));
+}
+END_TEST
+
+/* Row 1: the memory of the types is over half full. */
+START_TEST(an_old_error_loses_its_message_and_makes_room)
+{
+    struct ledger *ledger = &admin_us.state->usage.ledger;
+    call_each(1, 1, DATABASE_DOWN);
+    ledger->error_memory.cap = _i == 0 ? ledger->error_memory.cap : ledger->error_memory.used;
+    call_each(LEDGER_ERROR_LISTED_NS / SEC_NS + 1, 1, NULL);
+    const struct ledger_error *error =
+        LIST_FIRST(struct ledger_item, &ledger->held, in_list)->entry.errors;
+    ck_assert(_i == 0 ? error != NULL && error->message[0] == '\0' : error == NULL);
+}
+END_TEST
+
 START_TEST(a_function_that_has_always_failed_never_becomes_usual)
 {
     call_each(600, 3 * 144, DATABASE_DOWN);
@@ -286,6 +391,11 @@ START_TEST(types_and_messages_are_bounded_and_need_a_token)
     ck_assert_int_eq(number_at(open, "functions.0.failed"), 20);
     ck_assert(json_is_null(at(open, "functions.0.errors.0.message")));
     json_decref(open);
+    for (size_t i = 0; i < 2; i++) {
+        json_t *chosen = asked("/v1/ledger", i == 0 ? "federation=ap" : "link=eu");
+        ck_assert_uint_eq(json_array_size(at(chosen, "functions")), i);
+        json_decref(chosen);
+    }
 }
 END_TEST
 
@@ -352,6 +462,12 @@ main(void)
         tcase, a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals));
     tcase_add_test(tcase, a_steady_share_of_errors_is_no_finding_until_it_rises);
     tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
+    tcase_add_loop_test(tcase, a_partial_outage_at_the_start_does_not_become_usual, 0, 2);
+    tcase_add_test(tcase, steady_refusals_do_not_become_usual);
+    tcase_add_test(tcase, the_severity_follows_the_present_share_of_errors);
+    tcase_add_test(tcase, a_short_burst_before_a_pause_is_only_a_warning);
+    tcase_add_loop_test(tcase, a_version_that_its_callers_have_left_is_replaced, 0, 2);
+    tcase_add_loop_test(tcase, an_old_error_loses_its_message_and_makes_room, 0, 2);
     tcase_add_test(tcase, a_function_that_has_always_failed_never_becomes_usual);
     tcase_add_loop_test(tcase, a_slowdown_names_the_path_or_the_provider, 0, COUNT_OF(slowdowns));
     tcase_add_loop_test(
