@@ -15,7 +15,7 @@ from partners import PartnersCase
 from state_world import BLOCK, POLICY, StateTest
 from terminal import Terminal
 from test_alerts import Webhook
-from world import await_that, free_port, programs_folder
+from world import NotYet, await_that, free_port, programs_folder
 
 
 def alerts(bridge, rule):
@@ -81,14 +81,22 @@ class HealthTest(StateTest):
         self.assertRegex(Terminal(self.bridge, "top", "-n", "1", NO_COLOR="1", size=(40, 100)).end(), r"fail.now +eu +export +- +30 +0% +\w+ +ValueError")
         for path in ("/v1/ledger", "/v1/findings", "/v1/status", "/v1/partners", "/v1/alerts", "/v1/usage/recent?details=0"):
             self.assertNotIn("private", self.bridge.get(path), "a message needs a token")
-        verdict = await_that("the message", lambda: (one := self.ask("status")["verdict"])["text"].endswith("private words") and one)
-        self.assertRegex(verdict["text"], r"^fail.now for eu is failing, since .*\. The fault is in our cluster\. Last error: ValueError: ")
         self.configure("error_messages: false\n")
         self.ctl("reload")
         self.configure()
         self.ctl("reload")
         [error] = self.ask("usage", "--recent")["functions"][0]["errors"]
         self.assertEqual((error["type"], error["count"], error["message"]), ("ValueError", 30, None))
+        self.ctl("link", "disable", "ap")  # it is down, which would lead the verdict
+
+        def verdict_after_a_failure():
+            with contextlib.suppress(mpreg.CallError):
+                self.world.eu_node.call("us.fail.now", "private words")
+            text = self.ask("status")["verdict"]["text"]
+            if not re.fullmatch(r"fail.now for eu is failing, since .*\. The fault is in our cluster\. Last error: ValueError: private words", text):
+                raise NotYet(text)
+            return True
+        await_that("the verdict has the message", verdict_after_a_failure)
 
     def test_doctor_advises_a_restart_for_a_removed_database(self):
         self.start()
