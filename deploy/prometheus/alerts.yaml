@@ -3,12 +3,13 @@
 #
 # A bridge judges itself, and mpreg_findings carries its findings (docs/runbook/alerts.md#findings). The rules only say which of them
 # are worth an alert, and after how long. A symptom that an outage explains has the label explained_by, and raises no second alert.
+# During a silence (mpregctl silence), that label is "silence".
 
 groups:
   - name: mpreg-links
     rules:
       - alert: MpregLinkDown
-        expr: mpreg_findings{id="link-down", explained_by!~"new-partner|covered"} > 0
+        expr: mpreg_findings{id="link-down", explained_by!~"new-partner|covered|silence"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -24,14 +25,14 @@ groups:
           action: mpregctl doctor names the cause; repair it before you stop that sibling
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregLinkFlaps
-        expr: mpreg_findings{id="link-flaps"} > 0
+        expr: mpreg_findings{id="link-flaps", explained_by!="silence"} > 0
         labels: {severity: warning}
         annotations:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} comes and goes
           action: mpregctl events --link {{ $labels.link }} shows why
           runbook: docs/runbook/symptoms.md#a-link-is-down
       - alert: MpregLinkDiverged
-        expr: mpreg_findings{id="table-diverged"} > 0
+        expr: mpreg_findings{id="table-diverged", explained_by!="silence"} > 0
         for: 1m
         labels: {severity: error}
         annotations:
@@ -39,7 +40,7 @@ groups:
           action: mpregctl link refresh {{ $labels.link }} asks for all of them again
           runbook: docs/runbook/symptoms.md#a-function-is-not-found
       - alert: MpregSiblingsDiffer
-        expr: max without (subject) (mpreg_findings{id="siblings-differ"} > 0)
+        expr: max without (subject) (mpreg_findings{id="siblings-differ", explained_by!="silence"} > 0)
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -47,7 +48,7 @@ groups:
           action: mpregctl doctor names the partner and the sibling
           runbook: docs/runbook/symptoms.md#siblings-differ
       - alert: MpregSiblingUnreachable
-        expr: mpreg_findings{id="sibling-unreachable"} > 0 unless on (job) ALERTS{alertname="MpregDown", alertstate="firing"}
+        expr: mpreg_findings{id="sibling-unreachable", explained_by!="silence"} > 0 unless on (job) ALERTS{alertname="MpregDown", alertstate="firing"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -55,7 +56,7 @@ groups:
           action: mpregctl doctor names the cause and the remedy
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregLinkClockDiffers
-        expr: mpreg_findings{id="clock-differs", link!=""} > 0
+        expr: mpreg_findings{id="clock-differs", link!="", explained_by!="silence"} > 0
         labels: {severity: warning}
         annotations:
           summary: The clocks of {{ $labels.instance }} and of the partner of link {{ $labels.link }} differ
@@ -70,7 +71,7 @@ groups:
           action: mpregctl doctor names the function; ask whoever runs it
           runbook: docs/runbook/symptoms.md#calls-fail
       - alert: MpregRenewalOverdue
-        expr: mpreg_findings{id="renewal-overdue"} > 0
+        expr: mpreg_findings{id="renewal-overdue", explained_by!="silence"} > 0
         labels: {severity: warning}
         annotations:
           summary: The certificate of {{ $labels.instance }} has not been renewed
@@ -129,28 +130,28 @@ groups:
           action: mpregctl doctor names the side and the remedy
           runbook: docs/runbook/symptoms.md#a-publication-or-service-does-not-arrive
       - alert: MpregFunctionsDropped
-        expr: mpreg_findings{id="functions-dropped"} > 0
+        expr: mpreg_findings{id="functions-dropped", explained_by!="silence"} > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has dropped functions for lack of memory"
           action: raise memory_max
           runbook: docs/runbook/symptoms.md#memory-or-connections-run-out
       - alert: MpregHandshakesFail
-        expr: mpreg_findings{id="handshakes-failed"} > 0
+        expr: mpreg_findings{id="handshakes-failed", explained_by!="silence"} > 0
         labels: {severity: warning}
         annotations:
           summary: Somebody without a valid certificate dials {{ $labels.instance }}
           action: the log names the address (link.rejected)
           runbook: docs/runbook/symptoms.md#strangers-connect
       - alert: MpregHandshakesLimited
-        expr: mpreg_findings{id="handshakes-limited"} > 0
+        expr: mpreg_findings{id="handshakes-limited", explained_by!="silence"} > 0
         labels: {severity: warning}
         annotations:
           summary: More dials at once than link_handshakes of {{ $labels.instance }} allows
           action: find out who dials, or raise link_handshakes
           runbook: docs/runbook/symptoms.md#strangers-connect
       - alert: MpregAlertsNotSent
-        expr: mpreg_findings{id="webhook-failing"} > 0
+        expr: mpreg_findings{id="webhook-failing", explained_by!="silence"} > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -158,7 +159,7 @@ groups:
           action: the log says why (alert.not_sent)
           runbook: docs/runbook/symptoms.md#alerts-or-log-lines-are-lost
       - alert: MpregStateNotStored
-        expr: mpreg_findings{id="state-not-stored"} > 0
+        expr: mpreg_findings{id="state-not-stored", explained_by!="silence"} > 0
         for: 1m
         labels: {severity: error}
         annotations:
@@ -168,8 +169,8 @@ groups:
       - alert: MpregBridgeFault
         expr: >-
           label_replace(
-          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed"} > 0
-          or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|two-carriers"} > 0
+          mpreg_findings{id=~"cluster-lost|member-silent|member-disconnected|server-cannot-dial|server-not-dialed|offers-not-listed", explained_by!="silence"} > 0
+          or mpreg_findings{id=~"link-stalls|reconnect-failing|certificate-refused|bridge-cloned|two-carriers", explained_by!="silence"} > 0
           or mpreg_findings{id=~"topics-stopped|state-on-network|access-log-failing", explained_by=""} > 0,
           "rule", "$1", "id", "(.*)")
         for: 1m
@@ -184,7 +185,7 @@ groups:
     rules:
       - alert: MpregCertificateEnds
         expr: >-
-          mpreg_findings{id="certificate-expiring"} > 0
+          mpreg_findings{id="certificate-expiring", explained_by!="silence"} > 0
           or (mpreg_chain_expiry_seconds < clamp_max(mpreg_chain_lifetime_seconds / 10, 7 * 86400) and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: error}
         annotations:
@@ -193,7 +194,7 @@ groups:
           runbook: docs/runbook/symptoms.md#a-certificate-expires-or-is-refused
       - alert: MpregStrangersInCluster
         expr: >-
-          mpreg_findings{id="strangers-refused"} > 0
+          mpreg_findings{id="strangers-refused", explained_by!="silence"} > 0
           or (increase(mpreg_isolation_rejects_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
@@ -202,7 +203,7 @@ groups:
           runbook: docs/runbook/symptoms.md#strangers-connect
       - alert: MpregPeerClockDiffers
         expr: >-
-          label_replace(mpreg_findings{id="clock-differs", link=""} > 0, "node", "$1", "subject", "(.*)")
+          label_replace(mpreg_findings{id="clock-differs", link="", explained_by!="silence"} > 0, "node", "$1", "subject", "(.*)")
           or (abs(mpreg_peer_clock_offset_seconds) > 5 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
@@ -211,7 +212,7 @@ groups:
           runbook: docs/runbook/symptoms.md#clocks-differ
       - alert: MpregClockStepped
         expr: >-
-          mpreg_findings{id="clock-stepped"} > 0
+          mpreg_findings{id="clock-stepped", explained_by!="silence"} > 0
           or (increase(mpreg_clock_steps_total[1h]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: info}
         annotations:
@@ -220,7 +221,7 @@ groups:
           runbook: docs/runbook/symptoms.md#clocks-differ
       - alert: MpregMemoryFull
         expr: >-
-          mpreg_findings{id="messages-dropped"} > 0
+          mpreg_findings{id="messages-dropped", explained_by!="silence"} > 0
           or (increase(mpreg_actions_lost_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: critical}
         annotations:
@@ -229,7 +230,7 @@ groups:
           runbook: docs/runbook/symptoms.md#memory-or-connections-run-out
       - alert: MpregConnectionsTurnedAway
         expr: >-
-          mpreg_findings{id="connections-turned-away"} > 0
+          mpreg_findings{id="connections-turned-away", explained_by!="silence"} > 0
           or (increase(mpreg_connections_turned_away_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: error}
         annotations:
@@ -238,7 +239,7 @@ groups:
           runbook: docs/runbook/symptoms.md#memory-or-connections-run-out
       - alert: MpregReloadFails
         expr: >-
-          mpreg_findings{id="reload-refused"} > 0
+          mpreg_findings{id="reload-refused", explained_by!="silence"} > 0
           or (increase(mpreg_reloads_total{result=~"invalid|refused"}[10m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
@@ -247,7 +248,7 @@ groups:
           runbook: docs/runbook/symptoms.md#a-change-is-refused
       - alert: MpregLogHasGaps
         expr: >-
-          mpreg_findings{id="log-lines-dropped"} > 0
+          mpreg_findings{id="log-lines-dropped", explained_by!="silence"} > 0
           or (increase(mpreg_log_lines_dropped_total[5m]) > 0 and on (job, instance) mpreg_build_info{program="mpreg-node"})
         labels: {severity: warning}
         annotations:
@@ -293,7 +294,9 @@ groups:
           action: check the targets and their service discovery
           runbook: docs/runbook/symptoms.md#a-bridge-is-down-or-not-ready
       - alert: MpregNotReady
-        expr: mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
+        expr: >-
+          mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
+          unless on (job, instance) mpreg_findings{explained_by="silence"}
         for: 5m
         labels: {severity: error}
         annotations:
@@ -312,7 +315,7 @@ groups:
         # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
         expr: >-
           count_over_time((mpreg_link_up == 0 unless mpreg_link_state >= 7 unless mpreg_link_spare == 1
-          unless on (job, instance, link) mpreg_findings{explained_by="new-partner"})[24h:30s]) * 30 > 90
+          unless on (job, instance, link) mpreg_findings{id="link-down", explained_by=~"new-partner|silence"})[24h:30s]) * 30 > 90
           unless on (job, instance, link) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost", alertstate="firing"}
         labels: {severity: warning}
         annotations:

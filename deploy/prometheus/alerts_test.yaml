@@ -239,3 +239,18 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="MpregLinkRedundancyLost", severity="warning"}', value: 1}
+
+  - name: a silence holds back the alerts of its findings
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_build_info{instance="us-1", program="mpreg-bridge"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "0x20"}
+      - {series: 'mpreg_link_up{instance="us-1", link="eu"}', values: "0x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="link-down", link="eu", subject="eu", explained_by="silence"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="sibling-unreachable", subject="us-2", explained_by="silence"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-lost", link="ap", subject="ap", explained_by="silence"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="cluster-lost", explained_by="silence"}', values: "1x20"}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 18m
+        exp_samples: []

@@ -19,6 +19,7 @@ struct round {
     struct admin_bridge *admin;
     const struct config_alert *rule;
     struct now now;
+    struct span link;   /* empty: the rule concerns no single link */
     bool has_recovered; /* the rule's window still has the fault, but the link works again */
     bool is_covered;    /* a sibling carries the link's traffic, so a critical rule only warns */
 };
@@ -44,7 +45,12 @@ static PRINTF(5) void tell(const struct round *round, struct span subject, int64
     enum config_condition when = round->rule->when;
     /* The other conditions have findings of their own, whatever the rules are. */
     if (when != CONDITION_AVAILABILITY && when != CONDITION_FAILURES && when != CONDITION_PRUNES) {
-        (void)alert_book_tell(&round->admin->alerts.book, &fault, round->now);
+        struct alert_book *book = &round->admin->alerts.book;
+        /* An alert that fires already must not look resolved. */
+        if (!admin_silences_cover(round->admin, (struct silence_subject){ .link = round->link }) ||
+            alert_book_find_firing(book, &fault) != NULL) {
+            (void)alert_book_tell(book, &fault, round->now);
+        }
         return;
     }
     struct reason key;
@@ -187,7 +193,8 @@ judge_link(struct admin_bridge *admin, uint32_t index)
     bool is_link_watched = is_watched(admin, &link);
     for (size_t i = 0; config->enabled && i < config->rule_count; i++) {
         const struct config_alert *rule = &config->rules[i];
-        const struct round round = { admin, rule, .now = admin->alerts.findings.now };
+        const struct round round = { admin, rule, .now = admin->alerts.findings.now,
+            .link = link.name };
         if (!is_listed(rule->links, rule->link_count, link.name) ||
             (!is_link_watched && rule->when != CONDITION_DIVERGENCE)) {
             continue;
@@ -363,6 +370,7 @@ begin_round(struct admin_bridge *admin, struct now now)
     alerts->round_began_at = now.mono;
     alerts->is_outdated = false;
     findings_begin_round(&alerts->findings, now);
+    admin_silences_update(admin, now.wall);
     findings_check_cluster(admin);
     findings_update_known_partners(admin);
     enter_stage(alerts, ALERT_STAGE_FINDINGS);
@@ -511,6 +519,7 @@ admin_alerts_begin(struct admin_bridge *admin, const struct config_alerts *confi
         .bridge = admin->name,
         .federation = admin->federation,
         .write_verdict = write_verdict };
+    admin_silences_begin(admin);
     admin_alerts_follow(alerts, config);
 }
 
@@ -518,6 +527,7 @@ void
 admin_alerts_end(struct admin_alerts *alerts)
 {
     findings_destroy(&alerts->findings);
+    admin_silences_end(&alerts->silences);
     alert_sender_destroy(&alerts->sender);
     alert_book_destroy(&alerts->book);
 }

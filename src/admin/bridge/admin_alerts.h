@@ -8,6 +8,7 @@
 
 #include "admin/alerts/alert_book.h"
 #include "admin/alerts/alert_sender.h"
+#include "admin/bridge/admin_silences.h"
 #include "admin/common/admin_metrics.h"
 #include "admin/findings/findings.h"
 #include "config/config_alerts.h"
@@ -38,6 +39,7 @@ struct admin_alerts {
     uint32_t next_link; /* of the stage */
     bool is_outdated;   /* the configuration has changed since the last round */
     struct findings findings;
+    struct admin_silences silences;
 };
 
 /* `config` lives until admin_alerts_follow() is given another one; `admin` has its name and federation. */

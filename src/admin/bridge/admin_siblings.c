@@ -47,6 +47,7 @@ set_fault(json_t *entry, const char *fault)
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
     (void)json_object_del(entry, "carries");
+    (void)json_object_del(entry, "silences");
     (void)json_object_del(entry, "older_hubs");
     (void)json_object_set_new(entry, "error", admin_string(fault));
 }
@@ -314,6 +315,9 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         copy_optional(sibling->entry, answer, "older_hubs");
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));
+        copy_optional(sibling->entry, answer, "silences");
+        admin_silences_merge(
+            admin, json_object_get(answer, "silences"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;
     } else {
         set_fault(sibling->entry, fault[0] == '\0' ? "its answer is not valid" : fault);

@@ -2,7 +2,7 @@
 /*
  * admin_siblings.h - the other bridges of our cluster: which ones there are, and where their partners differ from ours.
  *
- * In each round every known bridge is asked for /v1/partners, and the two merge their blocks. The cluster only suggests whom to ask; a bridge is *proven*
+ * In each round every known bridge is asked for /v1/partners, and the two merge their blocks and silences. The cluster only suggests whom to ask; a bridge is *proven*
  * once it has answered with a certificate of our federation.
  */
 #ifndef ADMIN_BRIDGE_ADMIN_SIBLINGS_H
@@ -25,6 +25,8 @@ struct sibling_channel {
     void (*serve)(void *admin, const struct http_request *request, struct http_response *response);
     json_t *blocks; /* block_set.h; borrowed */
     void (*on_blocks)(void *admin, json_t *other, const char *via);
+    json_t *silences; /* admin_silences.h, which sets these two; borrowed */
+    void (*on_silences)(void *admin, json_t *other, const char *via);
     struct mem mem;
     struct list answers; /* that are being produced */
     struct instant due;  /* of their next pieces */

@@ -3,7 +3,7 @@
  * sibling_channel.c - admin requests between the bridges of a federation (docs/adr/0048-siblings-ask-each-other.md).
  *
  * Each request has a connection of its own. The request is one JSON message, and the answer is one message with the body
- * of the route. Each request also carries the sender's blocks. The user pointer of a dialed connection is its request, that of an accepted one its answer.
+ * of the route. Each request also carries the sender's blocks and silences. The user pointer of a dialed connection is its request, that of an accepted one its answer.
  */
 #include "admin/bridge/admin_siblings.h"
 
@@ -18,11 +18,12 @@ sibling_request_begin(struct sibling_request *request, struct sibling_channel *c
     const char *url, struct span path, const struct admin_call *call)
 {
     const struct http_request *http = call == NULL ? &(struct http_request){ 0 } : call->request;
-    json_t *message = json_pack("{s:s,s:b,s:o,s:o,s:o,s:s?,s:o,s:s?,s:O*}", "to", url, "post",
+    json_t *message = json_pack("{s:s,s:b,s:o,s:o,s:o,s:s?,s:o,s:s?,s:O*,s:O*}", "to", url, "post",
         http->method == HTTP_POST, "path", admin_text(path), "query", admin_text(http->query),
         "body", admin_text(http->body), "token",
         call == NULL || call->token == NULL ? NULL : call->token->name, "certificate",
-        admin_text(http->client_name), "address", http->peer, "blocks", channel->blocks);
+        admin_text(http->client_name), "address", http->peer, "blocks", channel->blocks, "silences",
+        channel->silences);
     *request = (struct sibling_request){ .deadline = instant_after(admin_now(channel->admin).mono,
                                              call == NULL ? OWN_TIMEOUT_NS : CLIENT_TIMEOUT_NS) };
     buf_init(&request->message, &channel->mem, SIBLING_ANSWER_SIZE_MAX);
@@ -144,6 +145,7 @@ begin_answer(struct sibling_channel *channel, struct ws_conn *conn, const json_t
     struct http_response response = { .status = 200, .body = &answer->body };
     buf_init(&answer->body, &channel->mem, SIBLING_ANSWER_SIZE_MAX);
     channel->on_blocks(channel->admin, json_object_get(message, "blocks"), request.via);
+    channel->on_silences(channel->admin, json_object_get(message, "silences"), request.via);
     channel->serve(channel->admin, &request, &response);
     answer->conn = conn;
     answer->stream = response.stream;

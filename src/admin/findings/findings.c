@@ -84,15 +84,17 @@ describe_alert(
 }
 
 static enum finding_severity
-severity_of(struct findings *findings, const struct finding *finding, const struct alert *alert)
+severity_of(struct findings *findings, const struct finding *finding, const struct alert *alert,
+    bool is_silenced)
 {
     const struct finding_row *row = finding_row(finding->kind);
     if (row->impact == FINDING_NOTE ||
         (finding->has_ended && (alert == NULL || alert->state != ALERT_FIRING))) {
         return FINDING_SEVERITY_NOTE;
     }
-    /* An acknowledgement cannot make a broken bridge look healthy. */
-    if (alert != NULL && alert->acknowledged_at.ns != 0 && row->impact != FINDING_BRIDGE_FAILS) {
+    /* An acknowledgement or a silence cannot make a broken bridge look healthy. */
+    bool is_known = is_silenced || (alert != NULL && alert->acknowledged_at.ns != 0);
+    if (is_known && row->impact != FINDING_BRIDGE_FAILS) {
         return FINDING_SEVERITY_ACKNOWLEDGED;
     }
     bool fails = row->impact != FINDING_WARNING && !finding->is_mild && !finding->has_ended &&
@@ -143,6 +145,14 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
     (void)json_array_append_new(findings->next.list, item);
 }
 
+static struct silence_subject
+silence_subject_of(const struct finding *finding)
+{
+    return (struct silence_subject){ .link = finding->link,
+        .function = finding->function.name,
+        .sibling = finding->kind == FINDING_SIBLING_UNREACHABLE ? finding->subject : SPAN_NONE };
+}
+
 void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
@@ -158,6 +168,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     if (explained_by == NULL && finding->kind == FINDING_LINK_DOWN && finding->is_mild) {
         explained_by = FINDING_COVERED;
     }
+    bool is_silenced = admin_silences_cover(admin, silence_subject_of(finding));
+    explained_by = is_silenced && !finding->is_of_new_partner ? FINDING_SILENCED : explained_by;
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
@@ -167,7 +179,7 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
             findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
         return;
     }
-    enum finding_severity severity = severity_of(findings, finding, alert);
+    enum finding_severity severity = severity_of(findings, finding, alert, is_silenced);
     findings_count_series(findings, finding, explained_by);
     if (findings->next.counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
         append(admin, finding, alert, severity, explained_by);

@@ -118,6 +118,9 @@ enum finding_harm {
 #define FINDING_NEW_PARTNER "new-partner"
 #define FINDING_COVERED     "covered"
 
+/* The `explained_by` of any finding that a silence covers. */
+#define FINDING_SILENCED "silence"
+
 struct finding_row {
     const char *id;
     const char *group; /* of doctor's checks */

@@ -270,12 +270,13 @@ verdict_describe(const json_t *findings, const json_t *messages, struct wall now
             count++;
         }
     }
-    json_t *verdict = lead != NULL
-                          ? describe_problem(findings, lead, messages, now)
-                          : json_pack("{s:s,s:s,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
-                                has_acknowledged ? "The bridges report only acknowledged problems."
-                                                 : "The bridges report no problem.",
-                                "since", "party", "bridge", "link", "finding");
+    json_t *verdict =
+        lead != NULL
+            ? describe_problem(findings, lead, messages, now)
+            : json_pack("{s:s,s:s,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
+                  has_acknowledged ? "The bridges report only acknowledged or silenced problems."
+                                   : "The bridges report no problem.",
+                  "since", "party", "bridge", "link", "finding");
     (void)json_object_set_new(verdict, "count", admin_u64(count));
     return verdict;
 }

@@ -223,6 +223,7 @@ admin_state_stop(struct admin_bridge *admin)
     json_decref(state->blocks);
     json_decref(state->saved_files);
     json_decref(state->acknowledged);
+    json_decref(state->silences);
     json_decref(state->firing_alerts);
     json_decref(state->siblings);
     json_decref(state->members);

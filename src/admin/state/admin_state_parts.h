@@ -66,6 +66,7 @@ struct admin_state {
     json_t *acknowledged; /* {"RULE:SUBJECT": time} */
     json_t
         *awaited_alerts; /* those of them from before the start whose alert has not returned yet */
+    json_t *silences;    /* a shallow copy of admin_silences.set */
     json_t *firing_alerts; /* without messages */
     json_t *siblings;      /* admin_siblings_list() */
     json_t *members;       /* stored_members_list() */

@@ -205,6 +205,10 @@ add_request(struct admin_state *state, const struct admin_call *call, json_t *ac
         if (json_object_get(answer, "federation") != NULL) {
             note_all_bridges(record, answer);
         }
+        if (json_object_get(answer, "silence") != NULL) {
+            (void)json_object_update_new(
+                record, admin_silences_describe_change(json_object_get(answer, "silence")));
+        }
         add_record(state, record, actor, call->now);
     }
     json_decref(answer);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * stored_changes.c - disabled links, blocks, alerts and siblings, and the batches that go to the disk.
+ * stored_changes.c - disabled links, blocks, alerts, silences and siblings, and the batches that go to the disk.
  *
  * A batch of changes holds the present state rather than steps. While the disk fails, only audit records pile up.
  */
@@ -237,6 +237,7 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
             (void)json_object_del(state->absent_links, name);
         }
     }
+    admin_silences_merge(state->admin, json_object_get(settings, "silences"), NULL);
     restore_firing(state, json_object_get(settings, "firing_alerts"), now);
     admin_siblings_restore(
         &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
@@ -285,6 +286,7 @@ stored_changes_scan(struct admin_state *state, struct now now)
     update(state, &state->disabled_links, list_disabled(state));
     update(state, &state->blocks, list_blocks(state));
     update(state, &state->acknowledged, list_acknowledged(state));
+    update(state, &state->silences, json_copy(state->admin->alerts.silences.set));
     update(state, &state->firing_alerts, list_firing(state, false));
     update(state, &state->siblings, admin_siblings_list(&state->admin->siblings));
     update(state, &state->members, stored_members_list(state));
@@ -302,6 +304,7 @@ collect_changes(struct admin_state *state)
     stored_put(batch, STATE_PUT_SETTING, "disabled_links", join_disabled_and_blocked(state));
     stored_put(batch, STATE_PUT_SETTING, "partner_blocks", json_incref(state->blocks));
     stored_put(batch, STATE_PUT_SETTING, "acknowledged_alerts", json_incref(state->acknowledged));
+    stored_put(batch, STATE_PUT_SETTING, "silences", json_incref(state->silences));
     stored_put(batch, STATE_PUT_SETTING, "firing_alerts", list_firing(state, true));
     stored_put(batch, STATE_PUT_SETTING, "siblings", json_incref(state->siblings));
     stored_put(batch, STATE_PUT_SETTING, "members", json_incref(state->members));

@@ -124,6 +124,7 @@ int ctl_functions(struct ctl *ctl);
 int ctl_topics(struct ctl *ctl); /* also services */
 int ctl_events(struct ctl *ctl);
 int ctl_alerts(struct ctl *ctl);
+int ctl_silence(struct ctl *ctl);
 int ctl_audit(struct ctl *ctl);
 int ctl_usage(struct ctl *ctl);
 int ctl_explain(struct ctl *ctl);

@@ -154,6 +154,7 @@ ctl_siblings_trim(json_t *bridge)
     (void)json_object_del(bridge, "blocks");
     (void)json_object_del(bridge, "findings");
     (void)json_object_del(bridge, "carries");
+    (void)json_object_del(bridge, "silences");
 }
 
 int

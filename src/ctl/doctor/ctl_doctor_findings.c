@@ -38,8 +38,10 @@ show_finding(struct doctor *doctor, const json_t *finding)
                                                                             : DOCTOR_WARNING;
     struct reason remedy;
     struct reason prefix = { "" };
-    reason_set(&remedy, "%s",
-        state == DOCTOR_SKIPPED ? "its alert is acknowledged" : ctl_text(finding, "remedy"));
+    const char *known = ctl_is(finding, "explained_by", "silence")
+                            ? "it is silenced; see mpregctl silence"
+                            : "its alert is acknowledged";
+    reason_set(&remedy, "%s", state == DOCTOR_SKIPPED ? known : ctl_text(finding, "remedy"));
     if (!is_own) {
         reason_set(&prefix, "on %s: ", ctl_text(finding, "bridge"));
     } else if (doctor->config != NULL && ctl_is(finding, "id", "link-down")) {

@@ -70,6 +70,7 @@ static const struct {
     { "/v1/alerts", "" },
     { "/v1/findings", "" },
     { "/v1/findings", "fresh=1" },
+    { "/v1/silences", "" },
     { "/v1/events", "" },
     { "/v1/history", "" },
     { "/v1/policy/stats", "" },

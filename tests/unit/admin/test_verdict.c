@@ -32,7 +32,7 @@ static const struct {
     { "nothing", "[]", "ok", 0, "", "The bridges report no problem." },
     { "a note", "[" FINDING("link-flaps", "note", "") "]", "ok", 0, "", "The bridges report no problem." },
     { "acknowledged", "[" FINDING("function-lost", "acknowledged", "") "]", "ok", 0, "",
-        "The bridges report only acknowledged problems." },
+        "The bridges report only acknowledged or silenced problems." },
     { "two functions, by the earlier one", "[" FAILING("a", ",'since':'2026-03-05T09:45:00Z'") "," FAILING("b", "") ","
         FAILING("c", ",'link':'ap'") "]", "failed", 3, "partner_cluster",
         "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_silence.c - `mpregctl silence`: lists, adds and ends the silences of a federation. */
+#include <stdio.h>
+
+#include "ctl/show/ctl_view.h"
+
+static void
+print_list(const json_t *answer)
+{
+    static const struct ctl_column columns[] = { { "ID", "id", 0 }, { "KIND", "kind", 0 },
+        { "NAME", "name", 0 }, { "UNTIL", "until", 0 }, { "AUTHOR", "author", 1 },
+        { "COMMENT", "comment", 0 }, { NULL, NULL, 0 } };
+    const json_t *silences = json_object_get(answer, "silences");
+    if (json_array_size(silences) == 0) {
+        (void)puts("no silence");
+    } else {
+        ctl_print_rows(silences, columns, false);
+    }
+}
+
+static void
+print_added(const json_t *answer)
+{
+    ctl_print_line("%s %s is silenced until %s", ctl_text(answer, "silence.kind"),
+        ctl_text(answer, "silence.name"), ctl_text(answer, "silence.until"));
+    ctl_print_line("to end it sooner: mpregctl silence --end %s", ctl_text(answer, "silence.id"));
+}
+
+static void
+print_ended(const json_t *answer)
+{
+    ctl_print_line("the silence of %s %s has ended", ctl_text(answer, "silence.kind"),
+        ctl_text(answer, "silence.name"));
+}
+
+/* A fresh round of the siblings passes the change on. false: one of them lacks it, which is reported. */
+static bool
+pass_on(const struct ctl *ctl)
+{
+    json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
+    bool is_complete = answer != NULL;
+    CTL_EACH (bridge, json_object_get(answer, "bridges")) {
+        if (json_object_get(bridge, "error") != NULL) {
+            ctl_warn(ctl, "sibling %s cannot be asked, and learns of this when it is back: %s",
+                ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
+        } else if (json_object_get(bridge, "silences") == NULL) {
+            ctl_warn(ctl, "sibling %s is older than 0.6.0, and ignores silences",
+                ctl_text(bridge, "bridge"));
+        } else {
+            continue;
+        }
+        is_complete = false;
+    }
+    json_decref(answer);
+    return is_complete;
+}
+
+/* Takes `body`. */
+static int
+change(const struct ctl *ctl, const char *path, json_t *body, void (*print)(const json_t *answer))
+{
+    char author[256];
+    ctl_write_author(author, sizeof(author));
+    (void)json_object_set_new(body, "author", json_string(author));
+    json_t *answer = ctl_post(ctl, path, body);
+    bool is_complete = answer == NULL || pass_on(ctl);
+    int code = ctl_present(ctl, answer, NULL, print);
+    return code == APP_OK && !is_complete ? APP_DIFFERENT : code;
+}
+
+int
+ctl_silence(struct ctl *ctl)
+{
+    if (!ctl_read(ctl, NULL, NULL)) {
+        return ctl->exit_code;
+    }
+    const char *link = ctl_option(ctl, "link");
+    const char *function = ctl_option(ctl, "function");
+    const char *bridge = ctl_option(ctl, "bridge");
+    const char *duration = ctl_option(ctl, "for");
+    const char *comment = ctl_option(ctl, "comment");
+    const char *id = ctl_option(ctl, "end");
+    int subject_count = (link != NULL) + (function != NULL) + (bridge != NULL);
+    if (subject_count == 0 && duration == NULL && comment == NULL) {
+        return id == NULL
+                   ? ctl_present(ctl, ctl_get(ctl, "/v1/silences", NULL), "silences", print_list)
+                   : change(ctl, "/v1/silences/end", json_pack("{s:s}", "id", id), print_ended);
+    }
+    if (subject_count != 1 || duration == NULL || id != NULL) {
+        return options_fault(
+            &ctl->line, "give --for with one of --link, --function and --bridge; or only --end");
+    }
+    uint64_t duration_ns = 0;
+    enum value_result result = value_read_duration(duration, &duration_ns);
+    if (result != VALUE_OK) {
+        return ctl_value_fault(&ctl->line, VALUE_DURATION, result, duration);
+    }
+    json_t *body = json_pack("{s:s?,s:s?,s:s?,s:f,s:s?}", "link", link, "function", function,
+        "bridge", bridge, "seconds", (double)duration_ns / 1e9, "comment", comment);
+    return change(ctl, "/v1/silences/add", body, print_added);
+}

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_silences.c - what a silence holds back, for how long, and how the sets of siblings merge. */
+#include "tests/support/admin_world.h"
+
+static struct log quiet = { .level = LOG_LEVEL_ERROR };
+static struct config_alert link_down = { .name = "link-down",
+    .when = CONDITION_LINK_DOWN,
+    .severity = "critical" };
+static const struct finding *planted;
+
+static void
+report_planted(struct admin_bridge *admin, struct now now)
+{
+    (void)now;
+    if (planted != NULL) {
+        findings_report(admin, planted);
+    }
+}
+
+static void
+open_world(void)
+{
+    static const struct beside beside = { .run = NULL };
+    static const struct config_alerts config = {
+        .enabled = true, .rules = &link_down, .rule_count = 1
+    };
+    set_up();
+    admin_alerts_begin(&admin_us, &config, &beside, &quiet);
+    admin_us.alerts.judge_state = report_planted;
+    planted = NULL;
+}
+
+static void
+close_world(void)
+{
+    admin_alerts_end(&admin_us.alerts);
+    tear_down();
+}
+
+static json_t *
+post(const char *path, const char *body, uint16_t status)
+{
+    const struct http_request request = { .method = HTTP_POST,
+        .path = span_from_text(path),
+        .authorization = SPAN("Bearer secret"),
+        .body = span_from_text(body) };
+    admin_access_set(&admin_us.admin.access, &(struct config_admin){ .token = "secret" });
+    ask_with(admin_bridge_serve, &admin_us, &request);
+    admin_us.admin.access.token_count = 0;
+    return answer(status);
+}
+
+/* Whether a round, so many seconds from now, has an alert about eu that is pending or fires. */
+static bool
+alerts_after(uint64_t seconds)
+{
+    admin_alerts_run_round(&admin_us, (struct now){ instant_after(rig->now.mono, seconds * SEC_NS),
+                                          wall_after(rig->now.wall, seconds * SEC_NS) });
+    const struct alert *alert = NULL;
+    do {
+        alert = alert_next(&admin_us.alerts.book.now, alert);
+    } while (alert != NULL && !span_starts_with(span_from_text(alert->subject), SPAN("eu")));
+    return alert != NULL;
+}
+
+static const struct finding lost = { FINDING_FUNCTION_LOST, T("eu:import:eu.render"),
+    .cause = "test", .link = T("eu"),
+    .function = { .name = T("eu.render"), .direction = "import" } };
+
+static const struct {
+    const char *body;
+    bool covers;
+} subjects[] = {
+    { "{\"link\":\"eu\",\"seconds\":60}", true },
+    { "{\"function\":\"eu.render\",\"seconds\":60}", true },
+    { "{\"bridge\":\"us-1\",\"seconds\":60}", true },
+    { "{\"function\":\"eu.other\",\"seconds\":60}", false },
+    { "{\"function\":\"eu\",\"seconds\":60}", false },
+    { "{\"bridge\":\"us-2\",\"seconds\":60}", false },
+};
+
+START_TEST(a_silence_holds_back_the_alerts_of_its_subject_until_it_expires)
+{
+    join_both();
+    planted = &lost;
+    json_decref(post("/v1/silences/add", subjects[_i].body, 200));
+    ck_assert_msg(alerts_after(1) != subjects[_i].covers, "%s", subjects[_i].body);
+    json_t *json = asked("/v1/findings", "");
+    ck_assert_str_eq(
+        text_at(json, "findings.0.explained_by"), subjects[_i].covers ? "silence" : "(none)");
+    ck_assert_str_eq(
+        text_at(json, "findings.0.severity"), subjects[_i].covers ? "acknowledged" : "warning");
+    json_decref(json);
+    ck_assert(alerts_after(59) != subjects[_i].covers);
+    ck_assert(alerts_after(60));
+    ck_assert_uint_eq(json_object_size(admin_us.alerts.silences.set), 0);
+}
+END_TEST
+
+START_TEST(a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure)
+{
+    json_t *added = post("/v1/silences/add", subjects[0].body, 200);
+    char body[64];
+    (void)snprintf(body, sizeof(body), "{\"id\":\"%s\"}", text_at(added, "silence.id"));
+    json_decref(added);
+    ck_assert(!alerts_after(1));
+    ck_assert_uint_eq(
+        admin_us.alerts.findings.shown.counts[FINDING_LINK_DOWN][FINDING_SEVERITY_FAILED], 1);
+    json_decref(post("/v1/silences/end", body, 200));
+    ck_assert(alerts_after(2));
+}
+END_TEST
+
+START_TEST(an_alert_that_fires_does_not_look_resolved)
+{
+    ck_assert(alerts_after(1));
+    json_decref(post("/v1/silences/add", subjects[0].body, 200));
+    ck_assert(alerts_after(2));
+    ck_assert_uint_eq(admin_us.alerts.book.past_count, 0);
+}
+END_TEST
+
+static const struct {
+    const char *body;
+    uint16_t status;
+} mistakes[] = {
+    { "no JSON", 400 },
+    { "{\"seconds\":60}", 400 },
+    { "{\"link\":\"eu\",\"bridge\":\"us-1\",\"seconds\":60}", 400 },
+    { "{\"link\":\"eu\"}", 400 },
+    { "{\"link\":\"eu\",\"seconds\":-1}", 400 },
+    { "{\"link\":\"eu\",\"seconds\":1e300}", 400 },
+    { "{\"link\":\"ap\",\"seconds\":60}", 404 },
+};
+
+START_TEST(a_wrong_request_is_refused)
+{
+    json_decref(post("/v1/silences/add", mistakes[_i].body, mistakes[_i].status));
+    json_decref(post("/v1/silences/end", mistakes[_i].body, 404));
+    ck_assert_uint_eq(json_object_size(admin_us.alerts.silences.set), 0);
+}
+END_TEST
+
+START_TEST(the_set_is_bounded)
+{
+    for (uint32_t i = 0; i <= SILENCES_MAX; i++) {
+        json_decref(post("/v1/silences/add", subjects[1].body, i < SILENCES_MAX ? 200 : 409));
+    }
+}
+END_TEST
+
+static void
+merge(const char *kind, int64_t left_s, bool has_ended)
+{
+    json_t *set = json_pack("{s:{s:s,s:s,s:I,s:b}}", "a", "kind", kind, "name", "eu", "until_ms",
+        (json_int_t)(rig->now.wall.ns / (int64_t)MS_NS + left_s * 1000), "ended", has_ended);
+    admin_silences_merge(&admin_us, set, "us-2");
+    json_decref(set);
+}
+
+START_TEST(a_sibling_adds_and_ends_a_silence_but_cannot_revive_it)
+{
+    merge("planet", 60, false);
+    merge("partner", -1, false);
+    merge("partner", INT64_C(40) * 86400, false);
+    ck_assert_uint_eq(json_object_size(admin_us.alerts.silences.set), 0);
+    merge("partner", 60, false);
+    ck_assert(!alerts_after(1));
+    merge("partner", 60, true);
+    merge("partner", 60, false);
+    ck_assert(alerts_after(2));
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("admin_silences");
+    TCase *tests = tcase_create("silences");
+    tcase_add_checked_fixture(tests, open_world, close_world);
+    tcase_add_loop_test(tests, a_silence_holds_back_the_alerts_of_its_subject_until_it_expires, 0,
+        COUNT_OF(subjects));
+    tcase_add_test(tests, a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure);
+    tcase_add_test(tests, an_alert_that_fires_does_not_look_resolved);
+    tcase_add_loop_test(tests, a_wrong_request_is_refused, 0, COUNT_OF(mistakes));
+    tcase_add_test(tests, the_set_is_bounded);
+    tcase_add_test(tests, a_sibling_adds_and_ends_a_silence_but_cannot_revive_it);
+    suite_add_tcase(suite, tests);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
