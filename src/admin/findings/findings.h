@@ -287,7 +287,10 @@ void findings_report_clock(
 /* /v1/findings, with those of siblings; `self` is a struct admin_bridge. */
 void findings_serve(void *self, const struct admin_call *call);
 
-/* verdict_describe() for the findings of all siblings. Error messages need `token`, which may be NULL. */
+/* findings_merge.c: copies of the findings of this bridge and its siblings, causes first. */
+json_t *findings_merge(const struct admin_bridge *admin);
+
+/* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
 json_t *findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now);
 

@@ -1,48 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* findings_route.c - /v1/findings: the findings of all bridges of the federation, in the order of the table. */
+/* findings_route.c - /v1/findings: the findings of the federation, and their verdict. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
-#include "admin/findings/verdict.h"
-
-/* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
-static json_t *
-find_original(const json_t *of_kind, const json_t *finding)
-{
-    for (size_t i = 0; i < json_array_size(of_kind); i++) {
-        json_t *listed = json_array_get(of_kind, i);
-        if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
-            !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
-            finding_severity_of(listed) >= finding_severity_of(finding)) {
-            return listed;
-        }
-    }
-    return NULL;
-}
-
-static void
-add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
-{
-    size_t count_max =
-        (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
-    for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
-        json_t *finding = json_copy(json_array_get(list, i));
-        uint32_t kind = finding_kind_of(finding);
-        if (is_of_sibling && finding_severity_of(finding) == FINDING_SEVERITY_FAILED &&
-            !json_is_true(json_object_get(finding, "uncovered")) &&
-            (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
-            (void)json_object_set_new(finding, "severity", json_string("warning"));
-        }
-        json_t *original = find_original(by_kind[kind], finding);
-        if (original == NULL) {
-            (void)json_object_set_new(finding, "also_on", json_array());
-            (void)json_array_append(by_kind[kind], finding);
-        } else {
-            (void)json_array_append_new(json_object_get(original, "also_on"),
-                admin_text(admin_get_span(finding, "bridge")));
-        }
-        json_decref(finding);
-    }
-}
 
 /* An older sibling writes its own remedies, and does not know that opening a link would open a gap in a block. */
 static void
@@ -56,65 +15,21 @@ add_caution(json_t *finding, const json_t *caution)
 }
 
 static void
-add_cautions(const struct admin_bridge *admin, json_t *closed_links, json_t *differences)
+add_cautions(const struct admin_bridge *admin, json_t *findings)
 {
     json_t *cautions = admin_blocks_list_cautions(admin);
-    for (size_t i = 0; i < json_array_size(closed_links); i++) {
-        json_t *finding = json_array_get(closed_links, i);
+    for (size_t i = 0; json_object_size(cautions) > 0 && i < json_array_size(findings); i++) {
+        json_t *finding = json_array_get(findings, i);
+        const char *subject = admin_get_text(finding, "subject");
         struct reason key;
-        reason_set(
-            &key, "%s %s", admin_get_text(finding, "bridge"), admin_get_text(finding, "subject"));
-        add_caution(finding, json_object_get(cautions, key.text));
-    }
-    for (size_t i = 0; i < json_array_size(differences); i++) {
-        json_t *finding = json_array_get(differences, i);
-        add_caution(finding, json_object_get(cautions, admin_get_text(finding, "subject")));
+        if (finding_kind_of(finding) == FINDING_LINK_CLOSED) {
+            reason_set(&key, "%s %s", admin_get_text(finding, "bridge"), subject);
+            add_caution(finding, json_object_get(cautions, key.text));
+        } else if (finding_kind_of(finding) == FINDING_SIBLINGS_DIFFER) {
+            add_caution(finding, json_object_get(cautions, subject));
+        }
     }
     json_decref(cautions);
-}
-
-/* One list for each kind, and a last one for unknown kinds. */
-static void
-sort_findings(const struct admin_bridge *admin, json_t *by_kind[FINDING_KIND_COUNT + 1])
-{
-    for (size_t i = 0; i <= FINDING_KIND_COUNT; i++) {
-        by_kind[i] = json_array();
-    }
-    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
-    }
-}
-
-/* Takes the lists. */
-static json_t *
-join_findings(json_t *const by_kind[FINDING_KIND_COUNT + 1])
-{
-    json_t *all = json_array();
-    for (size_t i = 0; i <= FINDING_KIND_COUNT; i++) {
-        (void)json_array_extend(all, by_kind[i]);
-        json_decref(by_kind[i]);
-    }
-    return all;
-}
-
-/* A sibling passes on the name of its client's token, or an empty one. */
-static const json_t *
-messages_for(const struct admin_bridge *admin, const struct admin_token *token)
-{
-    return token != NULL && token->name[0] != '\0' ? admin->alerts.findings.shown.messages : NULL;
-}
-
-json_t *
-findings_describe_verdict(
-    const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
-{
-    json_t *by_kind[FINDING_KIND_COUNT + 1];
-    sort_findings(admin, by_kind);
-    json_t *all = join_findings(by_kind);
-    json_t *verdict = verdict_describe(all, messages_for(admin, token), now);
-    json_decref(all);
-    return verdict;
 }
 
 void
@@ -128,10 +43,8 @@ findings_serve(void *self, const struct admin_call *call)
     if (fresh == 1) {
         admin_alerts_run_round(admin, call->now);
     }
-    json_t *by_kind[FINDING_KIND_COUNT + 1];
-    sort_findings(admin, by_kind);
-    add_cautions(admin, by_kind[FINDING_LINK_CLOSED], by_kind[FINDING_SIBLINGS_DIFFER]);
-    json_t *all = join_findings(by_kind);
-    json_t *verdict = verdict_describe(all, messages_for(admin, call->token), call->now.wall);
-    admin_reply_json(call->response, json_pack("{s:o,s:o}", "findings", all, "verdict", verdict));
+    json_t *all = findings_merge(admin);
+    add_cautions(admin, all);
+    admin_reply_json(call->response, json_pack("{s:o,s:o}", "findings", all, "verdict",
+                                         findings_describe_verdict(admin, call->token, call->now.wall)));
 }

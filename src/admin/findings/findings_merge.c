@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* findings_merge.c - the findings of all bridges of the federation, in the order of the table. */
+#include "admin/bridge/admin_bridge.h"
+#include "admin/findings/findings.h"
+#include "admin/findings/verdict.h"
+
+/* The finding of another bridge that has the same subject, and is at least as grave; or NULL. */
+static json_t *
+find_original(const json_t *of_kind, const json_t *finding)
+{
+    for (size_t i = 0; i < json_array_size(of_kind); i++) {
+        json_t *listed = json_array_get(of_kind, i);
+        if (span_equal(admin_get_span(listed, "subject"), admin_get_span(finding, "subject")) &&
+            !span_equal(admin_get_span(listed, "bridge"), admin_get_span(finding, "bridge")) &&
+            finding_severity_of(listed) >= finding_severity_of(finding)) {
+            return listed;
+        }
+    }
+    return NULL;
+}
+
+static void
+add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
+{
+    size_t count_max =
+        (size_t)FINDING_KIND_COUNT * FINDING_SEVERITY_COUNT * (FINDINGS_OF_KIND_MAX + 1);
+    for (size_t i = 0; i < json_array_size(list) && i < count_max; i++) {
+        json_t *finding = json_copy(json_array_get(list, i));
+        uint32_t kind = finding_kind_of(finding);
+        if (is_of_sibling && finding_severity_of(finding) == FINDING_SEVERITY_FAILED &&
+            !json_is_true(json_object_get(finding, "uncovered")) &&
+            (kind == FINDING_KIND_COUNT || finding_row(kind)->impact != FINDING_TRAFFIC_FAILS)) {
+            (void)json_object_set_new(finding, "severity", json_string("warning"));
+        }
+        json_t *original = find_original(by_kind[kind], finding);
+        if (original == NULL) {
+            (void)json_object_set_new(finding, "also_on", json_array());
+            (void)json_array_append(by_kind[kind], finding);
+        } else {
+            (void)json_array_append_new(json_object_get(original, "also_on"),
+                admin_text(admin_get_span(finding, "bridge")));
+        }
+        json_decref(finding);
+    }
+}
+
+json_t *
+findings_merge(const struct admin_bridge *admin)
+{
+    json_t *by_kind[FINDING_KIND_COUNT + 1];
+    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
+        by_kind[i] = json_array();
+    }
+    add_findings(by_kind, findings_list(&admin->alerts.findings), false);
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        add_findings(by_kind, json_object_get(admin->siblings.slots[i].entry, "findings"), true);
+    }
+    json_t *all = json_array();
+    for (size_t i = 0; i < COUNT_OF(by_kind); i++) {
+        (void)json_array_extend(all, by_kind[i]);
+        json_decref(by_kind[i]);
+    }
+    return all;
+}
+
+json_t *
+findings_describe_verdict(
+    const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
+{
+    /* A sibling passes on the name of its client's token, or an empty one. */
+    bool shows_messages = token != NULL && token->name[0] != '\0';
+    json_t *all = findings_merge(admin);
+    json_t *verdict =
+        verdict_describe(all, shows_messages ? admin->alerts.findings.shown.messages : NULL, now);
+    json_decref(all);
+    return verdict;
+}
