@@ -2,13 +2,10 @@
 /* admin_silences.c - see admin_silences.h. */
 #include "admin/bridge/admin_silences.h"
 
-#include <inttypes.h>
-
 #include "admin/bridge/admin_bridge.h"
 #include "base/printable.h"
 
-#define TEXT_SIZE_MAX 255u
-#define DAY_MS        INT64_C(86400000)
+#define DAY_MS INT64_C(86400000)
 
 /* A sibling's clock may be ahead by this much. */
 #define CLOCK_SLACK_MS DAY_MS
@@ -110,25 +107,42 @@ admin_silences_cover(const struct admin_bridge *admin, struct silence_subject su
 static json_t *
 cut_text(const json_t *object, const char *key)
 {
-    return admin_text_or_null(printable_cut(admin_get_span(object, key), TEXT_SIZE_MAX));
+    return admin_text_or_null(printable_cut(admin_get_span(object, key), SILENCE_TEXT_SIZE_MAX));
 }
 
-/* `source` has "author" and "comment". NULL: no memory. */
-static json_t *
-make_entry(const char *kind, struct span name, int64_t until_ms, const json_t *source)
+bool
+admin_silences_insert(struct admin_silences *silences, const struct silence *silence)
 {
-    return json_memory_keep(json_pack("{s:s,s:o,s:I,s:o,s:o,s:b}", "kind", kind, "name",
-        admin_text(name), "until_ms", (json_int_t)until_ms, "author", cut_text(source, "author"),
-        "comment", cut_text(source, "comment"), "ended", false));
+    json_t *entry = json_pack("{s:s,s:o,s:I,s:o,s:o,s:b}", "kind", silence->kind, "name",
+        admin_text(silence->name), "until_ms", (json_int_t)silence->until_ms, "author",
+        cut_text(silence->source, "author"), "comment", cut_text(silence->source, "comment"),
+        "ended", false);
+    return json_object_set_new(silences->set, silence->id, json_memory_keep(entry)) == 0;
 }
 
-static json_t *
-describe(const char *id, const json_t *entry)
+json_t *
+admin_silences_describe(const struct admin_silences *silences, const char *id)
 {
+    const json_t *entry = json_object_get(silences->set, id);
     return json_pack("{s:s,s:O,s:O,s:o,s:O,s:O}", "id", id, "kind", json_object_get(entry, "kind"),
         "name", json_object_get(entry, "name"), "until",
         admin_time((struct wall){ until_ms_of(entry) * (int64_t)MS_NS }), "author",
         json_object_get(entry, "author"), "comment", json_object_get(entry, "comment"));
+}
+
+json_t *
+admin_silences_list(const struct admin_silences *silences, struct wall now)
+{
+    json_t *list = json_array();
+    const char *id = NULL;
+    const json_t *entry = NULL;
+    json_object_foreach(silences->set, id, entry)
+    {
+        if (!has_ended(entry) && !has_expired(entry, now)) {
+            (void)json_array_append_new(list, admin_silences_describe(silences, id));
+        }
+    }
+    return list;
 }
 
 json_t *
@@ -141,10 +155,11 @@ admin_silences_describe_change(const json_t *silence)
             admin_get_text(silence, "until"), comment[0] == '\0' ? "" : ": ", comment));
 }
 
-/* The entry is replaced, since the stored state compares itself with a shallow copy of the set. false: no memory. */
-static bool
-end_entry(json_t *set, const char *id)
+/* The entry is replaced, since the stored state compares itself with a shallow copy of the set. */
+bool
+admin_silences_cancel(struct admin_silences *silences, const char *id)
 {
+    json_t *set = silences->set;
     json_t *entry = json_copy(json_object_get(set, id));
     (void)json_object_set_new(entry, "ended", json_true());
     return json_object_set_new(set, id, json_memory_keep(entry)) == 0;
@@ -156,7 +171,8 @@ static bool
 is_valid(const char *id, const json_t *entry, struct wall now)
 {
     size_t name_size = admin_get_span(entry, "name").size;
-    return strlen(id) <= TEXT_SIZE_MAX && name_size > 0 && name_size <= TEXT_SIZE_MAX &&
+    return strlen(id) <= SILENCE_TEXT_SIZE_MAX && name_size > 0 &&
+           name_size <= SILENCE_TEXT_SIZE_MAX &&
            span_is_one_of(admin_get_span(entry, "kind"), kinds, COUNT_OF(kinds)) &&
            !has_expired(entry, now) &&
            until_ms_of(entry) <=
@@ -170,7 +186,7 @@ report_learned(struct admin_bridge *admin, const char *id, const char *via)
     if (via == NULL || admin->blocks.audit == NULL) {
         return;
     }
-    json_t *silence = describe(id, entry);
+    json_t *silence = admin_silences_describe(&admin->alerts.silences, id);
     json_t *record = json_pack("{s:s,s:s,s:O?,s:s}", "action",
         has_ended(entry) ? "silences.end" : "silences.add", "outcome", "applied", "author",
         has_ended(entry) ? NULL : json_object_get(entry, "author"), "via", via);
@@ -189,115 +205,17 @@ admin_silences_merge(void *self, json_t *other, const char *via)
     const json_t *theirs = NULL;
     json_object_foreach(other, id, theirs)
     {
+        const struct silence silence = { id, admin_get_text(theirs, "kind"),
+            admin_get_span(theirs, "name"), until_ms_of(theirs), theirs };
         bool is_new = json_object_get(set, id) == NULL && json_object_size(set) < SILENCES_MAX &&
                       is_valid(id, theirs, admin_now(admin).wall) &&
-                      json_object_set_new(set, id,
-                          make_entry(admin_get_text(theirs, "kind"), admin_get_span(theirs, "name"),
-                              until_ms_of(theirs), theirs)) == 0;
+                      admin_silences_insert(&admin->alerts.silences, &silence);
         const json_t *ours = json_object_get(set, id);
-        bool ends = ours != NULL && !has_ended(ours) && has_ended(theirs) && end_entry(set, id);
+        bool ends = ours != NULL && !has_ended(ours) && has_ended(theirs) &&
+                    admin_silences_cancel(&admin->alerts.silences, id);
         /* A silence that had ended before this bridge heard of it has changed nothing here. */
         if (is_new != ends) {
             report_learned(admin, id, via);
         }
     }
-}
-
-/* ---- Routes ---- */
-
-void
-admin_silences_serve(void *self, const struct admin_call *call)
-{
-    const struct admin_bridge *admin = self;
-    json_t *list = json_array();
-    const char *id = NULL;
-    const json_t *entry = NULL;
-    json_object_foreach(admin->alerts.silences.set, id, entry)
-    {
-        if (!has_ended(entry) && !has_expired(entry, call->now.wall)) {
-            (void)json_array_append_new(list, describe(id, entry));
-        }
-    }
-    admin_reply_json(call->response, json_pack("{s:o}", "silences", list));
-}
-
-static void
-reply_changed(struct admin_bridge *admin, const struct admin_call *call, const char *id)
-{
-    admin_siblings_want_round(&admin->siblings);
-    admin_reply_json(
-        call->response, json_pack("{s:o}", "silence",
-                            describe(id, json_object_get(admin->alerts.silences.set, id))));
-}
-
-/* Siblings may name their links differently, so a link stands for its federation. NULL: answered with an error. */
-static json_t *
-read_entry(const struct admin_bridge *admin, const struct admin_call *call, const json_t *body)
-{
-    struct span names[] = { admin_get_span(body, "link"), admin_get_span(body, "function"),
-        admin_get_span(body, "bridge") };
-    double seconds = json_number_value(json_object_get(body, "seconds"));
-    size_t kind = names[0].size > 0 ? 0 : names[1].size > 0 ? 1 : 2;
-    uint32_t link = 0;
-    if ((names[0].size > 0) + (names[1].size > 0) + (names[2].size > 0) != 1 ||
-        names[kind].size > TEXT_SIZE_MAX) {
-        admin_reply_error(call->response, 400,
-            "give exactly one of link, function and bridge, with a name of up to 255 bytes");
-        return NULL;
-    }
-    if (!(seconds >= 1 && seconds <= SILENCE_DAYS_MAX * 86400.0)) {
-        admin_reply_error(call->response, 400, "a silence must last from 1 second to 30 days");
-        return NULL;
-    }
-    if (kind == 0) {
-        if (!admin_bridge_find_link(admin, call, names[0], &link)) {
-            return NULL;
-        }
-        names[0] = bridge_link_stats(admin->bridge, session_id_link(link)).federation;
-    }
-    json_t *entry = make_entry(kinds[kind], names[kind],
-        call->now.wall.ns / (int64_t)MS_NS + (int64_t)(seconds * 1e3), body);
-    if (entry == NULL) {
-        admin_reply_json(call->response, NULL);
-    }
-    return entry;
-}
-
-void
-admin_silences_add(void *self, const struct admin_call *call)
-{
-    struct admin_bridge *admin = self;
-    json_t *set = admin->alerts.silences.set;
-    if (json_object_size(set) >= SILENCES_MAX) {
-        admin_reply_error(call->response, 409,
-            "there are too many silences; an ended one counts until its time is over");
-        return;
-    }
-    json_t *body = admin_parse(call->request->body);
-    json_t *entry = read_entry(admin, call, body);
-    struct reason id;
-    json_decref(body);
-    reason_set(&id, "%012" PRIx64, runtime_entropy() >> 16);
-    if (entry != NULL && json_object_set_new(set, id.text, entry) != 0) {
-        admin_reply_json(call->response, NULL);
-    } else if (entry != NULL) {
-        reply_changed(admin, call, id.text);
-    }
-}
-
-void
-admin_silences_cancel(void *self, const struct admin_call *call)
-{
-    struct admin_bridge *admin = self;
-    json_t *body = admin_parse(call->request->body);
-    const char *id = admin_get_text(body, "id");
-    if (json_object_get(admin->alerts.silences.set, id) == NULL) {
-        admin_reply_error(
-            call->response, 404, "there is no silence with this id; see mpregctl silence");
-    } else if (end_entry(admin->alerts.silences.set, id)) {
-        reply_changed(admin, call, id);
-    } else {
-        admin_reply_json(call->response, NULL);
-    }
-    json_decref(body);
 }

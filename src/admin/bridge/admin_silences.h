@@ -17,6 +17,9 @@
 #define SILENCES_MAX     200u
 #define SILENCE_DAYS_MAX 30u
 
+/* Of a name. An author or comment is cut to this. */
+#define SILENCE_TEXT_SIZE_MAX 255u
+
 struct admin_bridge;
 
 struct admin_silences {
@@ -44,12 +47,29 @@ bool admin_silences_cover(const struct admin_bridge *admin, struct silence_subje
 /* Add the set of the sibling `via`, or that of state_dir if `via` is NULL. Invalid entries are ignored. `self` is a struct admin_bridge. */
 void admin_silences_merge(void *self, json_t *other, const char *via);
 
-/* GET /v1/silences, and POST /v1/silences/add and /end; `self` is a struct admin_bridge. */
-void admin_silences_serve(void *self, const struct admin_call *call);
-void admin_silences_add(void *self, const struct admin_call *call);
-void admin_silences_cancel(void *self, const struct admin_call *call);
+struct silence {
+    const char *id;
+    const char *kind; /* "partner", "function" or "bridge" */
+    struct span name;
+    int64_t until_ms;
+    const json_t *source; /* an object that may have "author" and "comment" */
+};
+
+/* Add a silence, or end one that is in the set. false: no memory. */
+MUST_CHECK bool admin_silences_insert(
+    struct admin_silences *silences, const struct silence *silence);
+MUST_CHECK bool admin_silences_cancel(struct admin_silences *silences, const char *id);
+
+/* The item of /v1/silences for an id of the set, and the list of those in force. */
+json_t *admin_silences_describe(const struct admin_silences *silences, const char *id);
+json_t *admin_silences_list(const struct admin_silences *silences, struct wall now);
 
 /* The members "subject" and "difference" of an audit record, for an item of /v1/silences. */
 json_t *admin_silences_describe_change(const json_t *silence);
+
+/* admin_silence_routes.c: GET /v1/silences, and POST /v1/silences/add and /end; `self` is a struct admin_bridge. */
+void admin_silences_serve(void *self, const struct admin_call *call);
+void admin_silences_serve_add(void *self, const struct admin_call *call);
+void admin_silences_serve_end(void *self, const struct admin_call *call);
 
 #endif

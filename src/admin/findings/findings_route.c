@@ -45,6 +45,7 @@ findings_serve(void *self, const struct admin_call *call)
     }
     json_t *all = findings_merge(admin);
     add_cautions(admin, all);
-    admin_reply_json(call->response, json_pack("{s:o,s:o}", "findings", all, "verdict",
-                                         findings_describe_verdict(admin, call->token, call->now.wall)));
+    admin_reply_json(
+        call->response, json_pack("{s:o,s:o}", "findings", all, "verdict",
+                            findings_describe_verdict(admin, call->token, call->now.wall)));
 }

@@ -356,7 +356,7 @@ START_TEST(unknown_pages_name_the_known_ones)
     ask("/v1/status/", "");
     json_t *json = answer(404);
     ck_assert_str_eq(text_at(json, "pages.0"), "/healthz");
-    ck_assert_uint_eq(json_array_size(at(json, "pages")), 43);
+    ck_assert_uint_eq(json_array_size(at(json, "pages")), 46);
     json_decref(json);
 }
 END_TEST

@@ -152,8 +152,9 @@ END_TEST
 static void
 merge(const char *kind, int64_t left_s, bool has_ended)
 {
+    int64_t until_ms = rig->now.wall.ns / (int64_t)MS_NS + left_s * 1000;
     json_t *set = json_pack("{s:{s:s,s:s,s:I,s:b}}", "a", "kind", kind, "name", "eu", "until_ms",
-        (json_int_t)(rig->now.wall.ns / (int64_t)MS_NS + left_s * 1000), "ended", has_ended);
+        (json_int_t)until_ms, "ended", has_ended);
     admin_silences_merge(&admin_us, set, "us-2");
     json_decref(set);
 }
