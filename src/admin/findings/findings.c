@@ -97,8 +97,10 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
     if (is_known && row->impact != FINDING_BRIDGE_FAILS) {
         return FINDING_SEVERITY_ACKNOWLEDGED;
     }
-    bool fails = row->impact != FINDING_WARNING && !finding->is_mild && !finding->has_ended &&
-                 findings_has_lasted(findings, finding, "grave", row->fails_after_s);
+    /* The timer runs on while the harm pauses, as when a fault changes its form. */
+    bool fails = row->impact != FINDING_WARNING && !finding->is_mild &&
+                 findings_has_lasted(findings, finding, "grave", row->fails_after_s) &&
+                 !finding->has_ended;
     return fails ? FINDING_SEVERITY_FAILED : FINDING_SEVERITY_WARNING;
 }
 
