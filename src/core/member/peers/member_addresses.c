@@ -124,7 +124,11 @@ member_note_advertised_urls(
     }
     struct candidates candidates = { .count = 0 };
     add_own(member, &candidates, node, &endpoints);
+    const bool has_tls = candidates.count > 0 && node_url_is_secure(candidates.items[0].url);
     add_known(&candidates, node);
+    if (has_tls && member->config.dials_tls) {
+        drop_plain(&candidates);
+    }
     addresses_set(&node->addresses, candidates.items, candidates.count);
 }
 
@@ -144,7 +148,7 @@ member_update_addresses(struct member *member, struct roster_node *node, struct 
         add_known(&candidates, node);
     }
     add(&candidates, in_use, !span_equal(in_use, id) && seeds_find(&member->seeds, in_use) != NULL);
-    if (!is_described && member->config.dials_tls) {
+    if (!is_described && node_url_is_secure(in_use)) {
         drop_plain(&candidates);
     }
     add_seeds(member, &candidates, node);

@@ -38,9 +38,9 @@ free_dial(struct member *member, struct identified_dial *dial)
     mem_give(member->mem, dial, sizeof(*dial));
 }
 
-/* A stalled server lets all its addresses fail. The address of the peer connection is then the one that is known to work. */
+/* After a stall of the server, all its addresses have failed. That of the peer connection is then the most likely to work. */
 static const struct address *
-choose_address(const struct member *member, const struct roster_node *node)
+choose_first_address(const struct member *member, const struct roster_node *node)
 {
     const struct address *best = addresses_best(&node->addresses);
     const struct peer *peer = member_peer(member, node->dialed);
@@ -54,7 +54,8 @@ static bool
 try_best_address(
     struct member *member, struct identified_dial *dial, const struct roster_node *node)
 {
-    const struct address *address = choose_address(member, node);
+    const struct address *address = dial->try_count == 0 ? choose_first_address(member, node)
+                                                         : addresses_best(&node->addresses);
     const struct action *action = member_dial(member, peer_text_span(&address->url),
         addresses_dial_timeout_ns(&node->addresses, address));
     if (action != NULL) {
@@ -120,7 +121,6 @@ fail(struct member *member, struct identified_dial *dial, enum address_result re
         if (dial->try_count == IDENTIFIED_DIAL_TRIES_MAX) {
             addresses_revive(&node->addresses);
         } else if (dial->failure_count < node->addresses.count &&
-                   addresses_best(&node->addresses)->state != ADDRESS_FAILED &&
                    try_best_address(member, dial, node)) {
             return;
         }

@@ -339,19 +339,22 @@ START_TEST(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_
 }
 END_TEST
 
-START_TEST(after_a_stall_a_connection_is_dialed_where_the_peer_connection_is)
+START_TEST(after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goes_on)
 {
     start(FIRST);
     struct conn_id peer = meet(FIRST, FIRST);
-    describe(peer, FIRST, FIRST, "ws://dead:1");
+    describe(peer, FIRST, FIRST, "ws://other:1");
     dial_for_calls(peer);
     dial_for_calls(peer);
-    rig_refuse(&rig, FIRST);
-    rig_refuse(&rig, "ws://dead:1");
-    rig_refuse(&rig, FIRST);
-    dial_for_calls(peer);
-    ck_assert_ptr_null(rig_dial(&rig, "ws://dead:1"));
-    ck_assert_ptr_nonnull(rig_dial(&rig, FIRST));
+    while (rig_dial(&rig, FIRST) != NULL || rig_dial(&rig, "ws://other:1") != NULL) {
+        rig_refuse(&rig, rig_dial(&rig, FIRST) != NULL ? FIRST : "ws://other:1");
+    }
+    for (uint32_t i = 0; i < 2; i++) {
+        dial_for_calls(peer);
+        ck_assert_ptr_null(rig_dial(&rig, "ws://other:1"));
+        rig_refuse(&rig, FIRST);
+        rig_refuse(&rig, "ws://other:1");
+    }
 }
 END_TEST
 
@@ -363,6 +366,19 @@ START_TEST(a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descr
     dial_for_calls(meet("wss://front:443", FIRST));
     ck_assert_ptr_null(rig_dial(&rig, FIRST));
     ck_assert_ptr_nonnull(rig_dial(&rig, "wss://front:443"));
+}
+END_TEST
+
+START_TEST(a_tls_seed_of_another_server_does_not_displace_the_plain_address_in_use)
+{
+    configure("wss://front:443");
+    rig.config.dials_tls = true;
+    rig_start(&rig);
+    (void)meet("wss://front:443", FIRST);
+    (void)greet(rig_accept(&rig), SECOND);
+    (void)rig_await_dial(&rig, SECOND);
+    dial_for_calls(meet(SECOND, SECOND));
+    ck_assert_ptr_nonnull(rig_dial(&rig, SECOND));
 }
 END_TEST
 
@@ -634,7 +650,9 @@ main(void)
     tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
     tcase_add_test(
         claims, a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descriptor_arrives);
-    tcase_add_test(claims, after_a_stall_a_connection_is_dialed_where_the_peer_connection_is);
+    tcase_add_test(claims, a_tls_seed_of_another_server_does_not_displace_the_plain_address_in_use);
+    tcase_add_test(
+        claims, after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goes_on);
     tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
     tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
     tcase_add_test(claims, a_former_seed_that_the_server_advertises_is_stored);
