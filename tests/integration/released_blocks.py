@@ -38,9 +38,13 @@ class OlderBridges(test_blocks.TwoRoutesCase):
         return second
 
     def test_an_older_hub_keeps_to_its_announced_route_and_the_command_warns(self):
-        self.hub.kill()
+        # The hub starts with aa alone. So it exports the route of aa first, and announces that among equal routes.
+        self.hub.ctl("link disable zz")
+        self.hub.stop()
         self.hub.programs = self.released
         self.hub.start()
+        await_that("a call passes the older hub", lambda: "3\n" == self.us.shell("mpregctl call far.math.add 1 2 || true"))
+        self.hub.ctl("link enable zz")
         self.await_spread()
         said = self.us.ctl("link disable zz --all --force")
         self.assertIn("us-1 is linked to a hub of version 0.5.0 or older (link hb)", said)

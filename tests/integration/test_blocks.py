@@ -636,12 +636,19 @@ class TwoRoutesCase(HostsCase):
     def await_spread(self):
         def announces_aa():
             return self.us.get_json("/v1/paths")["paths"] == [["aa", "hb"]]
+
+        # The first measured round trip of a link can change the announced route.
+        def are_in_one_band():
+            links = [link for link in self.hub.get_json("/v1/links")["links"] if link["name"] in ("aa", "zz")]
+            return [link["health"]["rtt_band"] for link in links] == [">=200ms"] * 2
+        await_that("aa and zz are in one band", are_in_one_band)
         await_that("a call of us runs at zz", lambda: self.count_calls_at_zz(2))
         # Among equal routes a hub announces the one that it has exported first, and a reload or a start takes them in any order.
         if not announces_aa():
             self.hub.ctl("link disable zz")
             await_that("only aa is left", announces_aa)
             self.hub.ctl("link enable zz")
+            await_that("aa and zz are in one band again", are_in_one_band)
             await_that("a call of us runs at zz again", lambda: self.count_calls_at_zz(2))
         await_that("the hub announces aa", announces_aa)
 
