@@ -45,7 +45,8 @@ struct path {
 /* What the links have carried of one call, in all its attempts. */
 struct trail {
     bool crossed[FEDERATIONS][FEDERATIONS];
-    bool may_run[FEDERATIONS]; /* it has arrived there by a path that allows it to run */
+    /* By receiver, and by the set of federations before it: the call has come so, and no origin condition forbids that. */
+    bool arrived[FEDERATIONS][1U << FEDERATIONS];
 };
 
 struct blocks {
@@ -123,7 +124,8 @@ check_hop(struct blocks *blocks, const struct sim_request *request, const struct
     struct trail *trail = &blocks->trails[request->id];
     uint32_t sender = path->items[path->count - 2];
     uint32_t receiver = path->items[path->count - 1];
-    bool may_run = true;
+    bool is_allowed = true;
+    uint32_t passed = 0;
     for (uint32_t i = 0; i + 1 < path->count; i++) {
         uint32_t earlier = path->items[i];
         const char *fault = NULL;
@@ -141,10 +143,26 @@ check_hop(struct blocks *blocks, const struct sim_request *request, const struct
             sim_scenario_fail(blocks->scenario, request, "a call goes from %s to %s, but %s %s",
                 names[sender], names[receiver], fault, names[earlier]);
         }
-        may_run = may_run && !has_blocked(blocks, receiver, earlier, request) &&
-                  !filters(blocks, earlier, FILTER_ORIGIN, receiver);
+        is_allowed = is_allowed && !filters(blocks, earlier, FILTER_ORIGIN, receiver);
+        passed |= 1U << earlier;
     }
-    trail->may_run[receiver] |= may_run;
+    trail->arrived[receiver][passed] |= is_allowed;
+}
+
+/* The receiver's blocks are judged when the call runs, since one may end while the call is on the link. */
+static bool
+may_run(const struct blocks *blocks, const struct sim_request *request, uint32_t receiver)
+{
+    uint32_t blocked = 0;
+    for (uint32_t other = 0; other < FEDERATIONS; other++) {
+        blocked |= has_blocked(blocks, receiver, other, request) ? 1U << other : 0;
+    }
+    for (uint32_t passed = 0; passed < 1U << FEDERATIONS; passed++) {
+        if (blocks->trails[request->id].arrived[receiver][passed] && (passed & blocked) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void
@@ -183,7 +201,7 @@ on_execution(void *owner, const struct sim_request *request, const struct sim_ho
     struct blocks *blocks = owner;
     (void)action;
     if (host->federation != request->from->federation &&
-        !blocks->trails[request->id].may_run[host->federation]) {
+        !may_run(blocks, request, host->federation)) {
         sim_scenario_fail(blocks->scenario, request,
             "a call runs on %s, against a block there or an origin condition on its path",
             host->name);
