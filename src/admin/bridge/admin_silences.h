@@ -17,7 +17,7 @@
 #define SILENCES_MAX     200u
 #define SILENCE_DAYS_MAX 30u
 
-/* Of a name. An author or comment is cut to this. */
+/* The longest name in a silence, in bytes. A longer author or comment is truncated. */
 #define SILENCE_TEXT_SIZE_MAX 255u
 
 struct admin_bridge;
@@ -34,7 +34,7 @@ void admin_silences_end(struct admin_silences *silences);
 /* At the start of each round of alerts: drop the expired entries, and find out what is silenced. */
 void admin_silences_update(struct admin_bridge *admin, struct wall now);
 
-/* What a fault is about. Each member may be empty. */
+/* The subject of a finding or alert, against which silences are matched. Each member may be empty. */
 struct silence_subject {
     struct span link;
     struct span function;

@@ -92,7 +92,7 @@ enum finding_impact {
     FINDING_TRAFFIC_FAILS, /* a failure on all bridges of the federation */
 };
 
-/* Who has the fault, in the order of a call's way to a partner. */
+/* The party that is responsible for a finding, in the order in which a call to a partner passes them. */
 enum finding_party {
     PARTY_OF_ROW = 0, /* in a finding: its row's party applies */
     PARTY_CLUSTER,
@@ -104,7 +104,7 @@ enum finding_party {
 
 const char *finding_party_name(enum finding_party party);
 
-/* What the verdict says is harmed. */
+/* The traffic that a finding affects, as the verdict names it. */
 enum finding_harm {
     HARM_NONE = 0,
     HARM_CLUSTER, /* the traffic between the bridge and a member */
@@ -184,7 +184,7 @@ enum finding_severity {
 #define FINDING_SEVERITY_COUNT (FINDING_SEVERITY_FAILED + 1)
 
 const char *finding_severity_name(enum finding_severity severity);
-/* Of an item of /v1/findings. A name of a later version counts as a warning. */
+/* The severity of an item of /v1/findings. An unknown name, as from a newer sibling, counts as a warning. */
 enum finding_severity finding_severity_of(const json_t *item);
 
 /* Further findings of one kind and severity are only counted. */

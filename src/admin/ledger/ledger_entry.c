@@ -203,7 +203,7 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
     entry->pending_errors = 0;
 }
 
-/* Of two types, the one whose state is more urgent, or else the one with more errors in its deviation. */
+/* Whether error type `a` has a more urgent state than `b`, or the same state and more errors in its deviation. */
 static bool
 is_worse(const struct ledger_status *a, const struct ledger_status *b)
 {

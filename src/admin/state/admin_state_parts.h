@@ -146,8 +146,8 @@ void lost_functions_judge(struct admin_state *state, struct now now);
 
 /* ---- lost_versions.c, ledger_findings.c: in each round of alerts ---- */
 
-void lost_versions_judge(struct admin_state *state, struct now now);
-void ledger_findings_judge(struct admin_state *state, struct now now);
+void lost_versions_evaluate(struct admin_state *state, struct now now);
+void ledger_findings_evaluate(struct admin_state *state, struct now now);
 
 /* ---- ledger_part.c ---- */
 

@@ -110,6 +110,6 @@ admin_state_judge(struct admin_bridge *admin, struct now now)
         state->is_remote ? state->directory : NULL);
     check_policies(admin);
     lost_functions_judge(state, now);
-    lost_versions_judge(state, now);
-    ledger_findings_judge(state, now);
+    lost_versions_evaluate(state, now);
+    ledger_findings_evaluate(state, now);
 }

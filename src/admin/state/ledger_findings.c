@@ -183,7 +183,7 @@ report(struct admin_state *state, const struct usage_row *row, bool of_speed, st
 }
 
 void
-ledger_findings_judge(struct admin_state *state, struct now now)
+ledger_findings_evaluate(struct admin_state *state, struct now now)
 {
     uint32_t failing[RIB_LINKS_MAX + 1] = { 0 };
     uint32_t slow[RIB_LINKS_MAX + 1] = { 0 };

@@ -115,7 +115,7 @@ report(struct admin_bridge *admin, const struct required_function *function,
 }
 
 void
-lost_versions_judge(struct admin_state *state, struct now now)
+lost_versions_evaluate(struct admin_state *state, struct now now)
 {
     const struct rib *rib = bridge_rib(state->admin->bridge);
     uint32_t count = 0;

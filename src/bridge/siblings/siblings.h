@@ -34,7 +34,7 @@ struct siblings {
     struct list table; /* in the order of the URLs */
     struct siblings_listener listener;
     struct instant due; /* of siblings_step() */
-    /* Of sibling_offers.c. */
+    /* The following fields belong to sibling_offers.c. */
     uint64_t offers; /* entries of other bridges in the catalog */
     struct map lost; /* names that an outage has taken recently */
     struct list lost_in_order;

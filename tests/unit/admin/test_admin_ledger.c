@@ -13,8 +13,8 @@ static struct now now; /* of the ledger; it runs ahead of the bridges, whose ste
 static void
 judge_functions(struct admin_bridge *admin, struct now time)
 {
-    lost_versions_judge(admin->state, time);
-    ledger_findings_judge(admin->state, time);
+    lost_versions_evaluate(admin->state, time);
+    ledger_findings_evaluate(admin->state, time);
 }
 
 static void
