@@ -127,15 +127,15 @@ explain_symptom(struct findings *findings, const struct finding *symptom, bool i
 }
 
 const char *
-findings_explain(
-    struct findings *findings, const struct finding *finding, const struct alert *firing)
+findings_explain(struct findings *findings, const struct finding *finding,
+    const struct alert *firing, bool is_silenced)
 {
     const struct finding_row *row = finding_row(finding->kind);
     enum finding_kind cause =
         row->is_symptom ? explain_symptom(findings, finding, firing != NULL) : FINDING_KIND_COUNT;
-    /* To acknowledge lost traffic says that the loss is intended. */
-    bool is_intended =
-        firing != NULL && firing->acknowledged_at.ns != 0 && row->impact == FINDING_TRAFFIC_FAILS;
+    /* A silence, or an acknowledgement of lost traffic, says that the outage is intended. It must hide no other fault. */
+    bool is_intended = is_silenced || (firing != NULL && firing->acknowledged_at.ns != 0 &&
+                                          row->impact == FINDING_TRAFFIC_FAILS);
     if (finding->kind == FINDING_FAILURES) {
         findings_add_key(findings, key_of("rule on", finding->link).text);
     }

@@ -163,14 +163,14 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     bool has_alert = describe_alert(admin, finding, &fault);
     const struct alert *firing =
         has_alert ? alert_book_find_firing(&admin->alerts.book, &fault) : NULL;
+    bool is_silenced = admin_silences_cover(admin, silence_subject_of(finding));
     const char *explained_by = finding->is_of_new_partner
                                    ? FINDING_NEW_PARTNER
-                                   : findings_explain(findings, finding, firing);
+                                   : findings_explain(findings, finding, firing, is_silenced);
     /* The label lets Prometheus tell lost redundancy from an outage. */
     if (explained_by == NULL && finding->kind == FINDING_LINK_DOWN && finding->is_mild) {
         explained_by = FINDING_COVERED;
     }
-    bool is_silenced = admin_silences_cover(admin, silence_subject_of(finding));
     explained_by = is_silenced && !finding->is_of_new_partner ? FINDING_SILENCED : explained_by;
     bool is_inhibited = explained_by != NULL || findings_has_rule_alert(findings, finding);
     /* An alert that fires already must not look resolved. */

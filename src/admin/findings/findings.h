@@ -255,8 +255,8 @@ bool findings_has_recovered(
 
 /* finding_causes.c: note an outage. For a symptom, returns the id of the outage that explains it; else NULL.
  * `firing` is the finding's alert if that fires; else NULL. */
-const char *findings_explain(
-    struct findings *findings, const struct finding *finding, const struct alert *firing);
+const char *findings_explain(struct findings *findings, const struct finding *finding,
+    const struct alert *firing, bool is_silenced);
 
 /* Whether a configured rule of this round already alerts for the same calls. */
 bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);

@@ -97,6 +97,27 @@ START_TEST(a_silence_holds_back_the_alerts_of_its_subject_until_it_expires)
 }
 END_TEST
 
+static void
+report_lost_and_failing(struct admin_bridge *admin, struct now now)
+{
+    static const struct finding failing = { FINDING_FUNCTION_FAILING, T("eu:import:eu.other"),
+        .cause = "test", .link = T("eu"),
+        .function = { .name = T("eu.other"), .direction = "import" } };
+    (void)now;
+    findings_report(admin, &lost);
+    findings_report(admin, &failing);
+}
+
+START_TEST(a_silenced_function_hides_no_alert_of_another_on_its_link)
+{
+    join_both();
+    admin_us.alerts.judge_state = report_lost_and_failing;
+    json_decref(post("/v1/silences/add", subjects[1].body, 200));
+    (void)alerts_after(1);
+    ck_assert(alerts_after(2));
+}
+END_TEST
+
 START_TEST(a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure)
 {
     json_t *added = post("/v1/silences/add", subjects[0].body, 200);
@@ -181,6 +202,7 @@ main(void)
     tcase_add_checked_fixture(tests, open_world, close_world);
     tcase_add_loop_test(tests, a_silence_holds_back_the_alerts_of_its_subject_until_it_expires, 0,
         COUNT_OF(subjects));
+    tcase_add_test(tests, a_silenced_function_hides_no_alert_of_another_on_its_link);
     tcase_add_test(tests, a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure);
     tcase_add_test(tests, an_alert_that_fires_does_not_look_resolved);
     tcase_add_loop_test(tests, a_wrong_request_is_refused, 0, COUNT_OF(mistakes));
