@@ -18,6 +18,7 @@
 
 struct admin_bridge;
 struct bridge_link_stats;
+struct topic_side;
 
 /* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
 enum finding_kind {
@@ -58,6 +59,7 @@ enum finding_kind {
     FINDING_PARTNER_TOPICS_FAILING,
     FINDING_TOPICS_BLOCKED,
     FINDING_SERVICES_BLOCKED,
+    FINDING_TOPIC_QUIET,
     FINDING_FAILURES,
     FINDING_RULE,
     FINDING_STATE_NOT_STORED,
@@ -276,6 +278,9 @@ void findings_update_known_partners(struct admin_bridge *admin);
 void findings_check_link(struct admin_bridge *admin, uint32_t index);
 void findings_check_path(
     struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
+/* For a link that carries its federation's topics. `side` is the import side; `interest` changes with what we ask the partner for. */
+void findings_check_quiet_topics(
+    struct admin_bridge *admin, struct span link, const struct topic_side *side, uint64_t interest);
 void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
 void findings_check_counters(struct admin_bridge *admin);

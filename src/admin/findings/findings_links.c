@@ -301,12 +301,24 @@ findings_update_known_partners(struct admin_bridge *admin)
     findings->known_partners = json_memory_keep(known);
 }
 
+static void
+check_topics(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    if (admin_bridge_is_carrying(admin, link->index)) {
+        uint32_t session = bridge_carrying_session(admin->bridge, link->index);
+        findings_check_quiet_topics(admin, link->name,
+            &bridge_link_topics(admin->bridge, link->index)->sides[POLICY_IMPORT],
+            bridge_session_topics(admin->bridge, session)->told_digest);
+    }
+}
+
 void
 findings_check_link(struct admin_bridge *admin, uint32_t index)
 {
     const struct bridge_link_stats link = bridge_link_stats(admin->bridge, index);
     if (link.state == LINK_UP) {
         check_addresses(admin, &link);
+        check_topics(admin, &link);
     } else if (link.disabled || link.drained) {
         report_closed(admin, &link);
     } else {
