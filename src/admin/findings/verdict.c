@@ -196,6 +196,14 @@ party_link_of(const json_t *cause)
     return admin_get_text(cause, has_text(cause, "party_link", "") ? "link" : "party_link");
 }
 
+/* A sibling that cannot be asked has the fault, not the bridge that misses it. */
+static const char *
+party_bridge_of(const json_t *cause)
+{
+    return admin_get_text(
+        cause, finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE ? "subject" : "bridge");
+}
+
 static void
 add_party(struct reason *text, const json_t *cause)
 {
@@ -203,7 +211,7 @@ add_party(struct reason *text, const json_t *cause)
     switch (party_of(cause)) {
     case PARTY_OF_ROW:
     case PARTY_BRIDGE:
-        reason_add(text, "The fault is in our bridge %s", admin_get_text(cause, "bridge"));
+        reason_add(text, "The fault is in our bridge %s", party_bridge_of(cause));
         break;
     case PARTY_CLUSTER:
         reason_add(text, "The fault is in our cluster");
@@ -243,7 +251,7 @@ describe_problem(
     if (json_is_true(json_object_get(lead, "covered"))) {
         reason_add(&text, "Traffic passes with less redundancy");
     } else if (!add_harm(&text, lead, extent.function_count)) {
-        reason_add(&text, "Bridge %s needs attention", admin_get_text(lead, "bridge"));
+        reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
     add_since(&text, extent.since, now);
     reason_add(&text, ". ");
