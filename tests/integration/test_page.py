@@ -107,7 +107,7 @@ class PageTest(SharedTest):
         self.click("Apply, and go back after 2 min unless confirmed")
         self.click("Confirm")
         await_that("the change is kept", lambda: bridge.get_json("/v1/policy")["author"] == "web page")
-        self.click("Events")
+        self.click("History")
         self.browser.await_text("math.add\trenamed to us.sum (rule a)")
 
     def test_a_failing_function_needs_attention_and_sorts_first(self):
@@ -123,7 +123,12 @@ class PageTest(SharedTest):
             self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show(member=bridge)
         self.browser.await_text("us.fail.now: 30 of 30 calls over link us", "main .worries")
-        self.assertIn("30 errors", self.browser.run("return document.querySelector('.federation .map .mark-bad').textContent"))
+        self.assertIn("30 errors", self.browser.run("return document.querySelector('.flow .fault[data-party=partner_cluster]').textContent"))
+        self.assertEqual(self.browser.run("return document.querySelectorAll('.flow .fault[data-party=path]').length"), 0)
+        self.assertRegex(self.browser.text("main tbody tr"), r"(?s)^us.fail.now.*from us.*0 %.*ValueError")
+        self.click("us.fail.now")
+        self.browser.await_text("Errors of the last hour")
+        self.assertRegex(self.browser.text("main"), r"(?s)Function us.fail.now.*Success rate.*ValueError\s+30.*Messages need a token.*Routes of eu-1.*1\.0\.0")
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
         self.browser.await_text("us.fail.now of us is failing, since ", "header")
@@ -140,6 +145,7 @@ class PageTest(SharedTest):
         self.sign_in()
         self.click("7 days")
         self.browser.await_text("The record has 1 gap")
+        self.click("History")
         self.click("Audit")
         self.browser.await_text("link.disable")
 
@@ -248,8 +254,8 @@ class PageTest(SharedTest):
         self.browser.await_text("Sign in with the admin token")
 
     def test_every_view_fits_every_screen(self):
-        views = ("links", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit")
-        headings = ("Links", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit")
+        views = ("links", "function/eu/import/eu.text.upper", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit")
+        headings = ("Links", "Routes of us-1", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit")
         for width, height, scheme in ((360, 740, "dark"), (3840, 2160, "light")):
             self.browser.resize(width, height)
             self.browser.prefer(scheme)

@@ -29,7 +29,7 @@ export const perSecond = (range, values, factor = 1) =>
   (values ?? []).map((value, slot) => value === null ? null : (value * factor) / Math.max(range.known?.[slot] ?? range.step_seconds, 1));
 
 /** The top of the value axis: a round number whose half is round too. @param {number} highest */
-function axisTop(highest) {
+export function axisTop(highest) {
   const power = 10 ** Math.floor(Math.log10(highest));
   return highest === 0 ? 0 : power * ([2, 4, 6, 8].find((one) => one * power >= highest) ?? 10);
 }

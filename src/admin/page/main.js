@@ -7,6 +7,7 @@ import { h, morph } from "./dom.js";
 import * as events from "./events.js";
 import * as findings from "./findings.js";
 import { duration, some } from "./format.js";
+import * as oneFunction from "./function.js";
 import * as functions from "./functions.js";
 import * as link from "./link.js";
 import * as overview from "./overview.js";
@@ -24,17 +25,25 @@ import * as usage from "./usage.js";
 const EVERY_MS = 2000;
 const HIDDEN_EVERY_MS = 15000;
 
-/** @type {Record<string, { title: string, view: View, of: string[] }>} `of`: the programs that have it */
+const BRIDGE = ["mpreg-bridge"];
+const BOTH = ["mpreg-bridge", "mpreg-node"];
+
+/**
+ * `of`: the programs that have it. The views of one tab are listed below it, except those without a title, which show one thing.
+ * @type {Record<string, { tab: string, title?: string, view: View, of: string[] }>}
+ */
 const views = {
-  links: { title: "Links", view: overview, of: ["mpreg-bridge"] },
-  findings: { title: "Findings", view: findings, of: ["mpreg-bridge"] },
-  functions: { title: "Functions", view: functions, of: ["mpreg-bridge"] },
-  usage: { title: "Usage", view: usage, of: ["mpreg-bridge"] },
-  events: { title: "Events", view: events, of: ["mpreg-bridge"] },
-  policy: { title: "Policy", view: policy, of: ["mpreg-bridge"] },
-  audit: { title: "Audit", view: audit, of: ["mpreg-bridge"] },
-  cluster: { title: "Cluster", view: cluster, of: ["mpreg-bridge", "mpreg-node"] },
-  certificates: { title: "Certificates", view: certificates, of: ["mpreg-bridge", "mpreg-node"] },
+  links: { tab: "Overview", title: "Overview", view: overview, of: BRIDGE },
+  link: { tab: "Overview", view: link, of: BRIDGE },
+  findings: { tab: "Findings", title: "Findings", view: findings, of: BRIDGE },
+  functions: { tab: "Functions", title: "Routes and rules", view: functions, of: BRIDGE },
+  usage: { tab: "Functions", title: "Usage", view: usage, of: BRIDGE },
+  function: { tab: "Functions", view: oneFunction, of: BRIDGE },
+  events: { tab: "History", title: "Events", view: events, of: BRIDGE },
+  audit: { tab: "History", title: "Audit", view: audit, of: BRIDGE },
+  policy: { tab: "Setup", title: "Policy", view: policy, of: BRIDGE },
+  cluster: { tab: "Setup", title: "Cluster", view: cluster, of: BOTH },
+  certificates: { tab: "Setup", title: "Certificates", view: certificates, of: BOTH },
 };
 
 const header = /** @type {HTMLElement} */ (document.getElementById("header"));
@@ -55,7 +64,7 @@ const page = { refresh, act };
 /** #/link/eu → ["link", "eu"] @param {any} program */
 function route(program) {
   const [name = "", ...rest] = location.hash.startsWith("#/") ? location.hash.slice(2).split("/").map(decodeURIComponent) : [];
-  const known = name === "link" ? views.links : views[name];
+  const known = Object.hasOwn(views, name) ? views[name] : undefined;
   const first = program === "mpreg-node" ? "cluster" : "links";
   return known?.of.includes(program) ? { name, names: rest } : { name: first, names: [] };
 }
@@ -102,6 +111,19 @@ function drawTab(name, verdict) {
   }
 }
 
+/** The tabs, and below them the views of the current one. A node has only one tab, so it gets only the views. @param {string} current */
+function navigation(current) {
+  const listed = Object.entries(views).filter(([, one]) => one.title !== undefined && one.of.includes(status.program));
+  const tabs = listed.filter(([, one], index) => listed[index - 1]?.[1].tab !== one.tab);
+  const ofTab = listed.filter(([, one]) => one.tab === views[current]?.tab);
+  return [
+    tabs.length > 1 && h("nav", { "aria-label": "Tabs" }, tabs.map(([key, one]) =>
+      h("a", { href: `#/${key}`, "aria-current": one.tab === views[current]?.tab && "page" }, one.tab))),
+    ofTab.length > 1 && h("nav", { class: "views", "aria-label": "Views" }, ofTab.map(([key, one]) =>
+      h("a", { href: `#/${key}`, "aria-current": key === current && "page" }, one.title))),
+  ];
+}
+
 /** @param {string} current */
 function drawHeader(current) {
   current = current || (shown.split("/")[0] ?? "");
@@ -116,9 +138,7 @@ function drawHeader(current) {
       trouble !== "" ? badge(unreachable ? "no answer" : "problem", "bad") : known && stateBadge(verdict),
       signButton()),
     verdict?.count > 0 && h("p", { class: `verdict mark-${verdictTones[verdict.state]}` }, verdict.text),
-    known && h("nav", { "aria-label": "Views" }, Object.entries(views).filter(([, one]) => one.of.includes(status.program))
-      .map(([key, one]) => h("a", { href: `#/${key}`, "aria-current": key === current || (key === "links" && current === "link")
-        ? "page" : null }, one.title))),
+    known && navigation(current),
     signing && signForm(),
     trouble !== "" && h("p", { class: "worries", role: "alert" }, trouble));
   morph(header, fresh);
@@ -146,7 +166,7 @@ async function show() {
   try {
     const now = await get("/v1/status");
     const { name, names } = route(now.program);
-    const view = name === "link" ? link : /** @type {any} */ (views[name]).view;
+    const view = /** @type {any} */ (views[name]).view;
     const data = await view.load(names, now);
     if (mine !== round) {
       return;

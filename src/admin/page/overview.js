@@ -1,15 +1,21 @@
-// overview.js - how the federation and the links are, and what has happened lately.
+// overview.js - the first screen: whether the federation is well, whose fault it is if not, and what callers get.
 import { get } from "./api.js";
 import { spanOf, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
-import { gather, itemsOf, picture } from "./federation.js";
+import { gather, itemsOf } from "./federation.js";
 import { banner, openFindings } from "./findings.js";
 import { bitRate, count, duration, percent, some } from "./format.js";
+import { functionTable, loadLedger } from "./ledger.js";
 import { badge, bridgesOf, eventTable, linkTo, needsAttention, remarks, stateOf } from "./parts.js";
+import { picture } from "./picture.js";
+import { trafficCharts } from "./traffic.js";
 import { isFailing, usesOf } from "./usage.js";
 
 /** The hour of so many links is small enough to be fetched often. */
 const FEW_LINKS = 32;
+
+const FUNCTIONS_SHOWN = 10;
+const MARKS_MAX = 40;
 
 /** @type {{ at: number, range: string, link: string, prefix: string, answer: any }[]} */
 let kept = [];
@@ -37,15 +43,24 @@ export async function history(range, link = "", prefix = "") {
   return found.answer;
 }
 
+/** The past of each bridge that answers, this one first. A hub's hour would be too large, so it gets the range of `past`. @param {any[]} bridges @param {any} past */
+async function pastsOf(bridges, past) {
+  const range = past.links.length <= FEW_LINKS ? "hour" : past.range;
+  const ofSiblings = bridges.slice(1).filter((one) => !one.error).map((one) => history(range, "", `/v1/siblings/${one.address}`).catch(() => null));
+  return (await Promise.all([history(range), ...ofSiblings])).filter((one) => one !== null);
+}
+
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
-  const [federation, past, events, findings, usage] = await Promise.all([
-    gather("/v1/links", { view: "partners" }), history(""), get("/v1/events", { limit: 12, fold: 1 }), openFindings(),
-    gather("/v1/usage/recent", { details: 0, view: "partners" }),
+  const [federation, past, events, findings, usage, ledger, reloads, linkEvents] = await Promise.all([
+    gather("/v1/links", { view: "partners" }), history(""), get("/v1/events", { limit: 5, fold: 1 }), openFindings(),
+    gather("/v1/usage/recent", { details: 0, view: "partners" }), loadLedger({ limit: FUNCTIONS_SHOWN }),
+    get("/v1/events", { kind: "reload", limit: MARKS_MAX }), get("/v1/events", { kind: "link", limit: MARKS_MAX }),
   ]);
   const links = itemsOf(federation.bridges, "links").filter((link) => !link.spare);
   addRecentCalls(links, usage.bridges);
-  return { links, federation, past, events: events.events, findings: [...findings, ...findingsOfOlderSiblings(links, federation.bridges)], status };
+  return { links, federation, past, ledger, status, pasts: await pastsOf(federation.bridges, past), events: events.events,
+    marks: [...reloads.events, ...linkEvents.events], findings: [...findings, ...findingsOfOlderSiblings(links, federation.bridges)] };
 }
 
 /** A sibling of 0.4.0 reports no findings, so its links speak for it. @param {any[]} links @param {any[]} bridges */
@@ -68,15 +83,14 @@ function addRecentCalls(links, bridges) {
 }
 
 /** @param {any} data */
-function summary({ links, findings, status }) {
+function summary({ links }) {
   const up = links.filter((/** @type {any} */ link) => link.state === "up").length;
   const silent = links.filter((/** @type {any} */ link) => link.session.silent).length;
-  if (findings.length === 0 && silent > 0) {
+  if (silent > 0) {
     return h("p", { class: "mark-part", role: "status" }, `${up} of ${some(links.length, "link")} up (${silent} silent).`);
   }
-  return findings.length > 0 ? banner(findings, status.bridge)
-    : h("p", { class: "fine", role: "status" }, links.length === 0 ? "No link is configured: see mpregctl peer."
-      : `All is well: ${up} of ${some(links.length, "link")} up.`);
+  return h("p", { class: "fine", role: "status" }, links.length === 0 ? "No link is configured: see mpregctl peer."
+    : `All is well: ${up} of ${some(links.length, "link")} up.`);
 }
 
 /** A blocked federation behind a hub has no link, so the table would not show it. @param {any} status */
@@ -113,13 +127,27 @@ function linkRow(link, past) {
   ]);
 }
 
+/** One row for each direction that has passed or lost publications, those with present losses first. @param {any[]} links */
+function topicRows(links) {
+  return links.flatMap((link) => ["import", "export"].map((direction) => ({ link, direction, side: link.topics?.[direction] })))
+    .filter(({ side }) => side?.results.passed > 0 || side?.lost > 0)
+    .sort((a, b) => b.side.losses.length - a.side.losses.length).slice(0, FUNCTIONS_SHOWN)
+    .map(({ link, direction, side }) => row(`${link.sibling} ${link.name} ${direction}`, [linkTo(link.name, link.sibling), direction,
+      count(side.results.passed ?? 0), h("span", { class: side.losses.length > 0 && "mark-bad" }, count(side.lost)),
+      side.losses[0]?.reason ?? side.obstacle?.reason ?? "passing"]));
+}
+
 /** @param {any} data */
 export function draw(data) {
   const links = [...data.links].filter((link) => !link.sibling).sort((a, b) => Number(needsAttention(b)) - Number(needsAttention(a)));
+  const topics = topicRows(data.links);
   return [
-    summary(data),
+    data.findings.length === 0 && summary(data),
     blockedFederations(data.status),
-    data.links.length > 0 && picture(data.federation.bridges, data.links, data.findings),
+    data.links.length > 0 && picture(data.status, data.federation.bridges, data.links, data.findings),
+    data.findings.length > 0 && banner(data.findings, data.status.bridge),
+    data.links.length > 0 && [trafficCharts(data.pasts, data.ledger, data.marks), functionTable(data.ledger)],
+    topics.length > 0 && table("Publications since the start", ["Link", "Direction", "Passed", "Lost", "State"], topics, ""),
     links.length > 0 && table(`Links of ${data.status.bridge}, ${spanOf(data.past)}`,
       ["Link", "State", "Availability", "Round trip", "Throughput", "Calls", "Exported", "Imported"],
       links.map((link) => linkRow(link, data.past)), ""),
