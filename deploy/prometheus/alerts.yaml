@@ -1,7 +1,7 @@
 # Alert rules for Prometheus: what is worth a look at mpreg-bridge and mpreg-node. docs/tasks/monitoring.md says how to load them,
 # docs/reference/metrics.md what the metrics mean. alerts_test.yaml has their tests: promtool test rules alerts_test.yaml
 #
-# A bridge judges itself, and mpreg_findings carries its findings (docs/runbook/alerts.md#findings). The rules only say which of them
+# A bridge judges itself, and mpreg_findings carries its findings (docs/reference/findings.md#findings). The rules only say which of them
 # are worth an alert, and after how long. A symptom that an outage explains has the label explained_by, and raises no second alert.
 # During a silence (mpregctl silence), that label is "silence".
 
@@ -310,7 +310,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is older than 0.5.0, so most of these rules do not watch it"
           action: upgrade the bridge, or load the rules of its version
-          runbook: docs/runbook/alerts.md#prometheus
+          runbook: docs/runbook/alerts.md#alerts-of-prometheus
       - alert: MpregLinkUnavailable
         # Time down, not a share: after a restart a few seconds are a large share of the little that is known.
         expr: >-

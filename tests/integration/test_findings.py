@@ -78,7 +78,7 @@ class FindingsTest(HostsCase):
             self.assertIn(f"## {section.replace('-', ' ')}\n", pathlib.Path(ROOT, page).read_text(encoding="utf-8").lower())
 
     def test_the_runbook_has_each_kind_of_finding(self):
-        runbook = pathlib.Path(ROOT, "docs/runbook/alerts.md").read_text(encoding="utf-8")
+        runbook = "".join(pathlib.Path(ROOT, "docs", page).read_text(encoding="utf-8") for page in ("runbook/alerts.md", "reference/findings.md"))
         kinds = re.findall(r'mpreg_findings\{id="([^"]*)"', self.us.get("/metrics"))
         self.assertIn("member-silent", kinds)
         self.assertEqual([kind for kind in kinds if f"`{kind}`" not in runbook], [])

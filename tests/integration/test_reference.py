@@ -140,6 +140,7 @@ class MetricsAndAlertsTest(SharedTest):
         groups = yaml.safe_load(Path(ROOT, "deploy/prometheus/alerts.yaml").read_text(encoding="utf-8"))["groups"]
         for rule in (rule for group in groups for rule in group["rules"]):
             self.assertRegex(rule["annotations"].get("runbook", ""), "^docs/runbook/", rule["alert"])
+            self.assertIn(f"`{rule['alert']}`", task_pages.sections("runbook/alerts.md")["Alerts of Prometheus"])
 
 
 class TaskPagesTest(unittest.TestCase):
