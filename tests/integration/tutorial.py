@@ -4,6 +4,7 @@
 Three loopback addresses and three folders are the hosts. What would change this machine has a stand-in of the same name here
 (Host.apt and so on); tests of the packages install them.
 """
+import json
 import os
 import random
 import re
@@ -167,6 +168,7 @@ class TutorialTest(unittest.TestCase):
         self.page = task_pages.read(self.PAGE)
         self.commands = 0
         self.code = ""  # of the last `peer update`
+        self.expects_quiet = False
 
     def here(self, text, host):
         """What is meant on this machine."""
@@ -195,6 +197,15 @@ class TutorialTest(unittest.TestCase):
                 raise NotYet(seen)
             self.fail(seen)
         await_that(command, probe)
+        if self.expects_quiet and host.services["mpreg-bridge"].poll() is None:
+            await_that(f"{host.name} has no alert after {command}", lambda: self.is_quiet(host))
+
+    def is_quiet(self, host):
+        """An alert that stays pending would fire if the next step took a day. A resolved one has fired."""
+        alerts = json.loads(host.run("mpregctl alerts -o json").stdout)["alerts"]
+        if alerts:
+            raise NotYet(str([(alert["state"], alert["message"]) for alert in alerts]))
+        return True
 
     def type(self, lines):
         """The commands of a block, with what each prints."""
@@ -222,7 +233,7 @@ class TutorialTest(unittest.TestCase):
     def follow_task_pages(self, cluster_of_ap):
         """cluster_of_ap: options of `init`."""
         self.type([f"ap# mpregctl init --federation ap {cluster_of_ap} --out /etc/mpreg --force", "ap# systemctl restart mpreg-bridge"])
-        before = self.commands
+        before, self.expects_quiet = self.commands, True
         for section in task_pages.after_a_tutorial():
             self.follow(section)
         self.assertGreater(self.commands - before, 30)
