@@ -5,7 +5,7 @@
  *
  * Each round of the alerts builds the list anew. Readers see it once the round has ended.
  * findings_table.c has one row for each kind. To add a kind, add its enum value and
- * its row, call findings_report() in a round, and list it in docs/runbook/alerts.md. To page for it, add it to a rule of
+ * its row, call findings_report() in a round, and list it in docs/reference/findings.md. To page for it, add it to a rule of
  * deploy/prometheus/alerts.yaml.
  */
 #ifndef ADMIN_FINDINGS_FINDINGS_H
