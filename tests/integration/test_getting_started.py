@@ -17,4 +17,4 @@ class GettingStartedTest(TutorialTest):
         self.follow(first_call)
         self.assertEqual(self.commands, 8)
         self.follow(heading + rest)
-        self.follow_task_pages("--cluster local")
+        self.follow_task_pages("--cluster local", retired={"eu": "us.example.hello", "us": "example.hello"})

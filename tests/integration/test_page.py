@@ -118,7 +118,7 @@ class PageTest(SharedTest):
         self.addCleanup(self.browser.open, "about:blank")
         for _ in range(30):
             with contextlib.suppress(mpreg.CallError):
-                self.world.eu_node_1.call("us.fail.now")
+                self.world.eu_node_1.call("us.fail.now", "database is down")
         for _ in range(39):
             self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show(member=bridge)

@@ -51,12 +51,14 @@ class ExistingClustersTest(TutorialTest):
 
     def test_every_command_and_file(self) -> None:
         self.follow(self.page)
-        self.follow(task_pages.sections("concepts/mpreg-servers.md")["One name in both clusters"])
         self.assertEqual(self.subscribers, [])
-        self.assertEqual(self.executed("eu"), ["orders.get [17]", "model []"])
-        self.assertEqual(self.executed("us"), ["model []"])
+        self.assertEqual(self.executed("eu"), ["orders.get [17]"])
 
         self.hosts["ap"] = ap = self.third_host
         ap.apt("install", "./mpreg-bridge_*.deb", "./mpregctl_*.deb")
-        self.follow_task_pages("--cluster ap-prod --seed ws://10.3.0.1:9001 --address 10.3.0.9")
-        self.assertEqual(self.executed("eu")[2:], ["orders.get [17]"] * 3)
+        self.follow_task_pages("--cluster ap-prod --seed ws://10.3.0.1:9001 --address 10.3.0.9", retired={})
+        self.assertEqual(self.executed("eu")[1:], ["orders.get [17]"] * 3)
+
+        self.follow(task_pages.sections("concepts/mpreg-servers.md")["One name in both clusters"])
+        self.assertEqual(self.executed("eu")[4:], ["model []"])
+        self.assertEqual(self.executed("us"), ["model []"])

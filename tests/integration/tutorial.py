@@ -230,10 +230,12 @@ class TutorialTest(unittest.TestCase):
         for name, command in task_pages.QUESTION.findall(text):
             self.do(self.hosts[name], command, [])
 
-    def follow_task_pages(self, cluster_of_ap):
-        """cluster_of_ap: options of `init`."""
+    def follow_task_pages(self, cluster_of_ap, retired):
+        """cluster_of_ap: options of `init`. retired: by host, the function of the tutorial that the policy of tasks/policy.md withdraws."""
+        self.type([f"{name}# mpregctl silence --function {function} --for 2h" for name, function in retired.items()])
         self.type([f"ap# mpregctl init --federation ap {cluster_of_ap} --out /etc/mpreg --force", "ap# systemctl restart mpreg-bridge"])
         before, self.expects_quiet = self.commands, True
         for section in task_pages.after_a_tutorial():
             self.follow(section)
+        self.expects_quiet = False
         self.assertGreater(self.commands - before, 30)
