@@ -141,6 +141,7 @@ describe_state(const struct bridge *bridge, const struct session *session)
         .last_far_bridge = protocol->last_bridge,
         .state = link_session_shown_state(protocol),
         .has_topics = link_session_has_topics(protocol),
+        .has_streams = link_session_has_streams(protocol),
         .ignores_path_limits = ignores_path_limits(protocol),
         .dials = protocol->config.address_count > 0,
         .max_bridges = (uint32_t)max_u64(link->config.max_bridges, 1),

@@ -9,6 +9,8 @@
 
 /* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
 #define CONFIRM_NS SEC_NS
+/* For the last publications to be confirmed; part of BRIDGE_DRAIN_NS. */
+#define TOPICS_EXIT_NS SEC_NS
 /* For the last frames and GOODBYE to leave. */
 #define FAREWELL_NS SEC_NS
 
@@ -114,19 +116,6 @@ has_transfers(const struct bridge *bridge, bool moving)
     return false;
 }
 
-/* Export no further publications. true: partners have acknowledged those exported so far. */
-static bool
-flush_publications(struct bridge *bridge)
-{
-    bool is_flushed = true;
-    BRIDGE_EACH_SESSION (bridge, session) {
-        link_session_close_publications(&session->protocol, bridge->now.mono);
-        is_flushed = is_flushed && (!link_session_is_greeted(&session->protocol) ||
-                                       link_session_is_flushed(&session->protocol));
-    }
-    return is_flushed;
-}
-
 /*
  * Publications flow while calls keep the links open, but never extend the time for calls. A transfer that moves on a slow path
  * may outlast that time, by the time of one call at most.
@@ -135,9 +124,16 @@ static bool
 is_drained(struct bridge *bridge)
 {
     struct bridge_stop *stop = &bridge->stop;
-    if (call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false) &&
-        (!stop->at_once || member_stop_is_confirmed(bridge->member)) &&
-        flush_publications(bridge)) {
+    bool calls_ended = call_table_count(&bridge->calls) == 0 && !has_transfers(bridge, false) &&
+                       (!stop->at_once || member_stop_is_confirmed(bridge->member));
+    const struct instant last_second = { stop->phase_ends.ns - TOPICS_EXIT_NS };
+    if (calls_ended ||
+        (instant_reached(last_second, bridge->now.mono) && !has_transfers(bridge, true))) {
+        topics_prepare_exit(bridge, has_running_sibling(bridge));
+    } else if (!instant_reached(last_second, bridge->now.mono)) {
+        bridge->topics.due = instant_earlier(bridge->topics.due, last_second);
+    }
+    if (calls_ended && topics_close_sessions(bridge)) {
         return true;
     }
     if (instant_reached(stop->phase_ends, bridge->now.mono) && has_transfers(bridge, true)) {
@@ -150,6 +146,7 @@ is_drained(struct bridge *bridge)
 static void
 leave(struct bridge *bridge)
 {
+    topics_exit(bridge, has_running_sibling(bridge));
     bridge->left = true;
     /* A busy server loses our last removals if we end before it has read them. */
     bool awaits_servers = bridge->stop.grace_ns == 0 && member_has_servers(bridge->member);

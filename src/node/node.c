@@ -14,6 +14,7 @@
 #include "node/request/request.h"
 #include "node/served.h"
 #include "node/services.h"
+#include "node/topics/held.h"
 #include "node/worker_said.h"
 
 /* Scratch that one large message made larger than this is given back. */
@@ -410,6 +411,9 @@ node_step(struct node *node, const struct event *event, struct now now)
         struct instant export_at = summary_export_step(node);
         node->discovery.due = instant_earlier(export_at, summary_cache_expire(node));
     }
+    if (!list_empty(&node->topics.held)) {
+        held_step(node);
+    }
     live_on(node);
     if (node->actions.lost > 0) {
         LOG_ERROR(node->log, "node.out_of_memory", LOG_U64("actions_lost", node->actions.lost),
@@ -427,6 +431,7 @@ node_deadline(const struct node *node, struct now now)
     at = instant_earlier(at, heap_deadline(&node->served_deadlines));
     at = instant_earlier(at, request_held_until(node));
     at = instant_earlier(at, node->discovery.due);
+    at = instant_earlier(at, node->topics.held_due);
     at = instant_earlier(at, node->worker_up_at);
     if (!instant_reached(node->serve_until, node->now.mono)) {
         at = instant_earlier(at, node->serve_until);

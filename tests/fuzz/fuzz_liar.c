@@ -37,6 +37,8 @@ static struct {
     bool sends_segments;
     uint64_t call_id;          /* of its newest call */
     uint64_t received_call_id; /* of the newest call that it got */
+    struct link_position received_position;
+    uint64_t epoch; /* of its last CHECKPOINT */
     uint32_t burst_total;
     uint64_t time_total_ns;
     enum liar_policy policy;
@@ -164,6 +166,9 @@ static void
 liar_receive(struct partner *partner, const struct link_frame *frame)
 {
     check_frame(partner, frame);
+    if (frame->type == LINK_FRAME_PUBLISH) {
+        script.received_position = frame->publish.position;
+    }
     if (frame->type == LINK_FRAME_CALL) {
         script.received_call_id = frame->call.call_id;
         if (!script.ignores_calls) {
@@ -192,7 +197,7 @@ send_table(void)
     }
     partner_send(
         liar, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = liar->sent + 1 });
-    if (liar->own_hello.features == PARTNER_FEATURES) {
+    if ((liar->own_hello.features & ~LINK_FEATURE_STREAMS) == PARTNER_FEATURES) {
         partner_send(
             liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
     }
@@ -228,6 +233,7 @@ reconnect(void)
     hello.received = distort(hello.received, 8);
     hello.stale = distort(0, 4);
     hello.frame_size_max = one_in(4) ? LINK_FRAME_SIZE_MIN : 0;
+    hello.features |= hello.keepalive_ns % 2 == 0 ? LINK_FEATURE_STREAMS : 0;
     hello.federation = one_in(32) ? SPAN("eu") : hello.federation;
     if (partner_greet(liar, &hello) && !one_in(4)) {
         send_table();
@@ -453,6 +459,27 @@ control_frame(void)
     partner_send(liar, &frame);
 }
 
+/* Its position is that of the last publication that the liar got, or a lie. */
+static void
+send_checkpoint(uint64_t term)
+{
+    struct link_position position = script.received_position;
+    struct link_frame frame = { .type = LINK_FRAME_CHECKPOINT, .checkpoint.positions = &position };
+    struct link_checkpoint *checkpoint = &frame.checkpoint;
+    position.stream = distort(position.stream, 8);
+    position.digest = distort(position.digest, 8);
+    position.stamp = distort(position.stamp, 8);
+    checkpoint->position_count = position.source != 0;
+    checkpoint->is_of_exports = one_in(4);
+    checkpoint->epoch = distort(++script.epoch, 8);
+    checkpoint->term = term == 0 ? 1 : term;
+    checkpoint->state = (enum link_term_state)choose(LINK_TERM_UNTRACKED + 1);
+    checkpoint->break_term = distort(1, 4);
+    checkpoint->unclosed_term = distort(1, 4);
+    checkpoint->break_age_ms = (uint32_t)distort(0, 4);
+    partner_send(liar, &frame);
+}
+
 static void
 interest(void)
 {
@@ -462,6 +489,10 @@ interest(void)
     frame.interest.term = distort(1, 2);
     frame.interest.exports = !one_in(4);
     frame.interest.patterns = PICK(pattern_sets);
+    if ((liar->own_hello.features & LINK_FEATURE_STREAMS) != 0) {
+        frame.interest.knows_subscribers = !one_in(4);
+        send_checkpoint(frame.interest.term);
+    }
     partner_send(liar, &frame);
 }
 
@@ -483,6 +514,8 @@ publish(void)
     message->headers = PICK(headers);
     message->payload = draw_liar_array();
     for (uint32_t count = draw_burst(); count > 0; count--) {
+        message->position =
+            (struct link_position){ count, message->token, 0, (uint64_t)message->timestamp.ns };
         send_message(&frame, 0);
     }
 }

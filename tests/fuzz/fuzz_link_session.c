@@ -160,6 +160,7 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_INTEREST:
     case LINK_DELIVERS_PUBLISH:
     case LINK_DELIVERS_SERVICES:
+    case LINK_DELIVERS_CHECKPOINT:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -496,9 +497,18 @@ draw_pong(const struct world *world, uint8_t pick)
 }
 
 static struct link_frame
-draw_frame(struct world *world)
+draw_withdraw(struct world *world)
 {
     static const uint64_t route_ids[] = { 1, 2 };
+    return (struct link_frame){
+        .type = LINK_FRAME_WITHDRAW,
+        .withdraw = { .sequence = draw_sequence(world), .route_ids = route_ids, .route_count = 2 },
+    };
+}
+
+static struct link_frame
+draw_frame(struct world *world)
+{
     uint8_t pick = next_byte(world);
     struct link_frame frame = { .type = type_of_pick(pick) };
     switch (frame.type) {
@@ -510,10 +520,7 @@ draw_frame(struct world *world)
         };
         break;
     case LINK_FRAME_WITHDRAW:
-        frame.withdraw = (struct link_withdraw){
-            .sequence = draw_sequence(world), .route_ids = route_ids, .route_count = 2
-        };
-        break;
+        return draw_withdraw(world);
     case LINK_FRAME_END_OF_SYNC:
         frame.end_of_sync.sequence = draw_sequence(world);
         frame.end_of_sync.refresh = next_byte(world) % 3;
@@ -550,6 +557,9 @@ draw_frame(struct world *world)
         /* Without a topic it cannot be read. */
         frame.publish =
             (struct link_publish){ .topic = span_part(far_path[0], 0, next_byte(world) % 3) };
+        break;
+    case LINK_FRAME_CHECKPOINT:
+        frame.checkpoint = (struct link_checkpoint){ .epoch = pick, .term = 1 };
         break;
     case LINK_FRAME_SERVICES:
         frame.services = SPAN("[]");

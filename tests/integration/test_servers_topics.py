@@ -241,9 +241,29 @@ class TopicInterestTest(OwnWorld):
         publisher = self.publisher(world.us[0])
         self.await_flowing(publisher, "news.restart", subscriber)
         self.assertEqual(near.stop(), 0)
-        publisher.publish("news.restart", "lost")
+        publisher.publish("news.restart", "held")
         near.start()
-        self.await_flowing(publisher, "news.restart", subscriber)
+        subscriber.await_payload("held")
+
+    def test_restarts_of_the_only_bridges_lose_nothing(self):
+        world = self.begin(more="restart_grace: 60s\n")
+        near, far = world.pairs[0]
+        subscriber = self.subscribe(world.eu[0], "us.news.always")
+        self.await_flowing(self.publisher(world.us[0]), "news.always", subscriber)
+        with counting(world.us[0], "news.always") as sent:
+            for bridge in (near, far):
+                subscriber.await_count(len(sent) + 20)
+                self.assertEqual(bridge.stop(), 0)
+                goal = len(sent) + 20
+                await_that("publications are made meanwhile", lambda goal=goal: len(sent) > goal)
+                bridge.start().await_fact("bridge.ready")
+            subscriber.await_count(len(sent) + 20)
+        subscriber.await_payload(sent[-1])
+        self.assertEqual(subscriber.payloads(), sent)
+        await_that("all are confirmed", lambda: topics(near)["streams"]["waiting"] == 0)
+        books = topics(near)["streams"]
+        self.assertEqual((books["delivered"], books["lost"], books["uncertain"], books["gap"]), (books["accepted"], 0, 0, None))
+        self.assertRegex(world.ctl_ok("--admin", near.admin_url, "topics"), rf"\neu +news +{books['accepted']} +{books['accepted']} +0 ")
 
 
 class TopicFailoverTest(OwnWorld):
@@ -262,8 +282,8 @@ class TopicFailoverTest(OwnWorld):
         subscriber.await_payload(sent[-1])
         self.assertEqual(subscriber.payloads(), sent)
 
-    def check_failover(self, side, disturb):
-        """The stream goes on over the other pair, in order and without a repetition."""
+    def check_failover(self, side, disturb, may_lose=False):
+        """The stream goes on over the other pair, in order and without a repetition. Each loss is counted."""
         world = self.begin(pairs=2, more="leave_time: 0s\n")
         subscriber = self.subscribe(world.eu[0], "us.news.on")
         self.await_flowing(self.publisher(world.us[0]), "news.on", subscriber)
@@ -275,13 +295,14 @@ class TopicFailoverTest(OwnWorld):
             subscriber.await_that("later publications", lambda: subscriber.payloads()[-1] > goal)
         self.assertIsNot(world.carrying_pair(), pair)
         subscriber.await_payload(sent[-1])
-        self.assertEqual(subscriber.payloads(), sorted(set(subscriber.payloads())))
+        self.assertEqual(subscriber.payloads(), sorted(set(subscriber.payloads())) if may_lose else sent)
+        self.assertLessEqual(len(sent) - len(subscriber.payloads()), topics(world.carrying_pair()[0])["streams"]["uncertain"])
 
     def test_the_importing_bridge_stops(self):
         self.check_failover(1, lambda bridge, _: bridge.stop())
 
     def test_the_importing_bridge_is_killed(self):
-        self.check_failover(1, lambda bridge, _: bridge.kill())
+        self.check_failover(1, lambda bridge, _: bridge.kill(), may_lose=True)
 
     def test_the_exporting_bridge_stops(self):
         self.check_failover(0, lambda bridge, _: bridge.stop())

@@ -275,7 +275,38 @@ draw_interest(struct world *world, struct link_interest *interest)
     interest->export_fails = prng_chance(&world->prng, 500);
     interest->exports = prng_chance(&world->prng, 500);
     interest->imports = prng_chance(&world->prng, 500);
+    interest->knows_subscribers = prng_chance(&world->prng, 500);
     interest->patterns = draw_list(world, 0, 8, 1);
+}
+
+static struct link_position
+draw_position(struct world *world, uint64_t source)
+{
+    struct link_position position = { .source = source };
+    position.stream = draw_number(world);
+    position.digest = draw_number(world);
+    position.stamp = draw_number(world);
+    return position;
+}
+
+static void
+draw_checkpoint(struct world *world, struct link_checkpoint *checkpoint)
+{
+    static struct link_position positions[8];
+    *checkpoint = (struct link_checkpoint){ .positions = positions };
+    checkpoint->is_of_exports = prng_chance(&world->prng, 500);
+    checkpoint->origin = draw_text(world, 0);
+    checkpoint->epoch = 1 + draw_number(world) % LINK_EPOCH_MAX;
+    checkpoint->term = draw_number(world) | 1;
+    checkpoint->revision = draw_number(world);
+    checkpoint->state = (enum link_term_state)prng_below(&world->prng, LINK_TERM_UNTRACKED + 1);
+    checkpoint->break_term = draw_number(world);
+    checkpoint->unclosed_term = draw_number(world);
+    checkpoint->break_age_ms = (uint32_t)draw_number(world);
+    checkpoint->position_count = (uint32_t)prng_below(&world->prng, COUNT_OF(positions) + 1);
+    for (uint32_t i = 0; i < checkpoint->position_count; i++) {
+        positions[i] = draw_position(world, i + 1);
+    }
 }
 
 static void
@@ -286,6 +317,11 @@ draw_publish(struct world *world, struct link_publish *publish)
     if (publish->answers == 0) {
         publish->term = draw_number(world);
         publish->topic = draw_text(world, 1);
+        if (prng_chance(&world->prng, 500)) {
+            publish->position = draw_position(world, draw_number(world) | 1);
+        }
+        publish->path = draw_list(world, 0, 3, 1);
+        publish->hops_left = publish->path.count == 0 ? 0 : (uint8_t)draw_number(world);
     }
     publish->token = draw_number(world);
     publish->message_id = draw_text(world, 0);
@@ -307,6 +343,13 @@ draw_ping(struct world *world, struct link_ping *ping)
 }
 
 static void
+draw_pong(struct world *world, struct link_pong *pong)
+{
+    pong->number = draw_number(world);
+    pong->clock.ns = prng_chance(&world->prng, 500) ? (int64_t)prng_next(&world->prng) : 0;
+}
+
+static void
 draw_error(struct world *world, struct link_error *error)
 {
     error->code = (uint16_t)draw_number(world);
@@ -317,9 +360,8 @@ draw_error(struct world *world, struct link_error *error)
 static struct link_frame
 draw_frame(struct world *world)
 {
-    struct link_frame frame = {
-        .type = (enum link_frame_type)prng_below(&world->prng, LINK_FRAME_RECALL + 1),
-    };
+    uint64_t type = prng_below(&world->prng, LINK_FRAME_CHECKPOINT + 1);
+    struct link_frame frame = { .type = (enum link_frame_type)type };
     switch (frame.type) {
     case LINK_FRAME_READY:
     case LINK_FRAME_DRAIN:
@@ -359,6 +401,9 @@ draw_frame(struct world *world)
     case LINK_FRAME_PUBLISH:
         draw_publish(world, &frame.publish);
         break;
+    case LINK_FRAME_CHECKPOINT:
+        draw_checkpoint(world, &frame.checkpoint);
+        break;
     case LINK_FRAME_SERVICES:
         frame.services = draw_bytes(world);
         break;
@@ -378,8 +423,7 @@ draw_frame(struct world *world)
         draw_ping(world, &frame.ping);
         break;
     case LINK_FRAME_PONG:
-        frame.pong.number = draw_number(world);
-        frame.pong.clock.ns = prng_chance(&world->prng, 500) ? (int64_t)prng_next(&world->prng) : 0;
+        draw_pong(world, &frame.pong);
         break;
     case LINK_FRAME_ERROR:
         draw_error(world, &frame.error);

@@ -53,6 +53,7 @@ static const struct sim_scenario_kind scenarios[] = {
     { "blocks", sim_blocks_run },
     { "siblings", sim_siblings_run },
     { "carriers", sim_carriers_run },
+    { "streams", sim_streams_run },
     { "guards", sim_guards_run },
 };
 

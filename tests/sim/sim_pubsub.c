@@ -10,6 +10,7 @@
 
 #define RULES_SIZE 2048u
 #define LOOK_NS    (50 * MS_NS)
+#define BALANCE_NS (500 * MS_NS)
 
 #define PUBLISHER(host)  (SIM_OTHER_CLIENT + 1 + 2 * (host))
 #define SUBSCRIBER(host) (PUBLISHER(host) + 1)
@@ -75,6 +76,12 @@ draw_border(struct sim_pubsub *pubsub, uint32_t own, uint32_t far, bool open)
     }
 }
 
+static void
+on_end(void *owner, const struct sim_host *host)
+{
+    sim_books_note_end(owner, host);
+}
+
 struct sim_pubsub *
 sim_pubsub_create(struct sim_scenario *scenario, bool open)
 {
@@ -84,6 +91,8 @@ sim_pubsub_create(struct sim_scenario *scenario, bool open)
     scenario->pubsub = pubsub;
     pubsub->scenario = scenario;
     pubsub->world = world;
+    world->on_end = on_end;
+    world->on_end_owner = pubsub;
     arena_init(&pubsub->arena, &world->mem);
     buf_init(&pubsub->text, &world->mem, SIZE_MAX);
     sim_topology_generate(&pubsub->topology, scenario, SIM_PUBSUB_FEDERATIONS);
@@ -121,6 +130,7 @@ sim_pubsub_free(struct sim_pubsub *pubsub)
     buf_destroy(&pubsub->text);
     arena_destroy(&pubsub->arena);
     pubsub->scenario->pubsub = NULL;
+    pubsub->world->on_end = NULL;
     free(pubsub);
 }
 
@@ -177,6 +187,10 @@ sim_pubsub_wait(struct sim_pubsub *pubsub, uint64_t duration_ns)
     uint64_t end = pubsub->world->now_ns + duration_ns;
     while (pubsub->world->now_ns < end && !pubsub->world->failed) {
         look(pubsub);
+        if (pubsub->world->now_ns >= pubsub->balance_at) {
+            pubsub->balance_at = pubsub->world->now_ns + BALANCE_NS;
+            sim_books_check_balance(pubsub);
+        }
         sim_world_run(pubsub->world, min_u64(end, pubsub->world->now_ns + LOOK_NS));
     }
 }

@@ -13,6 +13,7 @@
 #ifndef TESTS_SIM_SIM_PUBSUB_H
 #define TESTS_SIM_SIM_PUBSUB_H
 
+#include "tests/sim/sim_books.h"
 #include "tests/sim/sim_topic_policy.h"
 #include "tests/sim/sim_topology.h"
 
@@ -93,7 +94,9 @@ struct sim_pubsub {
     uint64_t apart_at[SIM_PUBSUB_HOSTS][SIM_PUBSUB_HOSTS]; /* the last time, within a cluster */
     struct sim_interest interests[SIM_INTERESTS_MAX];
     uint32_t interest_count;
-    uint32_t serial; /* of subscriptions */
+    uint32_t serial;              /* of subscriptions */
+    struct sim_books ended_books; /* of the processes that have ended */
+    uint64_t balance_at;
     struct arena arena;
     struct buf text;
     uint32_t count;

@@ -313,7 +313,7 @@ term_of(const struct sim_host *bridge, uint32_t far)
     for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
         uint64_t changes = 0;
         for (uint32_t id = link; id != SESSION_NONE; id = bridge_next_session(bridge->bridge, id)) {
-            changes += bridge_session_topics(bridge->bridge, id)->term +
+            changes += (bridge_session_topics(bridge->bridge, id)->term & UINT32_MAX) +
                        bridge_session_stats(bridge->bridge, id).session->sessions;
         }
         term += bridge->link_far[link] == far ? changes << 16 : 0;

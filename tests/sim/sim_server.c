@@ -579,6 +579,11 @@ read_rpc(struct sim_server *server, struct conn_id conn, const struct envelope *
         send_output(server, conn);
         return;
     }
+    if (span_is(command->function, "resolver_cache_stats")) {
+        answer_encode(&server->out, SPAN("{\"resolver_cache_stats\":{\"enabled\":false}}"), rpc.u);
+        send_output(server, conn);
+        return;
+    }
     struct server_call *call = begin_call(server, conn, SIM_NO_HOST, rpc.u);
     server->catalog.loads[server->host->index].score = server->accepted_count;
     server->catalog.loads[server->host->index].at = server->now.mono;

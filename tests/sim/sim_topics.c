@@ -3,6 +3,7 @@
  * sim_topics.c - the scenario "topics": publications and services in a generated world, with one disturbance at a time.
  * Besides the checks of sim_pubsub.h, publications must arrive while a way exists. --trace prints the measured gaps.
  * The scenario "carriers" has the same worlds, with episodes about the importing bridges and their view of each other.
+ * The scenario "streams" has restarts, kills and outages of any bridge, after which the books must agree with the subscriber.
  */
 #include <string.h>
 
@@ -50,6 +51,7 @@ struct episode {
     struct sim_host *target;
     uint32_t first; /* publication */
     uint64_t round_trip_ns;
+    struct sim_books_episode books;
 };
 
 static uint32_t
@@ -75,6 +77,7 @@ begin(struct episode *episode, const char *phase)
     sim_pubsub_subscribe(episode->pubsub, episode->target, PATTERN);
     sim_pubsub_wait(episode->pubsub, SEC_NS);
     episode->first = episode->pubsub->count;
+    sim_books_begin(&episode->books, episode->pubsub, episode->source, episode->target);
 }
 
 static void
@@ -82,6 +85,15 @@ expect_all(struct episode *episode)
 {
     sim_pubsub_wait(episode->pubsub, 2 * SEC_NS);
     sim_pubsub_check_delivered(episode->pubsub, episode->first);
+}
+
+/* For episodes that publish only with publish_for(). */
+static void
+expect_no_loss(struct episode *episode)
+{
+    expect_all(episode);
+    sim_books_compare(&episode->books, episode->pubsub, false);
+    sim_books_expect_no_loss(&episode->books, episode->pubsub);
 }
 
 /* All lost publications were made within `limit_ns`. */
@@ -108,6 +120,7 @@ expect_gap(struct episode *episode, uint64_t limit_ns)
             "the publications of %.3f s are lost, from %.3f s on; the limit is %.3f s",
             (double)gap_ns / 1e9, (double)first_at / 1e9, (double)limit_ns / 1e9);
     }
+    sim_books_compare(&episode->books, episode->pubsub, false);
 }
 
 static bool
@@ -230,7 +243,7 @@ cut_connection(struct episode *episode)
     }
     publish_for(episode, 200 * MS_NS, BUSY_PAUSE_NS);
     publish_for(episode, 3 * SEC_NS, CALM_PAUSE_NS);
-    expect_all(episode);
+    expect_no_loss(episode);
     sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
 
@@ -266,7 +279,11 @@ end_carrier(struct episode *episode, bool kills)
         publish_for(episode, SEC_NS, CALM_PAUSE_NS);
     }
     publish_for(episode, SEC_NS, CALM_PAUSE_NS);
-    expect_gap(episode, kills ? 2 * SEC_NS : episode->round_trip_ns + SLACK_NS);
+    if (kills && !exports) {
+        expect_gap(episode, 3 * SEC_NS);
+    } else {
+        expect_no_loss(episode);
+    }
     if (!world->failed) {
         sim_scenario_phase(episode->scenario, "the former carrier returns");
         episode->first = episode->pubsub->count;
@@ -349,7 +366,7 @@ drain_link(struct episode *episode)
     begin(episode, "the carrying link is drained");
     command(episode, bridge, link, LINK_VERB_DRAIN);
     publish_for(episode, SEC_NS, BUSY_PAUSE_NS);
-    expect_gap(episode, episode->round_trip_ns + SLACK_NS);
+    expect_no_loss(episode);
     command(episode, bridge, link, LINK_VERB_ENABLE);
     sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
@@ -367,7 +384,7 @@ silence_link(struct episode *episode)
     begin(episode, "the carrying link falls silent");
     world->cut_until[a][b] = world->cut_until[b][a] = world->now_ns + 4 * SEC_NS;
     publish_for(episode, 6 * SEC_NS, 5 * BUSY_PAUSE_NS);
-    expect_gap(episode, 2 * SEC_NS + episode->round_trip_ns);
+    expect_no_loss(episode);
     sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
 
@@ -665,6 +682,129 @@ stall_carrier(struct episode *episode)
     sim_pubsub_wait(episode->pubsub, RETURN_NS);
 }
 
+/* A bridge of the source's or the target's federation. */
+static struct sim_host *
+draw_bridge(struct episode *episode, bool exports)
+{
+    return sim_pubsub_draw_bridge(
+        episode->pubsub, (exports ? episode->source : episode->target)->federation);
+}
+
+/* TERM, and a new process after a pause. Publications go on until its links are back. */
+static void
+restart(struct episode *episode, struct sim_host *bridge)
+{
+    bridge->can_hand_over = true;
+    publish_for(episode, 100 * MS_NS, BUSY_PAUSE_NS);
+    sim_world_stop(episode->world, bridge, false);
+    publish_for(episode, 300 * MS_NS, BUSY_PAUSE_NS);
+    while (bridge->alive && !episode->world->failed) {
+        publish_for(episode, 100 * MS_NS, CALM_PAUSE_NS);
+    }
+    publish_for(episode, draw(episode, 3 * SEC_NS), CALM_PAUSE_NS);
+    if (!episode->world->failed) {
+        sim_world_start(episode->world, bridge);
+    }
+    publish_for(episode, 500 * MS_NS, 5 * BUSY_PAUSE_NS);
+    publish_for(episode, 17 * SEC_NS, 5 * CALM_PAUSE_NS);
+}
+
+static void
+restart_any_bridge(struct episode *episode)
+{
+    bool exports = draw(episode, 2) == 0;
+    begin(episode, exports ? "an exporting bridge restarts" : "an importing bridge restarts");
+    restart(episode, draw_bridge(episode, exports));
+    expect_no_loss(episode);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
+static void
+upgrade_all_bridges(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    begin(episode, "the bridges of both sides restart in turn");
+    for (uint32_t i = 0; i < world->host_count && !world->failed; i++) {
+        struct sim_host *host = &world->hosts[i];
+        if (host->is_bridge && (host->federation == episode->source->federation ||
+                                   host->federation == episode->target->federation)) {
+            restart(episode, host);
+        }
+    }
+    expect_no_loss(episode);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
+static void
+kill_any_bridge(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    bool exports = draw(episode, 2) == 0;
+    struct sim_host *bridge = draw_bridge(episode, exports);
+    bool is_alone = world->federations[bridge->federation].bridge_count == 1;
+    begin(episode, exports ? "an exporting bridge is killed" : "an importing bridge is killed");
+    publish_for(episode, 200 * MS_NS + draw(episode, SEC_NS), 5 * BUSY_PAUSE_NS);
+    sim_world_crash(world, bridge);
+    publish_for(episode, 200 * MS_NS + draw(episode, 3 * SEC_NS), CALM_PAUSE_NS);
+    sim_world_start(world, bridge);
+    publish_for(episode, 20 * SEC_NS, 5 * CALM_PAUSE_NS);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+    if (exports && !is_alone && has_other_way(episode, NULL, bridge)) {
+        expect_no_loss(episode);
+    } else {
+        sim_books_compare(&episode->books, episode->pubsub, exports && is_alone);
+    }
+}
+
+/* All paths between the two federations fall silent, for less than the log's time or for more. */
+static void
+separate_sites(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    const struct sim_federation *from = &world->federations[episode->source->federation];
+    const struct sim_federation *to = &world->federations[episode->target->federation];
+    bool is_long = draw(episode, 2) == 0;
+    uint64_t outage_ns = (is_long ? 45 : 1 + draw(episode, 8)) * SEC_NS;
+    begin(episode, is_long ? "the sites are apart for long" : "the sites are apart for a while");
+    publish_for(episode, 500 * MS_NS, CALM_PAUSE_NS);
+    for (uint32_t i = 0; i < from->bridge_count * to->bridge_count; i++) {
+        uint32_t a = from->bridges[i / to->bridge_count];
+        uint32_t b = to->bridges[i % to->bridge_count];
+        world->cut_until[a][b] = world->cut_until[b][a] = world->now_ns + outage_ns;
+    }
+    publish_for(episode, outage_ns + 20 * SEC_NS, 3 * CALM_PAUSE_NS);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+    if (is_long) {
+        sim_books_compare(&episode->books, episode->pubsub, false);
+    } else {
+        expect_no_loss(episode);
+    }
+}
+
+/* The exporting bridge of the carrying link hears nothing of the source, until it defers to a sibling. */
+static void
+defer_exporter(struct episode *episode)
+{
+    struct sim_world *world = episode->world;
+    const struct sim_stream *stream = find_carrying(episode);
+    if (stream == NULL) {
+        return;
+    }
+    bool accepts = world->hosts[stream->ends[0].host].federation != episode->source->federation;
+    uint32_t bridge = stream->ends[accepts].host;
+    uint32_t source = episode->source->index;
+    if (!has_other_way(episode, stream, &world->hosts[bridge])) {
+        return;
+    }
+    begin(episode, "the exporting carrier defers");
+    publish_for(episode, 500 * MS_NS, CALM_PAUSE_NS);
+    world->cut_until[bridge][source] = world->cut_until[source][bridge] =
+        world->now_ns + 10 * SEC_NS;
+    publish_for(episode, 15 * SEC_NS, CALM_PAUSE_NS);
+    expect_no_loss(episode);
+    sim_pubsub_wait(episode->pubsub, RETURN_NS);
+}
+
 static void
 run_episodes(
     struct sim_scenario *scenario, void (*const episodes[])(struct episode *), size_t count)
@@ -704,5 +844,13 @@ void
 sim_carriers_run(struct sim_scenario *scenario)
 {
     static void (*const episodes[])(struct episode *) = { stall_carrier };
+    run_episodes(scenario, episodes, COUNT_OF(episodes));
+}
+
+void
+sim_streams_run(struct sim_scenario *scenario)
+{
+    static void (*const episodes[])(struct episode *) = { restart_any_bridge, restart_any_bridge,
+        upgrade_all_bridges, kill_any_bridge, kill_any_bridge, separate_sites, defer_exporter };
     run_episodes(scenario, episodes, COUNT_OF(episodes));
 }

@@ -794,6 +794,9 @@ void
 sim_world_crash(struct sim_world *world, struct sim_host *host)
 {
     CHECK(host->alive);
+    if (world->on_end != NULL) {
+        world->on_end(world->on_end_owner, host);
+    }
     host->alive = false;
     host->deadline = UINT64_MAX;
     node_free(host->node);

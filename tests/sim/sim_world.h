@@ -360,6 +360,9 @@ struct sim_world {
     uint32_t bridges_max;  /* of a federation, in this world */
     bool alike;            /* all links between two federations have the same rules, for ever */
     uint32_t repeat_verbs; /* a bit for each verb of which functions may be executed twice */
+    void (*on_end)(
+        void *owner, const struct sim_host *host); /* before a process is freed; or NULL */
+    void *on_end_owner;
     struct sim_faults faults;
     struct sim_path path;
     size_t congested_above[2]; /* queued bytes, by enum port_kind */

@@ -11,15 +11,22 @@
 
 #define RIG_TOPIC_FEATURES (LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS)
 
-/* As rig_far_join(), with the frames of topics agreed. */
+/* As rig_far_join(), with these features agreed. */
+static inline uint32_t
+rig_far_join_with(
+    struct rig *rig, uint32_t bridge, const char *federation, const char *name, uint64_t features)
+{
+    uint32_t conn = rig_far_connect(rig, bridge, federation, name);
+    rig_far_greet(rig, conn, federation, name, (struct link_hello){ .features = features });
+    rig_far_send(rig, conn, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+    return conn;
+}
+
+/* The far bridge has topics, but no streams. */
 static inline uint32_t
 rig_far_join_topics(struct rig *rig, uint32_t bridge, const char *federation, const char *name)
 {
-    uint32_t conn = rig_far_connect(rig, bridge, federation, name);
-    rig_far_greet(
-        rig, conn, federation, name, (struct link_hello){ .features = RIG_TOPIC_FEATURES });
-    rig_far_send(rig, conn, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
-    return conn;
+    return rig_far_join_with(rig, bridge, federation, name, RIG_TOPIC_FEATURES);
 }
 
 static inline void

@@ -26,6 +26,14 @@ link_frames_encode_fixed(struct buf *out, const struct link_frame *frame)
 }
 
 static inline void
+link_frames_encode_publish(struct buf *out, const struct link_publish *publish)
+{
+    link_encode_publish_head(out, publish);
+    buf_add(out, publish->headers);
+    buf_add(out, publish->payload);
+}
+
+static inline void
 link_frames_encode(struct buf *out, const struct link_frame *frame)
 {
     switch (frame->type) {
@@ -84,9 +92,10 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
         link_encode_interest(out, &frame->interest);
         break;
     case LINK_FRAME_PUBLISH:
-        link_encode_publish_head(out, &frame->publish);
-        buf_add(out, frame->publish.headers);
-        buf_add(out, frame->publish.payload);
+        link_frames_encode_publish(out, &frame->publish);
+        break;
+    case LINK_FRAME_CHECKPOINT:
+        link_encode_checkpoint(out, &frame->checkpoint);
         break;
     case LINK_FRAME_SERVICES:
         link_encode_services(out, frame->services);
@@ -163,7 +172,9 @@ link_frames_same_withdraw(const struct link_withdraw *a, const struct link_withd
 static inline bool
 link_frames_same_publish(const struct link_publish *a, const struct link_publish *b)
 {
-    return a->term == b->term && a->token == b->token && a->answers == b->answers &&
+    return memcmp(&a->position, &b->position, sizeof(a->position)) == 0 &&
+           link_frames_same_list(&a->path, &b->path) && a->hops_left == b->hops_left &&
+           a->term == b->term && a->token == b->token && a->answers == b->answers &&
            span_equal(a->topic, b->topic) && span_equal(a->message_id, b->message_id) &&
            span_equal(a->publisher, b->publisher) && a->timestamp.ns == b->timestamp.ns &&
            span_equal(a->headers, b->headers) && span_equal(a->payload, b->payload);
@@ -180,6 +191,26 @@ link_frames_same_call(const struct link_call *a, const struct link_call *b)
            link_frames_same_list(&a->via, &b->via) && link_frames_same_list(&a->avoid, &b->avoid) &&
            a->freedom == b->freedom && span_equal(a->target, b->target) &&
            span_equal(a->args, b->args) && span_equal(a->kwargs, b->kwargs);
+}
+
+static inline bool
+link_frames_same_interest(const struct link_interest *a, const struct link_interest *b)
+{
+    return a->term == b->term && a->exports == b->exports && a->imports == b->imports &&
+           a->degraded == b->degraded && a->export_fails == b->export_fails &&
+           a->knows_subscribers == b->knows_subscribers &&
+           text_list_equal(&a->patterns, &b->patterns);
+}
+
+static inline bool
+link_frames_same_checkpoint(const struct link_checkpoint *a, const struct link_checkpoint *b)
+{
+    return a->is_of_exports == b->is_of_exports && span_equal(a->origin, b->origin) &&
+           a->epoch == b->epoch && a->term == b->term && a->revision == b->revision &&
+           a->state == b->state && a->break_term == b->break_term &&
+           a->unclosed_term == b->unclosed_term && a->break_age_ms == b->break_age_ms &&
+           span_equal(span_from(a->positions, a->position_count * sizeof(*a->positions)),
+               span_from(b->positions, b->position_count * sizeof(*b->positions)));
 }
 
 static inline bool
@@ -242,13 +273,11 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_RECALL:
         return a->recall == b->recall;
     case LINK_FRAME_INTEREST:
-        return a->interest.term == b->interest.term && a->interest.exports == b->interest.exports &&
-               a->interest.degraded == b->interest.degraded &&
-               a->interest.export_fails == b->interest.export_fails &&
-               a->interest.imports == b->interest.imports &&
-               text_list_equal(&a->interest.patterns, &b->interest.patterns);
+        return link_frames_same_interest(&a->interest, &b->interest);
     case LINK_FRAME_PUBLISH:
         return link_frames_same_publish(&a->publish, &b->publish);
+    case LINK_FRAME_CHECKPOINT:
+        return link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
     case LINK_FRAME_SERVICES:
         return span_equal(a->services, b->services);
     case LINK_FRAME_ACK:

@@ -22,6 +22,7 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_SERVICES:
     case LINK_FRAME_RECALL:
+    case LINK_FRAME_CHECKPOINT:
         return true;
     case LINK_FRAME_READY:
     case LINK_FRAME_HELLO:

@@ -26,6 +26,7 @@ enum { TO_EU, TO_AP, LINK_COUNT };
 #define NO_TEXTS ((struct text_list){ .count = 0 })
 
 static struct rig_peer server; /* not among rig.peers, to which pass() gives the STATUS of a node */
+static uint64_t far_features;  /* besides RIG_TOPIC_FEATURES; set it before open_world() */
 static uint32_t far[LINK_COUNT];       /* conns */
 static uint32_t echoed[RIG_CONNS_MAX]; /* frames of each inbox that were looked at */
 
@@ -33,6 +34,7 @@ static inline void
 set_up(void)
 {
     rig_open(&rig);
+    far_features = 0;
     memset(echoed, 0, sizeof(echoed));
 }
 
@@ -117,8 +119,8 @@ open_world(const char *sections)
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
     rig_start(&rig);
     node = rig_peer_join(&rig, US, "ws://us-node:1");
-    far[TO_EU] = rig_far_join_topics(&rig, US, "eu", "eu-1");
-    far[TO_AP] = rig_far_join_topics(&rig, US, "ap", "ap-1");
+    far[TO_EU] = rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | far_features);
+    far[TO_AP] = rig_far_join_with(&rig, US, "ap", "ap-1", RIG_TOPIC_FEATURES | far_features);
     pass(SEC_NS);
 }
 

@@ -193,6 +193,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
     static const char slow[] = "publish less; mpregctl links shows a slow link, and the log a "
                                "server whose subscriber does not read (feed.interrupted)";
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
+        [TOPIC_LINK_DOWN] =
+            "mpregctl links shows why the link was down; publications wait for it for 30 s",
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
         [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
         [TOPIC_QUEUE_FULL] = slow,
@@ -201,6 +203,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
         [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
         [TOPIC_NO_MEMORY] = "raise memory_max",
+        [TOPIC_UNCERTAIN] = "look for a bridge that was killed or stalled, or a server that was "
+                            "cut off; stop bridges with TERM",
     };
     /* Losses are the partner's, and are listed once: with the link, or with the session that stands for it. */
     struct admin_link whole = *link;
@@ -213,7 +217,7 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
     }
     const struct topic_counters counters = admin_topic_counters(&whole, direction);
     json_t *list = json_array();
-    for (enum topic_result i = TOPIC_RATE_LIMITED; i < TOPIC_RESULT_COUNT; i++) {
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
         const char *name = topic_result_name(i);
         uint64_t count = counters.results[i];
         if (count > 0 &&
@@ -306,7 +310,41 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
 static bool
 is_of_lost_member(const char *result)
 {
-    return strcmp(result, topic_result_name(TOPIC_NODE_DOWN)) == 0;
+    return strcmp(result, topic_result_name(TOPIC_NODE_DOWN)) == 0 ||
+           strcmp(result, topic_result_name(TOPIC_UNCERTAIN)) == 0;
+}
+
+static bool
+is_disabled(const struct admin_link *link)
+{
+    return bridge_link_view(&link->stats) == BRIDGE_LINK_DISABLED;
+}
+
+static void
+check_gap(struct admin_bridge *admin, const struct admin_link *link)
+{
+    const struct stream_gap *gap = &admin_topics_of(link)->streams.gap;
+    if (gap->from.ns == 0 || instant_between(gap->noticed_at, link->now.mono) >= LOSS_NS) {
+        return;
+    }
+    json_t *times =
+        json_pack("{s:o,s:o}", "from", admin_time(gap->from), "until", admin_time(gap->until));
+    struct reason cause;
+    reason_set(&cause,
+        "link %.*s: no exporting bridge was connected, so publications between %s and %s may be "
+        "missing",
+        SPAN_ARGS(link->stats.name), admin_get_text(times, "from"), admin_get_text(times, "until"));
+    const struct finding finding = {
+        .kind = FINDING_PUBLICATIONS_LOST,
+        .subject = link->stats.name,
+        .link = link->stats.name,
+        .cause = cause.text,
+        .remedy = "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
+        .alert_message = cause.text,
+        .has_ended = true,
+    };
+    findings_report(admin, &finding);
+    json_decref(times);
 }
 
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent. */
@@ -324,6 +362,10 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         struct reason message;
         uint64_t age_ns =
             age_of(link, admin_topics_key(link, direction, result, SPAN("")), (uint64_t)count);
+        /* An operator who disables a link means its publications to stop. */
+        if (strcmp(result, topic_result_name(TOPIC_LINK_DOWN)) == 0 && is_disabled(link)) {
+            continue;
+        }
         is_recent = is_recent || age_ns < REPORTED_NS;
         reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,
             admin_bridge_direction(direction));
@@ -380,6 +422,7 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason summary = { "" };
     check_partner(admin, link);
+    check_gap(admin, link);
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
         bool has_stopped = check_obstacle(admin, link, direction);

@@ -49,6 +49,84 @@ admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_link *
     }
 }
 
+/* The books are the link's, so one of its sessions shows them. */
+static bool
+shows_books(const struct admin_link *link)
+{
+    return admin_topics_of(link)->sides[POLICY_EXPORT].accepts &&
+           (link->is_sum || session_id_number(link->stats.session_id) == 0);
+}
+
+static uint64_t
+count_lost(const struct stream_books *books)
+{
+    uint64_t lost = 0;
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_UNCERTAIN; i++) {
+        lost += books->results[i];
+    }
+    return lost;
+}
+
+/* Those that no subscriber or policy wanted any more, and those that a sibling accounts for. */
+static uint64_t
+count_released(const struct stream_books *books)
+{
+    return books->results[TOPIC_DENIED] + books->results[TOPIC_NO_INTEREST] +
+           books->results[TOPIC_NOT_CARRIER];
+}
+
+/* Of the oldest entry; 0: there is none. */
+static uint64_t
+age_of_oldest(const struct admin_link *link, const struct stream_entry *oldest)
+{
+    return oldest == NULL ? 0 : instant_between(oldest->publication->arrived_at, link->now.mono);
+}
+
+static const struct stream_entry *
+oldest_of_link(const struct admin_link *link)
+{
+    return LIST_FIRST(struct stream_entry, &admin_topics_of(link)->streams.log.entries, in_log);
+}
+
+void
+admin_topics_add_books(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    const struct stream_books *books = &admin_topics_of(link)->streams.books;
+    const struct {
+        const char *name;
+        uint64_t count;
+    } outcomes[] = {
+        { "delivered", books->results[TOPIC_PASSED] },
+        { "lost", count_lost(books) },
+        { "uncertain", books->results[TOPIC_UNCERTAIN] },
+        { "released", count_released(books) },
+    };
+    for (size_t i = 0; shows_books(link) && i < COUNT_OF(outcomes); i++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS(
+                { "link", link->stats.name }, { "outcome", span_from_text(outcomes[i].name) }),
+            outcomes[i].count);
+    }
+}
+
+void
+admin_topics_add_waiting(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    if (shows_books(link)) {
+        admin_metrics_sample(metrics, ADMIN_LABELS({ "link", link->stats.name }),
+            admin_topics_of(link)->streams.books.waiting);
+    }
+}
+
+void
+admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    if (shows_books(link)) {
+        admin_metrics_sample(metrics, ADMIN_LABELS({ "link", link->stats.name }),
+            age_of_oldest(link, oldest_of_link(link)) / SEC_NS);
+    }
+}
+
 void
 admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link)
 {
@@ -77,6 +155,44 @@ admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link
 /* ---- Members of /v1/links ---- */
 
 static json_t *
+describe_books(const struct stream_books *books, size_t size, uint64_t age_ns)
+{
+    uint64_t losses[TOPIC_RESULT_COUNT] = { 0 };
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_UNCERTAIN; i++) {
+        losses[i] = books->results[i];
+    }
+    return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "accepted",
+        admin_u64(books->accepted), "delivered", admin_u64(books->results[TOPIC_PASSED]), "waiting",
+        admin_u64(books->waiting), "waiting_bytes", admin_u64(size), "oldest_seconds",
+        books->waiting == 0 ? json_null() : admin_seconds(age_ns), "lost",
+        admin_u64(count_lost(books)), "lost_by_result",
+        admin_counts(losses, TOPIC_RESULT_COUNT, topic_result_name), "uncertain",
+        admin_u64(books->results[TOPIC_UNCERTAIN]), "released", admin_u64(count_released(books)));
+}
+
+json_t *
+admin_topics_describe_stream(const struct admin_link *link, const struct stream *stream)
+{
+    return stream == NULL ? json_null()
+                          : describe_books(&stream->books, stream->size,
+                                age_of_oldest(link,
+                                    LIST_FIRST(struct stream_entry, &stream->entries, in_stream)));
+}
+
+static json_t *
+describe_streams(const struct admin_link *link)
+{
+    const struct link_streams *streams = &admin_topics_of(link)->streams;
+    json_t *json = describe_books(
+        &streams->books, streams->log.size, age_of_oldest(link, oldest_of_link(link)));
+    (void)json_object_set_new(json, "gap",
+        streams->gap.from.ns == 0 ? json_null()
+                                  : json_pack("{s:o,s:o}", "from", admin_time(streams->gap.from),
+                                        "until", admin_time(streams->gap.until)));
+    return json;
+}
+
+static json_t *
 describe_side(const struct admin_link *link, enum policy_direction direction)
 {
     const struct bridge *bridge = link->admin->bridge;
@@ -85,7 +201,7 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
     uint64_t queued = 0;
     uint64_t lost = 0;
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
-        lost += i >= TOPIC_RATE_LIMITED ? counters.results[i] : 0;
+        lost += i >= TOPIC_FIRST_LOSS && i != TOPIC_UNCERTAIN ? counters.results[i] : 0;
     }
     ADMIN_EACH_PART (link, id) {
         queued += bridge_topics_queued(bridge, id, direction);
@@ -108,11 +224,12 @@ admin_topics_describe(const struct admin_link *link)
     bool is_here = carrier != NULL && carrier->session != NULL;
     struct span url = is_here ? member_config_of(bridge_member(link->admin->bridge))->url
                               : bridge_carrying_sibling(link->admin->bridge, link->stats.index);
-    return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:o},s:o,s:o}", "carrying",
+    return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:b,s:o},s:o,s:o,s:o}", "carrying",
         admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner", "supports",
-        link->stats.has_topics, "exports", heard->exports, "imports", heard->imports, "carrying",
-        heard->term != 0, "wants", admin_texts(&heard->patterns), "export",
-        describe_side(link, POLICY_EXPORT), "import", describe_side(link, POLICY_IMPORT));
+        link->stats.has_topics, "confirms", link->stats.has_streams, "exports", heard->exports,
+        "imports", heard->imports, "carrying", heard->term != 0, "wants",
+        admin_texts(&heard->patterns), "export", describe_side(link, POLICY_EXPORT), "import",
+        describe_side(link, POLICY_IMPORT), "streams", describe_streams(link));
 }
 
 json_t *

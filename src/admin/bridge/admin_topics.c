@@ -17,16 +17,18 @@ with_use(json_t *json, const struct topic_use *use)
 }
 
 static json_t *
-describe_rules(const struct topic_side *side, enum policy_direction direction)
+describe_rules(const struct admin_link *link, enum policy_direction direction)
 {
+    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
     json_t *list = json_array();
     for (uint32_t i = 0; i < side->rule_count; i++) {
         const struct topic_rule *rule = &side->rules[i];
         (void)json_array_append_new(list,
-            with_use(json_pack("{s:o,s:s,s:o,s:o}", "rule", admin_text(rule->id), "action",
+            with_use(json_pack("{s:o,s:s,s:o,s:o,s:o}", "rule", admin_text(rule->id), "action",
                          rule->matched.count > 0 ? "accept" : "reject", "patterns",
                          admin_texts(&rule->matched), "subscribers",
-                         direction == POLICY_IMPORT ? admin_u64(rule->subscribers) : json_null()),
+                         direction == POLICY_IMPORT ? admin_u64(rule->subscribers) : json_null(),
+                         "stream", admin_topics_describe_stream(link, rule->stream)),
                 &rule->use));
     }
     return list;
@@ -91,8 +93,7 @@ list_topics(void *state)
     (void)json_object_update_new(json, admin_topics_describe(&link));
     EACH_DIRECTION (direction) {
         (void)json_object_update_new(json_object_get(json, admin_bridge_direction(direction)),
-            json_pack("{s:o,s:o}", "rules",
-                describe_rules(&admin_topics_of(&link)->sides[direction], direction), "topics",
+            json_pack("{s:o,s:o}", "rules", describe_rules(&link, direction), "topics",
                 describe_recent(&link, direction, &links->stream.mem)));
     }
     admin_stream_add(&links->stream, json);

@@ -51,8 +51,14 @@ json_t *admin_services_describe(const struct admin_link *link);
 void admin_topics_add_results(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_topics_add_bytes(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_topics_add_books(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_topics_add_waiting(struct admin_metrics *metrics, const struct admin_link *link);
+void admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
+
+/* The books of one export rule. Null for NULL. */
+json_t *admin_topics_describe_stream(const struct admin_link *link, const struct stream *stream);
 
 /* admin_topic_health.c */
 

@@ -150,6 +150,8 @@ link_frame_type_name(enum link_frame_type type)
         return "services";
     case LINK_FRAME_RECALL:
         return "recall";
+    case LINK_FRAME_CHECKPOINT:
+        return "checkpoint";
     }
     return "unknown";
 }

@@ -46,6 +46,10 @@
 /* The records of one SERVICES. */
 #define LINK_SERVICES_SIZE_MAX ((size_t)1024 * 1024)
 
+/* The positions of one CHECKPOINT, and its highest epoch. */
+#define LINK_POSITIONS_MAX 1024u
+#define LINK_EPOCH_MAX     (UINT64_C(1) << 62)
+
 /* What a compressed block expands to, unless its message ends sooner. */
 #define LINK_BLOCK_SIZE ((size_t)128 * 1024)
 
@@ -72,6 +76,7 @@ enum link_frame_type {
     LINK_FRAME_PUBLISH,
     LINK_FRAME_SERVICES,
     LINK_FRAME_RECALL,
+    LINK_FRAME_CHECKPOINT,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
@@ -83,6 +88,10 @@ enum link_frame_type {
 #define LINK_FEATURE_LONG_VERSIONS UINT64_C(32)  /* routes for which version_is_long() */
 #define LINK_FEATURE_RECALL        UINT64_C(64)  /* RECALL */
 #define LINK_FEATURE_PATH_LIMITS   UINT64_C(128) /* link_call.via and .avoid are obeyed */
+#define LINK_FEATURE_STREAMS       UINT64_C(256) /* CHECKPOINT, and link_publish.position */
+
+/* The bits that a MARK can change. The others stay as HELLO has set them. */
+#define LINK_FEATURES_OF_MARK UINT64_C(255)
 
 /* Bit n: nobody waits for frames of type n as for a call (host/link/link.h, patient_frames). */
 #define LINK_FRAMES_PATIENT ((1u << LINK_FRAME_ANNOUNCE) | (1u << LINK_FRAME_WITHDRAW))
@@ -303,13 +312,54 @@ struct link_mark {
 
 /* Which publications the sender wants. It replaces the last one of the session. */
 struct link_interest {
-    uint64_t term; /* counts how often the sender began to carry over this link; 0: it does not */
+    uint64_t
+        term; /* differs each time that the sender begins to carry over this link; 0: it does not */
     bool exports;  /* the sender has export rules for topics, and has joined its cluster */
     bool imports;  /* the sender has import rules for topics */
     bool degraded; /* a sibling of the sender reaches more of its cluster */
     bool
         export_fails; /* the sender loses publications for the receiver, or has none that it wants */
+    bool knows_subscribers; /* `patterns` are those of the sender's cluster, also without a term */
     struct text_list patterns; /* as in subscriptions, in the names that cross the link */
+};
+
+/* In link_position.stream: every older publication of the source was sent before this one. */
+#define LINK_ALL_STREAMS UINT64_C(0)
+
+/* A place in the publications of one server or node. Only exporters interpret it, and each of them can find it in its own log. */
+struct link_position {
+    uint64_t source; /* a hash of the server's id; never 0 */
+    uint64_t stream; /* a hash of the export rule's id, or LINK_ALL_STREAMS */
+    uint64_t digest; /* of the publication */
+    uint64_t stamp;  /* its arrival, in ns by the wall clock of the exporter that sent it */
+};
+
+static inline bool
+link_position_sorts_before(const struct link_position *a, const struct link_position *b)
+{
+    return a->source != b->source ? a->source < b->source : a->stream < b->stream;
+}
+
+enum link_term_state {
+    LINK_TERM_OPEN = 0,  /* the carrier may have fed more than the positions say */
+    LINK_TERM_CLOSED,    /* it has fed nothing beyond them */
+    LINK_TERM_UNTRACKED, /* a bridge without LINK_FEATURE_STREAMS takes part */
+};
+
+/* How far the importing cluster has taken one partner's publications. Of two, the higher epoch, term and revision is newer. */
+struct link_checkpoint {
+    bool is_of_exports; /* the sender's federation exports them; else it imports them */
+    struct span origin; /* where they were published; empty: in the exporting federation */
+    uint64_t epoch;     /* from 1 to LINK_EPOCH_MAX; grows with each term */
+    uint64_t term;      /* as in the carrier's INTEREST */
+    uint64_t revision;  /* grows within a term */
+    enum link_term_state state;
+    /* The last *break*: a term that could not continue at a closed checkpoint. */
+    uint64_t break_term;
+    uint64_t unclosed_term; /* the one before it; 0: none was known */
+    uint32_t break_age_ms;
+    const struct link_position *positions; /* sorted by link_position_sorts_before() */
+    uint32_t position_count;
 };
 
 struct link_publish {
@@ -320,8 +370,12 @@ struct link_publish {
     struct span message_id;
     struct span publisher;
     struct wall timestamp;
-    struct span headers; /* JSON object */
-    struct span payload; /* JSON value */
+    struct span headers;           /* JSON object */
+    struct span payload;           /* JSON value */
+    struct link_position position; /* .source 0: it has none */
+    struct text_list
+        path; /* federations before the sender's, the origin first; empty: the sender's is the origin */
+    uint8_t hops_left; /* with a path */
 };
 
 /* One decoded frame. Spans borrow from the input, lists from the arena. */
@@ -349,6 +403,7 @@ struct link_frame {
         uint64_t recall; /* the call_id */
         struct link_interest interest;
         struct link_publish publish;
+        struct link_checkpoint checkpoint;
         struct span services; /* a JSON array of all records that the sender exports */
     };
 };
@@ -390,6 +445,7 @@ void link_encode_error(struct buf *out, const struct link_error *error);
 void link_encode_refresh(struct buf *out, uint64_t number);
 void link_encode_report(struct buf *out, const struct link_report *report);
 void link_encode_interest(struct buf *out, const struct link_interest *interest);
+void link_encode_checkpoint(struct buf *out, const struct link_checkpoint *checkpoint);
 void link_encode_services(struct buf *out, struct span records);
 
 /* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head.

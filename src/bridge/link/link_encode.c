@@ -453,6 +453,39 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
     add_list(out, LINK_TAG_INTEREST_PATTERN, &interest->patterns);
     add_flag(out, LINK_TAG_INTEREST_DEGRADED, interest->degraded);
     add_flag(out, LINK_TAG_INTEREST_EXPORT_FAILS, interest->export_fails);
+    add_flag(out, LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS, interest->knows_subscribers);
+    end_frame(out, start, 0);
+}
+
+static void
+add_positions(struct buf *out, uint8_t tag, const struct link_position *positions, uint32_t count)
+{
+    add_field(out, tag, count * LINK_POSITION_SIZE);
+    for (uint32_t i = 0; i < count; i++) {
+        buf_add_u64(out, positions[i].source);
+        buf_add_u64(out, positions[i].stream);
+        buf_add_u64(out, positions[i].digest);
+        buf_add_u64(out, positions[i].stamp);
+    }
+}
+
+void
+link_encode_checkpoint(struct buf *out, const struct link_checkpoint *checkpoint)
+{
+    CHECK(checkpoint->position_count <= LINK_POSITIONS_MAX);
+    size_t start = begin_frame(out, LINK_FRAME_CHECKPOINT);
+    add_u64(out, LINK_TAG_CHECKPOINT_EPOCH, checkpoint->epoch);
+    add_u64(out, LINK_TAG_CHECKPOINT_TERM, checkpoint->term);
+    add_optional_u64(out, LINK_TAG_CHECKPOINT_REVISION, checkpoint->revision);
+    add_field(out, LINK_TAG_CHECKPOINT_STATE, 1);
+    buf_add_u8(out, (uint8_t)checkpoint->state);
+    add_optional_u64(out, LINK_TAG_CHECKPOINT_BREAK_TERM, checkpoint->break_term);
+    add_optional_u64(out, LINK_TAG_CHECKPOINT_UNCLOSED_TERM, checkpoint->unclosed_term);
+    add_u32(out, LINK_TAG_CHECKPOINT_BREAK_AGE, checkpoint->break_age_ms);
+    add_positions(
+        out, LINK_TAG_CHECKPOINT_POSITIONS, checkpoint->positions, checkpoint->position_count);
+    add_flag(out, LINK_TAG_CHECKPOINT_OF_EXPORTS, checkpoint->is_of_exports);
+    add_optional_text(out, LINK_TAG_CHECKPOINT_ORIGIN, checkpoint->origin);
     end_frame(out, start, 0);
 }
 
@@ -472,6 +505,15 @@ link_encode_publish_head(struct buf *out, const struct link_publish *publish)
     add_text(out, LINK_TAG_PUBLISH_PUBLISHER, publish->publisher);
     add_u64(out, LINK_TAG_PUBLISH_TIMESTAMP, (uint64_t)publish->timestamp.ns);
     add_optional_u64(out, LINK_TAG_PUBLISH_TOKEN, publish->token);
+    if (publish->position.source != 0) {
+        add_positions(out, LINK_TAG_PUBLISH_POSITION, &publish->position, 1);
+    }
+    if (publish->path.count > 0) {
+        CHECK(publish->path.count <= PATH_COUNT_MAX);
+        add_list(out, LINK_TAG_PUBLISH_PATH, &publish->path);
+        add_field(out, LINK_TAG_PUBLISH_HOPS_LEFT, 1);
+        buf_add_u8(out, publish->hops_left);
+    }
     buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));
     end_frame(out, start, publish->headers.size + publish->payload.size);
 }

@@ -35,7 +35,8 @@ uint64_t
 link_flow_offer_features(struct link_session *session)
 {
     uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS |
-                        LINK_FEATURE_LONG_VERSIONS | LINK_FEATURE_RECALL | LINK_FEATURE_PATH_LIMITS;
+                        LINK_FEATURE_LONG_VERSIONS | LINK_FEATURE_RECALL |
+                        LINK_FEATURE_PATH_LIMITS | LINK_FEATURE_STREAMS;
     if (session->config.fragment_size == 0) {
         return 0;
     }
@@ -290,7 +291,8 @@ link_flow_receive_mark(struct link_session *session, const struct link_mark *mar
     struct instant now, struct actions *actions)
 {
     struct link_sender *sender = &session->sender;
-    sender->features = mark->features | LINK_FEATURE_SEGMENTS;
+    sender->features =
+        (sender->features & ~LINK_FEATURES_OF_MARK) | mark->features | LINK_FEATURE_SEGMENTS;
     sender->flow.far_clock_ns = mark->clock_ns;
     sender->flow.far_calls_done = mark->calls_done;
     sender->flow.unechoed_at = mark->is_echo ? INSTANT_NEVER : sender->flow.unechoed_at;

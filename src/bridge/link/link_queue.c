@@ -3,7 +3,6 @@
 #include "bridge/link/link_queue.h"
 
 #include "base/minmax.h"
-#include "base/pack.h"
 
 #define BUCKET_BITS 9u
 #define BUCKETS     ((size_t)1 << BUCKET_BITS)
@@ -133,15 +132,14 @@ ensure_index(struct link_queue *queue, uint8_t lane)
 static size_t
 memory_of(const struct link_message *message)
 {
-    return sizeof(*message) + message->size + message->label_size;
+    return sizeof(*message) + message->size;
 }
 
 bool
 link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, uint8_t lane,
     struct instant now)
 {
-    struct span label = lane == LINK_LANE_TOPICS ? outgoing->topic_class->label : SPAN_NONE;
-    size_t memory = sizeof(struct link_message) + outgoing->size + label.size;
+    size_t memory = sizeof(struct link_message) + outgoing->size;
     struct link_message *message =
         ensure_index(queue, lane) ? mem_resize(queue->mem, NULL, 0, memory) : NULL; /* not zeroed */
     if (message == NULL) {
@@ -152,7 +150,7 @@ link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, u
         .lane = lane,
         .uncompressed = outgoing->uncompressed,
         .needs_segments = outgoing->needs_segments,
-        .label_size = (uint16_t)label.size,
+        .topic_queue = outgoing->topic_queue,
         .call_id = outgoing->call_id,
         .deadline = outgoing->deadline,
         .queued_at = now,
@@ -166,9 +164,6 @@ link_queue_add(struct link_queue *queue, const struct link_outgoing *outgoing, u
     into->backlog += message->size;
     list_push(&into->messages, &message->in_lane);
     if (lane == LINK_LANE_TOPICS) {
-        struct packer packer = pack_into(&message->frame[message->size], label.size);
-        (void)pack_text(&packer, label);
-        message->topic_queue = outgoing->topic_class->queue;
         link_topic_lane_add(queue->topics, message);
     } else {
         list_push(bucket_of(queue, message->call_id), &message->in_index);

@@ -24,12 +24,6 @@ enum {
     LINK_LANE_TOPICS = LINK_LANES - 1,
 };
 
-/* Where a publication waits, and what its owner calls it. */
-struct link_topic_class {
-    uint8_t queue;     /* below LINK_TOPIC_QUEUES */
-    struct span label; /* at most NAME_SIZE_MAX bytes; it does not cross the link */
-};
-
 /* A message as it is handed over. The parts are borrowed; together they are one frame. */
 struct link_outgoing {
     enum link_frame_type type;
@@ -37,7 +31,7 @@ struct link_outgoing {
     struct instant deadline;
     struct span parts[3];
     size_t size;
-    const struct link_topic_class *topic_class; /* of a PUBLISH; else NULL */
+    uint8_t topic_queue; /* of a PUBLISH */
     bool uncompressed;
     bool needs_segments; /* it is not valid as a frame of its own */
 };
@@ -51,7 +45,6 @@ struct link_message {
     bool needs_segments;
     bool started; /* a part was sent */
     uint8_t topic_queue;
-    uint16_t label_size; /* the label follows the frame */
     uint64_t call_id;
     struct instant deadline;
     struct instant queued_at;
@@ -79,12 +72,6 @@ struct link_queue {
     size_t backlog;
     size_t call_count;
 };
-
-static inline struct span
-link_message_label(const struct link_message *message)
-{
-    return span_from(&message->frame[message->size], message->label_size);
-}
 
 /* Whether another message of its lane is partly sent, so that this one must leave as a whole frame. */
 static inline bool

@@ -23,13 +23,14 @@
 /* Small messages may exceed the link's share by this much, so that calls can still be refused. */
 #define SMALL_RESERVE ((size_t)256 * 1024)
 
-void
-link_scheduler_report_drop(
+/* If the message is a publication, tell its owner that it will not be sent. */
+static void
+report_drop(
     struct link_session *session, const struct link_message *message, enum link_drop_reason reason)
 {
     const struct link_topic_owner *owner = &session->topic_owner;
     if (message->type == LINK_FRAME_PUBLISH && owner->dropped != NULL) {
-        owner->dropped(owner, link_message_label(message), reason);
+        owner->dropped(owner, message->topic_queue, reason);
     }
 }
 
@@ -43,7 +44,7 @@ link_scheduler_reset(struct link_session *session, struct arena *step)
             if (message->type == LINK_FRAME_CALL) {
                 buf_add_u64(&session->unsent_calls, message->call_id);
             }
-            link_scheduler_report_drop(session, message, LINK_DROP_SESSION_ENDED);
+            report_drop(session, message, LINK_DROP_SESSION_ENDED);
         }
     }
     link_queue_clear(&sender->queue);
@@ -117,7 +118,7 @@ add_whole(struct link_session *session, const struct link_outgoing *outgoing)
     link_outgoing_copy(outgoing, frame);
     link_frame_set_sequence(frame, outbox->added);
     session->stats.sequence_sent = outbox->added;
-    if (outgoing->type != LINK_FRAME_PUBLISH) {
+    if (outgoing->type != LINK_FRAME_PUBLISH && outgoing->type != LINK_FRAME_CHECKPOINT) {
         session->sender.last_essential = outbox->added;
     }
     return true;
@@ -240,7 +241,7 @@ enqueue(struct link_session *session, const struct link_outgoing *outgoing, stru
 {
     struct link_sender *sender = &session->sender;
     uint8_t lane = choose_lane(session, outgoing, now);
-    /* link_session_reserve_publication() has admitted a publication. */
+    /* The bridge has admitted a publication. */
     bool allowed =
         lane == LINK_LANE_TABLE || lane == LINK_LANE_TOPICS ||
         (outgoing->size <= LINK_SMALL_SIZE_MAX &&
@@ -301,7 +302,7 @@ expire(struct link_session *session, struct link_message *message, struct instan
     if (!instant_reached(message->deadline, now) || !abort_message(session, message)) {
         return false;
     }
-    link_scheduler_report_drop(session, message, LINK_DROP_EXPIRED);
+    report_drop(session, message, LINK_DROP_EXPIRED);
     link_queue_remove(&session->sender.queue, message);
     session->stats.traffic.messages_expired++;
     if (is_reply) {
@@ -346,6 +347,18 @@ sample_queue(struct link_session *session, struct instant now)
     sender->sample_at = sender->queue.memory > 0 ? instant_after(now, interval_ns) : INSTANT_NEVER;
 }
 
+/* Ask for more publications if one of these queues has become empty. The backlog goes on, although it waits outside. */
+static void
+refill_topics(struct link_session *session, uint64_t queues_before)
+{
+    struct link_sender *sender = &session->sender;
+    if (sender->queue.topics->active != queues_before && session->topic_owner.refill != NULL) {
+        struct instant backlog_since = sender->backlog_since;
+        session->topic_owner.refill(&session->topic_owner);
+        sender->backlog_since = backlog_since;
+    }
+}
+
 /* false: nothing more can be done now. */
 static bool
 send_next(struct link_session *session, struct instant now, struct actions *actions)
@@ -370,13 +383,19 @@ send_next(struct link_session *session, struct instant now, struct actions *acti
     bool urgent = message->lane == LINK_LANE_SMALL &&
                   sender->queue.lanes[LINK_LANE_SMALL].backlog <= LINK_SMALL_SIZE_MAX;
     size_t room = link_flow_room(session, urgent, now);
-    if (room > 0 && expire(session, message, now)) {
-        return true;
-    }
-    if (room == 0 || !add_next(session, message, room, now)) {
+    uint64_t topic_queues = message->lane == LINK_LANE_TOPICS ? sender->queue.topics->active : 0;
+    if (room == 0) {
         return false;
     }
-    link_flow_transmit(session, now, actions);
+    if (!expire(session, message, now)) {
+        if (!add_next(session, message, room, now)) {
+            return false;
+        }
+        link_flow_transmit(session, now, actions);
+    }
+    if (topic_queues != 0) {
+        refill_topics(session, topic_queues);
+    }
     return true;
 }
 
@@ -421,6 +440,13 @@ send_directly(struct link_session *session, const struct link_outgoing *outgoing
     session->stats.traffic.compressed_bytes += outgoing->size;
     link_flow_transmit(session, now, actions);
     return true;
+}
+
+bool
+link_scheduler_offer(struct link_session *session, const struct link_outgoing *outgoing,
+    struct instant now, struct actions *actions)
+{
+    return send_directly(session, outgoing, now, actions) || enqueue(session, outgoing, now);
 }
 
 bool

@@ -20,12 +20,12 @@ bool link_scheduler_compresses(const struct link_session *session, struct instan
 MUST_CHECK bool link_scheduler_submit(struct link_session *session,
     const struct link_outgoing *outgoing, struct instant now, struct actions *actions);
 
+/* The same, but a queued message waits for the next link_scheduler_run(). */
+MUST_CHECK bool link_scheduler_offer(struct link_session *session,
+    const struct link_outgoing *outgoing, struct instant now, struct actions *actions);
+
 /* Remove a queued message. false: it must be sent to its end. link_scheduler_run() must follow. */
 bool link_scheduler_drop(struct link_session *session, struct link_message *message);
-
-/* If the message is a publication, tell its owner that it will not be sent. */
-void link_scheduler_report_drop(
-    struct link_session *session, const struct link_message *message, enum link_drop_reason reason);
 
 /* Queue an error in the place of a result. link_scheduler_run() must follow. */
 void link_scheduler_queue_error(struct link_session *session, uint64_t call_id, uint16_t code,

@@ -149,8 +149,9 @@ enum link_delivery_kind {
     LINK_DELIVERS_INTEREST, /* frame */
     LINK_DELIVERS_PUBLISH,  /* frame; all zero if it could not be read */
     LINK_DELIVERS_SERVICES, /* frame */
-    LINK_DELIVERS_DRAIN,    /* the far side said DRAIN: no call starts any more, either way */
-    LINK_DELIVERS_CUT,      /* the connection broke, the session is suspended; reason */
+    LINK_DELIVERS_CHECKPOINT, /* frame */
+    LINK_DELIVERS_DRAIN,      /* the far side said DRAIN: no call starts any more, either way */
+    LINK_DELIVERS_CUT,        /* the connection broke, the session is suspended; reason */
     LINK_DELIVERS_MOVING, /* likewise, but another connection takes its place: RESUMED, or CUT, GREETED or DOWN, follows soon */
     LINK_DELIVERS_RESUMED, /* it goes on where it was */
     LINK_DELIVERS_DOWN,    /* the session ended, or a suspended one; reason */
@@ -260,9 +261,9 @@ struct link_sender {
     struct link_path path;
     struct link_admission admission;
     struct link_flow flow;
-    uint64_t features;            /* LINK_FEATURE_ bits that the far side accepts */
-    uint64_t last_essential;      /* number of the newest frame that is not of a publication */
-    struct instant began_at;      /* zero of the session's clock */
+    uint64_t features;       /* LINK_FEATURE_ bits that the far side accepts */
+    uint64_t last_essential; /* number of the newest frame that is no publication or checkpoint */
+    struct instant began_at; /* zero of the session's clock */
     struct instant backlog_since; /* the queue has had messages from then, */
     struct instant backlog_until; /* until its last piece left or now */
     struct instant
@@ -274,19 +275,25 @@ struct link_sender {
 };
 
 enum link_drop_reason {
-    LINK_DROP_DISPLACED = 0, /* by link_session_reserve_publication() */
-    LINK_DROP_EXPIRED,
+    LINK_DROP_EXPIRED = 0,
     LINK_DROP_SESSION_ENDED,
 };
 
-/* The owner of a session's queued publications. The callbacks get link_topic_class.label, and must not call the session. */
+/* The owner of a session's publications. A callback that is NULL is not called. */
 struct link_topic_owner {
     void *context;
-    uint32_t link;
-    uint8_t (*classify)(const struct link_topic_owner *owner, struct span label);
-    /* NULL: drops are not reported. */
+    uint32_t session;
+    /* A queue of the lane has become empty. It may call link_session_offer_publication(), and nothing else that sends. */
+    void (*refill)(const struct link_topic_owner *owner);
+    /* A publication of this queue will not be sent. It must not call the session. */
     void (*dropped)(
-        const struct link_topic_owner *owner, struct span label, enum link_drop_reason reason);
+        const struct link_topic_owner *owner, uint8_t queue, enum link_drop_reason reason);
+};
+
+/* Where a publication waits, and until when. */
+struct link_topic_class {
+    uint8_t queue; /* below LINK_TOPIC_QUEUES */
+    struct instant deadline;
 };
 
 struct link_session {
@@ -299,13 +306,11 @@ struct link_session {
     bool dialed;                      /* by us; of conn */
     bool drains;                      /* we said DRAIN */
     bool far_drains;                  /* the far side said DRAIN */
-    struct instant publications_end;  /* of those that are queued; .ns 0: they are not closing */
-    uint64_t backlogged_topics; /* bit n: queue n has not been empty since they began to close */
-    bool far_synced;            /* its END_OF_SYNC was seen in this session */
-    struct conn_id conn;        /* CONN_NONE in DOWN */
-    uint64_t dial_ticket;       /* of the dial under way; 0: none */
-    bool found_no_bridge;       /* the last dial reached only bridges that other sessions have */
-    uint32_t address_dialed;    /* index of the last dial's address */
+    bool far_synced;                  /* its END_OF_SYNC was seen in this session */
+    struct conn_id conn;              /* CONN_NONE in DOWN */
+    uint64_t dial_ticket;             /* of the dial under way; 0: none */
+    bool found_no_bridge;    /* the last dial reached only bridges that other sessions have */
+    uint32_t address_dialed; /* index of the last dial's address */
     uint32_t address_next;
     uint32_t address_held;      /* of the last connection that we dialed and kept */
     uint64_t keepalive_next_ns; /* config.keepalive_ns from the next HELLO on */
@@ -418,40 +423,39 @@ void link_session_send_reply(struct link_session *session, const struct link_rep
 /* Whether the far side accepts INTEREST, PUBLISH and SERVICES in this session. */
 bool link_session_has_topics(const struct link_session *session);
 
-/* Whether a publication from the link may wait for our cluster, where `queued_inbound` bytes wait already. */
-bool link_session_may_queue_inbound(
-    const struct link_session *session, size_t queued_inbound, size_t size);
+/* Whether it also accepts CHECKPOINT, and positions in PUBLISH. */
+bool link_session_has_streams(const struct link_session *session);
 
 /*
- * Whether this queue of the link can take another publication. If the queues are full, publications of a longer one are dropped
- * for it.
+ * Whether another publication may wait outside the session, where `queued` bytes of its direction wait already. The `opposite` bytes
+ * of the other direction count only as memory in use.
  */
-MUST_CHECK bool link_session_reserve_publication(
-    struct link_session *session, uint8_t topic_queue, size_t queued_inbound, size_t size);
+bool link_session_has_topic_capacity(
+    const struct link_session *session, size_t queued, size_t opposite, size_t size);
 
-/* Publications of one queue keep their order. They expire after PUBLICATION_WAIT_MAX_NS. false: no memory. */
-MUST_CHECK bool link_session_send_publication(struct link_session *session,
-    const struct link_publish *publish, const struct link_topic_class *topic_class, struct now now,
+/*
+ * Send a publication at once if nothing waits, or else queue it. Those of one queue keep their order. Outside topic_owner.refill(),
+ * link_session_send_offered() must follow. false: no memory.
+ */
+MUST_CHECK bool link_session_offer_publication(struct link_session *session,
+    const struct link_publish *publish, struct link_topic_class topic_class, struct instant now,
     struct actions *actions);
+void link_session_send_offered(
+    struct link_session *session, struct instant now, struct actions *actions);
 
-/* Move each queued publication to the queue that topic_owner.classify() names. */
-void link_session_reclassify_publications(struct link_session *session);
+/* A bit for each queue of the lane that has publications, and the bytes of one queue. */
+uint64_t link_session_topic_queues(const struct link_session *session);
+size_t link_session_topic_queue_size(const struct link_session *session, uint8_t queue);
 
-/*
- * A session that has sent DRAIN is about to end: give queued publications 2 s to leave. Until they have left, the session takes
- * further ones for the other queues. Call it at each step until the session is flushed.
- */
-void link_session_close_publications(struct link_session *session, struct instant now);
-bool link_session_takes_publication(const struct link_session *session, uint8_t topic_queue);
-
-/* The publications that are queued now expire at `deadline` at the latest. */
-void link_session_limit_publications(struct link_session *session, struct instant deadline);
+/* The publications in these queues, a bit for each, expire now. */
+void link_session_drop_publications(
+    struct link_session *session, uint64_t queues, struct instant now);
 
 /* Test the link often for a while, as after a call, so that its silent loss shows within a second. */
 void link_session_watch(struct link_session *session, struct instant now);
 
 /*
- * An ANNOUNCE, WITHDRAW, END_OF_SYNC, INTEREST or SERVICES. These keep their order, and get their numbers when they leave.
+ * An ANNOUNCE, WITHDRAW, END_OF_SYNC, INTEREST, CHECKPOINT or SERVICES. These keep their order, and get their numbers when they leave.
  * false: no memory.
  */
 MUST_CHECK bool link_session_send_table(struct link_session *session, struct span frame,

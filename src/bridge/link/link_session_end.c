@@ -137,7 +137,6 @@ link_session_forget_connection(struct link_session *session)
     session->dialed = false;
     session->drains = false;
     session->far_drains = false;
-    session->publications_end = (struct instant){ .ns = 0 };
     session->far_restart_ns = 0;
     session->far_synced = false;
     session->offers = false;

@@ -365,6 +365,7 @@ deliver_message(const struct link_turn *turn, const struct link_frame *frame)
         [LINK_FRAME_INTEREST] = LINK_DELIVERS_INTEREST,
         [LINK_FRAME_PUBLISH] = LINK_DELIVERS_PUBLISH,
         [LINK_FRAME_SERVICES] = LINK_DELIVERS_SERVICES,
+        [LINK_FRAME_CHECKPOINT] = LINK_DELIVERS_CHECKPOINT,
     };
     deliver(turn, kinds[frame->type], frame);
 }
@@ -472,10 +473,11 @@ receive_negotiated(
 {
     enum link_frame_type type =
         frame->type == LINK_FRAME_SEGMENT ? frame->segment.message_type : frame->type;
-    bool agreed = type == LINK_FRAME_FRAGMENT   ? session->config.fragment_size > 0
-                  : type == LINK_FRAME_RECALL   ? link_flow_has_recall(session)
-                  : type >= LINK_FRAME_INTEREST ? link_session_has_topics(session)
-                                                : link_flow_has_segments(session);
+    bool agreed = type == LINK_FRAME_FRAGMENT     ? session->config.fragment_size > 0
+                  : type == LINK_FRAME_RECALL     ? link_flow_has_recall(session)
+                  : type == LINK_FRAME_CHECKPOINT ? link_session_has_streams(session)
+                  : type >= LINK_FRAME_INTEREST   ? link_session_has_topics(session)
+                                                  : link_flow_has_segments(session);
     if (!agreed) {
         refuse_type(session, turn, frame);
     } else if (frame->type == LINK_FRAME_RECALL) {
@@ -529,6 +531,7 @@ receive_greeting_frame(
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_SERVICES:
     case LINK_FRAME_RECALL:
+    case LINK_FRAME_CHECKPOINT:
         refuse_type(session, turn, frame);
         break;
     }
@@ -571,6 +574,7 @@ receive_greeted_frame(
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_SERVICES:
     case LINK_FRAME_RECALL:
+    case LINK_FRAME_CHECKPOINT:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

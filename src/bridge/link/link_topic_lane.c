@@ -76,22 +76,3 @@ link_topic_lane_advance(struct link_topic_lane *lane, struct link_message *messa
         lane->partial = message;
     }
 }
-
-static struct link_message *
-newest_of(const struct link_topic_queue *queue)
-{
-    return CONTAINER_OF(queue->messages.prev, struct link_message, in_index);
-}
-
-struct link_message *
-link_topic_lane_victim(const struct link_topic_lane *lane, uint8_t queue, size_t size)
-{
-    const struct link_topic_queue *longest = &lane->queues[queue];
-    for (uint64_t active = lane->active; active != 0; active &= active - 1) {
-        const struct link_topic_queue *other = &lane->queues[__builtin_ctzll(active)];
-        /* A message that is partly sent cannot be dropped. */
-        longest =
-            other->size > longest->size && newest_of(other) != lane->partial ? other : longest;
-    }
-    return longest->size <= lane->queues[queue].size + size ? NULL : newest_of(longest);
-}

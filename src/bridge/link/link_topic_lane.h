@@ -3,8 +3,8 @@
  * link_topic_lane.h - fair queueing within the lane of publications. Private to link_queue.c and the session.
  *
  * The bridge assigns each publication to a queue, by its export rule. Each queue is first in, first out, and the queues get
- * equal shares of the lane's bytes, as the lanes do of the link's. So a quiet rule's publication is next in turn, however much
- * a busy rule has queued.
+ * equal shares of the lane's bytes, as the lanes do of the link's. So a quiet rule's publication is next in turn, however long
+ * the backlog of a busy rule is.
  *
  * A lane carries one segmented message at a time. While one is partly sent, only small publications of other queues can
  * overtake it, as whole frames.
@@ -43,12 +43,5 @@ struct link_message *link_topic_lane_next(const struct link_topic_lane *lane);
 /* Account for `size` bytes of the message that were sent. */
 void link_topic_lane_advance(
     struct link_topic_lane *lane, struct link_message *message, size_t size);
-
-/*
- * The message to drop so that `queue` can take `size` more bytes: the newest of the longest queue. NULL: `queue` itself would
- * be the longest, or that message is partly sent.
- */
-struct link_message *link_topic_lane_victim(
-    const struct link_topic_lane *lane, uint8_t queue, size_t size);
 
 #endif

@@ -267,22 +267,19 @@ open_calls(const struct session *session)
 
 /* Publications flow until the session's calls have ended. */
 static bool
-is_drained(struct session *session, struct instant now)
+is_drained(struct bridge *bridge, struct session *session)
 {
-    struct link_session *protocol = &session->protocol;
+    const struct link_session *protocol = &session->protocol;
     bool calls_ended = open_calls(session) == 0 || !link_session_is_greeted(protocol);
-    if (calls_ended && !link_session_has_transfers(protocol)) {
-        link_session_close_publications(protocol, now);
-    }
-    return (calls_ended && link_session_is_flushed(protocol)) ||
-           instant_reached(session->link->admin.drain_until, now);
+    return (calls_ended && !link_session_has_transfers(protocol) &&
+               topics_close_session(bridge, session)) ||
+           instant_reached(session->link->admin.drain_until, bridge->now.mono);
 }
 
 void
 link_admin_poll(struct bridge *bridge, struct session *session)
 {
-    if (session->admin != LINK_ADMIN_DRAINING || bridge->stopping ||
-        !is_drained(session, bridge->now.mono)) {
+    if (session->admin != LINK_ADMIN_DRAINING || bridge->stopping || !is_drained(bridge, session)) {
         return;
     }
     if (session_is_in_use(session)) {

@@ -13,6 +13,7 @@
 #include "bridge/ports/specs.h"
 #include "bridge/services/service_lists.h"
 #include "bridge/siblings/sibling_offers.h"
+#include "bridge/topics/checkpoints.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
 
@@ -168,6 +169,7 @@ static void
 bridge_described(void *owner, struct span node_id)
 {
     siblings_note_bridge(owner, node_id);
+    checkpoints_reshare(owner);
 }
 
 static void
@@ -191,6 +193,7 @@ sibling_changed(struct bridge *bridge, const struct sibling *sibling)
             claim_changed(bridge, kind);
         }
     }
+    checkpoints_reshare(bridge);
     if (bridge->stop.phase == STOP_WITHDRAWING) {
         siblings_review_offers(bridge);
     } else {

@@ -6,6 +6,7 @@
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
+#include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
 
 /*
@@ -159,7 +160,8 @@ concerns_one_session(enum link_delivery_kind kind)
            kind == LINK_DELIVERS_REPLY || kind == LINK_DELIVERS_BAD_CALL ||
            kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_RECALL ||
            kind == LINK_DELIVERS_TABLE || kind == LINK_DELIVERS_INTEREST ||
-           kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES;
+           kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES ||
+           kind == LINK_DELIVERS_CHECKPOINT;
 }
 
 static void
@@ -169,6 +171,15 @@ receive_services(struct bridge *bridge, struct session *session, struct span rec
         session_break_off(
             bridge, session, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"));
     }
+}
+
+static void
+on_down(struct bridge *bridge, struct session *session, const struct link_delivery *delivery)
+{
+    if (!delivery->announced) {
+        reachability_note_flap(bridge, session);
+    }
+    on_ended(bridge, session, delivery->error);
 }
 
 static void
@@ -221,6 +232,9 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
     case LINK_DELIVERS_INTEREST:
         interest_hear(bridge, session, &frame->interest);
         break;
+    case LINK_DELIVERS_CHECKPOINT:
+        checkpoints_receive(bridge, session, &frame->checkpoint);
+        break;
     case LINK_DELIVERS_PUBLISH:
         topic_import(bridge, session, &frame->publish);
         break;
@@ -237,10 +251,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         on_resumed(bridge, session);
         break;
     case LINK_DELIVERS_DOWN:
-        if (!delivery->announced) {
-            reachability_note_flap(bridge, session);
-        }
-        on_ended(bridge, session, delivery->error);
+        on_down(bridge, session, delivery);
         break;
     }
 }
@@ -321,6 +332,7 @@ session_flush(struct bridge *bridge, struct session *session)
             bridge, session, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"));
     }
     protocol->table = rib_announced_table(bridge->rib, session->id);
+    topics_flush_session(bridge, session);
 }
 
 struct instant

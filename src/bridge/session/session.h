@@ -116,7 +116,7 @@ void session_reconfigure(
 void session_step(struct bridge *bridge, struct session *session, const struct event *event);
 /* Once a step: notice that it has begun or ceased to work. */
 void session_poll(struct bridge *bridge, struct session *session);
-/* Once a step: send the changes of our table. */
+/* Once a step: send the changes of our table, and waiting publications. */
 void session_flush(struct bridge *bridge, struct session *session);
 struct instant session_deadline(const struct bridge *bridge, const struct session *session);
 

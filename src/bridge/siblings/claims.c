@@ -16,6 +16,7 @@ static const struct {
     { CLAIM_ABLE, ADVERTISEMENT_TAG_RESERVED "able" },
     { CLAIM_DEGRADED, ADVERTISEMENT_TAG_RESERVED "degraded" },
     { CLAIM_CARRIES, ADVERTISEMENT_TAG_RESERVED "carries" },
+    { CLAIM_STREAMS, ADVERTISEMENT_TAG_RESERVED "streams" },
 };
 
 uint64_t

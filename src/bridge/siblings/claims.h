@@ -23,6 +23,7 @@ enum claim_flag {
     CLAIM_ABLE = 1u << 0,
     CLAIM_DEGRADED = 1u << 1, /* in place of CLAIM_ABLE, so that a sibling of 0.4.0 does not wait */
     CLAIM_CARRIES = 1u << 2,
+    CLAIM_STREAMS = 1u << 3, /* beside CLAIM_CARRIES: the bridge writes checkpoints */
 };
 
 struct sibling_claim {

@@ -2,10 +2,14 @@
 /* carriers.c - see carriers.h. */
 #include "bridge/topics/carriers.h"
 
+#include "base/minmax.h"
+#include "bridge/topics/checkpoints.h"
+#include "bridge/topics/stream_receiver.h"
+
 /* A bridge that has become able waits so long, so that siblings which became able with it have heard of each other. */
 #define START_DELAY_NS (100 * MS_NS)
 
-/* A silent link has so long to return. A change of carrier loses messages. */
+/* A silent link has so long to return. A change of carrier loses open replies. */
 #define GRACE_NS SEC_NS
 /* A broken link has the time of its first redial and handshake, yet a killed partner is replaced within 2 s. */
 #define REDIAL_GRACE_NS (1600 * MS_NS)
@@ -14,6 +18,11 @@
 
 /* A partner's bridge tells all siblings that it is degraded, and their changed claims follow a moment later. */
 #define CLAIM_LAG_NS (500 * MS_NS)
+
+/* A term that closes waits this long for its last fence. Publications wait in the exporter's log meanwhile. */
+#define LAST_FENCE_NS (3 * SEC_NS)
+/* The closed checkpoint of a stopping bridge leaves this long before its links close. */
+#define LAST_CHECKPOINT_NS (250 * MS_NS)
 
 /* The carrier state that the siblings advertise. */
 struct survey {
@@ -38,6 +47,7 @@ free_carrier(struct bridge *bridge, struct carrier *carrier)
     map_remove(&bridge->topics.carriers_by_federation,
         hash_bytes(&bridge->hash_key, carrier->federation), &carrier->federation);
     list_remove(&carrier->in_all);
+    stream_receiver_destroy(bridge, &carrier->receiver);
     mem_give(&bridge->mem, carrier, sizeof(*carrier) + carrier->federation.size);
 }
 
@@ -65,6 +75,7 @@ ensure_carrier(struct bridge *bridge, struct span federation)
         return NULL;
     }
     carrier->able_since = INSTANT_NEVER;
+    carrier->vacant_since = INSTANT_NEVER;
     list_push(&bridge->topics.carriers, &carrier->in_all);
     return carrier;
 }
@@ -83,6 +94,7 @@ carriers_assign(struct bridge *bridge, struct link *link, bool imports)
     }
     if (carrier != NULL) {
         carrier->link_count++;
+        carrier->checkpoint = topics->checkpoints[POLICY_IMPORT];
     }
     topics->carrier = carrier;
     return carrier != NULL || !imports;
@@ -98,7 +110,7 @@ is_degraded(const struct bridge *bridge, const struct session *session)
 static bool
 advertise(struct bridge *bridge, const struct carrier *carrier)
 {
-    uint32_t flags = carrier->session != NULL ? CLAIM_CARRIES : 0;
+    uint32_t flags = carrier->session != NULL ? CLAIM_CARRIES | CLAIM_STREAMS : 0;
     if (carrier->able_since.ns != INSTANT_NEVER.ns) {
         flags |= is_degraded(bridge, carrier->candidate) ? CLAIM_DEGRADED : CLAIM_ABLE;
     }
@@ -156,12 +168,22 @@ was_stalled(const struct bridge *bridge, const struct carrier *carrier)
            is_contested(bridge, carrier);
 }
 
+/* An exporter that drains sends its backlog, and then ends the session. No other exporter may have that backlog, or be left. */
+static bool
+awaits_backlog(const struct bridge *bridge, const struct carrier *carrier)
+{
+    const struct link_session *protocol = &carrier->session->protocol;
+    return carrier->receiver.is_tracked && link_session_is_greeted(protocol) &&
+           protocol->far_drains && !protocol->drains && bridge->stop.phase <= STOP_MARKING &&
+           !link_session_is_silent(protocol, bridge->now.mono);
+}
+
 /* Whether a carrier whose session is established gives way. */
 static bool
 gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *survey)
 {
     const struct session *session = carrier->session;
-    if (can_carry(bridge, carrier->session)) {
+    if (can_carry(bridge, carrier->session) || awaits_backlog(bridge, carrier)) {
         carrier->handover_at = INSTANT_NEVER;
         carrier->was_alone = false;
         return is_below_us(bridge, survey->carrier);
@@ -224,50 +246,106 @@ change_session(struct bridge *bridge, struct carrier *carrier, struct session *s
     LOG_INFO(bridge->log, begins ? "topics.carrying" : "topics.not_carrying",
         LOG_SPAN("federation", carrier->federation),
         LOG_SPAN("link", session_name(begins ? session : carrier->session)));
-    if (begins) {
-        session->topics.term++;
-    }
     carrier->session = session;
     carrier->handover_at = INSTANT_NEVER;
     carrier->outranked_at = INSTANT_NEVER;
     carrier->was_alone = false;
 }
 
-static void
-elect(struct bridge *bridge, struct carrier *carrier, bool has_joined, struct instant *due)
+/* Whether the term cannot go on, whatever other ways there are. */
+static bool
+is_over(const struct bridge *bridge, const struct carrier *carrier)
+{
+    const struct session *session = carrier->session;
+    const struct stream_receiver *receiver = &carrier->receiver;
+    /* A new process of the partner does not know what its predecessor has sent. */
+    bool is_renewed = session_generation(session) != receiver->generation &&
+                      (receiver->is_tracked || link_session_has_streams(&session->protocol));
+    bool is_leaving = receiver->is_tracked && (session->topics.reader.is_closing ||
+                                                  bridge->topics.exit_at.ns != INSTANT_NEVER.ns);
+    return !session_is_established(session) || is_renewed || is_leaving;
+}
+
+static struct instant
+closing_deadline(const struct bridge *bridge, const struct survey *survey)
+{
+    /* What a replaced carrier still feeds would be late. */
+    struct instant deadline =
+        instant_after(bridge->now.mono, survey->carrier.size > 0 ? 0 : LAST_FENCE_NS);
+    if (bridge->stopping) {
+        deadline.ns = min_u64(deadline.ns, bridge->stop.phase_ends.ns - LAST_CHECKPOINT_NS);
+    }
+    return deadline;
+}
+
+/* Returns when the term has to be looked at again. `is_fit`: this bridge has joined its cluster, and was not stalled. */
+static struct instant
+review_term(
+    struct bridge *bridge, struct carrier *carrier, const struct survey *survey, bool is_fit)
+{
+    const struct stream_receiver *receiver = &carrier->receiver;
+    if (stream_receiver_is_closing(receiver) || !is_fit || is_over(bridge, carrier) ||
+        gives_way(bridge, carrier, survey) || is_outranked(bridge, carrier, survey)) {
+        stream_receiver_close(bridge, carrier, closing_deadline(bridge, survey));
+    }
+    if (!stream_receiver_is_closing(receiver)) {
+        stream_receiver_review(bridge, carrier);
+        return instant_earlier(carrier->handover_at, carrier->outranked_at);
+    }
+    if (!stream_receiver_may_end(bridge, carrier)) {
+        return receiver->closes_by;
+    }
+    stream_receiver_end(bridge, carrier,
+        survey->able.size > 0 || survey->carrier.size > 0 ||
+            carrier->able_since.ns != INSTANT_NEVER.ns);
+    change_session(bridge, carrier, NULL);
+    return INSTANT_NEVER;
+}
+
+/* The closed checkpoint of a sibling may arrive a moment after its claim has gone. */
+static struct instant
+starts_at(const struct carrier *carrier)
+{
+    const struct checkpoint *last = carrier->checkpoint;
+    bool is_open = last->version != 0 && last->is.state == LINK_TERM_OPEN;
+    const struct instant since = { max_u64(
+        carrier->able_since.ns, is_open ? carrier->vacant_since.ns : 0) };
+    return instant_after(since, START_DELAY_NS);
+}
+
+/* Returns when a timer of the election ends. */
+static struct instant
+elect(struct bridge *bridge, struct carrier *carrier, bool has_joined)
 {
     const struct survey survey = {
         .carrier = carriers_sibling(bridge, carrier),
         .able = first_claimant(bridge, carrier, CLAIM_ABLE | CLAIM_DEGRADED),
         .preferred = first_claimant(bridge, carrier, CLAIM_ABLE),
     };
+    struct instant now = bridge->now.mono;
     bool stalled = was_stalled(bridge, carrier);
     bool able = carrier->candidate != NULL && has_joined && !stalled;
-    carrier->able_since =
-        able ? instant_earlier(carrier->able_since, bridge->now.mono) : INSTANT_NEVER;
-    struct session *session = carrier->session;
-    if (session != NULL) {
-        bool is_over = stalled || !has_joined || !session_is_established(session);
-        if (is_over || gives_way(bridge, carrier, &survey) ||
-            is_outranked(bridge, carrier, &survey)) {
-            /* Queued publications would arrive after the next carrier's first ones. */
-            if (survey.able.size > 0 || survey.carrier.size > 0 || able) {
-                feeds_drop(bridge->member, &session->topics.feed);
-            }
-            change_session(bridge, carrier, NULL);
-        }
-        *due = instant_earlier(*due, instant_earlier(carrier->handover_at, carrier->outranked_at));
+    struct instant due = stalled ? now : INSTANT_NEVER;
+    carrier->able_since = able ? instant_earlier(carrier->able_since, now) : INSTANT_NEVER;
+    if (carrier->session != NULL) {
+        due = instant_earlier(due, review_term(bridge, carrier, &survey, has_joined && !stalled));
     }
-    *due = stalled ? bridge->now.mono : *due;
-    if (able && carrier->session == NULL && survey.carrier.size == 0 &&
-        is_first_choice(bridge, carrier, &survey)) {
-        struct instant starts_at = instant_after(carrier->able_since, START_DELAY_NS);
-        if (instant_reached(starts_at, bridge->now.mono)) {
-            change_session(bridge, carrier, carrier->candidate);
-        } else {
-            *due = instant_earlier(*due, starts_at);
-        }
+    bool is_vacant = carrier->session == NULL && survey.carrier.size == 0;
+    carrier->vacant_since = is_vacant ? instant_earlier(carrier->vacant_since, now) : INSTANT_NEVER;
+    if (survey.carrier.size > 0 && first_claimant(bridge, carrier, CLAIM_STREAMS).size == 0) {
+        checkpoint_note_untracked(bridge, carrier->checkpoint);
     }
+    if (!able || !is_vacant || !is_first_choice(bridge, carrier, &survey)) {
+        return due;
+    }
+    if (!instant_reached(starts_at(carrier), now)) {
+        return instant_earlier(due, starts_at(carrier));
+    }
+    if (stream_receiver_begin(bridge, &carrier->receiver, carrier->candidate)) {
+        change_session(bridge, carrier, carrier->candidate);
+        stream_receiver_review(bridge, carrier);
+    }
+    return due;
 }
 
 struct instant
@@ -298,7 +376,7 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             free_carrier(bridge, carrier);
             continue;
         }
-        elect(bridge, carrier, has_joined, &due);
+        due = instant_earlier(due, elect(bridge, carrier, has_joined));
         if (!advertise(bridge, carrier) && carrier->session != NULL &&
             is_contested(bridge, carrier)) {
             /* Siblings that do not hear of us would carry too. */
@@ -317,5 +395,5 @@ carriers_take(const struct bridge *bridge, const struct session *session, uint64
 {
     const struct carrier *carrier = session->link->topics.carrier;
     return carrier != NULL && carrier->session == session && session->topics.term == term &&
-           !was_stalled(bridge, carrier);
+           !stream_receiver_is_closing(&carrier->receiver) && !was_stalled(bridge, carrier);
 }

@@ -5,7 +5,7 @@
  * Each bridge advertises CLAIM_CARRIER for each federation (siblings/claims.h), whose flags say whether it is able to
  * carry, and whether it does. If none carries, the able bridge with the lowest URL begins. A carrier stays until it is unable
  * and there is another way. Of two carriers, the higher URL stops. A session with a deferring bridge at either end is *degraded*,
- * and carries only while no other one can.
+ * and carries only while no other one can. A carrier that stops keeps its claim until its term has ended (stream_receiver.h).
  */
 #ifndef BRIDGE_TOPICS_CARRIERS_H
 #define BRIDGE_TOPICS_CARRIERS_H

@@ -2,10 +2,7 @@
 /* interest.c - see interest.h. */
 #include "bridge/topics/interest.h"
 
-#include "core/member/topics/barrier.h"
-
-/* A barrier costs each server a call, and the partner decides when a term begins. */
-#define BARRIER_PAUSE_NS (100 * MS_NS)
+#include "bridge/topics/stream_receiver.h"
 
 /* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
 struct pattern_set {
@@ -164,8 +161,13 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
     struct session_topics *topics = &session->topics;
     const struct topic_side *imports = &session->link->topics.sides[POLICY_IMPORT];
     const struct carrier *carrier = session->link->topics.carrier;
+    bool has_streams = link_session_has_streams(&session->protocol);
+    bool takes = carrier != NULL && carrier->session == session &&
+                 !stream_receiver_is_closing(&carrier->receiver);
     struct link_interest interest = {
-        .term = carrier != NULL && carrier->session == session ? topics->term : 0,
+        .term = takes ? topics->term : 0,
+        .knows_subscribers =
+            has_streams && (!imports->accepts || (has_joined && bridge->topics.knows_cluster)),
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
         .degraded = bridge->health.defers,
@@ -173,11 +175,12 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
     };
     if (!link_session_is_greeted(&session->protocol) ||
         !link_session_has_topics(&session->protocol) ||
-        (!interest.exports && !interest.imports && topics->told_digest == 0)) {
+        (!interest.exports && !interest.imports && topics->told_digest == 0 &&
+            !(has_streams && topics->heard.exports))) {
         return true;
     }
     struct pattern_set set = { .size = 0 };
-    for (uint32_t i = 0; interest.term != 0 && i < imports->rule_count; i++) {
+    for (uint32_t i = 0; (takes || interest.knows_subscribers) && i < imports->rule_count; i++) {
         if (imports->rules[i].subscribers > 0) {
             add_patterns(&set, &imports->rules[i].matched);
         }
@@ -192,32 +195,12 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
     return digest == topics->told_digest;
 }
 
-void
-interest_hear(struct bridge *bridge, struct session *session, const struct link_interest *interest)
+static void
+copy_patterns(struct session_topics *topics, const struct text_list *patterns)
 {
-    static const struct link_interest none = { .term = 0 };
     static const struct span everything = { (const uint8_t *)"#", 1 };
-    struct session_topics *topics = &session->topics;
-    const struct link_interest *fresh = interest == NULL ? &none : interest;
-    topics->told_digest = interest == NULL ? 0 : topics->told_digest;
-    if (fresh->term != topics->heard.term) {
-        /* A server sends a publication to one bridge after another, so we may yet get one that a sibling has exported. */
-        if (fresh->term != 0 && bridge->topics.has_met_sibling &&
-            session->link->topics.sides[POLICY_EXPORT].accepts &&
-            (topics->barrier == 0 ||
-                instant_between(topics->barrier_at, bridge->now.mono) >= BARRIER_PAUSE_NS)) {
-            topics->barrier = barrier_set(bridge->member);
-            topics->barrier_at = bridge->now.mono;
-        }
-        link_session_limit_publications(&session->protocol, bridge->now.mono);
-    }
-    if (interest == NULL || fresh->exports != topics->heard.exports ||
-        fresh->degraded != topics->heard.degraded) {
-        topics_wake(&bridge->topics);
-    }
     arena_destroy(&topics->heard_memory);
-    topics->heard = *fresh;
-    size_t size = text_list_size(&fresh->patterns);
+    size_t size = text_list_size(patterns);
     void *memory = size == 0 ? NULL : arena_take(&topics->heard_memory, size);
     if (memory == NULL) {
         /* Without memory the partner gets more than it has asked for, and drops it. */
@@ -226,7 +209,35 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     }
     struct packer packer = pack_into(memory, size);
     topics->heard.patterns =
-        text_list_pack(&packer, pack_spans(&packer, fresh->patterns.count), &fresh->patterns);
+        text_list_pack(&packer, pack_spans(&packer, patterns->count), patterns);
+}
+
+void
+interest_hear(struct bridge *bridge, struct session *session, const struct link_interest *interest)
+{
+    static const struct link_interest none = { .term = 0 };
+    struct session_topics *topics = &session->topics;
+    const struct link_interest *fresh = interest == NULL ? &none : interest;
+    const struct text_list former = topics->heard.patterns;
+    if (interest == NULL) {
+        topics->told_digest = 0;
+        memset(topics->checkpoint_versions, 0, sizeof(topics->checkpoint_versions));
+    }
+    if (interest == NULL || fresh->exports != topics->heard.exports ||
+        fresh->degraded != topics->heard.degraded) {
+        topics_wake(&bridge->topics);
+    }
+    topics->heard = *fresh;
+    /* A partner that has just started does not know its subscribers yet. What it wanted before is logged meanwhile. */
+    if (link_session_has_streams(&session->protocol) && fresh->term == 0 &&
+        !fresh->knows_subscribers) {
+        topics->heard.patterns = former;
+        topics->heard_age =
+            topics->heard_age == INTEREST_UNKNOWN ? INTEREST_UNKNOWN : INTEREST_FORMER;
+        return;
+    }
+    topics->heard_age = INTEREST_CURRENT;
+    copy_patterns(topics, &fresh->patterns);
 }
 
 bool
@@ -238,4 +249,36 @@ interest_wants(const struct session_topics *topics, struct span topic)
         wants = pubsub_topic_matches(patterns->items[i], topic, false);
     }
     return wants;
+}
+
+enum interest
+interest_of_link(const struct bridge *bridge, const struct link *link, struct span topic)
+{
+    bool has_current = false;
+    bool is_complete = false; /* a bridge before 0.6.0 has patterns only while it carries */
+    bool has_former = false;
+    bool was_wanted = false;
+    LINK_EACH_SESSION (link, session) {
+        const struct session_topics *topics = &session->topics;
+        bool wants = interest_wants(topics, topic);
+        if (topics->heard_age != INTEREST_CURRENT || !session_is_established(session)) {
+            has_former = has_former || topics->heard_age != INTEREST_UNKNOWN;
+            was_wanted = was_wanted || wants;
+        } else if (wants) {
+            return INTEREST_WANTED;
+        } else {
+            has_current = true;
+            is_complete = is_complete || topics->heard.term != 0 || topics->heard.knows_subscribers;
+        }
+    }
+    if (was_wanted && !is_complete) {
+        return INTEREST_WANTED;
+    }
+    if (has_current) {
+        return INTEREST_UNWANTED;
+    }
+    if (bridge->topics.has_met_sibling) {
+        return INTEREST_POSSIBLE;
+    }
+    return has_former ? INTEREST_UNWANTED : INTEREST_WANTED;
 }

@@ -4,7 +4,8 @@
  *
  * A server remembers for 30 s where a topic goes, also "nowhere". So the bridge always subscribes to all that its export rules
  * could accept, and a far subscriber waits only for the link. The importing bridge asks for the patterns of those import rules
- * whose topics have a subscriber, so no subscriber's pattern leaves the cluster.
+ * whose topics have a subscriber, so no subscriber's pattern leaves the cluster. A bridge that does not carry sends
+ * the patterns too, so that each exporter knows what to log.
  */
 #ifndef BRIDGE_TOPICS_INTEREST_H
 #define BRIDGE_TOPICS_INTEREST_H
@@ -29,5 +30,15 @@ void interest_hear(
 
 /* Whether the partner has asked for the topic over this session. */
 bool interest_wants(const struct session_topics *topics, struct span topic);
+
+enum interest {
+    INTEREST_UNWANTED = 0,
+    INTEREST_POSSIBLE, /* no bridge of the partner is connected to say so, but one may be connected to a sibling */
+    INTEREST_WANTED, /* by the last INTEREST of any session. An only bridge that has heard none assumes it */
+};
+
+/* Whether the partner wants the topic, whichever of its bridges carries. */
+enum interest interest_of_link(
+    const struct bridge *bridge, const struct link *link, struct span topic);
 
 #endif

@@ -1,157 +1,75 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* topic_export.c - a publication of our cluster goes to each link whose policy accepts it and whose partner wants it. */
-#include "bridge/topics/interest.h"
+/* topic_export.c - a publication of our cluster enters the log of each link whose policy accepts it. A reply goes straight to its session. */
+#include "bridge/topics/checkpoints.h"
 #include "bridge/topics/replies.h"
-#include "bridge/topics/topic_queues.h"
-#include "core/member/topics/barrier.h"
+#include "bridge/topics/stream_sender.h"
+#include "bridge/topics/streams.h"
+#include "core/member/topics/publication_hold.h"
 
-/* More than the head of any PUBLISH. */
-#define HEAD_SIZE_MAX (4 * NAME_SIZE_MAX)
-
-/* A publication that has been prepared once for all links. */
-struct export
-{
-    struct link_publish frame;
-    enum topic_result prepared;
-    struct span reply_to;
-    struct span node_id;
-};
-
-/* A link that drains carries publications until its calls have ended. Then its queue has to become empty. */
-static enum topic_result
-check_link(struct bridge *bridge, const struct crossing *crossing)
-{
-    const struct link_session *session = &crossing->session->protocol;
-    if (!session_is_established(crossing->session) || !link_session_has_topics(session) ||
-        (session->drains && crossing->topic.size > 0 &&
-            !link_session_takes_publication(
-                session, topic_queues_classify(bridge, crossing).queue))) {
-        return TOPIC_LINK_DOWN;
-    }
-    return crossing->size + HEAD_SIZE_MAX > link_session_frame_size_max(session) ? TOPIC_TOO_LARGE
-                                                                                 : TOPIC_PASSED;
-}
-
-/* `route` is the way back for replies, or NULL. */
-static enum topic_result
-send_frame(struct bridge *bridge, const struct crossing *crossing, struct link_publish *frame,
-    const struct reply_route *route)
-{
-    struct session *session = crossing->session;
-    const struct link_topic_class topic_class = topic_queues_classify(bridge, crossing);
-    if (!link_session_reserve_publication(&session->protocol, topic_class.queue,
-            session->topics.feed.queued_size, crossing->size)) {
-        return TOPIC_QUEUE_FULL;
-    }
-    if (route != NULL) {
-        frame->token = replies_add(bridge, route);
-        if (frame->token == 0) {
-            return TOPIC_NO_MEMORY;
-        }
-    }
-    bool sent = link_session_send_publication(
-        &session->protocol, frame, &topic_class, bridge->now, &bridge->actions);
-    work_scheduler_mark_sent(bridge, crossing->session);
-    return sent ? TOPIC_PASSED : TOPIC_NO_MEMORY;
-}
-
-/* A reply must not reach a reserved topic either. */
-static bool
-may_reply_to(struct span topic)
-{
-    return topic.size > 0 && topic.size <= NAME_SIZE_MAX &&
-           !policy_is_reserved(POLICY_TOPICS, topic);
-}
-
-/* The policy accepts the publication, and the session has asked for it. */
-static enum topic_result
-export_to_session(struct bridge *bridge, const struct export *export, struct crossing *crossing)
-{
-    const struct session_topics *topics = &crossing->session->topics;
-    enum topic_result result = export->prepared;
-    if (result == TOPIC_PASSED &&
-        instant_between(topics->barrier_at, bridge->now.mono) < BARRIER_WAIT_NS &&
-        barrier_is_pending(bridge->member, topics->barrier, export->node_id)) {
-        return TOPIC_NOT_CARRIER;
-    }
-    result = result == TOPIC_PASSED ? check_link(bridge, crossing) : result;
-    result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
-    if (result != TOPIC_PASSED) {
-        return result;
-    }
-    struct link_publish frame = export->frame;
-    frame.term = topics->heard.term;
-    frame.topic = crossing->verdict.out.identity.name;
-    const struct reply_route route = {
-        .session = crossing->session,
-        .request_topic = crossing->topic,
-        .reply_topic = export->reply_to,
-        .node_id = export->node_id,
-    };
-    bool takes_replies = crossing->verdict.replies && may_reply_to(export->reply_to);
-    return send_frame(bridge, crossing, &frame, takes_replies ? &route : NULL);
-}
-
-/* Whether a connected bridge of the partner is its carrier. The interest of a bridge that has left is outdated then. */
-static bool
-has_carrier(const struct link *link)
-{
-    LINK_EACH_SESSION (link, session) {
-        if (session_is_established(session) && session->topics.heard.term != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Two sessions get a publication only while the partner changes its carrier. A session that is down counts only if no other wants it. */
 static void
-export_to_link(struct bridge *bridge, const struct export *export, const struct link *link,
+export_to_link(struct bridge *bridge, struct stream_arrival *arrival, struct link *link,
     struct crossing *crossing)
 {
     crossing->session = link->sessions[0];
     enum topic_result result = topic_judge(bridge, crossing);
     if (result != TOPIC_PASSED) {
         topic_count(bridge, crossing, result);
-        return;
-    }
-    bool is_counted = false;
-    result = TOPIC_NO_INTEREST;
-    LINK_EACH_SESSION (link, session) {
-        if (!interest_wants(&session->topics, crossing->verdict.out.identity.name) ||
-            (!session_is_established(session) && has_carrier(link))) {
-            continue;
-        }
-        crossing->session = session;
-        result = export_to_session(bridge, export, crossing);
-        if (result != TOPIC_LINK_DOWN) {
-            topic_count(bridge, crossing, result);
-            is_counted = true;
+    } else if (streams_accept(bridge, arrival, crossing)) {
+        LINK_EACH_SESSION (link, session) {
+            stream_sender_run(bridge, session);
         }
     }
-    if (!is_counted) {
-        topic_count(bridge, crossing, result);
+}
+
+static enum topic_result
+send_reply(struct bridge *bridge, const struct crossing *reply, const struct link_publish *frame)
+{
+    struct session *session = reply->session;
+    struct link_session *protocol = &session->protocol;
+    if (!session_is_established(session) || !link_session_has_topics(protocol)) {
+        return TOPIC_LINK_DOWN;
     }
+    if (stream_sender_is_too_large(session, reply->size)) {
+        return TOPIC_TOO_LARGE;
+    }
+    if (!link_session_has_topic_capacity(protocol,
+            link_session_topic_queue_size(protocol, STREAMS_REPLY_QUEUE),
+            session->topics.feed.queued_size, reply->size)) {
+        return TOPIC_QUEUE_FULL;
+    }
+    const struct link_topic_class topic_class = { STREAMS_REPLY_QUEUE,
+        instant_after(bridge->now.mono, PUBLICATION_WAIT_MAX_NS) };
+    bool sent = link_session_offer_publication(
+        protocol, frame, topic_class, bridge->now.mono, &bridge->actions);
+    link_session_send_offered(protocol, bridge->now.mono, &bridge->actions);
+    work_scheduler_mark_sent(bridge, session);
+    return sent ? TOPIC_PASSED : TOPIC_NO_MEMORY;
 }
 
 /* A responder of our cluster answers a request that we imported. */
 static void
-export_reply(struct bridge *bridge, struct export *export, struct crossing *reply, uint64_t token)
+export_reply(struct bridge *bridge, const struct stream_arrival *arrival, struct crossing *reply,
+    uint64_t token)
 {
     struct reply_route *route = replies_find(bridge, token);
     if (route == NULL || route->far_token == 0) {
         bridge->topics.unknown_replies++;
         return;
     }
+    const struct link_publish frame = {
+        .answers = route->far_token,
+        .message_id = arrival->borrowed.message_id,
+        .publisher = arrival->borrowed.publisher,
+        .timestamp = arrival->borrowed.timestamp,
+        .headers = arrival->borrowed.headers,
+        .payload = arrival->borrowed.payload,
+    };
     reply->session = route->session;
-    export->frame.answers = route->far_token;
     enum topic_result result =
-        replies_take(route, bridge->now.mono) ? export->prepared : TOPIC_LATE_REPLY;
+        replies_take(route, bridge->now.mono) ? arrival->prepared : TOPIC_LATE_REPLY;
     result =
         result == TOPIC_PASSED ? topic_judge_reply(bridge, reply, route->request_topic) : result;
-    result = result == TOPIC_PASSED ? check_link(bridge, reply) : result;
-    topic_count(bridge, reply,
-        result == TOPIC_PASSED ? send_frame(bridge, reply, &export->frame, NULL) : result);
+    topic_count(bridge, reply, result == TOPIC_PASSED ? send_reply(bridge, reply, &frame) : result);
 }
 
 /*
@@ -175,32 +93,43 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     const struct pubsub_publish *message = &publication->published;
     work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
+        checkpoints_receive_shared(bridge, message, from_url);
         return;
     }
-    struct export export = {
-        .frame = {
+    struct stream_arrival arrival = {
+        .borrowed = {
+            .timestamp = message->timestamp,
+            .topic = message->topic,
+            .node_id = from_url,
             .message_id = message->message_id,
             .publisher = message->publisher,
-            .timestamp = message->timestamp,
             .headers = message->headers,
             .payload = message->payload,
         },
-        .node_id = from_url,
     };
-    export.prepared = replies_rewrite(bridge, &export.frame.headers, SPAN_NONE, &export.reply_to);
+    struct publication *borrowed = &arrival.borrowed;
+    arrival.prepared = replies_rewrite(bridge, &borrowed->headers, SPAN_NONE, &borrowed->reply_to);
+    /* The handover had no space for it, and it must not overtake those that wait there. */
+    if (bridge->stopping && publication_hold_defers(bridge->member, from_url)) {
+        arrival.prepared = TOPIC_QUEUE_FULL;
+    }
     struct crossing crossing = {
         .direction = POLICY_EXPORT,
-        .is_request = export.reply_to.size > 0,
-        .size = message->payload.size + export.frame.headers.size,
+        .is_request = borrowed->reply_to.size > 0,
+        .size = publication_size(borrowed),
     };
     uint64_t token = replies_token(bridge, message->topic);
     if (token != 0) {
-        export_reply(bridge, &export, &crossing, token);
+        export_reply(bridge, &arrival, &crossing, token);
         return;
     }
     crossing.topic = message->topic;
+    streams_identify(bridge, borrowed, publication->headers.correlation_id);
     for (uint32_t i = 0; i < bridge->topics.exporting_count; i++) {
         export_to_link(
-            bridge, &export, bridge_link(bridge, bridge->topics.exporting[i]), &crossing);
+            bridge, &arrival, bridge_link(bridge, bridge->topics.exporting[i]), &crossing);
+    }
+    if (arrival.copy != NULL) {
+        publication_release(&bridge->mem, arrival.copy);
     }
 }

@@ -7,6 +7,7 @@
 #include "base/utf8.h"
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/replies.h"
+#include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/topic_rules.h"
 #include "core/json/json_skip.h"
 
@@ -93,6 +94,13 @@ add_subscribers(struct bridge *bridge, struct receivers *receivers, struct span 
     return receivers->count > 0 ? TOPIC_PASSED : TOPIC_NO_INTEREST;
 }
 
+static bool
+may_queue(const struct session *session, size_t size)
+{
+    return link_session_has_topic_capacity(&session->protocol, session->topics.feed.queued_size,
+        session->link->topics.streams.log.size, size);
+}
+
 /* If the link's feeds are full, the longest one loses publications, so a node that is blocked does not affect the others. */
 static enum member_call_result
 send_to_node(struct bridge *bridge, struct session *session, struct span node_id,
@@ -100,15 +108,13 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
 {
     struct feed_account *account = &session->topics.feed;
     size_t size = publication->message.payload.size;
-    publication->may_queue =
-        link_session_may_queue_inbound(&session->protocol, account->queued_size, size);
+    publication->may_queue = may_queue(session, size);
     enum member_call_result result = feeds_send(bridge->member, node_id, publication);
     if (result != MEMBER_CALL_CONGESTED) {
         return result;
     }
     while (!publication->may_queue && feeds_displace(bridge->member, account, node_id, size)) {
-        publication->may_queue =
-            link_session_may_queue_inbound(&session->protocol, account->queued_size, size);
+        publication->may_queue = may_queue(session, size);
     }
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
@@ -156,12 +162,19 @@ static enum topic_result
 import_publication(struct bridge *bridge, struct link_publish *publish, struct crossing *crossing)
 {
     struct receivers receivers = { .count = 0 };
+    struct carrier *carrier = crossing->session->link->topics.carrier;
+    enum topic_result taken = TOPIC_NOT_CARRIER;
+    /* Its position counts whatever becomes of it, so that no later term brings it again. */
+    if (carriers_take(bridge, crossing->session, publish->term)) {
+        taken = stream_receiver_take(bridge, carrier, publish) ? TOPIC_PASSED : TOPIC_NO_MEMORY;
+    }
     enum topic_result result = topic_judge(bridge, crossing);
+    /* An import rule accepts only the partner's own publications. */
+    result = result == TOPIC_PASSED && publish->path.count > 0 ? TOPIC_DENIED : result;
     if (result == TOPIC_PASSED) {
         publish->topic = crossing->verdict.out.identity.name;
-        result = carriers_take(bridge, crossing->session, publish->term)
-                     ? add_subscribers(bridge, &receivers, publish->topic)
-                     : TOPIC_NOT_CARRIER;
+        result =
+            taken == TOPIC_PASSED ? add_subscribers(bridge, &receivers, publish->topic) : taken;
     }
     result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
@@ -217,4 +230,8 @@ topic_import(struct bridge *bridge, struct session *session, const struct link_p
                                    ? import_publication(bridge, &renamed, &crossing)
                                    : TOPIC_INVALID;
     topic_count(bridge, &crossing, result);
+    struct carrier *carrier = session->link->topics.carrier;
+    if (carrier != NULL && carrier->session == session) {
+        stream_receiver_poll(bridge, carrier);
+    }
 }

@@ -11,7 +11,8 @@ static const struct {
     [TOPIC_PASSED] = { "passed", "passed" },
     [TOPIC_DENIED] = { "denied", "the policy denies the topic" },
     [TOPIC_NO_INTEREST] = { "no_interest", "no subscriber wants it over this link" },
-    [TOPIC_LINK_DOWN] = { "link_down", "the link is down or draining" },
+    [TOPIC_LINK_DOWN] = { "link_down",
+        "no link carried it: the link was down, drained or disabled" },
     [TOPIC_NOT_CARRIER] = { "not_carrier",
         "another link or a sibling carries these topics, or did just before" },
     [TOPIC_RATE_LIMITED] = { "rate_limited",
@@ -20,13 +21,14 @@ static const struct {
         "larger than limits.size of the rule, or than the receiver takes" },
     [TOPIC_QUEUE_FULL] = { "queue_full",
         "the queue is full: the link or a subscriber is too slow" },
-    [TOPIC_EXPIRED] = { "expired",
-        "it waited for a slow link or subscriber, or its carrier changed" },
+    [TOPIC_EXPIRED] = { "expired", "it waited too long for a slow link or subscriber" },
     [TOPIC_NODE_DOWN] = { "node_down", "a subscriber's server or node is not connected" },
     [TOPIC_INVALID] = { "invalid", "not a valid message, or nested too deeply" },
     [TOPIC_LATE_REPLY] = { "late_reply",
         "a reply to a request that is unknown, too old or answered too often" },
     [TOPIC_NO_MEMORY] = { "no_memory", "the bridge has reached memory_max" },
+    [TOPIC_UNCERTAIN] = { "uncertain",
+        "it may have arrived, but a bridge or connection failed before the confirmation" },
 };
 
 const char *
@@ -122,6 +124,20 @@ topic_judge(struct bridge *bridge, struct crossing *crossing)
     return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
 }
 
+uint32_t
+topic_find_rule(struct bridge *bridge, const struct link *link, enum policy_direction direction,
+    struct span topic, struct span *rule_id)
+{
+    struct policy_verdict verdict;
+    struct arena scratch;
+    arena_init(&scratch, &bridge->mem);
+    bool is_found = policy_evaluate_name(section_of(bridge, link), direction, topic,
+                        bridge->now.wall, &scratch, &verdict) == POLICY_EVALUATED;
+    arena_destroy(&scratch);
+    *rule_id = is_found ? verdict.rule_id : SPAN_NONE;
+    return is_found ? verdict.rule : POLICY_NO_RULE;
+}
+
 enum topic_result
 topic_admit(struct bridge *bridge, const struct crossing *crossing)
 {
@@ -202,18 +218,12 @@ touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
     return seen;
 }
 
-static bool
-is_loss(const struct crossing *crossing, enum topic_result result)
-{
-    return result >= TOPIC_RATE_LIMITED || crossing->was_queued;
-}
-
 static void
 add_use(struct topic_use *use, const struct crossing *crossing, enum topic_result result)
 {
     use->passed += result == TOPIC_PASSED;
     use->bytes += result == TOPIC_PASSED ? crossing->size : 0;
-    use->dropped += result == TOPIC_DENIED || is_loss(crossing, result);
+    use->dropped += result == TOPIC_DENIED || result >= TOPIC_FIRST_LOSS;
 }
 
 void
@@ -224,7 +234,7 @@ topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_r
     struct topic_counters *counters = &crossing->session->topics.counters[crossing->direction];
     counters->results[result]++;
     counters->bytes += result == TOPIC_PASSED ? crossing->size : 0;
-    if (is_loss(crossing, result) && instant_reached(topics->warn_at, bridge->now.mono)) {
+    if (result >= TOPIC_FIRST_LOSS && instant_reached(topics->warn_at, bridge->now.mono)) {
         topics->warn_at = instant_after(bridge->now.mono, WARN_PAUSE_NS);
         LOG_WARN(bridge->log, "topic.dropped", LOG_SPAN("link", session_name(crossing->session)),
             LOG_TEXT("direction", crossing->direction == POLICY_EXPORT ? "export" : "import"),

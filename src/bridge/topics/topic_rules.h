@@ -12,7 +12,7 @@ struct crossing {
     struct span topic; /* before our rules rename it; empty for a reply */
     size_t size;       /* of payload and headers */
     bool is_request;   /* it has a reply_to, or a token */
-    bool was_queued;   /* it has passed, and a queue drops it now */
+    bool was_queued;   /* it has passed, and a feed drops it now */
     struct policy_verdict verdict;
 };
 
@@ -24,6 +24,10 @@ void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
 
 /* Set crossing->verdict. TOPIC_PASSED: the policy accepts it. */
 enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
+
+/* The index and id of the rule that matches the topic now, or POLICY_NO_RULE. It does not use the step's arena, so it suits loops. */
+uint32_t topic_find_rule(struct bridge *bridge, const struct link *link,
+    enum policy_direction direction, struct span topic, struct span *rule_id);
 
 /* Hold an accepted publication to its rule's limits. The sessions of a link share them. */
 enum topic_result topic_admit(struct bridge *bridge, const struct crossing *crossing);

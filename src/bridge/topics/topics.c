@@ -3,9 +3,15 @@
 #include "bridge/topics/topics.h"
 
 #include "bridge/topics/carriers.h"
+#include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
-#include "bridge/topics/topic_queues.h"
+#include "bridge/topics/stream_receiver.h"
+#include "bridge/topics/stream_sender.h"
+#include "bridge/topics/streams.h"
+#include "bridge/topics/topic_drops.h"
+#include "core/member/topics/barrier.h"
+#include "core/member/topics/publication_hold.h"
 
 /* Each review expires replies and watches the links. A missed one shows a stall of this process. */
 #define REVIEW_NS SEC_NS
@@ -13,6 +19,10 @@
 #define RETRY_NS (100 * MS_NS)
 /* A bridge that has joined waits at most so long to meet its siblings. */
 #define SIBLINGS_WAIT_NS (2 * SEC_NS)
+/* A session that ends has this long for its backlog. */
+#define CLOSING_NS (2 * SEC_NS)
+/* That of a stopping bridge has longer if its partner confirms, since the log ends with the process. New calls wait meanwhile. */
+#define LAST_CLOSING_NS (4 * SEC_NS)
 
 void
 topics_init_bridge(struct bridge *bridge)
@@ -21,7 +31,11 @@ topics_init_bridge(struct bridge *bridge)
     bridge->topics.due = INSTANT_NEVER;
     bridge->topics.siblings_awaited_until = INSTANT_NEVER;
     subscribers_init(&bridge->topics.subscribers, &bridge->mem, bridge->hash_key);
+    bridge->topics.exit_at = INSTANT_NEVER;
+    bridge->topics.source_seed =
+        hash_bytes(&(struct hash_key){ .k0 = 0 }, bridge->config.member.cluster_id);
     carriers_init(bridge);
+    checkpoints_init(bridge);
     replies_init(bridge);
 }
 
@@ -30,6 +44,7 @@ topics_destroy_bridge(struct bridge *bridge)
 {
     subscribers_destroy(&bridge->topics.subscribers);
     carriers_destroy(bridge);
+    checkpoints_destroy(bridge);
     map_destroy(&bridge->topics.replies);
 }
 
@@ -42,6 +57,7 @@ topics_init_link(struct bridge *bridge, struct link *link)
     topic_side_init(bridge, &topics->sides[POLICY_IMPORT]);
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
     topics->policy_number = UINT32_MAX;
+    streams_init(bridge, link);
 }
 
 void
@@ -51,12 +67,15 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
     /* The sessions outlive the link's counters. */
     LINK_EACH_SESSION (link, session) {
         if (bridge->member != NULL) {
-            feeds_drop(bridge->member, &session->topics.feed);
+            feeds_drop(bridge->member, &session->topics.feed, false);
         }
-        session->protocol.topic_owner.dropped = NULL;
+        session->protocol.topic_owner = (struct link_topic_owner){ .context = NULL };
     }
-    bool assigned = carriers_assign(bridge, link, false);
+    bool assigned = carriers_assign(bridge, link, false) &&
+                    checkpoints_assign(bridge, link, POLICY_EXPORT, false) &&
+                    checkpoints_assign(bridge, link, POLICY_IMPORT, false);
     CHECK(assigned);
+    stream_log_destroy(&topics->streams.log);
     call_limits_destroy(&topics->limits);
     topic_side_destroy(bridge, &topics->sides[POLICY_EXPORT]);
     topic_side_destroy(bridge, &topics->sides[POLICY_IMPORT]);
@@ -68,7 +87,17 @@ topics_init_session(struct bridge *bridge, struct session *session)
 {
     arena_init(&session->topics.heard_memory, &bridge->mem);
     list_init(&session->topics.replies);
-    topic_queues_init(bridge, session);
+    session->protocol.topic_owner = (struct link_topic_owner){
+        .context = bridge,
+        .session = session->id,
+        .refill = stream_sender_refill,
+        .dropped = topic_drops_count_export,
+    };
+    session->topics.feed = (struct feed_account){
+        .context = bridge,
+        .link = session->id,
+        .dropped = topic_drops_count_imports,
+    };
 }
 
 void
@@ -99,24 +128,44 @@ follow_policies(struct bridge *bridge)
         const struct link_topics *topics = &link->topics;
         if (topics->policy_number != rib_policy_number(bridge->rib, link->index)) {
             whole = topic_rules_load(bridge, link) && whole;
+            streams_follow_rules(link);
             interest_count_subscribers(bridge, link);
         }
-        bool is_there = !link_is_removed(link);
-        whole = carriers_assign(bridge, link, is_there && topics->sides[POLICY_IMPORT].accepts) &&
-                whole;
-        if (is_there && topics->sides[POLICY_EXPORT].rule_count > 0) {
+        bool imports = !link_is_removed(link) && topics->sides[POLICY_IMPORT].accepts;
+        bool exports = !link_is_removed(link) && topics->sides[POLICY_EXPORT].rule_count > 0;
+        /* A carrier needs its checkpoint. */
+        bool has_checkpoint = checkpoints_assign(bridge, link, POLICY_IMPORT, imports);
+        whole = carriers_assign(bridge, link, imports && has_checkpoint) && has_checkpoint && whole;
+        whole = checkpoints_assign(bridge, link, POLICY_EXPORT, exports) && whole;
+        if (exports) {
             bridge->topics.exporting[bridge->topics.exporting_count++] = link->index;
         }
     }
     return interest_subscribe(bridge) && whole;
 }
 
+static bool
+has_joined(const struct bridge *bridge)
+{
+    return member_ready(bridge->member) && !bridge->health.is_cut_off;
+}
+
 /* false: something has to wait. */
 static bool
-review_session(struct bridge *bridge, struct session *session, bool has_joined)
+review_session(struct bridge *bridge, struct session *session)
 {
+    const struct stream_reader *reader = &session->topics.reader;
     replies_expire(bridge, session, bridge->now.mono);
-    return interest_tell(bridge, session, has_joined);
+    stream_sender_run(bridge, session);
+    /* A session that closes is polled again at its deadline. */
+    if (reader->is_closing && !instant_reached(reader->closes_by, bridge->now.mono)) {
+        bridge->topics.due = instant_earlier(bridge->topics.due, reader->closes_by);
+    } else if (reader->is_closing && link_session_is_greeted(&session->protocol) &&
+               bridge->topics.reviewed_at.ns < reader->closes_by.ns) {
+        work_scheduler_request_full_pass(&bridge->scheduler);
+    }
+    /* An exporter needs the checkpoint of a term before the INTEREST that names it. */
+    return checkpoints_send(bridge, session) && interest_tell(bridge, session, has_joined(bridge));
 }
 
 /* Wakes the election once the claims of siblings have had time to arrive. */
@@ -129,12 +178,17 @@ watch_joining(struct bridge *bridge)
         topics->siblings_awaited_until = INSTANT_NEVER;
         return;
     }
+    if (topics->siblings_awaited_until.ns == INSTANT_NEVER.ns) {
+        topics->joined_at = bridge->now.wall;
+    }
     topics->siblings_awaited_until =
         instant_earlier(topics->siblings_awaited_until, instant_after(now, SIBLINGS_WAIT_NS));
     if (instant_reached(member_catalog_pending_until(bridge->member), now) &&
         (member_has_met_bridges(bridge->member) ||
             instant_reached(topics->siblings_awaited_until, now))) {
         topics->knows_cluster = true;
+        topics->had_sibling_at_start = siblings_any_in_state(bridge, SIBLING_ALIVE) ||
+                                       siblings_any_in_state(bridge, SIBLING_STOPPING);
         topics_wake(topics);
     }
 }
@@ -156,15 +210,113 @@ topics_step(struct bridge *bridge)
     if (bridge->left || (!topics->follows_subscribers && list_empty(&topics->carriers))) {
         return;
     }
-    bool has_joined = member_ready(bridge->member) && !bridge->health.is_cut_off;
-    struct instant due = carriers_elect(bridge, has_joined && topics->knows_cluster);
-    bool is_done = topics->knows_cluster || !has_joined;
-    BRIDGE_EACH_SESSION (bridge, session) {
-        is_done = review_session(bridge, session, has_joined) && is_done;
+    struct instant due = carriers_elect(bridge, has_joined(bridge) && topics->knows_cluster);
+    bool is_done = topics->knows_cluster || !has_joined(bridge);
+    BRIDGE_EACH_LINK (bridge, link) {
+        streams_review(bridge, link);
     }
+    BRIDGE_EACH_SESSION (bridge, session) {
+        is_done = review_session(bridge, session) && is_done;
+    }
+    checkpoints_share(bridge);
     topics->reviewed_at = now;
     due = instant_earlier(due, instant_after(now, is_done ? REVIEW_NS : RETRY_NS));
     topics->due = instant_earlier(topics->due, due);
+}
+
+/* The carrier of the session's federation, if it carries over this session. Else NULL. */
+static struct carrier *
+carrier_on(const struct session *session)
+{
+    struct carrier *carrier = session->link->topics.carrier;
+    return carrier != NULL && carrier->session == session ? carrier : NULL;
+}
+
+void
+topics_flush_session(struct bridge *bridge, struct session *session)
+{
+    if (bridge->left) {
+        return;
+    }
+    if (carrier_on(session) != NULL) {
+        stream_receiver_poll(bridge, carrier_on(session));
+    }
+    /* An exporter logs until it hears that nothing is wanted, so a bridge without topic rules answers too. */
+    if (session->topics.heard.exports && session->topics.told_digest == 0 &&
+        session->link->topics.carrier == NULL && checkpoints_send(bridge, session)) {
+        (void)interest_tell(bridge, session, has_joined(bridge));
+    }
+    (void)streams_follow_checkpoint(bridge, session->link, false);
+    stream_sender_run(bridge, session);
+}
+
+/* ---- Draining and stopping ---- */
+
+bool
+topics_close_session(struct bridge *bridge, struct session *session)
+{
+    const struct link_session *protocol = &session->protocol;
+    const struct stream_reader *reader = &session->topics.reader;
+    if (!link_session_is_greeted(protocol) || !link_session_has_topics(protocol)) {
+        return link_session_is_flushed(protocol);
+    }
+    if (!reader->is_closing && protocol->drains) {
+        bool is_last = bridge->stopping && link_session_has_streams(protocol);
+        stream_sender_close(bridge, session,
+            instant_after(bridge->now.mono, is_last ? LAST_CLOSING_NS : CLOSING_NS));
+        topics_wake(&bridge->topics);
+    }
+    const struct carrier *carrier = carrier_on(session);
+    if (carrier != NULL && carrier->receiver.is_tracked) {
+        return false;
+    }
+    return (stream_sender_is_flushed(session) && link_session_is_flushed(protocol)) ||
+           (reader->is_closing && instant_reached(reader->closes_by, bridge->now.mono));
+}
+
+void
+topics_prepare_exit(struct bridge *bridge, bool has_sibling)
+{
+    struct bridge_topics *topics = &bridge->topics;
+    if (topics->exit_at.ns != INSTANT_NEVER.ns) {
+        return;
+    }
+    /* A sibling that serves the partners needs no help from the next process. */
+    bool is_needed = !has_sibling;
+    BRIDGE_EACH_LINK (bridge, link) {
+        is_needed = is_needed || streams_active_readers(link) != 0;
+    }
+    topics->exit_at = bridge->now.mono;
+    topics->exit_barrier =
+        is_needed && topics->exporting_count > 0 ? publication_hold_begin(bridge->member) : 0;
+    topics_wake(topics);
+}
+
+bool
+topics_close_sessions(struct bridge *bridge)
+{
+    struct bridge_topics *topics = &bridge->topics;
+    struct instant held_by = instant_after(topics->exit_at, BARRIER_WAIT_NS);
+    if (topics->exit_barrier != 0 && !instant_reached(held_by, bridge->now.mono) &&
+        !barrier_has_passed(bridge->member, topics->exit_barrier)) {
+        topics->due = instant_earlier(topics->due, held_by);
+        return false;
+    }
+    bool may_end = true;
+    BRIDGE_EACH_SESSION (bridge, session) {
+        may_end = (topics_close_session(bridge, session) ||
+                      !link_session_is_greeted(&session->protocol)) &&
+                  may_end;
+    }
+    return may_end;
+}
+
+void
+topics_exit(struct bridge *bridge, bool has_sibling)
+{
+    BRIDGE_EACH_LINK (bridge, link) {
+        streams_abandon(bridge, link, has_sibling);
+    }
 }
 
 /* ---- For operators ---- */
@@ -199,9 +351,14 @@ size_t
 bridge_topics_queued(const struct bridge *bridge, uint32_t id, enum policy_direction direction)
 {
     const struct session *session = bridge_session(bridge, id);
-    return direction == POLICY_EXPORT
-               ? session->protocol.sender.queue.lanes[LINK_LANE_TOPICS].backlog
-               : session->topics.feed.queued_size;
+    const struct stream_log *log = &session->link->topics.streams.log;
+    if (direction == POLICY_IMPORT) {
+        return session->topics.feed.queued_size;
+    }
+    /* The log is the link's, and counts for one of its sessions. */
+    size_t unsent =
+        streams_counting_session(session->link) == session ? log->size - log->sent_size : 0;
+    return unsent + session->protocol.sender.queue.lanes[LINK_LANE_TOPICS].backlog;
 }
 
 const struct topic_seen *

@@ -7,35 +7,21 @@
  *   carriers.c      which bridge of our cluster takes a partner's publications, over which link
  *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
  *   replies.c       the way back of publish_with_reply
- *   topic_rules.c   judging and counting a publication
- *   topic_queues.c  the queue in which a publication waits, and what queues drop
+ *   topic_rules.c   judging and counting a publication   topic_drops.c   what lanes and feeds drop
+ *
+ * Streams (docs/internals/streams.md):
+ *
+ *   streams.c          what enters and leaves a link's log   stream_log.c  the log
+ *   stream_sender.c    a session that reads the log          positions.c   a set of positions
+ *   stream_receiver.c  the carrier's term and its fences     checkpoints.c the newest checkpoint, and how it spreads
  */
 #ifndef BRIDGE_TOPICS_TOPICS_H
 #define BRIDGE_TOPICS_TOPICS_H
 
 #include "bridge/calls/call_limits.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/topics/stream_log.h"
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
-
-/* The result of a publication on one link. */
-enum topic_result {
-    TOPIC_PASSED = 0,
-    TOPIC_DENIED,
-    TOPIC_NO_INTEREST, /* export: the partner has not asked for it on this link; import: no subscriber */
-    TOPIC_LINK_DOWN,
-    TOPIC_NOT_CARRIER, /* it arrived while or after another link or a sibling carried */
-    /* From here on, a subscriber misses the publication. */
-    TOPIC_RATE_LIMITED,
-    TOPIC_TOO_LARGE,
-    TOPIC_QUEUE_FULL,
-    TOPIC_EXPIRED,
-    TOPIC_NODE_DOWN,
-    TOPIC_INVALID,
-    TOPIC_LATE_REPLY, /* its request is unknown or too old, or has had too many replies */
-    TOPIC_NO_MEMORY,
-};
-#define TOPIC_RESULT_COUNT (TOPIC_NO_MEMORY + 1)
 
 struct topic_use {
     uint64_t passed;
@@ -49,6 +35,7 @@ struct topic_rule {
     struct text_list resulting; /* of an import rule */
     uint32_t subscribers;       /* of an import rule: subscriptions that overlap `resulting` */
     struct topic_use use;       /* since the start; a rule keeps it over a reload */
+    struct stream *stream;      /* of an export rule; NULL until its first publication */
 };
 
 /* One of the last TOPICS_RECENT_MAX topics of a link and direction. */
@@ -73,12 +60,85 @@ struct topic_side {
 struct link;
 struct session;
 
+/* The newest checkpoint of one far federation and direction. Only checkpoints.c writes it. */
+struct checkpoint {
+    struct list in_all;
+    struct span federation; /* behind the struct */
+    enum policy_direction direction;
+    uint32_t link_count;
+    uint64_t version;        /* changes with `is`; 0: no checkpoint is known */
+    uint64_t shared_version; /* that the siblings have */
+    struct instant shared_at;
+    bool is_own; /* this bridge has written it */
+    struct link_checkpoint is;
+    struct positions positions; /* of `is` */
+    struct instant break_at;    /* in place of is.break_age_ms */
+    struct instant changed_at;
+};
+
+/* The term of a carrier. Only stream_receiver.c writes it. */
+struct stream_receiver {
+    bool is_tracked;            /* the exporter sends positions */
+    uint32_t generation;        /* session_generation() at its beginning */
+    struct link_checkpoint own; /* as it was last written, at: */
+    struct instant written_at;
+    struct instant break_at;
+    struct positions taken;  /* of all publications that were fed */
+    struct positions fenced; /* of those before the last fence */
+    bool is_fencing;
+    uint32_t unfenced_count;
+    size_t unfenced_size;
+    struct instant closes_by; /* .ns 0: it takes publications */
+};
+
+/* A session as a reader of its link's log. Only stream_sender.c writes it. */
+struct stream_reader {
+    uint64_t term;        /* that it serves; 0: none */
+    uint64_t first_stamp; /* of the newest publication when it began */
+    bool is_closing;
+    uint64_t last_stamp; /* while it closes */
+    struct instant closes_by;
+};
+
+/* A time in which no exporting bridge may have been connected to the cluster. */
+struct stream_gap {
+    struct wall from; /* the last publication that the partner got; .ns 0: there was no gap */
+    struct wall until;
+    struct instant noticed_at;
+};
+
+/* The exports of one link. Only streams.c writes it, but for the log's readers. */
+struct link_streams {
+    struct stream_log log;
+    struct stream_books books; /* of all streams, also of rules that are gone */
+    struct stream_gap gap;
+    uint64_t served_term;        /* the last that a session has read for */
+    uint64_t checkpoint_version; /* that the log has followed */
+    uint64_t positions_term;     /* of that checkpoint, and: */
+    uint64_t break_term;
+    struct instant
+        skipped_until; /* after that break, another exporter may have skipped what arrived before */
+    struct instant search_at; /* the log is not searched sooner */
+    uint64_t barrier;         /* barrier.h; 0: none */
+    struct instant barrier_at;
+    enum topic_result barrier_skip; /* stream_entry.skip of what arrives before its answer */
+    uint32_t policy_epoch;          /* grows when one of these two changes: */
+    uint32_t policy_number;
+    struct policy_period policy_period;
+    /* Policies have moved topics to other rules. Entries after the first move keep their order until those before the last are gone. */
+    uint64_t first_move_stamp;
+    uint64_t last_move_stamp;
+};
+
 /* The election for one far federation. */
 struct carrier {
     struct list in_all;
-    struct span federation;  /* behind the struct */
-    struct session *session; /* that carries; NULL: this bridge does not */
+    struct span federation;        /* behind the struct */
+    struct session *session;       /* that carries; NULL: this bridge does not */
+    struct checkpoint *checkpoint; /* that of its links; valid while it has any */
+    struct stream_receiver receiver;
     /* Private to carriers.c. */
+    struct instant vacant_since; /* INSTANT_NEVER: some bridge carries */
     uint32_t link_count;         /* of ours that import topics from the federation */
     struct session *candidate;   /* a session that could carry */
     struct instant able_since;   /* INSTANT_NEVER: this bridge could not carry */
@@ -92,7 +152,9 @@ struct link_topics {
     struct arena rule_memory;
     struct topic_side sides[2]; /* by enum policy_direction */
     struct call_limits limits;
-    struct carrier *carrier; /* NULL: the link imports no topics */
+    struct carrier *carrier;           /* NULL: the link imports no topics */
+    struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
+    struct link_streams streams;
     struct instant warn_at;
     bool export_fails; /* bridge_report_export_fault() */
 };
@@ -104,16 +166,22 @@ struct topic_counters {
     uint64_t bytes;
 };
 
+/* What the patterns of a session's last INTEREST are worth. */
+enum interest_age {
+    INTEREST_UNKNOWN = 0,
+    INTEREST_FORMER, /* they are of an earlier session, or of a bridge that has since lost its cluster */
+    INTEREST_CURRENT,
+};
+
 struct session_topics {
     struct topic_counters counters[2]; /* by enum policy_direction */
     struct link_interest heard;        /* the last; it stays when the session ends */
-    uint64_t barrier; /* set when its term began; what nodes sent before is not exported */
-    struct instant barrier_at;
+    enum interest_age heard_age;
     struct arena heard_memory;
-    uint64_t told_digest;   /* of our last INTEREST in this session; 0: none */
-    uint64_t term;          /* see link_interest.term */
-    uint32_t classified_by; /* rib_policy_number() by which queued exports have their queues, in: */
-    struct policy_period classified_for;
+    uint64_t told_digest;            /* of our last INTEREST in this session; 0: none */
+    uint64_t term;                   /* see link_interest.term */
+    uint64_t checkpoint_versions[2]; /* that the remote bridge has; by enum policy_direction */
+    struct stream_reader reader;
     struct feed_account feed;
     struct list replies; /* the oldest first */
     uint32_t reply_count;
@@ -133,6 +201,15 @@ struct bridge_topics {
     uint64_t subscription_digest;   /* of our own; 0: there is none */
     struct list carriers;
     struct map carriers_by_federation;
+    struct list checkpoints;
+    struct map checkpoints_by_federation[2]; /* by enum policy_direction */
+    uint64_t checkpoint_serial;              /* of versions and terms */
+    uint64_t source_seed;                    /* of link_position.source; the same on all siblings */
+    uint64_t stamp;                          /* of the newest publication */
+    struct wall joined_at;                   /* when this process joined its cluster */
+    bool had_sibling_at_start;
+    struct instant exit_at; /* of topics_prepare_exit(); INSTANT_NEVER: not yet */
+    uint64_t exit_barrier;  /* nodes hold their publications after it; 0: none */
     struct map replies;
     uint64_t reply_serial;
     uint64_t unknown_replies; /* of our cluster, to requests that we have forgotten */
@@ -179,6 +256,22 @@ void topics_notice_item(struct bridge *bridge, enum item_change change, const st
 
 /* Once a step, after policies and links have changed. */
 void topics_step(struct bridge *bridge);
+
+/* Once a step, for each session that the step visits: follow confirmations, and send what waits. */
+void topics_flush_session(struct bridge *bridge, struct session *session);
+
+/* A draining session has no more calls. true: it may end, since its publications are confirmed or their time is over. */
+bool topics_close_session(struct bridge *bridge, struct session *session);
+
+/*
+ * The end of a stop, in this order. The first two may be repeated. With `has_sibling`, another bridge of the cluster keeps running.
+ *
+ * Prepare: close our terms, and have the cluster keep new publications for the next process. Close: topics_close_session() for all,
+ * once the cluster does so. Exit: count what is left.
+ */
+void topics_prepare_exit(struct bridge *bridge, bool has_sibling);
+bool topics_close_sessions(struct bridge *bridge);
+void topics_exit(struct bridge *bridge, bool has_sibling);
 
 /* For member_events.published. */
 void topic_export(void *owner, const struct fabric_publication *publication, struct span from_url);

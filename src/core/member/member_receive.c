@@ -9,6 +9,7 @@
  */
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
+#include "core/member/topics/feeds.h"
 #include "core/wire/quick.h"
 
 struct received {
@@ -239,8 +240,11 @@ take_fabric(
         member->describe |= member_runs_bridge(member); /* which ends the invitation */
     }
     peer->has_sent = true;
-    if (!member->stopping || fabric->kind != FABRIC_REQUEST ||
-        !member_defer_call(member, peer, message)) {
+    /* Publications leave half of the handover's space to calls. */
+    bool waits = fabric->kind == FABRIC_PUBLICATION
+                     ? member->defers_publications && member->deferred_size < DEFERRED_SIZE_MAX / 2
+                     : member->stopping && fabric->kind == FABRIC_REQUEST;
+    if (!waits || !member_defer_call(member, peer, message, fabric->kind)) {
         member_fabric(member, peer, fabric);
     }
 }
@@ -416,7 +420,11 @@ bool
 member_receive(struct member *member, const struct event *event)
 {
     struct peer *peer = member_peer(member, event->conn);
-    if (peer == NULL || peer->state == PEER_CLOSING) {
+    if (peer == NULL) {
+        feeds_receive(member, event);
+        return false;
+    }
+    if (peer->state == PEER_CLOSING) {
         return false;
     }
     peer_note_activity(peer, member->now->mono);

@@ -126,7 +126,8 @@ struct member {
     struct instant plain_call_at; /* the last call of a peer without our extensions */
     uint32_t hung_up_count;       /* of peers */
     bool may_hand_over;
-    struct list deferred; /* calls for our next process (member_handover.c) */
+    bool defers_publications; /* publication_hold_begin() */
+    struct list deferred;     /* calls for our next process (member_handover.c) */
     uint32_t deferred_count;
     size_t deferred_size;
     struct instant stale_dial_at; /* the earliest of the peers' */
@@ -393,8 +394,9 @@ void member_take_stop_notice(
 /* member_handover.c */
 /* Whether this connection goes to our next process instead of being closed. */
 bool member_hands_over(const struct member *member, const struct peer *peer);
-/* `message` is a call. true: it is kept for our next process. */
-MUST_CHECK bool member_defer_call(struct member *member, struct peer *peer, struct span message);
+/* `message` is a call or a publication. true: it is kept for our next process. */
+MUST_CHECK bool member_defer_call(
+    struct member *member, struct peer *peer, struct span message, enum fabric_kind kind);
 void member_hand_over(struct member *member, const struct peer *peer);
 void member_free_deferred(struct member *member);
 /* `peer` comes from our previous process, with a note in `bytes`. */

@@ -28,6 +28,8 @@ enum fabric_kind {
 #define FABRIC_TOPIC_EXTEND   "mpreg.rpc.extend"
 #define FABRIC_TOPIC_STOPPING "mpreg.node.stopping"
 #define FABRIC_TOPIC_CONFIRM  "mpreg.node.confirm"
+#define FABRIC_TOPIC_HOLD     "mpreg.node.hold"
+#define FABRIC_TOPIC_HELD     "mpreg.node.held"
 
 /* What all kinds share. */
 struct fabric_headers {

@@ -179,6 +179,10 @@ static const struct ctl_column verdict_columns[] = { PLACE, { "VERDICT", "action
 static const struct ctl_column side_columns[] = { PLACE, { "CARRIER", "carrier", 2 }, { "PARTNER WANTS", "wants", 1 },
     { "PASSED", "results.passed", 4 }, { "LOST", "lost", 0 }, { "QUEUED", "queued_bytes", 3 },
     { "WHY NOT", "obstacle.reason", 0 }, { 0 } };
+static const struct ctl_column stream_columns[] = { { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "STREAM", "rule", 0 },
+    { "ACCEPTED", "accepted", 0 }, { "DELIVERED", "delivered", 0 }, { "WAITING", "waiting", 0 },
+    { "OLDEST", "oldest_seconds", 1 }, { "LOST", "lost", 0 }, { "UNCERTAIN", "uncertain", 0 },
+    { "RELEASED", "released", 2 }, { 0 } };
 static const struct ctl_column loss_columns[] = { PLACE, { "LOST", "count", 0 }, { "RESULT", "result", 0 },
     { "REMEDY", "remedy", 0 }, { 0 } };
 static const struct ctl_column rule_columns[] = { PLACE, { "RULE", "rule", 0 }, { "ACTION", "action", 2 },
@@ -215,6 +219,33 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
     json_decref(rows);
 }
 
+/* The books of each export rule that has accepted a publication, and the gaps. */
+static void
+print_streams(const json_t *links)
+{
+    json_t *rows = json_array();
+    CTL_EACH (link, links) {
+        CTL_EACH (rule, is_shown(links, link_at, 0) ? ctl_at(link, "export.rules") : NULL) {
+            if (json_is_object(ctl_at(rule, "stream"))) {
+                json_t *row = json_pack("{s:O*,s:s,s:s}", "bridge", ctl_at(link, "bridge"), "link",
+                    ctl_text(link, "name"), "rule", ctl_text(rule, "rule"));
+                (void)json_object_update(row, ctl_at(rule, "stream"));
+                (void)json_array_append_new(rows, row);
+            }
+        }
+    }
+    ctl_print_rows(rows, stream_columns, true);
+    json_decref(rows);
+    CTL_EACH (link, links) {
+        if (is_shown(links, link_at, 0) && json_is_object(ctl_at(link, "streams.gap"))) {
+            ctl_print_line("%s: no exporting bridge was connected; publications between %s and %s "
+                           "may be missing",
+                ctl_text(link, "name"), ctl_text(link, "streams.gap.from"),
+                ctl_text(link, "streams.gap.until"));
+        }
+    }
+}
+
 static void
 print_note(const json_t *answer)
 {
@@ -237,6 +268,7 @@ print_topics(const json_t *answer)
         print_sides(links, NULL, side_columns, false);
     }
     print_sides(links, "losses", loss_columns, true);
+    print_streams(links);
     print_sides(links, "rules", rule_columns, true);
     print_sides(links, "topics", topic_columns, true);
     print_note(answer);

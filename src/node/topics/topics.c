@@ -4,6 +4,7 @@
 
 #include "core/member/gossip/seen.h"
 #include "node/clients.h"
+#include "node/topics/held.h"
 
 /* The backlog takes no more than this part of the node's memory. */
 #define BACKLOG_MEMORY_DIVISOR 16u
@@ -21,6 +22,8 @@ topics_init(struct node *node)
     subscriptions_init(&topics->local, &node->mem, node->hash_key);
     subscribers_init(&topics->remote, &node->mem, node->hash_key);
     backlog_init(&topics->backlog, &node->mem, &limits);
+    list_init(&topics->held);
+    topics->held_due = INSTANT_NEVER;
 }
 
 void
@@ -30,6 +33,7 @@ topics_destroy(struct node *node)
     subscriptions_destroy(&topics->local);
     subscribers_destroy(&topics->remote);
     backlog_destroy(&topics->backlog);
+    held_destroy(node);
     mem_give(&node->mem, topics->seen, topics->seen == NULL ? 0 : sizeof(*topics->seen));
 }
 

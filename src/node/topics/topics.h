@@ -4,7 +4,7 @@
  *
  * Each subscription of a client is advertised in the catalog. A message goes to the subscribers here (topics.c) and once to
  * each node that advertises a matching subscription (topics_peers.c). Delivery is at most once: a message that cannot be
- * sent now is dropped and counted.
+ * sent now is dropped and counted, unless it is for a bridge that restarts (held.c).
  */
 #ifndef NODE_TOPICS_H
 #define NODE_TOPICS_H
@@ -45,6 +45,8 @@ struct topics {
     struct subscriptions local; /* owner: struct client */
     struct subscribers remote;
     struct backlog backlog;
+    struct list held; /* of held.c */
+    struct instant held_due;
     struct seen *seen; /* publications of other nodes; NULL until the first */
 };
 

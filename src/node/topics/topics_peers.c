@@ -7,6 +7,7 @@
  */
 #include "core/member/gossip/seen.h"
 #include "node/node_state.h"
+#include "node/topics/held.h"
 
 static const struct {
     const char *name;
@@ -46,6 +47,7 @@ struct hop {
         node_id;     /* the first node behind it; if there is one, with a client's subscription */
     bool has_client; /* not only subscriptions of bridges lie behind it */
     bool relays;
+    bool is_held; /* it is a bridge that restarts, and stands for nobody else */
 };
 
 struct sending {
@@ -77,6 +79,13 @@ note_drop(struct sending *sending, const struct hop *hop, enum topics_drop drop)
     sending->error = error.size > 0 ? error : reason;
 }
 
+static bool
+is_same_hop(const struct hop *a, const struct hop *b)
+{
+    return a->is_held == b->is_held &&
+           (a->is_held ? span_equal(a->node_id, b->node_id) : conn_equal(a->conn, b->conn));
+}
+
 static void
 add_hop(struct sending *sending, const struct node_key *to, bool has_client)
 {
@@ -90,9 +99,14 @@ add_hop(struct sending *sending, const struct node_key *to, bool has_client)
     }
     struct conn_id conn = own ? subscribers_connection(node->member, to->node_id)
                               : member_next_hop(node->member, to, passed_on);
-    const struct hop fresh = { .conn = conn, .node_id = to->node_id, .has_client = has_client };
+    const struct hop fresh = {
+        .conn = conn,
+        .node_id = to->node_id,
+        .has_client = has_client,
+        .is_held = own && !has_client && held_is_waiting(node, to->node_id),
+    };
     struct hop **link = &sending->hops;
-    while (*link != NULL && !conn_equal((*link)->conn, conn)) {
+    while (*link != NULL && !is_same_hop(*link, &fresh)) {
         link = &(*link)->next;
     }
     if (*link == NULL) {
@@ -147,6 +161,12 @@ send_to(struct sending *sending, const struct hop *hop)
         return;
     }
     struct span message = compose(sending, hop->relays);
+    if (hop->is_held && message.data != NULL) {
+        if (!held_add(node, hop->node_id, message)) {
+            note_drop(sending, hop, TOPICS_DROP_NO_MEMORY);
+        }
+        return;
+    }
     enum member_call_result result = message.data == NULL
                                          ? MEMBER_CALL_TOO_LARGE
                                          : member_post(node->member, hop->conn, message);

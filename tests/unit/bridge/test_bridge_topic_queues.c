@@ -107,7 +107,11 @@ START_TEST(full_queue_does_not_affect_the_other_direction)
     for (uint32_t i = 0; i < 8; i++) {
         publish(other, "a.x", padded("\"", LARGE_SIZE, "\""));
     }
-    ck_assert_uint_eq(count_of(other, TOPIC_PASSED), 8);
+    /* An export passes when it leaves the log. */
+    const struct stream_books *books = &bridge_link_topics(us(), TO_EU)->streams.books;
+    ck_assert_uint_eq(other == POLICY_IMPORT ? count_of(other, TOPIC_PASSED)
+                                             : books->waiting + books->results[TOPIC_PASSED],
+        8);
 }
 END_TEST
 
@@ -146,23 +150,30 @@ START_TEST(rule_overtakes_the_full_queue_of_another)
 }
 END_TEST
 
-/* Row 0 gets the rule by a reload, and row 1 when its validity begins. */
+/* Row 0 gets the rule by a reload, and row 1 when its validity begins. Row 2 loses it again by a second reload. */
 START_TEST(topic_keeps_its_order_when_it_gets_another_rule)
 {
     open_topics(_i == 0 ? POLICY(REST_RULE)
                         : POLICY("      - {id: alarm, match: {topic: a.alarm}, action: accept,\n"
                                  "         valid: {from: '2026-11-22T08:20:00Z'}}\n" REST_RULE));
-    publish(POLICY_EXPORT, "a.bulk", padded("\"", 8 * LARGE_SIZE, "\""));
+    publish(POLICY_EXPORT, "a.bulk", padded("\"", LARGE_SIZE, "\""));
     publish(POLICY_EXPORT, "a.alarm", SPAN("1"));
-    if (_i == 0) {
+    if (_i != 1) {
         reload(POLICY(ALARM_RULE("") REST_RULE));
     } else {
         rig.now.wall = wall_after(rig.now.wall, 60 * SEC_NS);
     }
     publish(POLICY_EXPORT, "a.alarm", SPAN("2"));
-    pass(300 * MS_NS);
+    if (_i == 2) {
+        reload(POLICY(REST_RULE));
+    }
+    for (uint32_t turns = 0; count_at_eu() < 2; turns++) {
+        ck_assert_uint_lt(turns, 250);
+        pass(100 * MS_NS);
+    }
     ck_assert_uint_eq(count_at_eu(), 2);
-    ck_assert(span_is(frame.publish.payload, "2") && span_is(frame.publish.topic, "a.alarm"));
+    ck_assert(span_is(frame.publish.payload, "2"));
+    ck_assert(span_is(frame.publish.topic, _i == 2 ? "b.alarm" : "a.alarm"));
 }
 END_TEST
 
@@ -181,7 +192,9 @@ static void
 end_session(void)
 {
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
-    rig_run(&rig);
+    for (uint32_t i = 0; i < 9; i++) {
+        rig_pass(&rig, 4 * SEC_NS);
+    }
 }
 
 static void
@@ -212,7 +225,10 @@ START_TEST(drop_from_a_queue_counts_on_its_topic_and_rule)
     publish(direction, "a.alarm", SPAN("1"));
     publish(direction, "a.alarm", SPAN("2"));
     losses[_i].happen();
-    ck_assert_msg(count_of(direction, losses[_i].result) == 3, "%s", losses[_i].name);
+    /* The first export of each rule was in the lane. */
+    uint64_t uncertain = direction == POLICY_EXPORT ? 2 : 0;
+    ck_assert_uint_eq(count_of(direction, TOPIC_UNCERTAIN), uncertain);
+    ck_assert_msg(count_of(direction, losses[_i].result) == 3 - uncertain, "%s", losses[_i].name);
     ck_assert_uint_eq(dropped_on_topic(direction, "a.alarm"), 2);
     ck_assert_uint_eq(dropped_on_topic(direction, "a.bulk"), 1);
     ck_assert_uint_eq(dropped_by_rule(direction, 0), 2);
@@ -363,11 +379,12 @@ START_TEST(quiet_rule_exports_while_a_closing_link_sends_its_backlog)
         done.mark.received = rig_link_stats(&rig, US, link).session->sequence_acked;
         rig_far_send(&rig, far[link], &done);
     }
-    publish(POLICY_EXPORT, "a.bulk", SPAN("1"));
-    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
     uint64_t passed = count_of(POLICY_EXPORT, TOPIC_PASSED);
+    publish(POLICY_EXPORT, "a.bulk", SPAN("1"));
     publish(POLICY_EXPORT, "a.alarm", SPAN("1"));
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), passed + 1);
+    pass(2200 * MS_NS);
+    ck_assert(rig.conns[far[TO_EU]].closing);
 }
 END_TEST
 
@@ -380,7 +397,7 @@ main(void)
     tcase_add_loop_test(tcase, full_queue_does_not_affect_the_other_direction, 0, 2);
     tcase_add_test(tcase, blocked_node_does_not_take_the_queue_of_another);
     tcase_add_test(tcase, rule_overtakes_the_full_queue_of_another);
-    tcase_add_loop_test(tcase, topic_keeps_its_order_when_it_gets_another_rule, 0, 2);
+    tcase_add_loop_test(tcase, topic_keeps_its_order_when_it_gets_another_rule, 0, 3);
     tcase_add_loop_test(tcase, drop_from_a_queue_counts_on_its_topic_and_rule, 0, COUNT_OF(losses));
     tcase_add_test(tcase, losses_at_a_blocked_server_count_on_32_topics);
     tcase_add_test(tcase, losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_index);

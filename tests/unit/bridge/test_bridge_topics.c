@@ -179,8 +179,11 @@ START_TEST(export_without_a_session_is_link_down)
     open_topics();
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
     send_out((struct pubsub_publish){ .payload = SPAN("1") });
-    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_AP], LINK_FRAME_PUBLISH, &frame), 1);
+    for (int i = 0; i < 32; i++) {
+        rig_pass(&rig, SEC_NS);
+    }
+    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
 }
 END_TEST
 
@@ -191,9 +194,10 @@ START_TEST(interest_of_a_departed_bridge_ends_when_another_one_carries)
     uint32_t second = rig_far_join_topics(&rig, US, "eu", "eu-2");
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
     send_out((struct pubsub_publish){ .payload = SPAN("1") });
+    ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.waiting, 1);
     rig_far_interest(&rig, second, (struct link_interest){ .term = 1 });
     send_out((struct pubsub_publish){ .payload = SPAN("2") });
-    ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
+    ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_NO_INTEREST], 1);
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_NO_INTEREST), 1);
 }
 END_TEST

@@ -365,6 +365,43 @@ START_TEST(close_does_not_overtake_the_last_answers)
 }
 END_TEST
 
+static void
+publish(int payload)
+{
+    RIG_SEND(&rig, CLIENT,
+        "{'role':'pubsub-publish','u':'u','message':{'topic':'a','payload':%d,'timestamp':1,"
+        "'message_id':'m','publisher':'p'}}",
+        payload);
+}
+
+/* In row 0 the bridge returns, and in row 1 its grace ends. */
+START_TEST(publications_wait_for_a_restarting_bridge_once_it_has_asked)
+{
+    rig_tell(&rig, 1, 1, RIG_CLUSTER, "topics",
+        "'subscription_id':'mpreg-bridge:ws://n1:1/exports','patterns':['a'],");
+    rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 10000);
+    publish(71);
+    ASSERT_SENT(1, "'payload':71");
+    rig_notice(&rig, 1, FABRIC_TOPIC_HOLD, "stop", 0);
+    publish(72);
+    ASSERT_NOT_SENT(1, "'payload':72");
+    rig_event(&rig, EVENT_CLOSED, 1);
+    if (_i == 1) {
+        rig_wait(&rig, 11 * SEC_NS);
+        ck_assert_uint_eq(node_stats(rig.node).topics.drops[TOPICS_DROP_NO_PATH], 1);
+        return;
+    }
+    rig_event(&rig, EVENT_ACCEPTED, 1);
+    rig_status(&rig, 1, 1, "next", KIND_CURRENT);
+    ASSERT_SENT(1, FABRIC_TOPIC_HELD);
+    publish(73);
+    ASSERT_NOT_SENT(1, "'payload':73");
+    rig_wait(&rig, SEC_NS);
+    ASSERT_SENT(1, "'payload':72");
+    ASSERT_SENT(1, "'payload':73");
+}
+END_TEST
+
 START_TEST(calls_wait_for_an_announced_restart)
 {
     rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 10000);
@@ -466,6 +503,7 @@ main(void)
     tcase_add_loop_test(tests, only_a_call_that_did_not_run_goes_elsewhere, 0, COUNT_OF(errors));
     tcase_add_loop_test(tests, node_leaves_when_its_peers_have_confirmed, 0, 2);
     tcase_add_test(tests, close_does_not_overtake_the_last_answers);
+    tcase_add_loop_test(tests, publications_wait_for_a_restarting_bridge_once_it_has_asked, 0, 2);
     tcase_add_loop_test(tests, calls_wait_for_an_announced_restart, 0, 2);
     tcase_add_test(tests, held_call_goes_to_a_member_as_soon_as_it_offers_the_function);
     tcase_add_loop_test(tests, only_who_answers_at_its_url_replaces_a_silent_node, 0, 2);

@@ -6,6 +6,7 @@
  */
 #include "core/member/member_state.h"
 #include "core/member/topics/barrier.h"
+#include "core/member/topics/feeds.h"
 
 /* A call with nearly the default time does not name it: the difference is noise, and the message is cheaper. */
 #define TIMEOUT_SLACK_MS 250u
@@ -401,6 +402,8 @@ take_unawaited_response(
         member_check_note_echo(member, peer);
     } else if (purpose == ECHO_BARRIER) {
         barrier_note_echo(member, peer_text_span(&peer->url));
+    } else if (purpose == ECHO_FENCE) {
+        feeds_note_echo(member, peer_text_span(&peer->url));
     }
 }
 

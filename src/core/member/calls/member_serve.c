@@ -7,6 +7,7 @@
  */
 #include "base/reason.h"
 #include "core/member/member_state.h"
+#include "core/member/topics/publication_hold.h"
 #include "core/wire/traceparent.h"
 
 static size_t
@@ -355,7 +356,7 @@ take_notice(struct member *member, const struct peer *peer, const struct fabric 
         if (back != NULL) {
             cancel(member, back);
         }
-    } else {
+    } else if (!publication_hold_take_notice(member, peer, fabric)) {
         member_take_stop_notice(member, peer, fabric);
     }
 }

@@ -7,6 +7,7 @@
 #include "core/json/json_write.h"
 #include "core/member/member_state.h"
 #include "core/member/topics/feeds.h"
+#include "core/member/topics/publication_hold.h"
 
 /* An error text: two cluster ids and the words around them. */
 #define REFUSAL_TEXT_MAX ((size_t)4 * NAME_SIZE_MAX)
@@ -347,7 +348,8 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     if (roster_connection(node).v == 0) {
         member_check_reset(member, node);
     }
-    stop_notice_meet(&node->stop, status->instance_id);
+    publication_hold_note_meeting(member, node, peer);
+    stop_notice_meet(&node->stop, status->instance_id, member->now->mono);
     presence_connect(&node->presence);
     node->cluster_id = peer->cluster_id;
     node->clock.count = 0; /* it may be another machine by now */

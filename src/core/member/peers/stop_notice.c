@@ -9,6 +9,7 @@ stop_notice_receive(struct stop_notice *stop, const struct peer_text *instance_i
     stop->state = grace_ns > 0 ? STOP_RESTARTING : STOP_STOPPING;
     stop->instance_id = *instance_id;
     stop->grace_ns = grace_ns;
+    stop->asks_for_hold = false;
     stop->until = instant_after(now, grace_ns + STOP_DRAIN_NS);
 }
 
@@ -37,11 +38,25 @@ stop_notice_end_restart(struct stop_notice *stop)
 }
 
 void
-stop_notice_meet(struct stop_notice *stop, struct span instance_id)
+stop_notice_meet(struct stop_notice *stop, struct span instance_id, struct instant now)
 {
-    if (!span_equal(peer_text_span(&stop->instance_id), instance_id)) {
+    if (stop->state != STOP_RUNNING &&
+        !span_equal(peer_text_span(&stop->instance_id), instance_id)) {
         stop->state = STOP_RUNNING;
+        stop->returned_at = now;
     }
+}
+
+void
+stop_notice_ask_for_hold(struct stop_notice *stop)
+{
+    stop->asks_for_hold = stop->state == STOP_RESTARTING;
+}
+
+void
+stop_notice_note_held(struct stop_notice *stop)
+{
+    stop->has_held_for_us = true;
 }
 
 void

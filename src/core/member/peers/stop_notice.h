@@ -32,8 +32,11 @@ struct stop_notice {
     enum stop_state state;
     struct peer_text instance_id; /* that sent the notice */
     uint64_t grace_ns;
-    struct instant until; /* the end of the grace */
+    struct instant until;       /* the end of the grace */
+    bool asks_for_hold;         /* of its publications, during this restart (publication_hold.h) */
+    struct instant returned_at; /* when its next process was met */
     enum stop_own_notice own;
+    bool has_held_for_us; /* it has kept its publications since our previous process */
 };
 
 void stop_notice_receive(struct stop_notice *stop, const struct peer_text *instance_id,
@@ -45,7 +48,10 @@ void stop_notice_disconnect(struct stop_notice *stop, struct instant now);
 /* true: the member was RESTARTING, and its grace is over. */
 bool stop_notice_expire(struct stop_notice *stop, struct instant now);
 void stop_notice_end_restart(struct stop_notice *stop);
-void stop_notice_meet(struct stop_notice *stop, struct span instance_id);
+void stop_notice_meet(struct stop_notice *stop, struct span instance_id, struct instant now);
+
+void stop_notice_ask_for_hold(struct stop_notice *stop);
+void stop_notice_note_held(struct stop_notice *stop);
 
 void stop_notice_send(struct stop_notice *stop);
 void stop_notice_confirm(struct stop_notice *stop);

@@ -13,6 +13,7 @@
 static const char id_prefixes[ECHO_PURPOSE_COUNT][24] = {
     [ECHO_CHECK] = MEMBER_CHECK_ID_PREFIX "echo-",
     [ECHO_BARRIER] = "barrier-",
+    [ECHO_FENCE] = MEMBER_CHECK_ID_PREFIX "fence-",
     [ECHO_ORDERING] = MEMBER_CHECK_ID_PREFIX "order-",
     [ECHO_STIMULUS] = MEMBER_CHECK_ID_PREFIX "send-",
 };

@@ -15,6 +15,7 @@ struct member;
 enum echo_purpose {
     ECHO_CHECK = 0, /* member_check.h */
     ECHO_BARRIER,   /* barrier.h */
+    ECHO_FENCE,     /* feeds.h */
     ECHO_ORDERING,  /* member_ordering.c */
     ECHO_STIMULUS,  /* only makes the server send something: member_stale_dial.c, member_stop.c */
 };

@@ -2,8 +2,8 @@
 /*
  * member_handover.c - the connections of reference servers outlive a restart (docs/adr/0046-connections-outlive-a-restart.md).
  *
- * The old process reads them to the end, since answers come there too, and sets new calls aside. The new process inherits each
- * connection with those calls in front, and reads it once it has a connection of its own to that server.
+ * The old process reads them to the end, since answers come there too, and sets new calls and publications aside. The new process
+ * inherits each connection with those in front, and reads it once it has a connection of its own to that server.
  */
 #include "core/member/member_state.h"
 #include "core/member/server/handover_note.h"
@@ -18,6 +18,7 @@ struct deferred_call {
     struct list link; /* in member->deferred */
     struct conn_id conn;
     struct instant arrived_at;
+    bool is_publication;
     size_t size;
     uint8_t message[];
 };
@@ -38,7 +39,8 @@ member_hands_over(const struct member *member, const struct peer *peer)
 }
 
 bool
-member_defer_call(struct member *member, struct peer *peer, struct span message)
+member_defer_call(
+    struct member *member, struct peer *peer, struct span message, enum fabric_kind kind)
 {
     if (!member_hands_over(member, peer) ||
         message.size > DEFERRED_SIZE_MAX - member->deferred_size) {
@@ -50,6 +52,7 @@ member_defer_call(struct member *member, struct peer *peer, struct span message)
     }
     call->conn = peer->conn;
     call->arrived_at = member->now->mono;
+    call->is_publication = kind == FABRIC_PUBLICATION;
     call->size = message.size;
     memcpy(call->message, message.data, message.size);
     list_push(&member->deferred, &call->link);
@@ -82,14 +85,17 @@ member_hand_over(struct member *member, const struct peer *peer)
     action->parts = calls;
     action->timeout_ns =
         member->restart_grace_ns < KEEP_MAX_NS ? member->restart_grace_ns : KEEP_MAX_NS;
+    uint32_t publication_count = 0;
     LIST_EACH (const struct deferred_call, call, &member->deferred, link) {
         if (conn_equal(call->conn, peer->conn) &&
             instant_between(call->arrived_at, member->now->mono) < SERVER_TIMEOUT_NS) {
             calls[action->part_count++] = span_from(call->message, call->size);
+            publication_count += call->is_publication;
         }
     }
     LOG_INFO(member->log, "peer.handed_over", LOG_SPAN("peer", note.url),
-        LOG_U64("calls", action->part_count));
+        LOG_U64("calls", action->part_count - publication_count),
+        LOG_U64("publications", publication_count));
 }
 
 void
@@ -129,6 +135,7 @@ resume(
     peer_resume(
         peer, dialed, peer->handover == HANDOVER_INHERITED_BORROWED ? PEER_BORROWED : PEER_UP);
     peer->handover = HANDOVER_NONE;
+    stop_notice_note_held(&node->stop);
     if (peer->state == PEER_UP) {
         node->inbound = node->inbound.v == 0 ? peer->conn : node->inbound;
     }

@@ -17,6 +17,13 @@ ask(struct member *member, const struct roster_node *node)
     }
 }
 
+void
+barrier_include(struct member *member, struct roster_node *node, uint64_t number)
+{
+    node->barrier = number;
+    ask(member, node);
+}
+
 uint64_t
 barrier_set(struct member *member)
 {
@@ -24,18 +31,34 @@ barrier_set(struct member *member)
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         if (member_connection(member, node).v != 0 &&
             !member_is_bridge(member, peer_text_span(&node->url))) {
-            node->barrier = number;
-            ask(member, node);
+            barrier_include(member, node, number);
         }
     }
     return number;
+}
+
+static bool
+is_pending(const struct roster_node *node, uint64_t number)
+{
+    return node->echoes[ECHO_BARRIER].answered < number && number <= node->barrier;
 }
 
 bool
 barrier_is_pending(const struct member *member, uint64_t number, struct span node_id)
 {
     const struct roster_node *node = roster_find(&member->roster, node_id);
-    return node != NULL && node->echoes[ECHO_BARRIER].answered < number && number <= node->barrier;
+    return node != NULL && is_pending(node, number);
+}
+
+bool
+barrier_has_passed(const struct member *member, uint64_t number)
+{
+    LIST_EACH (const struct roster_node, node, &member->roster.nodes, link) {
+        if (is_pending(node, number) && member_connection(member, node).v != 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void

@@ -16,6 +16,13 @@
 uint64_t barrier_set(struct member *member);
 /* Whether the node was connected for this barrier or a later one, and has answered neither. */
 bool barrier_is_pending(const struct member *member, uint64_t number, struct span node_id);
+/* Whether no connected node is pending. */
+bool barrier_has_passed(const struct member *member, uint64_t number);
+
+struct roster_node;
+
+/* For the member: ask one connected node, for a barrier whose number is from echo_mark(). */
+void barrier_include(struct member *member, struct roster_node *node, uint64_t number);
 /* For the member: the node has answered the echo of a barrier. */
 void barrier_note_echo(struct member *member, struct span node_id);
 

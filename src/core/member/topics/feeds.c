@@ -4,6 +4,7 @@
 
 #include "core/member/member_state.h"
 #include "core/member/server/identified_dial.h"
+#include "core/wire/rpc.h"
 
 /* A queue is handed to the host in pieces, so that the host can report congestion in between. */
 #define FLUSH_SIZE_MAX ((size_t)1024 * 1024)
@@ -14,12 +15,23 @@
  */
 #define BLOCKED_PAUSE_NS (45 * SEC_NS)
 
+/*
+ * The fence of a server. It runs this command itself, without a rate limit, and changes nothing. `echos` may run on another member,
+ * and an unknown `pubsub-unsubscribe` would raise the error rate by which the server judges its health.
+ */
+#define FENCE_COMMAND "resolver_cache_stats"
+#define FENCE_ID      MEMBER_CHECK_ID_PREFIX "fence"
+
+/* The echo of a node can be lost with one of its two connections, so it is asked for again. */
+#define ECHO_AGAIN_NS (2 * SEC_NS)
+
 /* Unconfirmed publications with further labels are counted without one. */
 #define LABELS_MAX 32u
 
 struct feed_message {
     struct list in_queue;
     struct instant expires_at;
+    uint64_t serial;
     size_t size;       /* of the message, which follows */
     struct span label; /* follows the message */
 };
@@ -28,6 +40,7 @@ struct feed_message {
 struct label_count {
     struct list in_feed;
     uint64_t count;
+    uint64_t fenced;   /* of those, before the open fence */
     struct span label; /* follows the struct */
 };
 
@@ -43,9 +56,16 @@ struct feed {
     struct instant dial_at; /* no dial begins sooner */
     bool congested;
     struct instant sent_at;
-    /* Publications sent since the last sweep without congestion. A blocked server may not have read them. */
+    /* Publications are numbered from 1. These are the numbers of the last one that: */
+    uint64_t accepted;  /* feeds_send() has taken */
+    uint64_t sent;      /* has left the queue for the connection */
+    uint64_t confirmed; /* is confirmed, or reported as lost */
+    uint64_t fenced;    /* is before the open fence; 0: none is open */
+    uint64_t wanted;    /* is before the last feeds_fence(); 0: the feed has passed that */
+    uint64_t echo;      /* the number of the open fence of a node */
+    struct instant fenced_at;
     struct list unconfirmed; /* of struct label_count */
-    uint64_t unlabelled;
+    struct label_count unlabelled;
 };
 
 /* CONN_NONE: the feed has to wait. */
@@ -82,13 +102,11 @@ drop(struct member *member, struct feed *feed, struct feed_message *message,
 }
 
 static void
-note_sent(struct member *member, struct feed *feed, struct span label)
+note_sent(struct member *member, struct feed *feed, struct span label, uint64_t serial)
 {
     uint32_t labels = 0;
     feed->sent_at = member->now->mono;
-    if (!feed->peer->serial) {
-        return;
-    }
+    feed->sent = serial;
     LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
         if (span_equal(known->label, label)) {
             known->count++;
@@ -99,7 +117,7 @@ note_sent(struct member *member, struct feed *feed, struct span label)
     struct label_count *added =
         labels < LABELS_MAX ? mem_take(member->mem, sizeof(*added) + label.size) : NULL;
     if (added == NULL) {
-        feed->unlabelled++;
+        feed->unlabelled.count++;
         return;
     }
     struct packer packer = pack_into(added + 1, label.size);
@@ -109,21 +127,135 @@ note_sent(struct member *member, struct feed *feed, struct span label)
 }
 
 static void
-clear_unconfirmed(struct member *member, struct feed *feed, bool are_lost)
+free_label(struct member *member, struct label_count *known)
+{
+    list_remove(&known->in_feed);
+    mem_give(member->mem, known, sizeof(*known) + known->label.size);
+}
+
+static void
+report_unconfirmed(const struct feed *feed, enum feed_drop_reason reason)
 {
     const struct feed_account *account = feed->account;
-    LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
-        if (are_lost) {
-            account->dropped(account, known->label, FEED_DROP_EXPIRED, known->count);
-        }
-        list_remove(&known->in_feed);
-        mem_give(member->mem, known, sizeof(*known) + known->label.size);
+    LIST_EACH (const struct label_count, known, &feed->unconfirmed, in_feed) {
+        account->dropped(account, known->label, reason, known->count);
     }
-    if (are_lost && feed->unlabelled > 0) {
-        account->dropped(account, SPAN_NONE, FEED_DROP_EXPIRED, feed->unlabelled);
+    if (feed->unlabelled.count > 0) {
+        account->dropped(account, SPAN_NONE, reason, feed->unlabelled.count);
     }
-    feed->unlabelled = 0;
 }
+
+/* An open fence stays open, since its answer may still come. */
+static void
+forget_unconfirmed(struct member *member, struct feed *feed)
+{
+    LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
+        free_label(member, known);
+    }
+    feed->unlabelled = (struct label_count){ .count = 0 };
+    feed->confirmed = feed->sent;
+}
+
+/* ---- Fences ---- */
+
+static void
+send_fence(struct member *member, struct feed *feed, struct conn_id conn)
+{
+    LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
+        known->fenced = known->count;
+    }
+    feed->unlabelled.fenced = feed->unlabelled.count;
+    feed->fenced = feed->sent;
+    feed->fenced_at = member->now->mono;
+    if (!feed->peer->serial) {
+        feed->echo = echo_ask(member, conn, ECHO_FENCE);
+        return;
+    }
+    const struct rpc_command command = { .function = SPAN(FENCE_COMMAND), .args = SPAN("[]") };
+    buf_reset(&member->out);
+    rpc_encode(&member->out, &command, SPAN(FENCE_ID), SPAN_NONE);
+    member_send(member, conn);
+}
+
+/* Congestion does not hold a fence back, since it is small and must follow what was sent. CONN_NONE: it has to wait. */
+static struct conn_id
+fence_connection(const struct member *member, const struct feed *feed)
+{
+    if (member->leaving || !peer_is_up(feed->peer)) {
+        return CONN_NONE;
+    }
+    return feed->peer->serial ? feed->conn : feed->peer->conn;
+}
+
+/* Do what the account's fence needs of this feed. */
+static void
+follow_fence(struct member *member, struct feed *feed)
+{
+    const struct feed_message *next = oldest(feed);
+    if (feed->wanted == 0 || (next != NULL && next->serial <= feed->wanted)) {
+        return;
+    }
+    if (feed->confirmed >= feed->wanted || feed->confirmed == feed->sent) {
+        feed->wanted = 0;
+        feed->account->open_fences--;
+    } else if (feed->fenced == 0 && fence_connection(member, feed).v != 0) {
+        send_fence(member, feed, fence_connection(member, feed));
+    }
+}
+
+static void
+note_answer(struct member *member, struct feed *feed)
+{
+    LIST_EACH (struct label_count, known, &feed->unconfirmed, in_feed) {
+        known->count -= known->fenced;
+        known->fenced = 0;
+        if (known->count == 0) {
+            free_label(member, known);
+        }
+    }
+    feed->unlabelled.count -= feed->unlabelled.fenced;
+    feed->unlabelled.fenced = 0;
+    feed->confirmed = feed->fenced > feed->confirmed ? feed->fenced : feed->confirmed;
+    feed->fenced = 0;
+    follow_fence(member, feed);
+}
+
+void
+feeds_fence(struct member *member, struct feed_account *account)
+{
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->account == account && feed->accepted > 0) {
+            account->open_fences += feed->wanted == 0;
+            feed->wanted = feed->accepted;
+            follow_fence(member, feed);
+        }
+    }
+}
+
+/* A server sends nothing but answers on such a connection. An error answers a fence as well as a result does. */
+void
+feeds_receive(struct member *member, const struct event *event)
+{
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->fenced != 0 && feed->conn.v != 0 && conn_equal(feed->conn, event->conn)) {
+            note_answer(member, feed);
+        }
+    }
+}
+
+void
+feeds_note_echo(struct member *member, struct span node_id)
+{
+    uint64_t answered = roster_find(&member->roster, node_id)->echoes[ECHO_FENCE].answered;
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (feed->fenced != 0 && !feed->peer->serial && feed->echo <= answered &&
+            span_equal(peer_text_span(&feed->peer->url), node_id)) {
+            note_answer(member, feed);
+        }
+    }
+}
+
+/* ---- Sending ---- */
 
 static void
 lose_queue(struct member *member, struct feed *feed)
@@ -154,13 +286,14 @@ flush(struct member *member, struct feed *feed)
         }
         actions_send(member->actions, conn, copy);
         flushed += copy.size;
-        note_sent(member, feed, message->label);
+        note_sent(member, feed, message->label, message->serial);
         unqueue(member, feed, message);
     }
     if (message != NULL && feed->peer->serial && feed->conn.v == 0 && feed->dial_ticket == 0 &&
         instant_reached(feed->dial_at, member->now->mono)) {
         feed->dial_ticket = identified_dial_server(member, feed->peer, DIAL_FOR_PUBLICATIONS);
     }
+    follow_fence(member, feed);
 }
 
 /* NULL: no memory. */
@@ -236,7 +369,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
     }
     if (list_empty(&feed->queue) && open_connection(feed).v != 0) {
         uint64_t lost = member->actions->lost;
-        note_sent(member, feed, publication->label);
+        note_sent(member, feed, publication->label, ++feed->accepted);
         actions_send_parts(member->actions, open_connection(feed), parts, COUNT_OF(parts));
         return member->actions->lost == lost ? MEMBER_CALL_OK : MEMBER_CALL_TOO_MANY;
     }
@@ -248,6 +381,7 @@ feeds_send(struct member *member, struct span node_id, const struct feed_publica
         return publication->may_queue ? MEMBER_CALL_TOO_MANY : MEMBER_CALL_CONGESTED;
     }
     message->expires_at = instant_after(member->now->mono, PUBLICATION_WAIT_MAX_NS);
+    message->serial = ++feed->accepted;
     message->size = size;
     struct packer packer = pack_into(message + 1, texts_size);
     (void)pack_parts(&packer, parts, COUNT_OF(parts));
@@ -281,13 +415,18 @@ feeds_displace(
 }
 
 void
-feeds_drop(struct member *member, struct feed_account *account)
+feeds_drop(struct member *member, struct feed_account *account, bool reports_unconfirmed)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->account == account) {
-            lose_queue(member, feed);
-            clear_unconfirmed(member, feed, false);
+        if (feed->account != account) {
+            continue;
         }
+        lose_queue(member, feed);
+        if (reports_unconfirmed) {
+            report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
+        }
+        forget_unconfirmed(member, feed);
+        follow_fence(member, feed);
     }
 }
 
@@ -303,7 +442,9 @@ take_event(struct member *member, struct feed *feed, const struct event *event)
         bool was_blocked = span_starts_with(event->reason, SPAN("keepalive ping timeout")) ||
                            span_starts_with(event->reason, SPAN("nothing heard"));
         bool refused = event->kind == EVENT_REFUSED;
-        clear_unconfirmed(member, feed, was_blocked);
+        report_unconfirmed(feed, was_blocked ? FEED_DROP_EXPIRED : FEED_DROP_UNCONFIRMED);
+        forget_unconfirmed(member, feed);
+        feed->fenced = 0;
         feed->conn = CONN_NONE;
         feed->dial_at = instant_after(member->now->mono, refused       ? SEC_NS
                                                          : was_blocked ? BLOCKED_PAUSE_NS
@@ -343,7 +484,14 @@ free_feed(struct member *member, struct feed *feed, struct actions *actions)
         actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
     }
     lose_queue(member, feed);
-    clear_unconfirmed(member, feed, false);
+    /* A node that stops reads our confirmation of its notice, and so all that was before. */
+    const struct roster_node *node =
+        actions == NULL ? NULL : roster_find(&member->roster, peer_text_span(&feed->peer->url));
+    if (actions != NULL && (node == NULL || node->stop.state == STOP_RUNNING)) {
+        report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
+    }
+    forget_unconfirmed(member, feed);
+    feed->account->open_fences -= feed->wanted != 0;
     list_remove(&feed->in_member);
     mem_give(member->mem, feed, sizeof(*feed));
 }
@@ -352,10 +500,13 @@ void
 feeds_sweep(struct member *member)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (!feed->congested) {
-            clear_unconfirmed(member, feed, false);
-        }
         flush(member, feed);
+        bool may_ask = feed->fenced == 0 ||
+                       (!feed->peer->serial &&
+                           instant_between(feed->fenced_at, member->now->mono) > ECHO_AGAIN_NS);
+        if (feed->confirmed < feed->sent && may_ask && fence_connection(member, feed).v != 0) {
+            send_fence(member, feed, fence_connection(member, feed));
+        }
         if (list_empty(&feed->queue) && !feed->congested && feed->dial_ticket == 0 &&
             instant_reached(feed->dial_at, member->now->mono) &&
             instant_between(feed->sent_at, member->now->mono) > POOL_IDLE_NS) {

@@ -5,6 +5,9 @@
  * A feed is the queue of one account, a link, to one node. An MPREG server reads a connection serially, and stops while a
  * subscriber does not read. So each feed to a server has a connection of its own, and holds up neither calls nor other feeds.
  * mpreg-node always reads, and is fed on its peer connection. No receiver relays a feed's publications.
+ *
+ * No member acknowledges a publication. A *fence* is a request on the same connection, whose answer shows that the member has
+ * processed everything before it.
  */
 #ifndef CORE_MEMBER_FEEDS_H
 #define CORE_MEMBER_FEEDS_H
@@ -18,11 +21,13 @@ enum feed_drop_reason {
     FEED_DROP_DISPLACED = 0, /* by feeds_displace() */
     FEED_DROP_EXPIRED,       /* it waited too long, here or at a blocked server */
     FEED_DROP_DISCARDED,     /* its node has gone, or by feeds_drop() */
+    FEED_DROP_UNCONFIRMED,   /* it was sent, but no fence has confirmed it */
 };
 
 /* The caller's. It must live as long as the member. */
 struct feed_account {
-    size_t queued_size; /* bytes now */
+    size_t queued_size;   /* bytes now */
+    uint32_t open_fences; /* feeds that have not passed feeds_fence() yet */
     void *context;
     uint32_t link;
     /* `count` accepted publications with this label are lost; an empty label may be unknown. It must not call the member. */
@@ -48,15 +53,34 @@ MUST_CHECK enum member_call_result feeds_send(
 bool feeds_displace(
     struct member *member, const struct feed_account *account, struct span node_id, size_t size);
 
-/* Drop what waits for the account. Its connections stay until they are idle, so a link never has two to one server. */
-void feeds_drop(struct member *member, struct feed_account *account);
+/*
+ * Drop what waits for the account, and forget what is unconfirmed; that is reported with `reports_unconfirmed`. The connections stay
+ * until they are idle, so a link never has two to one server.
+ */
+void feeds_drop(struct member *member, struct feed_account *account, bool reports_unconfirmed);
+
+/* Put a fence behind all publications of the account so far. */
+void feeds_fence(struct member *member, struct feed_account *account);
+
+/* Whether each publication before the last feeds_fence() is confirmed, or was reported as dropped. */
+static inline bool
+feeds_are_fenced(const struct feed_account *account)
+{
+    return account->open_fences == 0;
+}
 
 /* ---- For the member ---- */
 
 /* Any event but a message: feeds send what they can. true: the event was of a feed's own connection or dial. */
 bool feeds_step(struct member *member, const struct event *event);
 
-/* Every few seconds: expire publications, close idle connections, and dial again after a failure. */
+/* A message on a connection that is no peer's. */
+void feeds_receive(struct member *member, const struct event *event);
+
+/* The node has answered an echo that was a fence. */
+void feeds_note_echo(struct member *member, struct span node_id);
+
+/* Every few seconds: fence and expire publications, close idle connections, and dial again after a failure. */
 void feeds_sweep(struct member *member);
 
 /* The peer goes. With `actions`, the connections of its feeds are closed. */

@@ -9,19 +9,10 @@ static const char *const topics[] = { [BULK] = "bulk", [ALARM] = "alarm" };
 static uint64_t drops[2][LINK_DROP_SESSION_ENDED + 1]; /* by queue and reason */
 
 static void
-count_drop(const struct link_topic_owner *owner, struct span label, enum link_drop_reason reason)
+count_drop(const struct link_topic_owner *owner, uint8_t queue, enum link_drop_reason reason)
 {
     (void)owner;
-    ck_assert(span_is(label, topics[BULK]) || span_is(label, topics[ALARM]));
-    drops[span_is(label, topics[ALARM])][reason]++;
-}
-
-static uint8_t
-classify_as_one(const struct link_topic_owner *owner, struct span label)
-{
-    (void)owner;
-    (void)label;
-    return LINK_TOPIC_QUEUES - 1;
+    drops[queue][reason]++;
 }
 
 static void
@@ -30,26 +21,39 @@ reset_drops(void)
     memset(drops, 0, sizeof(drops));
 }
 
-/* false: the queue is full. */
-static bool
-publish_in(uint8_t queue, size_t size)
+static size_t
+queued(void)
+{
+    return pair_session(NEAR)->sender.queue.lanes[LINK_LANE_TOPICS].backlog;
+}
+
+static void
+offer(uint8_t queue, size_t size)
 {
     const struct link_topic_class topic_class = { queue,
-        span_from_text(topics[queue == ALARM ? ALARM : BULK]) };
-    pair_session(NEAR)->topic_owner =
-        (struct link_topic_owner){ .classify = classify_as_one, .dropped = count_drop };
-    if (!link_session_reserve_publication(pair_session(NEAR), queue, 0, size)) {
-        return false;
-    }
+        instant_after(pair.now, PUBLICATION_WAIT_MAX_NS) };
     const struct link_publish frame = {
         .term = ++pair.published,
-        .topic = topic_class.label,
+        .topic = span_from_text(topics[queue]),
         .message_id = SPAN("m"),
         .headers = SPAN("{}"),
         .payload = pair_payload(pair.published, size),
     };
-    ck_assert(link_session_send_publication(
-        pair_session(NEAR), &frame, &topic_class, pair_now(NEAR), &pair.ends[NEAR].actions));
+    ck_assert(link_session_offer_publication(
+        pair_session(NEAR), &frame, topic_class, pair.now, &pair.ends[NEAR].actions));
+}
+
+/* false: bulk has filled the queue. */
+static bool
+publish_in(uint8_t queue, size_t size)
+{
+    struct link_session *session = pair_session(NEAR);
+    session->topic_owner.dropped = count_drop;
+    if (queue == BULK && !link_session_has_topic_capacity(session, queued(), 0, size)) {
+        return false;
+    }
+    offer(queue, size);
+    link_session_send_offered(session, pair.now, &pair.ends[NEAR].actions);
     pair_perform(NEAR);
     return true;
 }
@@ -58,12 +62,6 @@ static bool
 publish(size_t size)
 {
     return publish_in(BULK, size);
-}
-
-static size_t
-queued(void)
-{
-    return pair_session(NEAR)->sender.queue.lanes[LINK_LANE_TOPICS].backlog;
 }
 
 static void
@@ -145,7 +143,7 @@ START_TEST(alarms_pass_a_full_queue_within_two_and_a_half_round_trips)
         ck_assert_msg(pair.last_alarm == pair.published, "%s: %d", floods[_i].name, round);
     }
     ck_assert_uint_gt(pair.last_delivered, 0);
-    ck_assert_uint_eq(drops[ALARM][LINK_DROP_DISPLACED] + drops[ALARM][LINK_DROP_EXPIRED], 0);
+    ck_assert_uint_eq(drops[ALARM][LINK_DROP_EXPIRED], 0);
 }
 END_TEST
 
@@ -168,48 +166,24 @@ START_TEST(busy_queues_get_equal_shares_of_bytes)
 }
 END_TEST
 
-START_TEST(the_longest_queue_loses_publications_when_the_lane_is_full)
+static void
+refill(const struct link_topic_owner *owner)
 {
-    pair_open(80, 1);
-    while (publish(100 * KB)) {
+    (void)owner;
+    while (link_session_topic_queues(pair_session(NEAR)) == 0 && pair.published < 2000) {
+        offer(BULK, 2 * KB);
     }
-    ck_assert_uint_eq(drops[BULK][LINK_DROP_DISPLACED], 0);
-    uint64_t alarms = 0;
-    while (publish_in(ALARM, 100 * KB)) {
-        alarms++;
-    }
-    ck_assert_uint_eq(drops[BULK][LINK_DROP_DISPLACED], alarms);
-    ck_assert_uint_eq(drops[ALARM][LINK_DROP_DISPLACED], 0);
-    ck_assert_uint_le(queued(), PUBLICATIONS_QUEUE_MAX + KB);
-    ck_assert_uint_gt(alarms * 100 * KB, PUBLICATIONS_QUEUE_MAX * 45 / 100);
-    ck_assert_uint_lt(alarms * 100 * KB, PUBLICATIONS_QUEUE_MAX * 55 / 100);
 }
-END_TEST
 
-START_TEST(a_partly_sent_publication_shields_no_other_queue)
+START_TEST(a_queue_that_is_refilled_one_by_one_fills_the_path)
 {
-    pair_open(80, 1);
-    ck_assert(publish_in(ALARM + 1, 4 * MB));
-    pair_pass(500);
-    for (uint8_t queue = ALARM + 2; publish_in(queue, 100 * KB);) {
-        queue = queue < ALARM + 13 ? queue + 1 : ALARM + 2;
+    pair_open(80, 20);
+    pair_session(NEAR)->topic_owner.refill = refill;
+    while (link_session_topic_queues(pair_session(NEAR)) == 0) {
+        ck_assert(publish(2 * KB));
     }
-    ck_assert(publish_in(ALARM, 200 * KB));
-}
-END_TEST
-
-START_TEST(queues_can_merge_while_a_publication_is_partly_sent)
-{
-    pair_open(80, 2);
-    for (int i = 0; i < 4; i++) {
-        ck_assert(publish(200 * KB));
-    }
-    ck_assert(publish_in(ALARM, 200 * KB));
-    pair_pass(1300);
-    ck_assert_uint_eq(pair.delivered, 1); /* the alarm is under way, before older publications */
-    link_session_reclassify_publications(pair_session(NEAR));
-    pair_pass(5000);
-    ck_assert_uint_eq(pair.delivered, 5);
+    pair_pass(2500);
+    ck_assert_uint_eq(pair.delivered, 2000);
 }
 END_TEST
 
@@ -221,16 +195,16 @@ START_TEST(each_direction_has_its_own_bound)
     pair_open(80, 1);
     struct link_session *session = pair_session(NEAR);
     pair.ends[NEAR].mem.cap = caps[_i];
-    while (link_session_may_queue_inbound(session, inbound, 100 * KB)) {
+    while (link_session_has_topic_capacity(session, inbound, 0, 100 * KB)) {
         inbound += 100 * KB;
     }
     ck_assert_uint_le(inbound, PUBLICATIONS_QUEUE_MAX);
     ck_assert_uint_gt(inbound, bound * 3 / 4);
-    while (
-        link_session_reserve_publication(session, BULK, inbound, 100 * KB) && publish(100 * KB)) {
+    while (link_session_has_topic_capacity(session, queued(), inbound, 100 * KB) &&
+           publish(100 * KB)) {
     }
     ck_assert_uint_gt(queued(), bound / 2);
-    ck_assert(link_session_may_queue_inbound(session, 100 * KB, 100 * KB));
+    ck_assert(link_session_has_topic_capacity(session, 100 * KB, 0, 100 * KB));
 }
 END_TEST
 
@@ -246,36 +220,11 @@ START_TEST(publications_are_no_transfers_but_are_flushed)
     ck_assert_uint_eq(drops[BULK][LINK_DROP_EXPIRED], 0);
     ck_assert(!link_session_has_transfers(pair_session(NEAR)));
     ck_assert(link_session_is_flushed(pair_session(FAR)));
-    link_session_close_publications(pair_session(NEAR), pair.now);
-    pair_pass(1900);
     ck_assert(!link_session_is_flushed(pair_session(NEAR)));
+    link_session_drop_publications(pair_session(NEAR), 1u << BULK, pair.now);
     pair_pass(1000);
     ck_assert(link_session_is_flushed(pair_session(NEAR)));
     ck_assert_uint_eq(pair.delivered + drops[BULK][LINK_DROP_EXPIRED], 100);
-}
-END_TEST
-
-START_TEST(alarms_pass_while_a_closing_session_sends_its_backlog)
-{
-    pair_open(80, 2);
-    struct link_session *session = pair_session(NEAR);
-    for (int i = 0; i < 100; i++) {
-        ck_assert(publish(100 * KB));
-    }
-    link_session_drain(session, &pair.ends[NEAR].actions);
-    pair_perform(NEAR);
-    for (int i = 0; i < 10; i++) {
-        link_session_close_publications(session, pair.now);
-        ck_assert(!link_session_takes_publication(session, BULK));
-        ck_assert(link_session_takes_publication(session, ALARM));
-        ck_assert(publish_in(ALARM, 100));
-        pair_pass(190);
-    }
-    pair_pass(1000);
-    ck_assert_uint_eq(pair.last_alarm, 110);
-    ck_assert_uint_eq(drops[ALARM][LINK_DROP_EXPIRED], 0);
-    ck_assert(!link_session_takes_publication(session, ALARM));
-    ck_assert(link_session_is_flushed(session));
 }
 END_TEST
 
@@ -286,7 +235,8 @@ START_TEST(publications_expire_in_the_queue)
         ck_assert(publish(100 * KB));
     }
     if (_i == 1) {
-        link_session_limit_publications(pair_session(NEAR), instant_after(pair.now, 2 * SEC_NS));
+        pair_pass(2000);
+        link_session_drop_publications(pair_session(NEAR), 1u << BULK, pair.now);
     }
     pair_pass(_i == 1 ? 5000 : 35000);
     uint64_t expired = drops[BULK][LINK_DROP_EXPIRED];
@@ -333,10 +283,13 @@ START_TEST(the_frames_are_refused_unless_agreed)
                 .message_size = 99,
                 .data = SPAN("x") } },
         { .type = LINK_FRAME_RECALL, .recall = 1 },
+        { .type = LINK_FRAME_CHECKPOINT, .checkpoint = { .epoch = 1, .term = 1 } },
     };
     pair_open(80, 100);
     pair_session(FAR)->sender.features &=
-        ~(frames[_i].type == LINK_FRAME_RECALL ? LINK_FEATURE_RECALL : LINK_FEATURE_TOPICS);
+        ~(frames[_i].type == LINK_FRAME_RECALL         ? LINK_FEATURE_RECALL
+            : frames[_i].type == LINK_FRAME_CHECKPOINT ? LINK_FEATURE_STREAMS
+                                                       : LINK_FEATURE_TOPICS);
     struct buf wire;
     buf_init(&wire, &pair.ends[NEAR].mem, MB);
     link_frames_encode(&wire, &frames[_i]);
@@ -360,16 +313,13 @@ main(void)
     tcase_add_loop_test(
         tcase, alarms_pass_a_full_queue_within_two_and_a_half_round_trips, 0, COUNT_OF(floods));
     tcase_add_loop_test(tcase, busy_queues_get_equal_shares_of_bytes, 0, 2);
-    tcase_add_test(tcase, the_longest_queue_loses_publications_when_the_lane_is_full);
-    tcase_add_test(tcase, a_partly_sent_publication_shields_no_other_queue);
-    tcase_add_test(tcase, queues_can_merge_while_a_publication_is_partly_sent);
+    tcase_add_test(tcase, a_queue_that_is_refilled_one_by_one_fills_the_path);
     tcase_add_loop_test(tcase, each_direction_has_its_own_bound, 0, 2);
     tcase_add_test(tcase, publications_are_no_transfers_but_are_flushed);
-    tcase_add_test(tcase, alarms_pass_while_a_closing_session_sends_its_backlog);
     tcase_add_loop_test(tcase, publications_expire_in_the_queue, 0, 2);
     tcase_add_test(tcase, publications_of_a_session_that_ends_are_counted);
     tcase_add_test(tcase, an_unreadable_publication_is_dropped_alone);
-    tcase_add_loop_test(tcase, the_frames_are_refused_unless_agreed, 0, 6);
+    tcase_add_loop_test(tcase, the_frames_are_refused_unless_agreed, 0, 7);
     suite_add_tcase(suite, tcase);
 
     SRunner *runner = srunner_create(suite);

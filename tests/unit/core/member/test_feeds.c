@@ -17,6 +17,7 @@ static struct conn_id peer;
 static struct conn_id own;
 static struct feed_account account;
 static uint64_t expired; /* with the label that publish() gives */
+static uint64_t unconfirmed;
 
 static void
 count_drops(
@@ -25,6 +26,7 @@ count_drops(
     ck_assert_ptr_eq(of, &account);
     ck_assert(span_is(label, "label"));
     expired += reason == FEED_DROP_EXPIRED ? count : 0;
+    unconfirmed += reason == FEED_DROP_UNCONFIRMED ? count : 0;
 }
 
 static enum member_call_result
@@ -63,6 +65,20 @@ tell(enum event_kind kind, const char *reason)
 }
 
 static void
+fence(void)
+{
+    rig_begin(&rig);
+    feeds_fence(rig.member, &account);
+    rig_perform(&rig);
+}
+
+static void
+answer_fence(void)
+{
+    rig_hear_span(&rig, own, SPAN("{\"r\":{},\"u\":\"f\"}"));
+}
+
+static void
 start(void)
 {
     static const struct span seed = { (const uint8_t *)SERVER, sizeof(SERVER) - 1 };
@@ -70,7 +86,7 @@ start(void)
     rig.config.seeds = (struct text_list){ &seed, 1 };
     rig_start(&rig);
     account = (struct feed_account){ .dropped = count_drops };
-    expired = 0;
+    expired = unconfirmed = 0;
     peer = rig_open(&rig, SERVER);
     run_seconds(1);
     ck_assert_int_eq(publish("\"first\"", true), MEMBER_CALL_OK);
@@ -109,6 +125,7 @@ END_TEST
 START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
 {
     run_seconds(6);
+    answer_fence();
     ck_assert_int_eq(publish("\"blocked\"", true), MEMBER_CALL_OK);
     tell(EVENT_CONGESTED, NULL);
     run_seconds(40);
@@ -134,6 +151,25 @@ START_TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
 }
 END_TEST
 
+START_TEST(a_fence_follows_the_queue_and_confirms_only_what_was_before_it)
+{
+    tell(EVENT_CONGESTED, NULL);
+    ck_assert_int_eq(publish("\"queued\"", true), MEMBER_CALL_OK);
+    fence();
+    ck_assert_uint_eq(rig_count(&rig, own, "resolver_cache_stats"), 0);
+    tell(EVENT_DRAINED, NULL);
+    ck_assert_uint_eq(rig_count(&rig, own, "resolver_cache_stats"), 1);
+    ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
+    ck_assert(!feeds_are_fenced(&account));
+    answer_fence();
+    ck_assert(feeds_are_fenced(&account));
+    fence();
+    tell(EVENT_CLOSED, "reset");
+    ck_assert(feeds_are_fenced(&account));
+    ck_assert_uint_eq(unconfirmed, 1);
+}
+END_TEST
+
 START_TEST(an_idle_connection_closes_before_the_server_would_close_it)
 {
     run_seconds(40);
@@ -153,6 +189,7 @@ main(void)
     tcase_add_test(tcase, congestion_queues_within_the_allowance_and_expires);
     tcase_add_loop_test(tcase, a_blocked_server_gets_time_to_deliver_what_it_has_read, 0, 2);
     tcase_add_test(tcase, another_close_and_a_refused_dial_are_followed_by_a_dial);
+    tcase_add_test(tcase, a_fence_follows_the_queue_and_confirms_only_what_was_before_it);
     tcase_add_test(tcase, an_idle_connection_closes_before_the_server_would_close_it);
     suite_add_tcase(suite, tcase);
 

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stream_receiver.c - see stream_receiver.h. */
+#include "bridge/topics/stream_receiver.h"
+
+#include "bridge/topics/checkpoints.h"
+
+/* A fence costs a server about as much as one publication. It follows this many, or this size, or else the next review. */
+#define BATCH_COUNT 256u
+#define BATCH_SIZE  ((size_t)1024 * 1024)
+
+/* Two carriers overwrite each other's checkpoint no more often. */
+#define OVERWRITE_PAUSE_NS SEC_NS
+
+/* No log has a publication that is so much older than the newest. */
+#define POSITION_AGE_MAX_NS (4 * PUBLICATION_WAIT_MAX_NS)
+
+static struct checkpoint *
+checkpoint_of(const struct session *session)
+{
+    return session->link->topics.checkpoints[POLICY_IMPORT];
+}
+
+void
+stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *receiver)
+{
+    positions_destroy(&receiver->taken, &bridge->mem);
+    positions_destroy(&receiver->fenced, &bridge->mem);
+}
+
+/* false: no memory. */
+static bool
+write_checkpoint(struct bridge *bridge, struct stream_receiver *receiver,
+    const struct session *session, const struct positions *positions)
+{
+    struct checkpoint *checkpoint = checkpoint_of(session);
+    /* A bridge that has returned may bring a term that we did not know of, and siblings that are apart both carry. */
+    if (checkpoint->is.term != receiver->own.term) {
+        receiver->own.epoch = checkpoint_next_epoch(checkpoint);
+    }
+    receiver->written_at = bridge->now.mono;
+    receiver->own.revision++;
+    receiver->own.positions = positions->items;
+    receiver->own.position_count = positions->count;
+    return checkpoint_write(bridge, checkpoint, &receiver->own, receiver->break_at);
+}
+
+bool
+stream_receiver_begin(
+    struct bridge *bridge, struct stream_receiver *receiver, struct session *session)
+{
+    const struct checkpoint *last = checkpoint_of(session);
+    *receiver = (struct stream_receiver){
+        .is_tracked = link_session_has_streams(&session->protocol),
+        .generation = session_generation(session),
+        .own = { .term = checkpoints_draw_term(bridge), .state = LINK_TERM_OPEN },
+        .taken = receiver->taken,
+        .fenced = receiver->fenced,
+    };
+    if (!receiver->is_tracked) {
+        session->topics.term++;
+        return true;
+    }
+    bool is_exact = last->is.state == LINK_TERM_CLOSED;
+    receiver->own.break_term = is_exact ? last->is.break_term : receiver->own.term;
+    receiver->own.unclosed_term = is_exact ? last->is.unclosed_term : last->is.term;
+    receiver->break_at = is_exact ? last->break_at : bridge->now.mono;
+    session->topics.term = receiver->own.term;
+    const struct positions *start = &last->positions;
+    return positions_assign(&receiver->taken, &bridge->mem, start->items, start->count) &&
+           positions_assign(&receiver->fenced, &bridge->mem, start->items, start->count) &&
+           write_checkpoint(bridge, receiver, session, &receiver->fenced);
+}
+
+bool
+stream_receiver_take(
+    struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    if (!receiver->is_tracked || publish->position.source == 0) {
+        return true;
+    }
+    receiver->unfenced_count++;
+    receiver->unfenced_size += publish->payload.size;
+    return positions_advance(&receiver->taken, &bridge->mem, &publish->position);
+}
+
+static void
+begin_fence(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    positions_prune(&receiver->taken, POSITION_AGE_MAX_NS);
+    if (positions_assign(
+            &receiver->fenced, &bridge->mem, receiver->taken.items, receiver->taken.count)) {
+        receiver->is_fencing = true;
+        receiver->unfenced_count = 0;
+        receiver->unfenced_size = 0;
+        feeds_fence(bridge->member, &carrier->session->topics.feed);
+    }
+}
+
+static void
+finish_fence(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct session *session = carrier->session;
+    if (receiver->is_fencing && feeds_are_fenced(&session->topics.feed) &&
+        write_checkpoint(bridge, receiver, session, &receiver->fenced)) {
+        receiver->is_fencing = false;
+        (void)checkpoints_send(bridge, session); /* else the next review does */
+    }
+}
+
+/* A checkpoint has all positions, so a batch is large beside it. An exporter that drains waits for its confirmation. */
+static bool
+has_batch(const struct carrier *carrier)
+{
+    const struct stream_receiver *receiver = &carrier->receiver;
+    return receiver->unfenced_count >= BATCH_COUNT + 4 * receiver->taken.count ||
+           receiver->unfenced_size >= BATCH_SIZE ||
+           (receiver->unfenced_count > 0 && carrier->session->protocol.far_drains);
+}
+
+void
+stream_receiver_poll(struct bridge *bridge, struct carrier *carrier)
+{
+    if (stream_receiver_is_closing(&carrier->receiver)) {
+        if (stream_receiver_may_end(bridge, carrier)) {
+            topics_wake(&bridge->topics);
+        }
+        return;
+    }
+    finish_fence(bridge, carrier);
+    if (!carrier->receiver.is_fencing && has_batch(carrier)) {
+        begin_fence(bridge, carrier);
+        finish_fence(bridge, carrier);
+    }
+}
+
+void
+stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct checkpoint *checkpoint = checkpoint_of(carrier->session);
+    if (!receiver->is_tracked) {
+        checkpoint_note_untracked(bridge, checkpoint);
+        return;
+    }
+    if (stream_receiver_is_closing(receiver)) {
+        return;
+    }
+    if (!receiver->is_fencing && receiver->unfenced_count > 0) {
+        begin_fence(bridge, carrier);
+    }
+    finish_fence(bridge, carrier);
+    if (instant_between(receiver->written_at, bridge->now.mono) >=
+        (checkpoint->is.term == receiver->own.term ? CHECKPOINT_REFRESH_NS : OVERWRITE_PAUSE_NS)) {
+        /* While a fence is open, the newest positions that are confirmed are those of the checkpoint. */
+        (void)write_checkpoint(bridge, receiver, carrier->session,
+            receiver->is_fencing ? &checkpoint->positions : &receiver->fenced);
+    }
+}
+
+void
+stream_receiver_close(struct bridge *bridge, struct carrier *carrier, struct instant deadline)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    if (stream_receiver_is_closing(receiver)) {
+        receiver->closes_by = instant_earlier(receiver->closes_by, deadline);
+        return;
+    }
+    receiver->closes_by = deadline;
+    if (receiver->is_tracked) {
+        feeds_fence(bridge->member, &carrier->session->topics.feed);
+    }
+}
+
+bool
+stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carrier)
+{
+    return !carrier->receiver.is_tracked || feeds_are_fenced(&carrier->session->topics.feed) ||
+           instant_reached(carrier->receiver.closes_by, bridge->now.mono);
+}
+
+void
+stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_successor)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct session *session = carrier->session;
+    if (has_successor) {
+        feeds_drop(bridge->member, &session->topics.feed, receiver->is_tracked);
+    }
+    /* A carrier that has been replaced must not overwrite its successor. Without memory the term stays open, which doubles nothing. */
+    if (receiver->is_tracked && checkpoint_of(session)->is.term == receiver->own.term) {
+        receiver->own.state = LINK_TERM_CLOSED;
+        (void)write_checkpoint(bridge, receiver, session, &receiver->taken);
+    }
+}

@@ -1,0 +1,634 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* streams.c - see streams.h. */
+#include "bridge/topics/streams.h"
+
+#include "base/minmax.h"
+#include "bridge/topics/checkpoints.h"
+#include "bridge/topics/interest.h"
+#include "core/member/topics/barrier.h"
+#include "core/member/topics/publication_hold.h"
+
+/* A barrier costs each server a call, and the partner decides when a term begins. */
+#define BARRIER_PAUSE_NS (100 * MS_NS)
+
+/* A node whose position is missing holds up its stream for at most this long. */
+#define LAG_WAIT_NS (5 * SEC_NS)
+
+/* A checkpoint that is younger than this shows that its term goes on. */
+#define TERM_SILENCE_NS (2 * CHECKPOINT_REFRESH_NS)
+
+/* After a search of more entries, the next one waits this long for each. So a partner cannot keep the bridge searching. */
+#define FREE_SEARCH_COUNT 4096u
+#define SEARCH_PAUSE_NS   200u
+
+/* The rest of a payload is not in the digest. Ids and timestamps tell nearly all publications apart. */
+#define DIGESTED_SIZE ((size_t)128)
+
+static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
+
+void
+streams_init(struct bridge *bridge, struct link *link)
+{
+    link->topics.streams = (struct link_streams){ .policy_number = UINT32_MAX };
+    stream_log_init(&link->topics.streams.log, &bridge->mem);
+}
+
+/* ---- Who exports ---- */
+
+uint32_t
+streams_active_readers(const struct link *link)
+{
+    uint32_t connected = 0;
+    LINK_EACH_SESSION (link, session) {
+        connected |=
+            link_session_is_greeted(&session->protocol) ? 1u << session_id_number(session->id) : 0;
+    }
+    return link->topics.streams.log.readers & connected;
+}
+
+bool
+streams_is_only_exporter(const struct bridge *bridge, const struct link *link)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    return bridge->topics.knows_cluster && !bridge->topics.has_met_sibling &&
+           (checkpoint == NULL || checkpoint->link_count == 1);
+}
+
+/* Whether a sibling or another link has served the partner within the last `age_ns`, and this link does not. */
+static bool
+is_served_elsewhere(const struct bridge *bridge, const struct link *link, uint64_t age_ns)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    return checkpoint != NULL && checkpoint->version != 0 &&
+           checkpoint->is.term != link->topics.streams.served_term &&
+           instant_between(checkpoint->changed_at, bridge->now.mono) < age_ns &&
+           streams_active_readers(link) == 0 && !streams_is_only_exporter(bridge, link);
+}
+
+/* By its operator or by a block. */
+static bool
+is_disabled(const struct link *link)
+{
+    bool disabled = true;
+    LINK_EACH_SESSION (link, session) {
+        disabled = disabled &&
+                   (session->admin == LINK_ADMIN_DISABLED || session->admin == LINK_ADMIN_REMOVED);
+    }
+    return disabled;
+}
+
+struct session *
+streams_counting_session(const struct link *link)
+{
+    uint32_t readers = link->topics.streams.log.readers;
+    return link->sessions[readers == 0 ? 0 : __builtin_ctz(readers)];
+}
+
+/* ---- Rules ---- */
+
+static uint64_t
+stream_id_of(struct span rule_id)
+{
+    return hash_bytes(&open_key, rule_id) | 1;
+}
+
+void
+streams_follow_rules(struct link *link)
+{
+    struct stream_log *log = &link->topics.streams.log;
+    const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
+    LIST_EACH (struct stream, stream, &log->streams, in_all) {
+        stream->rule = POLICY_NO_RULE;
+        for (uint32_t i = 0; i < side->rule_count && stream->rule == POLICY_NO_RULE; i++) {
+            if (stream_id_of(side->rules[i].id) == stream->id) {
+                stream->rule = i;
+                side->rules[i].stream = stream;
+            }
+        }
+        if (stream->rule == POLICY_NO_RULE && list_empty(&stream->entries)) {
+            stream_log_free_stream(log, stream);
+        }
+    }
+}
+
+/* Whether a rule other than that of its stream accepts the entry's topic now. */
+static bool
+has_moved(struct bridge *bridge, const struct link *link, const struct stream_entry *entry)
+{
+    struct span rule_id;
+    (void)topic_find_rule(bridge, link, POLICY_EXPORT, entry->publication->topic, &rule_id);
+    return stream_id_of(rule_id) != entry->stream->id;
+}
+
+/* The log is not empty. */
+static void
+note_move(struct link_streams *streams)
+{
+    const struct stream_entry *head =
+        LIST_FIRST(struct stream_entry, &streams->log.entries, in_log);
+    const struct stream_entry *newest =
+        CONTAINER_OF(streams->log.entries.prev, struct stream_entry, in_log);
+    if (head->publication->stamp > streams->last_move_stamp) {
+        streams->first_move_stamp = newest->publication->stamp;
+    }
+    streams->last_move_stamp = newest->publication->stamp;
+}
+
+void
+streams_follow_policy(struct bridge *bridge, struct link *link)
+{
+    struct link_streams *streams = &link->topics.streams;
+    uint32_t policy_number = rib_policy_number(bridge->rib, link->index);
+    struct wall now = bridge->now.wall;
+    if (streams->policy_number == policy_number && now.ns >= streams->policy_period.from.ns &&
+        now.ns < streams->policy_period.until.ns) {
+        return;
+    }
+    streams->policy_number = policy_number;
+    streams->policy_period = policy_period(link_policy(bridge, link), now);
+    streams->policy_epoch++;
+    LIST_EACH (const struct stream_entry, entry, &streams->log.entries, in_log) {
+        if (has_moved(bridge, link, entry)) {
+            note_move(streams);
+            break;
+        }
+    }
+}
+
+/* NULL: no memory. */
+static struct stream *
+ensure_stream(struct link *link, uint32_t index)
+{
+    struct topic_rule *rule = &link->topics.sides[POLICY_EXPORT].rules[index];
+    if (rule->stream == NULL) {
+        rule->stream = stream_log_ensure_stream(&link->topics.streams.log, stream_id_of(rule->id));
+    }
+    /* A stream keeps its queue while it has entries, so that they keep their order. */
+    if (rule->stream != NULL && list_empty(&rule->stream->entries)) {
+        rule->stream->rule = index;
+        rule->stream->queue = (uint8_t)(STREAMS_REPLY_QUEUE + 1 + index % (LINK_TOPIC_QUEUES - 1));
+    }
+    return rule->stream;
+}
+
+/* ---- The books ---- */
+
+static void
+book_arrival(struct link *link, struct stream *stream)
+{
+    struct stream_books *books[] = { &link->topics.streams.books, &stream->books };
+    for (size_t i = 0; i < COUNT_OF(books); i++) {
+        books[i]->accepted++;
+        books[i]->waiting++;
+    }
+}
+
+static void
+book_result(struct link *link, struct stream *stream, enum topic_result result)
+{
+    struct stream_books *books[] = { &link->topics.streams.books, &stream->books };
+    for (size_t i = 0; i < COUNT_OF(books); i++) {
+        books[i]->waiting--;
+        books[i]->results[result]++;
+    }
+}
+
+struct crossing
+streams_crossing(struct session *session, const struct stream_entry *entry)
+{
+    return (struct crossing){
+        .session = session,
+        .direction = POLICY_EXPORT,
+        .topic = entry->publication->topic,
+        .size = publication_size(entry->publication),
+        .is_request = entry->publication->reply_to.size > 0,
+        .verdict = { .rule = entry->stream->rule, .replies = entry->takes_replies },
+    };
+}
+
+void
+streams_settle(struct bridge *bridge, struct session *session, struct stream_entry *entry,
+    enum topic_result result)
+{
+    if (!entry->is_settled) {
+        const struct crossing crossing = streams_crossing(session, entry);
+        book_result(session->link, entry->stream, result);
+        topic_count(bridge, &crossing, result);
+    }
+    stream_log_remove(&session->link->topics.streams.log, entry);
+}
+
+/* The readers that serve another term. Only siblings that both carry have two terms at once. */
+static uint32_t
+other_readers(const struct link *link, uint64_t term)
+{
+    uint32_t readers = streams_active_readers(link);
+    LINK_EACH_SESSION (link, session) {
+        if (session->topics.reader.term == term) {
+            readers &= ~(1u << session_id_number(session->id));
+        }
+    }
+    return readers;
+}
+
+void
+streams_confirm(struct bridge *bridge, struct link *link, struct stream_entry *entry, uint64_t term)
+{
+    if (!entry->is_settled && entry->has_crossed && entry->skip == TOPIC_PASSED) {
+        book_result(link, entry->stream, TOPIC_PASSED);
+    } else if (!entry->is_settled) {
+        /* A sibling has sent it, unless it was unwanted or was skipped after a break. */
+        const struct crossing crossing = streams_crossing(streams_counting_session(link), entry);
+        bool was_sent =
+            entry->skip == TOPIC_PASSED &&
+            entry->publication->arrived_at.ns >= link->topics.streams.skipped_until.ns &&
+            interest_of_link(bridge, link, entry->name) == INTEREST_WANTED;
+        book_result(link, entry->stream, was_sent ? TOPIC_PASSED : TOPIC_NOT_CARRIER);
+        topic_count(bridge, &crossing, TOPIC_NOT_CARRIER);
+    }
+    entry->is_settled = true;
+    if (!stream_log_is_unread(entry, other_readers(link, term))) {
+        stream_log_remove(&link->topics.streams.log, entry);
+    }
+}
+
+/* Drop an entry without a confirmation. It is lost for `cause`, unless a sibling that served within `age_ns` accounts for it. */
+static void
+drop(struct bridge *bridge, struct link *link, struct stream_entry *entry, enum topic_result cause,
+    uint64_t age_ns)
+{
+    enum topic_result result = entry->skip != TOPIC_PASSED ? entry->skip : cause;
+    if (is_served_elsewhere(bridge, link, age_ns)) {
+        result = TOPIC_NOT_CARRIER;
+    } else if (entry->is_sent) {
+        result = TOPIC_UNCERTAIN;
+    } else if (interest_of_link(bridge, link, entry->name) != INTEREST_WANTED) {
+        result = TOPIC_NO_INTEREST;
+    }
+    streams_settle(bridge, streams_counting_session(link), entry, result);
+}
+
+/* ---- Arrivals ---- */
+
+void
+streams_identify(struct bridge *bridge, struct publication *publication, struct span correlation_id)
+{
+    struct bridge_topics *topics = &bridge->topics;
+    const struct span payload = publication->payload;
+    uint64_t digest = (uint64_t)publication->timestamp.ns + payload.size;
+    digest = hash_fold(&open_key, digest, correlation_id);
+    digest = hash_fold(&open_key, digest, publication->message_id);
+    publication->digest =
+        hash_fold(&open_key, digest, span_part(payload, 0, min_u64(payload.size, DIGESTED_SIZE)));
+    publication->source = hash_fold(&open_key, topics->source_seed, publication->node_id) | 1;
+    topics->stamp = max_u64(topics->stamp + 1, wall_between((struct wall){ 0 }, bridge->now.wall));
+    publication->stamp = topics->stamp;
+    publication->arrived_at = bridge->now.mono;
+}
+
+/* Drop entries until the log can take `size` more bytes. false: it cannot. */
+static bool
+make_space(struct bridge *bridge, struct link *link, size_t size)
+{
+    struct stream_log *log = &link->topics.streams.log;
+    const struct session *session = streams_counting_session(link);
+    size_t inbound = session->topics.feed.queued_size;
+    while (!link_session_has_topic_capacity(&session->protocol, log->size, inbound, size)) {
+        struct stream_entry *victim = stream_log_victim(log);
+        if (victim == NULL || size > log->size) {
+            return false;
+        }
+        drop(bridge, link, victim, TOPIC_QUEUE_FULL, TERM_SILENCE_NS);
+    }
+    return true;
+}
+
+bool
+streams_awaits_node(const struct bridge *bridge, const struct link *link, struct span node_id)
+{
+    const struct link_streams *streams = &link->topics.streams;
+    return streams->barrier != 0 &&
+           instant_between(streams->barrier_at, bridge->now.mono) < LAG_WAIT_NS &&
+           barrier_is_pending(bridge->member, streams->barrier, node_id);
+}
+
+/* A server sends a publication to one bridge after another, so a sibling may have exported this one before it arrives here. */
+static void
+note_lag(struct bridge *bridge, struct link *link, struct stream_entry *entry)
+{
+    struct link_streams *streams = &link->topics.streams;
+    bool is_late = streams_awaits_node(bridge, link, entry->publication->node_id);
+    if (is_late && instant_between(streams->barrier_at, bridge->now.mono) < BARRIER_WAIT_NS) {
+        entry->skip = streams->barrier_skip;
+    }
+    if (streams->log.missing_count > 0 && bridge->topics.has_met_sibling &&
+        (is_late || streams->log.readers == 0)) {
+        stream_log_locate_late(&streams->log, entry);
+    }
+}
+
+static enum topic_result
+append(struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing,
+    struct stream *stream)
+{
+    struct link *link = crossing->session->link;
+    struct link_streams *streams = &link->topics.streams;
+    const struct span name = crossing->verdict.out.identity.name;
+    if (arrival->copy == NULL) {
+        arrival->copy = publication_copy(&bridge->mem, &arrival->borrowed);
+    }
+    if (arrival->copy != NULL &&
+        !make_space(bridge, link, stream_entry_size(arrival->copy, name))) {
+        return TOPIC_QUEUE_FULL;
+    }
+    struct stream_entry *entry =
+        arrival->copy == NULL ? NULL
+                              : stream_log_append(&streams->log, stream, arrival->copy, name);
+    if (entry == NULL) {
+        return TOPIC_NO_MEMORY;
+    }
+    entry->policy_epoch = streams->policy_epoch;
+    entry->takes_replies = crossing->verdict.replies;
+    note_lag(bridge, link, entry);
+    return TOPIC_PASSED;
+}
+
+/* Not TOPIC_PASSED: why the link keeps no log of this topic. */
+static enum topic_result
+check_demand(const struct bridge *bridge, const struct link *link, enum interest interest)
+{
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    if (interest == INTEREST_UNWANTED) {
+        return TOPIC_NO_INTEREST;
+    }
+    /* No checkpoint would confirm it. */
+    return checkpoint != NULL && checkpoint->is.state == LINK_TERM_UNTRACKED &&
+                   is_served_elsewhere(bridge, link, TERM_SILENCE_NS)
+               ? TOPIC_NOT_CARRIER
+               : TOPIC_PASSED;
+}
+
+bool
+streams_accept(
+    struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing)
+{
+    struct link *link = crossing->session->link;
+    enum interest interest = interest_of_link(bridge, link, crossing->verdict.out.identity.name);
+    enum topic_result result = check_demand(bridge, link, interest);
+    struct stream *stream =
+        result == TOPIC_PASSED ? ensure_stream(link, crossing->verdict.rule) : NULL;
+    if (stream != NULL) {
+        streams_follow_policy(bridge, link);
+        book_arrival(link, stream);
+        result = is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
+        result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
+        result = result == TOPIC_PASSED ? append(bridge, arrival, crossing, stream) : result;
+        if (result == TOPIC_PASSED) {
+            return true;
+        }
+        result = is_served_elsewhere(bridge, link, TERM_SILENCE_NS) ? TOPIC_NOT_CARRIER
+                 : interest == INTEREST_WANTED                      ? result
+                                                                    : TOPIC_NO_INTEREST;
+        book_result(link, stream, result);
+    }
+    struct crossing counted = *crossing;
+    counted.session = stream == NULL ? crossing->session : streams_counting_session(link);
+    topic_count(bridge, &counted, result == TOPIC_PASSED ? TOPIC_NO_MEMORY : result);
+    return false;
+}
+
+/* ---- Checkpoints and terms ---- */
+
+/* Entries that arrive until their node has answered get `skip`. */
+static void
+set_barrier(struct bridge *bridge, struct link *link, enum topic_result skip)
+{
+    struct link_streams *streams = &link->topics.streams;
+    uint64_t age_ns = instant_between(streams->barrier_at, bridge->now.mono);
+    if (!bridge->topics.has_met_sibling || !link->topics.sides[POLICY_EXPORT].accepts) {
+        return;
+    }
+    if (skip != TOPIC_PASSED || age_ns >= BARRIER_WAIT_NS) {
+        streams->barrier_skip = skip;
+    }
+    if (streams->barrier == 0 || age_ns >= BARRIER_PAUSE_NS) {
+        streams->barrier = barrier_set(bridge->member);
+        streams->barrier_at = bridge->now.mono;
+    }
+}
+
+/* Sending these entries could double them: those that this link has sent, and all that arrived before `until`. */
+static void
+skip_entries(struct link *link, struct instant until, enum topic_result skip)
+{
+    LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
+        if (entry->is_sent) {
+            entry->skip = TOPIC_UNCERTAIN;
+        } else if (entry->skip == TOPIC_PASSED && entry->publication->arrived_at.ns < until.ns) {
+            entry->skip = skip;
+        }
+    }
+}
+
+/* A term has ended without a closed checkpoint, so its carrier may have fed more than its positions say. */
+static void
+note_break(struct bridge *bridge, struct link *link, const struct checkpoint *checkpoint)
+{
+    uint64_t unclosed = checkpoint->is.unclosed_term;
+    /* Before the first term of all, nothing was promised. */
+    enum topic_result skip = unclosed == 0 ? TOPIC_NOT_CARRIER : TOPIC_UNCERTAIN;
+    link->topics.streams.skipped_until =
+        instant_after(checkpoint->break_at, unclosed == 0 ? 0 : BARRIER_WAIT_NS);
+    if (streams_is_only_exporter(bridge, link) ||
+        (unclosed != 0 && unclosed == link->topics.streams.served_term)) {
+        skip_entries(link, (struct instant){ 0 }, skip);
+    } else if (checkpoint->break_at.ns > bridge->started_at.ns &&
+               instant_between(checkpoint->break_at, bridge->now.mono) < LAG_WAIT_NS) {
+        skip_entries(link, INSTANT_NEVER, skip);
+        set_barrier(bridge, link, skip);
+    } else {
+        skip_entries(link, checkpoint->break_at, skip);
+    }
+}
+
+/* Returns the number of entries that it has looked at. */
+static size_t
+confirm_covered(struct bridge *bridge, struct link *link)
+{
+    struct link_streams *streams = &link->topics.streams;
+    uint64_t newest = stream_log_newest_found(&streams->log);
+    size_t visited = 0;
+    LIST_EACH (struct stream_entry, entry, &streams->log.entries, in_log) {
+        if (entry->publication->stamp > newest) {
+            break;
+        }
+        if (stream_log_coverage(&streams->log, entry) == STREAM_COVERED) {
+            streams_confirm(bridge, link, entry, streams->positions_term);
+        }
+        visited++;
+    }
+    return visited;
+}
+
+/* No carrier has taken the entries that are left, so they are as good as unsent. */
+static void
+forget_sending(struct link *link)
+{
+    struct stream_log *log = &link->topics.streams.log;
+    LIST_EACH (struct stream_entry, entry, &log->entries, in_log) {
+        if (log->sent_size == 0) {
+            break;
+        }
+        stream_log_mark_sent(log, entry, false);
+    }
+}
+
+bool
+streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urgent)
+{
+    struct link_streams *streams = &link->topics.streams;
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    size_t visited = 0;
+    if (checkpoint == NULL || checkpoint->version == 0 ||
+        checkpoint->version == streams->checkpoint_version) {
+        return true;
+    }
+    if (!is_urgent && !instant_reached(streams->search_at, bridge->now.mono)) {
+        bridge->topics.due = instant_earlier(bridge->topics.due, streams->search_at);
+        return false;
+    }
+    if (!bridge->topics.knows_cluster || !stream_log_locate(&streams->log, &checkpoint->positions,
+                                             streams_is_only_exporter(bridge, link), &visited)) {
+        return false;
+    }
+    streams->checkpoint_version = checkpoint->version;
+    streams->positions_term = checkpoint->is.term;
+    streams->log.start_stamp = wall_between((struct wall){ 0 }, bridge->topics.joined_at);
+    if (checkpoint->is.state != LINK_TERM_UNTRACKED &&
+        checkpoint->is.break_term != streams->break_term) {
+        streams->break_term = checkpoint->is.break_term;
+        note_break(bridge, link, checkpoint);
+        visited += streams->books.waiting;
+    }
+    visited += confirm_covered(bridge, link);
+    if (checkpoint->is.state == LINK_TERM_CLOSED && other_readers(link, checkpoint->is.term) == 0) {
+        forget_sending(link);
+    }
+    streams->search_at = instant_after(
+        bridge->now.mono, visited > FREE_SEARCH_COUNT ? visited * SEARCH_PAUSE_NS : 0);
+    return true;
+}
+
+/* Before the first term that this process serves. No bridge has logged what was published between two processes. */
+static void
+report_gap(struct bridge *bridge, struct link *link, const struct checkpoint *checkpoint)
+{
+    const struct bridge_topics *topics = &bridge->topics;
+    const struct wall from = { (int64_t)min_u64(
+        positions_newest(&checkpoint->positions), INT64_MAX) };
+    if (from.ns == 0 || from.ns >= topics->joined_at.ns || topics->had_sibling_at_start ||
+        publication_hold_has_resumed(bridge->member)) {
+        return;
+    }
+    link->topics.streams.gap = (struct stream_gap){ from, topics->joined_at, bridge->now.mono };
+    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
+        LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
+        LOG_U64("until_ms", (uint64_t)topics->joined_at.ns / MS_NS),
+        LOG_TEXT("reason", "no exporting bridge was connected to the cluster"));
+}
+
+/* A carrier before 0.6.0 does not say what its predecessor has fed. */
+static void
+begin_untracked_term(struct bridge *bridge, struct link *link)
+{
+    if (streams_is_only_exporter(bridge, link)) {
+        skip_entries(link, (struct instant){ 0 }, TOPIC_UNCERTAIN);
+        return;
+    }
+    skip_entries(link, INSTANT_NEVER,
+        link->topics.streams.served_term == 0 ? TOPIC_NOT_CARRIER : TOPIC_UNCERTAIN);
+    set_barrier(bridge, link, TOPIC_NOT_CARRIER);
+}
+
+static void
+note_untracked(struct bridge *bridge, struct link *link)
+{
+    struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    if (checkpoint != NULL) {
+        checkpoint_note_untracked(bridge, checkpoint);
+        link->topics.streams.served_term = checkpoint->is.term;
+    }
+}
+
+bool
+streams_begin_term(struct bridge *bridge, struct session *session)
+{
+    struct link *link = session->link;
+    struct link_streams *streams = &link->topics.streams;
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    if (!link_session_has_streams(&session->protocol)) {
+        begin_untracked_term(bridge, link);
+        note_untracked(bridge, link);
+        return true;
+    }
+    /* The carrier sends its checkpoint before its INTEREST. If another term's has replaced it, the carrier writes it again. */
+    if (checkpoint == NULL || checkpoint->is.term != session->topics.heard.term ||
+        !streams_follow_checkpoint(bridge, link, false)) {
+        return false;
+    }
+    if (streams->served_term == 0) {
+        report_gap(bridge, link, checkpoint);
+    }
+    if (streams_active_readers(link) == 0) {
+        forget_sending(link);
+    }
+    if (streams->log.missing_count > 0) {
+        set_barrier(bridge, link, TOPIC_PASSED);
+    }
+    streams->served_term = checkpoint->is.term;
+    return true;
+}
+
+/* ---- Time ---- */
+
+void
+streams_review(struct bridge *bridge, struct link *link)
+{
+    uint32_t readers = streams_active_readers(link);
+    bool drops_all = is_disabled(link);
+    LINK_EACH_SESSION (link, session) {
+        if ((readers >> session_id_number(session->id) & 1) != 0 &&
+            !link_session_has_streams(&session->protocol)) {
+            note_untracked(bridge, link);
+        }
+    }
+    (void)streams_follow_checkpoint(bridge, link, false);
+    LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
+        uint64_t age_ns = instant_between(entry->publication->arrived_at, bridge->now.mono);
+        if (age_ns < PUBLICATION_WAIT_MAX_NS && !drops_all) {
+            break;
+        }
+        drop(bridge, link, entry, readers == 0 ? TOPIC_LINK_DOWN : TOPIC_EXPIRED, age_ns);
+    }
+}
+
+void
+streams_abandon(struct bridge *bridge, struct link *link, bool has_heir)
+{
+    struct link_streams *streams = &link->topics.streams;
+    const struct stream_books before = streams->books;
+    (void)streams_follow_checkpoint(bridge, link, true);
+    LIST_EACH (struct stream_entry, entry, &streams->log.entries, in_log) {
+        if (has_heir) {
+            streams_settle(bridge, streams_counting_session(link), entry, TOPIC_NOT_CARRIER);
+        } else {
+            drop(bridge, link, entry, TOPIC_LINK_DOWN, 0);
+        }
+    }
+    uint64_t lost = streams->books.results[TOPIC_LINK_DOWN] - before.results[TOPIC_LINK_DOWN];
+    uint64_t uncertain = streams->books.results[TOPIC_UNCERTAIN] - before.results[TOPIC_UNCERTAIN];
+    if (lost + uncertain > 0) {
+        LOG_WARN(bridge->log, "topics.abandoned", LOG_SPAN("link", link_name(link)),
+            LOG_U64("lost", lost), LOG_U64("uncertain", uncertain));
+    }
+}

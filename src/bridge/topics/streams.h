@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * streams.h - the exporter's part of the streams: what enters a link's log, what leaves it, and the books (docs/internals/streams.md).
+ *
+ * Every exporting sibling logs, whether or not the partner's carrier has a session with it. stream_sender.h reads the log.
+ */
+#ifndef BRIDGE_TOPICS_STREAMS_H
+#define BRIDGE_TOPICS_STREAMS_H
+
+#include "bridge/topics/topic_rules.h"
+
+/* The queue of the link's lane that replies have. Streams have the others. */
+#define STREAMS_REPLY_QUEUE 0u
+
+void streams_init(struct bridge *bridge, struct link *link);
+
+/* The link has new rules. */
+void streams_follow_rules(struct link *link);
+
+/* Notice a reload, or the start or end of a rule's validity. */
+void streams_follow_policy(struct bridge *bridge, struct link *link);
+
+/* A publication on its way into the logs of all links. */
+struct stream_arrival {
+    struct publication borrowed;
+    struct publication *copy;   /* made for the first log; the caller releases it */
+    enum topic_result prepared; /* not TOPIC_PASSED: why no link can carry it */
+};
+
+/* Give a new publication its source, digest and stamp. */
+void streams_identify(
+    struct bridge *bridge, struct publication *publication, struct span correlation_id);
+
+/* The policy accepts the publication. Log it if the partner may want it, or count why not. true: it is in the log. */
+bool streams_accept(
+    struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing);
+
+/* Remove what the link's checkpoint has confirmed. A large log is searched less often, unless `is_urgent`. false: that has to wait. */
+bool streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urgent);
+
+/* Prepare the log for the term that the session's INTEREST names. false: it cannot be served yet. */
+MUST_CHECK bool streams_begin_term(struct bridge *bridge, struct session *session);
+
+/* A bit for the number of each session that reads the log, and has a connection. */
+uint32_t streams_active_readers(const struct link *link);
+
+/* Results count for the session that reads the log, or else for the link's first one. */
+struct session *streams_counting_session(const struct link *link);
+
+/* Whether no other bridge or link can have exported this link's publications. */
+bool streams_is_only_exporter(const struct bridge *bridge, const struct link *link);
+
+/* Whether publications that the node has sent before the last barrier may still arrive. */
+bool streams_awaits_node(const struct bridge *bridge, const struct link *link, struct span node_id);
+
+/* The crossing of an entry, for topic_count(). */
+struct crossing streams_crossing(struct session *session, const struct stream_entry *entry);
+
+/* The partner has the entry. It is freed, unless a reader of another term than `term` has not sent it yet. */
+void streams_confirm(
+    struct bridge *bridge, struct link *link, struct stream_entry *entry, uint64_t term);
+
+/* Count the entry with this result, and free it. */
+void streams_settle(struct bridge *bridge, struct session *session, struct stream_entry *entry,
+    enum topic_result result);
+
+/* Once a second: follow the checkpoint, and drop what is too old or blocked. */
+void streams_review(struct bridge *bridge, struct link *link);
+
+/* The bridge exits: count all entries. With `has_heir`, a sibling has them too. */
+void streams_abandon(struct bridge *bridge, struct link *link, bool has_heir);
+
+#endif

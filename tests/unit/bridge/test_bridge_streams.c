@@ -1,0 +1,552 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_streams.c - one bridge as exporter and as carrier, beside a partner that has streams. */
+#include "tests/support/check_failed.h"
+#include "tests/support/topic_world.h"
+
+#define SIBLING     "ws://us-0:1"
+#define RULE(topic) "{rules: [{id: all, match: {topic: '" topic "'}, action: accept}]}"
+#define EXPORTS     "topics: {export: " RULE("a.*") "}\n"
+#define IMPORTS     "topics: {import: " RULE("a.*") "}\n"
+
+static struct link_checkpoint told; /* the last of the partner */
+static struct link_position told_position;
+static uint32_t answered; /* messages of the node's inbox */
+
+static void
+open_streams(const char *policy)
+{
+    told = (struct link_checkpoint){ .positions = &told_position };
+    answered = 0;
+    far_features = LINK_FEATURE_STREAMS;
+    open_world(policy);
+    pass(2 * SEC_NS);
+}
+
+/* Of barriers and of fences. */
+static void
+answer_echoes(void)
+{
+    for (; answered < rig.conns[node->conn].inbox_count; answered++) {
+        struct decoded decoded;
+        ck_assert_int_eq(wire_scan(&rig.wire, rig.conns[node->conn].inbox[answered]), MESSAGE_OK);
+        ck_assert_int_eq(wire_decode(&rig.wire, rig.now.wall, &decoded), MESSAGE_OK);
+        if (rig.wire.envelope.kind == ENVELOPE_FABRIC && decoded.fabric.kind == FABRIC_REQUEST &&
+            span_is(decoded.fabric.request.command, "echos")) {
+            rig_peer_answer(&rig, node, &decoded.fabric.request, true, SPAN("[]"));
+        }
+    }
+}
+
+static void
+tell_checkpoint(void)
+{
+    told.revision++;
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = told });
+}
+
+/* ---- The exporter ---- */
+
+static void
+tell_interest(uint64_t term)
+{
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){
+            .term = term, .imports = true, .knows_subscribers = true, .patterns = LIST(T("a.#")) });
+}
+
+/* As a carrier does it. With `is_ours`, its session is the one with this bridge. */
+static void
+begin_term(uint64_t term, bool is_ours)
+{
+    if (told.state != LINK_TERM_CLOSED) {
+        told.break_term = term;
+        told.unclosed_term = told.term;
+    }
+    told.epoch++;
+    told.term = term;
+    told.state = LINK_TERM_OPEN;
+    tell_checkpoint();
+    tell_interest(is_ours ? term : 0);
+}
+
+static void
+confirm(struct link_position position, enum link_term_state state)
+{
+    told_position = position;
+    told.position_count = 1;
+    told.state = state;
+    tell_checkpoint();
+}
+
+/* Each character is the payload of one publication. */
+static void
+publish(const char *digits)
+{
+    for (const char *digit = digits; *digit != '\0'; digit++) {
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){
+                .published = { .topic = SPAN("a.x"), .payload = span_from(digit, 1) } });
+    }
+}
+
+/* The payloads that a far bridge has got. `position` becomes that of the last one with the payload `digit`. */
+static const char *
+read_exports(uint32_t link, char digit, struct link_position *position)
+{
+    static char digits[64];
+    size_t count = 0;
+    for (uint32_t i = 0; i < rig.conns[far[link]].inbox_count; i++) {
+        ck_assert_int_eq(
+            link_decode(rig.conns[far[link]].inbox[i], &rig.wire.arena, &frame), LINK_OK);
+        if (frame.type == LINK_FRAME_PUBLISH) {
+            digits[count++] = (char)frame.publish.payload.data[0];
+            *position = digits[count - 1] == digit ? frame.publish.position : *position;
+        }
+    }
+    digits[count] = '\0';
+    return digits;
+}
+
+static const char *
+exported(void)
+{
+    struct link_position ignored = { .source = 0 };
+    return read_exports(TO_EU, '\0', &ignored);
+}
+
+static struct link_position
+position_at(uint32_t link, char digit)
+{
+    struct link_position position = { .source = 0 };
+    (void)read_exports(link, digit, &position);
+    ck_assert_uint_ne(position.source, 0);
+    return position;
+}
+
+static void
+expect_books(uint64_t delivered, uint64_t waiting, enum topic_result result, uint64_t count)
+{
+    const struct stream_books *books = &bridge_link_topics(us(), TO_EU)->streams.books;
+    ck_assert_uint_eq(books->results[TOPIC_PASSED], delivered);
+    ck_assert_uint_eq(books->waiting, waiting);
+    ck_assert_uint_eq(books->results[result], count);
+    ck_assert_uint_eq(books->accepted, delivered + waiting + count);
+}
+
+START_TEST(a_new_term_continues_at_a_closed_checkpoint)
+{
+    open_streams(EXPORTS);
+    begin_term(5, true);
+    publish("123");
+    confirm(position_at(TO_EU, '1'), LINK_TERM_OPEN);
+    expect_books(1, 2, TOPIC_UNCERTAIN, 0);
+    tell_interest(0);
+    confirm(position_at(TO_EU, '2'), LINK_TERM_CLOSED);
+    publish("4");
+    ck_assert_str_eq(exported(), "123");
+    begin_term(3, true);
+    ck_assert_str_eq(exported(), "12334");
+    confirm(position_at(TO_EU, '4'), LINK_TERM_OPEN);
+    expect_books(4, 0, TOPIC_UNCERTAIN, 0);
+}
+END_TEST
+
+static void
+meet_sibling(void)
+{
+    rig_peer_subscribe(&rig, rig_peer_join(&rig, US, SIBLING), "mpreg-bridge:" SIBLING "/exports",
+        NO_TEXTS, NO_TEXTS);
+}
+
+/* Alone, and beside a sibling. */
+START_TEST(after_an_open_checkpoint_only_unsent_publications_leave)
+{
+    open_streams(EXPORTS);
+    if (_i == 1) {
+        meet_sibling();
+    }
+    begin_term(5, true);
+    answer_echoes();
+    publish("123");
+    confirm(position_at(TO_EU, '1'), LINK_TERM_OPEN);
+    tell_interest(0);
+    publish("4");
+    begin_term(3, true);
+    ck_assert_str_eq(exported(), "1234");
+    expect_books(1, 1, TOPIC_UNCERTAIN, 2);
+}
+END_TEST
+
+/* A sibling serves eu. The link to ap shows the positions that it would send. */
+static void
+stand_by(void)
+{
+    open_streams(EXPORTS);
+    meet_sibling();
+    told = (struct link_checkpoint){ .epoch = 1, .term = 1, .break_term = 1 };
+    rig_far_send(&rig, far[TO_AP],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = told });
+    rig_far_interest(
+        &rig, far[TO_AP], (struct link_interest){ .term = 1, .patterns = LIST(T("a.#")) });
+    told = (struct link_checkpoint){ .positions = &told_position };
+    begin_term(5, false);
+    answer_echoes();
+    pass(2 * SEC_NS);
+}
+
+/* The sibling's clock is an hour ahead. */
+static struct link_position
+position_of_sibling(char digit)
+{
+    struct link_position position = position_at(TO_AP, digit);
+    position.stamp += 3600 * SEC_NS;
+    return position;
+}
+
+START_TEST(a_sibling_continues_in_its_own_log)
+{
+    stand_by();
+    publish("1234");
+    confirm(position_of_sibling('2'), LINK_TERM_CLOSED);
+    begin_term(3, true);
+    ck_assert_str_eq(exported(), "34");
+    expect_books(2, 2, TOPIC_UNCERTAIN, 0);
+}
+END_TEST
+
+START_TEST(a_sibling_skips_all_that_a_killed_carrier_may_have_fed)
+{
+    stand_by();
+    publish("123");
+    confirm(position_of_sibling('1'), LINK_TERM_OPEN);
+    begin_term(3, true);
+    publish("4");
+    answer_echoes();
+    publish("5");
+    ck_assert_str_eq(exported(), "5");
+    expect_books(1, 1, TOPIC_UNCERTAIN, 3);
+}
+END_TEST
+
+/* The position names "3". In row 0 it arrives late, and in row 1 this bridge has missed it. */
+START_TEST(a_missing_position_holds_its_source_until_the_echo)
+{
+    stand_by();
+    publish("03");
+    struct link_position position = position_of_sibling('3');
+    confirm(position, LINK_TERM_OPEN);
+    publish("1");
+    position.stamp++;
+    confirm(position, LINK_TERM_CLOSED);
+    begin_term(3, true);
+    ck_assert_str_eq(exported(), "");
+    publish(_i == 0 ? "34" : "");
+    answer_echoes();
+    publish("5");
+    ck_assert_str_eq(exported(), _i == 0 ? "45" : "5");
+    expect_books(_i == 0 ? 4 : 2, _i == 0 ? 2 : 1, TOPIC_UNCERTAIN, _i == 0 ? 0 : 1);
+}
+END_TEST
+
+static void
+narrow_policy(void)
+{
+    reload("topics: {export: " RULE("a.other") "}\n");
+    begin_term(3, true);
+}
+
+static void
+lose_subscriber(void)
+{
+    told.epoch++;
+    told.term = 3;
+    told.state = LINK_TERM_OPEN;
+    tell_checkpoint();
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .term = 3 });
+}
+
+static void
+disable_link(void)
+{
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
+    rig_pass(&rig, 100 * MS_NS);
+}
+
+static void
+wait_too_long(void)
+{
+    pass(29 * SEC_NS);
+    expect_books(0, 2, TOPIC_LINK_DOWN, 0);
+    pass(3 * SEC_NS);
+}
+
+static const struct {
+    void (*happen)(void);
+    enum topic_result result;
+} ends[] = {
+    { narrow_policy, TOPIC_DENIED },
+    { lose_subscriber, TOPIC_NO_INTEREST },
+    { disable_link, TOPIC_LINK_DOWN },
+    { wait_too_long, TOPIC_LINK_DOWN },
+};
+
+START_TEST(waiting_publications_that_never_leave_are_counted)
+{
+    open_streams(EXPORTS);
+    begin_term(5, true);
+    tell_interest(0);
+    told.state = LINK_TERM_CLOSED;
+    tell_checkpoint();
+    publish("12");
+    ends[_i].happen();
+    ck_assert_str_eq(exported(), "");
+    expect_books(0, 0, ends[_i].result, 2);
+}
+END_TEST
+
+START_TEST(an_older_checkpoint_and_one_of_another_origin_confirm_nothing)
+{
+    open_streams(EXPORTS);
+    told.epoch = 7;
+    begin_term(5, true);
+    publish("1");
+    told.epoch -= _i == 0;
+    told.origin = _i == 0 ? SPAN_NONE : SPAN("af");
+    confirm(position_at(TO_EU, '1'), LINK_TERM_OPEN);
+    expect_books(0, 1, TOPIC_UNCERTAIN, 0);
+    pass(31 * SEC_NS);
+    expect_books(0, 0, TOPIC_UNCERTAIN, 1);
+}
+END_TEST
+
+START_TEST(a_carrier_that_has_forgotten_the_epoch_hears_it_again)
+{
+    open_streams(EXPORTS);
+    told.epoch = 7;
+    begin_term(5, true);
+    uint32_t count = rig_far_heard(&rig, far[TO_EU], LINK_FRAME_CHECKPOINT, &frame);
+    uint64_t epoch = told.epoch;
+    told.epoch = 1;
+    told.term = 9;
+    tell_checkpoint();
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_CHECKPOINT, &frame), count + 1);
+    ck_assert_uint_eq(frame.checkpoint.epoch, epoch);
+}
+END_TEST
+
+/* In row 0 a sibling sends it, and in row 1 the node relays it for a client. */
+START_TEST(only_a_sibling_can_share_a_checkpoint)
+{
+    static const struct span bridge = T(MEMBER_CAPABILITY_BRIDGE);
+    open_streams(EXPORTS);
+    rig.peers_read_long_versions = true;
+    struct rig_peer *sibling = rig_peer_join(&rig, US, SIBLING);
+    pass(SEC_NS);
+    const struct node_descriptor descriptor = {
+        .key = { .cluster_id = SPAN("us"), .node_id = sibling->url },
+        .scope = SPAN("zone"),
+        .capabilities = { &bridge, 1 },
+        .advertised_at = rig.now.wall,
+        .ttl_ns = 3600 * SEC_NS,
+    };
+    rig_peer_gossip(&rig, sibling, &(struct delta){ .nodes = &descriptor, .node_count = 1 });
+    begin_term(5, false);
+    pass(100 * MS_NS);
+    struct fabric_publication shared = { .published.topic = SPAN_NONE };
+    for (uint32_t i = 0; i < rig.conns[sibling->conn].inbox_count; i++) {
+        (void)rig_read_publication(&rig, rig.conns[sibling->conn].inbox[i], &shared);
+    }
+    ck_assert(span_is(shared.published.topic, "mpreg.bridge.checkpoint"));
+    /* The same checkpoint, for a partner that has sent none. */
+    struct fabric_publication copy = {
+        .published = { .topic = SPAN("mpreg.bridge.checkpoint"),
+            .publisher = SPAN("ap"),
+            .payload = rig_keep(&rig, shared.published.payload) },
+    };
+    const struct span relayed[] = { SPAN("ws://other:1"), node->url };
+    copy.headers.routing_path = (struct text_list){ relayed, _i == 0 ? 0 : 2 };
+    rig_peer_publish(&rig, _i == 0 ? sibling : node, copy);
+    ck_assert_uint_eq(
+        bridge_link_topics(us(), TO_AP)->checkpoints[POLICY_EXPORT]->is.term, _i == 0 ? 5 : 0);
+}
+END_TEST
+
+START_TEST(a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation)
+{
+    open_streams(EXPORTS);
+    begin_term(5, true);
+    rig.bridges[US].config.live.restart_grace_ns = 10 * SEC_NS;
+    ck_assert(bridge_reconfigure(us(), &rig.bridges[US].config));
+    publish("1");
+    rig_stop(&rig, US);
+    pass(3 * SEC_NS);
+    ck_assert(!rig.conns[far[TO_EU]].closing);
+    confirm(position_at(TO_EU, '1'), LINK_TERM_OPEN);
+    pass(100 * MS_NS);
+    ck_assert(rig.conns[far[TO_EU]].closing);
+}
+END_TEST
+
+START_TEST(a_new_process_reports_a_gap_since_the_last_delivery)
+{
+    const struct wall last = { rig.now.wall.ns - (int64_t)(60 * SEC_NS) };
+    open_streams(EXPORTS);
+    told = (struct link_checkpoint){ .epoch = 1, .term = 1, .positions = &told_position };
+    confirm((struct link_position){ .source = 1, .stamp = (uint64_t)last.ns }, LINK_TERM_CLOSED);
+    begin_term(3, true);
+    const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
+    ck_assert_int_eq(gap->from.ns, last.ns);
+    ck_assert_int_lt(gap->until.ns, rig.now.wall.ns - (int64_t)SEC_NS);
+}
+END_TEST
+
+/* ---- The carrier ---- */
+
+static const struct link_checkpoint *
+last_checkpoint(void)
+{
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_CHECKPOINT, &frame), 0);
+    return &frame.checkpoint;
+}
+
+static uint64_t
+confirmed_stamp(void)
+{
+    return last_checkpoint()->position_count == 0 ? 0 : frame.checkpoint.positions[0].stamp;
+}
+
+static void
+become_carrier(void)
+{
+    rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.x")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(300 * MS_NS);
+}
+
+static void
+import(const char *topic, uint64_t stamp)
+{
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = last_checkpoint()->term,
+            .topic = span_from_text(topic),
+            .position = { .source = 1, .stamp = stamp } });
+}
+
+static uint64_t
+imports(enum topic_result result)
+{
+    return bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[result];
+}
+
+START_TEST(the_carrier_confirms_what_was_before_an_answered_fence)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import("a.x", 1);
+    import("denied", 2);
+    pass(SEC_NS);
+    import("a.x", 3);
+    ck_assert_uint_eq(confirmed_stamp(), 0);
+    answer_echoes();
+    ck_assert_uint_eq(confirmed_stamp(), 2);
+}
+END_TEST
+
+START_TEST(a_full_batch_is_fenced_at_once)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    for (uint64_t stamp = 1; stamp <= 300; stamp++) {
+        import("a.x", stamp);
+    }
+    answer_echoes();
+    ck_assert_uint_ge(confirmed_stamp(), 256);
+}
+END_TEST
+
+/* The node answers the last fence, or does not. */
+START_TEST(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import("a.x", 1);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(500 * MS_NS);
+    import("a.x", 2);
+    ck_assert_uint_eq(imports(TOPIC_NOT_CARRIER), 1);
+    ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_OPEN);
+    if (_i == 0) {
+        answer_echoes();
+    }
+    pass(_i == 0 ? 100 * MS_NS : 3 * SEC_NS);
+    ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_CLOSED);
+    ck_assert_uint_eq(confirmed_stamp(), 1);
+}
+END_TEST
+
+START_TEST(a_new_carrier_continues_at_the_checkpoint_of_its_exporter)
+{
+    enum link_term_state state = (enum link_term_state)_i;
+    open_streams(IMPORTS);
+    told = (struct link_checkpoint){
+        .is_of_exports = true, .epoch = 8, .term = 5, .break_term = 2, .positions = &told_position
+    };
+    confirm((struct link_position){ .source = 1, .stamp = 77 }, state);
+    become_carrier();
+    ck_assert_uint_eq(confirmed_stamp(), 77);
+    ck_assert_uint_eq(frame.checkpoint.epoch, 9);
+    ck_assert_uint_eq(
+        frame.checkpoint.break_term, state == LINK_TERM_CLOSED ? 2 : frame.checkpoint.term);
+    ck_assert_uint_eq(frame.checkpoint.unclosed_term, state == LINK_TERM_CLOSED ? 0 : 5);
+}
+END_TEST
+
+START_TEST(a_publication_in_transit_is_denied)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){
+            .term = last_checkpoint()->term, .topic = SPAN("a.x"), .path = LIST(T("af")) });
+    ck_assert_uint_eq(imports(TOPIC_DENIED), 1);
+}
+END_TEST
+
+START_TEST(a_bridge_without_topic_rules_says_that_it_wants_nothing)
+{
+    open_streams("");
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 1);
+    ck_assert(frame.interest.knows_subscribers && frame.interest.patterns.count == 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("bridge_streams");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_test(tcase, a_new_term_continues_at_a_closed_checkpoint);
+    tcase_add_test(tcase, a_carrier_that_has_forgotten_the_epoch_hears_it_again);
+    tcase_add_loop_test(tcase, after_an_open_checkpoint_only_unsent_publications_leave, 0, 2);
+    tcase_add_test(tcase, a_sibling_continues_in_its_own_log);
+    tcase_add_test(tcase, a_sibling_skips_all_that_a_killed_carrier_may_have_fed);
+    tcase_add_loop_test(tcase, a_missing_position_holds_its_source_until_the_echo, 0, 2);
+    tcase_add_loop_test(
+        tcase, waiting_publications_that_never_leave_are_counted, 0, COUNT_OF(ends));
+    tcase_add_loop_test(tcase, an_older_checkpoint_and_one_of_another_origin_confirm_nothing, 0, 2);
+    tcase_add_loop_test(tcase, only_a_sibling_can_share_a_checkpoint, 0, 2);
+    tcase_add_test(tcase, a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation);
+    tcase_add_test(tcase, a_new_process_reports_a_gap_since_the_last_delivery);
+    tcase_add_test(tcase, the_carrier_confirms_what_was_before_an_answered_fence);
+    tcase_add_test(tcase, a_full_batch_is_fenced_at_once);
+    tcase_add_loop_test(
+        tcase, a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2);
+    tcase_add_loop_test(tcase, a_new_carrier_continues_at_the_checkpoint_of_its_exporter, 0, 3);
+    tcase_add_test(tcase, a_publication_in_transit_is_denied);
+    tcase_add_test(tcase, a_bridge_without_topic_rules_says_that_it_wants_nothing);
+    return run_suite("bridge_streams", tcase);
+}
