@@ -171,6 +171,7 @@ look(struct sim_pubsub *pubsub)
             continue;
         }
         end_former_policies(pubsub, bridge);
+        pubsub->down_at[a] = bridge->alive ? pubsub->down_at[a] : world->now_ns;
         for (uint32_t b = 0; b < world->host_count; b++) {
             const struct sim_host *other = &world->hosts[b];
             if (a != b && other->federation == bridge->federation &&

@@ -37,6 +37,8 @@ enum sim_excuse {
     SIM_EXCUSE_FEED_LAGS,
     /* Order: a node and a bridge changed their connection while the publication was held up on the former one. */
     SIM_EXCUSE_NEW_CONNECTION,
+    /* Both: the cluster kept the publication for a restarting exporter, while a sibling with other export rules served. */
+    SIM_EXCUSE_RULES_DIFFER,
 };
 
 /* A publication as a bridge has sent it to one node. */
@@ -92,6 +94,7 @@ struct sim_pubsub {
     bool provides[SIM_PUBSUB_HOSTS][SIM_SERVICE_NAMES];
     struct buf listings[SIM_PUBSUB_HOSTS];                 /* the last answers to dns_list */
     uint64_t apart_at[SIM_PUBSUB_HOSTS][SIM_PUBSUB_HOSTS]; /* the last time, within a cluster */
+    uint64_t down_at[SIM_PUBSUB_HOSTS];                    /* the last time, of a bridge */
     struct sim_interest interests[SIM_INTERESTS_MAX];
     uint32_t interest_count;
     uint32_t serial;              /* of subscriptions */

@@ -124,6 +124,23 @@ were_apart(const struct sim_pubsub *pubsub, uint32_t a, uint32_t b, uint64_t sin
     return pubsub->apart_at[a][b] + REUNION_NS >= since;
 }
 
+/* Whether export rules since the publication have differed in the topics that they pass, or in their names on the link. */
+static bool
+have_rules_differed(
+    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
+{
+    const struct rule_set exports = rules_of(pubsub, federation_of(pubsub, publication->from),
+        federation_of(pubsub, node), publication->at);
+    bool differ = false;
+    for (uint32_t i = 1; i < exports.count; i++) {
+        const struct sim_topic_rules *a = exports.items[0];
+        const struct sim_topic_rules *b = exports.items[i];
+        differ = differ || a->modes[POLICY_EXPORT] != b->modes[POLICY_EXPORT] ||
+                 a->hides != b->hides || a->unwraps != b->unwraps;
+    }
+    return differ;
+}
+
 /* `late` has arrived after `early`, which may be the same publication. */
 static enum sim_excuse
 find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early,
@@ -133,10 +150,12 @@ find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early
         &pubsub->world->federations[federation_of(pubsub, late->from)];
     bool exporter_lags = false;
     bool has_moved = false;
+    bool has_restarted = false;
     for (uint32_t i = 0; i < origin->bridge_count; i++) {
         uint32_t exporter = origin->bridges[i];
         bool lags = were_apart(pubsub, late->from, exporter, late->at);
         exporter_lags |= lags;
+        has_restarted |= pubsub->down_at[exporter] >= late->at;
         has_moved |= lags && late->connections[exporter] != 0 &&
                      early->connections[exporter] != 0 &&
                      late->connections[exporter] != early->connections[exporter];
@@ -149,6 +168,10 @@ find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early
         }
         if (a->term != b->term && exporter_lags && origin->bridge_count > 1) {
             return SIM_EXCUSE_EXPORTER_LAGS;
+        }
+        if (a->term != b->term && has_restarted && origin->bridge_count > 1 &&
+            have_rules_differed(pubsub, late, node)) {
+            return SIM_EXCUSE_RULES_DIFFER;
         }
         bool feed_lags = early != late && were_apart(pubsub, b->bridge, node, late->at);
         if (a->term != b->term && feed_lags) {
