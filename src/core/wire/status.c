@@ -111,6 +111,7 @@ status_decode(const struct envelope *envelope, struct message_scratch *scratch,
             { FIELD_INTEGER("usable_members", &status->coverage),
                 FIELD_SEEN(&status->has_coverage) },
             { FIELD_INTEGER("answering_members", &status->answering_members) },
+            { FIELD_INTEGER("slow_members", &status->slow_members) },
         };
         result = message_read(
             &reader, extensions, "mpreg_bridge", extension_fields, COUNT_OF(extension_fields));
@@ -186,6 +187,9 @@ status_encode(struct buf *out, const struct status *status, const struct functio
         if (status->has_coverage) {
             json_put_i64(&writer, "usable_members", status->coverage);
             json_put_i64(&writer, "answering_members", status->answering_members);
+        }
+        if (status->slow_members > 0) {
+            json_put_i64(&writer, "slow_members", status->slow_members);
         }
         json_end_object(&writer);
     }

@@ -32,6 +32,7 @@ struct status {
     bool has_coverage;            /* if so: it is a bridge, from 0.5.0 on */
     int64_t coverage;             /* how many servers and nodes that bridge can use */
     int64_t answering_members;    /* how many answer it */
+    int64_t slow_members;         /* how many of those have just answered late; from 0.6.0 on */
 };
 
 MUST_CHECK enum message_result status_decode(const struct envelope *envelope,

@@ -74,6 +74,18 @@ is_sibling(const struct member *member, const struct roster_node *node)
 }
 
 /*
+ * A busy server answers each bridge late, but at different times. So the sibling's lead in answering members begins no deferral
+ * while its slow members explain it.
+ */
+static bool
+is_lead_of_slow_members(const struct roster_node *sibling, const struct cluster_rounds *own)
+{
+    return own->rounds_behind <= DEFER_ROUNDS &&
+           sibling->status.answering_members > own->answering_count &&
+           sibling->status.answering_members - own->answering_count <= sibling->status.slow_members;
+}
+
+/*
  * Calls to a silent member hang, which is worse than any fault of a member that answers. A server stalls for all bridges while it
  * closes a silent connection, so a tie does not end a deferral that has a silent member.
  */
@@ -97,11 +109,14 @@ check_members(struct member *member, bool sends)
     uint32_t usable_count = 0;
     uint32_t passed_count = 0;
     rounds->answering_count = 0;
+    rounds->slow_count = 0;
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         member_check_round(member, node, sends);
         enum member_check_result result = member_check_result(member, node);
         connected_count += result >= MEMBER_CHECK_SILENT;
         rounds->answering_count += result > MEMBER_CHECK_SILENT;
+        rounds->slow_count += result > MEMBER_CHECK_SILENT &&
+                              !instant_reached(node->check.slow_until, member->now->mono);
         usable_count += result >= MEMBER_CHECK_NOT_DIALED;
         passed_count += result == MEMBER_CHECK_PASSED;
         /* A bridge before 0.5.0 looks like a node until its descriptor has come. */
@@ -134,7 +149,7 @@ cluster_verdict_round(struct member *member, bool has_subscription)
             continue;
         }
         has_sibling = true;
-        if (covers_more(node, rounds)) {
+        if (covers_more(node, rounds) && !is_lead_of_slow_members(node, rounds)) {
             rounds->is_covered |= member_is_present(member, peer_text_span(&node->url));
             /* A bridge that no member answers has nothing to lose, so it trusts even a silent sibling's last report. */
             is_behind = rounds->is_covered || rounds->answering_count == 0;

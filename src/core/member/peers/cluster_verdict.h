@@ -28,6 +28,7 @@ struct cluster_rounds {
     uint64_t count;
     uint32_t coverage;        /* as siblings know it */
     uint32_t answering_count; /* of members */
+    uint32_t slow_count;      /* of those, the ones that have just answered late */
     uint32_t rounds_behind;   /* in a row, in which a sibling covered more */
     struct instant usable_at; /* the last round with a usable member, or without any */
     uint32_t silent_count;    /* of members */

@@ -11,6 +11,9 @@
 
 #define SILENT_ROUNDS 3u
 
+/* A member that has answered late counts as slow for this long. A busy server has its next silence sooner. */
+#define SLOW_NS (10 * SEC_NS)
+
 /* A server dials within 5 s, and the echoes before and after that are up to 5 s apart. */
 #define DIAL_WAIT_NS (12 * SEC_NS)
 
@@ -230,6 +233,9 @@ member_check_note_echo(struct member *member, const struct peer *peer)
     check->cannot_dial = instant_between(check->dialed_us_at, member->now->mono) > DIAL_WAIT_NS;
     check->was_silent =
         node->dialed.v == 0 && (check->was_silent || check->unanswered_rounds > SILENT_ROUNDS);
+    if (check->unanswered_rounds >= SILENT_ROUNDS) {
+        check->slow_until = instant_after(member->now->mono, SLOW_NS);
+    }
     check->unanswered_rounds = 0;
     check->relayed_descriptors = 0;
     check->has_answered = true;

@@ -26,6 +26,7 @@ enum member_check_result {
 struct member_check {
     /* Rounds since the oldest unanswered echo, or 0. Rounds do not pass while this process is stalled. */
     uint32_t unanswered_rounds;
+    struct instant slow_until; /* after a late answer */
     bool has_answered;
     bool was_silent; /* until our connection to it closed, and no dial has succeeded since */
     struct instant

@@ -146,6 +146,7 @@ member_send_status_as(struct member *member, struct conn_id conn, struct span u)
         .has_coverage = member_runs_bridge(member),
         .coverage = member->rounds.coverage,
         .answering_members = member->rounds.answering_count,
+        .slow_members = member->rounds.slow_count,
         .unavailable = { member->unavailable.items, count > 0 ? member->unavailable.count : 0 },
         .messages_processed = (int64_t)member->stats.messages_received,
         .server_messages = (int64_t)member->stats.server_messages,
@@ -223,6 +224,7 @@ note_status(struct member *member, struct roster_node *node, const struct status
         .has_coverage = status->has_coverage,
         .coverage = status->coverage,
         .answering_members = status->answering_members,
+        .slow_members = status->slow_members,
         .unavailable_count = status->unavailable.count,
     };
     for (uint32_t i = 0; i < status->unavailable.count; i++) {

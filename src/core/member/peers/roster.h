@@ -51,6 +51,7 @@ struct roster_status {
     bool has_coverage;
     int64_t coverage;
     int64_t answering_members;
+    int64_t slow_members;
     uint32_t unavailable_count;
     uint32_t unavailable[STATUS_UNAVAILABLE_MAX]; /* hashes of the names */
 };

@@ -24,8 +24,10 @@ static struct {
     struct conn_id sibling; /* CONN_NONE: there is none, or it is silent */
     int sibling_members;
     int sibling_faulty_members; /* that answer it, but have not passed */
+    int sibling_slow_members;
     size_t echo_count;
     size_t invitation_count;
+    size_t slow_report_count;
 } world;
 
 static void
@@ -44,8 +46,9 @@ send_sibling_status(void)
     rig_hear(&rig, world.sibling,
         "{\"role\":\"server\",\"u\":\"u\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"" SIBLING
         "\",\"cluster_id\":\"" RIG_CLUSTER "\",\"mpreg_bridge\":{\"usable_members\":%d,"
-        "\"answering_members\":%d}}}",
-        world.sibling_members, world.sibling_members + world.sibling_faulty_members);
+        "\"answering_members\":%d,\"slow_members\":%d}}}",
+        world.sibling_members, world.sibling_members + world.sibling_faulty_members,
+        world.sibling_slow_members);
 }
 
 /* Answers the last request whose id begins with `prefix`. */
@@ -84,6 +87,7 @@ run(uint64_t duration_ns)
         }
         world.echo_count += rig_count(&rig, world.dialed, MEMBER_CHECK_ID_PREFIX "echo");
         world.invitation_count += rig_count(&rig, world.dialed, "\"nodes\":[{");
+        world.slow_report_count += rig_count(&rig, world.sibling, "\"slow_members\":1");
         answer(MEMBER_CHECK_ID_PREFIX "listing", rig_count(&rig, world.dialed, "catalog_query") > 0
                                                      ? world.subscriptions
                                                      : world.listing);
@@ -274,6 +278,43 @@ START_TEST(a_server_that_is_silent_for_both_bridges_moves_nothing)
 }
 END_TEST
 
+START_TEST(a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing)
+{
+    add_sibling();
+    struct conn_id inbound = world.answers_on;
+    world.sibling_slow_members = 1;
+    for (int i = 0; i < 3; i++) {
+        world.answers_on = CONN_NONE;
+        ck_assert(!run(6 * SEC_NS));
+        world.answers_on = inbound;
+        ck_assert(!run(1500 * MS_NS));
+    }
+    world.sibling_slow_members = 0;
+    world.answers_on = CONN_NONE;
+    ck_assert(run(4 * SEC_NS));
+    world.sibling_slow_members = 1;
+    run(2 * SEC_NS);
+    expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
+}
+END_TEST
+
+START_TEST(siblings_hear_of_a_late_answer_for_ten_seconds)
+{
+    add_sibling();
+    struct conn_id inbound = world.answers_on;
+    ck_assert_uint_eq(world.slow_report_count, 0);
+    world.answers_on = CONN_NONE;
+    run(3 * SEC_NS);
+    ck_assert_uint_eq(world.slow_report_count, 0);
+    world.answers_on = inbound;
+    run(12 * SEC_NS);
+    ck_assert_uint_ge(world.slow_report_count, 9);
+    world.slow_report_count = 0;
+    run(3 * SEC_NS);
+    ck_assert_uint_eq(world.slow_report_count, 0);
+}
+END_TEST
+
 START_TEST(a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers)
 {
     add_sibling();
@@ -385,6 +426,8 @@ main(void)
     tcase_add_loop_test(
         tcase, a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling, 0, 2);
     tcase_add_loop_test(tcase, a_server_that_is_silent_for_both_bridges_moves_nothing, 0, 10);
+    tcase_add_test(tcase, a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing);
+    tcase_add_test(tcase, siblings_hear_of_a_late_answer_for_ten_seconds);
     tcase_add_test(tcase, a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers);
     tcase_add_test(tcase, a_server_that_cannot_be_dialed_is_left_to_a_sibling);
     tcase_add_test(tcase, a_silent_connection_that_closes_does_not_make_its_server_usable);
