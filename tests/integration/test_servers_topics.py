@@ -250,6 +250,8 @@ class TopicInterestTest(OwnWorld):
         near, far = world.pairs[0]
         subscriber = self.subscribe(world.eu[0], "us.news.always")
         self.await_flowing(self.publisher(world.us[0]), "news.always", subscriber)
+        # Only a connection that the server has dialed is handed over.
+        await_that("the server dials", lambda: any(fact["direction"] == "accepted" for fact in near.facts("peer.up")))
         with counting(world.us[0], "news.always") as sent:
             for bridge in (near, far):
                 subscriber.await_count(len(sent) + 20)

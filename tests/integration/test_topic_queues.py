@@ -5,7 +5,7 @@ import os
 
 import mpreg
 from test_servers_topics import OwnWorld
-from topic_world import count, topics
+from topic_world import books, count, topics
 from world import await_that
 
 
@@ -42,15 +42,20 @@ class TopicQueuesTest(OwnWorld):
         near, _ = world.pairs[0]
         publisher, busy = self.flowing(world.us[0], "news.busy", world.eu[0], "us.news.busy")
         _, alarms = self.flowing(world.us[0], "orders.alarm", world.eu[0], "us.orders.alarm")
+        accepted = books(near, "news")["accepted"]
         publisher.flood("news.busy", [incompressible(250_000)] * 25, window=2)
-        await_that("all are queued", lambda: near.metric("mpreg_publication_bytes_total", direction="export") > 25 * 249_000)
+        await_that("all are queued", lambda: books(near, "news")["accepted"] == accepted + 25)
         publisher.flood("orders.alarm", range(60))
         alarms.await_count(60)
         self.assertEqual(alarms.payloads(), list(range(60)))
         self.assertLess(len(busy.payloads()), 25)
+        await_that("the alarms are confirmed", lambda: books(near, "orders")["waiting"] == 0)
         world.ctl_ok("--admin", near.admin_url, "--token-file", world.token_file, "link", "disable", "eu")
-        await_that("the queue is dropped", lambda: count(near, "export", "link_down"))
-        self.assertEqual(row(near, "export", "news.busy")["dropped"], count(near, "export", "link_down"))
+        await_that("the queue is dropped", lambda: books(near, "news")["waiting"] == 0)
+        news = books(near, "news")
+        self.assertGreater(news["lost"], 0)
+        self.assertEqual(news["lost_by_result"], {"link_down": count(near, "export", "link_down")})
+        self.assertEqual(row(near, "export", "news.busy")["dropped"], news["lost"] + news["uncertain"])
         self.assertEqual(row(near, "export", "orders.alarm")["dropped"], 0)
 
     def check_stop(self, side):

@@ -115,6 +115,11 @@ def topics(bridge):
     return links[0]
 
 
+def books(bridge, rule):
+    """Of an export rule that has accepted a publication."""
+    return next(item["stream"] for item in topics(bridge)["export"]["rules"] if item["rule"] == rule)
+
+
 def count(bridge, direction, result):
     return int(bridge.metric("mpreg_publications_total", direction=direction, result=result))
 
