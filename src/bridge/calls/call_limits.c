@@ -153,7 +153,7 @@ judge(struct call_limit *limit, size_t args_size, struct instant now)
     if (allowed->args_size > 0 && args_size > allowed->args_size) {
         return CALL_LIMIT_ARGS;
     }
-    if (allowed->in_flight > 0 && limit->in_flight >= allowed->in_flight) {
+    if (call_limit_is_full(limit)) {
         return CALL_LIMIT_IN_FLIGHT;
     }
     /* At the end: a call that is refused for anything else costs no token. */

@@ -92,6 +92,14 @@ struct call_rule {
 MUST_CHECK enum call_limit_result call_limits_admit(struct call_limits *limits,
     const struct call_rule *rule, size_t args_size, struct instant now, struct call_limit **limit);
 
+/* Whether `in_flight` allows no further call. NULL is allowed. */
+static inline bool
+call_limit_is_full(const struct call_limit *limit)
+{
+    return limit != NULL && limit->limits.in_flight > 0 &&
+           limit->in_flight >= limit->limits.in_flight;
+}
+
 /* Hold the state for a call that needs no room in it. Returns `limit`, which may be NULL. */
 static inline struct call_limit *
 call_limit_hold(struct call_limit *limit)

@@ -136,7 +136,14 @@ outbound_return(struct bridge *bridge, struct call *call, uint32_t session)
 {
     const struct rib_import *import = NULL;
     struct call_tried *tried = find_open_attempt(bridge, call, session, &import);
-    if (tried == NULL || !call_table_set_timer(&bridge->calls, call, call->deadline)) {
+    if (tried == NULL) {
+        return false;
+    }
+    struct call_limit *limit = call_limits_find(
+        limits_of(bridge, import), POLICY_IMPORT, rib_import_rule_id(bridge->rib, import));
+    /* Other calls may have taken its place in the rule. A result that has arrived needs none. */
+    if ((session == SESSION_NONE && limit != call->out.limit && call_limit_is_full(limit)) ||
+        !call_table_set_timer(&bridge->calls, call, call->deadline)) {
         return false;
     }
     tried->open = false;
@@ -148,8 +155,7 @@ outbound_return(struct bridge *bridge, struct call *call, uint32_t session)
     call->out.provider_totals = breakers_totals(
         bridge->breakers, call_link_breaker(call, import->session, import->route_id));
     release_import_rule(call);
-    call->out.limit = call_limit_hold(call_limits_find(
-        limits_of(bridge, import), POLICY_IMPORT, rib_import_rule_id(bridge->rib, import)));
+    call->out.limit = call_limit_hold(limit);
     return true;
 }
 
