@@ -31,6 +31,13 @@ struct admin_token {
     enum config_role role;
 };
 
+/* A sibling passes on the name of its client's token, or an empty one. */
+static inline bool
+admin_token_is_given(const struct admin_token *token)
+{
+    return token != NULL && token->name[0] != '\0';
+}
+
 /* Zeroed: no tokens. */
 struct admin_access {
     struct admin_token tokens[CONFIG_TOKENS_MAX + 1];

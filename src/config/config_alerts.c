@@ -8,8 +8,10 @@
 #include "config/config_common.h"
 #include "config/config_link.h"
 #include "config/value/suggest.h"
+#include "config/yaml/yaml_load.h"
 #include "core/limits.h"
 #include "core/member/prune.h"
+#include "policy/pattern.h"
 
 #define PPM_A_PERCENT 10000u
 
@@ -21,6 +23,8 @@ static const struct yaml_choice conditions[] = {
     { "failures", CONDITION_FAILURES },
     { "prunes", CONDITION_PRUNES },
     { "siblings", CONDITION_SIBLINGS },
+    { "success_rate", CONDITION_SUCCESS_RATE },
+    { "latency", CONDITION_LATENCY },
     { NULL, 0 },
 };
 static_assert(COUNT_OF(conditions) == CONDITION_COUNT + 1, "each condition has a name");
@@ -94,6 +98,8 @@ static const struct yaml_key rule_keys[] = {
         .max = PRUNE_REASON_COUNT, .check = check_reason),
     YAML_TEXTS(struct config_alert, links, link_count, "links", .or_one = true,
         .max = LIST_COUNT_MAX, .check = config_check_name),
+    YAML_TEXTS(struct config_alert, functions, function_count, "functions", .or_one = true,
+        .max = LIST_COUNT_MAX),
     YAML_DURATION(struct config_alert, for_ns, "for", .fallback = "1m", .max = 24 * 3600 * SEC_NS),
     YAML_TEXT(
         struct config_alert, severity, "severity", .fallback = "warning", .check = check_severity),
@@ -155,6 +161,8 @@ static const struct config_alert default_rules[] = {
         .for_ns = 60 * SEC_NS,
         .severity = "warning" },
 };
+static_assert(CONFIG_ALERTS_MAX + COUNT_OF(default_rules) == CONFIG_RULES_IN_FORCE_MAX,
+    "the limit counts the default rules");
 
 /* ---- Limits ---- */
 
@@ -196,6 +204,10 @@ limit_example(enum config_condition condition)
         return "limit: 5%";
     case CONDITION_PRUNES:
         return "limit: 100";
+    case CONDITION_SUCCESS_RATE:
+        return "limit: 99.5%";
+    case CONDITION_LATENCY:
+        return "limit: 300ms";
     case CONDITION_LINK_DOWN:
     case CONDITION_DIVERGENCE:
     case CONDITION_SIBLINGS:
@@ -210,8 +222,10 @@ read_limit(struct config_alert *rule)
     switch (rule->when) {
     case CONDITION_AVAILABILITY:
     case CONDITION_FAILURES:
+    case CONDITION_SUCCESS_RATE:
         return read_share(rule->limit, &rule->limit_value);
     case CONDITION_CERTIFICATE:
+    case CONDITION_LATENCY:
         return value_read_duration(rule->limit, &rule->limit_value) == VALUE_OK;
     case CONDITION_PRUNES:
         return value_read_number(rule->limit, &rule->limit_value) == VALUE_OK;
@@ -269,6 +283,25 @@ check_links(const struct config_alert *rule, const struct config_link *links, si
     }
 }
 
+static void
+compile_functions(struct config_alert *rule, struct yaml_doc *doc, struct yaml_errors *errors)
+{
+    const struct yaml_node *list = yaml_find(rule->yaml, "functions");
+    struct pattern *patterns =
+        rule->function_count == 0
+            ? NULL
+            : config_take(doc, rule->function_count * sizeof(*patterns), errors);
+    for (size_t i = 0; patterns != NULL && i < rule->function_count; i++) {
+        enum pattern_result result =
+            pattern_compile(span_from_text(rule->functions[i]), &doc->arena, &patterns[i]);
+        if (result != PATTERN_OK) {
+            YAML_FAIL(errors, list, "%s: %s %s", yaml_path(list).text,
+                value_quote(rule->functions[i]).text, pattern_result_text(result));
+        }
+    }
+    rule->patterns = patterns;
+}
+
 /* What belongs to other conditions would be ignored in silence. */
 static void
 check_strays(const struct config_alert *rule, struct yaml_errors *errors)
@@ -278,6 +311,7 @@ check_strays(const struct config_alert *rule, struct yaml_errors *errors)
         bool fits;
     } keys[] = {
         { "reasons", rule->when == CONDITION_PRUNES },
+        { "functions", config_condition_is_of_functions(rule->when) },
         { "links", rule->when != CONDITION_CERTIFICATE && rule->when != CONDITION_SIBLINGS },
         { "window", rule->when == CONDITION_AVAILABILITY || rule->when == CONDITION_FAILURES ||
                         rule->when == CONDITION_PRUNES },
@@ -313,13 +347,37 @@ has_condition(const struct config_alert *rule)
 }
 
 static void
-take_defaults(struct config_alerts *alerts, struct yaml_doc *doc, struct yaml_errors *errors)
+check_own_name(const struct config_alert *rule, struct yaml_errors *errors)
 {
-    alerts->rules = config_take(doc, sizeof(default_rules), errors);
-    if (alerts->rules != NULL) {
-        memcpy(alerts->rules, default_rules, sizeof(default_rules));
-        alerts->rule_count = COUNT_OF(default_rules);
+    for (size_t i = 0; i < COUNT_OF(default_rules); i++) {
+        if (config_both_equal(rule->name, default_rules[i].name)) {
+            YAML_FAIL(errors, yaml_find(rule->yaml, "name"), "'%s' is the name of a default rule",
+                rule->name);
+        }
     }
+}
+
+/* A limit for one function must not switch off the alerts about links and certificates. */
+static void
+add_defaults(struct config_alerts *alerts, struct yaml_doc *doc, struct yaml_errors *errors)
+{
+    for (size_t i = 0; i < alerts->rule_count; i++) {
+        if (!config_condition_is_of_functions(alerts->rules[i].when)) {
+            return;
+        }
+    }
+    struct config_alert *rules =
+        config_take(doc, sizeof(default_rules) + alerts->rule_count * sizeof(*rules), errors);
+    if (rules == NULL) {
+        return;
+    }
+    memcpy(rules, default_rules, sizeof(default_rules));
+    for (size_t i = 0; i < alerts->rule_count; i++) {
+        rules[COUNT_OF(default_rules) + i] = alerts->rules[i];
+        check_own_name(&alerts->rules[i], errors);
+    }
+    alerts->rules = rules;
+    alerts->rule_count += COUNT_OF(default_rules);
 }
 
 void
@@ -327,10 +385,6 @@ config_alerts_check(struct config_alerts *alerts, const struct config_link *link
     size_t link_count, const char *folder, struct yaml_doc *doc, struct yaml_errors *errors)
 {
     config_resolve_file(alerts->webhook.yaml, "ca_file", folder, errors, &alerts->webhook.ca_file);
-    if (alerts->enabled && yaml_find(alerts->yaml, "rules") == NULL) {
-        take_defaults(alerts, doc, errors);
-        return;
-    }
     for (size_t i = 0; i < alerts->rule_count; i++) {
         struct config_alert *rule = &alerts->rules[i];
         rule->window_value = rule->window == NULL ? LINK_WINDOW_5_MINUTES
@@ -340,8 +394,12 @@ config_alerts_check(struct config_alerts *alerts, const struct config_link *link
             check_strays(rule, errors);
         }
         check_links(rule, links, link_count, errors);
+        compile_functions(rule, doc, errors);
         for (size_t j = 0; j < i; j++) {
             check_names(&alerts->rules[j], rule, errors);
         }
+    }
+    if (alerts->enabled) {
+        add_defaults(alerts, doc, errors);
     }
 }

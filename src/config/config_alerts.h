@@ -10,6 +10,9 @@
 
 #define CONFIG_ALERTS_MAX 64u
 
+/* Those of the file, and the default rules. */
+#define CONFIG_RULES_IN_FORCE_MAX (CONFIG_ALERTS_MAX + 5u)
+
 enum config_condition {
     CONDITION_LINK_DOWN = 0, /* a link that nobody has taken away is not up */
     CONDITION_AVAILABILITY,  /* a link was up for less than `limit` of `window` */
@@ -18,8 +21,18 @@ enum config_condition {
     CONDITION_FAILURES, /* more than `limit` of a link's calls in `window` reached no function */
     CONDITION_PRUNES,   /* more than `limit` functions were removed in `window`, for `reasons` */
     CONDITION_SIBLINGS, /* a sibling has another policy, trust or block for a partner */
+    CONDITION_SUCCESS_RATE, /* less than `limit` of a function's recent calls got a result */
+    CONDITION_LATENCY,      /* the p95 of a function's recent calls is above `limit` */
 };
-#define CONDITION_COUNT (CONDITION_SIBLINGS + 1)
+#define CONDITION_COUNT (CONDITION_LATENCY + 1)
+
+static inline bool
+config_condition_is_of_functions(enum config_condition condition)
+{
+    return condition == CONDITION_SUCCESS_RATE || condition == CONDITION_LATENCY;
+}
+
+struct pattern;
 
 struct config_alert {
     const struct yaml_node *yaml;
@@ -31,11 +44,14 @@ struct config_alert {
     size_t reason_count;
     const char *const *links; /* none: all */
     size_t link_count;
+    const char *const *functions; /* patterns; none: all */
+    size_t function_count;
     uint64_t for_ns;
     const char *severity;
     /* Made by the check. */
     uint64_t limit_value; /* millionths, ns, or a number */
     enum link_window window_value;
+    const struct pattern *patterns; /* `functions`, compiled */
 };
 
 enum config_webhook_format {
@@ -66,7 +82,7 @@ const char *config_condition_name(enum config_condition condition);
 
 struct config_link;
 
-/* Also gives the rules that hold when the file has none; they live as long as `doc`. */
+/* Also adds the default rules, if the file has none or only rules about functions. They live as long as `doc`. */
 void config_alerts_check(struct config_alerts *alerts, const struct config_link *links,
     size_t link_count, const char *folder, struct yaml_doc *doc, struct yaml_errors *errors);
 

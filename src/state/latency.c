@@ -104,35 +104,60 @@ time_of_rank_ns(const uint64_t *counts, uint64_t rank, uint64_t max_us)
     return (int64_t)(start_us + (uint64_t)(share * (double)(end_us - start_us))) * 1000;
 }
 
+/* The sum of one part of several histograms. */
+struct part_sum {
+    uint64_t counts[BUCKET_COUNT];
+    uint64_t calls;
+    uint64_t max_us;
+};
+
+static void
+add_part(struct part_sum *sum, const struct latency *latencies, size_t count, size_t part)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct latency_histogram *from = &latencies[i].of[part];
+        sum->max_us = max_u64(sum->max_us, from->max_us);
+        for (uint32_t at = 0; at < from->size; at++) {
+            sum->counts[from->first + at] += from->counts[at];
+            sum->calls += from->counts[at];
+        }
+    }
+}
+
+static int64_t
+percentile_ns(const struct part_sum *sum, uint64_t percent)
+{
+    return time_of_rank_ns(sum->counts, (sum->calls * percent + 99) / 100, sum->max_us);
+}
+
+uint64_t
+latency_percentile_ns(
+    const struct latency *latencies, size_t count, enum latency_part part, uint64_t percent)
+{
+    struct part_sum sum = { .calls = 0 };
+    add_part(&sum, latencies, count, part);
+    return sum.calls == 0 ? 0 : (uint64_t)percentile_ns(&sum, percent);
+}
+
 /* Returns the part's maximum. */
 static uint64_t
 write_part(struct json_writer *json, const struct latency *latencies, size_t count, size_t part)
 {
     static const char *const keys[] = { "p50_seconds", "p95_seconds", "p99_seconds" };
     static const uint64_t percents[] = { 50, 95, 99 };
-    uint64_t counts[BUCKET_COUNT] = { 0 };
-    uint64_t calls = 0;
-    uint64_t max_us = 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct latency_histogram *from = &latencies[i].of[part];
-        max_us = max_u64(max_us, from->max_us);
-        for (uint32_t at = 0; at < from->size; at++) {
-            counts[from->first + at] += from->counts[at];
-            calls += from->counts[at];
-        }
-    }
-    if (calls == 0) {
+    struct part_sum sum = { .calls = 0 };
+    add_part(&sum, latencies, count, part);
+    if (sum.calls == 0) {
         json_write_null(json);
-        return max_us;
+        return sum.max_us;
     }
     json_begin_object(json);
-    json_put_u64(json, "calls", calls);
+    json_put_u64(json, "calls", sum.calls);
     for (size_t i = 0; i < COUNT_OF(keys); i++) {
-        json_put_seconds(
-            json, keys[i], time_of_rank_ns(counts, (calls * percents[i] + 99) / 100, max_us));
+        json_put_seconds(json, keys[i], percentile_ns(&sum, percents[i]));
     }
     json_end_object(json);
-    return max_us;
+    return sum.max_us;
 }
 
 void

@@ -65,6 +65,10 @@ void latency_encode(struct buf *out, const struct latency *latency);
 /* Add encoded histograms, as far as they are intact. */
 void latency_add_encoded(struct latency *latency, struct mem *mem, struct span encoded);
 
+/* A percentile of one part, over the sum of `count` histograms. 0: they have no call. */
+uint64_t latency_percentile_ns(
+    const struct latency *latencies, size_t count, enum latency_part part, uint64_t percent);
+
 /*
  * The sum of `count` histograms, as {"max_seconds", "total", "path", "far"}. A part is null or
  * {"calls", "p50_seconds", "p95_seconds", "p99_seconds"}.

@@ -121,6 +121,24 @@ class SiblingsCase(SharedTest):
         return [one["message"] for one in self.world.one.get_json("/v1/siblings?fresh=1")["differences"]]
 
 
+class VerdictTest(SiblingsCase):
+    def test_a_bridge_without_the_calls_shows_the_last_error_of_its_sibling(self):
+        world = self.world
+        self.ctl(0, "link", "disable", "europe", bridge=world.two)
+        world.eu_node.await_knows("us.math.add")
+
+        def has_the_message():
+            with contextlib.suppress(mpreg.CallError):
+                world.eu_node.call("us.math.add", 1, "word")
+            return "TypeError: unsupported operand" in json.loads(world.run(world.two, "status", "-o", "json").stdout)["verdict"]["text"]
+        await_that("us-2 has the message", has_the_message, 90)
+        [_, one] = world.two.get_json("/v1/siblings")["bridges"]
+        for path in ("/v1/status", "/v1/siblings", f"/v1/siblings/{one['address']}/v1/partners"):
+            answer = world.two.get(path)
+            self.assertIn("TypeError", answer)
+            self.assertNotIn("unsupported", answer, "a message needs a token")
+
+
 class ViewsTest(SiblingsCase):
     def test_each_view_shows_both_bridges(self):
         world = self.world

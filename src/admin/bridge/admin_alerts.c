@@ -217,7 +217,9 @@ judge_link(struct admin_bridge *admin, uint32_t index)
             break;
         case CONDITION_CERTIFICATE:
         case CONDITION_SIBLINGS:
-            break; /* These concern no single link; see judge_bridge(). */
+        case CONDITION_SUCCESS_RATE:
+        case CONDITION_LATENCY:
+            break; /* These concern no single link; see judge_bridge() and ledger_rules.h. */
         }
     }
 }

@@ -112,7 +112,12 @@ admin_partners_find_cover(const struct admin_bridge *admin, const struct bridge_
 void
 admin_partners_serve(void *self, const struct admin_call *call)
 {
-    admin_reply_json(call->response, admin_partners_describe(self));
+    const struct admin_bridge *admin = self;
+    json_t *answer = admin_partners_describe(admin);
+    if (admin_token_is_given(call->token)) {
+        (void)json_object_set(answer, "error_messages", admin->alerts.findings.shown.messages);
+    }
+    admin_reply_json(call->response, answer);
 }
 
 static void

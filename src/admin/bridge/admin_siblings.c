@@ -41,8 +41,17 @@ has_answered(const json_t *entry)
 }
 
 static void
-set_fault(json_t *entry, const char *fault)
+set_error_messages(struct admin_sibling *sibling, json_t *messages)
 {
+    json_decref(sibling->error_messages);
+    sibling->error_messages = json_incref(messages);
+}
+
+static void
+set_fault(struct admin_sibling *sibling, const char *fault)
+{
+    json_t *entry = sibling->entry;
+    set_error_messages(sibling, NULL);
     (void)json_object_del(entry, "partners");
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
@@ -58,6 +67,7 @@ forget(struct admin_sibling *sibling)
     sibling_request_end(&sibling->request);
     json_decref(sibling->entry);
     sibling->entry = NULL;
+    set_error_messages(sibling, NULL);
 }
 
 /*
@@ -234,7 +244,7 @@ ask(struct admin_bridge *admin, struct admin_sibling *sibling)
 {
     const char *obstacle = find_obstacle(admin, sibling->entry);
     if (obstacle != NULL) {
-        set_fault(sibling->entry, obstacle);
+        set_fault(sibling, obstacle);
     } else {
         sibling_request_begin(&sibling->request, &admin->siblings.channel,
             admin_get_text(sibling->entry, "url"), SPAN("/v1/partners"), NULL);
@@ -311,6 +321,7 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
             json_boolean(json_is_object(json_object_get(answer, "blocks"))));
         (void)json_object_del(sibling->entry, "error");
         copy_optional(sibling->entry, answer, "findings");
+        set_error_messages(sibling, json_object_get(answer, "error_messages"));
         copy_optional(sibling->entry, answer, "carries");
         copy_optional(sibling->entry, answer, "older_hubs");
         admin->siblings.channel.on_blocks(
@@ -320,10 +331,10 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
             admin, json_object_get(answer, "silences"), admin_get_text(answer, "bridge"));
         sibling->seen_at = now;
     } else {
-        set_fault(sibling->entry, fault[0] == '\0' ? "its answer is not valid" : fault);
+        set_fault(sibling, fault[0] == '\0' ? "its answer is not valid" : fault);
     }
     if (json_memory_has_failed()) {
-        set_fault(sibling->entry, "no memory for its answer");
+        set_fault(sibling, "no memory for its answer");
     }
     json_decref(answer);
     sibling_request_end(&sibling->request);

@@ -64,7 +64,9 @@ struct admin_bridge;
 struct bridge_link_stats;
 
 struct admin_sibling {
-    json_t *entry;          /* its item in /v1/siblings; NULL: the slot is free */
+    json_t *entry; /* its item in /v1/siblings; NULL: the slot is free */
+    json_t
+        *error_messages; /* of its findings, or NULL; apart from `entry`, since they need a token */
     struct instant seen_at; /* when it last answered or was a member */
     struct sibling_request request;
 };

@@ -11,6 +11,9 @@
 #define CLIENT_TIMEOUT_NS (10 * SEC_NS)
 #define OWN_TIMEOUT_NS    (3 * SEC_NS)
 
+/* The bridge's own requests may read what needs a token. No configured token has this name. */
+#define OWN_TOKEN "(sibling)"
+
 /* ---- Asking ---- */
 
 void
@@ -18,10 +21,10 @@ sibling_request_begin(struct sibling_request *request, struct sibling_channel *c
     const char *url, struct span path, const struct admin_call *call)
 {
     const struct http_request *http = call == NULL ? &(struct http_request){ 0 } : call->request;
+    const char *token = call == NULL ? OWN_TOKEN : call->token == NULL ? NULL : call->token->name;
     json_t *message = json_pack("{s:s,s:b,s:o,s:o,s:o,s:s?,s:o,s:s?,s:O*,s:O*}", "to", url, "post",
         http->method == HTTP_POST, "path", admin_text(path), "query", admin_text(http->query),
-        "body", admin_text(http->body), "token",
-        call == NULL || call->token == NULL ? NULL : call->token->name, "certificate",
+        "body", admin_text(http->body), "token", token, "certificate",
         admin_text(http->client_name), "address", http->peer, "blocks", channel->blocks, "silences",
         channel->silences);
     *request = (struct sibling_request){ .deadline = instant_after(admin_now(channel->admin).mono,

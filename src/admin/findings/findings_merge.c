@@ -63,15 +63,26 @@ findings_merge(const struct admin_bridge *admin)
     return all;
 }
 
+/* A server sends its calls to one bridge, so the last error is often a sibling's. */
+static json_t *
+merge_messages(const struct admin_bridge *admin)
+{
+    json_t *messages = json_object();
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        (void)json_object_update(messages, admin->siblings.slots[i].error_messages);
+    }
+    (void)json_object_update(messages, admin->alerts.findings.shown.messages);
+    return messages;
+}
+
 json_t *
 findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
 {
-    /* A sibling passes on the name of its client's token, or an empty one. */
-    bool shows_messages = token != NULL && token->name[0] != '\0';
     json_t *all = findings_merge(admin);
-    json_t *verdict =
-        verdict_describe(all, shows_messages ? admin->alerts.findings.shown.messages : NULL, now);
+    json_t *messages = admin_token_is_given(token) ? merge_messages(admin) : NULL;
+    json_t *verdict = verdict_describe(all, messages, now);
+    json_decref(messages);
     json_decref(all);
     return verdict;
 }

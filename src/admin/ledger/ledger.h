@@ -21,7 +21,7 @@
 #define LEDGER_IDLE_NS  (UINT64_C(8) * 86400 * SEC_NS)
 
 /* The memory of all error types, about 500 bytes each. */
-#define LEDGER_ERRORS_SIZE_MAX ((size_t)8 * 1024 * 1024)
+#define LEDGER_ERRORS_SIZE_MAX ((size_t)32 * 1024 * 1024)
 
 /* The type of a function's error that names none, or is too large to be read. */
 #define LEDGER_UNKNOWN_TYPE  "(unknown)"

@@ -43,6 +43,13 @@ ledger_entry_destroy(struct ledger_entry *entry, struct mem *mem)
     }
 }
 
+/* The rest of the memory is a reserve, so that the functions of one partner cannot leave those of another without a type. */
+static bool
+is_short(const struct mem *mem)
+{
+    return mem->used > mem->cap / 4;
+}
+
 void
 ledger_entry_expire(struct ledger_entry *entry, struct mem *mem, struct instant now)
 {
@@ -51,7 +58,7 @@ ledger_entry_expire(struct ledger_entry *entry, struct mem *mem, struct instant 
         if (!ledger_error_is_listed(error, now)) {
             memset(error->message, 0, sizeof(error->message));
         }
-        if (!ledger_error_is_listed(error, now) && mem->used > mem->cap / 2) {
+        if (!ledger_error_is_listed(error, now) && is_short(mem)) {
             *at = error->next;
             mem_give(mem, error, sizeof(*error));
         } else {
@@ -128,7 +135,7 @@ make_space(struct ledger_entry *entry, struct mem *mem, struct instant now)
         oldest = (*at)->last_at.mono.ns < (*oldest)->last_at.mono.ns ? at : oldest;
         count++;
     }
-    if (count < LEDGER_ERROR_TYPES_MAX) {
+    if (count < (is_short(mem) ? 1 : LEDGER_ERROR_TYPES_MAX)) {
         return true;
     }
     struct ledger_error *error = *oldest;

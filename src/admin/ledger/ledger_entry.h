@@ -10,7 +10,7 @@
 #include "admin/ledger/baseline.h"
 #include "base/mem.h"
 
-/* Further types share the group LEDGER_OTHER_TYPE. */
+/* Further types share the group LEDGER_OTHER_TYPE. While their memory is over a quarter full, so do all after the first. */
 #define LEDGER_ERROR_TYPES_MAX 8u
 #define LEDGER_OTHER_TYPE      "(other)"
 
@@ -69,7 +69,7 @@ struct ledger_entry {
 
 void ledger_entry_destroy(struct ledger_entry *entry, struct mem *mem);
 
-/* Erase the messages of the types that are no longer listed. While `mem` is over half full, free those types. */
+/* Erase the messages of the types that are no longer listed. While `mem` is over a quarter full, free those types. */
 void ledger_entry_expire(struct ledger_entry *entry, struct mem *mem, struct instant now);
 
 /* `bucket` is latency_bucket(total_us). */

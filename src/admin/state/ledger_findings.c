@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * ledger_findings.c - findings for functions that fail more often, or are slower, than they usually are.
+ * ledger_findings.c - findings for functions that fail more often, or are slower, than usual or than a rule allows.
  *
  * Findings go to webhooks and logs, and can be read without a token. So their cause names the type of an error, but never its message.
  */
 #include <inttypes.h>
 
 #include "admin/state/admin_state_parts.h"
-#include "admin/state/usage_partner.h"
+#include "admin/state/ledger_rules.h"
 
 /* Functions of a link that are named, for each of the two findings. */
 #define NAMED_MAX 5u
@@ -34,16 +34,13 @@ add_duration(struct reason *text, uint64_t time_us)
     }
 }
 
-/* "NAME: 3 of 4 calls over link eu in the last 2 min " */
-static struct reason
-begin_cause(struct span name, struct span link, const struct baseline *baseline, struct instant now)
+/* "4 calls over link eu in the last 2 min" */
+static void
+add_calls(struct reason *cause, uint64_t calls, struct span link, uint64_t period_ns)
 {
-    struct reason cause;
-    reason_set(&cause, "%.*s: %" PRIu64 " of %" PRIu64 " calls%s%.*s in the last ", SPAN_ARGS(name),
-        baseline->deviation.bad, baseline->deviation.calls + baseline->recovery.calls,
+    reason_add(cause, "%" PRIu64 " calls%s%.*s in the last ", calls,
         link.size > 0 ? " over link " : "", SPAN_ARGS(link));
-    add_duration(&cause, instant_between(baseline->since, now) / US_NS);
-    return cause;
+    add_duration(cause, period_ns / US_NS);
 }
 
 /* The provider of an export is in our cluster, unless this bridge is a hub that has imported the function. */
@@ -120,79 +117,220 @@ weigh_failures(struct finding *finding, struct reason *cause, const struct basel
         excess < OUTAGE_SHARE || instant_between(baseline->since, baseline->last_bad_at) < BURST_NS;
 }
 
+/* Say whether the path or the provider is slow. provider_us is 0 if the partner has not told it. */
 static void
-describe_slowness(struct finding *finding, struct reason *cause, const struct usage_row *row)
+blame_time(struct finding *finding, struct reason *cause, const struct usage_row *row,
+    uint64_t path_us, uint64_t provider_us)
 {
-    const struct ledger_entry *entry = &row->ledger_item->entry;
-    const struct ledger_slow_time time = entry->slow_time;
-    uint64_t calls = max_u64(time.calls, 1);
     finding->kind = FINDING_FUNCTION_SLOW;
-    reason_add(cause, " were slow, with ");
-    add_duration(cause, time.total_us / calls);
-    reason_add(cause, " on average; usually ");
-    add_duration(cause, ledger_entry_typical_us(entry));
     if (row->direction == POLICY_EXPORT) {
         reason_add(cause, ". The provider behind this bridge is slow");
         finding->remedy = "ask the function's owner; mpregctl trace shows the hops of a call";
-    } else if (time.provider_us > 0) {
-        bool is_path = time.provider_us < time.total_us / 2;
+    } else if (provider_us > 0) {
+        bool is_path = provider_us < path_us;
         reason_add(cause, ". The %s is slow: the path took ", is_path ? "path" : "provider");
-        add_duration(cause, (time.total_us - time.provider_us) / calls);
+        add_duration(cause, path_us);
         reason_add(cause, ", and the provider ");
-        add_duration(cause, time.provider_us / calls);
+        add_duration(cause, provider_us);
         finding->party = is_path ? PARTY_PATH : finding->party;
         finding->remedy = is_path ? "mpregctl links --wide shows the link's throughput and queue"
                                   : "the link is fine: ask the partner";
     }
 }
 
-/* false: the function is as usual, or another row of it reports. */
-static bool
-report(struct admin_state *state, const struct usage_row *row, bool of_speed, struct instant now)
+static void
+describe_slowness(struct finding *finding, struct reason *cause, const struct usage_row *row)
 {
     const struct ledger_entry *entry = &row->ledger_item->entry;
-    const struct ledger_status status =
-        of_speed ? ledger_entry_speed_status(entry, now) : ledger_entry_failure_status(entry, now);
+    const struct ledger_slow_time time = entry->slow_time;
+    uint64_t calls = max_u64(time.calls, 1);
+    reason_add(cause, " were slow, with ");
+    add_duration(cause, time.total_us / calls);
+    reason_add(cause, " on average; usually ");
+    add_duration(cause, ledger_entry_typical_us(entry));
+    blame_time(
+        finding, cause, row, (time.total_us - time.provider_us) / calls, time.provider_us / calls);
+}
+
+/* A finding about one function, with the memory of its texts. */
+struct draft {
+    struct finding finding;
+    struct reason subject;
+    struct reason cause;
     struct usage_group group;
-    if (status.state == BASELINE_USUAL || !usage_group_of(&state->usage, row, true, &group) ||
+};
+
+/* false: another row of the function reports, or its link is gone. */
+static bool
+begin_draft(struct draft *draft, struct admin_state *state, const struct usage_row *row)
+{
+    if (!usage_group_of(&state->usage, row, true, &draft->group) ||
         (row->key.link.size > 0 && !usage_has_link(&state->usage, row))) {
         return false;
     }
     const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
-    struct reason cause = begin_cause(name, group.link, status.baseline, now);
-    struct reason subject;
-    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(group.link),
-        admin_bridge_direction(row->direction), SPAN_ARGS(name));
-    struct finding finding = {
-        .subject = span_from_text(subject.text),
-        .cause = cause.text,
-        .link = group.link,
-        .has_ended = status.state == BASELINE_ENDED,
-        .since = status.baseline->since,
-        .function = { .name = name, .direction = admin_bridge_direction(row->direction) },
+    const char *direction = admin_bridge_direction(row->direction);
+    reason_set(&draft->cause, "%.*s: ", SPAN_ARGS(name));
+    reason_set(
+        &draft->subject, "%.*s:%s:%.*s", SPAN_ARGS(draft->group.link), direction, SPAN_ARGS(name));
+    draft->finding = (struct finding){
+        .subject = span_from_text(draft->subject.text),
+        .cause = draft->cause.text,
+        .link = draft->group.link,
+        .function = { .name = name, .direction = direction },
     };
-    blame_provider(state, row, &finding);
-    if (of_speed) {
-        describe_slowness(&finding, &cause, row);
-    } else {
-        describe_failures(&finding, &cause, &status);
-        weigh_failures(&finding, &cause, status.baseline, &group, now);
-    }
-    findings_report(state->admin, &finding);
     return true;
+}
+
+/* false: the function is as usual, or another row of it reports. */
+static bool
+report_deviation(struct admin_state *state, const struct usage_row *row,
+    const struct ledger_status *status, bool of_speed, struct instant now)
+{
+    const struct baseline *baseline = status->baseline;
+    struct draft draft;
+    if (status->state == BASELINE_USUAL || !begin_draft(&draft, state, row)) {
+        return false;
+    }
+    blame_provider(state, row, &draft.finding);
+    draft.finding.has_ended = status->state == BASELINE_ENDED;
+    draft.finding.since = baseline->since;
+    reason_add(&draft.cause, "%" PRIu64 " of ", baseline->deviation.bad);
+    add_calls(&draft.cause, baseline->deviation.calls + baseline->recovery.calls, draft.group.link,
+        instant_between(baseline->since, now));
+    if (of_speed) {
+        describe_slowness(&draft.finding, &draft.cause, row);
+    } else {
+        describe_failures(&draft.finding, &draft.cause, status);
+        weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
+    }
+    findings_report(state->admin, &draft.finding);
+    return true;
+}
+
+/* ---- Rules ---- */
+
+static const struct ledger_error *
+find_last_error(const struct ledger_entry *entry)
+{
+    const struct ledger_error *last = entry->errors;
+    for (const struct ledger_error *error = last; error != NULL; error = error->next) {
+        last = error->last_at.mono.ns > last->last_at.mono.ns ? error : last;
+    }
+    return last;
+}
+
+static void
+describe_success_rate(struct draft *draft, struct alert_fault *fault,
+    const struct config_alert *rule, uint64_t period_ns)
+{
+    const struct usage_sums *recent = &draft->group.recent;
+    const struct ledger_error *error = find_last_error(&draft->group.rows[0]->ledger_item->entry);
+    uint64_t bad = recent->failed + recent->refused;
+    double rate = 1 - (double)bad / (double)recent->calls;
+    reason_add(&draft->cause, "%" PRIu64 " of ", bad);
+    add_calls(&draft->cause, recent->calls, draft->group.link, period_ns);
+    reason_add(&draft->cause, " failed");
+    if (error != NULL) {
+        reason_add(&draft->cause, ", the last with %s", error->type);
+        blame_error(&draft->finding, error);
+    }
+    reason_add(&draft->cause, "; rule %s demands that %s succeed", rule->name, rule->limit);
+    draft->finding.kind =
+        recent->refused > recent->failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
+    draft->finding.is_mild = (double)rule->limit_value / 1e6 - rate < OUTAGE_SHARE;
+    fault->value_billionths = (int64_t)(rate * 1e9);
+    fault->limit_billionths = (int64_t)rule->limit_value * 1000;
+}
+
+static void
+describe_latency(struct draft *draft, struct alert_fault *fault, const struct config_alert *rule,
+    uint64_t period_ns)
+{
+    const struct usage_group *group = &draft->group;
+    uint64_t p95_ns = ledger_rules_p95_ns(group, LATENCY_TOTAL);
+    reason_add(&draft->cause, "the p95 of ");
+    add_calls(&draft->cause, group->recent.calls, group->link, period_ns);
+    reason_add(&draft->cause, " is ");
+    add_duration(&draft->cause, p95_ns / US_NS);
+    reason_add(&draft->cause, "; rule %s allows %s", rule->name, rule->limit);
+    blame_time(&draft->finding, &draft->cause, group->rows[0],
+        ledger_rules_p95_ns(group, LATENCY_PATH) / US_NS,
+        ledger_rules_p95_ns(group, LATENCY_FAR) / US_NS);
+    fault->value_billionths = (int64_t)p95_ns;
+    fault->limit_billionths = (int64_t)rule->limit_value;
+}
+
+/* false: the function meets the rule, or another row of it reports. */
+static bool
+report_rule(struct admin_state *state, const struct usage_row *row,
+    const struct ledger_status *status, const struct config_alert *rule, struct instant now)
+{
+    uint64_t period_ns = instant_between(state->usage.period_start[0], now);
+    struct draft draft;
+    if (!begin_draft(&draft, state, row) || !ledger_rules_is_missed(rule, &draft.group)) {
+        return false;
+    }
+    struct alert_fault fault = { .rule = span_from_text(rule->name),
+        .subject = draft.finding.subject,
+        .condition = config_condition_name(rule->when),
+        .severity = rule->severity,
+        .for_ns = rule->for_ns,
+        .message = draft.cause.text };
+    blame_provider(state, row, &draft.finding);
+    if (rule->when == CONDITION_LATENCY) {
+        describe_latency(&draft, &fault, rule, period_ns);
+    } else {
+        describe_success_rate(&draft, &fault, rule, period_ns);
+    }
+    /* Several rules may select one function, and each has its own finding. */
+    reason_add(&draft.subject, ":%s", rule->name);
+    draft.finding.subject = span_from_text(draft.subject.text);
+    draft.finding.rule = &fault;
+    if (status->state != BASELINE_USUAL) {
+        draft.finding.since = status->baseline->since;
+    }
+    findings_report(state->admin, &draft.finding);
+    return true;
+}
+
+/* ---- Rounds ---- */
+
+/* The functions that are named so far, by link. A rule has its own count, so that no other fault hides its alert. */
+struct named {
+    uint8_t of_baselines[RIB_LINKS_MAX + 1];
+    uint32_t of_rules[CONFIG_RULES_IN_FORCE_MAX];
+};
+
+static void
+evaluate_row(struct admin_state *state, const struct usage_row *row, enum config_condition when,
+    struct named *named, struct instant now)
+{
+    const struct ledger_entry *entry = &row->ledger_item->entry;
+    bool of_speed = when == CONDITION_LATENCY;
+    const struct ledger_status status =
+        of_speed ? ledger_entry_speed_status(entry, now) : ledger_entry_failure_status(entry, now);
+    const struct config_alert *rule = ledger_rules_next(&state->usage, row, when, NULL);
+    if (rule == NULL && named->of_baselines[row->link] < NAMED_MAX) {
+        named->of_baselines[row->link] += report_deviation(state, row, &status, of_speed, now);
+    }
+    for (; rule != NULL; rule = ledger_rules_next(&state->usage, row, when, rule)) {
+        uint32_t *count = &named->of_rules[rule - state->admin->alerts.config->rules];
+        if (*count < FINDINGS_OF_KIND_MAX) {
+            *count += report_rule(state, row, &status, rule, now);
+        }
+    }
 }
 
 void
 ledger_findings_evaluate(struct admin_state *state, struct now now)
 {
-    uint32_t failing[RIB_LINKS_MAX + 1] = { 0 };
-    uint32_t slow[RIB_LINKS_MAX + 1] = { 0 };
+    struct named failing = { 0 };
+    struct named slow = { 0 };
     LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
-        if (row->ledger_item != NULL && failing[row->link] < NAMED_MAX) {
-            failing[row->link] += report(state, row, false, now.mono);
-        }
-        if (row->ledger_item != NULL && slow[row->link] < NAMED_MAX) {
-            slow[row->link] += report(state, row, true, now.mono);
+        if (row->ledger_item != NULL) {
+            evaluate_row(state, row, CONDITION_SUCCESS_RATE, &failing, now.mono);
+            evaluate_row(state, row, CONDITION_LATENCY, &slow, now.mono);
         }
     }
 }

@@ -4,25 +4,41 @@
 
 #include "admin/ledger/ledger_merge.h"
 #include "admin/state/admin_state_parts.h"
-#include "admin/state/usage_partner.h"
+#include "admin/state/ledger_rules.h"
 
 struct ranked_row {
     uint64_t rank;
     const struct usage_row *row;
 };
 
+/* Whether the function misses a rule with this condition; without such a rule, whether `status` deviates. */
+static bool
+is_unusual(const struct usage *usage, const struct usage_group *group, enum config_condition when,
+    struct ledger_status status, const struct baseline **baseline)
+{
+    const struct config_alert *rule = ledger_rules_next(usage, group->rows[0], when, NULL);
+    bool is_found = rule == NULL && status.state == BASELINE_DEVIATES;
+    for (; rule != NULL && !is_found; rule = ledger_rules_next(usage, group->rows[0], when, rule)) {
+        is_found = ledger_rules_is_missed(rule, group);
+    }
+    *baseline = is_found && status.state == BASELINE_DEVIATES ? status.baseline : NULL;
+    return is_found;
+}
+
 /* "failing", "slow" or "usual". *baseline is the one that deviates, or NULL. */
 static const char *
-state_of(const struct ledger_entry *entry, struct instant now, const struct baseline **baseline)
+state_of(const struct usage *usage, const struct usage_group *group, struct instant now,
+    const struct baseline **baseline)
 {
-    const struct ledger_status failures = ledger_entry_failure_status(entry, now);
-    const struct ledger_status speed = ledger_entry_speed_status(entry, now);
-    if (failures.state == BASELINE_DEVIATES) {
-        *baseline = failures.baseline;
+    const struct ledger_entry *entry = &group->rows[0]->ledger_item->entry;
+    if (is_unusual(usage, group, CONDITION_SUCCESS_RATE, ledger_entry_failure_status(entry, now),
+            baseline)) {
         return "failing";
     }
-    *baseline = speed.state == BASELINE_DEVIATES ? speed.baseline : NULL;
-    return *baseline == NULL ? "usual" : "slow";
+    return is_unusual(
+               usage, group, CONDITION_LATENCY, ledger_entry_speed_status(entry, now), baseline)
+               ? "slow"
+               : "usual";
 }
 
 static json_t *
@@ -42,10 +58,12 @@ list_errors(const struct ledger_entry *entry, bool shows_messages, struct instan
 }
 
 static json_t *
-describe_entry(const struct ledger_entry *entry, bool shows_messages, struct now now)
+describe_entry(
+    const struct usage *usage, const struct usage_group *group, bool shows_messages, struct now now)
 {
+    const struct ledger_entry *entry = &group->rows[0]->ledger_item->entry;
     const struct baseline *deviating = NULL;
-    const char *state = state_of(entry, now.mono, &deviating);
+    const char *state = state_of(usage, group, now.mono, &deviating);
     const struct baseline_counts usual = entry->failures.usual;
     uint64_t typical_us = ledger_entry_typical_us(entry);
     struct wall since = { 0 };
@@ -91,7 +109,7 @@ describe_group(
             admin_u64(group->recent.failed), "refused", admin_u64(group->recent.refused), "latency",
             "max_seconds", admin_seconds(max_us * US_NS), "buckets", buckets));
     if (item != NULL) {
-        (void)json_object_update_new(row, describe_entry(&item->entry, shows_messages, now));
+        (void)json_object_update_new(row, describe_entry(usage, group, shows_messages, now));
     }
     return row;
 }
@@ -113,7 +131,7 @@ rank_of(const struct usage *usage, const struct usage_row *row, struct instant n
     for (const struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
         errors += ledger_error_is_listed(error, now);
     }
-    return ledger_merge_rank(state_of(entry, now, &deviating), errors, group.recent.calls);
+    return ledger_merge_rank(state_of(usage, &group, now, &deviating), errors, group.recent.calls);
 }
 
 static int

@@ -181,11 +181,10 @@ admin_state_serve_ledger(void *self, const struct admin_call *call)
         !admin_query_number(call, "siblings", 1, &asks_siblings)) {
         return;
     }
-    /* A sibling passes on the name of its client's token, or an empty one. */
     const struct ledger_request request = { .limit = limit,
         .federation = federation,
-        .shows_messages = call->token != NULL && call->token->name[0] != '\0' &&
-                          admin->state != NULL && admin->state->usage.ledger.keeps_messages };
+        .shows_messages = admin_token_is_given(call->token) && admin->state != NULL &&
+                          admin->state->usage.ledger.keeps_messages };
     json_t *own = describe_own_part(admin, &request, call->now);
     if (call->request->via != NULL) {
         admin_reply_json(call->response, own);

@@ -2,6 +2,7 @@
 /* test_admin_ledger.c - calls in simulated time become findings and /v1/ledger, and the ledgers of siblings add up. */
 #include "admin/ledger/ledger_merge.h"
 #include "admin/state/admin_state_parts.h"
+#include "policy/pattern.h"
 #include "tests/support/admin_world.h"
 
 #define DATABASE_DOWN "{\"error\":\"database\\nis down\",\"error_type\":\"ConnectionError\"}"
@@ -122,6 +123,24 @@ START_TEST(the_verdict_has_the_last_message_only_for_a_token)
         "ConnectionError: database is down");
     expect_verdict(&(struct admin_token){ .name = "" }, "partner_cluster", ": ConnectionError");
     expect_verdict(NULL, "partner_cluster", ": ConnectionError");
+}
+END_TEST
+
+START_TEST(the_verdict_has_the_last_message_of_a_sibling)
+{
+    call_each(60, 10, NULL);
+    call_each(60, 3, DATABASE_DOWN);
+    admin_alerts_run_round(&admin_us, now);
+    struct admin_sibling *sibling = &admin_us.siblings.slots[0];
+    sibling->entry = json_pack("{s:O}", "findings", findings_list(&admin_us.alerts.findings));
+    sibling->error_messages = json_incref(admin_us.alerts.findings.shown.messages);
+    call_each(60, 10, NULL);
+    expect_verdict(&(struct admin_token){ .name = "viewer" }, "partner_cluster",
+        "ConnectionError: database is down");
+    expect_verdict(NULL, "partner_cluster", ": ConnectionError");
+    json_decref(sibling->error_messages);
+    json_decref(sibling->entry);
+    *sibling = (struct admin_sibling){ .entry = NULL };
 }
 END_TEST
 
@@ -279,6 +298,106 @@ START_TEST(an_old_error_loses_its_message_and_makes_room)
     const struct ledger_error *error =
         LIST_FIRST(struct ledger_item, &ledger->held, in_list)->entry.errors;
     ck_assert(_i == 0 ? error != NULL && error->message[0] == '\0' : error == NULL);
+}
+END_TEST
+
+START_TEST(a_function_gets_a_type_although_others_have_filled_their_memory)
+{
+    struct ledger *ledger = &admin_us.state->usage.ledger;
+    ledger->error_memory.cap = 40 * sizeof(struct ledger_error);
+    for (int i = 0; i < 10 * 8; i++) {
+        struct reason name;
+        struct reason error;
+        reason_set(&name, "eu.f%d", i / 8);
+        reason_set(&error, "{\"error_type\":\"E%d\"}", i);
+        const struct call_record call = { .direction = POLICY_IMPORT,
+            .function = span_from_text(name.text),
+            .started_at = now.mono,
+            .result = CALL_RESULT_FAILED,
+            .function_error = span_from_text(error.text) };
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+    }
+    call_each(60, 3, DATABASE_DOWN);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "with ConnectionError"));
+}
+END_TEST
+
+static struct config_alert rule;
+
+static void
+set_rule(enum config_condition when, const char *limit, uint64_t limit_value, const char *function)
+{
+    static struct config_alerts alerts = { .enabled = true, .rules = &rule, .rule_count = 1 };
+    static struct pattern pattern;
+    pattern = (struct pattern){ .prefix = span_from_text(function), .size_min = strlen(function) };
+    rule = (struct config_alert){ .name = "render",
+        .when = when,
+        .limit = limit,
+        .limit_value = limit_value,
+        .function_count = 1,
+        .patterns = &pattern,
+        .severity = "critical" };
+    admin_alerts_follow(&admin_us.alerts, &alerts);
+}
+
+static void
+expect_ledger_state(const char *state)
+{
+    json_t *part =
+        ledger_part_describe(&admin_us.state->usage, &(struct ledger_request){ .limit = 1 }, now);
+    ck_assert_str_eq(text_at(part, "functions.0.state"), state);
+    json_decref(part);
+}
+
+START_TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
+{
+    set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.other");
+    call_each(1, 50, NULL);
+    call_each(1, 1, KEY_ERROR);
+    call_each(1, 49, NULL);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    set_rule(CONDITION_SUCCESS_RATE, "99%", 990000, "eu.render");
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.render");
+    ck_assert_str_eq(cause_of("function-failing"),
+        "eu.render: 1 of 100 calls over link eu in the last 100 s failed, the last with KeyError; "
+        "rule render demands that 99.5% succeed");
+    expect_ledger_state("failing");
+    const struct alert *alert = alert_next(&admin_us.alerts.book.now, NULL);
+    ck_assert(alert->state == ALERT_FIRING && alert_next(&admin_us.alerts.book.now, alert) == NULL);
+    ck_assert_str_eq(alert->rule, "render");
+    ck_assert_str_eq(alert->subject, "eu:import:eu.render");
+    ck_assert_str_eq(alert->severity, "critical");
+    rule.links = (const char *const[]){ "ap" };
+    rule.link_count = 1;
+    ck_assert_str_eq(cause_of("function-failing"), "");
+}
+END_TEST
+
+START_TEST(a_rule_replaces_the_baseline)
+{
+    set_rule(CONDITION_SUCCESS_RATE, "50%", 500000, "eu.render");
+    call_each(1, 70, NULL);
+    call_each(1, 30, DATABASE_DOWN);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    expect_ledger_state("usual");
+    set_rule(CONDITION_LATENCY, "1s", SEC_NS, "eu.render");
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "usually 0 %"));
+}
+END_TEST
+
+START_TEST(a_rule_limits_the_p95_of_a_function)
+{
+    set_rule(CONDITION_LATENCY, "300ms", 300 * MS_NS, "eu.render");
+    call_each(1, 95, NULL);
+    for (int i = 0; i < 6; i++) {
+        ck_assert_str_eq(cause_of("function-slow"), "");
+        end_call(NULL, 400, 390);
+    }
+    ck_assert_ptr_nonnull(strstr(cause_of("function-slow"), "the p95 of 101 calls over link eu"));
+    ck_assert_ptr_nonnull(
+        strstr(cause_of("function-slow"), "rule render allows 300ms. The provider is slow"));
+    expect_ledger_state("slow");
 }
 END_TEST
 
@@ -468,6 +587,11 @@ main(void)
     tcase_add_test(tcase, a_short_burst_before_a_pause_is_only_a_warning);
     tcase_add_loop_test(tcase, a_version_that_its_callers_have_left_is_replaced, 0, 2);
     tcase_add_loop_test(tcase, an_old_error_loses_its_message_and_makes_room, 0, 2);
+    tcase_add_test(tcase, the_verdict_has_the_last_message_of_a_sibling);
+    tcase_add_test(tcase, a_function_gets_a_type_although_others_have_filled_their_memory);
+    tcase_add_test(tcase, a_rule_demands_a_success_rate_of_the_functions_that_it_selects);
+    tcase_add_test(tcase, a_rule_replaces_the_baseline);
+    tcase_add_test(tcase, a_rule_limits_the_p95_of_a_function);
     tcase_add_test(tcase, a_function_that_has_always_failed_never_becomes_usual);
     tcase_add_loop_test(tcase, a_slowdown_names_the_path_or_the_provider, 0, COUNT_OF(slowdowns));
     tcase_add_loop_test(

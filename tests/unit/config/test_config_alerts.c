@@ -8,6 +8,7 @@
 
 #include "config/config_link.h"
 #include "config/config_write.h"
+#include "policy/pattern.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/yaml_support.h"
 
@@ -87,11 +88,26 @@ START_TEST(without_rules_the_usual_ones_hold)
 }
 END_TEST
 
+START_TEST(rules_about_functions_leave_the_default_rules_in_force)
+{
+    load("rules:\n"
+         "- {name: a, when: success_rate, limit: 99.5%, functions: ['eu.pay.*', eu.render]}\n"
+         "- {name: b, when: latency, limit: 300ms, links: eu}\n");
+    yaml_support_expect(&errors, "rules about functions", "");
+    ck_assert_uint_eq(alerts.rule_count, 7);
+    ck_assert_str_eq(alerts.rules[0].name, "link-down");
+    ck_assert_uint_eq(alerts.rules[5].limit_value, 995000);
+    ck_assert(pattern_match(&alerts.rules[5].patterns[0], SPAN("eu.pay.charge"), NULL));
+    ck_assert_uint_eq(alerts.rules[6].limit_value, 300 * MS_NS);
+}
+END_TEST
+
 /* Also the usual rules, once they are written out. */
 START_TEST(what_is_printed_loads_to_the_same)
 {
     static const char *const files[] = { "{}", "false",
-        "{webhook: 'http://a/$$b', rules: [{name: b, when: availability, limit: 9%}]}" };
+        "{webhook: 'http://a/$$b', rules: [{name: b, when: availability, limit: 9%}]}",
+        "{rules: [{name: b, when: latency, limit: 1s, functions: 'a.*'}]}" };
     for (size_t i = 0; i < COUNT_OF(files); i++) {
         char text[2][2048] = { "", "" };
         load(files[i]);
@@ -115,7 +131,9 @@ static const struct wrong {
     { "rules: []", "b.yaml:1:8: rules has 0 items (allowed: 1 to 64)\n" },
     { "rules: [{name: a, when: link_dwn}]",
         "b.yaml:1:25: rules[0].when cannot be 'link_dwn'; did you mean 'link_down'? (allowed: "
-        "link_down, availability, divergence, certificate, failures, prunes, siblings)\n" },
+        "link_down, availability, divergence, certificate, failures, prunes, siblings, "
+        "success_rate, "
+        "latency)\n" },
     { "rules: [{name: a, when: link_down, limit: 5%}]",
         "b.yaml:1:43: rules[0]: link_down has no limit; say with 'for' how long it may last\n" },
     { "rules: [{name: a, when: failures}]",
@@ -134,6 +152,15 @@ static const struct wrong {
         "b.yaml:1:43: rules[0].links: there is no link 'asai'; did you mean 'asia'?\n" },
     { "rules: [{name: a, when: link_down}, {name: a, when: divergence}]",
         "b.yaml:1:44: rule 'a' is defined twice; the first is in line 1, column 16\n" },
+    { "rules: [{name: a, when: latency, limit: 5%}]",
+        "b.yaml:1:41: rules[0]: '5%' is no limit of latency; write limit: 300ms\n" },
+    { "rules: [{name: a, when: failures, limit: 5%, functions: f}]",
+        "b.yaml:1:46: rules[0]: failures has no functions\n" },
+    { "rules: [{name: a, when: latency, limit: 1s, functions: 'a.***'}]",
+        "b.yaml:1:56: rules[0].functions: 'a.***' has more than two stars in a row; write * for "
+        "characters without a dot, ** for any\n" },
+    { "rules: [{name: failures, when: success_rate, limit: 99%}]",
+        "b.yaml:1:16: 'failures' is the name of a default rule\n" },
     { "webhook: ftp://x/", "b.yaml:1:10: webhook: 'ftp://x/' is not the address of a web "
                            "server; write https://host/path\n" },
 };
@@ -153,6 +180,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, rules_mean_what_they_say);
     tcase_add_test(tcase, without_rules_the_usual_ones_hold);
+    tcase_add_test(tcase, rules_about_functions_leave_the_default_rules_in_force);
     tcase_add_test(tcase, what_is_printed_loads_to_the_same);
     tcase_add_loop_test(tcase, what_is_wrong_is_named, 0, (int)COUNT_OF(wrong));
     suite_add_tcase(suite, tcase);
