@@ -296,7 +296,7 @@ groups:
       - alert: MpregNotReady
         expr: >-
           mpreg_ready == 0 unless on (job, instance) ALERTS{alertname=~"MpregLinkDown|MpregLinkRedundancyLost|MpregBridgeFault", alertstate="firing"}
-          unless on (job, instance) mpreg_findings{explained_by="silence"}
+          unless on (job, instance) mpreg_findings{explained_by="silence", id=~"link-down|link-stalls|cluster-lost|deferred|member-.*|server-.*|offers-not-listed"}
         for: 5m
         labels: {severity: error}
         annotations:

@@ -240,6 +240,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="MpregLinkRedundancyLost", severity="warning"}', value: 1}
 
+  - name: a silenced function does not hide that its bridge is not ready
+    interval: 1m
+    input_series:
+      - {series: 'mpreg_build_info{instance="us-1", program="mpreg-bridge"}', values: "1x20"}
+      - {series: 'mpreg_ready{instance="us-1"}', values: "0x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="function-lost", link="ap", subject="ap", explained_by="silence"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="MpregNotReady"}', value: 1}
   - name: a silence holds back the alerts of its findings
     interval: 1m
     input_series:

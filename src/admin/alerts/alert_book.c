@@ -145,6 +145,27 @@ find_or_begin(struct alert_book *book, const struct alert_fault *fault, struct n
     return alert;
 }
 
+/* A warning that has become an outage is news, whoever has seen the warning. */
+static void
+follow_severity(struct alert *alert, const struct alert_fault *fault, struct instant now)
+{
+    bool rises = alert->state == ALERT_FIRING && strcmp(alert->severity, "warning") == 0 &&
+                 strcmp(fault->severity, "critical") == 0;
+    if (!rises) {
+        alert->critical_at.ns = 0;
+    } else if (alert->critical_at.ns == 0) {
+        alert->critical_at = instant_after(now, ALERT_RISE_NS);
+        return;
+    } else if (!instant_reached(alert->critical_at, now)) {
+        return;
+    } else {
+        alert->message_state = ALERT_PENDING;
+        alert->is_sent = false;
+        alert->acknowledged_at.ns = 0;
+    }
+    copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
+}
+
 const struct alert *
 alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct now now)
 {
@@ -154,13 +175,7 @@ alert_book_tell(struct alert_book *book, const struct alert_fault *fault, struct
     }
     alert->is_found = true;
     alert->awaited_until.ns = 0;
-    /* A warning that has become an outage is news, whoever has seen the warning. */
-    if (strcmp(alert->severity, "warning") == 0 && strcmp(fault->severity, "critical") == 0) {
-        alert->message_state = ALERT_PENDING;
-        alert->is_sent = false;
-        alert->acknowledged_at.ns = 0;
-    }
-    copy_text(alert->severity, sizeof(alert->severity), span_from_text(fault->severity));
+    follow_severity(alert, fault, now.mono);
     alert->value_billionths = fault->value_billionths;
     alert->limit_billionths = fault->limit_billionths;
     copy_text(alert->message, sizeof(alert->message), span_from_text(fault->message));

@@ -25,6 +25,12 @@
 /* Time for the links to come up after a start. */
 #define ALERT_RESTORED_NS (15 * SEC_NS)
 
+/*
+ * A firing warning becomes critical when the graver fault has lasted so long. So one missed answer of the sibling that carries a
+ * link's traffic pages nobody.
+ */
+#define ALERT_RISE_NS (15 * SEC_NS)
+
 /* Texts live until the book was told. */
 struct alert_fault {
     struct span rule;    /* its name */
@@ -68,6 +74,7 @@ struct alert {
     uint64_t hash;
     struct instant since;
     struct instant awaited_until; /* restored and not found yet: it stays until then */
+    struct instant critical_at;   /* of a warning whose fault is critical now; else .ns 0 */
 };
 
 struct alert_book {

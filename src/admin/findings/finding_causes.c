@@ -139,7 +139,10 @@ findings_explain(struct findings *findings, const struct finding *finding,
     if (finding->kind == FINDING_FAILURES) {
         findings_add_key(findings, key_of("rule on", finding->link).text);
     }
-    if (row->is_outage && cause == FINDING_KIND_COUNT && !is_intended) {
+    /* Once a sibling has taken over, calls that still fail have another cause, which a mere warning must not hide. */
+    bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
+                      findings_has_lasted(findings, finding, "covered", AFTERMATH_S);
+    if (row->is_outage && cause == FINDING_KIND_COUNT && !is_intended && !is_covered) {
         note_outage(findings, finding, firing != NULL);
     }
     return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
@@ -148,6 +151,6 @@ findings_explain(struct findings *findings, const struct finding *finding,
 bool
 findings_has_rule_alert(const struct findings *findings, const struct finding *finding)
 {
-    return finding->kind == FINDING_CALLS_REFUSED &&
+    return finding->kind == FINDING_CALLS_REFUSED && finding->rule == NULL &&
            findings_has_key(findings, key_of("rule on", finding->link).text);
 }

@@ -33,9 +33,17 @@ print_ended(const json_t *answer)
         ctl_text(answer, "silence.name"));
 }
 
+/* A sibling that has never had a silence needs no word of its end. */
+static bool
+has_change(const json_t *bridge, const char *id, bool is_end)
+{
+    const json_t *silence = json_object_get(json_object_get(bridge, "silences"), id);
+    return silence == NULL ? is_end : !is_end || json_is_true(json_object_get(silence, "ended"));
+}
+
 /* A fresh round of the siblings passes the change on. false: one of them lacks it, which is reported. */
 static bool
-pass_on(const struct ctl *ctl)
+pass_on(const struct ctl *ctl, const char *id, bool is_end)
 {
     json_t *answer = ctl_get(ctl, "/v1/siblings", "fresh=1");
     bool is_complete = answer != NULL;
@@ -45,6 +53,10 @@ pass_on(const struct ctl *ctl)
                 ctl_text(bridge, "bridge"), ctl_text(bridge, "error"));
         } else if (json_object_get(bridge, "silences") == NULL) {
             ctl_warn(ctl, "sibling %s is older than 0.6.0, and ignores silences",
+                ctl_text(bridge, "bridge"));
+        } else if (!has_change(bridge, id, is_end)) {
+            ctl_warn(ctl,
+                "sibling %s has not taken this: it has too many silences, or its clock differs",
                 ctl_text(bridge, "bridge"));
         } else {
             continue;
@@ -62,8 +74,9 @@ change(const struct ctl *ctl, const char *path, json_t *body, void (*print)(cons
     char author[256];
     ctl_write_author(author, sizeof(author));
     (void)json_object_set_new(body, "author", json_string(author));
+    bool is_end = json_object_get(body, "id") != NULL;
     json_t *answer = ctl_post(ctl, path, body);
-    bool is_complete = answer == NULL || pass_on(ctl);
+    bool is_complete = answer == NULL || pass_on(ctl, ctl_text(answer, "silence.id"), is_end);
     int code = ctl_present(ctl, answer, NULL, print);
     return code == APP_OK && !is_complete ? APP_DIFFERENT : code;
 }

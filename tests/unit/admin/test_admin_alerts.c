@@ -175,6 +175,8 @@ START_TEST(a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic)
     judge_with_node(2);
     admin_us.siblings.slots[0].entry = NULL;
     json_decref(sibling);
+    judge_with_node(1);
+    judge_with_node(ALERT_RISE_NS / SEC_NS);
     expect_link_down(false);
     ck_assert_msg(told_count == 1U + covers[_i].is_covered, "%s", covers[_i].name);
 }
@@ -432,6 +434,19 @@ START_TEST(an_intended_loss_explains_nothing)
 }
 END_TEST
 
+START_TEST(a_link_that_a_sibling_covers_hides_no_lasting_failures)
+{
+    begin_rounds();
+    struct finding covered = ON_LINK(FINDING_LINK_DOWN, "eu");
+    const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
+    covered.is_mild = true;
+    ck_assert(!symptom_alerts(&covered, refused, 1));
+    ck_assert(!symptom_alerts(&covered, refused, 40));
+    (void)symptom_alerts(&covered, refused, 5);
+    ck_assert(symptom_alerts(&covered, refused, 1));
+}
+END_TEST
+
 START_TEST(an_old_outage_does_not_inherit_the_symptom_of_a_short_one)
 {
     begin_rounds();
@@ -460,6 +475,14 @@ START_TEST(a_warning_that_becomes_critical_is_sent_again)
     ck_assert_int_eq(alert->state, ALERT_FIRING);
     alert->is_sent = true;
     alert->acknowledged_at = rig->now.wall;
+    for (int i = 0; i < 3; i++) {
+        (void)symptom_alerts(&outage, NO_SYMPTOM, 1);
+        (void)symptom_alerts(&cluster_lost, NO_SYMPTOM, 1);
+        (void)symptom_alerts(&cluster_lost, NO_SYMPTOM, 14);
+        ck_assert_msg(strcmp(alert->severity, "warning") == 0 && alert->is_sent &&
+                          alert->acknowledged_at.ns != 0,
+            "a short gap in the cover is no news");
+    }
     (void)symptom_alerts(&cluster_lost, NO_SYMPTOM, 1);
     ck_assert_str_eq(alert->severity, "critical");
     ck_assert(!alert->is_sent && alert->acknowledged_at.ns == 0);
@@ -768,6 +791,7 @@ main(void)
         tests, a_path_that_tcp_limits_is_a_warning_that_names_the_setting, 0, COUNT_OF(paths));
     tcase_add_test(tests, a_symptom_raises_no_alert_during_or_after_its_outage);
     tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
+    tcase_add_test(tests, a_link_that_a_sibling_covers_hides_no_lasting_failures);
     tcase_add_test(tests, an_intended_loss_explains_nothing);
     tcase_add_test(tests, an_old_outage_does_not_inherit_the_symptom_of_a_short_one);
     tcase_add_test(tests, short_outages_hold_back_no_alert);
