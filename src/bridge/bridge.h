@@ -247,6 +247,19 @@ struct span bridge_session_name(
 bool bridge_may_keep_dial(const struct bridge *bridge, struct span session, struct span remote);
 /* Circuit breakers that are open now. Those of our nodes count for a link's first session. */
 uint32_t bridge_open_breakers(const struct bridge *bridge, uint32_t session);
+
+/* The texts live until the next step, and are empty if the function or its provider is gone. */
+struct bridge_failing_provider {
+    struct span function; /* its name in our cluster */
+    struct span
+        provider; /* the id of a member of our cluster, or the name of the partner's bridge */
+    bool is_in_cluster;
+};
+
+/* The provider behind one of those breakers. false: there is none. */
+bool bridge_find_failing_provider(
+    const struct bridge *bridge, uint32_t session, struct bridge_failing_provider *failing);
+
 enum bridge_link_view bridge_link_view(const struct bridge_link_stats *stats);
 const char *bridge_link_view_name(enum bridge_link_view view);
 

@@ -194,18 +194,30 @@ check_counters(struct admin_bridge *admin, const struct bridge_link_stats *sessi
 }
 
 static void
-check_breakers(
-    struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label)
+check_breakers(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
-    uint32_t count = session->counters.breakers_opened == 0
-                         ? 0
-                         : bridge_open_breakers(admin->bridge, session->session_id);
-    struct reason cause;
-    if (count > 0) {
-        reason_set(
-            &cause, "link %s: providers that keep failing and are avoided: %" PRIu32, label, count);
-        report(admin, FINDING_BREAKERS_OPEN, session, cause.text, NULL);
+    struct bridge_failing_provider failing;
+    if (session->counters.breakers_opened == 0 ||
+        !bridge_find_failing_provider(admin->bridge, session->session_id, &failing)) {
+        return;
     }
+    const struct span link = session_name_link(session->name);
+    const struct span function = failing.function.size > 0 ? failing.function : SPAN("a function");
+    const struct span provider = failing.provider.size > 0 ? failing.provider : SPAN("(unknown)");
+    uint32_t count = bridge_open_breakers(admin->bridge, session->session_id);
+    struct reason cause;
+    reason_set(&cause, "%.*s keeps failing %s %.*s; calls over link %.*s prefer any other provider",
+        SPAN_ARGS(function), failing.is_in_cluster ? "on member" : "behind bridge",
+        SPAN_ARGS(provider), SPAN_ARGS(link));
+    if (count > 1) {
+        reason_add(&cause, ". In all, %" PRIu32 " breakers are open", count);
+    }
+    findings_report(
+        admin, &(struct finding){ FINDING_BREAKERS_OPEN, link, .cause = cause.text, .link = link,
+                   .party = failing.is_in_cluster ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
+                   .function = { .name = failing.function,
+                       .direction = admin_bridge_direction(
+                           failing.is_in_cluster ? POLICY_EXPORT : POLICY_IMPORT) } });
 }
 
 static void
@@ -222,7 +234,7 @@ check_session(struct admin_bridge *admin, const struct bridge_link_stats *sessio
             admin, (struct finding){ .subject = link, .link = link }, cause.text, offset_ns);
     }
     findings_check_path(admin, session, label.text);
-    check_breakers(admin, session, label.text);
+    check_breakers(admin, session);
     if (session->session->stalls > 0) {
         reason_set(&cause,
             "link %s connects but carries nothing (%" PRIu64 " in a row), as with a wrong MTU",

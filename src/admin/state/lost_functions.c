@@ -15,11 +15,18 @@
 /* A partner counts as unreachable for so long after its last lost import. */
 #define UNREACHABLE_NS (15 * SEC_NS)
 
-/* A link that is down or disabled explains the loss by itself. */
 static bool
 link_carries(const struct admin_bridge *admin, uint32_t link)
 {
     return bridge_link_stats(admin->bridge, link).state == LINK_UP;
+}
+
+/* A drain is meant to leave the traffic to another link or bridge. If it takes an import away, somebody has forgotten it. */
+static bool
+is_drained(const struct admin_bridge *admin, uint32_t link)
+{
+    const struct bridge_link_stats stats = bridge_link_stats(admin->bridge, link);
+    return stats.drained && !stats.disabled && !bridge_is_stopping(admin->bridge);
 }
 
 /* The far bridge names the rejected functions that its callers miss, unless its import policy has `report: none`. */
@@ -115,9 +122,17 @@ add_withdrawal(
 
 /* Also sets the finding's party, and its remedy if the usual one does not fit. The finding borrows from `key`, the row's. */
 static void
-add_cause(struct reason *message, struct finding *finding, const struct bridge *bridge,
+add_cause(struct reason *message, struct finding *finding, const struct admin_bridge *admin,
     const struct usage_row *row, const json_t *key)
 {
+    if (is_drained(admin, session_id_link(row->last_session))) {
+        reason_add(
+            message, "the link is drained on this bridge, and no other way has the function");
+        finding->party = PARTY_BRIDGE;
+        finding->remedy = "mpregctl link enable LINK ends the drain";
+        return;
+    }
+    const struct bridge *bridge = admin->bridge;
     bool is_export = row->direction == POLICY_EXPORT;
     const struct rib_event *event = find_event(bridge_rib(bridge), row, RIB_EVENT_PRUNED);
     const struct rib_event *rejected = find_event(bridge_rib(bridge), row, RIB_EVENT_REJECTED);
@@ -224,13 +239,17 @@ raise_alert(struct admin_state *state, const struct usage_row *row, bool is_name
     reason_set(&message, "More than %u functions of link %s that were in use are gone", NAMED_MAX,
         subject.text);
     if (is_named) {
-        reason_set(&message,
-            "%s %.*s of link %.*s is gone after %" PRIu64 " call%s in the last %" PRIu64 " min%s: ",
+        reason_set(&message, "%s %.*s of link %.*s is gone after %" PRIu64 " call%s",
             row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
             SPAN_ARGS(session_name_link(row->key.link)), row->parent->total.calls,
-            row->parent->total.calls == 1 ? "" : "s", age_ns / (60 * SEC_NS) + 1,
-            spans_restart ? ", also before a restart" : "");
-        add_cause(&message, &finding, state->admin->bridge, row, key);
+            row->parent->total.calls == 1 ? "" : "s");
+        /* The stored usage has only the hour of a call. */
+        if (spans_restart) {
+            reason_add(&message, ", counting those before the restart: ");
+        } else {
+            reason_add(&message, " in the last %" PRIu64 " min: ", age_ns / (60 * SEC_NS) + 1);
+        }
+        add_cause(&message, &finding, state->admin, row, key);
         finding.function.name = row->key.function;
         finding.function.direction = admin_bridge_direction(row->direction);
         reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
@@ -253,8 +272,14 @@ lost_functions_judge(struct admin_state *state, struct now now)
             !is_lost(state, row) || !usage_has_link(&state->usage, row)) {
             continue;
         }
+        /* A link that is down or disabled explains the loss by itself. */
         if (!link_carries(state->admin, link)) {
-            counts[link] = NAMED_MAX + 1; /* skips the link's other rows */
+            if (!is_drained(state->admin, link)) {
+                counts[link] = NAMED_MAX + 1; /* skips the link's other rows */
+            } else if (row->direction == POLICY_IMPORT &&
+                       is_first_row(&state->admin->alerts.findings, row)) {
+                raise_alert(state, row, counts[link]++ < NAMED_MAX, now);
+            }
             continue;
         }
         note_partner(state, row, now);

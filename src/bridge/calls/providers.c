@@ -10,6 +10,41 @@ key_of(const struct call *call)
                : call_link_breaker(call, call->out.session, call->out.route_id);
 }
 
+static struct span
+find_node_id(const struct bridge *bridge, struct span function, uint32_t node)
+{
+    const struct catalog_entry *entry = NULL;
+    while ((entry = catalog_next_named(member_catalog(bridge->member), function, entry)) != NULL) {
+        if (entry->node->number == node) {
+            return entry->node->descriptor.key.node_id;
+        }
+    }
+    return SPAN_NONE;
+}
+
+bool
+bridge_find_failing_provider(
+    const struct bridge *bridge, uint32_t session, struct bridge_failing_provider *failing)
+{
+    const struct breaker *breaker =
+        breakers_find_tripped(bridge->breakers, session, bridge->now.mono);
+    if (breaker == NULL) {
+        return false;
+    }
+    const struct breaker_key key = breaker->key;
+    *failing = (struct bridge_failing_provider){ .is_in_cluster = key.node != 0 };
+    if (key.node == 0) {
+        const struct rib_import *import = rib_find_import(bridge->rib, session, key.route_id);
+        failing->function = import == NULL ? SPAN_NONE : identity_name(import->in.identity);
+        failing->provider = bridge_session(bridge, session)->protocol.far.bridge;
+    } else {
+        const struct rib_export *exported = rib_find_export(bridge->rib, session, key.route_id);
+        failing->function = exported == NULL ? SPAN_NONE : identity_name(exported->source);
+        failing->provider = find_node_id(bridge, failing->function, key.node);
+    }
+    return true;
+}
+
 static void
 log_change(struct bridge *bridge, const struct call *call, bool opened)
 {
@@ -20,12 +55,8 @@ log_change(struct bridge *bridge, const struct call *call, bool opened)
         key.node == 0 ? rib_find_import(bridge->rib, key.link, key.route_id) : NULL;
     const struct identity *served_as = import != NULL ? import->in.identity : call->out.served_as;
     struct span function = served_as == NULL ? call->function : identity_name(served_as);
-    struct span provider = key.node == 0 ? session->protocol.far.bridge : SPAN_NONE;
-    const struct catalog_entry *entry = NULL;
-    while (key.node != 0 &&
-           (entry = catalog_next_named(member_catalog(bridge->member), function, entry)) != NULL) {
-        provider = entry->node->number == key.node ? entry->node->descriptor.key.node_id : provider;
-    }
+    struct span provider =
+        key.node == 0 ? session->protocol.far.bridge : find_node_id(bridge, function, key.node);
     if (opened) {
         session->counters.breakers_opened++;
         LOG_WARN(bridge->log, "breaker.opened", LOG_SPAN("link", session_name(session)),

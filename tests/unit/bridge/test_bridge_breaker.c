@@ -100,6 +100,9 @@ START_TEST(failures_in_a_row_move_one_function_to_another_link)
     ck_assert_uint_eq(link_of_call("g"), 0);
     ck_assert_uint_eq(link_stats().counters.breakers_opened, ending->opens);
     ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), ending->opens);
+    struct bridge_failing_provider failing;
+    ck_assert(bridge_find_failing_provider(rig.bridges[US].bridge, 0, &failing) == ending->opens);
+    ck_assert(!ending->opens || (span_is(failing.function, "f") && !failing.is_in_cluster));
 }
 END_TEST
 
@@ -235,6 +238,10 @@ START_TEST(failing_node_is_avoided_unless_it_is_the_last)
     /* The calls of one link open no breaker for another. */
     fail_at(node, far[1], true);
     rig_pass(&rig, OPEN_NS);
+    struct bridge_failing_provider failing;
+    ck_assert(bridge_find_failing_provider(rig.bridges[US].bridge, 0, &failing));
+    ck_assert(failing.is_in_cluster && span_is(failing.function, "ours"));
+    ck_assert(span_is(failing.provider, "ws://us-node:1"));
     /* The nodes take turns again, until the trial call fails. */
     fail_at(other, far[0], true);
     fail_at(node, far[0], true);

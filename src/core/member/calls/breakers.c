@@ -366,6 +366,21 @@ breakers_count_open(const struct breakers *breakers, uint32_t session, struct in
     return count;
 }
 
+const struct breaker *
+breakers_find_tripped(const struct breakers *breakers, uint32_t session, struct instant now)
+{
+    for (size_t i = 0;
+         i < COUNT_OF(breakers->table) && breakers->count_by_link[session_id_link(session)] > 0;
+         i++) {
+        const struct breaker *breaker = &breakers->table[i];
+        if (breaker->key.link == session && has_tripped(breakers, breaker) &&
+            instant_between(breaker->since, now) < 2 * breakers->config.open_ns) {
+            return breaker;
+        }
+    }
+    return NULL;
+}
+
 void
 breakers_forget_link(struct breakers *breakers, uint32_t link)
 {

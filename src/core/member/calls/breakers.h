@@ -134,6 +134,11 @@ bool breakers_note_error(
 bool breakers_note_success(struct breakers *breakers, struct breaker_key key, struct instant now);
 
 uint32_t breakers_count_open(const struct breakers *breakers, uint32_t session, struct instant now);
+
+/* A breaker of the session that has opened lately, also while it waits for its trial call; or NULL. */
+const struct breaker *breakers_find_tripped(
+    const struct breakers *breakers, uint32_t session, struct instant now);
+
 void breakers_forget_link(struct breakers *breakers, uint32_t link);
 
 #endif
