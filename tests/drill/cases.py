@@ -3,9 +3,13 @@
 import dataclasses
 import itertools
 import os
+import time
 from collections.abc import Callable
 
-from installation import LINK_PORT, PARTNER
+import pubsub
+import server_functions
+from installation import LINK_PORT, PARTNER, SETUP_SECONDS
+from traffic import spawn
 from world import ROOT, await_that
 
 CASES = {}
@@ -28,6 +32,11 @@ class Case:
     member_count: int = 1
     watch_seconds: int = 0  # for a fault that changes its form when its connections time out
     event_count: int = 1  # each may raise an alert
+    members: tuple = ("nodes", "servers")
+    function: str = "text.upper"  # of tests/integration/worker.py and server_functions.py
+    argument: object = "word"  # with which it succeeds
+    notice_seconds: int = 0  # for a fault that takes over a minute to tell from chance
+    is_warning: bool = False  # doctor only warns, although the drill's traffic is late or lost
 
 
 def case(name, *arguments, **options):
@@ -284,7 +293,143 @@ def _(world):
 
 @case("function-raises", "cluster|partner_cluster", r"text.upper.* failed.* with \w+Error")
 def _(world):
-    world.traffic.argument = None
+    for side in PARTNER:
+        call_with(world, None, side=side)
+
+
+# ---- Deployments and functions
+
+def call_with(world, *arguments, side="us"):
+    world.traffic.arguments[side] = itertools.cycle(arguments)
+
+
+def await_calls(world, count):
+    """Let the bridges see that many more calls from us."""
+    def count_calls():
+        return sum(stream == "calls from us" for stream, _ in [*world.traffic.successes])
+    wanted = count_calls() + count
+    await_that(f"{count} calls succeed", lambda: count_calls() >= wanted, SETUP_SECONDS + count)
+
+
+def provider(world):
+    return world.members["eu"][-1]
+
+
+@case("partner-deploys-new-version", "partner_cluster", r"text.upper.*==1.0.0")
+def _(world):
+    world.traffic.options["us"] = {"version_constraint": "==1.0.0"}
+    await_calls(world, 10)
+    world.deploy(provider(world), version="2.0.0")
+
+
+@case("partner-changes-resource", "partner_cluster", r"text.upper.*db")
+def _(world):
+    world.deploy(provider(world), resources=["db"])
+    world.traffic.options["us"] = {"locs": ["db"]}
+    await_calls(world, 20)
+    world.deploy(provider(world), resources=["pg"])
+
+
+# The third failure comes within three pauses.
+@case("quiet-function-fails", "partner_cluster", r"text.upper.* failed.* with \w+Error", notice_seconds=200, watch_seconds=190)
+def _(world):
+    world.traffic.call_pauses["us"] = 60
+    call_with(world, None)
+
+
+@case("function-slows", "partner_cluster", "provider is slow", function="job.parallel", argument=0, notice_seconds=300, is_warning=True)
+def _(world):
+    await_calls(world, 60)
+    call_with(world, 12)
+
+
+# A call fails only at its timeout, after 30 s.
+@case("function-hangs", "partner_cluster", "job.parallel.* timed out", function="job.parallel", argument=0, notice_seconds=90)
+def _(world):
+    call_with(world, 600)
+
+
+@case("one-bad-replica", "cluster", "job.replica.* (on member ws://|failed)", "eu", function="job.replica", argument="none", member_count=2,
+      watch_seconds=45, is_warning=True)
+def _(world):
+    call_with(world, world.members["eu"][0].name)
+
+
+@case("function-blocks-its-server", "cluster", MEMBER, "eu", function="job.block", argument=0, members=("servers",), watch_seconds=55)
+def _(world):
+    world.traffic.arguments["us"] = itertools.chain([600], itertools.repeat(0))
+
+
+@case("function-dropped-while-bridge-is-down", "partner_cluster", "text.upper", bridge_counts=(1,))
+def _(world):
+    bridge = world.bridges["us"][0]
+    bridge.stop()
+    world.deploy(provider(world), "text.reverse")
+    bridge.start()
+
+
+@case("second-loss-after-acknowledged-one", "partner_cluster", "withdrawn by the partner", bridge_counts=(1,))
+def _(world):
+    bridge = world.bridges["us"][0]
+
+    def list_firing():
+        return [alert["id"] for alert in bridge.get_json("/v1/alerts")["alerts"] if alert["state"] == "firing"]
+    world.deploy(provider(world), "text.reverse")
+    bridge.ctl("alerts --acknowledge " + await_that("the loss alerts", list_firing, SETUP_SECONDS)[0])
+    world.deploy(provider(world))
+    await_calls(world, 10)
+    await_that("the alert resolves", lambda: not list_firing(), SETUP_SECONDS)
+    world.deploy(provider(world), "text.reverse")
+
+
+@case("rule-period-ends", "bridge", "our import policy rejects it")
+def _(world):
+    until = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 5))
+    edit_and_reload(world, "us", POLICY, "      set:", f"      valid: {{until: '{until}'}}\n      set:")
+
+
+# A topic is steady after 10 minutes, and quiet after 2 more.
+@case("topic-renamed", "partner_cluster", "news.flash", notice_seconds=150, watch_seconds=140, is_warning=True)
+def _(world):
+    await_calls(world, 1260)
+    world.traffic.topics["eu"] = "alerts.flash"
+
+
+@case("subscriber-stuck", "cluster", f"publications|{MEMBER}", members=("servers",), watch_seconds=55)
+def _(world):
+    pubsub.Subscriber(world.members["us"][-1], "eu.news.*").stop_reading()
+    for _ in range(100):
+        pubsub.publish(provider(world), "news.flash", ["padding" * 20000, 0])
+
+
+@case("drain-forgotten", "bridge", "link is drained")
+def _(world):
+    for bridge in world.bridges["us"]:
+        bridge.ctl("link drain eu")
+
+
+@case("member-crashes-again-and-again", "cluster", MEMBER, watch_seconds=55)
+def _(world):
+    def crash(member):
+        while True:
+            member.kill()
+            time.sleep(8)  # a service manager's delay
+            member.start()
+            time.sleep(2)  # the life of the process
+    spawn(crash, world.members["us"][-1])
+
+
+@case("member-killed-and-reload-refused", "cluster", f"{MEMBER}|policy.yaml", event_count=2)
+def _(world):
+    world.members["us"][-1].kill()
+    edit_and_reload(world, "us", POLICY, "action", "acton")
+
+
+@case("new-partner-at-wrong-port", "path", "link ap.*refused", bridge_counts=(1,))
+def _(world):
+    world.add_member("ap")
+    world.add_first_bridge("ap").start()
+    world.peer("ap", "us", f"{world.bridges['ap'][0].address}:9444", code=2)
 
 
 # ---- Routine work
@@ -328,6 +473,39 @@ def _(world):
     world.peer("us", "ap")
     for sibling in world.bridges["us"][1:]:
         world.carry_files("us", sibling)
+
+
+@case("bridge-maintained", bridge_counts=(2,))
+def _(world):
+    bridge = victim(world)
+    bridge.ctl(f"silence --bridge {bridge.name} --for 2h")
+    bridge.stop()
+    await_calls(world, 150)
+    bridge.start()
+
+
+@case("ordinary-errors")
+def _(world):
+    for bridge in world.all_bridges():
+        bridge.kill()
+    call_with(world, None, *["word"] * 4)
+    for bridge in world.all_bridges():
+        bridge.start()
+    await_calls(world, 200)
+
+
+@case("five-mistyped-calls")
+def _(world):
+    for _ in range(5):
+        server_functions.call(world.members["us"][-1].url, f"eu.{world.function}", None)
+
+
+@case("function-retired")
+def _(world):
+    world.bridges["eu"][0].ctl("silence --function text.upper --for 2h")
+    world.bridges["us"][0].ctl("silence --function eu.text.upper --for 2h")
+    world.traffic.stop_calls("us")
+    world.deploy(provider(world), "text.reverse")
 
 
 @case("policy-changed")

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import signal
 import struct
 import subprocess
@@ -18,8 +19,7 @@ from servers import Server
 from world import World, await_that, free_port, program, programs_folder
 
 PARTNER = {"us": "eu", "eu": "us"}
-FUNCTION, TOPIC = "text.upper", "news.flash"
-SHARES = "--import 'text.*' --export 'text.*' --import-topic 'news.*' --export-topic 'news.*'"
+SHARES = "--import 'NAMES.*' --export 'NAMES.*' --import-topic 'news.*' --export-topic 'news.*'"
 LINK_PORT = 9443
 FIRST_GROUP = 40000
 SETUP_SECONDS = 120
@@ -30,8 +30,9 @@ def run(*command):
 
 
 class Installation(World):
-    def __init__(self, bridge_count, has_servers, member_count):
+    def __init__(self, bridge_count, has_servers, member_count, function):
         super().__init__()
+        self.function, self.shares = function, SHARES.replace("NAMES", function.partition(".")[0])
         self.bridge_count, self.has_servers, self.member_count = bridge_count, has_servers, member_count
         self.members, self.bridges = {side: [] for side in PARTNER}, {side: [] for side in PARTNER}
         self.frozen, self.mounts, self.traffic = [], [], None
@@ -68,7 +69,7 @@ class Installation(World):
 
     def await_import(self, side):
         """A server caches "not found", so nothing is called before it is listed."""
-        name, urls = f"{PARTNER[side]}.{FUNCTION}", {bridge.url for bridge in self.bridges[side]}
+        name, urls = f"{PARTNER[side]}.{self.function}", {bridge.url for bridge in self.bridges[side]}
 
         def is_listed():
             items = server_functions.call(self.members[side][-1].url, "rpc_list", {"function_name": name}).get("items", [])
@@ -88,8 +89,8 @@ class Installation(World):
     def add_member(self, side):
         members = self.members.setdefault(side, [])
         name, seeds = f"{side}-member-{len(members) + 1}", [member.url for member in members]
-        member = (Server(self, name, side, [FUNCTION], seeds) if self.has_servers
-                  else self.node(name, side, free_port(), seeds, [(FUNCTION, "")]))
+        member = (Server(self, name, side, [self.function], seeds) if self.has_servers
+                  else self.node(name, side, free_port(), seeds, [(self.function, "")]))
         members.append(self.enrol(member).start())
         await_that(f"{name} answers", lambda: server_functions.call(member.url, "rpc_list", {}), SETUP_SECONDS)
         return member
@@ -116,11 +117,11 @@ class Installation(World):
     def carry_files(self, side, host, options=""):
         self.bridges[side][0].shell(f"mpregctl backup --sibling {host.name} - | ssh {host.name} mpregctl restore - --config bridge.yaml {options}")
 
-    def peer(self, side, far):
+    def peer(self, side, far, address=f"us.example:{LINK_PORT}", code=0):
         host, guest = self.bridges[side][0], self.bridges[far][0]
-        host.ctl(f"peer invite {far} --address us.example:{LINK_PORT} {SHARES} --prefix {far}. --out ../{far}.invitation")
-        guest.ctl(f"peer accept ../{far}.invitation {SHARES} --prefix {side}. --out ../{far}.reply")
-        host.ctl(f"peer accept ../{far}.reply")
+        host.ctl(f"peer invite {far} --address {address} {self.shares} --prefix {far}. --out ../{far}.invitation")
+        guest.ctl(f"peer accept ../{far}.invitation {self.shares} --prefix {side}. --out ../{far}.reply")
+        host.ctl(f"peer accept ../{far}.reply", code)
 
     def ask(self, bridge, *arguments):
         """Run mpregctl on the bridge's host, behind its firewall and with its clock. Returns the exit code and the JSON output."""
@@ -156,6 +157,18 @@ class Installation(World):
         text = bridge.read(name)
         assert old in text, f"{name} has no {old!r}"
         pathlib.Path(bridge.path(name)).write_text(text.replace(old, new, 1), encoding="utf-8")
+
+    def deploy(self, member, name=None, version="1.0.0", resources=()):
+        """Replace the member's function. A node reloads, and a server restarts."""
+        function = {"name": name or self.function, "version": version, "resources": [*resources]}
+        path = pathlib.Path(member.config_file)
+        text = path.read_text(encoding="utf-8")
+        if self.has_servers:
+            path.write_text(json.dumps({**json.loads(text), "functions": [function]}), encoding="utf-8")
+            self.restart(member)
+        else:
+            path.write_text(re.sub(r'\{"?name.*, exec:', json.dumps(function)[:-1] + ", exec:", text), encoding="utf-8")
+            member.popen.send_signal(signal.SIGHUP)
 
     def restart(self, process):
         process.popen.terminate()

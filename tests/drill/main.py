@@ -43,7 +43,7 @@ def run_row(row, options):
 def main():
     options = parse_arguments()
     rows = SHORT if options.short else [f"{case.name}/{count}/{members}" for members in ("nodes", "servers")
-                                        for case in CASES.values() for count in case.bridge_counts]
+                                        for case in CASES.values() if members in case.members for count in case.bridge_counts]
     rows = [row for row in rows if not options.patterns or any(pattern in row for pattern in options.patterns)]
     if options.list:
         print(*rows, sep="\n")

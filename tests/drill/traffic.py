@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calls and publications in both directions, and the times at which they fail."""
 import contextlib
+import itertools
+import math
 import threading
 import time
 
 import pubsub
 import server_functions
 import ws
-from installation import FUNCTION, PARTNER, TOPIC
+from installation import PARTNER
 
 PACE_SECONDS = 0.5
 LATE_SECONDS = 3  # an attempt without a result by then has failed
@@ -22,9 +24,14 @@ def spawn(function, *arguments):
 class Traffic:
     """Clients use the last member of each side. Each attempt has its own thread, so one that hangs delays no other."""
 
-    def __init__(self, world):
-        self.members = {side: world.members[side][-1] for side in PARTNER}
-        self.argument = "word"
+    def __init__(self, world, argument):
+        self.members, self.function = {side: world.members[side][-1] for side in PARTNER}, world.function
+        # A case may change these, for the calls and publications that begin on one side.
+        self.arguments = {side: itertools.repeat(argument) for side in PARTNER}
+        self.options = {side: {} for side in PARTNER}
+        self.topics = dict.fromkeys(PARTNER, "news.flash")
+        self.call_pauses = dict.fromkeys(PARTNER, 0)
+        self.called_at = dict.fromkeys(PARTNER, 0)
         self.attempts = []  # (stream, start time)
         self.successes = set()
         for side, far in PARTNER.items():
@@ -38,25 +45,34 @@ class Traffic:
 
     def call(self, side, attempt):
         with contextlib.suppress(*ERRORS):
-            if isinstance(server_functions.call(self.members[side].url, f"{PARTNER[side]}.{FUNCTION}", self.argument), str):
+            answer = server_functions.call(self.members[side].url, f"{PARTNER[side]}.{self.function}", next(self.arguments[side]), **self.options[side])
+            if not isinstance(answer, dict):
                 self.note_success(attempt)
 
     def publish(self, side, attempt):
         with contextlib.suppress(*ERRORS):
-            pubsub.publish(self.members[side], TOPIC, attempt)
+            pubsub.publish(self.members[side], self.topics[side], attempt)
+
+    def begin(self, kind, side, send):
+        self.attempts.append((f"{kind} from {side}", time.monotonic()))
+        spawn(send, side, self.attempts[-1])
 
     def run(self):
         time.sleep(SUBSCRIPTION_SECONDS)  # a trial publication would fill that cache itself
         while True:
             for side in PARTNER:
-                for kind, send in (("calls", self.call), ("publications", self.publish)):
-                    self.attempts.append((f"{kind} from {side}", time.monotonic()))
-                    spawn(send, side, self.attempts[-1])
+                self.begin("publications", side, self.publish)
+                if time.monotonic() >= self.called_at[side] + self.call_pauses[side]:
+                    self.called_at[side] = time.monotonic()
+                    self.begin("calls", side, self.call)
             time.sleep(PACE_SECONDS)  # sets the rate of the traffic
+
+    def stop_calls(self, side):
+        self.call_pauses[side] = math.inf
 
     def flows(self):
         recent = time.monotonic() - LATE_SECONDS
-        return len({stream for stream, began in [*self.successes] if began > recent}) == 2 * len(PARTNER)
+        return len({stream for stream, began in [*self.successes] if began > recent}) == 2 * len(PARTNER) - [*self.call_pauses.values()].count(math.inf)
 
     def outages(self, since):
         """For each stream with failures: the seconds from `since` to the start of its last failed attempt."""

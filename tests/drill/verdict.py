@@ -69,7 +69,7 @@ def find_omission(world, case, is_harmed):
 
 def watch_fault(world, case):
     case.act(world)
-    began = time.monotonic()
+    began, notice_seconds = time.monotonic(), case.notice_seconds or NOTICE_SECONDS
     allowed = SERVER_FAILOVER_SECONDS if world.has_servers else FAILOVER_SECONDS
     must_recover = case.is_covered and world.bridge_count > 1
     shortest_watch = max(case.watch_seconds, (allowed if must_recover else FAILOVER_SECONDS) + STEADY_SECONDS + LATE_SECONDS)
@@ -79,16 +79,16 @@ def watch_fault(world, case):
         elapsed, outages = time.monotonic() - began, world.traffic.outages(began)
         longest = max(outages.values(), default=0)
         is_harmed = bool(outages) and longest > elapsed - LATE_SECONDS - STEADY_SECONDS
-        omission, text = find_omission(world, case, is_harmed and not must_recover)
+        omission, text = find_omission(world, case, is_harmed and not must_recover and not case.is_warning)
         print(f"{elapsed:.0f} s: {omission or 'named'}: {text}", file=sys.stderr)
         named_at = None if omission else named_at or time.monotonic() - began
         if not is_harmed and case.may_pass_unnoticed:
             omission = None
         if must_recover and longest > allowed:
             omission = f"{', '.join(stream for stream in outages if outages[stream] > allowed)} fail beside a working bridge"
-        if named_at and named_at > NOTICE_SECONDS:
+        if named_at and named_at > notice_seconds:
             omission = "the cause is named too late"
-        if elapsed > NOTICE_SECONDS or (elapsed > shortest_watch and not omission):
+        if elapsed > notice_seconds or (elapsed > shortest_watch and not omission):
             return {"problem": omission, "outage": "lasts" if is_harmed else f"{longest:.1f} s", "named_at": named_at, "finding": text}
 
 
@@ -105,16 +105,17 @@ def watch_routine(world, case):
     if count_failed_handshakes(world) > failed_before:
         problems.append("a handshake counts as failed")
     problems += [f"{bridge.name}: Prometheus alerts for {finding['id']}" for bridge in world.all_bridges()
-                 for finding in bridge.get_json("/v1/findings")["findings"] if re.search(f'["|]{finding["id"]}["|]', PROMETHEUS_RULES)]
+                 for finding in bridge.get_json("/v1/findings")["findings"]
+                 if finding["explained_by"] != "silence" and re.search(f'["|]{finding["id"]}["|]', PROMETHEUS_RULES)]
     return {"problem": "; ".join(problems), "outage": f"{max(world.traffic.outages(began).values(), default=0):.1f} s"}
 
 
 def main(name, bridge_count, members):
     case = CASES[name]
-    world = Installation(int(bridge_count), members == "servers", case.member_count)
+    world = Installation(int(bridge_count), members == "servers", case.member_count, case.function)
     try:
         world.start()
-        world.traffic = Traffic(world)
+        world.traffic = Traffic(world, case.argument)
         await_that("traffic flows", world.traffic.flows, SETUP_SECONDS)
         await_that("the installation is healthy", lambda: is_healthy(world), SETUP_SECONDS)
         print(json.dumps((watch_fault if case.cause else watch_routine)(world, case)))

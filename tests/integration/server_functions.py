@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """server_functions.py - the functions that serial_server.py and the reference's server run in the same scenarios."""
+import ctypes
 import json
 import os
 import threading
@@ -39,6 +40,8 @@ def run(config, name, *args):
             time.sleep(args[0])  # the function's work, which limits its capacity
     if kind == "parallel":
         time.sleep(args[0])  # the function's work, of which any amount runs at once
+    if kind == "block":
+        ctypes.PyDLL(None).sleep(args[0])  # keeps the interpreter's lock, so it stops the server as a function without async does
     if kind == "replica":
         if args[0] == config["name"]:
             raise ValueError("bad settings on this host")
