@@ -18,7 +18,7 @@ KEY = re.compile(r'YAML_(?!GROUP\(|SHAPE\()[A-Z]+\(\s*struct (\w+),\s*(\w+),[^"]
 LIVE_KEY = re.compile(r'YAML_[A-Z]+\(\s*struct config_(\w+),\s*live\.(\w+),\s*"(\w+)"')
 
 # Keys that a validating function converts, and the member that must have a consumer in their place.
-CONVERTED = {"config_alert.window": "config_alert.window_value"}
+CONVERTED = {"config_alert.window": "config_alert.window_value", "config_alert.functions": "config_alert.patterns"}
 # Functions that report errors, but whose job is to build what the daemon runs.
 BUILDERS = ("config_spec_make(", "find_workers(")
 

@@ -142,7 +142,7 @@ class HealthTest(StateTest):
         self.bridge.stop()
         self.world.write("us.yaml", POLICY.replace('id: all, match: {function: "', 'id: all, match: {function: "typo.'))
         self.start()
-        await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 call in the last .*: our import policy rejects it",
+        await_that("us tells", lambda: re.match("Import eu.text.upper of link eu is gone after 1 call, counting those before the restart: our import policy rejects it",
                                                "".join(one["message"] for one in alerts(self.bridge, "function-lost"))))
         await_that("eu tells", lambda: [one for one in alerts(self.world.eu, "function-lost") if re.match(
             "Export text.upper of link us is gone after .*: the partner rejects it", one["message"])])
