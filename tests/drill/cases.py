@@ -395,11 +395,11 @@ def _(world):
     world.traffic.topics["eu"] = "alerts.flash"
 
 
-@case("subscriber-stuck", "cluster", f"publications|{MEMBER}", members=("servers",), watch_seconds=55)
+@case("subscriber-stuck", "cluster", "publications|subscriber", members=("servers",), watch_seconds=55)
 def _(world):
-    pubsub.Subscriber(world.members["us"][-1], "eu.news.*").stop_reading()
-    for _ in range(100):
-        pubsub.publish(provider(world), "news.flash", ["padding" * 20000, 0])
+    world.traffic.stuck = pubsub.Subscriber(world.members["us"][-1], "eu.news.*")  # stored, or its socket would close
+    world.traffic.stuck.stop_reading()
+    pubsub.flood(provider(world), "news.flash", [["x" * 200_000, 0]] * 150, window=4)
 
 
 @case("drain-forgotten", "bridge", "link is drained")
