@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/state/admin_state.h"
 
 /* ---- The cluster ---- */
 
@@ -152,6 +153,7 @@ admin_bridge_note_history(struct admin_bridge *admin, struct instant now)
         return;
     }
     note_cluster(admin, now);
+    admin_state_note_history(admin, now);
     for (uint32_t i = 0; i < bridge_link_count(admin->bridge); i++) {
         if (!bridge_link_is_there(admin->bridge, i)) {
             pass_on_history(admin, &admin->history.links[i]);
@@ -225,6 +227,13 @@ admin_bridge_serve_history(void *self, const struct admin_call *call)
         !admin_query_number(call, "limit", RIB_LINKS_MAX, &listing.limit) ||
         !admin_history_begin(&admin->history, call, &listing.answer)) {
         return;
+    }
+    struct span function = SPAN_NONE;
+    struct span federation = SPAN_NONE;
+    if (admin_query(call, "function", &function) && admin_query(call, "federation", &federation)) {
+        json_put_array(&listing.answer.writer, "functions");
+        admin_state_write_history(admin, &listing.answer, federation, function);
+        json_end_array(&listing.answer.writer);
     }
     json_put_array(&listing.answer.writer, "links");
     struct listing *state = admin_stream_create(self, call, sizeof(*state), list_link);

@@ -116,17 +116,24 @@ has_occurred(
 }
 
 void
+admin_history_write_columns(
+    struct admin_history_answer *answer, const struct admin_subject *subject, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (subject->columns->list[i].name != NULL) {
+            write_column(answer, subject, subject->columns->list[i].name, i);
+        }
+    }
+}
+
+void
 admin_history_write(struct admin_history_answer *answer, const struct admin_subject *subject)
 {
     struct json_writer *writer = &answer->writer;
     json_begin_object(writer);
     if (subject->history != NULL) {
         uint32_t own = subject->columns->count - PRUNE_REASON_COUNT;
-        for (uint32_t i = 0; i < own; i++) {
-            if (subject->columns->list[i].name != NULL) {
-                write_column(answer, subject, subject->columns->list[i].name, i);
-            }
-        }
+        admin_history_write_columns(answer, subject, own);
         if (subject->name[0] == '\0') {
             write_column(answer, subject, "seconds", KNOWN_TIME);
         }

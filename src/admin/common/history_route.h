@@ -27,4 +27,8 @@ MUST_CHECK bool admin_history_begin(const struct admin_history *history,
 /* {name: [one item a slot, null where nothing is known]}, and in "prunes" the same for reasons that occurred. */
 void admin_history_write(struct admin_history_answer *answer, const struct admin_subject *subject);
 
+/* Add the first `count` columns to the open object. The subject must have a history. */
+void admin_history_write_columns(
+    struct admin_history_answer *answer, const struct admin_subject *subject, uint32_t count);
+
 #endif

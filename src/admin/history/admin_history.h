@@ -28,6 +28,14 @@ struct admin_subject {
     bool is_restored;                      /* it has slots of an earlier process */
 };
 
+#define ADMIN_HISTORY_FUNCTIONS_MAX 200u
+
+struct admin_function_subject {
+    struct history *history; /* NULL: the place is free */
+    uint64_t id;
+    uint64_t round; /* of its last note */
+};
+
 /* Zeroed is new. */
 struct admin_history {
     struct mem mem;
@@ -37,6 +45,8 @@ struct admin_history {
     struct admin_subject totals; /* of the whole process (monitor_totals.h); they are not stored */
     struct admin_subject cluster;
     struct admin_subject links[RIB_LINKS_MAX];
+    struct admin_function_subject functions[ADMIN_HISTORY_FUNCTIONS_MAX]; /* they are not stored */
+    struct instant functions_noted_at; /* by admin_history_clock(); 0: never */
 };
 
 void admin_history_free(struct admin_history *history);
@@ -55,6 +65,16 @@ MUST_CHECK bool admin_history_is_due(struct admin_history *history, struct insta
 void admin_history_note(struct admin_history *history, struct admin_subject *subject,
     const struct admin_columns *columns, struct span name, const uint64_t *values,
     struct instant now);
+
+/* Note a function, which the caller identifies by `id`. Its counters began at 0 after the previous round. Without a free place, nothing is noted. */
+void admin_history_note_function(struct admin_history *history, uint64_t id,
+    const struct admin_columns *columns, const uint64_t *values, struct instant now);
+
+/* After the notes of a round: forget the functions that got none. */
+void admin_history_end_functions(struct admin_history *history, struct instant now);
+
+/* NULL: it has no history. */
+struct history *admin_history_find_function(const struct admin_history *history, uint64_t id);
 
 /* The slots of the last `duration_ns`, with the present one. */
 struct history_slots admin_history_window(const struct admin_history *history,

@@ -55,4 +55,11 @@ void admin_state_serve_recent(void *self, const struct admin_call *call);
 void admin_state_serve_ledger(void *self, const struct admin_call *call);
 void admin_state_serve_policy(void *self, const struct admin_call *call);
 
+/* In each round of the history: note the calls of single functions. */
+void admin_state_note_history(struct admin_bridge *admin, struct instant now);
+
+/* Add a function's items to the open list of /v1/history: one for each session and direction. */
+void admin_state_write_history(const struct admin_bridge *admin,
+    struct admin_history_answer *answer, struct span federation, struct span function);
+
 #endif

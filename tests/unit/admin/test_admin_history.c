@@ -45,6 +45,40 @@ newest(const json_t *list)
     return json_number_value(json_array_get(list, json_array_size(list) - 1));
 }
 
+/* One round at the start of a slot, in which the functions `first` to `last` have 7 calls in all. */
+static void
+note_functions(struct admin_history *history, uint64_t slot, uint64_t first, uint64_t last)
+{
+    static const struct history_column list[] = { { "calls", HISTORY_GROWTH } };
+    static const struct admin_columns columns = { list, COUNT_OF(list) };
+    const struct instant now = { slot * HISTORY_STEP_NS };
+    ck_assert(admin_history_is_due(history, now));
+    for (uint64_t id = first; id <= last; id++) {
+        admin_history_note_function(history, id, &columns, &(uint64_t){ 7 }, now);
+    }
+    admin_history_end_functions(history, now);
+}
+
+START_TEST(functions_have_a_history_while_they_are_noted_and_there_is_room)
+{
+    static struct admin_history history;
+    const uint64_t extra = ADMIN_HISTORY_FUNCTIONS_MAX + 1;
+    uint32_t told_ms = 0;
+    note_functions(&history, 1, 1, 1);
+    note_functions(&history, 2, 1, extra);
+    ck_assert_ptr_null(admin_history_find_function(&history, extra));
+    /* The first calls of a new function were in the slot that has ended. */
+    ck_assert_uint_eq(
+        *history_at(admin_history_find_function(&history, 2), HISTORY_HOUR, 1, &told_ms), 7);
+
+    note_functions(&history, 3, 2, extra);
+    ck_assert_ptr_null(admin_history_find_function(&history, 1));
+    note_functions(&history, 4, 2, extra);
+    ck_assert_ptr_nonnull(admin_history_find_function(&history, extra));
+    admin_history_free(&history);
+}
+END_TEST
+
 START_TEST(before_the_first_slot_has_ended_nothing_is_known)
 {
     join_both();
@@ -229,6 +263,7 @@ main(void)
     Suite *suite = suite_create("admin_history");
     TCase *tcase = tcase_create("admin_history");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, functions_have_a_history_while_they_are_noted_and_there_is_room);
     tcase_add_test(tcase, before_the_first_slot_has_ended_nothing_is_known);
     tcase_add_test(tcase, a_link_that_is_up_says_so_in_each_slot);
     tcase_add_test(tcase, calls_and_prunes_are_told_in_the_slot_in_which_they_were);
