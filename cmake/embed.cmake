@@ -1,14 +1,15 @@
-# embed.cmake - files of a folder as C: cmake -D FOLDER=… -D OUTPUT=… -P embed.cmake
+# embed.cmake - files of a folder, and one other file, as C: cmake -D FOLDER=… -D OTHER=… -D OUTPUT=… -P embed.cmake
 # The result defines `page_files` and `page_file_count` of src/admin/common/page_files.h.
-file(GLOB files LIST_DIRECTORIES false RELATIVE "${FOLDER}" "${FOLDER}/*")
+file(GLOB paths LIST_DIRECTORIES false "${FOLDER}/*")
 set(arrays "")
 set(table "")
 set(count 0)
-foreach(file IN LISTS files)
+foreach(path IN LISTS paths OTHER)
+    get_filename_component(file "${path}" NAME)
     if(file STREQUAL "README.md")
         continue()
     endif()
-    file(READ "${FOLDER}/${file}" bytes HEX)
+    file(READ "${path}" bytes HEX)
     string(REGEX REPLACE "([0-9a-f][0-9a-f])" "0x\\1," bytes "${bytes}")
     string(APPEND arrays "static const unsigned char file_${count}[] = { ${bytes} };\n")
     string(APPEND table "    { \"${file}\", file_${count}, sizeof(file_${count}) },\n")

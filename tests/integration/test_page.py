@@ -15,6 +15,7 @@ from world import PATIENCE_SECONDS, TwoFederations, await_that, free_port
 
 ENTER = "\ue007"
 TAB = "\ue004"
+LEFT = "\ue012"
 NASTY = '<img src=x onerror="document.title=1">'
 
 
@@ -57,6 +58,14 @@ class PageTest(SharedTest):
             "const found = [...document.querySelectorAll('button, a')].find((one) => one.innerText === arguments[0]);"
             "found?.click(); return found !== undefined", text)))
 
+    def tab(self):
+        """The title of the browser's tab, and the tone of its icon."""
+        title, icon = self.browser.run("return [document.title, decodeURIComponent(document.querySelector('link[rel=icon]').href)]")
+        return title, "".join(re.findall(r'^data:.* id="(\w+)"', icon))
+
+    def faulty_parties(self):
+        return self.browser.run("return [...document.querySelectorAll('.flow .fault')].map((one) => one.dataset.party)")
+
     def sign_in(self):
         self.click("Sign in")
         self.browser.run("const form = document.querySelector('header form'); form.elements.token.value = arguments[0];"
@@ -88,9 +97,76 @@ class PageTest(SharedTest):
         self.world.ctl_ok("--admin", bridge.admin_url, "--token-file", self.world.token_file, "link", "disable", "ap")
         self.show(member=bridge)
         self.browser.await_text("Availability")
-        self.assertRegex(self.browser.text("main [role=status]"), r"(?s)Needs attention.*No MPREG server or node of the cluster")
+        self.browser.await_text("No MPREG server or node of the cluster", "main .findings")
+        self.assertIn("cluster", self.faulty_parties())
         self.click("Findings")
         self.browser.await_text("cluster-lost:lonely-1")
+        self.assertRegex(self.browser.text("[data-key^=cluster-lost]"), r"(?s)^No MPREG.*\.\s+Start the cluster's .*our cluster.*for [\d.]+ (s|min)")
+        self.browser.run("document.querySelector('[data-key^=cluster-lost] a').focus()")
+        self.browser.press(ENTER)
+        self.browser.await_text("A bridge is down or not ready", "article h2")
+
+    def test_the_header_and_the_tab_show_a_dead_bridge(self):
+        bridge = self.start_another_bridge("us-4", [], ["{name: ap, federation: ap, accept: true}"])
+        self.show("events", bridge)
+        self.browser.await_text("The fault is", "header .verdict")
+        bridge.kill()
+        self.browser.await_text("us-4 does not answer", "header .verdict")
+        self.assertEqual(self.tab(), ("! us-4", "bad"))
+        self.assertNotIn("The fault is", self.browser.text("header"))
+        bridge.start()
+        await_that("the tab has the verdict again", lambda: self.tab()[0].startswith("("))
+        self.browser.open("about:blank")
+        self.assertEqual([one for one in self.browser.complaints() if "net::ERR_" not in one], [])
+
+    def test_the_runbook_leaves_no_markup_and_no_broken_link(self):
+        self.show("runbook")
+        self.browser.await_text("Calls fail", ".runbook nav")
+        faults = self.browser.run(r"""return import("/page/runbook.js").then(async ({ load, draw }) => {
+            const { sections } = await load([]);
+            const articles = sections.map((chosen) => draw({ sections, chosen }).firstChild);
+            const faults = [];
+            for (const article of articles) {
+              for (const link of article.querySelectorAll("a")) {
+                const anchor = link.hash.split("/")[2];
+                const { chosen } = await load([anchor]);
+                faults.push(...(chosen.text.toLowerCase().replace(/[^a-z0-9]/g, "").includes(anchor.replaceAll("-", "")) ? [] : [anchor]));
+              }
+              article.querySelectorAll("code, pre").forEach((code) => code.remove());
+              faults.push(...article.textContent.match(/.{0,20}(`|\*\*|\]\(|\|).{0,20}/g) ?? []);
+            }
+            return [sections.length > 10, faults];
+          })""")
+        self.assertEqual(faults, [True, []])
+
+    def test_a_hundred_partners_leave_the_faulty_one_on_top(self):
+        self.show()
+        self.browser.await_text("Availability")
+        self.browser.resize(390, 800)
+        first, tiles, folded, height, width = self.browser.run("""return Promise.all([import("/page/picture.js"), import("/page/overview.js"),
+              fetch("/v1/status").then((answer) => answer.json())]).then(async ([{ picture }, { load }, status]) => {
+            const { links: [link], bridges } = await load([], status);
+            const links = Array.from({ length: 100 }, (_, i) => ({ ...link, name: `p${i}`, federation: `p${i}` }));
+            const figure = document.body.appendChild(picture(status, bridges, links, [{ id: "x", severity: "failed", party: "partner_cluster", link: "p77" }]));
+            return [figure.querySelector(".partners li:first-child .fault strong").textContent, figure.querySelectorAll(".tiles li").length,
+              figure.querySelector("summary").textContent, figure.offsetHeight, document.documentElement.scrollWidth];
+          })""")
+        self.assertEqual((first, tiles, folded), ("Cluster of p77", 96, "96 more partners are well"))
+        self.assertLess(height, 800)
+        self.assertLessEqual(width, 390)
+        self.browser.resize(1280, 900)
+
+    def test_the_histories_of_siblings_add_up(self):
+        self.show()
+        self.browser.await_text("Availability")
+        series = self.browser.run("""return import("/page/past.js").then(async ({ sharedPast }) => {
+            const ask = window.fetch, answer = (from, ok, up) => Response.json(
+              { from, step_seconds: 10, slots: ok.length, cluster: { seconds: ok.map(() => 10) }, series: { ok, up } });
+            window.fetch = async (path, options) => !path.includes("range=test") ? ask(path, options) : path.includes("siblings")
+              ? answer("2026-01-01T00:00:00Z", [1, 2, 3], [1, 0, 0]) : answer("2026-01-01T00:00:10Z", [10, null], [1, null]);
+            return (await sharedPast([{}, { address: "a" }], { range: "test" }, (one) => [["eu", one.series]])).series.get("eu");
+          })""")
+        self.assertEqual(series, {"ok": [1, 12, 3], "up": [1, 1, 0]})
 
     def test_a_policy_is_compared_applied_and_confirmed(self):
         policy = ("policy: p\nlinks: ap\nexport:\n  rules:\n"
@@ -123,17 +199,25 @@ class PageTest(SharedTest):
             self.world.eu_node_1.call("us.math.add", 1, 2)
         self.show(member=bridge)
         self.browser.await_text("us.fail.now: 30 of 30 calls over link us", "main .worries")
-        self.assertIn("30 errors", self.browser.run("return document.querySelector('.flow .fault[data-party=partner_cluster]').textContent"))
-        self.assertEqual(self.browser.run("return document.querySelectorAll('.flow .fault[data-party=path]').length"), 0)
+        self.assertEqual(self.faulty_parties(), ["partner_cluster"])
         self.assertRegex(self.browser.text("main tbody tr"), r"(?s)^us.fail.now.*from us.*0 %.*ValueError")
         self.click("us.fail.now")
         self.browser.await_text("Errors of the last hour")
-        self.assertRegex(self.browser.text("main"), r"(?s)Function us.fail.now.*Success rate.*ValueError\s+30.*Messages need a token.*Routes of eu-1.*1\.0\.0")
+        self.assertRegex(self.browser.text("main"), r"(?s)Function us.fail.now.*usually.*ValueError\s+30.*Messages need a token.*Routes of eu-1.*1\.0\.0")
+        def failed_in_history():
+            found = bridge.get_json("/v1/history?range=hour&federation=us&function=us.fail.now&limit=0")["functions"]
+            return [(one["direction"], sum(filter(None, one["series"]["failed"])), any(one["series"]["ok"])) for one in found]
+        await_that("the history has the failures", lambda: failed_in_history() == [("import", 30, False)])
+        self.assertEqual(bridge.get_json("/v1/history?federation=u&function=us.fail.now")["functions"], [])
+        self.browser.await_text("failed calls", ".legend")
+        self.browser.run("document.querySelector('.trend .chart').focus()")
+        self.browser.press(LEFT)
+        self.browser.await_text("at ", ".trend figcaption small")
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
-        self.browser.await_text("us.fail.now of us is failing, since ", "header")
-        self.assertRegex(self.browser.run("return `${document.title} ${document.querySelector('link[rel=icon]').href}`"),
-                         r"^\(\d+\) eu-1 .*/page/icon-(warning|failed).svg$")
+        self.browser.await_text("us.fail.now of us is failing", "header")
+        self.assertRegex(self.browser.text("header .verdict"), r"(?s)since .* UTC.*the cluster of us\.\s+Last error: ValueError")
+        self.assertRegex(" ".join(self.tab()), r"^\(\d+\) eu-1 (part|bad)$")
         self.click("Failures")
         self.browser.await_text("us.fail.now", "main tbody tr")
         self.assertRegex(self.browser.text("main tbody tr"), r"(?s)/s.*100 %.*30 failed.* m?s")
@@ -182,8 +266,10 @@ class PageTest(SharedTest):
 
     def test_links_and_what_needs_attention(self):
         self.show()
-        self.browser.await_text("All is well: 1 of 1 link up.")
-        self.assertIn("federation us", self.browser.text("header"))
+        self.browser.await_text("1 of 1 link up.")
+        self.assertIn("All is well", self.browser.text("main .verdict"))
+        self.assertIn("Federation us", self.browser.text("header"))
+        self.assertEqual((self.tab(), self.faulty_parties()), (("us-1", "good"), []))
         self.click("eu")
         self.browser.await_text("Calls to the partner")
         self.kill(self.world.eu_bridge)
@@ -206,7 +292,7 @@ class PageTest(SharedTest):
               return path.endsWith("/v1/status") ? Response.json({ ...await response.json(), block_gaps: [gap] }) : response;
             }""", {"bridge": "us-2", "cause": f"{NASTY} has version 0.4.0", "remedy": "upgrade it"})
         self.browser.await_text(f"Blocked, but with gaps in transit: zz. {NASTY} has version 0.4.0; upgrade it.")
-        self.assertNotIn("on all bridges", self.browser.text())
+        self.assertNotIn("Blocked on all bridges", self.browser.text())
 
     def test_with_many_links_those_with_trouble_come_first(self):
         links = ["{name: fine, federation: fine, accept: true}",
@@ -254,8 +340,10 @@ class PageTest(SharedTest):
         self.browser.await_text("Sign in with the admin token")
 
     def test_every_view_fits_every_screen(self):
-        views = ("links", "function/eu/import/eu.text.upper", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit")
-        headings = ("Links", "Routes of us-1", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit")
+        views = ("links", "function/eu/import/eu.text.upper", "link/eu", "functions", "events", "policy", "cluster", "certificates", "usage", "audit",
+                 "findings", "calls", "runbook/calls-fail")
+        headings = ("Links", "Routes of us-1", "Link eu", "Functions", "Events", "Policy", "Cluster us", "Certificates", "Usage", "Audit",
+                    "alert", "The numbers are", "REFUSED")
         for width, height, scheme in ((360, 740, "dark"), (3840, 2160, "light")):
             self.browser.resize(width, height)
             self.browser.prefer(scheme)
@@ -281,7 +369,8 @@ class QuietTest(SharedTest):
         return TwoFederations()
 
     def test_headers_and_types(self):
-        for path, kind in (("/", "text/html"), ("/page/main.js", "text/javascript"), ("/page/page.css", "text/css")):
+        for path, kind in (("/", "text/html"), ("/page/main.js", "text/javascript"), ("/page/page.css", "text/css"),
+                           ("/page/symptoms.md", "text/markdown")):
             with urllib.request.urlopen(self.world.us_bridge.admin_url + path, timeout=PATIENCE_SECONDS) as answer:
                 self.assertTrue(answer.headers["content-type"].startswith(kind), path)
                 self.assertIn("default-src 'none'", answer.headers["content-security-policy"])

@@ -163,7 +163,7 @@ class ViewsTest(SiblingsCase):
         browser.open(self.world.one.admin_url)
         browser.await_text("Partner eu is served by us-2, but blocked on us-1")
         self.assertRegex(browser.run("return document.querySelector('.federation').textContent"),
-                         r"2 bridges, 1 partner.*us-1: disabled.*us-2 to eu-1: up, \d+ call")
+                         r"2 bridges, 1 partner.*us-1: disabled.*us-2: up.*eu-1.*\d+ call")
         browser.open(self.world.one.admin_url + browser.run("return [...document.querySelectorAll('.flow a')].at(-1).getAttribute('href')"))
         browser.await_text("Link europe on us-2")
         self.assertIn("eu-1", browser.text("main dl"))

@@ -15,7 +15,7 @@
 
 static const struct http_header page_headers[] = {
     { "content-security-policy", "default-src 'none'; script-src 'self'; style-src 'self'; img-src "
-                                 "'self'; connect-src 'self'; "
+                                 "'self' data:; connect-src 'self'; "
                                  "base-uri 'none'; form-action 'none'; frame-ancestors 'none'" },
     { "x-content-type-options", "nosniff" },
     { "referrer-policy", "no-referrer" },
@@ -30,6 +30,7 @@ static const struct {
     { ".html", "text/html; charset=utf-8" },
     { ".css", "text/css; charset=utf-8" },
     { ".js", "text/javascript; charset=utf-8" },
+    { ".md", "text/markdown; charset=utf-8" },
     { ".svg", "image/svg+xml" },
 };
 

@@ -2,6 +2,9 @@
 
 const TOKEN = "mpreg-token";
 
+/** A frozen program accepts requests and never answers them. */
+const PATIENCE_MS = 20000;
+
 export class Refused extends Error {
   /** @param {number} status @param {string} message @param {any} answer */
   constructor(status, message, answer) {
@@ -12,6 +15,11 @@ export class Refused extends Error {
 }
 
 export class Unreachable extends Error {}
+
+/** @returns {never} */
+function giveUp() {
+  throw new Unreachable("The program does not answer.");
+}
 
 /** The token lives as long as this tab. */
 export const token = {
@@ -33,10 +41,8 @@ async function request(path, options) {
     headers.authorization = `Bearer ${secret}`;
   }
   // Relative, so that a reverse proxy can serve the page below a path.
-  const response = await fetch(`.${path}`, { ...options, headers, cache: "no-store", redirect: "error" }).catch(() => {
-    throw new Unreachable("The program does not answer. What is shown is old.");
-  });
-  const text = await response.text();
+  const response = await fetch(`.${path}`, { ...options, headers, cache: "no-store", redirect: "error" }).catch(giveUp);
+  const text = await response.text().catch(giveUp);
   let answer = null;
   try {
     answer = JSON.parse(text);
@@ -52,9 +58,9 @@ async function request(path, options) {
 /**
  * @param {string} path
  * @param {Record<string, string | number | null | undefined>} query what is null or empty is left out, but `after`
- * @param {AbortSignal | null} signal
+ * @param {AbortSignal} signal
  */
-export function get(path, query = {}, signal = null) {
+export function get(path, query = {}, signal = AbortSignal.timeout(PATIENCE_MS)) {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value !== null && value !== undefined && (value !== "" || name === "after")) {

@@ -3,8 +3,8 @@ import { get } from "./api.js";
 import { chart, perSecond } from "./chart.js";
 import { h, row, svg, table } from "./dom.js";
 import { count, duration, rate, time } from "./format.js";
-import { history } from "./overview.js";
 import { badge } from "./parts.js";
+import { history } from "./past.js";
 
 /** Paths of imports and of links. A federation is alive if a path to it begins with a link that is up. */
 async function federations() {

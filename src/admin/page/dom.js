@@ -5,7 +5,7 @@
 
 const SVG = "http://www.w3.org/2000/svg";
 /** Properties that morph() carries over. */
-const HANDLERS = /** @type {const} */ (["onclick", "onsubmit", "onchange", "oninput"]);
+const HANDLERS = /** @type {const} */ (["onclick", "onsubmit", "onchange", "oninput", "onkeydown", "onblur", "onpointermove", "onpointerleave"]);
 
 /**
  * @param {Element} element
@@ -111,7 +111,7 @@ export function morph(old, fresh) {
 
 /**
  * A table that becomes a list of cards where there is little room.
- * @param {string} caption
+ * @param {Child} caption
  * @param {string[]} heads
  * @param {HTMLTableRowElement[]} rows made by row()
  * @param {string} empty what to say without rows

@@ -15,8 +15,7 @@ export async function load() {
 export function draw({ events }, page) {
   return [
     h("h2", {}, "Events"),
-    h("p", { class: "actions" }, ["", ...kinds].map((one) => h("button", { type: "button", "aria-pressed": String(one === kind),
-      onclick: () => { kind = one; page.refresh(); } }, one === "" ? "all" : one))),
+    choices(Object.fromEntries(["", ...kinds].map((one) => [one, one || "all"])), kind, (one) => { kind = one; page.refresh(); }),
     choices({ 1: "fold similar", "": "show each" }, fold, (one) => { fold = one; page.refresh(); }),
     eventTable(events, "Nothing of this kind has happened since the start."),
   ];

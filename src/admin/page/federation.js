@@ -5,17 +5,20 @@ import { get } from "./api.js";
 const WAIT_MS = 3000;
 
 /**
- * /v1/siblings, where each bridge has its `answer` to this request, or an `error`. This bridge is the first.
- * @param {string} path @param {Record<string, string | number>} query
- * @returns {Promise<{ bridges: any[], differences: any[] }>}
+ * The bridges, each with its `answer` to this request, or an `error`.
+ * @param {any[]} bridges of /v1/siblings, where this bridge is the first
+ * @param {string} path @param {any} query @param {(path: string, query: any, signal?: AbortSignal) => Promise<any>} ask
+ * @returns {Promise<any[]>}
  */
+export const askEach = (bridges, path, query, ask = get) => Promise.all(bridges.map(async ({ answer: _, ...one }, index) =>
+  index === 0 ? { ...one, answer: await ask(path, query) } : one.error ? one
+    : ask(`/v1/siblings/${one.address}${path}`, query, AbortSignal.timeout(WAIT_MS))
+      .then((answer) => ({ ...one, answer }), (error) => ({ ...one, error: error.status ? error.message : "it does not answer in time" }))));
+
+/** /v1/siblings with the answers of askEach(). @param {string} path @param {Record<string, string | number>} query */
 export async function gather(path, query = {}) {
   const all = await get("/v1/siblings");
-  all.bridges = await Promise.all(all.bridges.map(async (/** @type {any} */ one, /** @type {number} */ index) =>
-    index === 0 ? { ...one, answer: await get(path, query) } : one.error ? one
-      : get(`/v1/siblings/${one.address}${path}`, query, AbortSignal.timeout(WAIT_MS))
-        .then((answer) => ({ ...one, answer }), (error) => ({ ...one, error: error.status ? error.message : "it does not answer in time" }))));
-  return all;
+  return { ...all, bridges: await askEach(all.bridges, path, query) };
 }
 
 /** The items of one list of all answers. Those of siblings have `sibling`. @param {any[]} bridges @param {string} list @returns {any[]} */

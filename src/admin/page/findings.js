@@ -3,9 +3,13 @@ import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
 import { gather, itemsOf } from "./federation.js";
 import { duration, time } from "./format.js";
+import { sign } from "./icons.js";
 import { badge } from "./parts.js";
 
-/** @typedef {{ id: string, bridge: string, subject: string, link: string | null, severity: string, cause: string, remedy: string, runbook: string, since?: string | null, party?: string }} Finding */
+/**
+ * @typedef {{ id: string, bridge: string, also_on?: string[], subject: string, link: string | null, severity: string, cause: string, remedy: string,
+ *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, function?: string | null }} Finding
+ */
 
 /** A banner names so many findings. */
 const BANNER_MAX = 6;
@@ -13,39 +17,68 @@ const BANNER_MAX = 6;
 /** @type {Record<string, string>} */
 const tones = { failed: "bad", warning: "part", firing: "bad", pending: "part" };
 
-/** @type {Record<string, string>} */
-const parties = { cluster: "our cluster", bridge: "our bridge", path: "the path", partner_bridge: "the partner's bridge", partner_cluster: "the partner's cluster" };
+/** @param {Finding} finding */
+function partyOf({ party, party_link, link }) {
+  const partner = party_link ?? link ?? "a partner";
+  return { cluster: "our cluster", bridge: "our bridge", path: `path to ${partner}`, partner_bridge: `bridge of ${partner}`, partner_cluster: `cluster of ${partner}` }[party ?? ""];
+}
 
-/** The findings of an older sibling have no start. @param {Finding} finding */
-const ageOf = ({ since }) => (since ? duration(Math.max((Date.now() - Date.parse(since)) / 1000, 1)) : "");
+/** With a capital and a full stop. A name or command at the start keeps its spelling. @param {string} text @param {Finding} finding */
+function sentence(text, finding) {
+  const [word = ""] = text.split(/[ :,]/);
+  const isName = !/^[a-z]+$/.test(word) || ["mpregctl", finding.link, finding.function, finding.bridge, finding.subject].includes(word);
+  return `${isName ? text : text.charAt(0).toUpperCase() + text.slice(1)}${/[.?]$/.test(text) ? "" : "."}`;
+}
+
+/** The findings of an older sibling have no start and no party. @param {Finding} finding */
+function item(finding) {
+  const { id, bridge, severity, since, runbook } = finding;
+  const party = partyOf(finding);
+  return h("li", { "data-key": `${id} ${bridge} ${finding.subject}` }, sign(tones[severity] ?? "off"),
+    h("div", {}, h("p", {}, sentence(finding.cause, finding)), h("p", { class: "hint" }, sentence(finding.remedy, finding)),
+      h("small", {}, [severity, party, `seen by ${[...new Set([bridge, ...finding.also_on ?? []])].join(", ")}`, id].filter(Boolean).join(" · "))),
+    h("div", { class: "aside" }, since && h("span", { class: "age", title: `since ${time(since)} UTC` }, `for ${duration(Math.max((Date.now() - Date.parse(since)) / 1000, 1))}`),
+      runbook && h("a", { href: `#/runbook/${runbook.split("#")[1] ?? ""}` }, "Runbook")));
+}
 
 /** The failures and warnings that nobody has acknowledged. @returns {Promise<Finding[]>} */
 export const openFindings = async () => (await get("/v1/findings", { fresh: 1 })).findings
   .filter((/** @type {Finding} */ one) => one.severity === "failed" || one.severity === "warning");
 
-/** @param {Finding[]} findings @param {string} bridge the one that serves the page */
-export const banner = (findings, bridge) => h("section", { class: "worries", role: "status" },
-  h("h2", {}, "Needs attention"),
-  h("ul", {}, findings.slice(0, BANNER_MAX).map((one) =>
-    h("li", { class: `mark-${tones[one.severity] ?? "part"}` },
-      h("div", {}, one.bridge !== bridge && `on ${one.bridge}: `, one.cause, h("small", {}, one.remedy)), h("span", { class: "age" }, ageOf(one))))),
-  h("a", { href: "#/findings" }, findings.length > BANNER_MAX ? `${findings.length - BANNER_MAX} more findings` : "Findings and alerts"));
-
-export async function load() {
-  const [{ findings }, { bridges }] = await Promise.all([get("/v1/findings"), gather("/v1/alerts")]);
-  return { findings, alerts: itemsOf(bridges, "alerts").map((one) => ({ ...one, bridge: bridges[one.from].bridge })) };
+/** Findings that read the same become the first of them, with all their bridges. @param {Finding[]} findings */
+function joinAlike(findings) {
+  /** @type {Map<string, Finding>} */
+  const joined = new Map();
+  for (const one of findings) {
+    const first = joined.get(`${one.id} ${one.cause}`);
+    joined.set(`${one.id} ${one.cause}`, first === undefined ? one : { ...first, also_on: [...first.also_on ?? [], one.bridge, ...one.also_on ?? []] });
+  }
+  return [...joined.values()];
 }
 
-/** @param {{ findings: Finding[], alerts: any[] }} data */
-export function draw({ findings, alerts }) {
+/** @param {Finding[]} all */
+export function banner(all) {
+  const findings = joinAlike(all);
+  return h("section", { class: "worries findings" },
+    h("h2", {}, "Needs attention", h("a", { href: "#/findings" }, findings.length > BANNER_MAX ? `${findings.length - BANNER_MAX} more findings` : "All findings")),
+    h("ul", {}, findings.slice(0, BANNER_MAX).map(item)));
+}
+
+export async function load() {
+  const [{ findings }, { bridges }, { silences }] = await Promise.all([get("/v1/findings"), gather("/v1/alerts"), get("/v1/silences")]);
+  return { findings, silences, alerts: itemsOf(bridges, "alerts").map((one) => ({ ...one, bridge: bridges[one.from].bridge })) };
+}
+
+/** @param {{ findings: Finding[], alerts: any[], silences: any[] }} data */
+export function draw({ findings, alerts, silences }) {
   return [
-    table("Findings, causes before their symptoms", ["Finding", "Severity", "Fault of", "Subject", "Cause and remedy"],
-      findings.map((one, index) => row(String(index), [[one.id, h("small", {}, `on ${one.bridge}`)],
-        [badge(one.severity, tones[one.severity]), one.since && h("small", {}, `for ${ageOf(one)}`)], parties[one.party ?? ""] ?? "–", one.subject,
-        [one.cause, h("small", {}, one.remedy), h("small", {}, h("code", {}, one.runbook))]])), "Nothing is wrong."),
+    findings.length === 0 ? h("p", { class: "empty" }, "Nothing is wrong.")
+      : h("section", { class: "worries findings" }, h("h2", {}, "Findings, causes before their symptoms"), h("ul", {}, findings.map(item))),
     table("Alerts", ["Rule", "State", "Bridge", "Since (UTC)", "Message"],
       alerts.filter((one) => one.state !== "resolved").map((one) => row(`${one.bridge} ${one.id}`, [one.rule,
         one.acknowledged_at ? badge("acknowledged") : badge(one.state, tones[one.state]), one.bridge, time(one.began_at),
         [one.message, h("small", {}, h("code", {}, one.id))]])), "No alert is pending or firing."),
+    silences.length > 0 && table("Silences", ["For", "Until (UTC)", "Author", "Comment"],
+      silences.map((one) => row(one.id, [`${one.kind} ${one.name}`, time(one.until), one.author, one.comment])), ""),
   ];
 }

@@ -22,8 +22,8 @@ export function percent(share) {
   if (share === null || share === undefined) {
     return "–";
   }
-  const hundredths = Math.floor(share * 10000 + 1e-6);
-  return `${(hundredths / 100).toFixed(hundredths % 100 === 0 ? 0 : 2)} %`;
+  const scale = share > 0.99 || share < 0.01 ? 100 : 10;
+  return `${Math.floor(share * 100 * scale + 1e-6) / scale} %`;
 }
 
 /** @param {number | null | undefined} value */

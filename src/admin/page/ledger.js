@@ -1,74 +1,57 @@
-// ledger.js - what callers get, from /v1/ledger. A bridge keeps no past for single functions, so the page collects it while it is open.
-import { get } from "./api.js";
+// ledger.js - what callers get: the rows of /v1/ledger, with their past.
 import { h, row, table } from "./dom.js";
 import { duration, percent, rate } from "./format.js";
-import { badge } from "./parts.js";
+import { addressOfFunction, badge } from "./parts.js";
+import { sharedPast } from "./past.js";
+import { pointsOf, slotsOf } from "./traffic.js";
 import { sparkline } from "./trend.js";
 
-/** The samples of one function: an hour of polls. Those of a function that is no longer listed are dropped after the same time. */
-const SAMPLES_MAX = 1800;
-const KEPT_MS = 3600000;
-
-/** A longer time between two samples, as in a hidden tab, breaks the line. */
-const GAP_MS = 30000;
-
-/** @typedef {{ at: number, rate: number | null, success: number | null, p95: number | null }} Sample */
-/** @type {Map<string, Sample[]>} */
-const past = new Map();
+const SPARK_POINTS = 24;
 
 /** @param {any} one a row of the ledger */
-const keyOf = (one) => [one.federation ?? "", one.direction, one.function ?? ""].map(encodeURIComponent).join("/");
-
-/** @param {any} one */
 export const nameOf = (one) => one.function ?? "(other)";
 
 /** @param {any} one */
-export const toneOfRow = (one) => (one.state === "failing" ? "bad" : one.state === "slow" ? "part" : "good");
-
-/** @param {Record<string, string | number>} query */
-export async function loadLedger(query) {
-  const ledger = await get("/v1/ledger", query);
-  const at = Date.now();
-  for (const one of ledger.functions) {
-    const samples = past.get(keyOf(one)) ?? [];
-    if (at - (samples.at(-1)?.at ?? at) > GAP_MS) {
-      samples.push({ at, rate: null, success: null, p95: null });
-    }
-    samples.push({ at, rate: one.calls_per_second, success: one.success_ratio, p95: one.latency.total?.p95_seconds ?? null });
-    past.set(keyOf(one), samples.slice(-SAMPLES_MAX));
-  }
-  for (const [key, samples] of past) {
-    if (at - (samples.at(-1)?.at ?? 0) > KEPT_MS) {
-      past.delete(key);
-    }
-  }
-  return ledger;
-}
-
-/** @param {any} one @param {"rate" | "success" | "p95"} what @returns {import("./trend.js").Point[]} */
-export const pointsOf = (one, what) => (past.get(keyOf(one)) ?? []).map((sample) => ({ at: sample.at, value: sample[what] }));
-
-/** @param {any} one */
-export const addressOfFunction = (one) => `#/function/${keyOf(one)}`;
+export const toneOfRow = (one) => (one.state === "failing" ? "bad" : one.state === "slow" ? "part" : one.state ? "good" : "off");
 
 /** @param {any} one */
 export const partnerOf = (one) => (one.federation ? `${one.direction === "import" ? "from" : "for"} ${one.federation}` : "no link");
 
-/** @param {any} one */
-function functionRow(one) {
+/** The calls of one function on all bridges. @param {any[]} bridges @param {any} one @param {string} range */
+export async function loadSlots(bridges, one, range) {
+  const past = await sharedPast(bridges, { range, federation: one.federation, function: nameOf(one), limit: "0" }, (answer) => (answer.functions ?? [])
+    .filter((/** @type {any} */ other) => other.direction === one.direction)
+    .map((/** @type {any} */ other) => ["", other.series]));
+  return past.series.size === 0 ? [] : slotsOf(past, [...past.series.values()]);
+}
+
+/** The last hour of each row, in the same order. @param {any[]} bridges @param {any[]} rows */
+export const loadSparks = (bridges, rows) => Promise.all(rows.map((one) => loadSlots(bridges, one, "hour")));
+
+/** @param {string} text @param {SVGElement | false} line */
+export const withSpark = (text, line) => h("div", { class: "figure" }, h("span", {}, text), line);
+
+/** @param {any} one @param {import("./traffic.js").Slot[]} slots */
+function functionRow(one, slots) {
   const [error] = one.errors;
-  return row(keyOf(one), [
-    [h("a", { href: addressOfFunction(one) }, nameOf(one)), h("small", {}, partnerOf(one))],
-    badge(one.state ?? "unknown", one.state ? toneOfRow(one) : "off"),
-    [percent(one.success_ratio), sparkline(pointsOf(one, "success"), toneOfRow(one), "Success rate since the page was opened", 1)],
-    [rate(one.calls_per_second), sparkline(pointsOf(one, "rate"), "one", "Rate since the page was opened")],
-    duration(one.latency.total?.p50_seconds), duration(one.latency.total?.p95_seconds),
+  /** @param {"success" | "rate" | "latency"} measure @param {string} tone @param {number} [top] */
+  const spark = (measure, tone, top) => slots.length > 0 && sparkline(pointsOf(slots, measure, SPARK_POINTS), tone, `mean ${measure} in the last hour`, top);
+  return row(addressOfFunction(one), [
+    [h("a", { href: addressOfFunction(one) }, nameOf(one)), " ", h("span", { class: "hint" }, partnerOf(one))],
+    badge(one.state ?? "unknown", toneOfRow(one)),
+    withSpark(percent(one.success_ratio), spark("success", one.state === "failing" ? "bad" : "good", 1)),
+    withSpark(rate(one.calls_per_second), spark("rate", "one")),
+    duration(one.latency.total?.p50_seconds),
+    withSpark(duration(one.latency.total?.p95_seconds), spark("latency", one.state === "slow" ? "part" : "one")),
     error ? [h("code", {}, error.type), error.message && h("small", {}, error.message)] : ""]);
 }
 
-/** @param {any} ledger */
-export const functionTable = (ledger) => [
-  table("Functions on all bridges, the worst first", ["Function", "State", "Success", "Rate", "p50", "p95", "Last error"],
-    ledger.functions.map(functionRow), "No function was called over a link in the last minutes."),
-  ledger.more && h("p", {}, h("a", { href: "#/usage" }, "All functions in use")),
-];
+/** @param {any} ledger @param {import("./traffic.js").Slot[][]} sparks @param {import("./dom.js").Child} more */
+export function functionTable(ledger, sparks, more) {
+  const element = table(["Functions ", h("span", {}, "on all bridges, the worst first"), ledger.more && more],
+    ["Function", "State", "Success", "Rate", "p50", "p95", "Last error"],
+    ledger.functions.map((/** @type {any} */ one, /** @type {number} */ index) => functionRow(one, sparks[index] ?? [])),
+    "No function was called over a link in the last minutes.");
+  element.classList.add("ledger");
+  return element;
+}

@@ -4,8 +4,8 @@ import { chart, perSecond, strip } from "./chart.js";
 import { h, row, table } from "./dom.js";
 import { banner, openFindings } from "./findings.js";
 import { bitRate, count, duration, percent, rate } from "./format.js";
-import { history } from "./overview.js";
-import { badge, bridgesOf, choices, eventTable, remarks, stateOf } from "./parts.js";
+import { badge, bridgesOf, choices, eventTable, RANGES, remarks, stateOf } from "./parts.js";
+import { history } from "./past.js";
 
 /** Empty: what fits the time that is known. */
 let range = "";
@@ -19,15 +19,15 @@ async function prefixOf(sibling) {
   return `/v1/siblings/${bridges.find((/** @type {any} */ one) => one.bridge === sibling)?.address ?? "unknown"}`;
 }
 
-/** @param {string[]} names @param {any} status */
-export async function load([name = "", sibling = ""], status) {
+/** @param {string[]} names */
+export async function load([name = "", sibling = ""]) {
   const prefix = await prefixOf(sibling);
   const [links, past, agreement, events, findings] = await Promise.all([
     get(`${prefix}/v1/links`, { view: "partners" }), history(range, name, prefix), get(`${prefix}/v1/links/${encodeURIComponent(name)}/agreement`),
     get(`${prefix}/v1/events`, { link: name, limit: 20, fold: 1 }), openFindings(),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
+  return { link, past, agreement, events: events.events, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -70,8 +70,8 @@ function charts(past, series) {
   /** @param {string} side */
   const calls = (side) => [
     { name: "ok", values: perSecond(past, series[`${side}_ok`]), tone: "good" },
-    { name: "failed", values: perSecond(past, series[`${side}_failed`]), tone: "part" },
-    { name: "refused", values: perSecond(past, series[`${side}_refused`]), tone: "bad" },
+    { name: "failed", values: perSecond(past, series[`${side}_failed`]), tone: "bad" },
+    { name: "refused", values: perSecond(past, series[`${side}_refused`]), tone: "part" },
   ];
   const latency = (series.call_ms ?? []).map((ms, slot) => {
     const ended = Object.keys(series).filter((name) => name.includes("_link_")).reduce((sum, name) => sum + (series[name]?.[slot] ?? 0), 0);
@@ -130,7 +130,7 @@ function topicsAndServices({ topics, services }) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ link, past, agreement, events, findings, status, sibling }, page) {
+export function draw({ link, past, agreement, events, findings, sibling }, page) {
   if (link === undefined) {
     return [h("p", {}, "There is no such link.")];
   }
@@ -141,10 +141,10 @@ export function draw({ link, past, agreement, events, findings, status, sibling 
     duration(one.seconds), one.seconds_ago === null ? "–" : `${duration(one.seconds_ago)} ago`]));
   return [
     h("h2", {}, `Link ${link.name}${sibling && ` on ${sibling}`} `, badge(stateOf(link))),
-    findings.length > 0 && banner(findings, status.bridge),
+    findings.length > 0 && banner(findings),
     told.length > 0 && h("p", { class: "hint" }, told.join("; ")),
     sibling ? h("p", { class: "hint" }, `To change this link, use the page of ${sibling}, or mpregctl link with --all.`) : actions(link, page),
-    choices({ hour: "1 hour", day: "24 hours", month: "30 days" }, past.range, (one) => { range = one; page.refresh(); }),
+    choices(RANGES, past.range, (one) => { range = one; page.refresh(); }),
     strip(past, series, `When link ${link.name} was up`),
     h("div", { class: "charts" }, charts(past, series)),
     topicsAndServices(link),

@@ -1,19 +1,22 @@
 // main.js - the views, what is asked for them and when.
 import { get, Refused, token, Unreachable } from "./api.js";
 import * as audit from "./audit.js";
+import * as calls from "./calls.js";
 import * as certificates from "./certificates.js";
 import * as cluster from "./cluster.js";
 import { h, morph } from "./dom.js";
 import * as events from "./events.js";
 import * as findings from "./findings.js";
-import { duration, some } from "./format.js";
+import { duration, time } from "./format.js";
 import * as oneFunction from "./function.js";
 import * as functions from "./functions.js";
+import { icon, sign } from "./icons.js";
 import * as link from "./link.js";
 import * as overview from "./overview.js";
-import { badge } from "./parts.js";
 import * as policy from "./policy.js";
+import * as runbook from "./runbook.js";
 import * as usage from "./usage.js";
+import { conditionOf, drawTab, headline, verdictBanner } from "./verdict.js";
 
 /**
  * What views may ask of the page.
@@ -36,6 +39,8 @@ const views = {
   links: { tab: "Overview", title: "Overview", view: overview, of: BRIDGE },
   link: { tab: "Overview", view: link, of: BRIDGE },
   findings: { tab: "Findings", title: "Findings", view: findings, of: BRIDGE },
+  runbook: { tab: "Findings", title: "Runbook", view: runbook, of: BRIDGE },
+  calls: { tab: "Functions", title: "What callers get", view: calls, of: BRIDGE },
   functions: { tab: "Functions", title: "Routes and rules", view: functions, of: BRIDGE },
   usage: { tab: "Functions", title: "Usage", view: usage, of: BRIDGE },
   function: { tab: "Functions", view: oneFunction, of: BRIDGE },
@@ -47,16 +52,18 @@ const views = {
 };
 
 const header = /** @type {HTMLElement} */ (document.getElementById("header"));
-const icon = /** @type {HTMLElement} */ (document.querySelector("link[rel=icon]"));
 const main = /** @type {HTMLElement} */ (document.getElementById("main"));
 
 let round = 0;
 let shown = "";
 /** @type {any} */
 let status = null;
+let answeredAt = "";
+/** Why `status` is old, for the badge; empty if it is not. */
+let failure = "";
+/** The error of the last request. */
 let trouble = "";
 let signing = false;
-let unreachable = false;
 
 /** @type {Page} */
 const page = { refresh, act };
@@ -70,7 +77,7 @@ function route(program) {
 }
 
 /** @param {any} event */
-function sign(event) {
+function signIn(event) {
   event.preventDefault();
   token.set(new FormData(event.target).get("token")?.toString() ?? "");
   signing = false;
@@ -78,37 +85,19 @@ function sign(event) {
 }
 
 function signForm() {
-  return h("form", { class: "filters", onsubmit: sign },
+  return h("form", { class: "filters", onsubmit: signIn },
     h("label", {}, "Admin token ", h("input", { type: "password", name: "token", required: true, autocomplete: "off" })),
     h("button", {}, "Sign in"));
 }
 
 function signButton() {
   return token.get() === null
-    ? h("button", { type: "button", "aria-expanded": String(signing), onclick: () => { signing = !signing; drawHeader(""); } }, "Sign in")
+    ? h("button", { type: "button", "aria-expanded": String(signing), onclick: () => {
+      signing = !signing;
+      drawHeader();
+      header.querySelector("input")?.focus();
+    } }, "Sign in")
     : h("button", { type: "button", onclick: () => { token.set(""); refresh(); } }, "Sign out");
-}
-
-/** @type {Record<string, string>} by the verdict's state */
-const verdictTones = { ok: "good", warning: "part", failed: "bad" };
-
-/** A node has no verdict. @param {any} verdict */
-function stateBadge(verdict) {
-  if (verdict === undefined) {
-    return badge(status.ready ? "ready" : "not ready", status.ready ? "good" : "bad");
-  }
-  const text = verdict.state === "ok" ? "all is well" : some(verdict.count, verdict.state === "failed" ? "problem" : "warning");
-  return h("a", { href: "#/findings" }, badge(text, verdictTones[verdict.state]));
-}
-
-/** The tab shows the verdict too, since operators keep it open in the background. @param {string} name @param {any} verdict */
-function drawTab(name, verdict) {
-  const mark = verdict?.count > 0 ? `(${verdict.count}) ` : status?.ready === false ? "! " : "";
-  const path = verdict?.count > 0 ? `page/icon-${verdict.state}.svg` : "page/icon.svg";
-  document.title = `${mark}${name}`;
-  if (icon.getAttribute("href") !== path) {
-    icon.setAttribute("href", path);
-  }
 }
 
 /** The tabs, and below them the views of the current one. A node has only one tab, so it gets only the views. @param {string} current */
@@ -117,37 +106,42 @@ function navigation(current) {
   const tabs = listed.filter(([, one], index) => listed[index - 1]?.[1].tab !== one.tab);
   const ofTab = listed.filter(([, one]) => one.tab === views[current]?.tab);
   return [
-    tabs.length > 1 && h("nav", { "aria-label": "Tabs" }, tabs.map(([key, one]) =>
+    tabs.length > 1 && h("nav", { class: "tabs", "aria-label": "Tabs" }, tabs.map(([key, one]) =>
       h("a", { href: `#/${key}`, "aria-current": one.tab === views[current]?.tab && "page" }, one.tab))),
     ofTab.length > 1 && h("nav", { class: "views", "aria-label": "Views" }, ofTab.map(([key, one]) =>
       h("a", { href: `#/${key}`, "aria-current": key === current && "page" }, one.title))),
   ];
 }
 
-/** @param {string} current */
-function drawHeader(current) {
-  current = current || (shown.split("/")[0] ?? "");
+/** The verdict, or why there is none. @param {string} name @param {string} tone */
+function banner(name, tone) {
+  if (failure === "no answer") {
+    return h("div", { role: "alert" }, headline("bad", `${name} does not answer`,
+      h("p", {}, "It is down, or this browser cannot reach it."), answeredAt && h("p", { class: "detail" }, `What is shown is from ${time(answeredAt)} UTC.`)));
+  }
+  return [failure === "" && status?.verdict?.count > 0 && verdictBanner(status.verdict, tone), trouble !== "" && h("p", { class: "worries", role: "alert" }, trouble)];
+}
+
+function drawHeader() {
   const known = status !== null;
   const name = !known ? "mpreg" : status.bridge ?? status.cluster.cluster_id;
-  const verdict = status?.verdict;
-  const fresh = h("header", { id: "header" },
-    h("div", { class: "who" },
-      h("h1", {}, name),
-      known && h("span", {}, `${status.federation === undefined ? "node" : `federation ${status.federation}`}, ${status.program} ${
-        status.version}, up for ${duration(status.uptime_seconds)}`),
-      trouble !== "" ? badge(unreachable ? "no answer" : "problem", "bad") : known && stateBadge(verdict),
+  const condition = conditionOf(status, failure);
+  const [tabs, viewsOfTab] = known ? navigation(route(status.program).name) : [];
+  morph(header, h("header", { id: "header" },
+    h("div", { class: "bar" },
+      h("button", { type: "button", class: "skip", onclick: () => main.focus() }, "Skip to the content"),
+      h("div", { class: "who", title: known && `${status.program} ${status.version}, up for ${duration(status.uptime_seconds)}` }, icon(status?.bridge ? "bridge" : "cluster"),
+        h("h1", {}, status?.federation ? `Federation ${status.federation}` : name), known && h("small", {}, `${status.bridge ?? "node"} · ${status.version}`)),
+      tabs,
+      h("a", { class: `condition mark-${condition.tone}`, href: status?.bridge && "#/findings", "aria-live": "polite" }, sign(condition.tone), condition.label),
       signButton()),
-    verdict?.count > 0 && h("p", { class: `verdict mark-${verdictTones[verdict.state]}` }, verdict.text),
-    known && navigation(current),
-    signing && signForm(),
-    trouble !== "" && h("p", { class: "worries", role: "alert" }, trouble));
-  morph(header, fresh);
-  drawTab(name, verdict);
+    h("div", { class: "below" }, signing && signForm(), banner(name, condition.tone), viewsOfTab)));
+  document.body.classList.toggle("stale", failure !== "");
+  drawTab(name, condition);
 }
 
 /** @param {unknown} error */
 function tell(error) {
-  unreachable = error instanceof Unreachable;
   if (error instanceof Refused && error.status === 401) {
     signing = true;
     trouble = token.get() === null ? "This page needs a token." : "The token is wrong.";
@@ -158,31 +152,48 @@ function tell(error) {
       console.error(error);
     }
   }
-  drawHeader("");
+  drawHeader();
+}
+
+/** The header follows the status even if the view cannot be loaded. */
+async function loadStatus() {
+  try {
+    status = await get("/v1/status");
+  } catch (error) {
+    failure = error instanceof Unreachable ? "no answer" : "no status";
+    throw error;
+  }
+  trouble = failure === "" ? trouble : "";
+  failure = "";
+  answeredAt = new Date().toISOString();
+  drawHeader();
 }
 
 async function show() {
   const mine = ++round;
   try {
-    const now = await get("/v1/status");
-    const { name, names } = route(now.program);
+    await loadStatus();
+    const { name, names } = route(status.program);
     const view = /** @type {any} */ (views[name]).view;
-    const data = await view.load(names, now);
+    const data = await view.load(names, status);
     if (mine !== round) {
       return;
     }
-    status = now;
     trouble = "";
     const key = [name, ...names].join("/");
     const fresh = h("main", { id: "main", tabindex: "-1" }, view.draw(data, page));
     if (key === shown) {
       morph(main, fresh);
     } else {
+      const hadFocus = main.contains(document.activeElement);
       main.replaceChildren(...fresh.childNodes);
+      if (hadFocus) {
+        main.focus({ preventScroll: true });
+      }
       scrollTo(0, 0);
     }
     shown = key;
-    drawHeader(name);
+    drawHeader();
   } catch (error) {
     if (mine === round) {
       tell(error);
@@ -202,10 +213,7 @@ function refresh() {
 
 /** A hidden tab shows only its title and icon, so it asks only for the status. */
 function refreshTab() {
-  void get("/v1/status").then((now) => {
-    status = now;
-    drawHeader("");
-  }, tell).finally(() => {
+  void loadStatus().catch(tell).finally(() => {
     if (document.hidden) {
       clearTimeout(timer);
       timer = window.setTimeout(refreshTab, HIDDEN_EVERY_MS);

@@ -75,11 +75,16 @@ export function eventTable(events, empty) {
 /** @param {string} name @param {string | false} sibling */
 export const addressOfLink = (name, sibling) => `#/link/${encodeURIComponent(name)}${sibling ? `/${encodeURIComponent(sibling)}` : ""}`;
 
+/** @param {any} one a row of the ledger or of usage, or a finding with `federation` */
+export const addressOfFunction = (one) => `#/function/${[one.federation ?? "", one.direction, one.function ?? ""].map(encodeURIComponent).join("/")}`;
+
 /** @param {string} name @param {string | false} sibling */
 export const linkTo = (name, sibling = false) => h("a", { href: addressOfLink(name, sibling) }, sibling ? `${name} on ${sibling}` : name);
 
+export const RANGES = { hour: "1 hour", day: "24 hours", month: "30 days" };
+
 /** Buttons of which one is pressed. @param {Record<string, string>} labels @param {string} chosen @param {(value: string) => void} choose */
-export const choices = (labels, chosen, choose) => h("p", { class: "actions" }, Object.entries(labels).map(([value, label]) =>
+export const choices = (labels, chosen, choose) => h("p", { class: "choices" }, Object.entries(labels).map(([value, label]) =>
   h("button", { type: "button", "aria-pressed": String(value === chosen), onclick: () => choose(value) }, label)));
 
 /** @param {any} status @returns {string | false} */

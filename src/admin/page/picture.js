@@ -1,17 +1,22 @@
 // picture.js - the way of a call: our cluster, our bridges, the path, each partner's bridge and its cluster. The faulty party is marked.
 import { h } from "./dom.js";
-import { some } from "./format.js";
+import { duration, percent, some } from "./format.js";
+import { icon, sign } from "./icons.js";
 import { addressOfLink, bridgesOf, needsAttention, stateOf, toneOf } from "./parts.js";
 
 /** So many partners get a row. Further ones are tiles. */
-const ROWS_MAX = 5;
+const ROWS_MAX = 4;
+
+/** More tiles of healthy partners are folded away. */
+const TILES_MAX = 24;
 
 /** @typedef {Map<string, string>} Faults the tone of each marked party, by "PARTY NAME" */
 
 /** @param {any[]} links */
 function traffic(links) {
+  const calls = links.reduce((sum, link) => sum + link.recent.calls, 0);
   const errors = links.reduce((sum, link) => sum + link.recent.errors, 0);
-  return `${some(links.reduce((sum, link) => sum + link.recent.calls, 0), "call")}${errors > 0 ? `, ${some(errors, "error")}` : ""}`;
+  return `${some(calls, "call")}${calls > 0 ? ` · ${percent(1 - errors / calls).replace(" ", "\u00a0")}\u00a0ok` : ""}`;
 }
 
 /** The bridges or the federation that a finding blames. @param {any} finding @param {any[]} links @returns {string[]} */
@@ -42,12 +47,18 @@ function faultsOf(findings, links) {
 /** @param {string | undefined} tone */
 const flag = (tone) => tone !== undefined && h("span", { class: "flag" }, tone === "bad" ? "fault" : "warning");
 
-/** @param {string} party @param {string | undefined} tone @param {string} title @param {string} text */
-const box = (party, tone, title, text) => h("div", { class: `box ${tone ? `fault mark-${tone}` : ""}`, "data-party": party },
-  flag(tone), h("strong", {}, title), h("small", {}, text));
+/**
+ * @param {string} party @param {string | undefined} tone of its fault
+ * @param {boolean} isReached if not, nothing is known of it
+ * @param {import("./dom.js").Child} title @param {string} text
+ */
+const box = (party, tone, isReached, title, text) =>
+  h("div", { class: `box ${tone ? `fault mark-${tone}` : isReached ? "" : "unknown"}`, "data-party": party }, flag(tone),
+    h("span", { class: "symbol" }, icon(party.replace("partner_", "")), sign(tone ?? (isReached ? "good" : "off"))),
+    h("div", {}, h("strong", {}, title), h("small", {}, text)));
 
 /** @param {any} link */
-const label = (link) => `${link.bridge}${bridgesOf(link) && ` to ${bridgesOf(link)}`}: ${stateOf(link)}${link.state === "up" ? `, ${traffic([link])}` : ""}`;
+const label = (link) => `${link.bridge}: ${stateOf(link)}`;
 
 /** @param {string} name @param {Faults} faults @returns {string | undefined} the worst tone of the partner's three parties */
 function worstOf(name, faults) {
@@ -71,20 +82,35 @@ function partnersOf(links, faults) {
 
 /** @param {{ name: string, own: any[] }} partner @param {Faults} faults */
 function partnerRow({ name, own }, faults) {
-  const connected = new Set(own.flatMap((link) => link.bridges ?? [link]).map((one) => one.far_bridge).filter(Boolean));
+  const up = own.filter((link) => stateOf(link) === "up");
+  const isReached = up.length > 0;
   const tone = faults.get(`path ${name}`);
+  const bridgeTone = faults.get(`partner_bridge ${name}`);
+  const trips = up.flatMap((link) => link.health.rtt_smoothed_seconds ?? []);
+  const bridges = [...new Set(own.flatMap((link) => bridgesOf(link).split(", ")).filter(Boolean))].join(", ");
   return h("li", { "data-key": name },
-    h("div", { class: `path ${tone ? `fault mark-${tone}` : ""}`, "data-party": "path" }, flag(tone), own.map((link) =>
-      h("a", { class: `wire mark-${toneOf(stateOf(link))} ${stateOf(link) === "up" ? "" : "broken"}`, href: addressOfLink(link.name, link.sibling) }, label(link)))),
-    box("partner_bridge", faults.get(`partner_bridge ${name}`), `Bridge of ${name}`, [...connected].join(", ") || "not connected"),
+    h("div", { class: `path ${tone ? `fault mark-${tone}` : ""} ${isReached ? "" : "broken"}`, "data-party": "path" },
+      h("div", { class: "above" }, flag(tone), tone === undefined && trips.length > 0 && `${duration(Math.min(...trips))} round trip`),
+      h("div", { class: "wire" }, sign(tone ?? (isReached ? "good" : "off"))),
+      h("div", { class: "states" }, own.map((link) =>
+        h("a", { class: stateOf(link) !== "up" && `mark-${toneOf(stateOf(link))}`, href: addressOfLink(link.name, link.sibling) }, label(link))))),
+    box("partner_bridge", bridgeTone, isReached, ["Bridge of ", h("span", {}, name)], bridges || "not connected"),
     h("div", { class: "joint" }),
-    box("partner_cluster", faults.get(`partner_cluster ${name}`), `Cluster of ${name}`, traffic(own)));
+    box("partner_cluster", faults.get(`partner_cluster ${name}`), isReached && bridgeTone !== "bad", ["Cluster of ", h("span", {}, name)], isReached ? traffic(own) : "out of reach"));
 }
 
-/** @param {{ name: string, own: any[], tone: string | undefined }} partner */
-const tile = ({ name, own, tone }) => h("li", { "data-key": name, class: tone && `fault mark-${tone}`, title: own.map(label).join("\n") },
-  h("a", { href: addressOfLink(own[0].name, own[0].sibling) }, name),
-  h("small", {}, own.map((link) => h("span", { class: `mark-${toneOf(stateOf(link))}` }, `${stateOf(link)} `)), traffic(own)));
+/** @param {{ name: string, own: any[], tone: string | undefined, rank: number }} partner */
+const tile = ({ name, own, tone, rank }) => h("li", { "data-key": name, class: tone && `fault mark-${tone}`, title: [...own.map(label), traffic(own)].join("\n") },
+  h("a", { href: addressOfLink(own[0].name, own[0].sibling) }, sign(tone ?? ["good", "off"][rank] ?? "part"), name));
+
+/** @param {ReturnType<typeof partnersOf>} partners */
+function tiles(partners) {
+  const well = partners.filter((one) => one.rank === 0);
+  /** @param {typeof partners} chosen */
+  const list = (chosen) => chosen.length > 0 && h("ul", { class: "tiles" }, chosen.map(tile));
+  return well.length <= TILES_MAX ? list(partners) : [list(partners.filter((one) => one.rank > 0)),
+    h("details", { "data-key": "well" }, h("summary", {}, `${well.length} more partners are well`), list(well))];
+}
 
 /** @param {any} cluster of /v1/status */
 function membersOf(cluster) {
@@ -99,12 +125,13 @@ export function picture(status, bridges, items, findings) {
   const faults = faultsOf(findings, links);
   const partners = partnersOf(links, faults);
   return h("figure", { class: "federation" },
-    h("figcaption", {}, `${some(bridges.length, "bridge")}, ${some(partners.length, "partner")}`, h("span", {}, "calls of the last 5 minutes")),
+    h("figcaption", {}, `${some(bridges.length, "bridge")}, ${some(partners.length, "partner")} · calls of the last minutes`),
     h("div", { class: "flow" },
-      box("cluster", faults.get("cluster "), "Our cluster", membersOf(status.cluster)),
+      box("cluster", faults.get("cluster "), status.cluster.nodes.some((/** @type {any} */ node) => !node.is_bridge && node.state === "up"), "Our cluster", membersOf(status.cluster)),
       h("div", { class: "joint" }),
-      h("div", { class: "bridges" }, bridges.map((one, index) => box("bridge", faults.get(`bridge ${one.bridge}`), one.bridge,
-        one.error ? "cannot be asked" : traffic(links.filter((link) => link.from === index))))),
+      h("div", { class: "bridges" }, bridges.map((one, index) => box("bridge", faults.get(`bridge ${one.bridge}`), !one.error, ["Bridge ", h("span", {}, one.bridge)],
+        one.error ? "cannot be asked" : some(links.filter((link) => link.from === index).reduce((sum, link) => sum + link.recent.calls, 0), "call")))),
+      h("div", { class: "joint trunk" }),
       h("ul", { class: "partners" }, partners.slice(0, ROWS_MAX).map((one) => partnerRow(one, faults)))),
-    partners.length > ROWS_MAX && h("ul", { class: "tiles" }, partners.slice(ROWS_MAX).map(tile)));
+    tiles(partners.slice(ROWS_MAX)));
 }

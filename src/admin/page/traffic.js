@@ -1,63 +1,77 @@
-// traffic.js - the calls of the whole federation over time: rate, success rate and latency, with marks for reloads and link events.
+// traffic.js - calls over time: rate, success rate and latency, with marks for reloads and link events.
 import { h } from "./dom.js";
+import { askEach, itemsOf } from "./federation.js";
 import { duration, percent, rate } from "./format.js";
+import { getKept } from "./past.js";
 import { trend } from "./trend.js";
 
-/** @typedef {{ rate: number, ok: number, calls: number, ms: number }} Slot */
+/** @typedef {{ at: number, seconds: number, ok: number, calls: number, ms: number }} Slot */
 
-const SIDES = ["to_link", "from_link"];
+/** A chart has at most so many points. More would show mostly noise. */
+const POINTS_MAX = 72;
+const MARKS_MAX = "40";
 
-/** Add up the links of all bridges, in the slots of the first. @param {any[]} pasts answers of history() @returns {{ at: number, slot: Slot | null }[]} */
-function addUp(pasts) {
-  const [own] = pasts;
-  const [start, step] = [Date.parse(own.from), own.step_seconds * 1000];
-  /** @type {(Slot | null)[]} */
-  const slots = Array.from({ length: own.slots }, () => null);
-  for (const past of pasts) {
-    const offset = Math.round((Date.parse(past.from) - start) / step);
-    for (let at = Math.max(0, -offset); at < past.slots && at + offset < slots.length; at++) {
-      if (!past.known[at]) {
-        continue;
-      }
-      const slot = slots[at + offset] ??= { rate: 0, ok: 0, calls: 0, ms: 0 };
-      for (const { series } of past.links) {
-        /** @param {string} result */
-        const sum = (result) => SIDES.reduce((total, side) => total + (series[`${side}_${result}`]?.[at] ?? 0), 0);
-        const calls = sum("ok") + sum("failed") + sum("refused");
-        slot.rate += calls / Math.max(past.known[at], 1);
-        slot.ok += sum("ok");
-        slot.calls += calls;
-        slot.ms += series.call_ms?.[at] ?? 0;
-      }
-    }
-  }
-  return slots.map((slot, index) => ({ at: start + index * step, slot }));
+/** The large number of a chart is of this time, or of the last slot. */
+const NOW_SECONDS = 30;
+
+/** @param {Slot[]} slots @returns {Slot} */
+export const sumOf = (slots) => slots.reduce((sum, one) =>
+  ({ at: one.at, seconds: sum.seconds + one.seconds, ok: sum.ok + one.ok, calls: sum.calls + one.calls, ms: sum.ms + one.ms }),
+{ at: 0, seconds: 0, ok: 0, calls: 0, ms: 0 });
+
+/** @param {import("./past.js").Past} past @param {import("./past.js").Series[]} subjects links or functions, which are added up @returns {Slot[]} */
+export function slotsOf(past, subjects) {
+  const columns = subjects.flatMap((series) => Object.entries(series));
+  /** @param {RegExp} names */
+  const sums = (names) => columns.filter(([name]) => names.test(name))
+    .reduce((totals, [, values]) => totals.map((total, slot) => total + (values[slot] ?? 0)), past.known.map(() => 0));
+  const [ok, calls, ms] = [sums(/ok$/), sums(/(ok|failed|refused)$/), sums(/^call_ms$/)];
+  return past.known.flatMap((seconds, slot) => (!seconds && slot === past.slots - 1 ? [] // the slot that has just begun
+    : { at: Date.parse(past.from) + (slot * past.step_seconds + (seconds ?? 0)) * 1000, seconds: seconds ?? 0, ok: ok[slot] ?? 0, calls: calls[slot] ?? 0, ms: ms[slot] ?? 0 }));
 }
 
-/** @param {any} event an item of /v1/events @returns {import("./trend.js").Mark} */
-const markOf = (event) => ({ at: Date.parse(event.at), tone: event.kind === "reload" ? "series-2" : event.reason === "up" ? "off" : "bad",
-  text: event.kind === "reload" ? `reload: ${event.reason}` : `link ${event.link} is ${event.reason}` });
+/** @type {Record<"rate" | "errors" | "success" | "latency", (slot: Slot) => number | null>} */
+const measures = {
+  rate: (slot) => (slot.seconds === 0 ? null : slot.calls / Math.max(slot.seconds, 1)),
+  errors: (slot) => (slot.seconds === 0 ? null : (slot.calls - slot.ok) / Math.max(slot.seconds, 1)),
+  success: (slot) => (slot.calls === 0 ? null : slot.ok / slot.calls),
+  latency: (slot) => (slot.calls === 0 ? null : slot.ms / 1000 / slot.calls),
+};
 
-/** @param {any[]} pasts @param {any} ledger @param {any[]} events of the kinds reload and link */
-export function trafficCharts(pasts, ledger, events) {
-  const slots = addUp(pasts);
-  const marks = events.map(markOf);
-  /** @param {(slot: Slot) => number | null} value */
-  const points = (value) => slots.map(({ at, slot }) => ({ at, value: slot && value(slot) }));
-  const last = slots.map(({ slot }) => slot).reverse().find((slot) => slot !== null && slot.calls > 0);
-  /** @param {string} state */
-  const has = (state) => ledger.functions.some((/** @type {any} */ one) => one.state === state);
-  const recent = slots.slice(-2).flatMap(({ slot }) => slot ?? []);
-  const calls = recent.reduce((sum, slot) => sum + slot.calls, 0);
-  const note = `all bridges, per ${duration(pasts[0].step_seconds)}`;
+/** @param {Slot[]} slots @param {keyof typeof measures} measure @param {number} most @returns {import("./trend.js").Point[]} */
+export function pointsOf(slots, measure, most = POINTS_MAX) {
+  const size = Math.ceil(slots.length / most);
+  return Array.from({ length: size && Math.ceil(slots.length / size) }, (_, index) => sumOf(slots.slice(index * size, (index + 1) * size)))
+    .map((slot) => ({ at: slot.at, value: measures[measure](slot) }));
+}
+
+/** A line that is drawn only where it leaves zero. @param {import("./trend.js").Point[]} points */
+const withoutZeros = (points) => points.map((point, index) =>
+  (point.value || points[index - 1]?.value || points[index + 1]?.value ? point : { ...point, value: null }));
+
+/** The reloads and link events of all bridges. @param {any[]} bridges @returns {Promise<import("./trend.js").Mark[]>} */
+export async function loadMarks(bridges) {
+  const lists = await Promise.all(["reload", "link"].map((kind) => askEach(bridges, "/v1/events", { kind, limit: MARKS_MAX }, getKept)));
+  return lists.flatMap((list) => itemsOf(list, "events")).map((event) => ({
+    at: Date.parse(event.at), tone: event.kind === "reload" ? "series-2" : event.reason === "up" ? "off" : "bad",
+    text: `${bridges[event.from].bridge}: ${event.kind === "reload" ? "reload" : `link ${event.link}`} ${event.reason}`,
+  }));
+}
+
+/** @param {Slot[]} slots @param {string[]} states of the ledger's rows, which give the colours @param {import("./trend.js").Mark[]} marks */
+export function trafficCharts(slots, states, marks) {
+  const now = sumOf(slots.filter((slot) => Math.round(((slots.at(-1)?.at ?? 0) - slot.at) / 1000) < NOW_SECONDS));
+  const note = now.seconds === 0 ? "no data yet" : now.calls === 0 ? "no calls" : `last ${duration(Math.max(now.seconds, 1))}`;
+  /** @param {string} title @param {keyof typeof measures} measure @param {(value: number) => string} format @param {string} tone */
+  const series = (title, measure, format, tone) => ({ title, note, format, tone, now: measures[measure](now), points: pointsOf(slots, measure) });
+  const hasErrors = slots.some((slot) => slot.ok < slot.calls);
+  const shown = new Set(marks.filter((mark) => mark.at >= (slots[0]?.at ?? Infinity)).map((mark) => mark.tone));
   return [
     h("div", { class: "charts" },
-      trend({ title: "Calls", now: rate(recent[0]?.rate ?? 0), note, tone: "one", points: points((slot) => slot.rate), format: rate }, marks),
-      trend({ title: "Success rate", now: percent(calls === 0 ? null : recent.reduce((sum, slot) => sum + slot.ok, 0) / calls), note,
-        tone: has("failing") ? "bad" : "good", points: points((slot) => (slot.calls === 0 ? null : slot.ok / slot.calls)), format: percent, top: 1 }, marks),
-      trend({ title: "Mean latency", now: duration(last && calls > 0 ? last.ms / 1000 / last.calls : null), note, tone: has("slow") ? "part" : "one",
-        points: points((slot) => (slot.calls === 0 ? null : slot.ms / 1000 / slot.calls)), format: duration }, marks)),
-    marks.some((mark) => mark.at >= (slots[0]?.at ?? 0)) && h("ul", { class: "legend" }, h("li", { class: "mark-series-2" }, "reload"),
-      h("li", { class: "mark-bad" }, "link lost"), h("li", { class: "mark-off" }, "link up")),
+      trend({ ...series("Calls", "rate", rate, "one"), errors: withoutZeros(pointsOf(slots, "errors")) }, marks),
+      trend({ ...series("Success rate", "success", percent, states.includes("failing") ? "bad" : "good"), top: 1 }, marks),
+      trend(series("Mean latency", "latency", duration, states.includes("slow") ? "part" : "one"), marks)),
+    h("ul", { class: "legend marks" }, hasErrors && h("li", { class: "mark-bad errors" }, "failed calls"),
+      Object.entries({ "series-2": "reload", bad: "link down", off: "link up" }).map(([tone, name]) => shown.has(tone) && h("li", { class: `mark-${tone}` }, name))),
   ];
 }

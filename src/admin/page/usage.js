@@ -2,9 +2,9 @@
 import { h, row, table } from "./dom.js";
 import { gather, itemsOf } from "./federation.js";
 import { count, duration, percent, rate, some, time } from "./format.js";
-import { choices, linkTo } from "./parts.js";
+import { addressOfFunction, choices, linkTo } from "./parts.js";
 
-/** @typedef {{ link: string, from: number, sibling?: string, direction: string, name: string, calls: number, failed: number, refused: number, failing?: boolean, seconds: number, latency: any }} Use */
+/** @typedef {{ link: string, from: number, sibling?: string, direction: string, name: string, function?: string, calls: number, failed: number, refused: number, failing?: boolean, seconds: number, latency: any }} Use */
 
 const ROWS_MAX = 200;
 
@@ -56,7 +56,7 @@ const secondsOf = (answer) => answer.seconds ?? [...answer.gaps ?? []].reduce((l
 function useRow(use, bridges) {
   const seconds = secondsOf(bridges[use.from].answer);
   return row(`${use.sibling} ${use.link} ${use.direction} ${use.name}`, [
-    use.name, use.link === "" ? use.sibling || "–" : linkTo(use.link, use.sibling), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
+    use.function ? h("a", { href: addressOfFunction(use) }, use.name) : use.name, use.link === "" ? use.sibling || "–" : linkTo(use.link, use.sibling), use.direction, count(use.calls), rate(use.calls / Math.max(seconds, 1)),
     [h("span", { class: isFailing(use) && "mark-bad" }, percent(failureShare(use))),
       use.failed > 0 && h("small", {}, `${count(use.failed)} failed`),
       use.refused > 0 && h("small", {}, `${count(use.refused)} refused`)],

@@ -1,0 +1,62 @@
+// topics.js - the topics that pass the links, the worst first. A bridge keeps no past for them, so the page collects it while it is open.
+import { h, row, table } from "./dom.js";
+import { askEach, itemsOf } from "./federation.js";
+import { count, duration, rate } from "./format.js";
+import { partnerOf, withSpark } from "./ledger.js";
+import { addressOfLink, badge } from "./parts.js";
+import { getKept } from "./past.js";
+import { sparkline } from "./trend.js";
+
+const ROWS_MAX = 8;
+const SAMPLE_EVERY_MS = 10000;
+const SAMPLES_MAX = 90;
+
+/** The counts of the topics that were listed last. @type {Map<string, { at: number, passed: number }[]>} */
+let samples = new Map();
+
+/** @param {any[]} bridges @param {any[]} findings */
+export async function loadTopics(bridges, findings) {
+  const quiet = new Set(findings.filter((one) => one.id === "topic-quiet").map((one) => one.subject));
+  const sums = new Map();
+  for (const link of itemsOf(await askEach(bridges, "/v1/topics", {}, getKept), "links")) {
+    for (const direction of ["import", "export"]) {
+      for (const seen of link[direction].topics) {
+        const key = JSON.stringify([link.federation, direction, seen.topic]);
+        const sum = sums.get(key) ?? { key, federation: link.federation, direction, link, passed: 0, dropped: 0, seconds_ago: Infinity };
+        const loss = link[direction].losses.find((/** @type {any} */ one) => one.result === seen.result);
+        sums.set(key, { ...sum, name: (direction === "import" && seen.as) || seen.topic, passed: sum.passed + seen.passed, dropped: sum.dropped + seen.dropped,
+          seconds_ago: Math.min(sum.seconds_ago, seen.seconds_ago), loss: sum.loss ?? loss, isQuiet: sum.isQuiet || quiet.has(`${link.name}:${seen.topic}`) });
+      }
+    }
+  }
+  /** @param {any} one */
+  const rank = (one) => (one.loss ? 2 : Number(one.isQuiet));
+  const topics = [...sums.values()].filter((one) => one.passed > 0 || one.loss).sort((a, b) => rank(b) - rank(a) || b.passed - a.passed).slice(0, ROWS_MAX);
+  const at = Date.now();
+  samples = new Map(topics.map(({ key, passed }) => {
+    const before = samples.get(key) ?? [];
+    return [key, at - (before.at(-1)?.at ?? 0) < SAMPLE_EVERY_MS ? before : [...before.slice(1 - SAMPLES_MAX), { at, passed }]];
+  }));
+  return topics;
+}
+
+/** A count falls when a bridge restarts or cannot be asked, which breaks the line. @param {string} key @returns {import("./trend.js").Point[]} */
+const ratesOf = (key) => (samples.get(key) ?? []).flatMap(({ at, passed }, index, all) => {
+  const before = all[index - 1];
+  return before === undefined ? [] : { at, value: passed < before.passed ? null : ((passed - before.passed) * 1000) / (at - before.at) };
+});
+
+/** @param {any} one */
+function topicRow(one) {
+  const rates = ratesOf(one.key);
+  const now = rates.at(-1)?.value ?? null;
+  return row(one.key, [
+    [h("a", { href: addressOfLink(one.link.name, one.link.sibling) }, one.name), " ", h("span", { class: "hint" }, partnerOf(one))],
+    one.loss ? [badge("losing", "bad"), h("small", {}, one.loss.reason)] : one.isQuiet ? badge("quiet", "part") : badge("no losses", "good"),
+    withSpark(now === null ? "–" : rate(now), rates.length > 1 && sparkline(rates, "one", "rate since the page was opened")),
+    count(one.passed), count(one.dropped), one.seconds_ago < 10 ? "just now" : `${duration(one.seconds_ago)} ago`]);
+}
+
+/** @param {any[]} topics */
+export const topicTable = (topics) => topics.length > 0 &&
+  table(["Topics ", h("span", {}, "on all bridges, the worst first")], ["Topic", "State", "Rate", "Passed", "Dropped", "Last"], topics.map(topicRow), "");
