@@ -15,7 +15,7 @@ from browser import Browser
 from world import ROOT, await_that, free_port_base
 
 PORTS = [federation + port for federation in (0, 100) for port in (0, 1, 2, 43, 80, 81, 82)]
-SIZE = (1280, 820)
+SIZE = (1280, 900)
 
 
 def count_calls(page):
@@ -32,8 +32,9 @@ def take(programs, path, calls=40):
             browser = Browser()
             try:
                 browser.resize(*SIZE)
+                browser.devtools("Emulation.setScrollbarsHidden", hidden=True)
                 browser.open(page)
-                browser.await_text("us-1")
+                browser.await_text("Availability")
                 for count in range(calls):
                     await_that("the demo's traffic", lambda count=count: count_calls(page) > count)
                 browser.picture(path)

@@ -161,7 +161,7 @@ class ViewsTest(SiblingsCase):
         self.disable(0)
         self.differences()
         browser.open(self.world.one.admin_url)
-        browser.await_text("Partner eu is served by us-2, but blocked on us-1")
+        browser.await_text("Partner eu is served by us-2, but blocked on us-1", "main")
         self.assertRegex(browser.run("return document.querySelector('.federation').textContent"),
                          r"2 bridges, 1 partner.*us-1: disabled.*us-2: up.*eu-1.*\d+ call")
         browser.open(self.world.one.admin_url + browser.run("return [...document.querySelectorAll('.flow a')].at(-1).getAttribute('href')"))

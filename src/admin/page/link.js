@@ -19,15 +19,15 @@ async function prefixOf(sibling) {
   return `/v1/siblings/${bridges.find((/** @type {any} */ one) => one.bridge === sibling)?.address ?? "unknown"}`;
 }
 
-/** @param {string[]} names */
-export async function load([name = "", sibling = ""]) {
+/** @param {string[]} names @param {any} status */
+export async function load([name = "", sibling = ""], status) {
   const prefix = await prefixOf(sibling);
   const [links, past, agreement, events, findings] = await Promise.all([
     get(`${prefix}/v1/links`, { view: "partners" }), history(range, name, prefix), get(`${prefix}/v1/links/${encodeURIComponent(name)}/agreement`),
     get(`${prefix}/v1/events`, { link: name, limit: 20, fold: 1 }), openFindings(),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events, sibling, findings: findings.filter((one) => one.link === link?.name) };
+  return { link, past, agreement, events: events.events, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -130,7 +130,7 @@ function topicsAndServices({ topics, services }) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ link, past, agreement, events, findings, sibling }, page) {
+export function draw({ link, past, agreement, events, findings, status, sibling }, page) {
   if (link === undefined) {
     return [h("p", {}, "There is no such link.")];
   }
@@ -140,13 +140,14 @@ export function draw({ link, past, agreement, events, findings, sibling }, page)
     one.function, badge(one.failing ? "failing" : "well", one.failing ? "bad" : "good"), one.result ?? "–",
     duration(one.seconds), one.seconds_ago === null ? "–" : `${duration(one.seconds_ago)} ago`]));
   return [
-    h("h2", {}, `Link ${link.name}${sibling && ` on ${sibling}`} `, badge(stateOf(link))),
-    findings.length > 0 && banner(findings),
+    h("div", { class: "heading" },
+      h("h2", { class: "title" }, `Link ${link.name} `, h("span", {}, `on ${sibling || status.bridge}`), " ", badge(stateOf(link))),
+      choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
     told.length > 0 && h("p", { class: "hint" }, told.join("; ")),
     sibling ? h("p", { class: "hint" }, `To change this link, use the page of ${sibling}, or mpregctl link with --all.`) : actions(link, page),
-    choices(RANGES, past.range, (one) => { range = one; page.refresh(); }),
-    strip(past, series, `When link ${link.name} was up`),
+    h("figure", {}, h("figcaption", {}, h("strong", {}, "Availability")), strip(past, series, `When link ${link.name} was up`)),
     h("div", { class: "charts" }, charts(past, series)),
+    findings.length > 0 && banner(findings),
     topicsAndServices(link),
     h("h3", {}, "Connection"),
     facts(link),

@@ -53,8 +53,10 @@ export async function sharedPast(bridges, query, subjectsOf) {
   const { range, from, step_seconds, slots } = answers.reduce((longest, one) => (one.slots > longest.slots ? one : longest));
   /** @type {Past} */
   const past = { range, from, step_seconds, slots, known: Array(slots).fill(null), series: new Map() };
+  /** @param {any} answer */
+  const offsetOf = (answer) => Math.round((Date.parse(answer.from) - Date.parse(from)) / 1000 / step_seconds);
   for (const answer of answers) {
-    const offset = Math.round((Date.parse(answer.from) - Date.parse(from)) / 1000 / step_seconds);
+    const offset = offsetOf(answer);
     /** @param {import("./chart.js").Values} sums @param {import("./chart.js").Values} values @param {boolean} takesMost */
     const add = (sums, values, takesMost) => sums.map((sum, slot) => {
       const value = values[slot - offset] ?? null;
@@ -69,5 +71,13 @@ export async function sharedPast(bridges, query, subjectsOf) {
       }
     }
   }
+  // The answers are from slightly different moments. A newest slot that one of them lacks would show as a drop.
+  const newest = newestOf(past);
+  if (newest > 0 && answers.some((answer) => !answer.cluster.seconds?.[newest - offsetOf(answer)])) {
+    past.known[newest] = null;
+  }
   return past;
 }
+
+/** The last slot of which something is known, or -1. @param {Past} past */
+export const newestOf = (past) => past.known.map(Boolean).lastIndexOf(true);

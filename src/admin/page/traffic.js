@@ -2,7 +2,7 @@
 import { h } from "./dom.js";
 import { askEach, itemsOf } from "./federation.js";
 import { duration, percent, rate } from "./format.js";
-import { getKept } from "./past.js";
+import { getKept, newestOf } from "./past.js";
 import { trend } from "./trend.js";
 
 /** @typedef {{ at: number, seconds: number, ok: number, calls: number, ms: number }} Slot */
@@ -26,8 +26,10 @@ export function slotsOf(past, subjects) {
   const sums = (names) => columns.filter(([name]) => names.test(name))
     .reduce((totals, [, values]) => totals.map((total, slot) => total + (values[slot] ?? 0)), past.known.map(() => 0));
   const [ok, calls, ms] = [sums(/ok$/), sums(/(ok|failed|refused)$/), sums(/^call_ms$/)];
-  return past.known.flatMap((seconds, slot) => (!seconds && slot === past.slots - 1 ? [] // the slot that has just begun
-    : { at: Date.parse(past.from) + (slot * past.step_seconds + (seconds ?? 0)) * 1000, seconds: seconds ?? 0, ok: ok[slot] ?? 0, calls: calls[slot] ?? 0, ms: ms[slot] ?? 0 }));
+  return past.known.slice(0, newestOf(past) + 1).map((seconds, slot) => ({
+    at: Date.parse(past.from) + (slot * past.step_seconds + (seconds ?? 0)) * 1000,
+    seconds: seconds ?? 0, ok: ok[slot] ?? 0, calls: calls[slot] ?? 0, ms: ms[slot] ?? 0,
+  }));
 }
 
 /** @type {Record<"rate" | "errors" | "success" | "latency", (slot: Slot) => number | null>} */
