@@ -15,7 +15,7 @@ from browser import Browser
 from world import ROOT, await_that, free_port_base
 
 PORTS = [federation + port for federation in (0, 100) for port in (0, 1, 2, 43, 80, 81, 82)]
-SIZE = (1280, 900)
+SIZE = (1280, 806)
 
 
 def count_calls(page):
@@ -23,7 +23,7 @@ def count_calls(page):
         return sum(map(float, re.findall(r"(?m)^mpreg_calls_total{.*} (\S+)$", answer.read().decode())))
 
 
-def take(programs, path, calls=40):
+def take(programs, path, calls=90):
     """The page stays open until the bridge has carried `calls` calls, so that its charts have data."""
     command = [os.path.join(ROOT, "script", "demo"), "--programs", programs, "--port-base", str(free_port_base(PORTS))]
     with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as demo:
