@@ -107,6 +107,11 @@ class TopicWorld(ServerFederations):
             self.ctl_ok("--admin", bridge.admin_url, "--token-file", self.token_file, "policy", "reload", "--force")
 
 
+class StoringWorld(TopicWorld):
+    def bridge(self, name, *arguments, more="", **options):
+        return super().bridge(name, *arguments, more=f"{more}state_dir: {name}-state\n", **options)
+
+
 def topics(bridge):
     """Of its only link."""
     links = bridge.get_json("/v1/topics")["links"]
