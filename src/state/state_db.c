@@ -131,6 +131,9 @@ bool
 state_db_run(struct state_db *db, const struct state_command *command, state_row *row, void *owner)
 {
     sqlite3_stmt **statement = &db->prepared[command->statement];
+    if (command->statement == STATE_GET_STREAM_USAGE && !state_usage_has_streams(db->handle)) {
+        return true;
+    }
     int code = command->statement == STATE_QUERY_USAGE
                    ? state_usage_sum(db->handle, command->values[0].number)
                    : SQLITE_OK;
@@ -376,11 +379,12 @@ delete_before(struct state_db *db, int64_t before_ms)
     db->has_uncached_days = true;
     return execute(db,
         "BEGIN IMMEDIATE; DELETE FROM history WHERE at < %lld; DELETE FROM events WHERE at < %lld;"
-        "DELETE FROM usage_topics WHERE at < %lld; DELETE FROM usage WHERE at < %lld;"
+        "DELETE FROM usage_topics WHERE at < %lld; DELETE FROM usage_streams WHERE at < %lld;"
+        "DELETE FROM usage WHERE at < %lld;"
         "DELETE FROM usage_keys WHERE changes() > 0 AND id NOT IN (SELECT id FROM usage);"
         "DELETE FROM recorded WHERE until <= %lld;"
         "UPDATE OR REPLACE recorded SET since = %lld WHERE since < %lld; COMMIT",
-        hour, hour, hour, hour, hour, hour, hour);
+        hour, hour, hour, hour, hour, hour, hour, hour);
 }
 
 /* A wrong clock must delete nothing, so a record goes only when the bridge has recorded STATE_KEEP_DAYS since. */
@@ -433,7 +437,7 @@ trim_oldest(struct state_db *db, uint64_t size_max)
     /* At most two days at once, since a wrong clock may have left records far in the future. */
     return read_number(db,
                "SELECT min(at) + min((max(at) - min(at)) / 16, 172800000) FROM (SELECT at FROM "
-               "usage UNION ALL SELECT at FROM usage_topics"
+               "usage UNION ALL SELECT at FROM usage_topics UNION ALL SELECT at FROM usage_streams"
                " UNION ALL SELECT at FROM history UNION ALL SELECT at FROM events)",
                &before_ms) &&
            delete_before(db, before_ms + HOUR_MS);

@@ -49,6 +49,12 @@ static const char add_topic_usage[] =
     "INSERT INTO usage_topics VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO UPDATE SET"
     " passed = passed + ?6, bytes = bytes + ?7, dropped = dropped + ?8";
 
+static const char add_stream_usage[] = "INSERT INTO usage_streams VALUES(?1, ?2, ?3, ?4, ?5, ?6)"
+                                       " ON CONFLICT DO UPDATE SET count = count + ?6";
+
+static const char get_stream_usage[] = "SELECT link, rule, result, CAST(total(count) AS INTEGER)"
+                                       " FROM usage_streams GROUP BY link, rule, result";
+
 static const char get_recent_usage[] =
     "WITH clock(ms) AS (SELECT unixepoch() * 1000) SELECT key, sum(calls), ms - min(at),"
     " max(0, ms - max(at) - 3600000) FROM clock CROSS JOIN usage ON at > ms - 7200000 AND at <= ms"
@@ -108,6 +114,8 @@ static const char query_verify[] =
     " '$.max_hour_calls', max(hour_calls_max), '$.max_hour_seconds', max(hour_time_max_us) / 1e6," \
     " '$.latency', json(latency_json(latency))) AS item"
 
+#define OUTCOME(name_) "'" name_ "', sum(iif(outcome = '" name_ "', count, 0))"
+
 /* state_usage_sum() has made the table `sums`. With ?6 the sessions of a link are added up, unless ?3 names one. */
 static const char query_usage[] =
     "WITH named AS NOT MATERIALIZED (SELECT *, key->>'link' AS link, key->>'direction' AS direction,"
@@ -128,6 +136,11 @@ static const char query_usage[] =
     " 'topics', json((SELECT json_group_array(json(item)) FROM (SELECT json_object('link', link, 'member', nullif(member, link),"
     "  'direction', direction, 'rule', rule, 'passed', sum(passed), 'bytes', sum(bytes), 'dropped', sum(dropped)) AS item"
     "  FROM usage_topics WHERE at >= ?1 AND ?3 IN ('', link, member) GROUP BY member, direction, rule))),"
+    " 'streams', json((SELECT json_group_array(json(item)) FROM (SELECT json_object('link', link, 'rule', rule, "
+    OUTCOME("delivered") ", " OUTCOME("lost") ", " OUTCOME("uncertain") ", " OUTCOME("released") ","
+    "  'lost_by_result', json_group_object(result, count) FILTER (WHERE outcome = 'lost')) AS item"
+    "  FROM (SELECT link, rule, result, outcome, sum(count) AS count FROM usage_streams"
+    "  WHERE at >= ?1 AND ?3 IN ('', link) GROUP BY link, rule, result) GROUP BY link, rule))),"
     " 'links', json((SELECT json_group_array(json(item)) FROM (SELECT " USAGE_ITEM("json_object("
     "  'link', link, 'member', member, 'direction', direction)") " FROM named GROUP BY link, member, direction)))), '}')"
     " || ',\"functions\":['"
@@ -157,6 +170,8 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_ADD_USAGE] = add_usage,
     [STATE_ADD_LATENCY] = add_latency,
     [STATE_ADD_TOPIC_USAGE] = add_topic_usage,
+    [STATE_ADD_STREAM_USAGE] = add_stream_usage,
+    [STATE_GET_STREAM_USAGE] = get_stream_usage,
     [STATE_GET_RECENT_USAGE] = get_recent_usage,
     [STATE_ADD_RECORDED] = add_recorded,
     [STATE_QUERY_AUDIT] = query_audit,

@@ -30,6 +30,8 @@ enum state_statement {
     STATE_ADD_USAGE,          /* that JSON, hour, and the sums in the order of the table */
     STATE_ADD_LATENCY,        /* that JSON, hour, latency_encode() */
     STATE_ADD_TOPIC_USAGE,    /* hour, link, member, direction, rule, passed, bytes, dropped */
+    STATE_ADD_STREAM_USAGE,   /* hour, link, rule, result, outcome, count */
+    STATE_GET_STREAM_USAGE,   /* -> link, rule, result, count of all hours */
     STATE_GET_RECENT_USAGE, /* -> JSON, calls of this hour and the last, ms since their first hour began and their last ended */
     STATE_ADD_RECORDED, /* from, until */
     /* The rows of each of these, joined, are one JSON text. */

@@ -29,6 +29,10 @@
     ".usage_topics(at, link, member, direction, rule, passed,"                                     \
     " bytes, dropped, PRIMARY KEY(at, member, direction, rule)) WITHOUT ROWID;"
 
+#define STREAMS_TABLE(schema_)                                                                     \
+    "CREATE TABLE IF NOT EXISTS " schema_ ".usage_streams(at, link, rule, result, outcome, count," \
+    " PRIMARY KEY(at, link, rule, result)) WITHOUT ROWID;"
+
 /* Triggers keep the added tables right, also while an older version writes. */
 #define TRIGGER(event_, row_)                                                                      \
     "CREATE TRIGGER IF NOT EXISTS usage_" event_ " AFTER " event_ " ON usage BEGIN"                \
@@ -136,10 +140,18 @@ state_usage_migrate(sqlite3 *handle)
 {
     /* clang-format off */
     return sqlite3_exec(handle,
-        "BEGIN;" TABLES("main") TRIGGER("insert", "new") "END;" TRIGGER("update", "new") "END;"
+        "BEGIN;" TABLES("main") STREAMS_TABLE("main")
+        TRIGGER("insert", "new") "END;" TRIGGER("update", "new") "END;"
         TRIGGER("delete", "old") "DELETE FROM usage_latency WHERE at = old.at AND id = old.id; END;"
         "COMMIT", NULL, NULL, NULL);
     /* clang-format on */
+}
+
+bool
+state_usage_has_streams(sqlite3 *handle)
+{
+    return sqlite3_exec(handle, "SELECT 1 FROM usage_streams LIMIT 0", NULL, NULL, NULL) ==
+           SQLITE_OK;
 }
 
 /* ---- Sums ---- */
@@ -246,6 +258,9 @@ state_usage_sum(sqlite3 *handle, int64_t from_ms)
         is_migrated ? "BEGIN; CREATE TABLE temp.sums" DAY_COLUMNS
                     : "BEGIN; CREATE TABLE temp.sums" DAY_COLUMNS TABLES("temp"),
         NULL, NULL, NULL);
+    if (code == SQLITE_OK && !state_usage_has_streams(handle)) {
+        code = sqlite3_exec(handle, STREAMS_TABLE("temp"), NULL, NULL, NULL);
+    }
     return code != SQLITE_OK
                ? code
                : sum_into(handle, "INSERT INTO sums VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?)", from_ms,

@@ -19,6 +19,9 @@ int state_usage_define(struct sqlite3 *handle);
 /* Add the tables to a database of version 0.3.0, which can still use it afterwards. */
 int state_usage_migrate(struct sqlite3 *handle);
 
+/* false: no writer from 0.6.0 on has migrated the database yet. */
+bool state_usage_has_streams(struct sqlite3 *handle);
+
 /* Begin a transaction, and fill the table temp.sums with the usage since `from_ms`. */
 int state_usage_sum(struct sqlite3 *handle, int64_t from_ms);
 

@@ -9,8 +9,10 @@ import threading
 import pubsub
 from browser import Browser
 from case import SharedTest
-from topic_world import RULES, TopicWorld, count, topics
+from topic_world import RULES, StoringWorld, TopicWorld, books, count, topics
 from world import await_that, free_port
+
+OUTCOMES = ("delivered", "lost", "lost_by_result", "uncertain", "released")
 
 
 class Tools(SharedTest):
@@ -32,11 +34,6 @@ class Tools(SharedTest):
 
     def await_obstacle(self, bridge, direction, name):
         await_that(f"{bridge.name} reports {name} on {direction}", lambda: (topics(bridge)[direction]["obstacle"] or {}).get("name") == name)
-
-
-class StoringWorld(TopicWorld):
-    def bridge(self, name, *arguments, more="", **options):
-        return super().bridge(name, *arguments, more=f"{more}state_dir: {name}-state\n", **options)
 
 
 class OnePairTest(Tools):
@@ -126,6 +123,7 @@ class OnePairTest(Tools):
         self.assertEqual(count(self.near, "export", "rate_limited"), 2)
         self.assertRegex(self.ctl(self.near, "topics"), r"eu +export +2 +rate_limited +publish less, or raise limits\.rate")
         self.assertRegex(self.findings(self.near), r"warning link eu: publications are lost on export \(2 since the start\): .* > publish less")
+        self.assertRegex(self.findings(self.near), r"; of \d+ accepted in all: \d+ delivered, [1-9]\d* lost, ")
         await_that("the alert fires", lambda: self.near.metric("mpreg_builtin_alerts_firing", rule="publications-lost") == 1)
         self.assertIn("Link eu has lost publications in the last 5m: rate_limited on export", self.near.get("/v1/alerts"))
         self.assertEqual(self.far.metric("mpreg_builtin_alerts_firing", rule="publications-lost"), 0)
@@ -178,7 +176,13 @@ class OnePairTest(Tools):
         self.publish("news.counted", 12)
         self.assertEqual(used(), [("export", 20, 5 * size, 0)])
         self.assertRegex(self.ctl(self.near, "usage"), r"TOPIC RULE +PUBLICATIONS(.*\n)+eu +export +news +20 +\d+B +0")
-        self.assertEqual(self.ask(self.near, "usage", "--link", "ap")["topics"], [])
+        self.assertEqual([self.ask(self.near, "usage", "--link", "ap")[key] for key in ("topics", "streams")], [[], []])
+        await_that("all are confirmed", lambda: books(self.near, "news")["waiting"] == 0)
+        news = books(self.near, "news")
+        stored, = (one for one in self.ask(self.near, "usage")["streams"] if one["rule"] == "news")
+        self.assertEqual(stored, {"link": "eu", "rule": "news", **{key: news[key] for key in OUTCOMES}})
+        self.assertEqual((news["accepted"], news["delivered"] + news["uncertain"]), (20, 20))
+        self.assertRegex(self.ctl(self.near, "usage"), rf"STREAM +DELIVERED(.*\n)+eu +news +{news['delivered']} +0 ")
 
 
 class FirstSubscriberTest(Tools):

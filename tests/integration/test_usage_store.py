@@ -56,6 +56,17 @@ class UsageStoreTest(StateTest):
         self.assertEqual(self.ask("usage", "--since", "40d", "--link", "eu")["topics"], [
             {"link": "eu", "member": "eu~2", "direction": "export", "rule": "news", "passed": 2 * hours, "bytes": 20 * hours, "dropped": hours}])
 
+    def test_the_books_of_streams_expire_with_the_calls(self):
+        self.record(1, 800)
+        for result, outcome, count in (("passed", "delivered", 5), ("link_down", "lost", 2), ("expired", "lost", 1)):
+            self.sql(f"INSERT INTO usage_streams SELECT at, 'eu', 'news', '{result}', '{outcome}', {count} FROM usage")
+        self.start()
+        await_that("the oldest hours are deleted", lambda: self.sql("SELECT count(*) < 2400 FROM usage_streams") == [(1,)])
+        (hours,), = self.sql("SELECT count(*) FROM usage")
+        self.assertEqual(self.ask("usage", "--since", "40d")["streams"], [
+            {"link": "eu", "rule": "news", "delivered": 5 * hours, "lost": 3 * hours, "uncertain": 0, "released": 0,
+             "lost_by_result": {"link_down": 2 * hours, "expired": hours}}])
+
     def test_time_that_the_clock_skips_is_a_gap(self):
         self.start_with_clock(0)
         self.ctl("usage")

@@ -376,6 +376,9 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             "link %.*s: publications are lost on %s (%" JSON_INTEGER_FORMAT " since the start): %s",
             SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
             admin_get_text(loss, "reason"));
+        if (direction == POLICY_EXPORT && admin_topics_of(link)->streams.books.accepted > 0) {
+            admin_topics_add_books_text(&cause, link);
+        }
         const struct finding finding = {
             .kind = FINDING_PUBLICATIONS_LOST,
             .subject = link->stats.name,

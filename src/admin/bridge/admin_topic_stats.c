@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_topic_stats.c - topics and services in the statistics of a link. */
+#include <inttypes.h>
+
 #include "admin/bridge/admin_topics.h"
+#include "admin/state/admin_state.h"
 
 /* ---- Metrics ---- */
 
@@ -57,22 +60,24 @@ shows_books(const struct admin_link *link)
            (link->is_sum || session_id_number(link->stats.session_id) == 0);
 }
 
-static uint64_t
-count_lost(const struct stream_books *books)
+/* Released are those that no subscriber or policy wanted any more, and those that a sibling accounts for. */
+const char *
+admin_topics_outcome(enum topic_result result)
 {
-    uint64_t lost = 0;
-    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_UNCERTAIN; i++) {
-        lost += books->results[i];
+    if (result < TOPIC_FIRST_LOSS) {
+        return result == TOPIC_PASSED ? "delivered" : "released";
     }
-    return lost;
+    return result == TOPIC_UNCERTAIN ? "uncertain" : "lost";
 }
 
-/* Those that no subscriber or policy wanted any more, and those that a sibling accounts for. */
 static uint64_t
-count_released(const struct stream_books *books)
+count_outcome(const struct stream_books *books, const char *outcome)
 {
-    return books->results[TOPIC_DENIED] + books->results[TOPIC_NO_INTEREST] +
-           books->results[TOPIC_NOT_CARRIER];
+    uint64_t count = 0;
+    for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
+        count += strcmp(admin_topics_outcome(i), outcome) == 0 ? books->results[i] : 0;
+    }
+    return count;
 }
 
 /* Of the oldest entry; 0: there is none. */
@@ -92,20 +97,11 @@ void
 admin_topics_add_books(struct admin_metrics *metrics, const struct admin_link *link)
 {
     const struct stream_books *books = &admin_topics_of(link)->streams.books;
-    const struct {
-        const char *name;
-        uint64_t count;
-    } outcomes[] = {
-        { "delivered", books->results[TOPIC_PASSED] },
-        { "lost", count_lost(books) },
-        { "uncertain", books->results[TOPIC_UNCERTAIN] },
-        { "released", count_released(books) },
-    };
+    static const char *const outcomes[] = { "delivered", "lost", "uncertain", "released" };
     for (size_t i = 0; shows_books(link) && i < COUNT_OF(outcomes); i++) {
         admin_metrics_sample(metrics,
-            ADMIN_LABELS(
-                { "link", link->stats.name }, { "outcome", span_from_text(outcomes[i].name) }),
-            outcomes[i].count);
+            ADMIN_LABELS({ "link", link->stats.name }, { "outcome", span_from_text(outcomes[i]) }),
+            count_outcome(books, outcomes[i]));
     }
 }
 
@@ -165,26 +161,64 @@ describe_books(const struct stream_books *books, size_t size, uint64_t age_ns)
         admin_u64(books->accepted), "delivered", admin_u64(books->results[TOPIC_PASSED]), "waiting",
         admin_u64(books->waiting), "waiting_bytes", admin_u64(size), "oldest_seconds",
         books->waiting == 0 ? json_null() : admin_seconds(age_ns), "lost",
-        admin_u64(count_lost(books)), "lost_by_result",
+        admin_u64(count_outcome(books, "lost")), "lost_by_result",
         admin_counts(losses, TOPIC_RESULT_COUNT, topic_result_name), "uncertain",
-        admin_u64(books->results[TOPIC_UNCERTAIN]), "released", admin_u64(count_released(books)));
+        admin_u64(books->results[TOPIC_UNCERTAIN]), "released",
+        admin_u64(count_outcome(books, "released")));
+}
+
+struct stream_books
+admin_topics_rule_books(const struct topic_rule *rule)
+{
+    return rule->stream == NULL ? (struct stream_books){ .accepted = 0 } : rule->stream->books;
 }
 
 json_t *
-admin_topics_describe_stream(const struct admin_link *link, const struct stream *stream)
+admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule *rule)
 {
-    return stream == NULL ? json_null()
-                          : describe_books(&stream->books, stream->size,
-                                age_of_oldest(link,
-                                    LIST_FIRST(struct stream_entry, &stream->entries, in_stream)));
+    const struct stream *stream = rule->stream;
+    struct stream_books books = admin_topics_rule_books(rule);
+    admin_state_add_earlier_books(
+        link->admin, session_name_link(link->stats.name), rule->id, &books);
+    if (stream == NULL) {
+        return books.accepted == 0 ? json_null() : describe_books(&books, 0, 0);
+    }
+    return describe_books(&books, stream->size,
+        age_of_oldest(link, LIST_FIRST(struct stream_entry, &stream->entries, in_stream)));
+}
+
+/* With those of earlier processes. Metrics leave them out, since a counter must not fall back to a stored value. */
+static struct stream_books
+books_of_link(const struct admin_link *link)
+{
+    struct stream_books books = admin_topics_of(link)->streams.books;
+    admin_state_add_earlier_books(
+        link->admin, session_name_link(link->stats.name), SPAN(""), &books);
+    return books;
+}
+
+void
+admin_topics_add_books_text(struct reason *text, const struct admin_link *link)
+{
+    const struct stream_books books = books_of_link(link);
+    reason_add(text,
+        "; of %" PRIu64 " accepted in all: %" PRIu64 " delivered, %" PRIu64 " lost, %" PRIu64
+        " uncertain, %" PRIu64 " released, %" PRIu64 " waiting",
+        books.accepted, books.results[TOPIC_PASSED], count_outcome(&books, "lost"),
+        books.results[TOPIC_UNCERTAIN], count_outcome(&books, "released"), books.waiting);
+    if (books.waiting > 0) {
+        reason_add(text, " for up to %" PRIu64 " s",
+            age_of_oldest(link, oldest_of_link(link)) / SEC_NS + 1);
+    }
 }
 
 static json_t *
 describe_streams(const struct admin_link *link)
 {
     const struct link_streams *streams = &admin_topics_of(link)->streams;
-    json_t *json = describe_books(
-        &streams->books, streams->log.size, age_of_oldest(link, oldest_of_link(link)));
+    const struct stream_books books = books_of_link(link);
+    json_t *json =
+        describe_books(&books, streams->log.size, age_of_oldest(link, oldest_of_link(link)));
     (void)json_object_set_new(json, "gap",
         streams->gap.from.ns == 0 ? json_null()
                                   : json_pack("{s:o,s:o}", "from", admin_time(streams->gap.from),

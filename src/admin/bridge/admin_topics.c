@@ -28,7 +28,9 @@ describe_rules(const struct admin_link *link, enum policy_direction direction)
                          rule->matched.count > 0 ? "accept" : "reject", "patterns",
                          admin_texts(&rule->matched), "subscribers",
                          direction == POLICY_IMPORT ? admin_u64(rule->subscribers) : json_null(),
-                         "stream", admin_topics_describe_stream(link, rule->stream)),
+                         "stream",
+                         direction == POLICY_EXPORT ? admin_topics_describe_stream(link, rule)
+                                                    : json_null()),
                 &rule->use));
     }
     return list;

@@ -57,8 +57,17 @@ void admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_l
 void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
 
-/* The books of one export rule. Null for NULL. */
-json_t *admin_topics_describe_stream(const struct admin_link *link, const struct stream *stream);
+/* The books of an export rule since the start. */
+struct stream_books admin_topics_rule_books(const struct topic_rule *rule);
+
+/* The column of the books that counts the result: "delivered", "lost", "uncertain" or "released". */
+const char *admin_topics_outcome(enum topic_result result);
+
+/* The books of an export rule, with those of earlier processes. Null: it has accepted nothing. */
+json_t *admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule *rule);
+
+/* Add the books of the whole link to a text. */
+void admin_topics_add_books_text(struct reason *text, const struct admin_link *link);
 
 /* admin_topic_health.c */
 

@@ -74,6 +74,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
     if (done) {
         stored_events_restore(state);
         stored_history_restore(state, now);
+        stored_books_restore(state);
         lost_functions_restore(state);
         log_applied(state);
     } else {
@@ -103,6 +104,7 @@ admin_state_start(struct admin_bridge *admin, const struct config_bridge *config
     usage_init(&state->usage, admin, &state->mem, admin_now(admin));
     ledger_keep_messages(&state->usage.ledger, config->error_messages);
     requirements_init(&state->requirements, state->usage.hash_key);
+    stored_books_init(state);
     access_log_init(&state->access_log, admin, &state->mem);
     access_log_follow(&state->access_log, &config->access_log);
     bridge_observe_calls(admin->bridge, (struct call_observer){ state, on_call, on_requirement });
@@ -215,6 +217,7 @@ admin_state_stop(struct admin_bridge *admin)
     admin->state = NULL;
     state_close(state->disk);
     access_log_destroy(&state->access_log);
+    stored_books_destroy(state);
     usage_destroy(&state->usage);
     requirements_destroy(&state->requirements);
     audit_destroy(&state->audit);

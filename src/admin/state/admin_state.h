@@ -9,6 +9,7 @@
 #define ADMIN_STATE_ADMIN_STATE_H
 
 #include "admin/bridge/admin_bridge.h"
+#include "bridge/topics/topic_results.h"
 #include "config/config_bridge.h"
 
 /* After the engine, its policies and the reloader exist, and before the first step. false: the bridge must not start. */
@@ -45,6 +46,10 @@ bool admin_state_add_usage_metrics(
  */
 uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
     const struct bridge_link_stats *link, enum link_window window, struct instant now);
+
+/* Add what earlier processes stored for this export rule; with an empty `rule`, for all rules of the link. */
+void admin_state_add_earlier_books(
+    const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
 
 /* `self` is a struct admin_bridge. */
 void admin_state_serve_audit(void *self, const struct admin_call *call);

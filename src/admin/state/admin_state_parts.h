@@ -46,6 +46,7 @@ struct admin_state {
     struct mem mem;
     struct usage usage;
     struct requirements requirements;
+    struct map books;                                /* stored_books.c */
     struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
@@ -123,12 +124,16 @@ void stored_policies_save(struct admin_state *state, struct state_batch *batch);
 MUST_CHECK bool stored_policies_restore(
     struct admin_state *state, const json_t *settings, struct now now);
 
-/* ---- stored_events.c, stored_history.c: saving adds what is new ---- */
+/* ---- stored_events.c, stored_history.c, stored_books.c: saving adds what is new ---- */
 
 void stored_events_save(struct admin_state *state, struct state_batch *batch);
 void stored_events_restore(struct admin_state *state);
 void stored_history_save(struct admin_state *state, struct state_batch *batch);
 void stored_history_restore(struct admin_state *state, struct now now);
+void stored_books_init(struct admin_state *state);
+void stored_books_destroy(struct admin_state *state);
+void stored_books_save(struct admin_state *state, struct state_batch *batch);
+void stored_books_restore(struct admin_state *state);
 
 /* ---- stored_members.c ---- */
 

@@ -351,6 +351,7 @@ stored_statistics_submit(struct admin_state *state, struct now now)
     state->statistics_due = instant_after(now.mono, STATISTICS_NS);
     if (batch != NULL) {
         usage_save(&state->usage, batch, now);
+        stored_books_save(state, batch);
         stored_events_save(state, batch);
         stored_history_save(state, batch);
         state_take_statistics(state->disk, batch);

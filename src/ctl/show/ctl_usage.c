@@ -28,6 +28,10 @@ print_usage(const json_t *answer)
         { "LINK", "link", 0 }, { "DIRECTION", "direction", 0 }, { "TOPIC RULE", "rule", 0 },
         { "PUBLICATIONS", "passed", 0 }, { "BYTES", "bytes", 0 }, { "DROPPED", "dropped", 0 },
         { 0 } };
+    static const struct ctl_column stream_columns[] = { { "BRIDGE", "bridge", 0 },
+        { "LINK", "link", 0 }, { "STREAM", "rule", 0 }, { "DELIVERED", "delivered", 0 },
+        { "LOST", "lost", 0 }, { "UNCERTAIN", "uncertain", 0 }, { "RELEASED", "released", 0 },
+        { 0 } };
     const json_t *topics = json_object_get(answer, "topics");
     json_t *gaps = ctl_records_gaps(answer);
     struct ctl_table table;
@@ -49,6 +53,7 @@ print_usage(const json_t *answer)
             json_array_get(topics, item_at), "link", json_string(ctl_latency_link(item)));
     }
     ctl_print_rows(topics, topic_columns, true);
+    ctl_print_rows(json_object_get(answer, "streams"), stream_columns, true);
     ctl_records_print_lines("incomplete: ", gaps);
     json_decref(gaps);
 }
