@@ -284,6 +284,9 @@ check_obstacle(
             finding.kind = findings_keep_kind(
                 &admin->alerts.findings, key.text, finding.kind, FINDING_TOPICS_STOPPED);
         }
+        finding.party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
+                        : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
+                                                                : PARTY_OF_ROW;
         reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
             admin_bridge_direction(direction), reason);
         findings_report(admin, &finding);
@@ -312,6 +315,29 @@ is_of_lost_member(const char *result)
 {
     return strcmp(result, topic_result_name(TOPIC_NODE_DOWN)) == 0 ||
            strcmp(result, topic_result_name(TOPIC_UNCERTAIN)) == 0;
+}
+
+/* Limits, policies and memory are the bridge's, which is the party of the finding's row. */
+static enum finding_party
+party_of_loss(const char *result, enum policy_direction direction)
+{
+    static const enum finding_party parties[TOPIC_RESULT_COUNT][2] = {
+        [TOPIC_LINK_DOWN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_PATH },
+        [TOPIC_QUEUE_FULL] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_EXPIRED] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_UNCERTAIN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_NODE_DOWN] = { [POLICY_EXPORT] = PARTY_CLUSTER, [POLICY_IMPORT] = PARTY_CLUSTER },
+        [TOPIC_INVALID] = { [POLICY_EXPORT] = PARTY_CLUSTER,
+            [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
+        [TOPIC_LATE_REPLY] = { [POLICY_EXPORT] = PARTY_CLUSTER,
+            [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
+    };
+    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
+        if (strcmp(result, topic_result_name(i)) == 0) {
+            return parties[i][direction];
+        }
+    }
+    return PARTY_OF_ROW;
 }
 
 static bool
@@ -385,6 +411,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .link = link->stats.name,
             .cause = cause.text,
             .remedy = json_string_value(json_object_get(loss, "remedy")),
+            .party = party_of_loss(result, direction),
             .alert_message = message.text,
             .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
             .has_ended = age_ns > ONGOING_NS,
