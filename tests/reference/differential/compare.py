@@ -5,8 +5,8 @@ import fnmatch
 import pathlib
 import re
 
-PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/concepts/mpreg-servers.md"
-HEADING = "## Differences from one cluster"
+PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/differences.md"
+HEADING = "# Differences from one cluster"
 ANCHOR = "single"
 
 
