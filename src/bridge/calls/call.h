@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * call.h - one call in the bridge, from its arrival to its end.
+ * call.h - one execution of a request, from its arrival to its end.
  *
- * A call has one origin, which waits for the answer, and makes attempts at next hops, one at a time. A call in transit is one
- * call whose origin and next hop are both links. docs/internals/architecture.md has the table of its states.
+ * A call has a request, the callers that wait for its answer, and a log of its attempts at next hops, which it makes one at a time.
+ * All callers of a call have the same origin. A call in transit is one whose origin and next hop are both links.
+ * docs/internals/architecture.md has the table of its states.
  */
 #ifndef BRIDGE_CALLS_CALL_H
 #define BRIDGE_CALLS_CALL_H
@@ -34,20 +35,30 @@ enum call_state {
     CALL_AT_LINK,
     CALL_AT_NODE,
     CALL_AT_SIBLING,
-    CALL_JOINED, /* a duplicate, which gets the answer of the call that came first */
 };
 
-/* An earlier attempt over a session. */
-struct call_tried {
+/* How an attempt stands when the call leaves it, or could leave it. */
+enum attempt_outcome {
+    ATTEMPT_QUEUED = 0, /* no byte of it has left */
+    ATTEMPT_UNSENT,     /* its last byte has not left */
+    ATTEMPT_DECLINED,   /* it did not run, since the far bridge drains or lacks a working route */
+    ATTEMPT_REFUSED,    /* it did not run, for another reason */
+    ATTEMPT_LOST,       /* it may have run, and this entry awaits no answer */
+    ATTEMPT_OPEN,       /* it may run, and may still answer */
+};
+
+/* An entry of the log of attempts (attempts.h). */
+struct attempt {
     uint64_t route_id;
-    uint32_t session;
+    struct instant left_at;
+    uint32_t session; /* SESSION_NONE: it went to a node or a sibling */
     uint32_t
         generation; /* session_generation(); after a new greeting the session may be tried again */
-    bool open;      /* the call has left the session, which may still answer */
-    bool had_other_way; /* call_outbound.has_other_way of that attempt */
-    bool may_hold;      /* a hub refused it since we had another way, and would hold it otherwise */
-    struct instant
-        lapses_at; /* from then on, a waiting call that has not run may try the session again */
+    enum attempt_outcome outcome;
+    uint8_t repeats; /* these three as in struct call_outbound */
+    bool had_other_way;
+    bool was_recalled;
+    bool is_free; /* leaving it has used none of the call's repeats */
 };
 
 /* Everything that sending the call takes. */
@@ -70,12 +81,17 @@ struct call_copy {
     struct list in_spent;
     size_t size;
     struct call_request request; /* its texts follow the struct */
-    uint32_t tried_count;
-    struct call_tried tried[CALL_LINKS_MAX];
+    uint32_t attempt_count;
+    struct attempt attempts[CALL_LINKS_MAX + 1]; /* the oldest first */
 };
 
-/* The side of the origin. */
-struct call_inbound {
+/* Somebody who waits for the answer of a call. A repeated copy of a call is one more caller. */
+struct caller {
+    struct call *call;
+    struct list in_call;
+    uint32_t account; /* as in struct call. The first caller has none, since the call's covers it */
+    struct instant started_at;
+    struct instant deadline;
     struct member_back *back; /* CLUSTER */
     uint32_t probe;           /* PROBE: probes_begin() */
     uint32_t session;         /* LINK, PROBE */
@@ -86,27 +102,24 @@ struct call_inbound {
     struct identity *exported_as; /* the function as the far side knows it; held, or NULL */
     struct call_limit *limit;     /* of the export rule; held, or NULL */
     uint64_t rule_timeout_ns;     /* not 0: the deadline is that rule's */
-    struct repeat *repeat;        /* the entry of its id, or NULL */
-    uint8_t duplicates;           /* that have joined it; each costs one more reply */
-    bool orphaned;                /* the caller is gone, but the function still runs */
-    bool checked;                 /* its arguments are JSON */
-    bool from_sibling;            /* CLUSTER */
-    uint16_t time_class; /* of the time that the caller allows; see call_note_callers_time() */
+    bool is_gone; /* it gets no answer. It stays as the only caller of a function that still runs */
+    bool sampled; /* it asks for a trace */
+    char trace_id[TRACE_ID_SIZE]; /* all 0: none */
 };
 
-/* RECALL frames, by which the bridge has asked a hub to return the call. */
-struct call_recall {
+/* The nodes or siblings that the call was offered to. A call that is held or recalled begins a new round among its siblings. */
+struct call_round {
+    uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each */
     uint8_t count;
-    bool is_recent;         /* the call has made no attempt since the last RECALL */
-    uint32_t session;       /* that got the last RECALL */
-    struct instant next_at; /* the earliest time for the next RECALL */
+    bool expects_route;       /* one of the last round has said that it expects a route */
+    struct instant begins_at; /* no sibling is asked before */
 };
 
 /* The current attempt, or the last one. */
 struct call_outbound {
     enum call_state hop; /* CALL_AT_…; CALL_IDLE: there was no attempt */
     uint32_t session;    /* that has the call or is awaited for it; or SESSION_NONE */
-    uint32_t generation; /* as in struct call_tried */
+    uint32_t generation; /* as in struct attempt */
     uint64_t route_id;
     struct identity *served_as; /* the function as the next hop knows it; held, or NULL */
     struct call_limit *limit;   /* of the import rule; held, or NULL */
@@ -117,12 +130,9 @@ struct call_outbound {
     bool counted;                          /* in the in_flight of `session` */
     bool runs_on;       /* the node cannot cancel, so the call keeps its limit until the answer */
     bool has_other_way; /* the hub was told that the call has another way */
-    bool
-        may_leave_freely; /* if its route becomes unreachable, a repeat does not lower `repeats_left` */
-    bool sibling_expects; /* a sibling of the last round expects a way */
-    uint8_t node_count;
-    uint32_t nodes[CALL_NODES_MAX]; /* catalog_node.number of each that was offered the call */
-    struct instant siblings_after;  /* no sibling is asked before */
+    bool is_recalled;   /* the hub was asked to return the call */
+    bool may_leave_freely; /* if its route becomes unreachable, leaving it uses no repeat */
+    uint8_t repeats;       /* how often the function may run again after this attempt */
 };
 
 struct call {
@@ -134,31 +144,74 @@ struct call {
     struct instant started_at;
     struct instant deadline;
     struct heap_node timer; /* AT_LINK: the deadline. HELD: the end of the wait */
-    struct list queue;      /* HELD: in call_table.held. JOINED: in `joined` of the first call */
+    struct list queue;      /* HELD: in call_table.held */
     struct list gathered;   /* see call_table_gather() */
-    struct list joined;
+    struct list callers;    /* the oldest first; never empty */
+    struct caller first;    /* the caller that began the call, which may have left `callers` */
     const struct call_request *request; /* borrowed in the first step; later in `copy`, or NULL */
     struct call_copy *copy;
-    struct call_inbound in;
+    struct repeat *repeat; /* LINK: the entry of its id, or NULL */
     struct call_outbound out;
-    struct call_recall recall;
+    struct call_round round;
     bool idempotent;     /* the caller was told so, and may have made the call before */
-    bool may_have_run;   /* in an earlier attempt */
     bool has_retry_rule; /* it has taken an import whose rule has `retry` */
     bool uncompressed;
-    bool sampled;                 /* the caller asks for a trace */
-    uint8_t repeats_left;         /* attempts that may follow one that may have run */
-    char trace_id[TRACE_ID_SIZE]; /* all 0: none */
-    uint32_t args_size;           /* with kwargs */
+    bool checked;        /* its arguments are JSON */
+    bool from_sibling;   /* CLUSTER */
+    uint8_t repeated;    /* copies of it that have come; each costs one more reply */
+    uint16_t time_class; /* of the time that its first caller allows; see call_set_deadline() */
+    uint32_t args_size;  /* with kwargs */
     uint32_t result_size;
     uint32_t far_us;      /* link_reply.took_us of its answer */
     struct span function; /* CLUSTER, PROBE: the name in our cluster; it follows the struct */
 };
 
+/* The oldest caller that is left. A call from a link runs by the export of this one. */
+static inline struct caller *
+call_caller(const struct call *call)
+{
+    return CONTAINER_OF(call->callers.next, struct caller, in_call);
+}
+
+static inline bool
+call_has_one_caller(const struct call *call)
+{
+    return call->callers.next == call->callers.prev;
+}
+
+/* Make `call` one that has just begun, with its first caller. The memory must be zero. */
+static inline void
+call_init(struct call *call, enum call_origin origin, struct instant now)
+{
+    call->origin = origin;
+    call->account = call->first.account = CALL_ACCOUNT_NONE;
+    call->out.session = SESSION_NONE;
+    call->started_at = call->first.started_at = now;
+    call->first.call = call;
+    list_init(&call->queue);
+    list_init(&call->gathered);
+    list_init(&call->callers);
+    list_push(&call->callers, &call->first.in_call);
+}
+
+static inline void
+call_begin_round(struct call *call, struct instant at)
+{
+    call->round.count = 0;
+    call->round.begins_at = at;
+}
+
 static inline bool
 call_route_is_idempotent(const struct rib_import *import)
 {
     return text_list_has(&kept_attributes(&import->out)->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
+}
+
+/* Whether a hub says that its own route is broken. NULL is allowed. */
+static inline bool
+call_route_is_unreachable(const struct rib_import *import)
+{
+    return import != NULL && kept_attributes(&import->in)->unreachable;
 }
 
 /* How often a call by this import may be repeated although it may have run. */
@@ -168,37 +221,45 @@ call_route_repeats(const struct rib_import *import)
     return import->retries > 0 ? import->retries : call_route_is_idempotent(import);
 }
 
-/* Borrow the request for this step, and keep what the call's record needs of it. */
+static inline void
+caller_take_trace(struct caller *caller, const struct call_request *request)
+{
+    struct traceparent trace = traceparent_read(request->message.trace);
+    if (trace.text.size > 0) {
+        caller->sampled = trace.sampled;
+        memcpy(caller->trace_id, trace.id.data, TRACE_ID_SIZE);
+    }
+}
+
+/* Borrow the request of the first caller for this step, and keep what the call's record needs of it. */
 static inline void
 call_take_request(struct call *call, const struct call_request *request)
 {
     call->request = request;
     call->args_size = (uint32_t)(request->message.args.size + request->message.kwargs.size);
-    struct traceparent trace = traceparent_read(request->message.trace);
-    if (trace.text.size > 0) {
-        call->sampled = trace.sampled;
-        memcpy(call->trace_id, trace.id.data, TRACE_ID_SIZE);
-    }
+    caller_take_trace(&call->first, request);
 }
 
-/* Call it once the origin has set the deadline. Callers that allow at least `usual_ns` share their circuit breakers. */
+/* Calls whose callers allow at least `usual_ns` share their circuit breakers. */
 static inline void
-call_note_callers_time(struct call *call, uint64_t usual_ns)
+call_set_deadline(struct call *call, struct instant deadline, uint64_t usual_ns)
 {
-    uint64_t time_ns = instant_between(call->started_at, call->deadline);
-    call->in.time_class = breakers_time_class(time_ns < usual_ns ? time_ns : usual_ns);
+    uint64_t time_ns = instant_between(call->started_at, deadline);
+    call->deadline = deadline;
+    call->time_class = breakers_time_class(time_ns < usual_ns ? time_ns : usual_ns);
 }
 
 /* The circuit breaker that applies to this call for a route of a session. */
 static inline struct breaker_key
 call_link_breaker(const struct call *call, uint32_t session, uint64_t route_id)
 {
-    uint16_t caller =
-        call->origin == CALL_FROM_LINK ? (uint16_t)(session_id_link(call->in.session) + 1) : 0;
+    uint16_t caller = call->origin == CALL_FROM_LINK
+                          ? (uint16_t)(session_id_link(call_caller(call)->session) + 1)
+                          : 0;
     return (struct breaker_key){
         .route_id = route_id,
         .link = session,
-        .group = { .link = caller, .time_class = call->in.time_class },
+        .group = { .link = caller, .time_class = call->time_class },
     };
 }
 
@@ -207,10 +268,10 @@ static inline struct breaker_key
 call_node_breaker(const struct call *call, uint32_t node)
 {
     return (struct breaker_key){
-        .route_id = call->in.route_id,
-        .link = session_id_link(call->in.session),
+        .route_id = call_caller(call)->route_id,
+        .link = session_id_link(call_caller(call)->session),
         .node = node,
-        .group.time_class = call->in.time_class,
+        .group.time_class = call->time_class,
     };
 }
 

@@ -52,14 +52,8 @@ call_table_add(
     }
     struct packer packer = pack_into(call + 1, function.size);
     memset(call, 0, sizeof(*call));
-    call->origin = origin;
-    call->account = CALL_ACCOUNT_NONE;
-    call->out.session = SESSION_NONE;
-    call->started_at = now;
+    call_init(call, origin, now);
     call->function = pack_text(&packer, function);
-    list_init(&call->queue);
-    list_init(&call->gathered);
-    list_init(&call->joined);
     tickets_add(&table->by_ticket, &call->ticket, ++table->last_ticket);
     return call;
 }
@@ -73,6 +67,65 @@ unindex(struct call_table *table, struct ticket *by_id)
     }
 }
 
+static bool
+charge(struct call_table *table, uint32_t *account, uint32_t session)
+{
+    uint32_t link = session == SESSION_NONE ? CALL_ACCOUNT_UNKNOWN : session_id_link(session);
+    const struct share_pool slots = { CALLS_IN_FLIGHT_MAX, table->charged, table->link_count };
+    if (*account == CALL_ACCOUNT_NONE && share_allows(slots, table->accounts[link].calls, 1)) {
+        *account = link;
+        table->accounts[link].calls++;
+        table->charged++;
+    }
+    return *account != CALL_ACCOUNT_NONE;
+}
+
+static void
+discharge(struct call_table *table, uint32_t account)
+{
+    if (account != CALL_ACCOUNT_NONE) {
+        table->accounts[account].calls--;
+        table->charged--;
+    }
+}
+
+struct caller *
+call_table_add_caller(
+    struct call_table *table, struct call *call, uint32_t session, struct instant now)
+{
+    struct caller *caller = mem_take(table->mem, sizeof(*caller));
+    if (caller == NULL) {
+        return NULL;
+    }
+    *caller = (struct caller){ .call = call, .account = CALL_ACCOUNT_NONE, .started_at = now };
+    if (!charge(table, &caller->account, session)) {
+        mem_give(table->mem, caller, sizeof(*caller));
+        return NULL;
+    }
+    list_push(&call->callers, &caller->in_call);
+    return caller;
+}
+
+static void
+release_caller(struct call_table *table, struct caller *caller)
+{
+    unindex(table, &caller->by_id);
+    identity_release(caller->exported_as);
+    call_limit_release(caller->limit);
+    if (caller != &caller->call->first) {
+        discharge(table, caller->account);
+        mem_give(table->mem, caller, sizeof(*caller));
+    }
+}
+
+void
+call_table_remove_caller(struct call_table *table, struct caller *caller)
+{
+    CHECK(!call_has_one_caller(caller->call));
+    list_remove(&caller->in_call);
+    release_caller(table, caller);
+}
+
 void
 call_table_remove(struct call_table *table, struct call *call)
 {
@@ -80,19 +133,15 @@ call_table_remove(struct call_table *table, struct call *call)
         table->accounts[call->account].copied -= call->copy->size;
         list_push(&table->spent, &call->copy->in_spent);
     }
-    if (call->account != CALL_ACCOUNT_NONE) {
-        table->accounts[call->account].calls--;
-        table->charged--;
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        release_caller(table, caller);
     }
+    discharge(table, call->account);
     list_remove(&call->queue);
     list_remove(&call->gathered);
-    list_remove(&call->joined);
     heap_remove(&table->timers, &call->timer);
-    unindex(table, &call->in.by_id);
     tickets_remove(&table->by_ticket, &call->ticket);
-    identity_release(call->in.exported_as);
     identity_release(call->out.served_as);
-    call_limit_release(call->in.limit);
     call_limit_release(call->out.limit);
     pool_give(&table->pool, call, sizeof(*call) + call->function.size);
 }
@@ -100,14 +149,7 @@ call_table_remove(struct call_table *table, struct call *call)
 bool
 call_table_charge(struct call_table *table, struct call *call, uint32_t session)
 {
-    uint32_t link = session == SESSION_NONE ? CALL_ACCOUNT_UNKNOWN : session_id_link(session);
-    const struct share_pool slots = { CALLS_IN_FLIGHT_MAX, table->charged, table->link_count };
-    if (call->account == CALL_ACCOUNT_NONE && share_allows(slots, table->accounts[link].calls, 1)) {
-        call->account = link;
-        table->accounts[link].calls++;
-        table->charged++;
-    }
-    return call->account != CALL_ACCOUNT_NONE;
+    return charge(table, &call->account, session);
 }
 
 bool
@@ -174,7 +216,7 @@ call_table_find(const struct call_table *table, uint64_t ticket)
     (void)tickets_prefetch(&table->by_ticket, ticket + 2, sizeof(struct call));
     const struct call *next = call_of(tickets_prefetch(&table->by_ticket, ticket + 1, 0));
     if (next != NULL && next->origin == CALL_FROM_CLUSTER) {
-        prefetch(next->in.back, BACK_SIZE_USUAL);
+        prefetch(next->first.back, BACK_SIZE_USUAL);
     }
     return call_of(tickets_find(&table->by_ticket, ticket));
 }
@@ -188,24 +230,24 @@ inbound_number(const struct call_table *table, uint32_t session, uint64_t call_i
 }
 
 void
-call_table_address(struct call_table *table, struct call *call, uint32_t session, uint64_t call_id)
+call_table_address(
+    struct call_table *table, struct caller *caller, uint32_t session, uint64_t call_id)
 {
     uint64_t number = inbound_number(table, session, call_id);
-    unindex(table, &call->in.by_id);
     unindex(table, tickets_find(&table->by_id, number)); /* a later session uses ids again */
-    call->in.session = session;
-    call->in.call_id = call_id;
-    tickets_add(&table->by_id, &call->in.by_id, number);
+    caller->session = session;
+    caller->call_id = call_id;
+    tickets_add(&table->by_id, &caller->by_id, number);
 }
 
-struct call *
+struct caller *
 call_table_find_inbound(const struct call_table *table, uint32_t session, uint64_t call_id)
 {
     const struct ticket *found =
         tickets_find(&table->by_id, inbound_number(table, session, call_id));
-    struct call *call = found == NULL ? NULL : CONTAINER_OF(found, struct call, in.by_id);
-    bool fits = call != NULL && call->in.session == session && call->in.call_id == call_id;
-    return fits && !call->in.orphaned ? call : NULL;
+    struct caller *caller = found == NULL ? NULL : CONTAINER_OF(found, struct caller, by_id);
+    bool fits = caller != NULL && caller->session == session && caller->call_id == call_id;
+    return fits && !caller->is_gone ? caller : NULL;
 }
 
 bool
@@ -221,13 +263,24 @@ call_table_due(const struct call_table *table, struct instant now)
     return first != NULL ? CONTAINER_OF(first, struct call, timer) : NULL;
 }
 
+static bool
+has_caller_in(const struct call *call, uint32_t session)
+{
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        if (caller->session == session) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void
 call_table_gather(struct call_table *table, uint32_t session, struct list *gathered)
 {
     list_init(gathered);
     for (struct ticket *at = NULL; (at = tickets_next(&table->by_ticket, at)) != NULL;) {
         struct call *call = call_of(at);
-        if ((call->origin == CALL_FROM_LINK && call->in.session == session) ||
+        if ((call->origin == CALL_FROM_LINK && has_caller_in(call, session)) ||
             (call->state == CALL_AT_LINK && call->out.session == session)) {
             list_push(gathered, &call->gathered);
         }

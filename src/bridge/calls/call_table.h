@@ -3,7 +3,7 @@
  * call_table.h - all open calls: their indexes, timers and copies, and the one queue of held calls.
  *
  * Call slots and the memory for copies are shared among the links (base/share.h). A call is charged to the link that it came
- * over, or else to the first one that it takes or waits for.
+ * over, or else to the first one that it takes or waits for. Each further caller takes a slot of its own.
  */
 #ifndef BRIDGE_CALLS_CALL_TABLE_H
 #define BRIDGE_CALLS_CALL_TABLE_H
@@ -21,12 +21,12 @@ struct call_table {
     struct hash_key hash_key;
     struct pool pool;
     struct tickets by_ticket;
-    struct tickets by_id; /* calls from links, by a hash of session and call_id */
+    struct tickets by_id; /* callers from links, by a hash of session and call_id */
     struct heap timers;
     struct list held;  /* the oldest first */
     struct list spent; /* copies that the actions of this step may point to */
     uint64_t last_ticket;
-    uint32_t charged;    /* calls that have an account */
+    uint32_t charged;    /* calls and callers that have an account */
     uint32_t link_count; /* parties of the shares; set by the owner */
     struct call_account accounts[CALL_ACCOUNT_UNKNOWN + 1];
 };
@@ -34,11 +34,17 @@ struct call_table {
 void call_table_init(struct call_table *table, struct mem *mem, struct hash_key hash_key);
 void call_table_destroy(struct call_table *table);
 
-/* A new call without an account. `function` is copied. NULL: no memory. */
+/* A new call with its first caller, and without an account. `function` is copied. NULL: no memory. */
 MUST_CHECK struct call *call_table_add(
     struct call_table *table, enum call_origin origin, struct span function, struct instant now);
-/* Free the call, and release what it holds of limits and identities. */
+/* Free the call and its callers, and release what they hold of limits and identities. */
 void call_table_remove(struct call_table *table, struct call *call);
+
+/* A further caller, which is charged to the link of `session`. NULL: no memory, or that link has used its share. */
+MUST_CHECK struct caller *call_table_add_caller(
+    struct call_table *table, struct call *call, uint32_t session, struct instant now);
+/* The same as call_table_remove() for one caller. The call must keep another one. */
+void call_table_remove_caller(struct call_table *table, struct caller *caller);
 
 /* Charge the call to the link of `session`, which may be SESSION_NONE, unless it has an account. false: the link has used its share of CALLS_IN_FLIGHT_MAX. */
 MUST_CHECK bool call_table_charge(struct call_table *table, struct call *call, uint32_t session);
@@ -50,11 +56,11 @@ void call_table_free_spent(struct call_table *table);
 
 struct call *call_table_find(const struct call_table *table, uint64_t ticket);
 
-/* From now on the far side of `session` knows the call by `call_id`. */
+/* From now on the far side of `session` knows the caller by `call_id`. */
 void call_table_address(
-    struct call_table *table, struct call *call, uint32_t session, uint64_t call_id);
-/* NULL: there is no such call, or it is orphaned. */
-struct call *call_table_find_inbound(
+    struct call_table *table, struct caller *caller, uint32_t session, uint64_t call_id);
+/* NULL: there is no such caller, or it is gone. */
+struct caller *call_table_find_inbound(
     const struct call_table *table, uint32_t session, uint64_t call_id);
 
 /* false: no memory, which happens only to a call without a timer. */
@@ -63,7 +69,7 @@ MUST_CHECK bool call_table_set_timer(
 /* The call with the earliest timer, if that has run out. */
 struct call *call_table_due(const struct call_table *table, struct instant now);
 
-/* Link into `gathered` all calls that came over the session or are on it. The caller unlinks or removes each. */
+/* Link into `gathered` all calls that have a caller in the session or are on it. The caller unlinks or removes each. */
 void call_table_gather(struct call_table *table, uint32_t session, struct list *gathered);
 
 static inline size_t

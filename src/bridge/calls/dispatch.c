@@ -2,141 +2,134 @@
 /* dispatch.c - see dispatch.h. */
 #include "bridge/calls/dispatch.h"
 
+#include "bridge/calls/attempts.h"
 #include "bridge/calls/finish.h"
+#include "bridge/calls/link_calls.h"
+#include "bridge/calls/outbound.h"
 #include "bridge/calls/path_limits.h"
 
-struct hop
-dispatch_choose(struct bridge *bridge, const struct call *call)
+static void
+advance_round_robin(struct bridge *bridge, enum round_robin_use use)
 {
-    const struct hop hop = next_hop_choose(bridge, call, &bridge->arena);
     struct round_robin *state = &bridge->round_robin;
-    if (hop.round_robin != ROUND_ROBIN_UNUSED) {
-        bool in_burst = hop.round_robin == ROUND_ROBIN_SAME;
+    if (use != ROUND_ROBIN_UNUSED) {
+        bool in_burst = use == ROUND_ROBIN_SAME;
         state->used_at = bridge->now.mono;
         state->burst_size = in_burst ? state->burst_size + 1 : 1;
         state->counter += !in_burst;
     }
-    return hop;
-}
-
-/* Why a call cannot take a hop of the rank HOP_CLOSED. */
-static struct call_error
-explain_closed(const struct bridge *bridge, const struct call *call, const struct hop *hop)
-{
-    const struct link_session *session =
-        hop->session == SESSION_NONE ? NULL : &bridge_session(bridge, hop->session)->protocol;
-    enum call_code code = CALL_LINK_DOWN;
-    const char *text = DISPATCH_TEXT_LINK_DOWN;
-    if (hop->kind == CALL_AT_NODE) {
-        code = CALL_REMOTE_FAILED;
-        text = "the node that serves it is not connected to the partner's bridge";
-    } else if (call->origin == CALL_FROM_LINK && hop->import == NULL) {
-        code = CALL_NOT_FOUND;
-        text = hop->exported == NULL ? "the function was withdrawn"
-               : path_limits_exclude_export(bridge, &call->request->message, hop->exported)
-                   ? "its route has changed, and the caller's blocks and policy have not accepted "
-                     "the new one"
-                   : "no node serves it right now";
-    } else if (bridge->stopping) {
-        code = CALL_DRAINING;
-        text = "this bridge is shutting down";
-    } else if (hop->import == NULL &&
-               (call->state != CALL_HELD || session == NULL || session->state == LINK_UP)) {
-        code = CALL_NOT_FOUND;
-        text = "this bridge does not offer the function any more; look it up again";
-    } else if (session->state == LINK_DRAINING) {
-        code = CALL_DRAINING;
-        text = "the partner's bridge is shutting down";
-    } else if (call->state == CALL_HELD && session->restart_until.ns != 0) {
-        text = "the partner's bridge has not returned from its restart; the call did not run";
-    }
-    struct call_error error = bridge_call_error(bridge, code, text);
-    error.not_run = true;
-    error.expects_way = hop_gives_back_route(hop, HOP_EXPECTED);
-    return error;
 }
 
 static bool
-take_hop(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
+take_hop(struct bridge *bridge, struct call *call, const struct decision *decision,
+    struct call_error *error)
 {
-    if (hop->rank == HOP_CLOSED) {
-        *error = explain_closed(bridge, call, hop);
+    if (decision->action == DECISION_SEND) {
+        return outbound_send(bridge, call, &decision->hop, error);
+    }
+    if (call->origin == CALL_FROM_CLUSTER) {
+        call_begin_round(call, next_hop_next_round(bridge, call));
+    }
+    return outbound_hold(bridge, call, &decision->hop, error);
+}
+
+/* take_hop() for a call that has had an attempt. If it leaves that attempt only now, the attempt enters the log. */
+static bool
+move(struct bridge *bridge, struct call *call, const struct call_event *event,
+    const struct decision *decision, struct call_error *error)
+{
+    const struct attempt left = attempts_describe(bridge, call, event->outcome);
+    if (!take_hop(bridge, call, decision, error)) {
         return false;
     }
-    if (hop->rank != HOP_EXPECTED) {
-        return outbound_send(bridge, call, hop, error);
+    if (event->kind != CALL_EVENT_ENDED) {
+        attempts_add(call, &left);
     }
-    if (call->origin == CALL_FROM_CLUSTER && call->out.node_count > 0) {
-        call->out.node_count = 0;
-        call->out.siblings_after = instant_after(bridge->now.mono, NEXT_HOP_SIBLINGS_PAUSE_NS);
-    }
-    if (!instant_reached(call->out.siblings_after, bridge->now.mono)) {
-        hop->until = instant_earlier(hop->until, call->out.siblings_after);
-    }
-    for (uint32_t i = 0; call->copy != NULL && i < call->copy->tried_count; i++) {
-        const struct call_tried *tried = &call->copy->tried[i];
-        if (!instant_reached(tried->lapses_at, bridge->now.mono)) {
-            hop->until = instant_earlier(hop->until, tried->lapses_at);
+    if (left.session != SESSION_NONE && decision->step != HOP_STEP_RECALLED_HUB) {
+        struct session *session = bridge_session(bridge, left.session);
+        if (attempt_may_have_run(left.outcome)) {
+            retry_budget_note_repeat(&session->link->retry_budget);
         }
+        session->counters.retried += call->state == CALL_AT_LINK;
     }
-    return outbound_hold(bridge, call, hop, error);
+    return true;
 }
 
+static void
+keep(struct bridge *bridge, struct call *call, const struct call_event *event, bool recalls)
+{
+    struct session *session = bridge_session(bridge, call->out.session);
+    if (event->kind == CALL_EVENT_UNREACHABLE) {
+        reachability_note_waiting_call(bridge, session);
+    }
+    if (recalls && link_calls_recall(bridge, session, call->ticket.number)) {
+        call->out.is_recalled = call->out.has_other_way = true;
+        call_begin_round(call, bridge->now.mono);
+    }
+}
+
+static void
+end(struct bridge *bridge, struct call *call, const struct call_event *event,
+    const struct decision *decision)
+{
+    const struct hop *hop = &decision->hop;
+    outbound_leave(bridge, call, false);
+    if (event->kind == CALL_EVENT_READY && call->origin != CALL_FROM_LINK &&
+        hop->session != SESSION_NONE) {
+        call->out.session = hop->session;
+        call->out.route_id = hop->import == NULL ? call->out.route_id : hop->import->route_id;
+    }
+    finish_with_error(bridge, call, &decision->error);
+}
+
+/* false: the call has its old state, and *error says what has refused. */
 static bool
-is_sent_to_member(const struct hop *hop)
+apply(struct bridge *bridge, struct call *call, const struct call_event *event,
+    const struct decision *decision, struct call_error *error)
 {
-    return hop->node != NULL && hop->rank != HOP_EXPECTED && hop->rank != HOP_CLOSED;
-}
-
-bool
-dispatch_to(struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error)
-{
-    struct call_error unused;
-    /* A block may have begun since the call arrived. */
-    if (path_limits_block_caller(bridge, &call->request->message)) {
-        *error = bridge_call_error(bridge, CALL_POLICY_REJECTED, PATH_LIMITS_TEXT_BLOCKED);
-        return false;
+    bool is_done = true;
+    advance_round_robin(bridge, decision->hop.round_robin);
+    if (event->kind == CALL_EVENT_READY && decision->hop.exported != NULL &&
+        call->request->message.via.count > 0) {
+        path_limits_update_caller(bridge, call, decision->hop.exported);
     }
-    bool taken = take_hop(bridge, call, hop, error);
-    /* A node or sibling that could not take the call counts as tried, so this ends. */
-    for (bool again = !taken && is_sent_to_member(hop); again;) {
-        struct hop next = dispatch_choose(bridge, call);
-        taken = take_hop(bridge, call, &next, hop->kind == CALL_AT_SIBLING ? error : &unused);
-        again = !taken && is_sent_to_member(&next);
+    switch (decision->action) {
+    case DECISION_SEND:
+    case DECISION_HOLD:
+        is_done = event->kind == CALL_EVENT_READY ? take_hop(bridge, call, decision, error)
+                                                  : move(bridge, call, event, decision, error);
+        if (is_done && call->copy == NULL) {
+            call->request = NULL; /* it was borrowed for this step */
+        }
+        break;
+    case DECISION_KEEP:
+    case DECISION_RECALL:
+        keep(bridge, call, event, decision->action == DECISION_RECALL);
+        break;
+    case DECISION_RESUME:
+        is_done = outbound_resume(bridge, call, SESSION_NONE);
+        break;
+    case DECISION_GIVE_BACK:
+    case DECISION_FAIL:
+        end(bridge, call, event, decision);
+        break;
     }
-    return taken;
-}
-
-bool
-dispatch_return_to_hub(struct bridge *bridge, struct call *call, const struct hop *refused)
-{
-    if (call->recall.count == 0 || refused->step == HOP_STEP_GIVE_BACK) {
-        return false;
-    }
-    struct call_error unused;
-    struct hop hop = next_hop_return_to_hub(bridge, call);
-    return hop.rank != HOP_EXPECTED && dispatch_to(bridge, call, &hop, &unused);
+    return is_done;
 }
 
 void
-dispatch_call(struct bridge *bridge, struct call *call)
+dispatch_event(struct bridge *bridge, struct call *call, const struct call_event *event)
 {
-    struct call_error error;
-    struct hop hop = dispatch_choose(bridge, call);
-    if (hop.exported != NULL && call->request->message.via.count > 0) {
-        path_limits_update_caller(bridge, call, hop.exported);
-    }
-    bool taken = dispatch_to(bridge, call, &hop, &error) ||
-                 outbound_return(bridge, call, SESSION_NONE) ||
-                 dispatch_return_to_hub(bridge, call, &hop);
-    if (taken && call->copy == NULL) {
-        call->request = NULL; /* it was borrowed for this step */
-    } else if (!taken) {
+    if (event->kind == CALL_EVENT_ENDED) {
+        const struct attempt ended = attempts_describe(bridge, call, event->outcome);
         outbound_leave(bridge, call, false);
-        if (call->origin != CALL_FROM_LINK && hop.session != SESSION_NONE) {
-            call->out.session = hop.session;
-            call->out.route_id = hop.import == NULL ? call->out.route_id : hop.import->route_id;
-        }
-        finish_with_error(bridge, call, &error);
+        attempts_add(call, &ended);
+    }
+    struct decision decision = decision_make(bridge, call, event, NULL, &bridge->arena);
+    struct decision_refusal refusal;
+    while (!apply(bridge, call, event, &decision, &refusal.error)) {
+        const struct decision refused = decision;
+        refusal.decision = &refused;
+        decision = decision_make(bridge, call, event, &refusal, &bridge->arena);
     }
 }

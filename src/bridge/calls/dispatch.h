@@ -1,27 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* dispatch.h - sends, holds or refuses a call as next_hop.h chooses. Every attempt of every call passes here, whatever its origin. */
+/* dispatch.h - carries out the decision that follows an event (decision.h). Every attempt of every call passes here, whatever its origin. */
 #ifndef BRIDGE_CALLS_DISPATCH_H
 #define BRIDGE_CALLS_DISPATCH_H
 
-#include "bridge/calls/outbound.h"
+#include "bridge/calls/decision.h"
 
-#define DISPATCH_TEXT_LINK_DOWN "the link to the federation that serves it is down"
+/* The call may have ended afterwards. An attempt that has ENDED is left and logged first. */
+void dispatch_event(struct bridge *bridge, struct call *call, const struct call_event *event);
 
-/* next_hop_choose(), and advance the round robin. */
-struct hop dispatch_choose(struct bridge *bridge, const struct call *call);
-
-/* Send the call to the hop, or hold it for the hop. false: the call is as it was, and *error says why. */
-MUST_CHECK bool dispatch_to(
-    struct bridge *bridge, struct call *call, struct hop *hop, struct call_error *error);
-
-/*
- * A recall must not cost the call its place at the hub, so the call goes back there if the better hop has refused it.
- * The call is not held for a hub whose link is interrupted, silent or syncing. false: the call is as it was.
- */
-MUST_CHECK bool dispatch_return_to_hub(
-    struct bridge *bridge, struct call *call, const struct hop *refused);
-
-/* Send, hold or refuse a call that is new or held. It may have ended afterwards. */
-void dispatch_call(struct bridge *bridge, struct call *call);
+/* For a call that is new or held. */
+static inline void
+dispatch_call(struct bridge *bridge, struct call *call)
+{
+    static const struct call_event ready = { .kind = CALL_EVENT_READY };
+    dispatch_event(bridge, call, &ready);
+}
 
 #endif

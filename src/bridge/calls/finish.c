@@ -3,6 +3,7 @@
 #include "bridge/calls/finish.h"
 
 #include "base/minmax.h"
+#include "bridge/calls/attempts.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/link/link_codec.h"
@@ -15,23 +16,24 @@
 /* Records. */
 
 static struct span
-trace_id_of(const struct call *call)
+trace_id_of(const struct caller *caller)
 {
-    return call->trace_id[0] == '\0' ? SPAN_NONE : span_from(call->trace_id, TRACE_ID_SIZE);
+    return caller->trace_id[0] == '\0' ? SPAN_NONE : span_from(caller->trace_id, TRACE_ID_SIZE);
 }
 
 /* `body` is that of the reply, or empty. */
 static struct call_record
-record_of(const struct call *call, uint32_t result, struct span body)
+record_of(const struct caller *caller, uint32_t result, struct span body)
 {
+    const struct call *call = caller->call;
     return (struct call_record){
-        .started_at = call->started_at,
+        .started_at = caller->started_at,
         .result = result,
         .function_error = result == CALL_RESULT_FAILED ? body : SPAN_NONE,
         .is_probe = call->origin == CALL_FROM_PROBE,
         .args_size = call->args_size,
         .result_size = call->result_size,
-        .trace_id = trace_id_of(call),
+        .trace_id = trace_id_of(caller),
     };
 }
 
@@ -40,15 +42,16 @@ record_of(const struct call *call, uint32_t result, struct span body)
  * Of two siblings, the one that ends the call counts it.
  */
 static void
-record_outbound(struct bridge *bridge, const struct call *call, uint32_t result,
+record_outbound(struct bridge *bridge, const struct caller *caller, uint32_t result,
     const struct call_error *error, struct span body)
 {
+    const struct call *call = caller->call;
     bool by_sibling = call->out.hop == CALL_AT_SIBLING && error == NULL;
-    bool goes_back = call->in.from_sibling && error != NULL && error->not_run;
+    bool goes_back = call->from_sibling && error != NULL && error->not_run;
     if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling || goes_back) {
         return;
     }
-    struct call_record record = record_of(call, result, body);
+    struct call_record record = record_of(caller, result, body);
     record.session = call->out.session == SESSION_NONE
                          ? siblings_last_session(bridge, call->function)
                          : call->out.session;
@@ -62,21 +65,22 @@ record_outbound(struct bridge *bridge, const struct call *call, uint32_t result,
 }
 
 static void
-record_inbound(struct bridge *bridge, const struct call *call, uint32_t result,
+record_inbound(struct bridge *bridge, const struct caller *caller, uint32_t result,
     const struct call_error *error, struct span body)
 {
+    const struct call *call = caller->call;
     const struct identity *function = call->out.served_as;
     if (call->out.hop != CALL_AT_NODE) {
         const struct rib_export *exported =
-            rib_find_export(bridge->rib, call->in.session, call->in.route_id);
+            rib_find_export(bridge->rib, caller->session, caller->route_id);
         function = exported == NULL ? NULL : exported->source;
     }
-    struct call_record record = record_of(call, result, body);
-    record.session = call->in.session;
+    struct call_record record = record_of(caller, result, body);
+    record.session = caller->session;
     record.direction = POLICY_EXPORT;
-    record.route_id = call->in.route_id;
+    record.route_id = caller->route_id;
     record.function = function == NULL ? SPAN_NONE : identity_name(function);
-    record.error = call->in.orphaned ? NULL : error;
+    record.error = caller->is_gone ? NULL : error;
     bridge_record_call(bridge, &record);
 }
 
@@ -88,14 +92,16 @@ microseconds_since(const struct bridge *bridge, struct instant from)
 
 /* The hop record of this bridge, and then `further`, in bridge->out. */
 static void
-compose_hops(struct bridge *bridge, const struct call *call, struct span rule, struct span further)
+compose_hops(
+    struct bridge *bridge, const struct caller *caller, struct span rule, struct span further)
 {
-    const uint32_t took_us = microseconds_since(bridge, call->started_at);
+    const struct call *call = caller->call;
+    const uint32_t took_us = microseconds_since(bridge, caller->started_at);
     const struct link_hop hop = {
         .took_us = took_us,
-        .next_us = call->out.hop != CALL_IDLE   ? microseconds_since(bridge, call->out.sent_at)
-                   : call->state == CALL_JOINED ? took_us
-                                                : 0,
+        .next_us = call->out.hop == CALL_IDLE
+                       ? 0
+                       : (uint32_t)min_u64(microseconds_since(bridge, call->out.sent_at), took_us),
         .bridge = bridge->config.name,
         .rule = rule,
     };
@@ -108,23 +114,23 @@ compose_hops(struct bridge *bridge, const struct call *call, struct span rule, s
 
 /* The hop records of a reply to the far side, which last until the next step. Empty: the call is not traced. */
 static struct span
-hops_for_reply(struct bridge *bridge, const struct call *call, struct span further)
+hops_for_reply(struct bridge *bridge, const struct caller *caller, struct span further)
 {
-    if (!call->sampled) {
+    if (!caller->sampled) {
         return SPAN_NONE;
     }
     const struct rib_export *exported =
-        rib_find_export(bridge->rib, call->in.session, call->in.route_id);
-    compose_hops(bridge, call,
+        rib_find_export(bridge->rib, caller->session, caller->route_id);
+    compose_hops(bridge, caller,
         exported == NULL ? SPAN_NONE : rib_export_rule_id(bridge->rib, exported), further);
     return arena_copy(&bridge->arena, bridge_composed(bridge));
 }
 
 /* The hop records behind this bridge of a refused call. A released far bridge sends none, so its error stands in for them. */
 static struct span
-hops_of_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
+hops_of_error(struct bridge *bridge, const struct caller *caller, const struct call_error *error)
 {
-    if (!call->sampled || span_equal(error->hop, bridge->config.name) || error->hops.size > 0 ||
+    if (!caller->sampled || span_equal(error->hop, bridge->config.name) || error->hops.size > 0 ||
         error->rule.size > NAME_SIZE_MAX) {
         return error->hops;
     }
@@ -135,16 +141,17 @@ hops_of_error(struct bridge *bridge, const struct call *call, const struct call_
 
 /* Keep the way of a call of the cluster that asked to be traced. Without memory it is forgotten. */
 static void
-note_trace(struct bridge *bridge, const struct call *call, uint32_t result, struct span hops)
+note_trace(struct bridge *bridge, const struct caller *caller, uint32_t result, struct span hops)
 {
-    if (!call->sampled || call->out.session == SESSION_NONE || call->out.hop == CALL_AT_SIBLING) {
+    const struct call *call = caller->call;
+    if (!caller->sampled || call->out.session == SESSION_NONE || call->out.hop == CALL_AT_SIBLING) {
         return;
     }
     const struct rib_import *import =
         rib_find_import(bridge->rib, call->out.session, call->out.route_id);
     compose_hops(
-        bridge, call, import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import), hops);
-    size_t size = trace_id_of(call).size + call->function.size + bridge->out.size;
+        bridge, caller, import == NULL ? SPAN_NONE : rib_import_rule_id(bridge->rib, import), hops);
+    size_t size = trace_id_of(caller).size + call->function.size + bridge->out.size;
     if (bridge->traces.count == TRACES_MAX) {
         fifo_pop(&bridge->traces, session_id_link(call->out.session));
     }
@@ -157,7 +164,7 @@ note_trace(struct bridge *bridge, const struct call *call, uint32_t result, stru
     *trace = (struct call_trace){
         .at = bridge->now.wall, .session = call->out.session, .result = call_result_name(result)
     };
-    trace->id = pack_text(&packer, trace_id_of(call));
+    trace->id = pack_text(&packer, trace_id_of(caller));
     trace->function = pack_text(&packer, call->function);
     trace->hops = pack_text(&packer, buf_span(&bridge->out));
     pack_done(&packer);
@@ -166,18 +173,18 @@ note_trace(struct bridge *bridge, const struct call *call, uint32_t result, stru
 /* Answers. */
 
 static void
-send_reply(struct bridge *bridge, const struct call *call, struct link_reply reply)
+send_reply(struct bridge *bridge, const struct caller *caller, struct link_reply reply)
 {
-    reply.call_id = call->in.call_id;
-    if (!call->in.orphaned) {
-        link_calls_reply(bridge, bridge_session(bridge, call->in.session), &reply);
+    reply.call_id = caller->call_id;
+    if (!caller->is_gone) {
+        link_calls_reply(bridge, bridge_session(bridge, caller->session), &reply);
     }
 }
 
 static void
-reply_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
+reply_error(struct bridge *bridge, const struct caller *caller, const struct call_error *error)
 {
-    const struct span hops = hops_for_reply(bridge, call, hops_of_error(bridge, call, error));
+    const struct span hops = hops_for_reply(bridge, caller, hops_of_error(bridge, caller, error));
     struct call_error told = *error;
     told.side = CALL_FAR;
     /* A reply has no field for the bridge that made the error, so the text names one behind us. */
@@ -189,8 +196,8 @@ reply_error(struct bridge *bridge, const struct call *call, const struct call_er
         struct span text = bridge_composed(bridge);
         told.text = text.size > 0 ? text : error->text;
     }
-    record_inbound(bridge, call, call_result_index(error->code), &told, SPAN_NONE);
-    send_reply(bridge, call,
+    record_inbound(bridge, caller, call_result_index(error->code), &told, SPAN_NONE);
+    send_reply(bridge, caller,
         (struct link_reply){
             .status = LINK_REPLY_ERROR,
             .code = (uint16_t)told.code,
@@ -202,23 +209,24 @@ reply_error(struct bridge *bridge, const struct call *call, const struct call_er
 }
 
 static void
-answer_error(struct bridge *bridge, const struct call *call, const struct call_error *error)
+answer_error(struct bridge *bridge, const struct caller *caller, const struct call_error *error)
 {
+    const struct call *call = caller->call;
     switch (call->origin) {
     case CALL_FROM_CLUSTER: {
         buf_reset(&bridge->out);
         call_error_encode(&bridge->out, error, call->function);
         struct span body = bridge_composed(bridge);
-        member_answer(bridge->member, call->in.back, false, body.size == 0 ? SPAN("{}") : body);
+        member_answer(bridge->member, caller->back, false, body.size == 0 ? SPAN("{}") : body);
         note_trace(
-            bridge, call, call_result_index(error->code), hops_of_error(bridge, call, error));
+            bridge, caller, call_result_index(error->code), hops_of_error(bridge, caller, error));
         break;
     }
     case CALL_FROM_LINK:
-        reply_error(bridge, call, error);
+        reply_error(bridge, caller, error);
         break;
     case CALL_FROM_PROBE:
-        probes_end(bridge, bridge_session(bridge, call->in.session), call->in.probe,
+        probes_end(bridge, bridge_session(bridge, caller->session), caller->probe,
             probes_result_of(error), error->text);
         break;
     }
@@ -226,27 +234,27 @@ answer_error(struct bridge *bridge, const struct call *call, const struct call_e
 
 /* false: the result may not cross the link, and the far side was told so. */
 static bool
-reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
+reply_result(struct bridge *bridge, const struct caller *caller, struct link_reply reply)
 {
+    const struct call *call = caller->call;
     struct call_error error;
-    call->result_size = (uint32_t)reply.body.size;
-    if (call_limit_check_result(call->in.limit, reply.body.size) != CALL_LIMIT_OK) {
-        error = bridge_limit_error(bridge, call->in.limit, CALL_LIMIT_RESULT, reply.body.size);
-    } else if (reply.body.size > link_calls_body_max(bridge_session(bridge, call->in.session))) {
+    if (call_limit_check_result(caller->limit, reply.body.size) != CALL_LIMIT_OK) {
+        error = bridge_limit_error(bridge, caller->limit, CALL_LIMIT_RESULT, reply.body.size);
+    } else if (reply.body.size > link_calls_body_max(bridge_session(bridge, caller->session))) {
         error = bridge_call_error(
             bridge, CALL_PAYLOAD_TOO_LARGE, "the result is larger than the partner's bridge takes");
     } else {
-        reply.hops = hops_for_reply(bridge, call, reply.hops);
-        reply.took_us = (uint32_t)max_u64(microseconds_since(bridge, call->started_at), 1);
-        reply.deadline = call->deadline;
-        reply.route_id = call->in.route_id;
+        reply.hops = hops_for_reply(bridge, caller, reply.hops);
+        reply.took_us = (uint32_t)max_u64(microseconds_since(bridge, caller->started_at), 1);
+        reply.deadline = caller->deadline;
+        reply.route_id = caller->route_id;
         reply.uncompressed = reply.uncompressed || call->uncompressed;
-        record_inbound(bridge, call,
+        record_inbound(bridge, caller,
             reply.status == LINK_REPLY_OK ? CALL_RESULT_OK : CALL_RESULT_FAILED, NULL, reply.body);
-        send_reply(bridge, call, reply);
+        send_reply(bridge, caller, reply);
         return true;
     }
-    reply_error(bridge, call, &error);
+    reply_error(bridge, caller, &error);
     return false;
 }
 
@@ -255,27 +263,28 @@ reply_result(struct bridge *bridge, struct call *call, struct link_reply reply)
 static void
 remove_call(struct bridge *bridge, struct call *call)
 {
-    struct call_tried *tried;
-    while (
-        call->may_have_run && (tried = next_hop_find_tried(bridge, call, SESSION_NONE)) != NULL) {
-        tried->open = false;
-        (void)link_calls_cancel(
-            bridge, bridge_session(bridge, tried->session), call->ticket.number);
+    struct attempt *open;
+    while (attempts_count(call) > 0 && (open = attempts_find(bridge, call, SESSION_NONE)) != NULL) {
+        open->outcome = ATTEMPT_LOST;
+        (void)link_calls_cancel(bridge, bridge_session(bridge, open->session), call->ticket.number);
     }
     if (call->origin == CALL_FROM_LINK) {
-        bridge_session(bridge, call->in.session)->counters.from_link.in_flight -=
-            !call->in.orphaned;
+        LIST_EACH (struct caller, caller, &call->callers, in_call) {
+            bridge_session(bridge, caller->session)->counters.from_link.in_flight -=
+                !caller->is_gone;
+        }
     }
-    if (call->in.repeat != NULL) {
-        repeats_forget(&bridge->repeats, call->in.repeat);
+    if (call->repeat != NULL) {
+        repeats_forget(&bridge->repeats, call->repeat);
     }
     call_table_remove(&bridge->calls, call);
 }
 
-/* The call, its duplicates and the table of repeats all get the result. */
+/* The callers from links and the table of repeats all get the result. */
 static void
 reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *result)
 {
+    struct identity *exported_as = call_caller(call)->exported_as;
     struct link_reply reply = {
         .status = result->status,
         .body = result->body.size > 0 ? result->body : SPAN("{}"),
@@ -283,47 +292,48 @@ reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *
         .uncompressed = call->uncompressed || result->uncompressed,
     };
     if (reply.status != LINK_REPLY_OK && call->out.served_as != NULL &&
-        call->out.served_as != call->in.exported_as) {
+        call->out.served_as != exported_as) {
         /* A function's error gets the name that the far side knows. */
         const struct function_identity from = identity_view(call->out.served_as);
-        const struct function_identity to = identity_view(call->in.exported_as);
+        const struct function_identity to = identity_view(exported_as);
         struct span body = function_rename_json(reply.body, SPAN_NONE, &from, &to, &bridge->arena);
         reply.body = body.size > 0 ? body : SPAN("{}");
     }
-    bool passed = reply_result(bridge, call, reply);
-    LIST_EACH (struct call, duplicate, &call->joined, queue) {
-        (void)reply_result(bridge, duplicate, reply);
-        remove_call(bridge, duplicate);
+    call->result_size = (uint32_t)reply.body.size;
+    bool passed = false;
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        passed |= reply_result(bridge, caller, reply);
     }
-    if (passed && call->in.repeat != NULL) {
+    if (passed && call->repeat != NULL) {
         reply.hops = SPAN_NONE; /* whoever asks again gets the answer, not its way */
-        repeats_answered(&bridge->repeats, call->in.repeat, &reply, bridge->now.mono);
-        call->in.repeat = NULL;
+        repeats_answered(&bridge->repeats, call->repeat, &reply, bridge->now.mono);
+        call->repeat = NULL;
     }
 }
 
 void
 finish_with_result(struct bridge *bridge, struct call *call, const struct link_reply *result)
 {
+    const struct caller *caller = call_caller(call);
     bool ok = result->status == LINK_REPLY_OK;
     uint32_t counted = ok ? CALL_RESULT_OK : CALL_RESULT_FAILED;
     call->result_size = (uint32_t)result->body.size;
     call->far_us = result->took_us;
     switch (call->origin) {
     case CALL_FROM_CLUSTER:
-        member_answer(bridge->member, call->in.back, ok, result->body);
-        note_trace(bridge, call, counted, result->hops);
+        member_answer(bridge->member, caller->back, ok, result->body);
+        note_trace(bridge, caller, counted, result->hops);
         break;
     case CALL_FROM_LINK:
         reply_to_all(bridge, call, result);
         break;
     case CALL_FROM_PROBE:
-        probes_end(bridge, bridge_session(bridge, call->in.session), call->in.probe,
+        probes_end(bridge, bridge_session(bridge, caller->session), caller->probe,
             ok ? PROBE_OK : PROBE_FAILED,
             ok ? SPAN_NONE : SPAN("the function answered with an error"));
         break;
     }
-    record_outbound(bridge, call, counted, NULL, result->body);
+    record_outbound(bridge, caller, counted, NULL, result->body);
     remove_call(bridge, call);
 }
 
@@ -331,40 +341,37 @@ void
 finish_with_error(struct bridge *bridge, struct call *call, const struct call_error *error)
 {
     struct call_error told = *error;
-    if (call->may_have_run) {
+    if (attempts_may_have_run(call)) {
         told.not_run = false;
         /* Released bridges take the other two codes for a promise that the call did not run. */
         told.code = call_code_is_outage(told.code) ? CALL_LINK_DOWN : told.code;
     }
     outbound_leave(bridge, call, true);
-    answer_error(bridge, call, &told);
-    LIST_EACH (struct call, duplicate, &call->joined, queue) {
-        reply_error(bridge, duplicate, &told);
-        remove_call(bridge, duplicate);
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        answer_error(bridge, caller, &told);
     }
-    record_outbound(bridge, call, call_result_index(told.code), &told, SPAN_NONE);
+    record_outbound(bridge, call_caller(call), call_result_index(told.code), &told, SPAN_NONE);
     remove_call(bridge, call);
 }
 
 void
 finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code)
 {
-    CHECK(list_empty(&call->joined));
+    const struct caller *caller = call_caller(call);
+    CHECK(call_has_one_caller(call));
     outbound_leave(bridge, call, true);
     if (call->origin == CALL_FROM_LINK) {
-        record_inbound(bridge, call, call_result_index(code), NULL, SPAN_NONE);
+        record_inbound(bridge, caller, call_result_index(code), NULL, SPAN_NONE);
     } else {
-        member_drop(bridge->member, call->in.back);
+        member_drop(bridge->member, caller->back);
     }
-    record_outbound(bridge, call, call_result_index(code), NULL, SPAN_NONE);
+    record_outbound(bridge, caller, call_result_index(code), NULL, SPAN_NONE);
     remove_call(bridge, call);
 }
 
 void
-finish_refuse(struct bridge *bridge, struct call *call, const struct call_error *error)
+finish_refuse(struct bridge *bridge, const struct call *call, const struct call_error *error)
 {
-    call->started_at = bridge->now.mono;
-    call->out.session = SESSION_NONE;
-    answer_error(bridge, call, error);
-    record_outbound(bridge, call, call_result_index(error->code), error, SPAN_NONE);
+    answer_error(bridge, &call->first, error);
+    record_outbound(bridge, &call->first, call_result_index(error->code), error, SPAN_NONE);
 }

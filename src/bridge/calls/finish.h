@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* finish.h - the end of a call: its origin is answered, its attempt cancelled, its end counted once, and the call freed. */
+/* finish.h - the end of a call: its callers are answered, its attempt cancelled, its end counted once, and the call freed. */
 #ifndef BRIDGE_CALLS_FINISH_H
 #define BRIDGE_CALLS_FINISH_H
 
@@ -10,10 +10,10 @@ void finish_with_result(struct bridge *bridge, struct call *call, const struct l
 
 void finish_with_error(struct bridge *bridge, struct call *call, const struct call_error *error);
 
-/* Nobody waits for the call. It is counted as ended by `code`. */
+/* The only caller has left. It is counted as ended by `code`. */
 void finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code);
 
-/* Answer and count a request for which there is no call. `call` is in no table, and has only its origin and request set. */
-void finish_refuse(struct bridge *bridge, struct call *call, const struct call_error *error);
+/* Answer and count a request for which there is no call. `call` is in no table, and has only its first caller and its request. */
+void finish_refuse(struct bridge *bridge, const struct call *call, const struct call_error *error);
 
 #endif

@@ -3,6 +3,7 @@
 #include "bridge/calls/inbound.h"
 
 #include "base/minmax.h"
+#include "bridge/calls/attempts.h"
 #include "bridge/calls/dispatch.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
@@ -63,11 +64,12 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
         for_us ? call_table_add(&bridge->calls, CALL_FROM_CLUSTER, asked->command, bridge->now.mono)
                : NULL;
     if (call == NULL) {
-        struct call refused = { .function = asked->command, .in.back = back };
+        struct call refused = { .function = asked->command, .first.back = back };
         struct call_error error =
             for_us ? bridge_call_error(bridge, CALL_OVERLOADED, "too many calls are under way")
                    : bridge_call_error(bridge, CALL_NOT_FOUND, "this bridge forwards no calls");
         error.not_run = !for_us;
+        call_init(&refused, CALL_FROM_CLUSTER, bridge->now.mono);
         call_take_request(&refused, &request);
         finish_refuse(bridge, &refused, &error);
         return;
@@ -78,14 +80,15 @@ inbound_from_cluster(void *owner, const struct member_incoming *incoming, struct
             &asked->resources, bridge->now);
     }
     call_take_request(call, &request);
-    call->in.back = back;
-    call->in.from_sibling = from_sibling;
+    call->first.back = back;
+    call->from_sibling = from_sibling;
     call->idempotent = was_offered_idempotent(offer, target);
-    call->deadline = asked->headers.timeout_ms > 0
-                         ? incoming->deadline
-                         : instant_earlier(incoming->deadline,
-                               instant_after(bridge->now.mono, bridge->config.call_timeout_ns));
-    call_note_callers_time(call, bridge->config.call_timeout_ns);
+    call->first.deadline =
+        asked->headers.timeout_ms > 0
+            ? incoming->deadline
+            : instant_earlier(incoming->deadline,
+                  instant_after(bridge->now.mono, bridge->config.call_timeout_ns));
+    call_set_deadline(call, call->first.deadline, bridge->config.call_timeout_ns);
     member_track(back, call->ticket.number);
     dispatch_call(bridge, call);
 }
@@ -108,13 +111,13 @@ refuse(struct bridge *bridge, struct session *session, const struct call_request
     struct call_error error)
 {
     struct call refused = {
-        .origin = CALL_FROM_LINK,
-        .in = { .session = session->id,
+        .first = { .session = session->id,
             .call_id = request->message.call_id,
             .route_id = request->message.route_id },
     };
     error.not_run =
         call_code_is_outage(error.code) || (error.code == CALL_OVERLOADED && error.rule.size == 0);
+    call_init(&refused, CALL_FROM_LINK, bridge->now.mono);
     call_take_request(&refused, request);
     finish_refuse(bridge, &refused, &error);
 }
@@ -169,10 +172,25 @@ is_exported_idempotent(const struct rib_export *exported)
            text_list_has(&source.tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
 }
 
-/* NULL: the far side was told why not. A duplicate costs no execution, so it needs no room in its rule; the other limits hold. */
-static struct call *
+/* A caller of `running`; or, if that is NULL, the first one of a new call. NULL: there is no room. */
+static struct caller *
+add_caller(struct bridge *bridge, const struct session *session, struct call *running)
+{
+    if (running != NULL) {
+        return call_table_add_caller(&bridge->calls, running, session->id, bridge->now.mono);
+    }
+    struct call *call = call_table_add(&bridge->calls, CALL_FROM_LINK, SPAN_NONE, bridge->now.mono);
+    if (call != NULL && !call_table_charge(&bridge->calls, call, session->id)) {
+        call_table_remove(&bridge->calls, call);
+        return NULL;
+    }
+    return call == NULL ? NULL : &call->first;
+}
+
+/* NULL: the far side was told why not. A repeated copy costs no execution, so it needs no room in its rule; the other limits hold. */
+static struct caller *
 admit(struct bridge *bridge, struct session *session, const struct call_request *request,
-    bool is_duplicate)
+    bool is_repeated, struct call *running)
 {
     const struct rib_export *exported = request->exported;
     const struct link_call *message = &request->message;
@@ -185,17 +203,14 @@ admit(struct bridge *bridge, struct session *session, const struct call_request 
     struct call_limit *limit;
     enum call_limit_result result =
         call_limits_admit(&session->link->call_limits, &rule, size, bridge->now.mono, &limit);
-    if (result != CALL_LIMIT_OK && (!is_duplicate || result == CALL_LIMIT_ARGS)) {
+    if (result != CALL_LIMIT_OK && (!is_repeated || result == CALL_LIMIT_ARGS)) {
         refuse(bridge, session, request, bridge_limit_error(bridge, limit, result, size));
         return NULL;
     }
     limit = result == CALL_LIMIT_OK ? limit : call_limit_hold(limit);
     struct instant now = bridge->now.mono;
-    struct call *call = call_table_add(&bridge->calls, CALL_FROM_LINK, SPAN_NONE, now);
-    if (call == NULL || !call_table_charge(&bridge->calls, call, session->id)) {
-        if (call != NULL) {
-            call_table_remove(&bridge->calls, call);
-        }
+    struct caller *caller = add_caller(bridge, session, running);
+    if (caller == NULL) {
         call_limit_release(limit);
         refuse(bridge, session, request,
             bridge_call_error(
@@ -204,16 +219,13 @@ admit(struct bridge *bridge, struct session *session, const struct call_request 
     }
     const struct advertisement *out = kept_attributes(&exported->out);
     uint64_t time_ns = min_u64(message->timeout_ms * MS_NS, bridge_call_time(bridge, limit));
-    call_take_request(call, request);
-    call_table_address(&bridge->calls, call, session->id, message->call_id);
-    call->in.route_id = message->route_id;
-    call->in.exported_as = identity_retain(exported->out.identity);
-    call->in.limit = limit;
-    call->deadline =
-        call_limit_deadline(limit, now, instant_after(now, time_ns), &call->in.rule_timeout_ns);
-    call_note_callers_time(call, bridge->config.call_timeout_ns);
-    call->uncompressed = message->uncompressed || out->uncompressed;
-    call->idempotent = message->id.size > 0 && is_exported_idempotent(exported);
+    call_table_address(&bridge->calls, caller, session->id, message->call_id);
+    caller->route_id = message->route_id;
+    caller->exported_as = identity_retain(exported->out.identity);
+    caller->limit = limit;
+    caller->deadline =
+        call_limit_deadline(limit, now, instant_after(now, time_ns), &caller->rule_timeout_ns);
+    caller->call->uncompressed |= message->uncompressed || out->uncompressed;
     session->counters.from_link.in_flight++;
     if (bridge->stopping) {
         /* A session that connects during a stop brings calls before its DRAIN arrives. They get the usual time to finish. */
@@ -221,49 +233,52 @@ admit(struct bridge *bridge, struct session *session, const struct call_request 
         stop->phase_ends.ns = max_u64(stop->phase_ends.ns,
             instant_after(instant_earlier(now, stop->calls_end), BRIDGE_DRAIN_NS).ns);
     }
-    return call;
+    return caller;
 }
 
-/* The first call has lost its caller. It goes on for the caller of this duplicate, within that link's rule. */
 static void
-adopt(struct bridge *bridge, struct call *first, struct call *duplicate)
+mark_gone(struct bridge *bridge, struct caller *caller)
 {
-    bridge_session(bridge, first->in.session)->counters.from_link.in_flight -= !first->in.orphaned;
-    call_limit_release(first->in.limit);
-    first->in.limit = duplicate->in.limit;
-    duplicate->in.limit = NULL;
-    first->in.rule_timeout_ns = 0;
-    first->in.route_id = duplicate->in.route_id;
-    first->in.orphaned = false;
-    first->uncompressed = first->uncompressed || duplicate->uncompressed;
-    call_table_address(&bridge->calls, first, duplicate->in.session, duplicate->in.call_id);
-    /* If the duplicate was gathered with the calls of its link, the first call takes its place there. */
-    list_remove(&first->gathered);
-    if (!list_empty(&duplicate->gathered)) {
-        list_push(&duplicate->gathered, &first->gathered);
+    bridge_session(bridge, caller->session)->counters.from_link.in_flight -= !caller->is_gone;
+    caller->is_gone = true;
+}
+
+/* The copies of a call count as one call, so a caller that leaves another one behind is not recorded. */
+static void
+remove_caller(struct bridge *bridge, struct caller *caller)
+{
+    mark_gone(bridge, caller);
+    call_table_remove_caller(&bridge->calls, caller);
+}
+
+/* The function does not run again. Each copy gets the answer, since only the far side knows which one it still waits for. */
+static void
+take_copy(struct bridge *bridge, struct session *session, const struct call_request *request,
+    const struct repeat *repeat)
+{
+    struct call *running = call_table_find(&bridge->calls, repeat->ticket);
+    bool is_abandoned = running != NULL && call_caller(running)->is_gone;
+    bool joins = is_abandoned || (running != NULL && running->repeated < CALL_LINKS_MAX);
+    struct caller *caller = admit(bridge, session, request, true, joins ? running : NULL);
+    if (caller == NULL) {
+        return;
     }
-    call_table_remove(&bridge->calls, duplicate);
-}
-
-/* The function does not run again. Each copy gets the answer, since only the caller knows which one it still waits for. */
-static void
-join(struct bridge *bridge, struct call *duplicate, const struct repeat *repeat)
-{
-    struct call *first = call_table_find(&bridge->calls, repeat->ticket);
     bridge->counters.calls_recognised++;
-    duplicate->request = NULL;
-    if (first == NULL) {
-        finish_with_result(bridge, duplicate, &repeat->reply);
-    } else if (first->in.orphaned) {
-        adopt(bridge, first, duplicate);
-    } else if (first->in.duplicates == CALL_LINKS_MAX) {
+    if (joins) {
+        caller_take_trace(caller, request);
+        running->repeated += !is_abandoned;
+        if (is_abandoned) {
+            remove_caller(bridge, call_caller(running));
+        }
+        return;
+    }
+    call_take_request(caller->call, request);
+    if (running == NULL) {
+        finish_with_result(bridge, caller->call, &repeat->reply);
+    } else {
         const struct call_error error =
             bridge_call_error(bridge, CALL_OVERLOADED, "the same call has come too often");
-        finish_with_error(bridge, duplicate, &error);
-    } else {
-        first->in.duplicates++;
-        duplicate->state = CALL_JOINED;
-        list_push(&first->joined, &duplicate->queue);
+        finish_with_error(bridge, caller->call, &error);
     }
 }
 
@@ -301,49 +316,58 @@ inbound_from_link(struct bridge *bridge, struct session *session, const struct l
                           ? SPAN_NONE
                           : call_id_key(bridge, request.exported, message->id, room);
     const struct repeat *repeat = key.size == 0 ? NULL : repeats_find(&bridge->repeats, key);
-    struct call *call = admit(bridge, session, &request, repeat != NULL);
-    if (call != NULL && repeat != NULL) {
-        join(bridge, call, repeat);
-    } else if (call != NULL) {
-        if (key.size > 0) {
-            call->in.repeat =
-                repeats_begin(&bridge->repeats, session->link->index, key, call->ticket.number);
-        }
-        dispatch_call(bridge, call);
+    if (repeat != NULL) {
+        take_copy(bridge, session, &request, repeat);
+        return;
     }
+    struct caller *caller = admit(bridge, session, &request, false, NULL);
+    if (caller == NULL) {
+        return;
+    }
+    struct call *call = caller->call;
+    call_take_request(call, &request);
+    call_set_deadline(call, caller->deadline, bridge->config.call_timeout_ns);
+    if (key.size > 0) {
+        call->idempotent = is_exported_idempotent(request.exported);
+        call->repeat =
+            repeats_begin(&bridge->repeats, session->link->index, key, call->ticket.number);
+    }
+    dispatch_call(bridge, call);
 }
 
-/* The caller is gone. The call goes on for a duplicate, or as an orphan if it `outlives` the caller; else it ends by `code`. */
+/* The call goes on for its other callers, or for nobody if it `outlives` the last one; else it ends by `code`. */
 static void
-lose_caller(struct bridge *bridge, struct call *call, bool outlives, enum call_code code)
+lose_caller(struct bridge *bridge, struct caller *caller, bool outlives, enum call_code code)
 {
-    if (!list_empty(&call->joined)) {
-        adopt(bridge, call, CONTAINER_OF(call->joined.next, struct call, queue));
+    if (!call_has_one_caller(caller->call)) {
+        remove_caller(bridge, caller);
     } else if (outlives) {
-        bridge_session(bridge, call->in.session)->counters.from_link.in_flight -=
-            !call->in.orphaned;
-        call->in.orphaned = true;
+        mark_gone(bridge, caller);
     } else {
-        finish_unanswered(bridge, call, code);
+        finish_unanswered(bridge, caller->call, code);
     }
 }
 
 void
 inbound_cancel(struct bridge *bridge, struct session *session, uint64_t call_id)
 {
-    struct call *call = call_table_find_inbound(&bridge->calls, session->id, call_id);
-    if (call != NULL) {
+    struct caller *caller = call_table_find_inbound(&bridge->calls, session->id, call_id);
+    if (caller != NULL) {
+        const struct call *call = caller->call;
         session->counters.calls_cancelled++;
-        lose_caller(bridge, call, call->state == CALL_AT_NODE && call->out.runs_on, CALL_TIMED_OUT);
+        lose_caller(
+            bridge, caller, call->state == CALL_AT_NODE && call->out.runs_on, CALL_TIMED_OUT);
     }
 }
 
 void
 inbound_recall(struct bridge *bridge, struct session *session, uint64_t call_id)
 {
-    struct call *call = call_table_find_inbound(&bridge->calls, session->id, call_id);
-    /* Only a call that has not run is safe to send elsewhere. The callers of its duplicates may have no other route. */
-    if (call == NULL || call->copy == NULL || call->may_have_run || !list_empty(&call->joined)) {
+    struct caller *caller = call_table_find_inbound(&bridge->calls, session->id, call_id);
+    struct call *call = caller == NULL ? NULL : caller->call;
+    /* Only a call that has not run is safe to send elsewhere. Another caller may have no other route. */
+    if (call == NULL || call->copy == NULL || attempts_may_have_run(call) ||
+        !call_has_one_caller(call)) {
         return;
     }
     call->copy->request.message.has_other_way = true;
@@ -353,12 +377,20 @@ inbound_recall(struct bridge *bridge, struct session *session, uint64_t call_id)
 }
 
 void
-inbound_caller_lost(struct bridge *bridge, struct call *call)
+inbound_callers_lost(struct bridge *bridge, struct call *call, const struct session *session)
 {
     /* The caller of a call with an id may ask again over another session. */
-    bool outlives = call->in.repeat != NULL && call->state != CALL_HELD && !bridge->stopping;
-    call_limit_release(call->in.limit);
-    call->in.limit = NULL;
-    call->in.rule_timeout_ns = 0;
-    lose_caller(bridge, call, outlives, CALL_LINK_DOWN);
+    bool outlives = call->repeat != NULL && call->state != CALL_HELD && !bridge->stopping;
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        if (caller->session == session->id) {
+            bool is_last = call_has_one_caller(call);
+            call_limit_release(caller->limit);
+            caller->limit = NULL;
+            caller->rule_timeout_ns = 0;
+            lose_caller(bridge, caller, outlives, CALL_LINK_DOWN);
+            if (is_last) {
+                break; /* the call may have been freed */
+            }
+        }
+    }
 }

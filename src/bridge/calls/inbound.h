@@ -20,7 +20,7 @@ void inbound_refuse_unread(
 void inbound_cancel(struct bridge *bridge, struct session *session, uint64_t call_id);
 /* A RECALL frame: the caller has gained another route, so a call in transit is returned instead of held. */
 void inbound_recall(struct bridge *bridge, struct session *session, uint64_t call_id);
-/* The session that the call came over has ended. */
-void inbound_caller_lost(struct bridge *bridge, struct call *call);
+/* The session has ended, and the call loses the callers that came over it. */
+void inbound_callers_lost(struct bridge *bridge, struct call *call, const struct session *session);
 
 #endif

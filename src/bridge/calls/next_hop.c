@@ -2,6 +2,7 @@
 /* next_hop.c - see next_hop.h. */
 #include "bridge/calls/next_hop.h"
 
+#include "bridge/calls/attempts.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
 #include "bridge/siblings/sibling_offers.h"
@@ -19,50 +20,50 @@ struct search {
     const struct rib_import *except;   /* or NULL */
     const uint32_t *only_session;      /* or NULL: any session */
     bool includes_hidden;              /* imports that a local function hides */
+    bool leaves_run;                   /* the present attempt counts as an open one of the log */
+    bool may_have_run;                 /* by that, or by the log */
     enum hop_rank rank;                /* of nodes: only those as good as this */
 };
+
+static struct search
+begin_search(
+    const struct bridge *bridge, const struct call *call, bool leaves_run, struct arena *scratch)
+{
+    return (struct search){ .bridge = bridge,
+        .call = call,
+        .scratch = scratch,
+        .leaves_run = leaves_run,
+        .may_have_run = leaves_run || attempts_may_have_run(call) };
+}
 
 static bool
 has_tried_node(const struct call *call, const struct catalog_node *node)
 {
-    bool found = call->out.node_count == CALL_NODES_MAX;
-    for (uint32_t i = 0; i < call->out.node_count; i++) {
-        found = found || call->out.nodes[i] == node->number;
+    bool found = call->round.count == CALL_NODES_MAX;
+    for (uint32_t i = 0; i < call->round.count; i++) {
+        found = found || call->round.nodes[i] == node->number;
     }
     return found;
 }
 
 /* A call that may have run, or that its caller may repeat, needs a provider that may run it twice. */
 static bool
-fits_repeats(const struct call *call, const struct catalog_entry *entry)
+fits_repeats(const struct search *search, const struct catalog_entry *entry)
 {
-    return !(call->idempotent || call->may_have_run) ||
+    return !(search->call->idempotent || search->may_have_run) ||
            text_list_has(&entry->facts->tags, SPAN(FUNCTION_TAG_IDEMPOTENT));
 }
 
 /* Routes. */
 
-struct call_tried *
-next_hop_find_tried(const struct bridge *bridge, const struct call *call, uint32_t session)
-{
-    for (uint32_t i = call->copy == NULL ? 0 : call->copy->tried_count; i > 0; i--) {
-        struct call_tried *tried = &call->copy->tried[i - 1];
-        const struct session *taken = bridge_session(bridge, tried->session);
-        if ((session == SESSION_NONE ? tried->open : tried->session == session) &&
-            tried->generation == session_generation(taken) && session_is_established(taken)) {
-            return tried;
-        }
-    }
-    return NULL;
-}
-
-/* Whether a waiting call may try a session again that has refused it without running it. The last entry of tried[] is reserved for the route that it waits for. */
+/* Whether a waiting call may try a session again that has refused it without running it. The last attempt is reserved for the route that it waits for. */
 static bool
-has_lapsed(const struct bridge *bridge, const struct call *call, const struct call_tried *tried)
+has_lapsed(const struct search *search, const struct attempt *tried)
 {
-    bool waits = call->state == CALL_HELD || call->state == CALL_AT_LINK || call->recall.is_recent;
-    return !call->may_have_run && waits && call->copy->tried_count + 1 < CALL_LINKS_MAX &&
-           instant_reached(tried->lapses_at, bridge->now.mono);
+    const struct call *call = search->call;
+    bool waits = call->state == CALL_HELD || call->state == CALL_AT_LINK || call->out.is_recalled;
+    return waits && attempts_count(call) + 1 < CALL_LINKS_MAX &&
+           instant_reached(attempt_lapses_at(tried), search->bridge->now.mono);
 }
 
 /* The rank of a session that has no fresh route for the call. */
@@ -82,12 +83,15 @@ rank_import(void *owner, const struct rib_import *import)
     const struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
     const struct session *session = bridge_session(bridge, import->session);
-    const struct call_tried *tried = next_hop_find_tried(bridge, call, import->session);
+    const struct attempt *tried =
+        attempts_count(call) == 0 ? NULL : attempts_find(bridge, call, import->session);
+    bool is_open = (tried != NULL && tried->outcome == ATTEMPT_OPEN) ||
+                   (search->leaves_run && import->session == call->out.session);
     /* Several federations may use one name for a function that may run twice and for one that may not. */
     if (import == search->except ||
-        (search->only_session != NULL && session->id != *search->only_session) ||
-        (tried != NULL && tried->open) || (call->idempotent && !call_route_is_idempotent(import)) ||
-        (call->may_have_run && call_route_repeats(import) == 0) ||
+        (search->only_session != NULL && session->id != *search->only_session) || is_open ||
+        (call->idempotent && !call_route_is_idempotent(import)) ||
+        (search->may_have_run && call_route_repeats(import) == 0) ||
         !path_limits_allow_import(bridge, &call->request->message, import) ||
         (search->exported != NULL &&
             !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
@@ -96,13 +100,15 @@ rank_import(void *owner, const struct rib_import *import)
     if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, session);
     }
-    bool has_refused = tried != NULL && !has_lapsed(bridge, call, tried);
+    bool has_refused = tried != NULL && !has_lapsed(search, tried);
     if ((has_refused || link_session_is_moving(&session->protocol)) &&
         session_awaits_restart(session, bridge->now.mono)) {
         return HOP_EXPECTED; /* the next process has connected before the last one's end was heard */
     }
     if (has_refused) {
-        return tried->may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
+        /* A hub that has declined the call because we had another way would hold it otherwise. */
+        bool may_hold = tried->outcome == ATTEMPT_DECLINED && tried->had_other_way;
+        return may_hold ? HOP_UNREACHABLE : RIB_ROUTE_EXCLUDED;
     }
     if (kept_attributes(&import->in)->unreachable) {
         return HOP_UNREACHABLE;
@@ -219,7 +225,7 @@ static bool
 is_working_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
-    return siblings_is_fresh(search->bridge, entry) && fits_repeats(search->call, entry);
+    return siblings_is_fresh(search->bridge, entry) && fits_repeats(search, entry);
 }
 
 static bool
@@ -233,7 +239,7 @@ static bool
 is_untried_stale_sibling(void *owner, const struct catalog_entry *entry)
 {
     const struct search *search = owner;
-    return siblings_is_stale(search->bridge, entry) && fits_repeats(search->call, entry) &&
+    return siblings_is_stale(search->bridge, entry) && fits_repeats(search, entry) &&
            !has_tried_node(search->call, entry->node);
 }
 
@@ -268,9 +274,9 @@ find_sibling(struct search *search)
     const struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
     /* Only a sibling's offer shows that its function may run twice. */
-    bool asks_each = call->request->message.target.size > 0 && !call->may_have_run;
+    bool asks_each = call->request->message.target.size > 0 && !search->may_have_run;
     if (call->origin != CALL_FROM_CLUSTER ||
-        !instant_reached(call->out.siblings_after, bridge->now.mono)) {
+        !instant_reached(call->round.begins_at, bridge->now.mono)) {
         return NULL;
     }
     /* A node of 0.3.0 sends such calls to a stopping bridge until it is gone, which would cut those that still run. */
@@ -314,7 +320,7 @@ is_allowed_node(void *owner, const struct catalog_entry *entry)
     const struct search *search = owner;
     struct rib *rib = search->bridge->rib;
     return !has_tried_node(search->call, entry->node) &&
-           rib_export_leads_to(rib, search->exported, entry) && fits_repeats(search->call, entry) &&
+           rib_export_leads_to(rib, search->exported, entry) && fits_repeats(search, entry) &&
            rank_node(search, entry->node) <= search->rank &&
            !rib_has_denied_twin(rib, search->exported->link, entry);
 }
@@ -334,7 +340,7 @@ search_nodes(struct search *search, struct hop *best)
         .except_node = bridge->config.member.url,
         .route_id = exported->route_id,
         .link = exported->link,
-        .time_class = search->call->in.time_class,
+        .time_class = search->call->time_class,
         .filter_owner = search,
         .filter = is_allowed_node,
     };
@@ -349,7 +355,7 @@ search_nodes(struct search *search, struct hop *best)
     }
 }
 
-/* The seven steps. */
+/* Steps 1 to 6. */
 
 /* The candidates for the next hop. */
 struct options {
@@ -422,7 +428,7 @@ find_fallbacks(struct search *search, struct options *options)
     if (is_outage) {
         options->wants_sibling = !session_is_blocked(bridge_session(bridge, route->session));
     } else if (route->import != NULL) {
-        options->wants_sibling = route->rank == HOP_FAILING && !call->in.from_sibling;
+        options->wants_sibling = route->rank == HOP_FAILING && !call->from_sibling;
     } else {
         options->wants_sibling = route->rank == HOP_EXPECTED || is_new_and_incomplete(bridge);
     }
@@ -433,25 +439,24 @@ find_fallbacks(struct search *search, struct options *options)
 static bool
 may_hand_over(const struct call *call)
 {
-    return !call->in.from_sibling || call->state == CALL_AT_LINK || call->recall.is_recent ||
+    return !call->from_sibling || call->state == CALL_AT_LINK || call->out.is_recalled ||
            call->out.hop == CALL_AT_SIBLING;
 }
 
 /* The caller has said so, or it is a sibling and can try another one. */
 static bool
-caller_has_other_route(const struct call *call, const struct options *options)
+caller_has_other_route(const struct search *search, const struct options *options)
 {
-    return call->request->message.has_other_way ||
-           (options->sibling != NULL && !call->may_have_run);
+    return search->call->request->message.has_other_way ||
+           (options->sibling != NULL && !search->may_have_run);
 }
 
 /* A sibling has said that it expects a route, and the next round of questions is not due. */
 static bool
 awaits_sibling_route(const struct bridge *bridge, const struct call *call)
 {
-    return call->out.sibling_expects && !bridge->stopping &&
-           (call->out.node_count > 0 ||
-               !instant_reached(call->out.siblings_after, bridge->now.mono));
+    return call->round.expects_route && !bridge->stopping &&
+           (call->round.count > 0 || !instant_reached(call->round.begins_at, bridge->now.mono));
 }
 
 /* Whether the call may use a sibling that has no working offer now, by waiting for it or by going to it. */
@@ -459,7 +464,7 @@ static bool
 may_rely_on_sibling(const struct search *search)
 {
     const struct call *call = search->call;
-    return call->origin == CALL_FROM_CLUSTER && !call->in.from_sibling && !call->may_have_run &&
+    return call->origin == CALL_FROM_CLUSTER && !call->from_sibling && !search->may_have_run &&
            !search->bridge->stopping;
 }
 
@@ -537,7 +542,7 @@ find_step(struct search *search, struct options *options)
     if (route->rank == HOP_FAILING || route->rank == HOP_FULL) {
         return HOP_STEP_DEGRADED;
     }
-    if (caller_has_other_route(search->call, options)) {
+    if (caller_has_other_route(search, options)) {
         return HOP_STEP_GIVE_BACK;
     }
     if (expects_route(search, options, &route->until)) {
@@ -559,7 +564,7 @@ has_other_route(struct search *search, const struct rib_import *chosen)
     search->except = chosen;
     search_links(search, &other);
     return call->request->message.has_other_way || other.rank <= HOP_FAILING ||
-           (!call->in.from_sibling && find_sibling(search) != NULL);
+           (!call->from_sibling && find_sibling(search) != NULL);
 }
 
 static void
@@ -599,12 +604,9 @@ choose_route(struct search *search, struct options *options)
         }
         break;
     case HOP_STEP_GIVE_BACK:
-        hop->own_rank = hop->rank;
-        hop->rank = HOP_CLOSED;
-        break;
     case HOP_STEP_HOLD:
-        hop->rank = HOP_EXPECTED;
-        break;
+    case HOP_STEP_RECALLED_HUB:
+    case HOP_STEP_OPEN_ATTEMPT:
     case HOP_STEP_REFUSE:
         break;
     }
@@ -634,7 +636,7 @@ step_of_rank(enum hop_rank rank)
 static void
 choose_for_probe(const struct bridge *bridge, const struct call *call, struct hop *hop)
 {
-    const struct session *session = bridge_session(bridge, call->in.session);
+    const struct session *session = bridge_session(bridge, call_caller(call)->session);
     hop->session = session->id;
     hop->import = rib_route_over(bridge->rib, call->function, session->id);
     if (hop->import != NULL && session_carries(session)) {
@@ -654,7 +656,7 @@ choose_for_partner(struct search *search, struct options *options)
     hop->exported = search->exported =
         call->request->exported != NULL
             ? call->request->exported
-            : rib_find_export(bridge->rib, call->in.session, call->in.route_id);
+            : rib_find_export(bridge->rib, call_caller(call)->session, call_caller(call)->route_id);
     if (hop->exported != NULL && rib_export_import(hop->exported) != NULL) {
         choose_route(search, options);
         return;
@@ -667,9 +669,10 @@ choose_for_partner(struct search *search, struct options *options)
 }
 
 struct hop
-next_hop_choose(const struct bridge *bridge, const struct call *call, struct arena *scratch)
+next_hop_choose(
+    const struct bridge *bridge, const struct call *call, bool leaves_run, struct arena *scratch)
 {
-    struct search search = { .bridge = bridge, .call = call, .scratch = scratch };
+    struct search search = begin_search(bridge, call, leaves_run, scratch);
     struct options options = {
         .route = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER },
     };
@@ -690,7 +693,7 @@ next_hop_choose(const struct bridge *bridge, const struct call *call, struct are
 bool
 next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct arena *scratch)
 {
-    const struct hop hop = next_hop_choose(bridge, call, scratch);
+    const struct hop hop = next_hop_choose(bridge, call, false, scratch);
     if (hop.step == HOP_STEP_GIVE_BACK) {
         return true;
     }
@@ -698,21 +701,21 @@ next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct
         return hop.session != call->out.session;
     }
     /* Only its offer shows that a sibling has a route. It may have gained one since it refused the call. */
-    struct search search = { .bridge = bridge, .call = call, .scratch = scratch };
+    struct search search = begin_search(bridge, call, false, scratch);
     return call->origin == CALL_FROM_CLUSTER &&
            (hop.step == HOP_STEP_SIBLING || hop.step == HOP_STEP_BROKEN_ROUTE) &&
            select_sibling(&search, is_working_sibling) != NULL;
 }
 
 struct hop
-next_hop_return_to_hub(const struct bridge *bridge, const struct call *call)
+next_hop_over_session(const struct bridge *bridge, const struct call *call, uint32_t session)
 {
-    struct search search = {
-        .bridge = bridge, .call = call, .only_session = &call->recall.session
-    };
+    struct search search = begin_search(bridge, call, false, NULL);
+    search.only_session = &session;
     struct hop hop = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
     if (call->origin == CALL_FROM_LINK) {
-        search.exported = rib_find_export(bridge->rib, call->in.session, call->in.route_id);
+        search.exported =
+            rib_find_export(bridge->rib, call_caller(call)->session, call_caller(call)->route_id);
     }
     if (call->origin != CALL_FROM_LINK ||
         (search.exported != NULL && rib_export_import(search.exported) != NULL)) {

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "base/sha256.h"
+#include "bridge/calls/attempts.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"
 
@@ -66,7 +67,6 @@ outbound_leave(struct bridge *bridge, struct call *call, bool cancel)
         }
         break;
     case CALL_HELD:
-    case CALL_JOINED:
         list_remove(&call->queue);
         break;
     case CALL_IDLE:
@@ -88,7 +88,7 @@ enter(struct bridge *bridge, struct call *call, enum call_state state)
     call->state = state;
     if (state != CALL_HELD) {
         call->out.hop = state;
-        call->recall.is_recent = false;
+        call->out.is_recalled = false;
         call->out.has_tried_link = call->out.has_tried_link || state == CALL_AT_LINK;
         call->out.sent_at = bridge->now.mono;
     }
@@ -113,49 +113,25 @@ enter_link(struct bridge *bridge, struct call *call, const struct rib_import *im
     }
 }
 
-/* The newest open attempt whose route is still accepted, or NULL. *import is that route. */
-static struct call_tried *
-find_open_attempt(const struct bridge *bridge, const struct call *call, uint32_t session,
-    const struct rib_import **import)
-{
-    for (uint32_t i = call->copy == NULL ? 0 : call->copy->tried_count; i > 0; i--) {
-        struct call_tried *tried = &call->copy->tried[i - 1];
-        if (tried->open && (session == SESSION_NONE || session == tried->session) &&
-            tried == next_hop_find_tried(bridge, call, tried->session)) {
-            *import = rib_find_import(bridge->rib, tried->session, tried->route_id);
-            if (*import != NULL && (*import)->state == RIB_IMPORT_CANDIDATE) {
-                return tried;
-            }
-        }
-    }
-    return NULL;
-}
-
 bool
-outbound_return(struct bridge *bridge, struct call *call, uint32_t session)
+outbound_resume(struct bridge *bridge, struct call *call, uint32_t session)
 {
     const struct rib_import *import = NULL;
-    struct call_tried *tried = find_open_attempt(bridge, call, session, &import);
-    if (tried == NULL) {
+    struct attempt *open = attempts_find_open(bridge, call, session, &import);
+    if (open == NULL || !call_table_set_timer(&bridge->calls, call, call->deadline)) {
         return false;
     }
-    struct call_limit *limit = call_limits_find(
-        limits_of(bridge, import), POLICY_IMPORT, rib_import_rule_id(bridge->rib, import));
-    /* Other calls may have taken its place in the rule. A result that has arrived needs none. */
-    if ((session == SESSION_NONE && limit != call->out.limit && call_limit_is_full(limit)) ||
-        !call_table_set_timer(&bridge->calls, call, call->deadline)) {
-        return false;
-    }
-    tried->open = false;
+    open->outcome =
+        ATTEMPT_LOST; /* it is the present attempt again, and its end gets a new entry */
     call->out.may_leave_freely = false;
     outbound_leave(bridge, call, true);
     enter_link(bridge, call, import);
-    call->out.has_other_way = tried->had_other_way;
+    call->out.has_other_way = open->had_other_way;
     reachability_note_waiting_call(bridge, bridge_session(bridge, import->session));
     call->out.provider_totals = breakers_totals(
         bridge->breakers, call_link_breaker(call, import->session, import->route_id));
     release_import_rule(call);
-    call->out.limit = call_limit_hold(limit);
+    call->out.limit = call_limit_hold(attempt_limit(bridge, import));
     return true;
 }
 
@@ -173,7 +149,8 @@ apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_impor
     }
     struct instant longer = instant_after(call->started_at, time_ns);
     if (time_ns > bridge->config.call_timeout_ns && call->origin == CALL_FROM_CLUSTER &&
-        longer.ns > call->deadline.ns && member_extend(bridge->member, call->in.back, longer)) {
+        longer.ns > call->deadline.ns &&
+        member_extend(bridge->member, call_caller(call)->back, longer)) {
         call->deadline = longer;
     }
     call->deadline =
@@ -191,8 +168,7 @@ admit(struct bridge *bridge, struct call *call, const struct rib_import *import,
         .generation = import->policy_number,
     };
     struct call_limit *limit = call->out.limit;
-    if (limit != NULL &&
-        limit == call_limits_find(limits_of(bridge, import), POLICY_IMPORT, rule.id)) {
+    if (limit != NULL && limit == attempt_limit(bridge, import)) {
         return true;
     }
     enum call_limit_result result = call_limits_admit(
@@ -242,7 +218,7 @@ outbound_hold(
         enter(bridge, call, CALL_HELD);
         list_push(&bridge->calls.held, &call->queue);
         if (call->origin == CALL_FROM_LINK) {
-            bridge_session(bridge, call->in.session)->counters.calls_held++;
+            bridge_session(bridge, call_caller(call)->session)->counters.calls_held++;
         }
     }
     if (hop->import != NULL) {
@@ -323,7 +299,7 @@ address_onward(struct bridge *bridge, const struct call *call, const struct rib_
         return refuse(bridge, CALL_OVERLOADED, "no memory for the call's path", error);
     }
     message->hops_left--;
-    message->id = call_id_in_transit(bridge, call->in.session, message->id);
+    message->id = call_id_in_transit(bridge, call_caller(call)->session, message->id);
     return true;
 }
 
@@ -332,7 +308,7 @@ static bool
 may_need_copy(const struct bridge *bridge, const struct call *call, const struct rib_import *import)
 {
     return call->origin != CALL_FROM_PROBE &&
-           (call->repeats_left > 0 || bridge->siblings.offers > 0 ||
+           (call->out.repeats > 0 || bridge->siblings.offers > 0 ||
                rib_name_has_choice(import->offer) || call->request->message.target.size > 0 ||
                kept_attributes(&import->in)->path.count > 1);
 }
@@ -353,9 +329,7 @@ send_over_link(
         (!is_first && !reserve(bridge, call, hop, error))) {
         return false;
     }
-    if (!call->may_have_run) {
-        call->repeats_left = (uint8_t)call_route_repeats(import);
-    }
+    call->out.repeats = (uint8_t)call_route_repeats(import);
     call->has_retry_rule = call->has_retry_rule || import->retries > 0;
     call->out.may_leave_freely = !call->has_retry_rule && call_route_is_idempotent(import);
     if (call->origin != CALL_FROM_PROBE && call->out.hop == CALL_IDLE) {
@@ -400,11 +374,11 @@ call_member(struct bridge *bridge, struct call *call, const struct hop *hop,
     out->deadline = call->deadline;
     out->traceparent = message->trace;
     out->tracestate = message->tracestate;
-    out->again = call->out.node_count > 1;
+    out->again = call->round.count > 1;
     switch (member_call(bridge->member, out)) {
     case MEMBER_CALL_OK:
         enter(bridge, call, hop->kind);
-        call->repeats_left = call->may_have_run ? call->repeats_left : call->idempotent;
+        call->out.repeats = call->idempotent;
         release_import_rule(call);
         heap_remove(&bridge->calls.timers, &call->timer);
         return true;
@@ -443,9 +417,9 @@ send_to_node(
 {
     const struct catalog_entry *entry = hop->entry;
     const struct function_key key = catalog_endpoint(entry).key;
-    call->in.checked = call->in.checked || arguments_are_json(bridge, &call->request->message);
-    if (!call->in.checked) {
-        call->out.node_count = CALL_NODES_MAX; /* no other node gets them either */
+    call->checked = call->checked || arguments_are_json(bridge, &call->request->message);
+    if (!call->checked) {
+        call->round.count = CALL_NODES_MAX; /* no other node gets them either */
         return refuse(
             bridge, CALL_INVALID, "args must be a JSON array and kwargs a JSON object", error);
     }
@@ -455,8 +429,8 @@ send_to_node(
         /* Exactly this version: the node may serve others under the same name that policy keeps in. */
         .version_constraint = bridge_exact_version(bridge, key.identity.version),
         .resources = key.resources,
-        .federation = bridge->link_federations[session_id_link(call->in.session)],
-        .share = session_id_link(call->in.session) + 1,
+        .federation = bridge->link_federations[session_id_link(call_caller(call)->session)],
+        .share = session_id_link(call_caller(call)->session) + 1,
     };
     if (out.version_constraint.size == 0) {
         return refuse(bridge, CALL_OVERLOADED, "the partner's bridge is out of memory", error);
@@ -465,7 +439,8 @@ send_to_node(
         return false;
     }
     note_served_as(call, entry->identity);
-    call->out.runs_on = call->in.limit != NULL && !member_runs_exactly(bridge->member, key.node_id);
+    call->out.runs_on =
+        call_caller(call)->limit != NULL && !member_runs_exactly(bridge->member, key.node_id);
     if (hop->exported->merge || entry->in_name.next != entry->in_name.prev) {
         (void)call_table_copy(&bridge->calls, call); /* for another node */
     }
@@ -508,8 +483,8 @@ outbound_send(
     if (hop->kind == CALL_AT_LINK) {
         return send_over_link(bridge, call, hop, error);
     }
-    call->out.sibling_expects &= call->out.node_count > 0;
-    call->out.nodes[call->out.node_count++] = hop->node->number;
+    call->round.expects_route &= call->round.count > 0;
+    call->round.nodes[call->round.count++] = hop->node->number;
     return hop->kind == CALL_AT_NODE ? send_to_node(bridge, call, hop, error)
                                      : send_to_sibling(bridge, call, hop, error);
 }

@@ -14,7 +14,7 @@ MUST_CHECK bool outbound_hold(
 /* The call becomes idle. With `cancel` the hop is told, if it still has the call. */
 void outbound_leave(struct bridge *bridge, struct call *call, bool cancel);
 
-/* Cancel the current attempt, and wait again for the open one in `session`, or with SESSION_NONE for the newest. false: no open attempt still has its route, or its rule is full. */
-bool outbound_return(struct bridge *bridge, struct call *call, uint32_t session);
+/* Cancel the current attempt, and wait again for the open one in `session`, or with SESSION_NONE for the newest. false: no open attempt still has its route. */
+bool outbound_resume(struct bridge *bridge, struct call *call, uint32_t session);
 
 #endif

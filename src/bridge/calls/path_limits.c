@@ -41,8 +41,9 @@ path_limits_write(struct bridge *bridge, const struct call *call, const struct r
     static const struct text_list none = { .count = 0 };
     const struct text_list *path = &kept_attributes(&import->in)->path;
     uint8_t freedom = freedom_on(bridge, import->session,
-        call->origin == CALL_FROM_LINK ? freedom_on(bridge, call->in.session, message->freedom)
-                                       : ROUTE_ANY_ORIGIN);
+        call->origin == CALL_FROM_LINK
+            ? freedom_on(bridge, call_caller(call)->session, message->freedom)
+            : ROUTE_ANY_ORIGIN);
     if (path->count == 1) {
         /* The neighbour serves the function itself, but may lose its provider and turn to transit before the call arrives. */
         bool is_limited = freedom != ROUTE_ANY_ORIGIN || message->target.size > 0 ||
@@ -108,7 +109,8 @@ path_limits_update_caller(
     struct bridge *bridge, const struct call *call, const struct rib_export *exported)
 {
     if (path_limits_exclude_export(bridge, &call->request->message, exported) &&
-        rib_announce_at_once(bridge->rib, call->in.session, exported)) {
-        work_scheduler_mark_by(bridge, bridge_session(bridge, call->in.session), bridge->now.mono);
+        rib_announce_at_once(bridge->rib, call_caller(call)->session, exported)) {
+        work_scheduler_mark_by(
+            bridge, bridge_session(bridge, call_caller(call)->session), bridge->now.mono);
     }
 }

@@ -27,10 +27,10 @@ begin(struct bridge *bridge, struct session *session, uint32_t index)
     const struct call_request request = { .message = {
                                               .args = config->args, .kwargs = SPAN("{}") } };
     call_take_request(call, &request);
-    call->in.session = session->id;
-    call->in.probe = number;
-    call->deadline = instant_after(bridge->now.mono, config->timeout_ns);
-    call_note_callers_time(call, bridge->config.call_timeout_ns);
+    call->first.session = session->id;
+    call->first.probe = number;
+    call->first.deadline = instant_after(bridge->now.mono, config->timeout_ns);
+    call_set_deadline(call, call->first.deadline, bridge->config.call_timeout_ns);
     dispatch_call(bridge, call);
 }
 

@@ -6,7 +6,7 @@ static struct breaker_key
 key_of(const struct call *call)
 {
     return call->out.hop == CALL_AT_NODE
-               ? call_node_breaker(call, call->out.nodes[call->out.node_count - 1])
+               ? call_node_breaker(call, call->round.nodes[call->round.count - 1])
                : call_link_breaker(call, call->out.session, call->out.route_id);
 }
 
@@ -50,7 +50,7 @@ log_change(struct bridge *bridge, const struct call *call, bool opened)
 {
     const struct breaker_key key = key_of(call);
     struct session *session =
-        bridge_session(bridge, key.node == 0 ? call->out.session : call->in.session);
+        bridge_session(bridge, key.node == 0 ? call->out.session : call_caller(call)->session);
     const struct rib_import *import =
         key.node == 0 ? rib_find_import(bridge->rib, key.link, key.route_id) : NULL;
     const struct identity *served_as = import != NULL ? import->in.identity : call->out.served_as;

@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * retry.h - the end of an attempt: the call ends with it, or is tried again.
- *
- * A call that certainly did not run always takes another hop. One that may have run does so only as often as its function allows
- * (call_route_repeats()), and after a link within its retry budget. An idempotent call may also leave each unreachable route once.
- * The outcome also goes to providers.h.
+ * retry.h - what links and members report about an attempt. An answer ends the call; any other report becomes an event for
+ * dispatch.h, which may try again. The outcome also goes to providers.h.
  */
 #ifndef BRIDGE_CALLS_RETRY_H
 #define BRIDGE_CALLS_RETRY_H

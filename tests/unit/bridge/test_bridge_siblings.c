@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "bridge/bridge_state.h"
-#include "bridge/calls/next_hop.h"
+#include "bridge/calls/decision.h"
 #include "bridge/siblings/sibling_offers.h"
 #include "core/member/member_state.h"
 #include "tests/support/bridge_calls.h"
@@ -677,6 +677,11 @@ END_TEST
 static const struct {
     const char *name;
     uint32_t step;
+    enum decision_action action;
+    enum call_event_kind event;
+    enum attempt_outcome outcome;
+    struct attempt earlier; /* over the link; the log has it unless it is ATTEMPT_QUEUED */
+    bool is_refused;        /* the first decision cannot be carried out */
     bool has_sibling;
     bool is_cut;
     bool is_large;
@@ -689,12 +694,41 @@ static const struct {
     { "a sibling comes before a route that may return", 2, .has_sibling = true, .is_cut = true },
     { "a sibling comes before a broken hub", 2, .has_sibling = true, .is_unreachable = true },
     { "a full route asks no sibling", 3, .has_sibling = true, .is_large = true },
-    { "a sibling's call goes back", 4, .has_sibling = true, .is_cut = true,
+    { "a sibling's call goes back", 4, DECISION_GIVE_BACK, .has_sibling = true, .is_cut = true,
         .is_from_sibling = true },
-    { "a suspended session is awaited", 5, .is_cut = true },
+    { "a suspended session is awaited", 5, DECISION_HOLD, .is_cut = true },
     { "a broken hub is the last route", 6, .is_unreachable = true },
     { "a stale sibling comes before a refusal", 6, .has_sibling = true, .both_are_lost = true },
-    { "a sibling does not bypass a block", 7, .has_sibling = true, .is_disabled = true },
+    { "a sibling does not bypass a block", 9, DECISION_FAIL, .has_sibling = true,
+        .is_disabled = true },
+    { "a sibling does not bypass a limit", 9, DECISION_FAIL, .has_sibling = true,
+        .is_refused = true },
+    { "a sibling that cannot take the call leaves the next step", 5, DECISION_HOLD,
+        .has_sibling = true, .is_cut = true, .is_refused = true },
+    { "a queued call leaves a cut link", 2, DECISION_SEND, CALL_EVENT_INTERRUPTED, ATTEMPT_QUEUED,
+        .has_sibling = true, .is_cut = true },
+    { "a queued call is held", 5, DECISION_HOLD, CALL_EVENT_INTERRUPTED, ATTEMPT_QUEUED,
+        .is_cut = true },
+    { "a call that is partly sent stays", 8, DECISION_KEEP, CALL_EVENT_INTERRUPTED, ATTEMPT_UNSENT,
+        .is_cut = true },
+    { "a call that may run stays", 8, DECISION_KEEP, CALL_EVENT_INTERRUPTED, ATTEMPT_OPEN,
+        .has_sibling = true, .is_cut = true },
+    { "a call that may run stays at a broken hub", 8, DECISION_KEEP, CALL_EVENT_UNREACHABLE,
+        ATTEMPT_OPEN, .is_unreachable = true },
+    { "it is recalled for a sibling", 8, DECISION_RECALL, CALL_EVENT_UNREACHABLE, ATTEMPT_OPEN,
+        .has_sibling = true, .is_unreachable = true },
+    { "a call that did not run goes on", 2, DECISION_SEND, CALL_EVENT_ENDED, ATTEMPT_DECLINED,
+        .earlier = { .outcome = ATTEMPT_DECLINED, .had_other_way = true }, .has_sibling = true },
+    { "a call that may have run does not", 9, DECISION_FAIL, CALL_EVENT_ENDED, ATTEMPT_LOST,
+        .earlier = { .outcome = ATTEMPT_LOST }, .has_sibling = true, .is_cut = true },
+    { "a recalled call that is refused returns to its hub", 7, DECISION_SEND, CALL_EVENT_ENDED,
+        ATTEMPT_REFUSED,
+        .earlier = { .outcome = ATTEMPT_DECLINED, .had_other_way = true, .was_recalled = true } },
+    { "an open attempt comes before a refusal", 8, DECISION_RESUME, CALL_EVENT_ENDED,
+        ATTEMPT_REFUSED, .earlier = { .outcome = ATTEMPT_OPEN, .route_id = 1, .repeats = 1 } },
+    { "an open attempt comes before the way back", 8, DECISION_RESUME, CALL_EVENT_READY,
+        .earlier = { .outcome = ATTEMPT_OPEN, .route_id = 1, .repeats = 1 },
+        .is_from_sibling = true },
 };
 
 static void
@@ -720,27 +754,50 @@ set_up_situation(uint32_t row)
     }
 }
 
-START_TEST(the_next_hop_is_the_first_step_that_applies_and_choosing_changes_nothing)
+START_TEST(the_decision_is_the_first_step_that_applies_and_changes_nothing)
 {
     static struct bridge before;
     set_up_situation((uint32_t)_i);
     const struct bridge *bridge = rig.bridges[US].bridge;
-    const struct call_request request = { .offer = NULL };
-    const struct call call = {
-        .function = SPAN("f"),
-        .request = &request,
-        .args_size = situations[_i].is_large ? UINT32_MAX : 0,
-        .in.from_sibling = situations[_i].is_from_sibling,
-        .out.session = SESSION_NONE,
+    const struct call_error error = {
+        .code = situations[_i].outcome == ATTEMPT_REFUSED ? CALL_OVERLOADED : CALL_LINK_DOWN
     };
+    const struct call_event event = { situations[_i].event, situations[_i].outcome,
+        situations[_i].event == CALL_EVENT_ENDED ? &error : NULL };
+    bool is_at_link = event.kind > CALL_EVENT_ENDED;
+    struct call_copy copy = { .attempt_count = situations[_i].earlier.outcome != ATTEMPT_QUEUED,
+        .attempts = { situations[_i].earlier } };
+    copy.attempts[0].generation = session_generation(bridge_session(bridge, 0));
+    copy.attempts[0].left_at = bridge->now.mono;
+    struct call call = {
+        .state = is_at_link ? CALL_AT_LINK : CALL_IDLE,
+        .function = SPAN("f"),
+        .request = &copy.request,
+        .copy = &copy,
+        .args_size = situations[_i].is_large ? UINT32_MAX : 0,
+        .from_sibling = situations[_i].is_from_sibling,
+    };
+    call_init(&call, CALL_FROM_CLUSTER, bridge->now.mono);
+    if (event.kind != CALL_EVENT_READY) {
+        call.out = (struct call_outbound){ .hop = CALL_AT_LINK, .route_id = 1 };
+    }
     struct mem mem;
     struct arena scratch;
     mem_init(&mem, SIZE_MAX);
     arena_init(&scratch, &mem);
     memcpy(&before, bridge, sizeof(before));
-    const struct hop hop = next_hop_choose(bridge, &call, &scratch);
+    const struct decision first = decision_make(bridge, &call, &event, NULL, &scratch);
+    struct decision decision = first;
+    if (situations[_i].is_refused) {
+        if (first.hop.node != NULL) {
+            call.round.nodes[call.round.count++] = first.hop.node->number;
+        }
+        decision = decision_make(
+            bridge, &call, &event, &(struct decision_refusal){ &first, error }, &scratch);
+    }
     arena_destroy(&scratch);
-    ck_assert_msg(hop.step == situations[_i].step, "%s: step %d", situations[_i].name, hop.step);
+    ck_assert_msg(decision.step == situations[_i].step && decision.action == situations[_i].action,
+        "%s: step %d, action %d", situations[_i].name, decision.step, decision.action);
     ck_assert(span_equal(span_from(&before, sizeof(before)), span_from(bridge, sizeof(*bridge))));
 }
 END_TEST
@@ -753,9 +810,10 @@ START_TEST(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed)
     struct link_session *protocol = &bridge_session(bridge, 0)->protocol;
     protocol->restart_until = instant_after(bridge->now.mono, 10 * SEC_NS);
     struct call_copy copy = {
-        .tried_count = 1,
-        .tried = { { .generation = (uint32_t)protocol->stats.sessions,
-            .lapses_at = instant_after(bridge->now.mono, _i == 0 ? SEC_NS : 0) } },
+        .attempt_count = 1,
+        .attempts = { { .generation = (uint32_t)protocol->stats.sessions,
+            .outcome = ATTEMPT_DECLINED,
+            .left_at = { bridge->now.mono.ns - (_i == 0 ? SEC_NS : 2 * SEC_NS) } } },
     };
     const struct call call = {
         .state = CALL_HELD,
@@ -768,7 +826,7 @@ START_TEST(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed)
     struct arena scratch;
     mem_init(&mem, SIZE_MAX);
     arena_init(&scratch, &mem);
-    const struct hop hop = next_hop_choose(bridge, &call, &scratch);
+    const struct hop hop = next_hop_choose(bridge, &call, false, &scratch);
     arena_destroy(&scratch);
     ck_assert_int_eq(hop.step, _i == 0 ? 5 : 1);
 }
@@ -820,8 +878,7 @@ main(void)
     tcase_add_loop_test(
         tcase, only_a_call_that_an_outage_kept_from_running_is_handed_over, 0, COUNT_OF(far_codes));
     tcase_add_test(tcase, call_that_one_node_did_not_run_goes_to_another);
-    tcase_add_loop_test(tcase,
-        the_next_hop_is_the_first_step_that_applies_and_choosing_changes_nothing, 0,
+    tcase_add_loop_test(tcase, the_decision_is_the_first_step_that_applies_and_changes_nothing, 0,
         COUNT_OF(situations));
     suite_add_tcase(suite, tcase);
 

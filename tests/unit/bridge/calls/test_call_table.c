@@ -63,7 +63,7 @@ add_inbound(uint32_t link, uint64_t call_id)
 {
     struct call *call = add(CALL_FROM_LINK, link);
     if (call != NULL) {
-        call_table_address(&table, call, link, call_id);
+        call_table_address(&table, &call->first, link, call_id);
     }
     return call;
 }
@@ -95,15 +95,40 @@ END_TEST
 START_TEST(call_from_a_link_is_found_by_link_and_id_until_it_ends)
 {
     struct call *call = add_inbound(2, 77);
-    ck_assert_ptr_eq(call_table_find_inbound(&table, 2, 77), call);
+    ck_assert_ptr_eq(call_table_find_inbound(&table, 2, 77), &call->first);
     /* The same number from another link is another call. */
     struct call *other = add_inbound(3, 77);
     ck_assert_uint_ne(other->ticket.number, call->ticket.number);
     call_table_remove(&table, call);
     ck_assert_ptr_null(call_table_find_inbound(&table, 2, 77));
-    ck_assert_ptr_eq(call_table_find_inbound(&table, 3, 77), other);
-    other->in.orphaned = true;
+    ck_assert_ptr_eq(call_table_find_inbound(&table, 3, 77), &other->first);
+    other->first.is_gone = true;
     ck_assert_ptr_null(call_table_find_inbound(&table, 3, 77));
+}
+END_TEST
+
+START_TEST(call_goes_on_for_a_further_caller_that_has_a_slot_of_its_own)
+{
+    struct call *call = add_inbound(2, 77);
+    struct caller *second = call_table_add_caller(&table, call, 3, at(6));
+    call_table_address(&table, second, 3, 5);
+    ck_assert_uint_eq(table.accounts[3].calls, 1);
+    ck_assert_uint_eq(call_table_count(&table), 1);
+    ck_assert_ptr_eq(call_caller(call), &call->first);
+
+    struct list gathered;
+    call_table_gather(&table, 3, &gathered);
+    ck_assert_ptr_eq(gathered.next, &call->gathered);
+    list_remove(&call->gathered);
+
+    call_table_remove_caller(&table, &call->first);
+    ck_assert_ptr_null(call_table_find_inbound(&table, 2, 77));
+    ck_assert_ptr_eq(call_table_find_inbound(&table, 3, 5), second);
+    ck_assert_ptr_eq(call_caller(call), second);
+
+    call_table_remove(&table, call);
+    ck_assert_ptr_null(call_table_find_inbound(&table, 3, 5));
+    ck_assert_uint_eq(table.charged, 0);
 }
 END_TEST
 
@@ -137,7 +162,8 @@ START_TEST(gathering_takes_all_calls_of_one_link)
     call_table_gather(&table, 1, &gathered);
     while (!list_empty(&gathered)) {
         struct call *call = CONTAINER_OF(gathered.next, struct call, gathered);
-        ck_assert_uint_eq(call->origin == CALL_FROM_LINK ? call->in.session : call->out.session, 1);
+        ck_assert_uint_eq(
+            call->origin == CALL_FROM_LINK ? call->first.session : call->out.session, 1);
         counts[call->origin]++;
         call_table_remove(&table, call);
     }
@@ -248,6 +274,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, call_is_found_by_its_ticket_until_it_ends);
     tcase_add_test(tcase, call_from_a_link_is_found_by_link_and_id_until_it_ends);
+    tcase_add_test(tcase, call_goes_on_for_a_further_caller_that_has_a_slot_of_its_own);
     tcase_add_test(tcase, calls_are_due_in_the_order_of_their_deadlines);
     tcase_add_test(tcase, gathering_takes_all_calls_of_one_link);
     tcase_add_test(tcase, copy_is_independent_and_lives_until_the_next_step);

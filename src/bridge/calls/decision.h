@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * decision.h - what happens to a call after an event. The decision changes nothing; dispatch.c carries it out.
+ *
+ * The first of these steps that applies decides (docs/concepts/availability.md#where-a-call-goes):
+ *
+ *   1  a healthy route
+ *   2  a sibling
+ *   3  a degraded route
+ *   4  back to a caller that has another route
+ *   5  the queue of held calls
+ *   6  a hub, or else a sibling, that reports its own route as broken
+ *   7  the hub from which the call was recalled
+ *   8  an attempt that is still open
+ *   9  a refusal
+ *
+ * Steps 1 to 7 leave the call's present attempt, so they apply only if its log allows another one (attempts.h).
+ * next_hop.h finds the best hop for steps 1 to 6.
+ */
+#ifndef BRIDGE_CALLS_DECISION_H
+#define BRIDGE_CALLS_DECISION_H
+
+#include "bridge/calls/next_hop.h"
+
+#define DECISION_TEXT_LINK_DOWN "the link to the federation that serves it is down"
+
+enum call_event_kind {
+    CALL_EVENT_READY = 0,   /* the call is new or held, or a sibling has no route for it */
+    CALL_EVENT_ENDED,       /* its attempt is over, and is in the log */
+    CALL_EVENT_INTERRUPTED, /* the session of its attempt is cut or silent, and may go on */
+    CALL_EVENT_UNREACHABLE, /* the hub that has its attempt reports that route as broken */
+};
+
+struct call_event {
+    enum call_event_kind kind;
+    enum attempt_outcome outcome;   /* of the attempt, unless the call is READY */
+    const struct call_error *error; /* ENDED: why */
+};
+
+enum decision_action {
+    DECISION_SEND = 0,  /* to `hop` */
+    DECISION_HOLD,      /* for `hop`, until hop.until */
+    DECISION_KEEP,      /* wait on for the present attempt */
+    DECISION_RECALL,    /* the same, and ask its hub to return the call */
+    DECISION_RESUME,    /* wait again for the last open attempt of the log */
+    DECISION_GIVE_BACK, /* end with `error`, which lets the caller try its other route */
+    DECISION_FAIL,      /* end with `error` */
+};
+
+struct decision {
+    enum decision_action action;
+    enum hop_step step;
+    struct hop hop;          /* for an end: the best hop, on whose session the call counts */
+    struct call_error error; /* .code 0: there is none yet */
+};
+
+/* A decision that could not be carried out, because a limit, a member or the memory has refused. */
+struct decision_refusal {
+    const struct decision *decision;
+    struct call_error error;
+};
+
+/* `refusal` is NULL for the first decision after the event. The result is valid until the tables change. */
+struct decision decision_make(const struct bridge *bridge, const struct call *call,
+    const struct call_event *event, const struct decision_refusal *refusal, struct arena *scratch);
+
+#endif
