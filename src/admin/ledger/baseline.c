@@ -15,6 +15,9 @@
 /* A deviation that outgrows the usual calls and this number without becoming significant is what the function usually does. */
 #define LEARNING_CALLS 100u
 
+/* With so many usual calls, a significant deviation stays one when its share drops, as when a breaker avoids one bad replica. */
+#define TRUSTED_CALLS 50u
+
 /* Fewer usual calls are not halved, so that a quiet function keeps its baseline. */
 #define HALVING_CALLS_MIN 2000u
 
@@ -22,6 +25,9 @@
 #define ENDED_NS       (10 * SEC_NS)
 #define FORGOTTEN_NS   (5 * MINUTE_NS)
 #define MISSED_BAD_MIN 4.0
+
+/* Good calls show an end only if the deviation would rarely give so many in a row. */
+#define LULL_CHANCE_MAX 0.05
 
 /* A deviation without calls has ended after three times its longest pause, within these limits. */
 #define SILENCE_MIN_NS MINUTE_NS
@@ -118,7 +124,7 @@ extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
 {
     struct baseline_counts *deviation = &baseline->deviation;
     if (deviation->calls == 0) {
-        baseline->since = baseline->last_bad_at = now;
+        baseline->since = baseline->resumed_at = baseline->last_bad_at = now;
         baseline->longest_pause_ns = 0;
     }
     if (counts.bad > 0) {
@@ -128,8 +134,9 @@ extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
     }
     *deviation = sum_of(*deviation, counts);
     bool is_above = is_above_limit(baseline, rule, *deviation);
-    baseline->is_significant =
-        is_above && (is_first_run(baseline, rule) || evidence_of(baseline, rule) >= EVIDENCE_MIN);
+    bool stays = baseline->is_significant && baseline->usual.calls >= TRUSTED_CALLS;
+    baseline->is_significant = is_above && (stays || is_first_run(baseline, rule) ||
+                                               evidence_of(baseline, rule) >= EVIDENCE_MIN);
     bool may_be_usual = baseline_share(*deviation) <= rule->usual_max;
     if (!is_above || (!baseline->is_significant && may_be_usual &&
                          deviation->calls >= max_u64(baseline->usual.calls, LEARNING_CALLS))) {
@@ -163,6 +170,10 @@ baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
     if (baseline->recovery.calls == 0) {
         baseline->recovery_since = now;
     }
+    if (counts.bad > 0 && baseline->recovery.calls > 0 &&
+        baseline_state(baseline, rule, now) != BASELINE_DEVIATES) {
+        baseline->resumed_at = now;
+    }
     baseline->recovery = sum_of(baseline->recovery, counts);
     if (is_above_limit(baseline, rule, baseline->recovery)) {
         counts = baseline->recovery;
@@ -173,6 +184,14 @@ baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
         baseline->is_significant = false;
         learn(baseline, &baseline->recovery, now);
     }
+}
+
+bool
+baseline_is_learning(const struct baseline *baseline)
+{
+    return baseline->usual.calls == 0 ||
+           (!baseline->is_significant && baseline->usual.calls < LEARNING_CALLS &&
+               baseline->deviation.calls > baseline->usual.calls);
 }
 
 enum baseline_state
@@ -191,5 +210,8 @@ baseline_state(
     if (pause_ns >= silence_ns + FORGOTTEN_NS) {
         return BASELINE_USUAL;
     }
-    return pause_ns >= (recovers ? ENDED_NS : silence_ns) ? BASELINE_ENDED : BASELINE_DEVIATES;
+    double lull_chance =
+        pow(1 - baseline_share(baseline->deviation), (double)baseline->recovery.calls);
+    return pause_ns >= (lull_chance < LULL_CHANCE_MAX ? ENDED_NS : silence_ns) ? BASELINE_ENDED
+                                                                               : BASELINE_DEVIATES;
 }

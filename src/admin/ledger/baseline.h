@@ -38,6 +38,7 @@ struct baseline {
     struct baseline_counts recovery; /* the calls after a significant deviation, below the limit */
     struct instant since;            /* the first bad call of the deviation */
     struct instant last_bad_at;      /* and its last one */
+    struct instant resumed_at; /* `since`, or the first bad call after the deviation had ended */
     struct instant recovery_since;
     struct instant halved_at;  /* `usual` is halved each day, so that it follows slow changes */
     uint64_t longest_pause_ns; /* between bad calls of the deviation */
@@ -60,5 +61,8 @@ enum baseline_state baseline_state(
 
 /* 0 without calls. */
 double baseline_share(struct baseline_counts counts);
+
+/* Whether the usual share says little yet, since most of the first calls are still being judged. */
+bool baseline_is_learning(const struct baseline *baseline);
 
 #endif

@@ -55,8 +55,8 @@ ledger_keep_messages(struct ledger *ledger, bool keeps_messages)
     }
 }
 
-static struct ledger_item *
-hold_by_key(struct ledger *ledger, struct span key)
+struct ledger_item *
+ledger_hold_key(struct ledger *ledger, struct span key)
 {
     uint64_t hash = hash_bytes(&ledger->hash_key, key);
     struct ledger_item *item = map_find(&ledger->items, hash, &key);
@@ -83,7 +83,7 @@ ledger_hold(
     buf_add(&key, link);
     buf_add_text(&key, direction == POLICY_EXPORT ? " export " : " import ");
     buf_add(&key, function);
-    struct ledger_item *item = key.overflowed ? NULL : hold_by_key(ledger, buf_span(&key));
+    struct ledger_item *item = key.overflowed ? NULL : ledger_hold_key(ledger, buf_span(&key));
     buf_destroy(&key);
     return item;
 }

@@ -61,6 +61,8 @@ void ledger_keep_messages(struct ledger *ledger, bool keeps_messages);
 /* Find or add an item. `link` is the name without a session number. NULL: no memory. */
 MUST_CHECK struct ledger_item *ledger_hold(
     struct ledger *ledger, struct span link, enum policy_direction direction, struct span function);
+/* The same by the key of an item. */
+MUST_CHECK struct ledger_item *ledger_hold_key(struct ledger *ledger, struct span key);
 void ledger_release(struct ledger *ledger, struct ledger_item *item);
 
 /* Count a call whose result is not CALL_RESULT_OK. */

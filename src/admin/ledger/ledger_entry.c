@@ -182,6 +182,15 @@ typical_bucket(const struct ledger_entry *entry)
 }
 
 void
+ledger_entry_set_slow_limit(struct ledger_entry *entry)
+{
+    entry->slow_bucket =
+        entry->slowness.usual.calls < TYPICAL_CALLS_MIN
+            ? 0
+            : (uint32_t)max_u64(typical_bucket(entry) + SLOW_BUCKETS, latency_bucket(SLOW_MIN_US));
+}
+
+void
 ledger_entry_update(struct ledger_entry *entry, struct instant now)
 {
     uint64_t successes = entry->pending_successes.calls;
@@ -202,10 +211,7 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
     if (entry->slowness.deviation.calls == 0) {
         entry->slow_time = (struct ledger_slow_time){ 0 };
     }
-    entry->slow_bucket =
-        entry->slowness.usual.calls < TYPICAL_CALLS_MIN
-            ? 0
-            : (uint32_t)max_u64(typical_bucket(entry) + SLOW_BUCKETS, latency_bucket(SLOW_MIN_US));
+    ledger_entry_set_slow_limit(entry);
     entry->pending_successes = (struct baseline_counts){ 0 };
     entry->pending_errors = 0;
 }
@@ -230,6 +236,11 @@ ledger_entry_failure_status(const struct ledger_entry *entry, struct instant now
         }
     }
     enum baseline_state of_all = baseline_state(&entry->failures, &error_rule, now);
+    /* A new error is not significant yet on its own, and the type of an earlier outage must not take the blame for it. */
+    for (const struct ledger_error *error = entry->errors; of_all > worst.state && error != NULL;
+         error = error->next) {
+        worst.error = error->last_at.mono.ns > worst.error->last_at.mono.ns ? error : worst.error;
+    }
     if (of_all >= worst.state) {
         worst.state = of_all;
         worst.baseline = &entry->failures;

@@ -100,6 +100,9 @@ struct ledger_failure {
 void ledger_entry_count_failure(struct ledger_entry *entry, struct mem *mem,
     const struct ledger_failure *failure, struct now now);
 
+/* Derive slow_bucket from the baseline of the speed. */
+void ledger_entry_set_slow_limit(struct ledger_entry *entry);
+
 void ledger_entry_update(struct ledger_entry *entry, struct instant now);
 
 struct ledger_status {

@@ -201,7 +201,12 @@ add_error(json_t *errors, const json_t *error)
 static uint64_t
 rank_of_state(const char *state)
 {
-    return state == NULL ? 0 : strcmp(state, "failing") == 0 ? 2 : strcmp(state, "slow") == 0;
+    static const char *const states[] = { "usual", "recovered", "slow", "failing" };
+    uint64_t rank = COUNT_OF(states) - 1;
+    while (rank > 0 && (state == NULL || strcmp(state, states[rank]) != 0)) {
+        rank--;
+    }
+    return rank;
 }
 
 /* The worst state counts, with its earliest start. Of bridges with the same state, the first one gives the usual values. */
@@ -212,6 +217,7 @@ add_state(json_t *to, const json_t *row)
     uint64_t added = rank_of_state(admin_get_text(row, "state"));
     if (added > known || !json_is_string(json_object_get(to, "state"))) {
         copy_member(to, row, "state");
+        copy_member(to, row, "rule");
         copy_member(to, row, "since");
         copy_member(to, row, "usual");
     } else if (added == known && added > 0 && compare_texts(row, to, "since") < 0) {
@@ -279,11 +285,12 @@ ledger_merge_add(json_t *sum, const json_t *part)
     }
 }
 
-/* The state counts most, then whether there are errors, then the calls. */
+/* The state counts most, then the share of errors in percent, then the calls. */
 uint64_t
 ledger_merge_rank(const char *state, uint64_t errors, uint64_t calls)
 {
-    return (rank_of_state(state) * 2 + (errors > 0)) * (COUNT_MAX + 1) + min_u64(calls, COUNT_MAX);
+    uint64_t percent = errors == 0 ? 0 : 1 + min_u64(errors, calls) * 99 / max_u64(calls, 1);
+    return (rank_of_state(state) * 101 + percent) * (COUNT_MAX + 1) + min_u64(calls, COUNT_MAX);
 }
 
 static uint64_t

@@ -188,6 +188,8 @@ store_last(struct admin_state *state)
     struct admin_bridge *admin = state->admin;
     const struct now now = admin_now(admin);
     json_memory_begin_task();
+    ledger_update(&state->usage.ledger, now.mono);
+    state->ledger_due.ns = 0;
     stored_statistics_submit(state, now);
     /* The slot that has begun. */
     admin->history.due.ns = 0;

@@ -55,6 +55,7 @@ struct admin_state {
     struct reason fault; /* as of the last round; empty: the disk works */
     struct instant due;  /* of the next round; .ns 0: after the next step */
     struct instant statistics_due;
+    struct instant ledger_due;
     struct audit audit;
     /* Changes are counted as they are made, handed to the disk, and known to be durable. */
     uint64_t changed;

@@ -5,6 +5,7 @@
  * A batch of changes holds the present state rather than steps. While the disk fails, only audit records pile up.
  */
 #include "admin/bridge/block_set.h"
+#include "admin/ledger/ledger_store.h"
 #include "admin/state/admin_state_parts.h"
 
 /* An acknowledged alert that has not returned this long after the start is over. */
@@ -12,6 +13,9 @@
 
 /* Less than HISTORY_STEP_NS, so that each slot is saved. */
 #define STATISTICS_NS (5 * SEC_NS)
+
+/* A baseline changes slowly. An alert that fires stores it sooner. */
+#define LEDGER_NS (300 * SEC_NS)
 
 static void
 warn_of_absent_link(const struct admin_state *state, const char *link)
@@ -241,6 +245,7 @@ stored_changes_restore(struct admin_state *state, const json_t *settings, struct
     restore_firing(state, json_object_get(settings, "firing_alerts"), now);
     admin_siblings_restore(
         &state->admin->siblings, json_object_get(settings, "siblings"), now.mono);
+    ledger_store_read(&state->usage.ledger, json_object_get(settings, "ledger"), now);
     stored_members_restore(state, json_object_get(settings, "members"));
     json_decref(disabled);
     return is_complete && !json_memory_has_failed();
@@ -287,7 +292,11 @@ stored_changes_scan(struct admin_state *state, struct now now)
     update(state, &state->blocks, list_blocks(state));
     update(state, &state->acknowledged, list_acknowledged(state));
     update(state, &state->silences, json_copy(state->admin->alerts.silences.set));
+    size_t firing_count = json_array_size(state->firing_alerts);
     update(state, &state->firing_alerts, list_firing(state, false));
+    if (json_array_size(state->firing_alerts) > firing_count) {
+        state->ledger_due.ns = 0;
+    }
     update(state, &state->siblings, admin_siblings_list(&state->admin->siblings));
     update(state, &state->members, stored_members_list(state));
     state->changed += state->policies_changed || json_array_size(state->audit.unsaved) > 0;
@@ -344,6 +353,19 @@ stored_changes_submit(struct admin_state *state, struct reason *fault)
     return false;
 }
 
+static void
+save_ledger(struct admin_state *state, struct state_batch *batch, struct now now)
+{
+    struct buf text;
+    buf_init(&text, &state->mem, SIZE_MAX);
+    ledger_store_write(&state->usage.ledger, &text, now);
+    if (!text.overflowed) {
+        STATE_ADD(batch, STATE_PUT_SETTING, STATE_TEXT("ledger"), STATE_SPAN(buf_span(&text)));
+        state->ledger_due = instant_after(now.mono, LEDGER_NS);
+    }
+    buf_destroy(&text);
+}
+
 void
 stored_statistics_submit(struct admin_state *state, struct now now)
 {
@@ -352,6 +374,9 @@ stored_statistics_submit(struct admin_state *state, struct now now)
     if (batch != NULL) {
         usage_save(&state->usage, batch, now);
         stored_books_save(state, batch);
+        if (instant_reached(state->ledger_due, now.mono) && state->usage.ledger.items.count > 0) {
+            save_ledger(state, batch, now);
+        }
         stored_events_save(state, batch);
         stored_history_save(state, batch);
         state_take_statistics(state->disk, batch);
