@@ -256,9 +256,9 @@ struct bridge_failing_provider {
     bool is_in_cluster;
 };
 
-/* The provider behind one of those breakers. false: there is none. */
-bool bridge_find_failing_provider(
-    const struct bridge *bridge, uint32_t session, struct bridge_failing_provider *failing);
+/* The provider behind the next of those breakers. *cursor begins at 0. false: there is none. */
+bool bridge_next_failing_provider(const struct bridge *bridge, uint32_t session, size_t *cursor,
+    struct bridge_failing_provider *failing);
 
 enum bridge_link_view bridge_link_view(const struct bridge_link_stats *stats);
 const char *bridge_link_view_name(enum bridge_link_view view);

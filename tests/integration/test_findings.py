@@ -8,6 +8,7 @@ import socket
 import unittest
 
 from hosts import HostsCase
+from terminal import Terminal
 from world import PATIENCE_SECONDS, ROOT, World, await_that, free_port
 
 POLICY = "peers/eu.d/policy.yaml"
@@ -73,6 +74,11 @@ class FindingsTest(HostsCase):
         self.eu.node.kill()
         await_that("both findings", lambda: [one["id"] for one in findings(self.eu)] == ["cluster-lost", "function-lost"])
         self.assertEqual(self.eu.get_json("/v1/alerts")["alerts"], [])
+        self.assertIn(f"member {self.eu.node.url} was lost at that time", findings(self.eu)[1]["cause"])
+        self.assertEqual(self.eu.get_json("/v1/findings")["verdict"]["count"], 1)
+        short = Terminal(self.eu, "doctor", self.eu.config_file, NO_COLOR="1").end()
+        self.assertIn("1 further finding follows from those above", short)
+        self.assertNotIn("failed  Export", short)
         for finding in findings(self.eu):
             page, section = finding["runbook"].split("#")
             self.assertIn(f"## {section.replace('-', ' ')}\n", pathlib.Path(ROOT, page).read_text(encoding="utf-8").lower())

@@ -97,6 +97,9 @@ class HealthTest(StateTest):
                 raise NotYet(text)
             return True
         await_that("the verdict has the message", verdict_after_a_failure)
+        self.bridge.stop()
+        self.start()
+        await_that("the restart has kept the outage", lambda: [one for one in alerts(self.bridge, "function-failing") if "with ValueError" in one["message"]])
 
     def test_doctor_advises_a_restart_for_a_removed_database(self):
         self.start()

@@ -215,7 +215,7 @@ class PageTest(SharedTest):
         self.browser.await_text("at ", ".trend figcaption small")
         self.click("Usage")
         self.browser.await_text("us.math.add", "main tbody tr")
-        self.browser.await_text("us.fail.now of us is failing", "header")
+        self.browser.await_text("us.fail.now is failing", "header")
         self.assertRegex(self.browser.text("header .verdict"), r"(?s)since .* UTC.*the cluster of us\.\s+Last error: ValueError")
         self.assertRegex(" ".join(self.tab()), r"^\(\d+\) eu-1 (part|bad)$")
         self.click("Failures")

@@ -42,6 +42,13 @@ class PlannedWorkTest(HostsCase):
         second.start()
         await_that("the sibling learns of the end", lambda: second.ctl("silence") == "no silence\n")
 
+    def test_a_silence_warns_of_a_name_that_nothing_has(self):
+        self.assertEqual(self.us.node.call("eu.math.add", 1, 2), 3)
+        for subject, warning in (("--function math.add", "no function named math.add"), ("--bridge us1", "is named us1")):
+            self.assertIn(warning, self.us.shell(f"mpregctl silence {subject} --for 1m"))
+        for subject in ("--function eu.math.add", "--bridge us-1"):
+            self.assertNotIn(" named ", self.us.shell(f"mpregctl silence {subject} --for 1m"))
+
     def test_a_retired_function_raises_no_alert_on_either_side(self):
         self.assertEqual(self.us.node.call("eu.math.add", 1, 2), 3)
         for host, command in printed_commands("tasks/planned-work.md", "Retire a function or version"):
@@ -50,4 +57,5 @@ class PlannedWorkTest(HostsCase):
         self.eu.ctl("reload --force")
         for bridge in (self.us, self.eu):
             await_that("the loss is silenced", lambda bridge=bridge: "function-lost" in silenced(bridge))
+            self.assertIn("this is silenced", str([one["cause"] for one in findings(bridge)]))
         self.assertNotIn("function-lost", alerts(self.us, self.eu))

@@ -43,6 +43,10 @@ read_silence(
         return admin_reply_error(call->response, 400,
             "give exactly one of link, function and bridge, with a name of up to 255 bytes");
     }
+    if (span_find(silence->name, '*') < silence->name.size) {
+        return admin_reply_error(
+            call->response, 400, "a silence takes one exact name, and no pattern");
+    }
     if (seconds < 1 || seconds > SILENCE_DAYS_MAX * 86400.0) {
         return admin_reply_error(
             call->response, 400, "a silence must last from 1 second to 30 days");

@@ -13,9 +13,10 @@ void
 findings_begin_round(struct findings *findings, struct now now)
 {
     json_memory_begin_task();
-    findings->next = (struct finding_results){
-        .list = json_array(), .series = json_object(), .messages = json_object()
-    };
+    findings->next = (struct finding_results){ .list = json_array(),
+        .series = json_object(),
+        .messages = json_object(),
+        .quotas = json_object() };
     findings->notes_before = findings->notes;
     findings->notes = json_object();
     findings->now = now;
@@ -41,6 +42,7 @@ release_results(struct finding_results *results)
     json_decref(results->list);
     json_decref(results->series);
     json_decref(results->messages);
+    json_decref(results->quotas);
 }
 
 void
@@ -114,12 +116,14 @@ describe_fault(struct findings *findings, const struct finding *finding)
         finding->since.ns != 0 ? finding->since : findings_first_seen(findings, finding, "found");
     const struct wall since_at = { findings->now.wall.ns -
                                    (int64_t)instant_between(since, findings->now.mono) };
-    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o}", "party",
+    return json_pack("{s:s,s:o,s:o,s:b,s:o,s:s?,s:o,s:o,s:b}", "party",
         finding_party_name(finding->party != PARTY_OF_ROW ? finding->party : row->party),
         "party_link", admin_text_or_null(finding->party_link), "since",
         since_at.ns > 0 ? admin_time(since_at) : json_null(), "covered",
         finding->is_mild && row->is_outage, "function", admin_text_or_null(function->name),
-        "direction", function->direction, "error_type", admin_string_or_null(function->error_type));
+        "direction", function->direction, "error_type", admin_string_or_null(function->error_type),
+        "function_count", function->count > 0 ? admin_u64(function->count) : json_null(), "stopped",
+        finding->has_ended);
 }
 
 static void
@@ -130,6 +134,9 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
     const struct finding_row *row = finding_row(finding->kind);
     struct reason cause;
     reason_set(&cause, "%s%s", finding->cause, finding->has_ended ? "; that has stopped" : "");
+    if (explained_by != NULL && strcmp(explained_by, FINDING_SILENCED) == 0) {
+        reason_add(&cause, "; this is silenced (see mpregctl silence)");
+    }
     json_t *item = json_pack("{s:s,s:o,s:o,s:o,s:s,s:s,s:o,s:o,s:s+,s:o,s:s?,s:b}", "id", row->id,
         "bridge", admin_text(admin->name), "subject", admin_text(subject_of(admin, finding)),
         "link", admin_text_or_null(finding->link), "severity", finding_severity_name(severity),
@@ -147,12 +154,23 @@ append(struct admin_bridge *admin, const struct finding *finding, const struct a
     (void)json_array_append_new(findings->next.list, item);
 }
 
-static struct silence_subject
-silence_subject_of(const struct finding *finding)
+bool
+findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding)
 {
-    return (struct silence_subject){ .link = finding->link,
-        .function = finding->function.name,
-        .sibling = finding->kind == FINDING_SIBLING_UNREACHABLE ? finding->subject : SPAN_NONE };
+    return admin_silences_cover(
+        admin, (struct silence_subject){ .link = finding->link,
+                   .function = finding->function.name,
+                   .sibling = finding->kind == FINDING_SIBLING_UNREACHABLE ? finding->subject
+                                                                           : SPAN_NONE });
+}
+
+const struct alert *
+findings_find_firing(const struct admin_bridge *admin, const struct finding *finding)
+{
+    struct alert_fault fault;
+    return describe_alert(admin, finding, &fault)
+               ? alert_book_find_firing(&admin->alerts.book, &fault)
+               : NULL;
 }
 
 void
@@ -161,9 +179,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     struct findings *findings = &admin->alerts.findings;
     struct alert_fault fault;
     bool has_alert = describe_alert(admin, finding, &fault);
-    const struct alert *firing =
-        has_alert ? alert_book_find_firing(&admin->alerts.book, &fault) : NULL;
-    bool is_silenced = admin_silences_cover(admin, silence_subject_of(finding));
+    const struct alert *firing = findings_find_firing(admin, finding);
+    bool is_silenced = findings_is_silenced(admin, finding);
     const char *explained_by = finding->is_of_new_partner
                                    ? FINDING_NEW_PARTNER
                                    : findings_explain(findings, finding, firing, is_silenced);
@@ -244,6 +261,7 @@ void
 findings_end_round(struct admin_bridge *admin)
 {
     struct findings *findings = &admin->alerts.findings;
+    findings_report_unnamed(admin);
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
             append_rest(admin, kind, severity);

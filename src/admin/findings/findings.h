@@ -78,6 +78,8 @@ enum finding_kind {
     FINDING_PATH_LIMITED,
     FINDING_HANDSHAKES_LIMITED,
     FINDING_LINK_CLOSED,
+    FINDING_RULE_UNUSED,
+    FINDING_VERSION_LEFT,
     FINDING_DIALER_WITHOUT_LINK,
     FINDING_HANDSHAKES_FAILED,
     FINDING_STRANGERS_REFUSED,
@@ -154,6 +156,7 @@ struct finding_function {
     const char *direction;     /* admin_bridge_direction() */
     const char *error_type;    /* or NULL */
     const char *error_message; /* or NULL. It may hold users' data, so it stays out of the list */
+    uint32_t count; /* of the functions, for a finding about more than can be named; else 0 */
 };
 
 /* The texts are copied. */
@@ -197,6 +200,7 @@ struct finding_results {
     json_t *list;     /* the items of /v1/findings that are about this bridge */
     json_t *series;   /* of mpreg_findings; findings_metrics.c */
     json_t *messages; /* {subject: {error type: message}} of the listed functions */
+    json_t *quotas;   /* finding_quota.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     bool is_incomplete; /* the round has lacked memory */
 };
@@ -218,6 +222,15 @@ void findings_pause_round(struct findings *findings);
 void findings_resume_round(struct findings *findings, struct now now);
 
 void findings_report(struct admin_bridge *admin, const struct finding *finding);
+/* The finding's alert, if that fires. */
+const struct alert *findings_find_firing(
+    const struct admin_bridge *admin, const struct finding *finding);
+bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
+
+/* finding_quota.c: whether to report this finding about one function. If not, the end of the round reports it together with others. */
+bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
+void findings_report_unnamed(struct admin_bridge *admin);
+
 /* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. */
 void findings_report_error(
     struct admin_bridge *admin, enum finding_kind kind, const char *what, const char *error);
@@ -294,6 +307,9 @@ void findings_serve(void *self, const struct admin_call *call);
 
 /* findings_merge.c: copies of the findings of this bridge and its siblings, causes first. */
 json_t *findings_merge(const struct admin_bridge *admin);
+
+bool findings_has_sibling_finding(
+    const struct admin_bridge *admin, enum finding_kind kind, struct span subject);
 
 /* verdict_describe() for those findings. Error messages need `token`, which may be NULL. */
 json_t *findings_describe_verdict(

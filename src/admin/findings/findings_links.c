@@ -78,6 +78,10 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     const char *remedy = error[0] == '\0' && link->dials
                              ? "look again when the first dial has ended"
                              : link_remedy(error);
+    if (error[0] == '\0' && !link->dials && cover != NULL) {
+        remedy = "the partner has not dialed this bridge since its start: if the bridge is new, "
+                 "announce its address with mpregctl peer update; else check the firewall";
+    }
     if (bridge_is_stopping(admin->bridge)) {
         remedy = "this bridge is stopping; look again after its next start";
     }
@@ -194,30 +198,44 @@ check_counters(struct admin_bridge *admin, const struct bridge_link_stats *sessi
 }
 
 static void
+report_breaker(
+    struct admin_bridge *admin, struct span link, const struct bridge_failing_provider *failing)
+{
+    const struct span function =
+        failing->function.size > 0 ? failing->function : SPAN("a function");
+    const struct span provider = failing->provider.size > 0 ? failing->provider : SPAN("(unknown)");
+    struct reason subject;
+    struct reason cause;
+    reason_set(
+        &subject, "%.*s:%.*s:%.*s", SPAN_ARGS(link), SPAN_ARGS(function), SPAN_ARGS(provider));
+    /* A provider has a breaker for each group of callers. */
+    if (findings_has_key(&admin->alerts.findings, subject.text)) {
+        return;
+    }
+    findings_add_key(&admin->alerts.findings, subject.text);
+    reason_set(&cause, "%.*s keeps failing %s %.*s; calls over link %.*s prefer any other provider",
+        SPAN_ARGS(function), failing->is_in_cluster ? "on member" : "behind bridge",
+        SPAN_ARGS(provider), SPAN_ARGS(link));
+    const struct finding finding = { FINDING_BREAKERS_OPEN, span_from_text(subject.text),
+        .cause = cause.text, .link = link,
+        .party = failing->is_in_cluster ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
+        .function = { .name = failing->function,
+            .direction =
+                admin_bridge_direction(failing->is_in_cluster ? POLICY_EXPORT : POLICY_IMPORT) } };
+    if (findings_may_name(admin, &finding)) {
+        findings_report(admin, &finding);
+    }
+}
+
+static void
 check_breakers(struct admin_bridge *admin, const struct bridge_link_stats *session)
 {
     struct bridge_failing_provider failing;
-    if (session->counters.breakers_opened == 0 ||
-        !bridge_find_failing_provider(admin->bridge, session->session_id, &failing)) {
-        return;
+    size_t cursor = 0;
+    while (session->counters.breakers_opened > 0 &&
+           bridge_next_failing_provider(admin->bridge, session->session_id, &cursor, &failing)) {
+        report_breaker(admin, session_name_link(session->name), &failing);
     }
-    const struct span link = session_name_link(session->name);
-    const struct span function = failing.function.size > 0 ? failing.function : SPAN("a function");
-    const struct span provider = failing.provider.size > 0 ? failing.provider : SPAN("(unknown)");
-    uint32_t count = bridge_open_breakers(admin->bridge, session->session_id);
-    struct reason cause;
-    reason_set(&cause, "%.*s keeps failing %s %.*s; calls over link %.*s prefer any other provider",
-        SPAN_ARGS(function), failing.is_in_cluster ? "on member" : "behind bridge",
-        SPAN_ARGS(provider), SPAN_ARGS(link));
-    if (count > 1) {
-        reason_add(&cause, ". In all, %" PRIu32 " breakers are open", count);
-    }
-    findings_report(
-        admin, &(struct finding){ FINDING_BREAKERS_OPEN, link, .cause = cause.text, .link = link,
-                   .party = failing.is_in_cluster ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
-                   .function = { .name = failing.function,
-                       .direction = admin_bridge_direction(
-                           failing.is_in_cluster ? POLICY_EXPORT : POLICY_IMPORT) } });
 }
 
 static void

@@ -19,6 +19,16 @@ find_original(const json_t *of_kind, const json_t *finding)
     return NULL;
 }
 
+/* The times have one format, so they compare as texts. */
+static void
+take_earlier_start(json_t *original, const json_t *finding)
+{
+    const char *since = admin_get_text(finding, "since");
+    if (since[0] != '\0' && strcmp(since, admin_get_text(original, "since")) < 0) {
+        (void)json_object_set(original, "since", json_object_get(finding, "since"));
+    }
+}
+
 static void
 add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
 {
@@ -39,6 +49,7 @@ add_findings(json_t *const by_kind[], const json_t *list, bool is_of_sibling)
         } else {
             (void)json_array_append_new(json_object_get(original, "also_on"),
                 admin_text(admin_get_span(finding, "bridge")));
+            take_earlier_start(original, finding);
         }
         json_decref(finding);
     }
@@ -63,6 +74,23 @@ findings_merge(const struct admin_bridge *admin)
     return all;
 }
 
+bool
+findings_has_sibling_finding(
+    const struct admin_bridge *admin, enum finding_kind kind, struct span subject)
+{
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
+        for (size_t at = 0; at < json_array_size(list); at++) {
+            const json_t *finding = json_array_get(list, at);
+            if (span_equal(admin_get_span(finding, "subject"), subject) &&
+                finding_kind_of(finding) == kind) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* A server sends its calls to one bridge, so the last error is often a sibling's. */
 static json_t *
 merge_messages(const struct admin_bridge *admin)
@@ -80,7 +108,9 @@ findings_describe_verdict(
     const struct admin_bridge *admin, const struct admin_token *token, struct wall now)
 {
     json_t *all = findings_merge(admin);
-    json_t *messages = admin_token_is_given(token) ? merge_messages(admin) : NULL;
+    bool has_messages =
+        admin_token_is_given(token) && (admin->config == NULL || admin->config->error_messages);
+    json_t *messages = has_messages ? merge_messages(admin) : NULL;
     json_t *verdict = verdict_describe(all, messages, now);
     json_decref(messages);
     json_decref(all);

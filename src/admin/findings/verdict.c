@@ -2,7 +2,7 @@
 /*
  * verdict.c - see verdict.h.
  *
- * The *lead* is the first of the gravest findings, and gives the harm. The outage that explains it, or else the lead itself, is the
+ * The *lead* is the first of the gravest findings, or among functions the oldest. It gives the harm. The outage that explains it, or else the lead itself, is the
  * *cause*, and gives the party.
  */
 #include "admin/findings/verdict.h"
@@ -10,6 +10,7 @@
 #include <inttypes.h>
 
 #include "admin/findings/findings.h"
+#include "base/minmax.h"
 #include "config/value/value.h"
 
 #define DAY_SECONDS 86400u
@@ -32,6 +33,12 @@ weigh(const json_t *finding)
 {
     return has_text(finding, "explained_by", FINDING_NEW_PARTNER) ? FINDING_SEVERITY_WARNING
                                                                   : finding_severity_of(finding);
+}
+
+static bool
+has_stopped(const json_t *finding)
+{
+    return json_is_true(json_object_get(finding, "stopped"));
 }
 
 static enum finding_harm
@@ -99,16 +106,21 @@ measure(const json_t *findings, const json_t *lead)
 {
     struct extent extent = { .since = since_of(lead) };
     json_t *names = json_object();
-    for (size_t i = 0; i < json_array_size(findings) && !has_text(lead, "function", ""); i++) {
+    for (size_t i = 0; i < json_array_size(findings) && !has_text(lead, "direction", ""); i++) {
         const json_t *finding = json_array_get(findings, i);
         if (weigh(finding) >= FINDING_SEVERITY_WARNING && harm_of(finding) == harm_of(lead) &&
-            have_same(finding, lead, "link") && have_same(finding, lead, "direction")) {
+            have_same(finding, lead, "link") && have_same(finding, lead, "direction") &&
+            has_stopped(finding) == has_stopped(lead)) {
             const struct wall since = since_of(finding);
             extent.since = since.ns != 0 && since.ns < extent.since.ns ? since : extent.since;
-            (void)json_object_set_new(names, admin_get_text(finding, "function"), json_true());
+            extent.function_count = max_u64(extent.function_count,
+                (uint64_t)json_integer_value(json_object_get(finding, "function_count")));
+            if (!has_text(finding, "function", "")) {
+                (void)json_object_set_new(names, admin_get_text(finding, "function"), json_true());
+            }
         }
     }
-    extent.function_count = json_object_size(names);
+    extent.function_count = max_u64(extent.function_count, json_object_size(names));
     json_decref(names);
     return extent;
 }
@@ -125,10 +137,16 @@ add_functions(struct reason *text, const json_t *lead, size_t count, const char 
     } else {
         reason_add(text, "Functions");
     }
-    if (link[0] != '\0') {
+    /* The usual prefix of an import names the link already. */
+    const char *name = admin_get_text(lead, "function");
+    size_t size = strlen(link);
+    bool is_prefixed =
+        count == 1 && !is_export && strncmp(name, link, size) == 0 && name[size] == '.';
+    if (size > 0 && !is_prefixed) {
         reason_add(text, " %s %s", is_export ? "for" : "of", link);
     }
-    reason_add(text, " %s %s", count == 1 ? "is" : "are", state);
+    static const char *const verbs[2][2] = { { "are", "is" }, { "were", "was" } };
+    reason_add(text, " %s %s", verbs[has_stopped(lead)][count == 1], state);
 }
 
 /* false: the lead harms no traffic, or does not say so. */
@@ -167,7 +185,7 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
 
 /* ", since 09:42 UTC (4 min)" */
 static void
-add_since(struct reason *text, struct wall since, struct wall now)
+add_since(struct reason *text, struct wall since, bool is_over, struct wall now)
 {
     if (since.ns == 0) {
         return;
@@ -181,7 +199,9 @@ add_since(struct reason *text, struct wall since, struct wall now)
     }
     uint64_t minute = (uint64_t)since.ns / SEC_NS % DAY_SECONDS / 60;
     reason_add(text, ", since %02" PRIu64 ":%02" PRIu64 " UTC (", minute / 60, minute % 60);
-    if (age_s < 120) {
+    if (is_over) {
+        reason_add(text, "that has stopped)");
+    } else if (age_s < 120) {
         reason_add(text, "%" PRIu64 " s)", age_s);
     } else if (age_s < 7200) {
         reason_add(text, "%" PRIu64 " min)", age_s / 60);
@@ -229,15 +249,22 @@ add_party(struct reason *text, const json_t *cause)
 }
 
 static void
-add_detail(struct reason *text, const json_t *cause, const json_t *messages)
+add_detail(struct reason *text, const json_t *cause, size_t function_count, const json_t *messages)
 {
     const char *type = admin_get_text(cause, "error_type");
     const char *message =
         admin_get_text(json_object_get(messages, admin_get_text(cause, "subject")), type);
-    if (type[0] == '\0') {
+    if (json_is_true(json_object_get(cause, "covered")) &&
+        finding_kind_of(cause) == FINDING_LINK_DOWN) {
+        /* The link is up on other bridges, which may be where the operator reads this. */
+        reason_add(
+            text, ": on %s, %s", admin_get_text(cause, "bridge"), admin_get_text(cause, "cause"));
+    } else if (type[0] == '\0') {
         reason_add(text, ": %s", admin_get_text(cause, "cause"));
     } else {
-        reason_add(text, ". Last error: %s%s%s", type, message[0] == '\0' ? "" : ": ", message);
+        reason_add(text, ". Last error%s%s: %s%s%s", function_count > 1 ? " of " : "",
+            function_count > 1 ? admin_get_text(cause, "function") : "", type,
+            message[0] == '\0' ? "" : ": ", message);
     }
 }
 
@@ -248,15 +275,16 @@ describe_problem(
     const json_t *cause = find_cause(findings, lead);
     const struct extent extent = measure(findings, lead);
     struct reason text = { "" };
-    if (json_is_true(json_object_get(lead, "covered"))) {
+    if (json_is_true(json_object_get(lead, "covered")) ||
+        finding_kind_of(lead) == FINDING_ADDRESS_FAILING) {
         reason_add(&text, "Traffic passes with less redundancy");
     } else if (!add_harm(&text, lead, extent.function_count)) {
         reason_add(&text, "Bridge %s needs attention", party_bridge_of(lead));
     }
-    add_since(&text, extent.since, now);
+    add_since(&text, extent.since, has_stopped(lead), now);
     reason_add(&text, ". ");
     add_party(&text, cause);
-    add_detail(&text, cause, messages);
+    add_detail(&text, cause, extent.function_count, messages);
     return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "state", finding_severity_name(weigh(lead)),
         "text", admin_string(text.text), "since", admin_time_or_null(extent.since), "party",
         finding_party_name(party_of(cause)), "bridge", admin_text(admin_get_span(cause, "bridge")),
@@ -264,27 +292,56 @@ describe_problem(
         admin_text(admin_get_span(cause, "id")));
 }
 
+/* `known` is the first finding that is acknowledged or silenced, or NULL. */
+static json_t *
+describe_health(const json_t *known)
+{
+    struct reason text = { "The bridges report no problem." };
+    if (known != NULL) {
+        reason_set(&text, "The bridges report only acknowledged or silenced problems, such as: %s",
+            admin_get_text(known, "cause"));
+    }
+    return json_pack("{s:s,s:o,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
+        admin_string(text.text), "since", "party", "bridge", "link", "finding");
+}
+
+/* Each bridge lists its own findings first, so among functions the order must not count. Else siblings would say different things. */
+static bool
+leads_before(const json_t *finding, const json_t *lead)
+{
+    if (weigh(finding) != weigh(lead)) {
+        return weigh(finding) > weigh(lead);
+    }
+    if (has_stopped(finding) != has_stopped(lead)) {
+        return has_stopped(lead);
+    }
+    if (!have_same(finding, lead, "id") || has_text(finding, "function", "")) {
+        return false;
+    }
+    int64_t since_ns = since_of(finding).ns;
+    return since_ns != since_of(lead).ns
+               ? since_ns != 0 && since_ns < since_of(lead).ns
+               : strcmp(admin_get_text(finding, "subject"), admin_get_text(lead, "subject")) < 0;
+}
+
 json_t *
 verdict_describe(const json_t *findings, const json_t *messages, struct wall now)
 {
     const json_t *lead = NULL;
     size_t count = 0;
-    bool has_acknowledged = false;
+    const json_t *known = NULL;
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *finding = json_array_get(findings, i);
-        has_acknowledged |= weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED;
+        known = known == NULL && weigh(finding) == FINDING_SEVERITY_ACKNOWLEDGED ? finding : known;
         if (weigh(finding) >= FINDING_SEVERITY_WARNING) {
-            lead = lead == NULL || weigh(finding) > weigh(lead) ? finding : lead;
-            count++;
+            lead = lead == NULL || leads_before(finding, lead) ? finding : lead;
+            const json_t *cause =
+                has_text(finding, "explained_by", "") ? finding : find_cause(findings, finding);
+            count += cause == finding || weigh(cause) < FINDING_SEVERITY_WARNING;
         }
     }
     json_t *verdict =
-        lead != NULL
-            ? describe_problem(findings, lead, messages, now)
-            : json_pack("{s:s,s:s,s:n,s:n,s:n,s:n,s:n}", "state", "ok", "text",
-                  has_acknowledged ? "The bridges report only acknowledged or silenced problems."
-                                   : "The bridges report no problem.",
-                  "since", "party", "bridge", "link", "finding");
-    (void)json_object_set_new(verdict, "count", admin_u64(count));
+        lead != NULL ? describe_problem(findings, lead, messages, now) : describe_health(known);
+    (void)json_object_set_new(verdict, "count", admin_u64(max_u64(count, lead != NULL)));
     return verdict;
 }

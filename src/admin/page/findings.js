@@ -2,13 +2,13 @@
 import { get } from "./api.js";
 import { h, row, table } from "./dom.js";
 import { gather, itemsOf } from "./federation.js";
-import { duration, time } from "./format.js";
+import { duration, some, time } from "./format.js";
 import { sign } from "./icons.js";
 import { badge } from "./parts.js";
 
 /**
  * @typedef {{ id: string, bridge: string, also_on?: string[], subject: string, link: string | null, severity: string, cause: string, remedy: string,
- *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, function?: string | null }} Finding
+ *   runbook?: string, since?: string | null, party?: string, party_link?: string | null, function?: string | null, explained_by?: string | null }} Finding
  */
 
 /** A banner names so many findings. */
@@ -34,9 +34,10 @@ function sentence(text, finding) {
 function item(finding) {
   const { id, bridge, severity, since, runbook } = finding;
   const party = partyOf(finding);
+  const isKnown = severity === "acknowledged";
   return h("li", { "data-key": `${id} ${bridge} ${finding.subject}` }, sign(tones[severity] ?? "off"),
-    h("div", {}, h("p", {}, sentence(finding.cause, finding)), h("p", { class: "hint" }, sentence(finding.remedy, finding)),
-      h("small", {}, [severity, party, `seen by ${[...new Set([bridge, ...finding.also_on ?? []])].join(", ")}`, id].filter(Boolean).join(" · "))),
+    h("div", {}, h("p", {}, sentence(finding.cause, finding)), !isKnown && h("p", { class: "hint" }, sentence(finding.remedy, finding)),
+      h("small", {}, [isKnown && finding.explained_by === "silence" ? "silenced" : severity, party, `seen by ${[...new Set([bridge, ...finding.also_on ?? []])].join(", ")}`, id].filter(Boolean).join(" · "))),
     h("div", { class: "aside" }, since && h("span", { class: "age", title: `since ${time(since)} UTC` }, `for ${duration(Math.max((Date.now() - Date.parse(since)) / 1000, 1))}`),
       runbook && h("a", { href: `#/runbook/${runbook.split("#")[1] ?? ""}` }, "Runbook")));
 }
@@ -58,10 +59,13 @@ function joinAlike(findings) {
 
 /** @param {Finding[]} all */
 export function banner(all) {
-  const findings = joinAlike(all);
+  const joined = joinAlike(all);
+  const causes = new Set(joined.filter((one) => !one.explained_by).map((one) => one.id));
+  const findings = joined.filter((one) => !causes.has(one.explained_by ?? "")).slice(0, BANNER_MAX);
+  const more = joined.length - findings.length;
   return h("section", { class: "worries findings" },
-    h("h2", {}, "Needs attention", h("a", { href: "#/findings" }, findings.length > BANNER_MAX ? `${findings.length - BANNER_MAX} more findings` : "All findings")),
-    h("ul", {}, findings.slice(0, BANNER_MAX).map(item)));
+    h("h2", {}, "Needs attention", h("a", { href: "#/findings" }, more > 0 ? some(more, "more finding") : "All findings")),
+    h("ul", {}, findings.map(item)));
 }
 
 export async function load() {
@@ -71,14 +75,17 @@ export async function load() {
 
 /** @param {{ findings: Finding[], alerts: any[], silences: any[] }} data */
 export function draw({ findings, alerts, silences }) {
+  const open = findings.filter((one) => one.severity in tones);
+  const active = ["firing", "pending"].flatMap((state) => alerts.filter((one) => one.state === state));
   return [
     findings.length === 0 ? h("p", { class: "empty" }, "Nothing is wrong.")
-      : h("section", { class: "worries findings" }, h("h2", {}, "Findings, causes before their symptoms"), h("ul", {}, findings.map(item))),
-    table("Alerts", ["Rule", "State", "Bridge", "Since (UTC)", "Message"],
-      alerts.filter((one) => one.state !== "resolved").map((one) => row(`${one.bridge} ${one.id}`, [one.rule,
-        one.acknowledged_at ? badge("acknowledged") : badge(one.state, tones[one.state]), one.bridge, time(one.began_at),
+      : h("section", { class: "worries findings" }, h("h2", {}, "Findings, causes before their symptoms"),
+        h("ul", {}, [...open, ...findings.filter((one) => !open.includes(one))].map(item))),
+    table("Alerts", ["Rule", "State", "Severity", "Bridge", "Since (UTC)", "Message"],
+      active.map((one) => row(`${one.bridge} ${one.id}`, [one.rule,
+        one.acknowledged_at ? badge("acknowledged") : badge(one.state, tones[one.state]), one.severity, one.bridge, time(one.began_at),
         [one.message, h("small", {}, h("code", {}, one.id))]])), "No alert is pending or firing."),
     silences.length > 0 && table("Silences", ["For", "Until (UTC)", "Author", "Comment"],
-      silences.map((one) => row(one.id, [`${one.kind} ${one.name}`, time(one.until), one.author, one.comment])), ""),
+      silences.map((one) => row(one.id, [[`${one.kind} ${one.name}`, h("small", {}, h("code", {}, one.id))], time(one.until), one.author, one.comment])), ""),
   ];
 }

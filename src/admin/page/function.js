@@ -24,7 +24,8 @@ export async function load([federation = "", direction = "", name = ""], status)
     // The ledger has the name in our cluster, which for an export is the one before renaming.
     routes: found.functions.filter((/** @type {any} */ route) => own.has(route.link.split("~")[0]) &&
       (side === "exported" ? route.source_name : route.name) === name),
-    findings: findings.filter((/** @type {any} */ finding) => finding.function === name && finding.direction === direction),
+    findings: findings.filter((/** @type {any} */ finding) => finding.function === name && finding.direction === direction &&
+      (finding.link === null || own.has(finding.link))),
   };
 }
 

@@ -22,7 +22,10 @@ export async function loadSlots(bridges, one, range) {
   const past = await sharedPast(bridges, { range, federation: one.federation, function: nameOf(one), limit: "0" }, (answer) => (answer.functions ?? [])
     .filter((/** @type {any} */ other) => other.direction === one.direction)
     .map((/** @type {any} */ other) => ["", other.series]));
-  return past.series.size === 0 ? [] : slotsOf(past, [...past.series.values()]);
+  const series = past.series.get("");
+  // A function's past is not stored, so the time before a restart is unknown, although the bridge has other records of it.
+  const known = past.known.map((seconds, slot) => ((series?.ok?.[slot] ?? null) === null ? null : seconds));
+  return series === undefined ? [] : slotsOf({ ...past, known }, [series]);
 }
 
 /** The last hour of each row, in the same order. @param {any[]} bridges @param {any[]} rows */

@@ -3,7 +3,7 @@ import { get } from "./api.js";
 import { h } from "./dom.js";
 import { askEach, gather, itemsOf } from "./federation.js";
 import { banner, openFindings } from "./findings.js";
-import { some } from "./format.js";
+import { some, time } from "./format.js";
 import { functionTable, loadSparks } from "./ledger.js";
 import { linkTable } from "./links.js";
 import { choices, needsAttention, RANGES, remarks } from "./parts.js";
@@ -14,6 +14,7 @@ import { loadMarks, slotsOf, trafficCharts } from "./traffic.js";
 import { isFailing, usesOf } from "./usage.js";
 import { headline } from "./verdict.js";
 
+const SILENCES_SHOWN = 3;
 const FUNCTIONS_SHOWN = 8;
 
 /** Empty: the hour, or the day on a hub, whose hour is too large to be fetched often. */
@@ -21,8 +22,8 @@ let range = "";
 
 /** @param {string[]} _names @param {any} status */
 export async function load(_names, status) {
-  const [{ bridges }, findings, ledger] = await Promise.all([
-    gather("/v1/links", { view: "partners" }), openFindings(), get("/v1/ledger", { limit: FUNCTIONS_SHOWN })]);
+  const [{ bridges }, findings, ledger, { silences }] = await Promise.all([
+    gather("/v1/links", { view: "partners" }), openFindings(), get("/v1/ledger", { limit: FUNCTIONS_SHOWN }), get("/v1/silences")]);
   const links = itemsOf(bridges, "links").filter((link) => !link.spare);
   const [usage, past, marks, topics] = await Promise.all([
     askEach(bridges, "/v1/usage/recent", { details: 0, view: "partners" }),
@@ -30,7 +31,7 @@ export async function load(_names, status) {
       (answer) => answer.links.map((/** @type {any} */ one) => [one.link, one.series])),
     loadMarks(bridges), links.some((link) => link.topics) ? loadTopics(bridges, findings) : []]);
   addRecentCalls(links, usage);
-  return { links, bridges, past, marks, ledger, topics, status, sparks: await loadSparks(bridges, ledger.functions),
+  return { links, bridges, past, marks, ledger, topics, status, silences, sparks: await loadSparks(bridges, ledger.functions),
     findings: [...findings, ...findingsOfOlderSiblings(links, bridges)] };
 }
 
@@ -54,14 +55,26 @@ function addRecentCalls(links, bridges) {
 }
 
 /** The banner while there is no finding. The header has that of a problem. @param {any} data */
-function summary({ links, status }) {
+function summary({ links, status, silences }) {
   const up = links.filter((/** @type {any} */ link) => link.state === "up").length;
   const silent = links.filter((/** @type {any} */ link) => link.session.silent).length;
   const state = `${up} of ${some(links.length, "link")} up`;
   if (links.length === 0) {
     return headline("off", "No link is configured", h("p", {}, "Add a partner with ", h("code", {}, "mpregctl peer"), "."));
   }
-  return silent > 0 ? headline("part", `${state} (${silent} silent)`) : headline("good", "All is well", h("p", {}, `${state}. ${status.verdict?.text ?? ""}`));
+  return silent > 0 ? headline("part", `${state} (${silent} silent)`)
+    : headline("good", silences.length > 0 ? "All is well, apart from planned work" : "All is well", h("p", {}, `${state}. ${status.verdict?.text ?? ""}`));
+}
+
+/** @param {any[]} silences */
+const plannedWork = (silences) => silences.length > 0 && h("p", { class: "hint" }, "Silenced: ",
+  silences.slice(0, SILENCES_SHOWN).map((one) => `${one.kind} ${one.name} until ${time(one.until)} UTC${one.comment ? ` (${one.comment})` : ""}`).join("; "),
+  silences.length > SILENCES_SHOWN && [", and ", h("a", { href: "#/findings" }, `${silences.length - SILENCES_SHOWN} more`)], ".");
+
+/** A sibling keeps its own past, so the charts lack that of one that is away. @param {any[]} bridges */
+function chartedBridges(bridges) {
+  const absent = bridges.filter((one) => one.error).map((one) => one.bridge);
+  return absent.length === 0 ? "on all bridges" : `without ${absent.join(", ")}, which cannot be asked`;
 }
 
 /** A blocked federation behind a hub has no link, so the table would not show it. @param {any} status */
@@ -78,10 +91,11 @@ export function draw(data, page) {
   // Each part keeps its place, so that a finding that comes or goes leaves the focus where it is.
   return [
     findings.length === 0 && !(status.verdict?.count > 0) && summary(data),
+    plannedWork(data.silences),
     blockedFederations(status),
     links.length > 0 && picture(status, data.bridges, links, findings),
     links.length > 0 && [
-      h("div", { class: "heading" }, h("h2", {}, "Traffic ", h("span", {}, "on all bridges")), choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
+      h("div", { class: "heading" }, h("h2", {}, "Traffic ", h("span", {}, chartedBridges(data.bridges))), choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
       trafficCharts(slotsOf(past, [...past.series.values()]), ledger.functions.map((/** @type {any} */ one) => one.state), data.marks)],
     findings.length > 0 && banner(findings),
     links.length > 0 && functionTable(ledger, data.sparks, h("a", { href: "#/calls" }, "All functions")),

@@ -16,6 +16,9 @@ export function conditionOf(status, failure) {
   if (failure !== "") {
     return { tone: "bad", label: failure, mark: "! " };
   }
+  if (verdict === undefined && status?.program === "mpreg-bridge") { // it has lacked the memory to judge
+    return { tone: "part", label: "no verdict", mark: "! " };
+  }
   if (verdict === undefined) { // a node
     return status?.ready ? { tone: "good", label: "ready", mark: "" } : { tone: "bad", label: "not ready", mark: "! " };
   }

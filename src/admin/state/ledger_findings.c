@@ -5,12 +5,10 @@
  * Findings go to webhooks and logs, and can be read without a token. So their cause names the type of an error, but never its message.
  */
 #include <inttypes.h>
+#include <math.h>
 
 #include "admin/state/admin_state_parts.h"
 #include "admin/state/ledger_rules.h"
-
-/* Functions of a link that are named, for each of the two findings. */
-#define NAMED_MAX 5u
 
 /* If the share of errors is so much above the usual one, doctor fails. Below, it warns. */
 #define OUTAGE_SHARE 0.15
@@ -34,12 +32,26 @@ add_duration(struct reason *text, uint64_t time_us)
     }
 }
 
-/* "4 calls over link eu in the last 2 min" */
-static void
-add_calls(struct reason *cause, uint64_t calls, struct span link, uint64_t period_ns)
+static bool
+has_siblings(const struct admin_bridge *admin)
 {
-    reason_add(cause, "%" PRIu64 " calls%s%.*s in the last ", calls,
-        link.size > 0 ? " over link " : "", SPAN_ARGS(link));
+    bool is_found = false;
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX && !is_found; i++) {
+        is_found = admin->siblings.slots[i].entry != NULL;
+    }
+    return is_found;
+}
+
+/* "4 calls over link eu in the last 2 min". Siblings carry other calls of the function, so beside them the text names this bridge. */
+static void
+add_calls(struct reason *cause, const struct admin_bridge *admin, uint64_t calls, struct span link,
+    uint64_t period_ns)
+{
+    reason_add(cause, "%" PRIu64 " calls", calls);
+    if (has_siblings(admin)) {
+        reason_add(cause, " that %.*s carried", SPAN_ARGS(admin->name));
+    }
+    reason_add(cause, "%s%.*s in the last ", link.size > 0 ? " over link " : "", SPAN_ARGS(link));
     add_duration(cause, period_ns / US_NS);
 }
 
@@ -111,7 +123,9 @@ weigh_failures(struct finding *finding, struct reason *cause, const struct basel
     if (instant_between(baseline->since, now) > RECENT_NS && recent->calls > 0) {
         double share = (double)(recent->failed + recent->refused) / (double)recent->calls;
         excess = share - baseline_share(group->rows[0]->ledger_item->entry.failures.usual);
-        reason_add(cause, "; in the last minutes %.0f %%", share * 100);
+        if (fabs(share - baseline_share(baseline->deviation)) >= 0.01) {
+            reason_add(cause, "; in the last minutes %.0f %%", share * 100);
+        }
     }
     finding->is_mild =
         excess < OUTAGE_SHARE || instant_between(baseline->since, baseline->last_bad_at) < BURST_NS;
@@ -154,6 +168,7 @@ describe_slowness(struct finding *finding, struct reason *cause, const struct us
 
 /* A finding about one function, with the memory of its texts. */
 struct draft {
+    struct admin_bridge *admin;
     struct finding finding;
     struct reason subject;
     struct reason cause;
@@ -168,6 +183,7 @@ begin_draft(struct draft *draft, struct admin_state *state, const struct usage_r
         (row->key.link.size > 0 && !usage_has_link(&state->usage, row))) {
         return false;
     }
+    draft->admin = state->admin;
     const struct span name = row->key.function.size > 0 ? row->key.function : SPAN("(other)");
     const char *direction = admin_bridge_direction(row->direction);
     reason_set(&draft->cause, "%.*s: ", SPAN_ARGS(name));
@@ -182,30 +198,30 @@ begin_draft(struct draft *draft, struct admin_state *state, const struct usage_r
     return true;
 }
 
-/* false: the function is as usual, or another row of it reports. */
-static bool
+static void
 report_deviation(struct admin_state *state, const struct usage_row *row,
     const struct ledger_status *status, bool of_speed, struct instant now)
 {
     const struct baseline *baseline = status->baseline;
     struct draft draft;
     if (status->state == BASELINE_USUAL || !begin_draft(&draft, state, row)) {
-        return false;
+        return;
     }
     blame_provider(state, row, &draft.finding);
     draft.finding.has_ended = status->state == BASELINE_ENDED;
-    draft.finding.since = baseline->since;
+    draft.finding.since = status->state == BASELINE_ENDED ? baseline->since : baseline->resumed_at;
     reason_add(&draft.cause, "%" PRIu64 " of ", baseline->deviation.bad);
-    add_calls(&draft.cause, baseline->deviation.calls + baseline->recovery.calls, draft.group.link,
-        instant_between(baseline->since, now));
+    add_calls(&draft.cause, state->admin, baseline->deviation.calls + baseline->recovery.calls,
+        draft.group.link, instant_between(baseline->since, now));
     if (of_speed) {
         describe_slowness(&draft.finding, &draft.cause, row);
     } else {
         describe_failures(&draft.finding, &draft.cause, status);
         weigh_failures(&draft.finding, &draft.cause, baseline, &draft.group, now);
     }
-    findings_report(state->admin, &draft.finding);
-    return true;
+    if (findings_may_name(state->admin, &draft.finding)) {
+        findings_report(state->admin, &draft.finding);
+    }
 }
 
 /* ---- Rules ---- */
@@ -220,6 +236,18 @@ find_last_error(const struct ledger_entry *entry)
     return last;
 }
 
+/* A few failures keep the recent rate below a strict limit for minutes after they have stopped. */
+static bool
+has_recovered(const struct draft *draft)
+{
+    uint64_t bad = 0;
+    for (size_t i = 0; i < draft->group.count; i++) {
+        bad += draft->group.rows[i]->total.failed + draft->group.rows[i]->total.refused;
+    }
+    return findings_has_recovered(&draft->admin->alerts.findings, draft->finding.subject,
+        draft->group.total_calls - bad, bad);
+}
+
 static void
 describe_success_rate(struct draft *draft, struct alert_fault *fault,
     const struct config_alert *rule, uint64_t period_ns)
@@ -229,7 +257,7 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
     uint64_t bad = recent->failed + recent->refused;
     double rate = 1 - (double)bad / (double)recent->calls;
     reason_add(&draft->cause, "%" PRIu64 " of ", bad);
-    add_calls(&draft->cause, recent->calls, draft->group.link, period_ns);
+    add_calls(&draft->cause, draft->admin, recent->calls, draft->group.link, period_ns);
     reason_add(&draft->cause, " failed");
     if (error != NULL) {
         reason_add(&draft->cause, ", the last with %s", error->type);
@@ -239,6 +267,7 @@ describe_success_rate(struct draft *draft, struct alert_fault *fault,
     draft->finding.kind =
         recent->refused > recent->failed ? FINDING_CALLS_REFUSED : FINDING_FUNCTION_FAILING;
     draft->finding.is_mild = (double)rule->limit_value / 1e6 - rate < OUTAGE_SHARE;
+    draft->finding.has_ended = has_recovered(draft);
     fault->value_billionths = (int64_t)(rate * 1e9);
     fault->limit_billionths = (int64_t)rule->limit_value * 1000;
 }
@@ -250,7 +279,7 @@ describe_latency(struct draft *draft, struct alert_fault *fault, const struct co
     const struct usage_group *group = &draft->group;
     uint64_t p95_ns = ledger_rules_p95_ns(group, LATENCY_TOTAL);
     reason_add(&draft->cause, "the p95 of ");
-    add_calls(&draft->cause, group->recent.calls, group->link, period_ns);
+    add_calls(&draft->cause, draft->admin, group->recent.calls, group->link, period_ns);
     reason_add(&draft->cause, " is ");
     add_duration(&draft->cause, p95_ns / US_NS);
     reason_add(&draft->cause, "; rule %s allows %s", rule->name, rule->limit);
@@ -280,6 +309,10 @@ report_rule(struct admin_state *state, const struct usage_row *row,
     blame_provider(state, row, &draft.finding);
     if (rule->when == CONDITION_LATENCY) {
         describe_latency(&draft, &fault, rule, period_ns);
+        /* The p95 stays high for minutes after the function has returned to a time that the rule allows. */
+        draft.finding.has_ended =
+            status->state == BASELINE_ENDED &&
+            ledger_entry_typical_us(&row->ledger_item->entry) * US_NS <= rule->limit_value;
     } else {
         describe_success_rate(&draft, &fault, rule, period_ns);
     }
@@ -288,7 +321,7 @@ report_rule(struct admin_state *state, const struct usage_row *row,
     draft.finding.subject = span_from_text(draft.subject.text);
     draft.finding.rule = &fault;
     if (status->state != BASELINE_USUAL) {
-        draft.finding.since = status->baseline->since;
+        draft.finding.since = status->baseline->resumed_at;
     }
     findings_report(state->admin, &draft.finding);
     return true;
@@ -296,10 +329,10 @@ report_rule(struct admin_state *state, const struct usage_row *row,
 
 /* ---- Rounds ---- */
 
-/* The functions that are named so far, by link. A rule has its own count, so that no other fault hides its alert. */
+/* The functions that each rule has named so far. A rule has its own count, so that no other fault hides its alert. */
 struct named {
-    uint8_t of_baselines[RIB_LINKS_MAX + 1];
     uint32_t of_rules[CONFIG_RULES_IN_FORCE_MAX];
+    bool has_selected[CONFIG_RULES_IN_FORCE_MAX];
 };
 
 static void
@@ -311,13 +344,32 @@ evaluate_row(struct admin_state *state, const struct usage_row *row, enum config
     const struct ledger_status status =
         of_speed ? ledger_entry_speed_status(entry, now) : ledger_entry_failure_status(entry, now);
     const struct config_alert *rule = ledger_rules_next(&state->usage, row, when, NULL);
-    if (rule == NULL && named->of_baselines[row->link] < NAMED_MAX) {
-        named->of_baselines[row->link] += report_deviation(state, row, &status, of_speed, now);
+    if (rule == NULL) {
+        report_deviation(state, row, &status, of_speed, now);
     }
     for (; rule != NULL; rule = ledger_rules_next(&state->usage, row, when, rule)) {
-        uint32_t *count = &named->of_rules[rule - state->admin->alerts.config->rules];
+        size_t index = (size_t)(rule - state->admin->alerts.config->rules);
+        uint32_t *count = &named->of_rules[index];
+        named->has_selected[index] = true;
         if (*count < FINDINGS_OF_KIND_MAX) {
             *count += report_rule(state, row, &status, rule, now);
+        }
+    }
+}
+
+/* A rule with a mistyped name, or with the partner's name of a function, would watch nothing. */
+static void
+report_unused_rules(struct admin_bridge *admin, const struct named *named)
+{
+    const struct config_alerts *config = admin->alerts.config;
+    for (size_t i = 0; config != NULL && config->enabled && i < config->rule_count; i++) {
+        const struct config_alert *rule = &config->rules[i];
+        if (rule->function_count > 0 && !named->has_selected[i]) {
+            struct reason cause;
+            reason_set(
+                &cause, "alert rule %s selects no function that has been called", rule->name);
+            findings_report(admin, &(struct finding){ FINDING_RULE_UNUSED,
+                                       span_from_text(rule->name), .cause = cause.text });
         }
     }
 }
@@ -325,12 +377,16 @@ evaluate_row(struct admin_state *state, const struct usage_row *row, enum config
 void
 ledger_findings_evaluate(struct admin_state *state, struct now now)
 {
-    struct named failing = { 0 };
-    struct named slow = { 0 };
+    struct named named = { 0 };
+    bool has_calls = false;
     LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
         if (row->ledger_item != NULL) {
-            evaluate_row(state, row, CONDITION_SUCCESS_RATE, &failing, now.mono);
-            evaluate_row(state, row, CONDITION_LATENCY, &slow, now.mono);
+            has_calls = true;
+            evaluate_row(state, row, CONDITION_SUCCESS_RATE, &named, now.mono);
+            evaluate_row(state, row, CONDITION_LATENCY, &named, now.mono);
         }
+    }
+    if (has_calls) {
+        report_unused_rules(state->admin, &named);
     }
 }

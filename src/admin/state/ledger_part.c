@@ -12,33 +12,42 @@ struct ranked_row {
 };
 
 /* Whether the function misses a rule with this condition; without such a rule, whether `status` deviates. */
+/* Why a function is not usual. Either may be NULL. */
+struct evidence {
+    const struct baseline *baseline; /* that deviates */
+    const struct config_alert *rule; /* that it misses */
+};
+
 static bool
 is_unusual(const struct usage *usage, const struct usage_group *group, enum config_condition when,
-    struct ledger_status status, const struct baseline **baseline)
+    struct ledger_status status, struct evidence *evidence)
 {
     const struct config_alert *rule = ledger_rules_next(usage, group->rows[0], when, NULL);
     bool is_found = rule == NULL && status.state == BASELINE_DEVIATES;
     for (; rule != NULL && !is_found; rule = ledger_rules_next(usage, group->rows[0], when, rule)) {
         is_found = ledger_rules_is_missed(rule, group);
+        evidence->rule = is_found ? rule : NULL;
     }
-    *baseline = is_found && status.state == BASELINE_DEVIATES ? status.baseline : NULL;
+    evidence->baseline = is_found && status.state == BASELINE_DEVIATES ? status.baseline : NULL;
     return is_found;
 }
 
-/* "failing", "slow" or "usual". *baseline is the one that deviates, or NULL. */
+/* "failing", "slow", "recovered" or "usual". */
 static const char *
 state_of(const struct usage *usage, const struct usage_group *group, struct instant now,
-    const struct baseline **baseline)
+    struct evidence *evidence)
 {
     const struct ledger_entry *entry = &group->rows[0]->ledger_item->entry;
-    if (is_unusual(usage, group, CONDITION_SUCCESS_RATE, ledger_entry_failure_status(entry, now),
-            baseline)) {
+    const struct ledger_status failures = ledger_entry_failure_status(entry, now);
+    if (is_unusual(usage, group, CONDITION_SUCCESS_RATE, failures, evidence)) {
         return "failing";
     }
-    return is_unusual(
-               usage, group, CONDITION_LATENCY, ledger_entry_speed_status(entry, now), baseline)
-               ? "slow"
-               : "usual";
+    const struct ledger_status speed = ledger_entry_speed_status(entry, now);
+    if (is_unusual(usage, group, CONDITION_LATENCY, speed, evidence)) {
+        return "slow";
+    }
+    return failures.state == BASELINE_ENDED || speed.state == BASELINE_ENDED ? "recovered"
+                                                                             : "usual";
 }
 
 static json_t *
@@ -62,19 +71,21 @@ describe_entry(
     const struct usage *usage, const struct usage_group *group, bool shows_messages, struct now now)
 {
     const struct ledger_entry *entry = &group->rows[0]->ledger_item->entry;
-    const struct baseline *deviating = NULL;
-    const char *state = state_of(usage, group, now.mono, &deviating);
+    struct evidence evidence = { NULL, NULL };
+    const char *state = state_of(usage, group, now.mono, &evidence);
+    const struct baseline *deviating = evidence.baseline;
     const struct baseline_counts usual = entry->failures.usual;
     uint64_t typical_us = ledger_entry_typical_us(entry);
     struct wall since = { 0 };
     if (deviating != NULL) {
-        since.ns = now.wall.ns - (int64_t)instant_between(deviating->since, now.mono);
+        since.ns = now.wall.ns - (int64_t)instant_between(deviating->resumed_at, now.mono);
     }
-    return json_pack("{s:s,s:o,s:{s:o,s:o},s:o}", "state", state, "since",
-        admin_time_or_null(since), "usual", "success_ratio",
-        usual.calls == 0 ? json_null() : json_real(1 - baseline_share(usual)), "typical_seconds",
-        typical_us == 0 ? json_null() : admin_seconds(typical_us * US_NS), "errors",
-        list_errors(entry, shows_messages, now.mono));
+    return json_pack("{s:s,s:s?,s:o,s:{s:o,s:o},s:o}", "state", state, "rule",
+        evidence.rule == NULL ? NULL : evidence.rule->name, "since", admin_time_or_null(since),
+        "usual", "success_ratio",
+        baseline_is_learning(&entry->failures) ? json_null() : json_real(1 - baseline_share(usual)),
+        "typical_seconds", typical_us == 0 ? json_null() : admin_seconds(typical_us * US_NS),
+        "errors", list_errors(entry, shows_messages, now.mono));
 }
 
 /* The key of a function or link is the start of a JSON object. */
@@ -118,7 +129,7 @@ describe_group(
 static uint64_t
 rank_of(const struct usage *usage, const struct usage_row *row, struct instant now)
 {
-    const struct baseline *deviating = NULL;
+    struct evidence evidence = { NULL, NULL };
     struct usage_group group;
     if (!usage_group_of(usage, row, true, &group)) {
         return 0;
@@ -131,7 +142,7 @@ rank_of(const struct usage *usage, const struct usage_row *row, struct instant n
     for (const struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
         errors += ledger_error_is_listed(error, now);
     }
-    return ledger_merge_rank(state_of(usage, &group, now, &deviating), errors, group.recent.calls);
+    return ledger_merge_rank(state_of(usage, &group, now, &evidence), errors, group.recent.calls);
 }
 
 static int

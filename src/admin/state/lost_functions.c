@@ -5,12 +5,13 @@
  * Once it is gone, its calls fail at the callers' nodes and never reach a bridge, so no count of failures shows it.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "admin/state/admin_state_parts.h"
 #include "host/link/link.h"
 
-/* Lost functions per link that get an alert of their own. Further ones share one alert. */
-#define NAMED_MAX 5u
+/* The functions of a lost member are pruned within this time. */
+#define MEMBER_LOSS_NS (45 * SEC_NS)
 
 /* A partner counts as unreachable for so long after its last lost import. */
 #define UNREACHABLE_NS (15 * SEC_NS)
@@ -120,9 +121,33 @@ add_withdrawal(
     return provider;
 }
 
+/* Name a member that was lost just before the export. The roster soon forgets it, so the rounds remember it. */
+static void
+add_lost_member(
+    struct reason *message, struct admin_bridge *admin, struct span subject, struct wall pruned_at)
+{
+    struct findings *findings = &admin->alerts.findings;
+    struct member_node node;
+    struct reason key;
+    reason_set(&key, "lost member of %.*s", SPAN_ARGS(subject));
+    json_t *url = json_incref(json_object_get(findings->notes_before, key.text));
+    for (size_t cursor = 0; url == NULL && member_next_node(bridge_member(admin->bridge), &cursor,
+                                               findings->now, &node);) {
+        if (!node.dialed_up && !node.inbound_up && node.lost_at.ns != 0 &&
+            llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)MEMBER_LOSS_NS) {
+            url = admin_text(node.url);
+        }
+    }
+    if (url != NULL) {
+        reason_add(message, "; member %s was lost at that time",
+            reason_escape(span_from_text(json_string_value(url))).text);
+        (void)json_object_set_new_nocheck(findings->notes, key.text, url);
+    }
+}
+
 /* Also sets the finding's party, and its remedy if the usual one does not fit. The finding borrows from `key`, the row's. */
 static void
-add_cause(struct reason *message, struct finding *finding, const struct admin_bridge *admin,
+add_cause(struct reason *message, struct finding *finding, struct admin_bridge *admin,
     const struct usage_row *row, const json_t *key)
 {
     if (is_drained(admin, session_id_link(row->last_session))) {
@@ -142,6 +167,9 @@ add_cause(struct reason *message, struct finding *finding, const struct admin_br
     finding->party = PARTY_PARTNER_BRIDGE;
     if (row->is_withdrawn) {
         finding->party = add_withdrawal(message, event, is_export, facts);
+        if (event != NULL && finding->party == PARTY_CLUSTER) {
+            add_lost_member(message, admin, finding->subject, event->at);
+        }
     } else if (is_export) {
         reason_add(message, "the partner rejects it");
     } else if (json_array_size(json_object_get(facts, "path")) <= 1) {
@@ -224,38 +252,35 @@ is_first_row(struct findings *findings, const struct usage_row *row)
 }
 
 static void
-raise_alert(struct admin_state *state, const struct usage_row *row, bool is_named, struct now now)
+raise_alert(struct admin_state *state, const struct usage_row *row, struct now now)
 {
     struct reason subject;
     struct reason message;
-    json_t *key = is_named ? admin_parse(row->key.text) : NULL;
     struct finding finding = { .kind = FINDING_FUNCTION_LOST,
         .cause = message.text,
         .link = session_name_link(row->key.link),
-        .party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER };
-    uint64_t age_ns = now.mono.ns - row->parent->since_ns;
-    bool spans_restart = age_ns > instant_between(state->admin->admin.started.mono, now.mono);
-    reason_set(&subject, "%.*s", SPAN_ARGS(session_name_link(row->key.link)));
-    reason_set(&message, "More than %u functions of link %s that were in use are gone", NAMED_MAX,
-        subject.text);
-    if (is_named) {
-        reason_set(&message, "%s %.*s of link %.*s is gone after %" PRIu64 " call%s",
-            row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
-            SPAN_ARGS(session_name_link(row->key.link)), row->parent->total.calls,
-            row->parent->total.calls == 1 ? "" : "s");
-        /* The stored usage has only the hour of a call. */
-        if (spans_restart) {
-            reason_add(&message, ", counting those before the restart: ");
-        } else {
-            reason_add(&message, " in the last %" PRIu64 " min: ", age_ns / (60 * SEC_NS) + 1);
-        }
-        add_cause(&message, &finding, state->admin, row, key);
-        finding.function.name = row->key.function;
-        finding.function.direction = admin_bridge_direction(row->direction);
-        reason_add(&subject, ":%s:%.*s", admin_bridge_direction(row->direction),
-            SPAN_ARGS(row->key.function));
-    }
+        .party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
+        .function = { row->key.function, admin_bridge_direction(row->direction) } };
+    reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(finding.link), finding.function.direction,
+        SPAN_ARGS(row->key.function));
     finding.subject = span_from_text(subject.text);
+    if (!is_first_row(&state->admin->alerts.findings, row) ||
+        !findings_may_name(state->admin, &finding)) {
+        return;
+    }
+    json_t *key = admin_parse(row->key.text);
+    uint64_t age_ns = now.mono.ns - row->parent->since_ns;
+    reason_set(&message, "%s %.*s of link %.*s is gone after %" PRIu64 " call%s",
+        row->direction == POLICY_EXPORT ? "Export" : "Import", SPAN_ARGS(row->key.function),
+        SPAN_ARGS(finding.link), row->parent->total.calls,
+        row->parent->total.calls == 1 ? "" : "s");
+    /* The stored usage has only the hour of a call. */
+    if (age_ns > instant_between(state->admin->admin.started.mono, now.mono)) {
+        reason_add(&message, ", counting those before the restart: ");
+    } else {
+        reason_add(&message, " in the last %" PRIu64 " min: ", age_ns / (60 * SEC_NS) + 1);
+    }
+    add_cause(&message, &finding, state->admin, row, key);
     findings_report(state->admin, &finding);
     json_decref(key);
 }
@@ -264,29 +289,23 @@ void
 lost_functions_judge(struct admin_state *state, struct now now)
 {
     struct bridge *bridge = state->admin->bridge;
-    uint32_t counts[RIB_LINKS_MAX] = { 0 };
+    bool is_closed[RIB_LINKS_MAX] = { false };
     LIST_EACH (struct usage_row, row, &state->usage.all, in_all) {
         uint32_t link = session_id_link(row->last_session);
         if (row->level != USAGE_ROUTE || !row->key.is_routed ||
-            !bridge_link_is_there(bridge, link) || counts[link] > NAMED_MAX ||
-            !is_lost(state, row) || !usage_has_link(&state->usage, row)) {
+            !bridge_link_is_there(bridge, link) || is_closed[link] || !is_lost(state, row) ||
+            !usage_has_link(&state->usage, row)) {
             continue;
         }
-        /* A link that is down or disabled explains the loss by itself. */
-        if (!link_carries(state->admin, link)) {
-            if (!is_drained(state->admin, link)) {
-                counts[link] = NAMED_MAX + 1; /* skips the link's other rows */
-            } else if (row->direction == POLICY_IMPORT &&
-                       is_first_row(&state->admin->alerts.findings, row)) {
-                raise_alert(state, row, counts[link]++ < NAMED_MAX, now);
-            }
-            continue;
+        if (link_carries(state->admin, link)) {
+            note_partner(state, row, now);
+            raise_alert(state, row, now);
+            tell_far_side(bridge, usage_session(&state->usage, row), row);
+        } else if (!is_drained(state->admin, link)) {
+            is_closed[link] = true; /* a link that is down or disabled explains its losses */
+        } else if (row->direction == POLICY_IMPORT) {
+            raise_alert(state, row, now);
         }
-        note_partner(state, row, now);
-        if (is_first_row(&state->admin->alerts.findings, row)) {
-            raise_alert(state, row, counts[link]++ < NAMED_MAX, now);
-        }
-        tell_far_side(bridge, usage_session(&state->usage, row), row);
     }
     report_partners(state, now);
 }

@@ -4,9 +4,6 @@
 
 #include "admin/state/admin_state_parts.h"
 
-/* Further unmet requirements are not reported, so that one deployment cannot raise thousands of alerts. */
-#define NAMED_MAX 20u
-
 static struct catalog_query
 query_of(const struct required_function *function, const struct requirement *requirement)
 {
@@ -106,11 +103,33 @@ report(struct admin_bridge *admin, const struct required_function *function,
     reason_add(&cause, ", which %" PRIu64 " call%s asked for; it now has ", requirement->calls,
         requirement->calls == 1 ? "" : "s");
     add_description(&cause, offered.identity.version_text, offered.resources);
-    findings_report(admin,
-        &(struct finding){ FINDING_FUNCTION_LOST, span_from_text(subject.text), .cause = cause.text,
-            .remedy = "these callers get \"not found\": change what they ask for, or ask the "
-                      "partner to offer it again; if that was intended, acknowledge the alert",
-            .link = link, .function = { .name = function->name, .direction = "import" } });
+    const struct finding finding = { FINDING_FUNCTION_LOST, span_from_text(subject.text),
+        .cause = cause.text,
+        .remedy = "these callers get \"not found\": change what they ask for, or ask the "
+                  "partner to offer it again; if that was intended, acknowledge the alert",
+        .link = link, .function = { .name = function->name, .direction = "import" } };
+    if (findings_may_name(admin, &finding)) {
+        findings_report(admin, &finding);
+    }
+    return true;
+}
+
+/* A server sends its calls to one bridge, so only that one sees the callers move on. Its note tells the siblings. */
+static bool
+is_left(struct admin_bridge *admin, const struct required_function *function,
+    const struct requirement *requirement)
+{
+    struct reason subject;
+    struct reason cause;
+    reason_set(&subject, "%.*s ", SPAN_ARGS(function->name));
+    add_description(&subject, requirement->constraint, query_of(function, requirement).resources);
+    if (!requirement_is_replaced(function, requirement)) {
+        return findings_has_sibling_finding(
+            admin, FINDING_VERSION_LEFT, span_from_text(subject.text));
+    }
+    reason_set(&cause, "%s is no longer offered, and its callers have moved on", subject.text);
+    findings_report(admin, &(struct finding){ FINDING_VERSION_LEFT, span_from_text(subject.text),
+                               .cause = cause.text });
     return true;
 }
 
@@ -118,17 +137,15 @@ void
 lost_versions_evaluate(struct admin_state *state, struct now now)
 {
     const struct rib *rib = bridge_rib(state->admin->bridge);
-    uint32_t count = 0;
     requirements_expire(&state->requirements, now.mono);
     LIST_EACH (struct required_function, function, &state->requirements.all, in_all) {
         bool is_reported = false;
         for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
             struct requirement *slot = &function->slots[i];
             if (slot->calls > 0 && is_unmet_by_imports(rib, function, slot, now.mono) &&
-                !is_reported && count < NAMED_MAX && !requirement_is_replaced(function, slot)) {
+                !is_left(state->admin, function, slot) && !is_reported) {
                 is_reported = report(state->admin, function, slot, now.mono);
             }
         }
-        count += is_reported;
     }
 }

@@ -23,11 +23,11 @@ find_node_id(const struct bridge *bridge, struct span function, uint32_t node)
 }
 
 bool
-bridge_find_failing_provider(
-    const struct bridge *bridge, uint32_t session, struct bridge_failing_provider *failing)
+bridge_next_failing_provider(const struct bridge *bridge, uint32_t session, size_t *cursor,
+    struct bridge_failing_provider *failing)
 {
     const struct breaker *breaker =
-        breakers_find_tripped(bridge->breakers, session, bridge->now.mono);
+        breakers_next_tripped(bridge->breakers, session, bridge->now.mono, cursor);
     if (breaker == NULL) {
         return false;
     }
@@ -35,7 +35,8 @@ bridge_find_failing_provider(
     *failing = (struct bridge_failing_provider){ .is_in_cluster = key.node != 0 };
     if (key.node == 0) {
         const struct rib_import *import = rib_find_import(bridge->rib, session, key.route_id);
-        failing->function = import == NULL ? SPAN_NONE : identity_name(import->in.identity);
+        bool is_accepted = import != NULL && import->state == RIB_IMPORT_CANDIDATE;
+        failing->function = is_accepted ? identity_name(import->out.identity) : SPAN_NONE;
         failing->provider = bridge_session(bridge, session)->protocol.far.bridge;
     } else {
         const struct rib_export *exported = rib_find_export(bridge->rib, session, key.route_id);

@@ -13,9 +13,17 @@ print_summary(const struct doctor *doctor, int code)
     if (code != APP_OK || doctor->group_is_printed || doctor->hidden_count == 0) {
         (void)putchar('\n');
     }
+    if (doctor->symptom_count > 0) {
+        (void)printf("%zu further finding%s from those above\n", doctor->symptom_count,
+            doctor->symptom_count == 1 ? " follows" : "s follow");
+    }
     if (doctor->hidden_count > 0) {
         (void)printf("%zu check%s not shown; --passed lists all\n", doctor->hidden_count,
             doctor->hidden_count == 1 ? " is" : "s are");
+    }
+    if (doctor->hidden_count > 0 && doctor->known_count > 0) {
+        (void)printf(
+            "%zu of them found a fault that is silenced or acknowledged\n", doctor->known_count);
     }
     if (code == APP_OK) {
         (void)puts(doctor->status != NULL ? "nothing is wrong"

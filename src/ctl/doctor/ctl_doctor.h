@@ -47,6 +47,8 @@ struct doctor {
     bool shows_passed; /* --passed */
     bool hides_passed; /* only warnings and faults are printed */
     size_t hidden_count;
+    size_t symptom_count; /* hidden findings that a shown one explains */
+    size_t known_count;   /* findings that are silenced or acknowledged */
     size_t warnings;
     size_t faults;
 };

@@ -28,14 +28,35 @@ add_listener_hint(const struct doctor *doctor, const char *name, struct reason *
     }
 }
 
+/* Whether the finding is the effect of an outage that is listed as a problem. */
+static bool
+is_symptom(const json_t *findings, const json_t *finding)
+{
+    CTL_EACH (other, findings) {
+        if (other != finding && ctl_is(finding, "explained_by", ctl_text(other, "id")) &&
+            ctl_text(other, "explained_by")[0] == '\0' &&
+            (ctl_is(other, "severity", "failed") || ctl_is(other, "severity", "warning"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
-show_finding(struct doctor *doctor, const json_t *finding)
+show_finding(struct doctor *doctor, const json_t *findings, const json_t *finding)
 {
     bool is_own = ctl_is(finding, "bridge", ctl_text(doctor->status, "bridge"));
     enum doctor_state state = ctl_is(finding, "severity", "failed")         ? DOCTOR_FAULT
                               : ctl_is(finding, "severity", "acknowledged") ? DOCTOR_SKIPPED
                               : ctl_is(finding, "severity", "note")         ? DOCTOR_OK
                                                                             : DOCTOR_WARNING;
+    if (doctor->hides_passed && state >= DOCTOR_WARNING && is_symptom(findings, finding)) {
+        doctor->warnings += state == DOCTOR_WARNING;
+        doctor->faults += state == DOCTOR_FAULT;
+        doctor->symptom_count++;
+        return;
+    }
+    doctor->known_count += state == DOCTOR_SKIPPED;
     struct reason remedy;
     struct reason prefix = { "" };
     const char *known = ctl_is(finding, "explained_by", "silence")
@@ -71,7 +92,7 @@ doctor_show_findings(struct doctor *doctor)
         doctor_look_at_older_bridge(doctor);
     }
     CTL_EACH (finding, ctl_at(answer, "findings")) {
-        show_finding(doctor, finding);
+        show_finding(doctor, ctl_at(answer, "findings"), finding);
     }
     doctor_begin(doctor, "findings");
     doctor->report = answer;

@@ -68,6 +68,40 @@ print_acknowledged(const json_t *answer)
     ctl_print_line("alert %s is acknowledged", ctl_text(answer, "alert_id"));
 }
 
+/* An id is "RULE:SUBJECT:NUMBER", and each bridge numbers its own. */
+static bool
+is_same_alert(const char *id, const char *other)
+{
+    const char *number = strrchr(id, ':');
+    const char *other_number = strrchr(other, ':');
+    return number != NULL && other_number != NULL &&
+           span_equal(span_from(id, (size_t)(number - id)),
+               span_from(other, (size_t)(other_number - other)));
+}
+
+/* An acknowledgement holds on one bridge. */
+static void
+warn_of_siblings(const struct ctl *ctl, const char *id)
+{
+    struct ctl quiet = *ctl;
+    quiet.quiet = true;
+    json_t *siblings = ctl_get(&quiet, "/v1/siblings", NULL);
+    json_t *bridges = json_object_get(siblings, "bridges");
+    for (size_t i = 1; i < json_array_size(bridges); i++) {
+        json_t *bridge = json_array_get(bridges, i);
+        json_t *answer = ctl_siblings_get(&quiet, bridge, "/v1/alerts", NULL);
+        CTL_EACH (alert, json_object_get(answer, "alerts")) {
+            if (is_same_alert(id, ctl_text(alert, "id")) && ctl_is(alert, "state", "firing") &&
+                !json_is_string(json_object_get(alert, "acknowledged_at"))) {
+                ctl_warn(ctl, "this alert also fires on %s, as %s: acknowledge it there too",
+                    ctl_text(bridge, "bridge"), ctl_text(alert, "id"));
+            }
+        }
+        json_decref(answer);
+    }
+    json_decref(siblings);
+}
+
 int
 ctl_alerts(struct ctl *ctl)
 {
@@ -82,5 +116,10 @@ ctl_alerts(struct ctl *ctl)
             &ctl->line, "--acknowledge takes no --all: run it on the bridge that has the alert");
     }
     json_t *body = json_pack("{s:s}", "alert_id", ctl_option(ctl, "acknowledge"));
-    return ctl_present(ctl, ctl_post(ctl, "/alerts/acknowledge", body), NULL, print_acknowledged);
+    int code =
+        ctl_present(ctl, ctl_post(ctl, "/alerts/acknowledge", body), NULL, print_acknowledged);
+    if (code == APP_OK) {
+        warn_of_siblings(ctl, ctl_option(ctl, "acknowledge"));
+    }
+    return code;
 }

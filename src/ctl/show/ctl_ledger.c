@@ -30,16 +30,16 @@ add_row(struct ctl_table *table, const json_t *row)
         ctl_seconds(row, "latency.total.p50_seconds").text,
         ctl_seconds(row, "latency.total.p95_seconds").text,
         ctl_ledger_percent(row, "path_share").text, ctl_ledger_percent(row, "provider_share").text,
-        ctl_text(row, "since"));
+        ctl_text(row, "since"), ctl_text(row, "rule"));
 }
 
 static void
 print_calls(const json_t *answer)
 {
-    static const uint8_t ranks[] = { 0, 1, 0, 0, 0, 0, 3, 0, 0, 2, 4, 5 };
+    static const uint8_t ranks[] = { 0, 1, 0, 0, 0, 0, 3, 0, 0, 2, 4, 5, 1 };
     struct ctl_table table;
     CTL_TABLE(&table, "LINK", "DIRECTION", "FUNCTION", "STATE", "CALLS", "SUCCESS", "USUAL", "p50",
-        "p95", "PATH", "PROVIDER", "SINCE");
+        "p95", "PATH", "PROVIDER", "SINCE", "RULE");
     table.ranks = ranks;
     table.state_column = 4;
     CTL_EACH (row, json_object_get(answer, "functions")) {

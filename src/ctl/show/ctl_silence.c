@@ -67,6 +67,38 @@ pass_on(const struct ctl *ctl, const char *id, bool is_end)
     return is_complete;
 }
 
+static bool
+has_item(const json_t *answer, const char *list, const char *key, const char *name)
+{
+    CTL_EACH (item, json_object_get(answer, list)) {
+        if (strcmp(ctl_text(item, key), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The name may be that of a function or bridge that is yet to come, so an unknown one is no error. */
+static void
+warn_of_unknown(const struct ctl *ctl, const char *function, const char *bridge)
+{
+    json_t *answer = function != NULL ? ctl_get(ctl, "/v1/ledger", "limit=1000")
+                     : bridge != NULL ? ctl_get(ctl, "/v1/siblings", NULL)
+                                      : NULL;
+    if (answer != NULL && bridge != NULL && !has_item(answer, "bridges", "bridge", bridge)) {
+        ctl_warn(
+            ctl, "no bridge of this federation is named %s now; see mpregctl links --all", bridge);
+    } else if (answer != NULL && function != NULL &&
+               json_array_size(json_object_get(answer, "functions")) < 1000 &&
+               !has_item(answer, "functions", "function", function)) {
+        ctl_warn(ctl,
+            "no function named %s has been called lately; mpregctl usage --recent lists "
+            "the names that functions have in our cluster",
+            function);
+    }
+    json_decref(answer);
+}
+
 /* Takes `body`. */
 static int
 change(const struct ctl *ctl, const char *path, json_t *body, void (*print)(const json_t *answer))
@@ -110,5 +142,9 @@ ctl_silence(struct ctl *ctl)
     }
     json_t *body = json_pack("{s:s?,s:s?,s:s?,s:f,s:s?}", "link", link, "function", function,
         "bridge", bridge, "seconds", (double)duration_ns / 1e9, "comment", comment);
-    return change(ctl, "/v1/silences/add", body, print_added);
+    int code = change(ctl, "/v1/silences/add", body, print_added);
+    if (code == APP_OK) {
+        warn_of_unknown(ctl, function, bridge);
+    }
+    return code;
 }

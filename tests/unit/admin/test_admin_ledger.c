@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_ledger.c - calls in simulated time become findings and /v1/ledger, and the ledgers of siblings add up. */
 #include "admin/ledger/ledger_merge.h"
+#include "admin/ledger/ledger_store.h"
 #include "admin/state/admin_state_parts.h"
 #include "policy/pattern.h"
 #include "tests/support/admin_world.h"
@@ -41,12 +42,14 @@ close_world(void)
     tear_down();
 }
 
-/* One call of eu.render ends now. `error` NULL: it succeeds. */
+static const char *called = "eu.render";
+
+/* One call of that function ends now. `error` NULL: it succeeds. */
 static void
 end_call(const char *error, uint64_t took_ms, uint32_t far_ms)
 {
     const struct call_record call = { .direction = POLICY_IMPORT,
-        .function = SPAN("eu.render"),
+        .function = span_from_text(called),
         .started_at = now.mono,
         .result = error == NULL ? CALL_RESULT_OK : CALL_RESULT_FAILED,
         .function_error = span_from_text(error == NULL ? "" : error),
@@ -126,6 +129,92 @@ START_TEST(the_verdict_has_the_last_message_only_for_a_token)
 }
 END_TEST
 
+static void
+call_functions(uint32_t first, uint32_t end, const char *error)
+{
+    static char name[16];
+    called = name;
+    for (uint32_t round = 0; round < 10; round++) {
+        pass_seconds(5);
+        for (uint32_t i = first; i < end; i++) {
+            (void)snprintf(name, sizeof(name), "eu.f%u", i);
+            end_call(error, 50, 10);
+        }
+    }
+    called = "eu.render";
+}
+
+static void
+expect_verdict_start(const char *start)
+{
+    admin_alerts_run_round(&admin_us, now);
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, now.wall);
+    const char *text = text_at(verdict, "text");
+    ck_assert_msg(strncmp(text, start, strlen(start)) == 0, "got %s", text);
+    json_decref(verdict);
+}
+
+START_TEST(a_large_outage_names_five_functions_and_counts_all)
+{
+    call_functions(0, 40, NULL);
+    call_functions(0, 40, DATABASE_DOWN);
+    expect_verdict_start("40 functions of eu are failing");
+    size_t count = 0;
+    const json_t *list = findings_list(&admin_us.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        count += strcmp(text_at(json_array_get(list, i), "id"), "function-failing") == 0;
+    }
+    ck_assert_uint_eq(count, 5 + 1);
+}
+END_TEST
+
+START_TEST(silenced_or_recovered_functions_hide_no_outage_of_another)
+{
+    call_functions(0, 8, NULL);
+    call_functions(0, 7, DATABASE_DOWN);
+    for (uint32_t i = 0; i < 7 && _i == 0; i++) {
+        char name[16];
+        (void)snprintf(name, sizeof(name), "eu.f%u", i);
+        const struct silence silence = { name, "function", span_from_text(name), INT64_MAX, NULL };
+        ck_assert(admin_silences_insert(&admin_us.alerts.silences, &silence));
+    }
+    call_functions(0, 7, _i == 0 ? DATABASE_DOWN : NULL);
+    expect_verdict_start("The bridges report");
+    call_functions(7, 8, DATABASE_DOWN);
+    expect_verdict_start("eu.f7 is failing");
+}
+END_TEST
+
+START_TEST(no_share_is_shown_as_usual_before_it_is_learned)
+{
+    const struct ledger_request request = { .limit = 1 };
+    call_each(1, 3, NULL);
+    for (uint32_t i = 1; i <= 40; i++) {
+        call_each(1, 1, KEY_ERROR);
+        call_each(1, 4, NULL);
+        json_t *part = ledger_part_describe(&admin_us.state->usage, &request, now);
+        const json_t *usual = json_object_get(
+            json_object_get(json_array_get(json_object_get(part, "functions"), 0), "usual"),
+            "success_ratio");
+        ck_assert(json_is_null(usual) ? i < 40 : json_real_value(usual) < 0.9);
+        json_decref(part);
+    }
+}
+END_TEST
+
+START_TEST(a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_start)
+{
+    call_each(60, 10, NULL);
+    call_each(60, 3, DATABASE_DOWN);
+    admin_us.siblings.slots[0].entry = json_pack("{s:[{s:s,s:s,s:s,s:s,s:s}]}", "findings", "id",
+        "function-failing", "subject", "eu:import:eu.render", "bridge", "us-2", "severity",
+        "warning", "since", "2001-02-03T04:05:06.000Z");
+    ck_assert_ptr_nonnull(
+        strstr(cause_of("function-failing"), "3 of 3 calls that us-1 carried over"));
+    expect_verdict_start("eu.render is failing, since 2001-02-03");
+}
+END_TEST
+
 START_TEST(the_verdict_has_the_last_message_of_a_sibling)
 {
     call_each(60, 10, NULL);
@@ -185,6 +274,98 @@ START_TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
         call_each(1, 1, KEY_ERROR);
     }
     ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "with KeyError; usually 20 %"));
+}
+END_TEST
+
+/* The breaker of the replica lets one call through each 10 s. */
+START_TEST(one_bad_replica_is_a_steady_finding)
+{
+    call_each(1, 100, NULL);
+    call_each(5, 3, DATABASE_DOWN);
+    for (uint32_t i = 0; i < 100; i++) {
+        call_each(2, 6, NULL);
+        const char *cause = cause_of("function-failing");
+        ck_assert_msg(
+            cause[0] != '\0' && (i < 4 || strstr(cause, "stopped") == NULL), "%u: %s", i, cause);
+        call_each(1, 1, DATABASE_DOWN);
+    }
+}
+END_TEST
+
+static void
+expect_ledger_state(const char *state)
+{
+    json_t *part =
+        ledger_part_describe(&admin_us.state->usage, &(struct ledger_request){ .limit = 1 }, now);
+    ck_assert_str_eq(text_at(part, "functions.0.state"), state);
+    json_decref(part);
+}
+
+START_TEST(a_new_outage_after_a_repair_has_its_own_start)
+{
+    call_each(1, 100, NULL);
+    call_each(1, 100, DATABASE_DOWN);
+    call_each(1, 30, NULL);
+    expect_ledger_state("recovered");
+    call_each(1, 2, KEY_ERROR);
+    admin_alerts_run_round(&admin_us, now);
+    json_t *verdict = findings_describe_verdict(&admin_us, NULL, now.wall);
+    ck_assert_msg(strstr(text_at(verdict, "text"), " s). The link") != NULL &&
+                      strstr(text_at(verdict, "text"), "KeyError") != NULL,
+        "%s", text_at(verdict, "text"));
+    json_decref(verdict);
+}
+END_TEST
+
+START_TEST(the_function_with_the_highest_share_of_errors_comes_first)
+{
+    ck_assert_uint_gt(ledger_merge_rank("failing", 10, 10), ledger_merge_rank("failing", 50, 5000));
+    ck_assert_uint_gt(ledger_merge_rank("failing", 1, 5000), ledger_merge_rank("usual", 10, 10));
+    ck_assert_uint_gt(ledger_merge_rank("usual", 1, 5000), ledger_merge_rank("usual", 0, 9000));
+}
+END_TEST
+
+static json_t *
+store_ledger(const struct ledger *ledger)
+{
+    struct buf text;
+    buf_init(&text, ledger->mem, SIZE_MAX);
+    ledger_store_write(ledger, &text, now);
+    ck_assert_ptr_null(memmem(text.data, text.size, "database", 8));
+    json_t *stored = admin_parse(buf_span(&text));
+    buf_destroy(&text);
+    return stored;
+}
+
+START_TEST(a_stored_ledger_goes_on_judging_against_the_old_normal)
+{
+    struct ledger later;
+    call_each(1, 200, NULL);
+    for (uint32_t i = 0; i < 100; i++) {
+        pass_seconds(1);
+        end_call(i % 2 == 0 ? DATABASE_DOWN : NULL, 900, 10);
+    }
+    json_t *stored = store_ledger(&admin_us.state->usage.ledger);
+    ledger_init(&later, &admin_us.state->mem, (struct hash_key){ 1, 2 });
+    ledger_store_read(&later, stored, now);
+    json_t *again = store_ledger(&later);
+    ck_assert(json_equal(stored, again));
+    const struct ledger_entry *entry = &LIST_FIRST(struct ledger_item, &later.idle, in_list)->entry;
+    const struct ledger_status status = ledger_entry_failure_status(entry, now.mono);
+    ck_assert_int_eq(status.state, BASELINE_DEVIATES);
+    ck_assert_str_eq(status.error->type, "ConnectionError");
+    ck_assert_int_eq(ledger_entry_speed_status(entry, now.mono).state, BASELINE_DEVIATES);
+    ck_assert_uint_lt(entry->slow_bucket, latency_bucket(900000));
+    json_decref(stored);
+    json_decref(again);
+    stored =
+        admin_parse(SPAN("{\"at\":-1,\"functions\":[7,[7],[\"k\",[1,9,9e99],[1,0,999999999999],7,"
+                         "[7],[\"E\",7,99,-1,9223372036854775807,9223372036854775807]]]}"));
+    ledger_store_read(&later, stored, now);
+    ck_assert_uint_eq(later.idle_count, 2);
+    json_decref(store_ledger(&later));
+    json_decref(stored);
+    ledger_destroy(&later);
 }
 END_TEST
 
@@ -340,15 +521,6 @@ set_rule(enum config_condition when, const char *limit, uint64_t limit_value, co
     admin_alerts_follow(&admin_us.alerts, &alerts);
 }
 
-static void
-expect_ledger_state(const char *state)
-{
-    json_t *part =
-        ledger_part_describe(&admin_us.state->usage, &(struct ledger_request){ .limit = 1 }, now);
-    ck_assert_str_eq(text_at(part, "functions.0.state"), state);
-    json_decref(part);
-}
-
 START_TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
 {
     set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.other");
@@ -356,8 +528,11 @@ START_TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
     call_each(1, 1, KEY_ERROR);
     call_each(1, 49, NULL);
     ck_assert_str_eq(cause_of("function-failing"), "");
+    ck_assert_str_eq(
+        cause_of("rule-unused"), "alert rule render selects no function that has been called");
     set_rule(CONDITION_SUCCESS_RATE, "99%", 990000, "eu.render");
     ck_assert_str_eq(cause_of("function-failing"), "");
+    ck_assert_str_eq(cause_of("rule-unused"), "");
     set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.render");
     ck_assert_str_eq(cause_of("function-failing"),
         "eu.render: 1 of 100 calls over link eu in the last 100 s failed, the last with KeyError; "
@@ -371,6 +546,24 @@ START_TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
     rule.links = (const char *const[]){ "ap" };
     rule.link_count = 1;
     ck_assert_str_eq(cause_of("function-failing"), "");
+}
+END_TEST
+
+START_TEST(a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule)
+{
+    set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.render");
+    rule.for_ns = 60 * SEC_NS;
+    call_each(1, 50, NULL);
+    call_each(1, 2, KEY_ERROR);
+    for (uint32_t i = 0; i < 90; i++) {
+        call_each(1, 1, NULL);
+        admin_alerts_run_round(&admin_us, now);
+    }
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "that has stopped"));
+    ck_assert_int_ne(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
+    call_each(1, 1, KEY_ERROR);
+    admin_alerts_run_round(&admin_us, now);
+    ck_assert_int_eq(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
 }
 END_TEST
 
@@ -482,6 +675,18 @@ START_TEST(a_deployment_is_named_if_it_drops_what_callers_ask_for)
     ck_assert_str_eq(cause_of("function-lost"), deployments[_i].cause);
     call_with(">=2.0.0", tpu);
     ck_assert_str_eq(cause_of("function-lost"), "");
+    /* A bridge that gets no more calls learns it from the sibling that does. */
+    json_t *of_sibling = json_pack("{s:O}", "findings", findings_list(&admin_us.alerts.findings));
+    struct required_function *function =
+        LIST_FIRST(struct required_function, &admin_us.state->requirements.all, in_all);
+    for (size_t i = 0; i < COUNT_OF(function->slots); i++) {
+        if (span_is(function->slots[i].constraint, ">=2.0.0")) {
+            function->slots[i] = (struct requirement){ .calls = 0 };
+        }
+    }
+    ck_assert_str_eq(cause_of("function-lost"), deployments[_i].cause);
+    admin_us.siblings.slots[0].entry = of_sibling;
+    ck_assert_str_eq(cause_of("function-lost"), "");
 }
 END_TEST
 
@@ -580,6 +785,15 @@ main(void)
     tcase_add_loop_test(
         tcase, a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals));
     tcase_add_test(tcase, a_steady_share_of_errors_is_no_finding_until_it_rises);
+    tcase_add_test(tcase, a_large_outage_names_five_functions_and_counts_all);
+    tcase_add_loop_test(tcase, silenced_or_recovered_functions_hide_no_outage_of_another, 0, 2);
+    tcase_add_test(tcase, no_share_is_shown_as_usual_before_it_is_learned);
+    tcase_add_test(tcase, a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_start);
+    tcase_add_test(tcase, a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule);
+    tcase_add_test(tcase, a_new_outage_after_a_repair_has_its_own_start);
+    tcase_add_test(tcase, one_bad_replica_is_a_steady_finding);
+    tcase_add_test(tcase, the_function_with_the_highest_share_of_errors_comes_first);
+    tcase_add_test(tcase, a_stored_ledger_goes_on_judging_against_the_old_normal);
     tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
     tcase_add_loop_test(tcase, a_partial_outage_at_the_start_does_not_become_usual, 0, 2);
     tcase_add_test(tcase, steady_refusals_do_not_become_usual);

@@ -149,6 +149,7 @@ static const struct {
     { "{\"seconds\":60}", 400 },
     { "{\"link\":\"eu\",\"bridge\":\"us-1\",\"seconds\":60}", 400 },
     { "{\"link\":\"eu\"}", 400 },
+    { "{\"function\":\"eu.*\",\"seconds\":60}", 400 },
     { "{\"link\":\"eu\",\"seconds\":-1}", 400 },
     { "{\"link\":\"eu\",\"seconds\":1e300}", 400 },
     { "{\"link\":\"ap\",\"seconds\":60}", 404 },

@@ -32,11 +32,20 @@ static const struct {
     { "nothing", "[]", "ok", 0, "", "The bridges report no problem." },
     { "a note", "[" FINDING("link-flaps", "note", "") "]", "ok", 0, "", "The bridges report no problem." },
     { "acknowledged", "[" FINDING("function-lost", "acknowledged", "") "]", "ok", 0, "",
-        "The bridges report only acknowledged or silenced problems." },
+        "The bridges report only acknowledged or silenced problems, such as: why" },
     { "two functions, by the earlier one", "[" FAILING("a", ",'since':'2026-03-05T09:45:00Z'") "," FAILING("b", "") ","
         FAILING("c", ",'link':'ap'") "]", "failed", 3, "partner_cluster",
         "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
-        "Last error: ConnectionError: database is down" },
+        "Last error of b: ConnectionError" },
+    { "the same in another order", "[" FAILING("b", "") "," FAILING("a", "") "]", "failed", 2, "partner_cluster",
+        "2 functions of eu are failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. "
+        "Last error of a: ConnectionError: database is down" },
+    { "a function that has recovered", "[" FAILING("a", ",'stopped':true") "," FAILING("eu.b", "") "]", "failed", 2, "partner_cluster",
+        "eu.b is failing, since 09:42 UTC (4 min). The link is fine; the fault is in the cluster of eu. Last error: ConnectionError" },
+    { "only that one", "[" FAILING("b", ",'stopped':true") "]", "failed", 1, "partner_cluster",
+        "b of eu was failing, since 09:42 UTC (that has stopped). The link is fine; the fault is in the cluster of eu. Last error: ConnectionError" },
+    { "a covered link", "[" FINDING("link-down", "warning", ",'covered':true,'bridge':'us-2'") "]", "warning", 1, "path",
+        "Traffic passes with less redundancy, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: on us-2, why" },
     { "an export without a message", "[" FAILING("b", ",'direction':'export','party':'cluster'") "]", "failed", 1, "cluster",
         "b for eu is failing, since 09:42 UTC (4 min). The fault is in our cluster. Last error: ConnectionError" },
     { "a hub", "[" FAILING("b", ",'direction':'export','party_link':'ap'") "]", "failed", 1, "partner_cluster",
@@ -44,7 +53,7 @@ static const struct {
     { "a failure before an earlier warning", "[" FINDING("seed-not-joined", "warning", "") "," FINDING("link-down", "failed", "") "]",
         "failed", 2, "path", "Traffic with eu is interrupted, since 09:42 UTC (4 min). The fault is on the path to eu, or at its end: why" },
     { "the outage behind a symptom", "[" FINDING("deferred", "warning", ",'link':null") "," FAILING("a", ",'explained_by':'deferred'") "]",
-        "failed", 2, "cluster", "a of eu is failing, since 09:42 UTC (4 min). The fault is in our cluster: why" },
+        "failed", 1, "cluster", "a of eu is failing, since 09:42 UTC (4 min). The fault is in our cluster: why" },
     { "the clock behind a member's fault", "[" FINDING("clock-differs", "warning", ",'subject':'ws://a','party':'bridge'") ","
         FINDING("offers-not-listed", "failed", ",'subject':'ws://a'") "]", "failed", 2, "bridge",
         "Traffic between our cluster and us-1 is interrupted, since 09:42 UTC (4 min). The fault is in our bridge us-1: why" },

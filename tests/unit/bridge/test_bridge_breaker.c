@@ -16,13 +16,10 @@ static uint32_t far[2];
 
 /* Both far bridges have f and g. The first is the better one. */
 static void
-open_two_links(uint32_t failures)
+open_links_by(uint32_t failures, const struct policy_rule_source *import_rule)
 {
     static const char *const names[] = { "eu-1", "eu-2" };
-    static const struct policy_rule_source retrying[] = {
-        { .id = T("all"), .retries = 1, .action = POLICY_ACCEPT }
-    };
-    const struct rig_link link = { "eu", NULL, rig_policy(&rig, all, 1, retrying, 1) };
+    const struct rig_link link = { "eu", NULL, rig_policy(&rig, all, 1, import_rule, 1) };
     const struct rig_link links[] = { link, link };
     rig.far_bridges = names;
     rig.call_timeout_ns = SEC_NS;
@@ -37,6 +34,15 @@ open_two_links(uint32_t failures)
         rig_far_announce(
             &rig, far[i], 3, "eu", (struct rib_route){ .route_id = 2, .name = "g", .cost = i });
     }
+}
+
+static void
+open_two_links(uint32_t failures)
+{
+    static const struct policy_rule_source retrying[] = {
+        { .id = T("all"), .retries = 1, .action = POLICY_ACCEPT }
+    };
+    open_links_by(failures, retrying);
 }
 
 /* Which link carries the next call; its frame is in `frame`. */
@@ -101,8 +107,33 @@ START_TEST(failures_in_a_row_move_one_function_to_another_link)
     ck_assert_uint_eq(link_stats().counters.breakers_opened, ending->opens);
     ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), ending->opens);
     struct bridge_failing_provider failing;
-    ck_assert(bridge_find_failing_provider(rig.bridges[US].bridge, 0, &failing) == ending->opens);
+    ck_assert(bridge_next_failing_provider(rig.bridges[US].bridge, 0, &(size_t){ 0 }, &failing) ==
+              ending->opens);
     ck_assert(!ending->opens || (span_is(failing.function, "f") && !failing.is_in_cluster));
+}
+END_TEST
+
+START_TEST(each_failing_import_is_named_as_our_cluster_knows_it)
+{
+    const struct policy_rule_source prefixing[] = { { .id = T("all"),
+        .functions = LIST(T("{name}")),
+        .set_function = T("eu.{name}"),
+        .action = POLICY_ACCEPT } };
+    static const char *const functions[] = { "eu.f", "eu.g" };
+    open_links_by(FAILURES, prefixing);
+    for (uint32_t i = 0; i < COUNT_OF(functions) * FAILURES; i++) {
+        ck_assert_uint_eq(link_of_call(functions[i % 2]), 0);
+        rig_pass(&rig, SEC_NS);
+    }
+    struct bridge_failing_provider failing[3];
+    size_t cursor = 0;
+    for (uint32_t i = 0; i < 3; i++) {
+        ck_assert(bridge_next_failing_provider(rig.bridges[US].bridge, 0, &cursor, &failing[i]) ==
+                  (i < 2));
+    }
+    ck_assert(span_is_one_of(failing[0].function, functions, 2) &&
+              span_is_one_of(failing[1].function, functions, 2) &&
+              !span_equal(failing[0].function, failing[1].function));
 }
 END_TEST
 
@@ -239,7 +270,7 @@ START_TEST(failing_node_is_avoided_unless_it_is_the_last)
     fail_at(node, far[1], true);
     rig_pass(&rig, OPEN_NS);
     struct bridge_failing_provider failing;
-    ck_assert(bridge_find_failing_provider(rig.bridges[US].bridge, 0, &failing));
+    ck_assert(bridge_next_failing_provider(rig.bridges[US].bridge, 0, &(size_t){ 0 }, &failing));
     ck_assert(failing.is_in_cluster && span_is(failing.function, "ours"));
     ck_assert(span_is(failing.provider, "ws://us-node:1"));
     /* The nodes take turns again, until the trial call fails. */
@@ -424,6 +455,7 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_loop_test(
         tcase, failures_in_a_row_move_one_function_to_another_link, 0, (int)COUNT_OF(endings));
+    tcase_add_test(tcase, each_failing_import_is_named_as_our_cluster_knows_it);
     tcase_add_test(tcase, success_ends_the_row);
     tcase_add_test(tcase, provider_that_also_succeeds_keeps_its_calls);
     tcase_add_loop_test(tcase, provider_that_has_stopped_succeeding_loses_its_calls, 0, 2);

@@ -367,12 +367,12 @@ breakers_count_open(const struct breakers *breakers, uint32_t session, struct in
 }
 
 const struct breaker *
-breakers_find_tripped(const struct breakers *breakers, uint32_t session, struct instant now)
+breakers_next_tripped(
+    const struct breakers *breakers, uint32_t session, struct instant now, size_t *cursor)
 {
-    for (size_t i = 0;
-         i < COUNT_OF(breakers->table) && breakers->count_by_link[session_id_link(session)] > 0;
-         i++) {
-        const struct breaker *breaker = &breakers->table[i];
+    while (*cursor < COUNT_OF(breakers->table) &&
+           breakers->count_by_link[session_id_link(session)] > 0) {
+        const struct breaker *breaker = &breakers->table[(*cursor)++];
         if (breaker->key.link == session && has_tripped(breakers, breaker) &&
             instant_between(breaker->since, now) < 2 * breakers->config.open_ns) {
             return breaker;

@@ -135,9 +135,9 @@ bool breakers_note_success(struct breakers *breakers, struct breaker_key key, st
 
 uint32_t breakers_count_open(const struct breakers *breakers, uint32_t session, struct instant now);
 
-/* A breaker of the session that has opened lately, also while it waits for its trial call; or NULL. */
-const struct breaker *breakers_find_tripped(
-    const struct breakers *breakers, uint32_t session, struct instant now);
+/* The next breaker of the session that has opened lately, also while it waits for its trial call; or NULL. *cursor begins at 0. */
+const struct breaker *breakers_next_tripped(
+    const struct breakers *breakers, uint32_t session, struct instant now, size_t *cursor);
 
 void breakers_forget_link(struct breakers *breakers, uint32_t link);
 
