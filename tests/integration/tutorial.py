@@ -75,6 +75,7 @@ class Host:
         self.name, self.folder, self.address = name, folder, address
         self.services = {}
         self.commands = []
+        self.was_down = False  # its bridge was killed, or stopped for an unknown time
         os.mkdir(folder)
 
     def begin(self, command: str) -> subprocess.Popen[str]:
@@ -120,6 +121,7 @@ class Host:
 
     def systemctl(self, verb, *arguments):
         unit = arguments[-1]
+        self.was_down |= verb in ("kill", "stop")
         if verb != "start":
             self.services[unit].send_signal({"reload": signal.SIGHUP, "kill": signal.SIGKILL}.get(verb, signal.SIGTERM))
         if verb != "reload":
@@ -169,6 +171,7 @@ class TutorialTest(unittest.TestCase):
         self.commands = 0
         self.code = ""  # of the last `peer update`
         self.expects_quiet = False
+        self.cut_off = set()
 
     def here(self, text, host):
         """What is meant on this machine."""
@@ -197,12 +200,25 @@ class TutorialTest(unittest.TestCase):
                 raise NotYet(seen)
             self.fail(seen)
         await_that(command, probe)
-        if self.expects_quiet and host.services["mpreg-bridge"].poll() is None:
-            await_that(f"{host.name} has no alert after {command}", lambda: self.is_quiet(host))
+        self.cut_off.update(re.findall(r"(?:link disable|peer remove) (ap)\b", command))
+        self.await_quiet(command)
+
+    def await_quiet(self, after, is_fresh=False):
+        """A step can raise an alert on the partner or a sibling too. doctor makes a bridge judge anew."""
+        hosts = [host for host in self.hosts.values() if "mpreg-bridge" in host.services]
+        # While an only bridge is stopped, its links are down.
+        if self.expects_quiet and all(host.services["mpreg-bridge"].poll() is None for host in hosts):
+            for host in hosts:
+                if is_fresh:
+                    host.run("mpregctl doctor")
+                await_that(f"{host.name} has no alert after {after}", lambda host=host: self.is_quiet(host))
 
     def is_quiet(self, host):
         """An alert that stays pending would fire if the next step took a day. A resolved one has fired."""
         alerts = json.loads(host.run("mpregctl alerts -o json").stdout)["alerts"]
+        # These are real outages: that of a partner that has been blocked or removed, and the publications that an only bridge has missed while it was down.
+        outages = ["Link eu is down"] * (host.name in self.cut_off) + ["no exporting bridge was connected"] * host.was_down
+        alerts = [alert for alert in alerts if not any(outage in alert["message"] for outage in outages)]
         if alerts:
             raise NotYet(str([(alert["state"], alert["message"]) for alert in alerts]))
         return True
@@ -237,5 +253,6 @@ class TutorialTest(unittest.TestCase):
         before, self.expects_quiet = self.commands, True
         for section in task_pages.after_a_tutorial():
             self.follow(section)
+            self.await_quiet(section.partition("\n")[0], is_fresh=True)
         self.expects_quiet = False
         self.assertGreater(self.commands - before, 30)
