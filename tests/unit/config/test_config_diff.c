@@ -177,7 +177,7 @@ static const char first_bridge[] =
     "  - {name: sa, federation: sa, connect: 'sa.example:1'}\n"
     "policies: a.yaml\n"
     "alerts: {rules: [{name: a, when: link_down}, {name: b, when: prunes, limit: 1},\n"
-    "                 {name: c, when: divergence}]}\n"
+    "                 {name: c, when: divergence}, {name: d, when: latency, limit: 1s}]}\n"
     "admin: {listen: '127.0.0.1:9180', token_file: a.token, tokens: [{name: a, role: read, "
     "token_file: c.token}]}\n";
 
@@ -218,7 +218,8 @@ static const char other_bridge[] =
     "alerts: {enabled: false, webhook: {url: 'http://b.example/', format: slack, ca_file: b.pem, "
     "wait: 1s},\n"
     "         rules: [{name: a, when: divergence}, {name: b, when: prunes, limit: 2, window: 1h,\n"
-    "                 reasons: damped, links: eu, for: 1s, severity: info}]}\n"
+    "                 reasons: damped, links: eu, for: 1s, severity: info},\n"
+    "                 {name: d, when: latency, limit: 1s, functions: 'eu.*'}]}\n"
     "monitoring: {listen: '127.0.0.1:9190'}\n"
     "admin: {listen: '127.0.0.1:9181', token_file: b.token, allowed_hosts: b.example,\n"
     "  require_token: true, tls: {cert_file: b.pem, key_file: b.pem, ca_file: b.pem},\n"
