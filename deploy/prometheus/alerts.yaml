@@ -129,6 +129,14 @@ groups:
           summary: Link {{ $labels.link }} of {{ $labels.instance }} loses publications
           action: mpregctl doctor names the side and the remedy
           runbook: docs/runbook/symptoms.md#a-publication-or-service-does-not-arrive
+      - alert: MpregBacklogAtRisk
+        expr: mpreg_findings{id=~"backlog-filling|backlog-not-stored", explained_by!="silence"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A backlog of {{ $labels.instance }} is nearly full, or is not stored
+          action: mpregctl doctor names the rule and the remedy
+          runbook: docs/runbook/symptoms.md#a-publication-or-service-does-not-arrive
       - alert: MpregFunctionsDropped
         expr: mpreg_findings{id="functions-dropped", explained_by!="silence"} > 0
         labels: {severity: critical}

@@ -26,6 +26,7 @@ tests:
       - {series: 'mpreg_findings{instance="us-1", id="handshakes-limited"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="webhook-failing"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="state-not-stored"}', values: "1x20"}
+      - {series: 'mpreg_findings{instance="us-1", id="backlog-filling", link="eu", subject="eu"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="bridge-cloned"}', values: "1x20"}
       - {series: 'mpreg_findings{instance="us-1", id="state-on-network"}', values: "1x20"}
       - {series: 'mpreg_link_up{instance="us-1", link="sa"}', values: "0x5 1x14"}
@@ -52,6 +53,7 @@ tests:
           - {labels: '{alertname="MpregBreakersOpen"}', value: 1}
           - {labels: '{alertname="MpregLinkOverloaded"}', value: 1}
           - {labels: '{alertname="MpregPublicationsLost"}', value: 1}
+          - {labels: '{alertname="MpregBacklogAtRisk"}', value: 1}
           - {labels: '{alertname="MpregFunctionsDropped"}', value: 1}
           - {labels: '{alertname="MpregBridgeTooOld"}', value: 1}
           - {labels: '{alertname="MpregLinkDown"}', value: 1}

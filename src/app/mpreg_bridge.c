@@ -38,6 +38,7 @@ step(void *self, const struct event *event, struct now now)
     }
     admin_alerts_notice(admin, now);
     admin_state_notice(admin, now);
+    backlog_store_notice(&admin->backlogs);
     return actions;
 }
 
@@ -229,7 +230,11 @@ create_service(struct bridge_settings *settings)
     }
     admin_bridge_begin_monitor(admin);
     struct reason reason;
-    return daemon_check(daemon, admin_state_start(admin, settings->started, log, &reason), &reason);
+    const char *state_dir = settings->started->state_dir;
+    bool has_state = admin_state_start(admin, settings->started, log, &reason) &&
+                     (state_dir == NULL || backlog_store_open(&admin->backlogs, admin->bridge,
+                                               state_dir, &beside, &reason));
+    return daemon_check(daemon, has_state, &reason);
 }
 
 /* The ports are opened before the engine is made: it begins to work as soon as it exists. */
@@ -273,6 +278,7 @@ open_and_run(struct daemon *daemon, const struct config_bridge *config, const ch
     const struct beside beside = daemon_beside(daemon);
     admin_alerts_begin(&admin, &config->alerts, &beside, &daemon->sink.log);
     int code = create_service(&settings) ? run_bridge(daemon, config, &settings) : APP_FAILED;
+    backlog_store_close(&admin.backlogs);
     admin_state_stop(&admin);
     admin_alerts_end(&admin.alerts);
     admin_siblings_end(&admin.siblings);

@@ -465,6 +465,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     reload_step(bridge);
     specs_step(bridge);
     topics_step(bridge);
+    keep_step(bridge);
     services_step(bridge);
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
@@ -507,6 +508,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, reconfigure_deadline(bridge));
     at = instant_earlier(at, specs_deadline(bridge));
     at = instant_earlier(at, instant_earlier(bridge->topics.due, services_deadline(bridge)));
+    at = instant_earlier(at, keep_deadline(bridge));
     at = instant_earlier(at, rib_damping_deadline(bridge->rib));
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);

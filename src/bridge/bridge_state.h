@@ -11,6 +11,7 @@
  *   session/         the relation with one remote bridge          ports/          the cluster
  *   calls/           calls of every origin
  *   topics/          publications                                 services/       service records
+ *   keep/            publications that wait on disk
  *   siblings/        the other bridges of our cluster: their liveness, claims and offers
  *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
  *   bridge_events.c  the last events                              bridge_state.c  composing and errors
@@ -112,6 +113,7 @@ struct bridge {
     uint16_t session_of_conn[BRIDGE_GUESSES]; /* a guess, by the id of a connection */
     struct bridge_specs specs;
     struct bridge_topics topics;
+    struct bridge_keep keep;
     struct bridge_services services;
     struct instant started_at;
     struct instant learnt_at;            /* a node came, or told of a function that was not known */

@@ -3,6 +3,7 @@
 #include "bridge/reload.h"
 
 #include "bridge/bridge_state.h"
+#include "bridge/keep/keep_preview.h"
 
 /* Going back needs a little memory; where there is none, it is tried again so much later. */
 #define RETRY_NS (1 * SEC_NS)
@@ -154,6 +155,7 @@ forget_sections(struct bridge *bridge)
 {
     arena_destroy(&bridge->reload.differences);
     bridge->reload.sections = NULL;
+    bridge->reload.discards = NULL;
 }
 
 /* In one step, since a link has few recent topics and services. false: no memory. */
@@ -165,6 +167,10 @@ compare_sections(struct bridge *bridge, struct wall now)
     for (uint32_t i = 0; i < bridge->config.link_count; i++) {
         compare_section(bridge, i, POLICY_TOPICS, now);
         compare_section(bridge, i, POLICY_SERVICES, now);
+        if (bridge->reload.wanted[i] != rib_policy(bridge->rib, i)) {
+            keep_preview_link(bridge, bridge_link(bridge, i), bridge->reload.wanted[i],
+                &bridge->reload.differences, &bridge->reload.discards);
+        }
     }
     return bridge->mem.denied == denied;
 }

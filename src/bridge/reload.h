@@ -21,6 +21,7 @@
 #include "bridge/rib/rib.h"
 
 struct bridge;
+struct keep_preview;
 
 enum reload_state {
     RELOAD_IDLE = 0,
@@ -60,6 +61,7 @@ struct reload {
     uint32_t guarded_percent;            /* and how many percent may vanish there */
     struct rib_comparison
         *sections; /* by link and subject, in `differences`; NULL: none was compared */
+    struct keep_preview *discards; /* a list, in `differences` */
     struct arena differences;
     size_t policy_size; /* bridge_count_policy_memory() */
 };

@@ -13,6 +13,8 @@
 #define TOPICS_EXIT_NS SEC_NS
 /* For the last frames and GOODBYE to leave. */
 #define FAREWELL_NS SEC_NS
+/* After that, while backlogs are being saved. */
+#define SAVING_POLL_NS (20 * MS_NS)
 
 static void
 enter(struct bridge *bridge, enum stop_phase phase, struct instant until)
@@ -185,6 +187,17 @@ expects_calls(const struct bridge *bridge)
                NULL;
 }
 
+static void
+finish(struct bridge *bridge)
+{
+    if (!keep_may_exit(bridge)) {
+        bridge->stop.phase_ends = instant_after(bridge->now.mono, SAVING_POLL_NS);
+        return;
+    }
+    enter(bridge, STOP_FINISHED, INSTANT_NEVER);
+    actions_add(&bridge->actions, ACTION_FINISHED);
+}
+
 void
 stopping_step(struct bridge *bridge)
 {
@@ -217,7 +230,6 @@ stopping_step(struct bridge *bridge)
     }
     if (stop->phase == STOP_LEAVING &&
         (is_gone(bridge) || instant_reached(stop->phase_ends, bridge->now.mono))) {
-        enter(bridge, STOP_FINISHED, INSTANT_NEVER);
-        actions_add(&bridge->actions, ACTION_FINISHED);
+        finish(bridge);
     }
 }

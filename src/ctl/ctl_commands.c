@@ -81,6 +81,11 @@ static const struct command_option disable_options[] = { BLOCK_ALL_OPTION,
         "with --all: block the federation NAME although no link or route has it" },
     END };
 
+static const struct command_option discard_options[] = {
+    { 'r', "rule", "ID", COMMAND_TEXT, NULL, "the export rule whose backlog is discarded" },
+    CTL_ALL_OPTION("on all bridges; exit code 2: one has not done it"), END
+};
+
 static const struct command link_verbs[] = {
     LINK_VERB("enable", true, enable_options, "put a link back into service",
         "Starts the link again, even if import.limits has stopped it." UNTIL_RESTART),
@@ -97,6 +102,14 @@ static const struct command link_verbs[] = {
     LINK_VERB("forget", false, NULL, "remove the imported functions",
         "Removes the imported functions, even while the link is down. If it is up, they are "
         "requested again." UNTIL_RESTART),
+    { .name = "discard",
+        .usage = "NAME --rule ID",
+        .summary = "drop the publications that a rule has kept",
+        .text = "Drops the backlog of a rule with keep, and counts it as lost. Each exporting "
+                "sibling has its own copy, so use --all with several bridges.",
+        .options = discard_options,
+        .arguments = { { "NAME", COMMAND_LINK, NULL } },
+        .run = ctl_link_discard },
     { .name = "agree",
         .usage = "NAME",
         .summary = "compare what both ends accept",

@@ -295,6 +295,22 @@ compile_limits(
 }
 
 static bool
+compile_keep(
+    struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
+{
+    if (source->keep.for_ns == 0) {
+        return true;
+    }
+    struct policy_keep *keep = take(compiler, sizeof(*keep));
+    if (keep == NULL) {
+        return false;
+    }
+    *keep = source->keep;
+    rule->keep = keep;
+    return true;
+}
+
+static bool
 check_id(struct compiler *compiler, struct span id)
 {
     if (id.size == 0) {
@@ -335,7 +351,7 @@ compile_rule(
            compile_patterns(compiler, &source->functions, &rule->functions) &&
            compile_patterns(compiler, &source->function_ids, &rule->function_ids) &&
            compile_conditions(compiler, source, rule) && compile_set(compiler, source, rule) &&
-           compile_limits(compiler, source, rule) &&
+           compile_limits(compiler, source, rule) && compile_keep(compiler, source, rule) &&
            copy_text(compiler, source->reason, &rule->reason) &&
            compile_id(compiler, source->id, rule);
 }
@@ -544,6 +560,14 @@ policy_rule_limits(const struct policy *policy, enum policy_direction direction,
 {
     CHECK(rule < policy->rules[direction].count);
     return policy->rules[direction].items[rule]->limits;
+}
+
+struct policy_keep
+policy_rule_keep(const struct policy *section, enum policy_direction direction, uint32_t rule)
+{
+    CHECK(rule < section->rules[direction].count);
+    const struct policy_keep *keep = section->rules[direction].items[rule]->keep;
+    return keep == NULL ? (struct policy_keep){ .for_ns = 0 } : *keep;
 }
 
 const struct policy_settings *

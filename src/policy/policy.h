@@ -114,6 +114,18 @@ enum policy_overlap {
 #define POLICY_WEIGHT_DEFAULT 100u
 #define POLICY_WEIGHT_MAX     1000u
 
+/* Without `keep`, a publication waits for 30 s. */
+#define POLICY_KEEP_FOR_MIN_NS (60 * SEC_NS)
+#define POLICY_KEEP_FOR_MAX_NS (SEC_NS * 3600 * 24 * 30)
+
+/* `keep` of a topic rule (docs/tasks/keep-publications.md). */
+struct policy_keep {
+    uint64_t for_ns; /* 0: the rule has no `keep` */
+    uint64_t size;   /* export: bytes of the backlog */
+    uint64_t rate;   /* import: so many old publications in: */
+    uint64_t rate_per_ns;
+};
+
 /* The rules whose `valid` says nothing hold for ever. */
 #define POLICY_VALID_FROM_EVER ((struct wall){ .ns = INT64_MIN })
 #define POLICY_VALID_FOR_EVER  ((struct wall){ .ns = INT64_MAX })
@@ -152,6 +164,7 @@ struct policy_rule_source {
     /* Export, accept: several functions may get one name by such rules; they are one service then. */
     bool merge;
     struct policy_call_limits limits;
+    struct policy_keep keep; /* accept, topics */
     /* Import, accept: how often a call goes over another link although it may have been executed; <= POLICY_RETRIES_MAX. */
     uint32_t retries;
     bool uncompressed;        /* accept: arguments and results cross the link without compression */
@@ -240,6 +253,10 @@ struct span policy_rule_id(
 /* NULL: none. Lives as long as the policy. */
 const struct policy_call_limits *policy_rule_limits(
     const struct policy *policy, enum policy_direction direction, uint32_t rule);
+
+/* Zeroed: the rule has no `keep`. */
+struct policy_keep policy_rule_keep(
+    const struct policy *section, enum policy_direction direction, uint32_t rule);
 
 /* What holds for a policy as a whole. */
 struct policy_settings {

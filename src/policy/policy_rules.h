@@ -55,6 +55,7 @@ struct policy_rule {
     struct span id;
     struct span reason;
     const struct policy_call_limits *limits; /* NULL: none */
+    const struct policy_keep *keep;          /* NULL: none */
     enum policy_action action;
     bool transit;
     bool merge;

@@ -197,7 +197,8 @@ send_table(void)
     }
     partner_send(
         liar, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = liar->sent + 1 });
-    if ((liar->own_hello.features & ~LINK_FEATURE_STREAMS) == PARTNER_FEATURES) {
+    if ((liar->own_hello.features & ~(LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP)) ==
+        PARTNER_FEATURES) {
         partner_send(
             liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
     }
@@ -234,6 +235,7 @@ reconnect(void)
     hello.stale = distort(0, 4);
     hello.frame_size_max = one_in(4) ? LINK_FRAME_SIZE_MIN : 0;
     hello.features |= hello.keepalive_ns % 2 == 0 ? LINK_FEATURE_STREAMS : 0;
+    hello.features |= hello.keepalive_ns % 4 == 0 ? LINK_FEATURE_KEEP : 0;
     hello.federation = one_in(32) ? SPAN("eu") : hello.federation;
     if (partner_greet(liar, &hello) && !one_in(4)) {
         send_table();
@@ -493,6 +495,13 @@ interest(void)
         frame.interest.knows_subscribers = !one_in(4);
         send_checkpoint(frame.interest.term);
     }
+    struct link_consent consent = { T("#"), 3600 * SEC_NS, MS_NS };
+    if ((liar->own_hello.features & LINK_FEATURE_KEEP) != 0 && !one_in(8)) {
+        consent.age_max_ns = distort(consent.age_max_ns, 4);
+        consent.interval_ns = distort(consent.interval_ns, 4);
+        frame.interest.consents = &consent;
+        frame.interest.consent_count = 1;
+    }
     partner_send(liar, &frame);
 }
 
@@ -513,6 +522,7 @@ publish(void)
     message->timestamp = draw_clock();
     message->headers = PICK(headers);
     message->payload = draw_liar_array();
+    message->age_ms = (liar->own_hello.features & LINK_FEATURE_KEEP) != 0 ? distort(0, 4) : 0;
     for (uint32_t count = draw_burst(); count > 0; count--) {
         message->position =
             (struct link_position){ count, message->token, 0, (uint64_t)message->timestamp.ns };

@@ -112,7 +112,7 @@ class CompletionTest(SharedTest):
 
     def test_verbs_options_and_words(self):
         self.assertEqual(self.bash("mpregctl li"), ["links", "link"])
-        self.assertEqual(self.bash("mpregctl -o json link d"), ["disable", "drain"])
+        self.assertEqual(self.bash("mpregctl -o json link d"), ["disable", "drain", "discard"])
         self.assertEqual(self.bash("mpregctl policy apply --f"), ["--force"])
         self.assertEqual(self.bash("mpregctl functions --side "), ["exported", "denied", "imported", "rejected", "local", "remote"])
         self.assertEqual(self.bash("mpregctl functions --side=ex"), ["exported"])

@@ -81,6 +81,15 @@ class PeersAgain(PeerCase):
             self.assertEqual(answer["advertisement"]["replies"], is_allowed)
             self.part(us, eu)
 
+    def test_keep_is_written_into_the_topic_rules_of_both_directions(self):
+        us, eu = self.sides()
+        self.exchange(us, eu, ["--export-topic", "orders.**", "--import-topic", "orders.**", "--keep", "6h"])
+        for direction in ("export", "import"):
+            answer = self.world.ctl_ok("policy", "explain", "-o", "json", str(self.file("us-peers/eu.d/policy.yaml")), direction, "topic=orders.new")
+            self.assertEqual(json.loads(answer)["keep"]["for_seconds"], 6 * 3600)
+        refused = self.world.ctl("peer", "invite", "ap", "--config", us.config_file, "--export-topic", "orders.**", "--keep", "5s")
+        self.assertEqual((refused.returncode, "from 1m to 30d" in refused.stderr), (64, True))
+
     def test_topic_rules_follow_the_options_unless_they_were_edited(self):
         us, eu = self.sides()
         policy = "us-peers/eu.d/policy.yaml"

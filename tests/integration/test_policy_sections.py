@@ -37,7 +37,12 @@ ERRORS = (
     (rule("services", "match: {service: [a.b, '#']}"), "no wildcard in a policy; write **"),
     (rule("topics", "transit: true"), "topics do not pass in transit"),
     (rule("services", "transit: true"), "services do not pass in transit"),
-    (rule("topics", "retry: {on: link_down}"), "at most once"),
+    (rule("topics", "retry: {on: link_down}"), "use keep"),
+    (rule("topics", "keep: {size: 1GiB}"), "'for'"),
+    (rule("topics", "keep: {for: 30s}"), "1m"),
+    (rule("topics", "keep: {for: 1h, rate: 1/s}"), "the importing side sets the pace"),
+    (rule("topics", "keep: {for: 1h}", "reject"), "keep is not allowed in a rejecting rule"),
+    (rule("services", "keep: {for: 1h}"), "unknown key 'keep'"),
     (rule("topics", "match: {tags: {any: a}}"), "unknown key 'tags' in the match of a topic rule"),
     (rule("services", "match: {topic: a}"), "unknown key 'topic' in the match of a service rule"),
     (rule("topics", "limits: {in_flight: 1}"), "unknown key 'in_flight' in the limits of a topic rule"),
@@ -58,6 +63,7 @@ ERRORS = (
 )
 
 WARNINGS = (
+    (rule("topics", "match: {topic: a}, keep: {for: 1h}, limits: {rate: 5/s}").replace("export", "import"), "limits.rate drops the publications of a backlog"),
     (rules("topics", "{id: a, match: {topic: 'x.**'}, action: accept}", "{id: b, match: {topic: 'x.*.z'}, action: accept}"),
      "rule 'a' before it matches all that it does"),
     (rules("services", "{id: a, action: accept}", "{id: b, match: {service: a.b}, action: reject}"), "matches everything"),

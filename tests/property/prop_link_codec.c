@@ -270,6 +270,7 @@ draw_mark(struct world *world, struct link_mark *mark)
 static void
 draw_interest(struct world *world, struct link_interest *interest)
 {
+    static struct link_consent consents[4];
     interest->term = draw_number(world);
     interest->degraded = prng_chance(&world->prng, 500);
     interest->export_fails = prng_chance(&world->prng, 500);
@@ -277,6 +278,13 @@ draw_interest(struct world *world, struct link_interest *interest)
     interest->imports = prng_chance(&world->prng, 500);
     interest->knows_subscribers = prng_chance(&world->prng, 500);
     interest->patterns = draw_list(world, 0, 8, 1);
+    interest->consents = consents;
+    interest->consent_count = (uint32_t)prng_below(&world->prng, COUNT_OF(consents) + 1);
+    for (uint32_t i = 0; i < interest->consent_count; i++) {
+        consents[i].pattern = draw_text(world, 1);
+        consents[i].age_max_ns = draw_number(world);
+        consents[i].interval_ns = draw_number(world) | 1;
+    }
 }
 
 static struct link_position
@@ -317,6 +325,7 @@ draw_publish(struct world *world, struct link_publish *publish)
     if (publish->answers == 0) {
         publish->term = draw_number(world);
         publish->topic = draw_text(world, 1);
+        publish->age_ms = draw_number(world);
         if (prng_chance(&world->prng, 500)) {
             publish->position = draw_position(world, draw_number(world) | 1);
         }

@@ -34,6 +34,20 @@ is_link_balanced(const struct link_streams *streams)
     return balanced && is_balanced(&streams->books, in_log);
 }
 
+/* The records of a backlog are mostly on disk, so only their numbers can be compared. */
+static bool
+are_backlogs_balanced(const struct link_topics *topics)
+{
+    bool balanced = true;
+    LIST_EACH (const struct kept_stream, stream, &topics->kept, in_link) {
+        uint64_t span = stream->spool.next.number - stream->spool.head.place.number;
+        uint64_t waiting = stream->books.waiting;
+        balanced = balanced && is_balanced(&stream->books, waiting) && waiting <= span &&
+                   (waiting == 0) == (span == 0);
+    }
+    return balanced;
+}
+
 void
 sim_books_check_balance(struct sim_pubsub *pubsub)
 {
@@ -41,7 +55,8 @@ sim_books_check_balance(struct sim_pubsub *pubsub)
         const struct sim_host *host = &pubsub->world->hosts[i];
         for (uint32_t link = 0; host->bridge != NULL && link < host->bridge_config.link_count;
              link++) {
-            if (!is_link_balanced(&bridge_link_topics(host->bridge, link)->streams)) {
+            const struct link_topics *topics = bridge_link_topics(host->bridge, link);
+            if (!is_link_balanced(&topics->streams) || !are_backlogs_balanced(topics)) {
                 sim_scenario_fail(
                     pubsub->scenario, NULL, "the books of %s do not balance", host->name);
             }
@@ -60,7 +75,11 @@ add_process(struct sim_books *books, const struct sim_host *host)
         sums->delivered += streams->books.results[TOPIC_PASSED];
         sums->waiting = streams->books.waiting;
         sums->gaps += streams->gap.from.ns != 0;
+        /* A process counts again what it finds on disk, so only the losses of backlogs can be added up. */
+        const struct stream_books kept =
+            keep_books_of(bridge_link_topics(host->bridge, link), SPAN_NONE);
         for (size_t result = TOPIC_FIRST_LOSS; result < TOPIC_RESULT_COUNT; result++) {
+            sums->missed[POLICY_EXPORT] += kept.results[result];
             sums->missed[POLICY_EXPORT] += streams->books.results[result];
             for (uint32_t id = link; id != SESSION_NONE;
                  id = bridge_next_session(host->bridge, id)) {

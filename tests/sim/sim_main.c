@@ -54,6 +54,7 @@ static const struct sim_scenario_kind scenarios[] = {
     { "siblings", sim_siblings_run },
     { "carriers", sim_carriers_run },
     { "streams", sim_streams_run },
+    { "keep", sim_keep_run },
     { "guards", sim_guards_run },
 };
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_server.h"
 
 #define RULES_SIZE 2048u
@@ -67,6 +68,7 @@ draw_border(struct sim_pubsub *pubsub, uint32_t own, uint32_t far, bool open)
 {
     const struct sim_federation *federation = &pubsub->world->federations[own];
     struct sim_topic_rules rules = sim_topic_rules_draw(&pubsub->topology.prng, own, far);
+    rules.keeps = pubsub->world->has_disks;
     if (open) {
         rules.modes[POLICY_IMPORT] = SIM_TOPICS_OPEN;
         rules.modes[POLICY_EXPORT] += rules.modes[POLICY_EXPORT] == SIM_TOPICS_NONE;
@@ -127,6 +129,7 @@ sim_pubsub_free(struct sim_pubsub *pubsub)
     for (uint32_t i = 0; i < pubsub->world->host_count; i++) {
         buf_destroy(&pubsub->listings[i]);
     }
+    sim_disk_free_all(pubsub->world);
     buf_destroy(&pubsub->text);
     arena_destroy(&pubsub->arena);
     pubsub->scenario->pubsub = NULL;

@@ -100,6 +100,8 @@ struct sim_pubsub {
     uint32_t serial;              /* of subscriptions */
     struct sim_books ended_books; /* of the processes that have ended */
     uint64_t balance_at;
+    uint32_t
+        repeats_left; /* so many duplicates need no excuse: those of a kept stream after a KILL */
     struct arena arena;
     struct buf text;
     uint32_t count;

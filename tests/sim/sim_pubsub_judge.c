@@ -220,6 +220,10 @@ sim_pubsub_judge_order(
         newest[is_wrapped] = publication;
         return;
     }
+    if (is_repeated && pubsub->repeats_left > 0) {
+        pubsub->repeats_left--;
+        return;
+    }
     const char *what = is_repeated ? "gets a duplicate" : "gets publications out of order";
     enum sim_excuse excuse =
         find_excuse(pubsub, is_repeated ? publication : last, publication, node);

@@ -28,10 +28,10 @@ sim_topic_rules_draw(struct prng *prng, uint32_t own, uint32_t far)
 /* A rule that accepts PREFIX + `match`, and renames it to `new_prefix` + {t} if that is not NULL. */
 static void
 write_accept(
-    FILE *file, const char *prefix, const char *match, const char *new_prefix, bool replies)
+    FILE *file, const char *prefix, const char *match, const char *new_prefix, const char *keys)
 {
-    fprintf(file, "      - {id: r%ld, match: {topic: '%s%s'}, replies: %s, action: accept",
-        ftell(file), prefix, match, replies ? "true" : "false");
+    fprintf(file, "      - {id: r%ld, match: {topic: '%s%s'}, %s, action: accept", ftell(file),
+        prefix, match, keys);
     if (new_prefix != NULL) {
         fprintf(file, ", set: {topic: '%s{t}'}", new_prefix);
     }
@@ -42,7 +42,14 @@ static void
 write_topics(FILE *file, const struct sim_topic_rules *rules, enum policy_direction direction)
 {
     bool exports = direction == POLICY_EXPORT;
-    bool replies = rules->replies[direction];
+    const char *replies = rules->replies[direction] ? "replies: true" : "replies: false";
+    char keys[2 * SIM_TEXT_MAX];
+    snprintf(keys, sizeof(keys), "%s", replies);
+    if (rules->keeps) {
+        snprintf(keys, sizeof(keys), "%s, keep: {for: %us, %s: %u%s}", replies,
+            (unsigned)(SIM_KEEP_NS / SEC_NS), exports ? "size" : "rate",
+            exports ? SIM_KEEP_SIZE : SIM_KEEP_RATE, exports ? "B" : "/s");
+    }
     char prefix[SIM_TEXT_MAX];
     snprintf(
         prefix, sizeof(prefix), "%s.", sim_federation_names[exports ? rules->own : rules->far]);
@@ -55,13 +62,13 @@ write_topics(FILE *file, const struct sim_topic_rules *rules, enum policy_direct
             exports ? "'orders.secret.**'" : "['logs.*', '*.logs.*']");
     }
     if (exports ? rules->unwraps : rules->strips) {
-        write_accept(file, exports ? "wrap." : prefix, "{t**}", "", replies);
+        write_accept(file, exports ? "wrap." : prefix, "{t**}", "", exports ? replies : keys);
     }
     if (rules->modes[direction] != SIM_TOPICS_PREFIXED) {
         write_accept(
-            file, rules->modes[direction] == SIM_TOPICS_OPEN ? "" : "orders.", "**", NULL, replies);
+            file, rules->modes[direction] == SIM_TOPICS_OPEN ? "" : "orders.", "**", NULL, keys);
     } else {
-        write_accept(file, exports ? "" : prefix, "{t**}", exports ? prefix : NULL, replies);
+        write_accept(file, exports ? "" : prefix, "{t**}", exports ? prefix : NULL, keys);
     }
 }
 

@@ -11,6 +11,11 @@
 
 #include "tests/sim/sim_policy.h"
 
+/* Of rules with `keep`. The rate is in publications a second. */
+#define SIM_KEEP_NS   (600 * SEC_NS)
+#define SIM_KEEP_SIZE (16u * 1024 * 1024)
+#define SIM_KEEP_RATE 100u
+
 enum sim_topic_mode {
     SIM_TOPICS_NONE = 0, /* the direction has no rules */
     SIM_TOPICS_OPEN,     /* all topics, as they are */
@@ -28,6 +33,7 @@ struct sim_topic_rules {
     bool unwraps;
     bool rejects_logs;
     bool strips;
+    bool keeps; /* each rule that accepts has `keep`, but that for wrap.** */
 };
 
 struct sim_topic_rules sim_topic_rules_draw(struct prng *prng, uint32_t own, uint32_t far);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_group.h"
 #include "tests/sim/sim_handover.h"
 #include "tests/sim/sim_pipe.h"
@@ -130,7 +131,7 @@ deadline_of(struct sim_world *world, struct sim_host *host, struct now now)
     if (rib_has_work(bridge_rib(host->bridge))) {
         return instant_after(now.mono, prng_below(&world->prng, WORK_PAUSE_NS));
     }
-    struct instant due = bridge_deadline(host->bridge, now);
+    struct instant due = sim_disk_deadline(host, now);
     /* No link is forgotten, whichever of them the last step has looked at. */
     CHECK(due.ns <= now.mono.ns || due.ns <= bridge_links_due(host->bridge).ns);
     return due;
@@ -144,7 +145,7 @@ sim_world_step(struct sim_world *world, struct sim_host *host, const struct even
     note(world, world->now_ns);
     note(world, (uint64_t)host->index << 8 | (uint64_t)event->kind);
     note_bytes(world, event->bytes);
-    const struct actions *actions = host->is_bridge   ? bridge_step(host->bridge, event, now)
+    const struct actions *actions = host->is_bridge   ? sim_disk_step(world, host, event, now)
                                     : host->is_server ? sim_server_step(host->server, event, now)
                                                       : node_step(host->node, event, now);
     perform(world, host, actions);
@@ -172,8 +173,7 @@ sim_world_is_idle(const struct sim_world *world, const struct sim_host *host)
 void
 sim_world_wake(struct sim_world *world, struct sim_host *host)
 {
-    struct event tick = { .kind = EVENT_TICK };
-    sim_world_step(world, host, &tick);
+    sim_world_step(world, host, &(struct event){ .kind = EVENT_TICK });
 }
 
 uint32_t

@@ -239,6 +239,7 @@ struct sim_host {
     struct node *node;
     struct bridge *bridge;
     struct sim_server *server;
+    struct sim_disk *disk;   /* of a bridge; NULL: none */
     size_t snapshot_padding; /* of a server: bytes that stand for a large catalog */
     struct log log;
     char url[SIM_TEXT_MAX];
@@ -363,6 +364,7 @@ struct sim_world {
     void (*on_end)(
         void *owner, const struct sim_host *host); /* before a process is freed; or NULL */
     void *on_end_owner;
+    bool has_disks; /* bridges have a store, and topic rules have `keep` */
     struct sim_faults faults;
     struct sim_path path;
     size_t congested_above[2]; /* queued bytes, by enum port_kind */

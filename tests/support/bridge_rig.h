@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "bridge/bridge.h"
+#include "bridge/keep/keep.h"
 #include "tests/support/link_frames.h"
 #include "tests/support/rib_rig.h"
 #include "tests/support/wire_codec.h"
@@ -110,6 +111,8 @@ struct rig {
     uint32_t peer_count;
     bool
         dials_wait; /* nodes of the cluster are dialed until a test says what comes of it, else in vain */
+    bool has_stores;               /* for rules with `keep`; set it before rig_add_bridge() */
+    bool store_hangs;              /* a task ends only by rig_finish_store_task() */
     bool peers_read_long_versions; /* as their next STATUS says */
     struct rig_dial dials[RIG_DIALS_MAX];
     uint32_t dial_count;
@@ -346,6 +349,18 @@ rig_act(struct rig *rig, uint32_t from, const struct action *action)
     }
 }
 
+/* End the store's task, if there is one, as a disk that accepts each write and finds nothing to read. */
+static inline void
+rig_finish_store_task(struct bridge *bridge)
+{
+    const struct store_task *task = &bridge_keep(bridge)->task;
+    if (bridge_keep(bridge)->tasked != NULL) {
+        bridge_finish_store_task(bridge, &(struct store_result){ .is_erased = task->erases,
+                                             .is_written = task->summary.size > 0,
+                                             .is_read = task->read_size > 0 });
+    }
+}
+
 /* One event for one bridge, and what it does about it. */
 static inline void
 rig_step(struct rig *rig, uint32_t bridge, const struct event *event)
@@ -354,6 +369,9 @@ rig_step(struct rig *rig, uint32_t bridge, const struct event *event)
     const struct actions *actions = bridge_step(rig->bridges[bridge].bridge, event, rig->now);
     for (uint32_t i = 0; i < actions->count; i++) {
         rig_act(rig, bridge, &actions->list[i]);
+    }
+    if (bridge_take_store_task(rig->bridges[bridge].bridge) != NULL && !rig->store_hangs) {
+        rig_finish_store_task(rig->bridges[bridge].bridge);
     }
 }
 
@@ -506,6 +524,9 @@ rig_add_bridge(
     it->bridge =
         bridge_create(&it->config, (struct hash_key){ index + 1, 2 }, index + 1, &rig->log);
     CHECK(it->bridge != NULL);
+    if (rig->has_stores) {
+        bridge_use_store(it->bridge);
+    }
     return index;
 }
 

@@ -146,7 +146,8 @@ world_make_liar_policy(struct mem *mem, bool is_limited)
     const struct policy_rule_source topic_exports[] = {
         SECRET_RULE,
         ACCEPT("bulk", .functions = LIST(T("us.bulk")), .limits = limits),
-        ACCEPT("us", .functions = LIST(T("us.**")), .replies = true),
+        ACCEPT("us", .functions = LIST(T("us.**")), .replies = true,
+            .keep = { .for_ns = POLICY_KEEP_FOR_MIN_NS, .size = UINT64_C(1) << 20 }),
     };
     const struct policy_rule_source name_imports[] = {
         SECRET_RULE,
@@ -535,6 +536,7 @@ world_open(void (*liar_receive)(struct partner *, const struct link_frame *))
         rig.log.write = trace_log;
     }
     rig.dials_wait = true;
+    rig.has_stores = true;
     rig.fragment_size = LINK_FRAGMENT_SIZE;
     rig.call_timeout_ns = CALL_TIME_NS;
     rig.resume_window_ns = 5 * SEC_NS;

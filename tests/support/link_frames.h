@@ -174,10 +174,11 @@ link_frames_same_publish(const struct link_publish *a, const struct link_publish
 {
     return memcmp(&a->position, &b->position, sizeof(a->position)) == 0 &&
            link_frames_same_list(&a->path, &b->path) && a->hops_left == b->hops_left &&
-           a->term == b->term && a->token == b->token && a->answers == b->answers &&
-           span_equal(a->topic, b->topic) && span_equal(a->message_id, b->message_id) &&
-           span_equal(a->publisher, b->publisher) && a->timestamp.ns == b->timestamp.ns &&
-           span_equal(a->headers, b->headers) && span_equal(a->payload, b->payload);
+           a->age_ms == b->age_ms && a->term == b->term && a->token == b->token &&
+           a->answers == b->answers && span_equal(a->topic, b->topic) &&
+           span_equal(a->message_id, b->message_id) && span_equal(a->publisher, b->publisher) &&
+           a->timestamp.ns == b->timestamp.ns && span_equal(a->headers, b->headers) &&
+           span_equal(a->payload, b->payload);
 }
 
 static inline bool
@@ -196,7 +197,13 @@ link_frames_same_call(const struct link_call *a, const struct link_call *b)
 static inline bool
 link_frames_same_interest(const struct link_interest *a, const struct link_interest *b)
 {
-    return a->term == b->term && a->exports == b->exports && a->imports == b->imports &&
+    bool same = a->consent_count == b->consent_count;
+    for (uint32_t i = 0; same && i < a->consent_count; i++) {
+        same = span_equal(a->consents[i].pattern, b->consents[i].pattern) &&
+               a->consents[i].age_max_ns == b->consents[i].age_max_ns &&
+               a->consents[i].interval_ns == b->consents[i].interval_ns;
+    }
+    return same && a->term == b->term && a->exports == b->exports && a->imports == b->imports &&
            a->degraded == b->degraded && a->export_fails == b->export_fails &&
            a->knows_subscribers == b->knows_subscribers &&
            text_list_equal(&a->patterns, &b->patterns);

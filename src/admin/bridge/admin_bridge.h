@@ -10,6 +10,7 @@
 #include "admin/common/admin_monitor.h"
 #include "admin/common/admin_stream.h"
 #include "admin/common/history_route.h"
+#include "admin/state/backlog_store.h"
 #include "bridge/bridge.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
@@ -39,6 +40,7 @@ struct admin_bridge {
     struct instant last_alert_at;
     struct instant distrusted_until;
     struct admin_state *state; /* or NULL */
+    struct backlog_store backlogs;
 };
 
 /* http_config.on_request; the owner is a struct admin_bridge whose `bridge` is set. */

@@ -3,6 +3,7 @@
  * admin_link_routes.c - /v1/links/NAME/WHAT. GET agreement: what each side has accepted of the other's exports. POST VERB: what an
  * operator does to the link.
  */
+#include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_bridge.h"
 
 #define LINKS_PATH SPAN("/v1/links/")
@@ -178,13 +179,17 @@ admin_link_change(void *self, const struct admin_call *call)
     if (!admin_bridge_find_link(admin, call, span_take_until(&what, '/'), &link)) {
         return;
     }
+    if (span_is(what, "discard")) {
+        admin_backlogs_discard(admin, call, session_id_link(link));
+        return;
+    }
     while (verb < LINK_VERB_COUNT && !span_is(what, link_verb_name(verb))) {
         verb++;
     }
     if (verb == LINK_VERB_COUNT) {
         admin_reply_error(call->response, 404,
-            "unknown change of a link; use /v1/links/NAME/ with enable, disable, refresh, drain or "
-            "forget");
+            "unknown change of a link; use /v1/links/NAME/ with enable, disable, refresh, drain, "
+            "forget or discard");
         return;
     }
     enum link_block block = bridge_link_stats(admin->bridge, session_id_link(link)).block;

@@ -2,6 +2,7 @@
 /* admin_topic_health.c - why publications do not pass or are lost. mpregctl, the page and the alert all show these texts. */
 #include <inttypes.h>
 
+#include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_topics.h"
 
 /* A loss is reported for this long. */
@@ -190,8 +191,9 @@ admin_topics_rule_age(
 json_t *
 admin_topics_losses(const struct admin_link *link, enum policy_direction direction)
 {
-    static const char slow[] = "publish less; mpregctl links shows a slow link, and the log a "
-                               "server whose subscriber does not read (feed.interrupted)";
+    static const char slow[] = "publish less; mpregctl links shows a slow link, mpregctl topics a "
+                               "full backlog, and the log a server whose subscriber does not "
+                               "read (feed.interrupted)";
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
         [TOPIC_LINK_DOWN] =
             "mpregctl links shows why the link was down; publications wait for it for 30 s",
@@ -203,6 +205,9 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_INVALID] = "correct the publisher; the log names the topic (topic.dropped)",
         [TOPIC_LATE_REPLY] = "reply within 60 s, and at most 64 times",
         [TOPIC_NO_MEMORY] = "raise memory_max",
+        [TOPIC_DISCARDED] = "the log says why (keep.discarded)",
+        [TOPIC_DISK_FAILED] =
+            "check the free space, the speed and the health of the disk of state_dir",
         [TOPIC_UNCERTAIN] = "look for a bridge that was killed or stalled, or a server that was "
                             "cut off; stop bridges with TERM",
     };
@@ -402,7 +407,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             "link %.*s: publications are lost on %s (%" JSON_INTEGER_FORMAT " since the start): %s",
             SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
             admin_get_text(loss, "reason"));
-        if (direction == POLICY_EXPORT && admin_topics_of(link)->streams.books.accepted > 0) {
+        if (direction == POLICY_EXPORT) {
             admin_topics_add_books_text(&cause, link);
         }
         const struct finding finding = {
@@ -453,6 +458,7 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     struct reason summary = { "" };
     check_partner(admin, link);
     check_gap(admin, link);
+    admin_backlogs_check_link(admin, link);
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
         bool has_stopped = check_obstacle(admin, link, direction);
@@ -469,6 +475,7 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
 void
 admin_topics_notice(struct admin_bridge *admin, struct now now)
 {
+    admin_backlogs_check_store(admin, now);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true

@@ -2,8 +2,10 @@
 /* admin_topic_stats.c - topics and services in the statistics of a link. */
 #include <inttypes.h>
 
+#include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
+#include "base/minmax.h"
 
 /* ---- Metrics ---- */
 
@@ -80,23 +82,54 @@ count_outcome(const struct stream_books *books, const char *outcome)
     return count;
 }
 
-/* Of the oldest entry; 0: there is none. */
-static uint64_t
-age_of_oldest(const struct admin_link *link, const struct stream_entry *oldest)
+/* The books of one or more streams, with what waits in them. */
+struct tally {
+    struct stream_books books;
+    uint64_t size;
+    uint64_t oldest_ns;
+};
+
+/* `oldest` NULL: there is no entry. */
+static void
+add_live(const struct admin_link *link, struct tally *tally, const struct stream_books *books,
+    size_t size, const struct stream_entry *oldest)
 {
-    return oldest == NULL ? 0 : instant_between(oldest->publication->arrived_at, link->now.mono);
+    stream_books_add(&tally->books, books);
+    tally->size += size;
+    tally->oldest_ns = max_u64(tally->oldest_ns,
+        oldest == NULL ? 0 : instant_between(oldest->publication->arrived_at, link->now.mono));
 }
 
-static const struct stream_entry *
-oldest_of_link(const struct admin_link *link)
+/* An empty `rule_id`: all backlogs of the link. */
+static struct tally
+tally_kept(const struct admin_link *link, struct span rule_id)
 {
-    return LIST_FIRST(struct stream_entry, &admin_topics_of(link)->streams.log.entries, in_log);
+    struct tally tally = { .books = keep_books_of(admin_topics_of(link), rule_id) };
+    LIST_EACH (const struct kept_stream, stream, &admin_topics_of(link)->kept, in_link) {
+        if (rule_id.size == 0 || span_equal(stream->rule_id, rule_id)) {
+            tally.size += spool_size(&stream->spool);
+            tally.oldest_ns = max_u64(tally.oldest_ns, keep_oldest_age_ns(stream, link->now.wall));
+        }
+    }
+    return tally;
+}
+
+static struct tally
+tally_link(const struct admin_link *link)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    const struct stream_log *log = &topics->streams.log;
+    struct tally tally = tally_kept(link, SPAN_NONE);
+    add_live(link, &tally, &topics->streams.books, log->size,
+        LIST_FIRST(struct stream_entry, &log->entries, in_log));
+    return tally;
 }
 
 void
 admin_topics_add_books(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    const struct stream_books *books = &admin_topics_of(link)->streams.books;
+    const struct tally tally = tally_link(link);
+    const struct stream_books *books = &tally.books;
     static const char *const outcomes[] = { "delivered", "lost", "uncertain", "released" };
     for (size_t i = 0; shows_books(link) && i < COUNT_OF(outcomes); i++) {
         admin_metrics_sample(metrics,
@@ -109,8 +142,8 @@ void
 admin_topics_add_waiting(struct admin_metrics *metrics, const struct admin_link *link)
 {
     if (shows_books(link)) {
-        admin_metrics_sample(metrics, ADMIN_LABELS({ "link", link->stats.name }),
-            admin_topics_of(link)->streams.books.waiting);
+        admin_metrics_sample(
+            metrics, ADMIN_LABELS({ "link", link->stats.name }), tally_link(link).books.waiting);
     }
 }
 
@@ -119,7 +152,7 @@ admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_link *
 {
     if (shows_books(link)) {
         admin_metrics_sample(metrics, ADMIN_LABELS({ "link", link->stats.name }),
-            age_of_oldest(link, oldest_of_link(link)) / SEC_NS);
+            tally_link(link).oldest_ns / SEC_NS);
     }
 }
 
@@ -151,64 +184,63 @@ admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link
 /* ---- Members of /v1/links ---- */
 
 static json_t *
-describe_books(const struct stream_books *books, size_t size, uint64_t age_ns)
+describe_books(const struct tally *tally)
 {
+    const struct stream_books *books = &tally->books;
     uint64_t losses[TOPIC_RESULT_COUNT] = { 0 };
     for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_UNCERTAIN; i++) {
         losses[i] = books->results[i];
     }
     return json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "accepted",
         admin_u64(books->accepted), "delivered", admin_u64(books->results[TOPIC_PASSED]), "waiting",
-        admin_u64(books->waiting), "waiting_bytes", admin_u64(size), "oldest_seconds",
-        books->waiting == 0 ? json_null() : admin_seconds(age_ns), "lost",
+        admin_u64(books->waiting), "waiting_bytes", admin_u64(tally->size), "oldest_seconds",
+        books->waiting == 0 ? json_null() : admin_seconds(tally->oldest_ns), "lost",
         admin_u64(count_outcome(books, "lost")), "lost_by_result",
         admin_counts(losses, TOPIC_RESULT_COUNT, topic_result_name), "uncertain",
         admin_u64(books->results[TOPIC_UNCERTAIN]), "released",
         admin_u64(count_outcome(books, "released")));
 }
 
-struct stream_books
-admin_topics_rule_books(const struct topic_rule *rule)
-{
-    return rule->stream == NULL ? (struct stream_books){ .accepted = 0 } : rule->stream->books;
-}
-
 json_t *
 admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule *rule)
 {
     const struct stream *stream = rule->stream;
-    struct stream_books books = admin_topics_rule_books(rule);
-    admin_state_add_earlier_books(
-        link->admin, session_name_link(link->stats.name), rule->id, &books);
-    if (stream == NULL) {
-        return books.accepted == 0 ? json_null() : describe_books(&books, 0, 0);
+    struct tally tally = tally_kept(link, rule->id);
+    if (stream != NULL) {
+        add_live(link, &tally, &stream->books, stream->size,
+            LIST_FIRST(struct stream_entry, &stream->entries, in_stream));
     }
-    return describe_books(&books, stream->size,
-        age_of_oldest(link, LIST_FIRST(struct stream_entry, &stream->entries, in_stream)));
+    admin_state_add_earlier_books(
+        link->admin, session_name_link(link->stats.name), rule->id, &tally.books);
+    bool is_unused = stream == NULL && rule->kept == NULL && tally.books.accepted == 0;
+    return is_unused ? json_null() : describe_books(&tally);
 }
 
 /* With those of earlier processes. Metrics leave them out, since a counter must not fall back to a stored value. */
-static struct stream_books
-books_of_link(const struct admin_link *link)
+static struct tally
+tally_with_earlier(const struct admin_link *link)
 {
-    struct stream_books books = admin_topics_of(link)->streams.books;
+    struct tally tally = tally_link(link);
     admin_state_add_earlier_books(
-        link->admin, session_name_link(link->stats.name), SPAN(""), &books);
-    return books;
+        link->admin, session_name_link(link->stats.name), SPAN(""), &tally.books);
+    return tally;
 }
 
 void
 admin_topics_add_books_text(struct reason *text, const struct admin_link *link)
 {
-    const struct stream_books books = books_of_link(link);
+    const struct tally tally = tally_with_earlier(link);
+    const struct stream_books *books = &tally.books;
+    if (books->accepted == 0) {
+        return;
+    }
     reason_add(text,
         "; of %" PRIu64 " accepted in all: %" PRIu64 " delivered, %" PRIu64 " lost, %" PRIu64
         " uncertain, %" PRIu64 " released, %" PRIu64 " waiting",
-        books.accepted, books.results[TOPIC_PASSED], count_outcome(&books, "lost"),
-        books.results[TOPIC_UNCERTAIN], count_outcome(&books, "released"), books.waiting);
-    if (books.waiting > 0) {
-        reason_add(text, " for up to %" PRIu64 " s",
-            age_of_oldest(link, oldest_of_link(link)) / SEC_NS + 1);
+        books->accepted, books->results[TOPIC_PASSED], count_outcome(books, "lost"),
+        books->results[TOPIC_UNCERTAIN], count_outcome(books, "released"), books->waiting);
+    if (books->waiting > 0) {
+        reason_add(text, " for up to %" PRIu64 " s", tally.oldest_ns / SEC_NS + 1);
     }
 }
 
@@ -216,9 +248,9 @@ static json_t *
 describe_streams(const struct admin_link *link)
 {
     const struct link_streams *streams = &admin_topics_of(link)->streams;
-    const struct stream_books books = books_of_link(link);
-    json_t *json =
-        describe_books(&books, streams->log.size, age_of_oldest(link, oldest_of_link(link)));
+    const struct tally tally = tally_with_earlier(link);
+    json_t *json = describe_books(&tally);
+    (void)json_object_set_new(json, "backlogs", admin_backlogs_describe(link));
     (void)json_object_set_new(json, "gap",
         streams->gap.from.ns == 0 ? json_null()
                                   : json_pack("{s:o,s:o}", "from", admin_time(streams->gap.from),

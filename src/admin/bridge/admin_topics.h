@@ -57,9 +57,6 @@ void admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_l
 void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
 
-/* The books of an export rule since the start. */
-struct stream_books admin_topics_rule_books(const struct topic_rule *rule);
-
 /* The column of the books that counts the result: "delivered", "lost", "uncertain" or "released". */
 const char *admin_topics_outcome(enum topic_result result);
 

@@ -73,6 +73,18 @@ describe_limits(const struct policy_call_limits *limits, enum policy_subject sub
     return json;
 }
 
+/* NULL: the rule has no `keep`. */
+static json_t *
+describe_keep(struct policy_keep keep)
+{
+    const struct rate rate = { .count = keep.rate, .period_ns = keep.rate_per_ns };
+    return keep.for_ns == 0
+               ? NULL
+               : json_pack("{s:f,s:o,s:o}", "for_seconds", (double)keep.for_ns / 1e9, "size_bytes",
+                     count_or_null(keep.size), "rate",
+                     rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
+}
+
 static json_t *
 describe_trace(const struct policy_source *source, enum policy_direction direction,
     const struct policy_explanation *explanation)
@@ -116,7 +128,7 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
                                    admin_text(verdict.out.identity.name), "replies",
                                    subject == POLICY_TOPICS ? json_boolean(verdict.replies) : NULL)
                              : json_null();
-    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:s?,s:o,s:o}", "action",
+    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:s?,s:o,s:o*,s:o}", "action",
         accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
         admin_text_or_null(verdict.reason), "advertisement", out, "merge",
         is_called && verdict.merge, "weight",
@@ -124,6 +136,7 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
         "compression", is_called ? compression : NULL, "limits",
         describe_limits(
             accepted ? policy_rule_limits(section, direction, verdict.rule) : NULL, subject),
+        "keep", accepted ? describe_keep(policy_rule_keep(section, direction, verdict.rule)) : NULL,
         "trace", describe_trace(source, direction, &explanation));
 }
 

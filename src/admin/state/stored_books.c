@@ -3,11 +3,14 @@
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state_parts.h"
 
+/* A rule's results come from its log and from its backlog, which begin and end at different times. */
+enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };
+
 /* The results of one rule on one link; with an empty rule, of the whole link. */
 struct stored_books {
-    struct span key;                      /* "LINK RULE"; follows the struct */
-    uint64_t earlier[TOPIC_RESULT_COUNT]; /* of earlier processes */
-    uint64_t saved[TOPIC_RESULT_COUNT];   /* of this process, as of the last save */
+    struct span key;                                  /* "LINK RULE"; follows the struct */
+    uint64_t earlier[TOPIC_RESULT_COUNT];             /* of earlier processes */
+    uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
 };
 
 void
@@ -42,28 +45,27 @@ find_books(struct admin_state *state, struct span link, struct span rule, bool a
 /* ---- Saving ---- */
 
 static void
-save_rule(struct admin_state *state, struct state_batch *batch, struct span link,
-    const struct topic_rule *rule)
+save_rule(struct admin_state *state, struct state_batch *batch, struct span link, struct span rule,
+    enum source source, const struct stream_books *now)
 {
-    const struct stream_books now = admin_topics_rule_books(rule);
-    struct stored_books *books = find_books(state, link, rule->id, now.accepted > 0);
+    struct stored_books *books = find_books(state, link, rule, now->accepted > 0);
     if (books == NULL) {
         return;
     }
+    uint64_t *saved = books->saved[source];
     /* A rule that was removed and added again counts from 0. */
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
-        if (now.results[i] < books->saved[i]) {
-            memset(books->saved, 0, sizeof(books->saved));
+        if (now->results[i] < saved[i]) {
+            memset(saved, 0, sizeof(books->saved[source]));
         }
     }
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
-        if (now.results[i] > books->saved[i]) {
+        if (now->results[i] > saved[i]) {
             STATE_ADD(batch, STATE_ADD_STREAM_USAGE,
-                STATE_NUMBER(state->usage.hour * USAGE_HOUR_MS), STATE_SPAN(link),
-                STATE_SPAN(rule->id), STATE_TEXT(topic_result_name(i)),
-                STATE_TEXT(admin_topics_outcome(i)),
-                STATE_NUMBER(now.results[i] - books->saved[i]));
-            books->saved[i] = now.results[i];
+                STATE_NUMBER(state->usage.hour * USAGE_HOUR_MS), STATE_SPAN(link), STATE_SPAN(rule),
+                STATE_TEXT(topic_result_name(i)), STATE_TEXT(admin_topics_outcome(i)),
+                STATE_NUMBER(now->results[i] - saved[i]));
+            saved[i] = now->results[i];
         }
     }
 }
@@ -71,13 +73,23 @@ save_rule(struct admin_state *state, struct state_batch *batch, struct span link
 void
 stored_books_save(struct admin_state *state, struct state_batch *batch)
 {
+    static const struct stream_books unused = { .accepted = 0 };
     const struct bridge *bridge = state->admin->bridge;
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
-        const struct topic_side *side = &bridge_link_topics(bridge, link)->sides[POLICY_EXPORT];
+        const struct link_topics *topics = bridge_link_topics(bridge, link);
+        const struct topic_side *side = &topics->sides[POLICY_EXPORT];
+        const struct list *const backlogs[] = { &topics->kept, &topics->former_kept };
         struct session_name buffer;
         const struct span name = bridge_session_name(bridge, link, &buffer);
         for (uint32_t i = 0; i < side->rule_count; i++) {
-            save_rule(state, batch, name, &side->rules[i]);
+            const struct topic_rule *rule = &side->rules[i];
+            save_rule(state, batch, name, rule->id, SOURCE_LOG,
+                rule->stream == NULL ? &unused : &rule->stream->books);
+        }
+        for (size_t i = 0; i < COUNT_OF(backlogs); i++) {
+            LIST_EACH (const struct kept_stream, stream, backlogs[i], in_link) {
+                save_rule(state, batch, name, stream->rule_id, SOURCE_BACKLOG, &stream->books);
+            }
         }
     }
 }

@@ -89,6 +89,7 @@ enum link_frame_type {
 #define LINK_FEATURE_RECALL        UINT64_C(64)  /* RECALL */
 #define LINK_FEATURE_PATH_LIMITS   UINT64_C(128) /* link_call.via and .avoid are obeyed */
 #define LINK_FEATURE_STREAMS       UINT64_C(256) /* CHECKPOINT, and link_publish.position */
+#define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
 
 /* The bits that a MARK can change. The others stay as HELLO has set them. */
 #define LINK_FEATURES_OF_MARK UINT64_C(255)
@@ -310,6 +311,13 @@ struct link_mark {
     bool calls_done; /* the sender has received DRAIN, and has sent its last call */
 };
 
+/* An import rule's consent to old publications. */
+struct link_consent {
+    struct span pattern;
+    uint64_t age_max_ns;
+    uint64_t interval_ns; /* between two old publications; not 0 */
+};
+
 /* Which publications the sender wants. It replaces the last one of the session. */
 struct link_interest {
     uint64_t
@@ -320,7 +328,9 @@ struct link_interest {
     bool
         export_fails; /* the sender loses publications for the receiver, or has none that it wants */
     bool knows_subscribers; /* `patterns` are those of the sender's cluster, also without a term */
-    struct text_list patterns; /* as in subscriptions, in the names that cross the link */
+    struct text_list patterns;           /* as in subscriptions, in the names that cross the link */
+    const struct link_consent *consents; /* within the same limits as `patterns` */
+    uint32_t consent_count;
 };
 
 /* In link_position.stream: every older publication of the source was sent before this one. */
@@ -333,6 +343,16 @@ struct link_position {
     uint64_t digest; /* of the publication */
     uint64_t stamp;  /* its arrival, in ns by the wall clock of the exporter that sent it */
 };
+
+/* The id of a stream with `keep` is even, and no position for LINK_ALL_STREAMS covers it. Other ids are odd. */
+static inline bool
+link_position_is_kept(const struct link_position *position)
+{
+    return position->stream != LINK_ALL_STREAMS && (position->stream & 1) == 0;
+}
+
+/* An exporter sends no more publications of such a stream before a CHECKPOINT covers them. */
+#define LINK_KEPT_UNCONFIRMED_MAX 256u
 
 static inline bool
 link_position_sorts_before(const struct link_position *a, const struct link_position *b)
@@ -376,6 +396,7 @@ struct link_publish {
     struct text_list
         path; /* federations before the sender's, the origin first; empty: the sender's is the origin */
     uint8_t hops_left; /* with a path */
+    uint64_t age_ms;   /* since it reached the exporter; 0: at most 30 s */
 };
 
 /* One decoded frame. Spans borrow from the input, lists from the arena. */

@@ -2,12 +2,42 @@
 /* link_decode_topics.c - the payloads of INTEREST, PUBLISH and CHECKPOINT. */
 #include "bridge/link/link_field_reader.h"
 
+static void
+take_consents(struct fields *fields, struct arena *arena, struct link_interest *interest)
+{
+    const struct span *items =
+        take_repeated(fields, LINK_TAG_INTEREST_CONSENT, LINK_INTEREST_COUNT_MAX, arena);
+    if (items == NULL) {
+        return;
+    }
+    uint32_t count = fields->count[LINK_TAG_INTEREST_CONSENT];
+    struct link_consent *consents = arena_take(arena, count * sizeof(*consents));
+    size_t size = 0;
+    if (consents == NULL) {
+        fault(fields, LINK_NO_MEMORY);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct cursor cursor = cursor_over(items[i]);
+        consents[i].age_max_ns = cursor_u64(&cursor);
+        consents[i].interval_ns = cursor_u64(&cursor);
+        consents[i].pattern = cursor.rest;
+        size += cursor.rest.size;
+        fault(fields, consents[i].interval_ns == 0 ? LINK_BAD_FIELD
+                      : size > LINK_INTEREST_SIZE_MAX
+                          ? LINK_TOO_LARGE
+                          : link_check_text(cursor.rest, LINK_TEXT_NOT_EMPTY));
+    }
+    interest->consents = consents;
+    interest->consent_count = count;
+}
+
 enum link_result
 link_decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS),
-        TAG_BIT(LINK_TAG_INTEREST_PATTERN));
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_CONSENT),
+        TAG_BIT(LINK_TAG_INTEREST_PATTERN) | TAG_BIT(LINK_TAG_INTEREST_CONSENT));
     interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
     interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
     interest->imports = has(&fields, LINK_TAG_INTEREST_IMPORTS);
@@ -19,6 +49,7 @@ link_decode_interest(struct span payload, struct arena *arena, struct link_inter
     if (text_list_text_size(&interest->patterns) > LINK_INTEREST_SIZE_MAX) {
         fault(&fields, LINK_TOO_LARGE);
     }
+    take_consents(&fields, arena, interest);
     return fields.result;
 }
 
@@ -63,7 +94,7 @@ link_decode_publish(struct span payload, struct arena *arena, struct link_publis
     uint32_t fields_size = cursor_u32(&cursor);
     uint32_t headers_size = cursor_u32(&cursor);
     struct fields fields;
-    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_HOPS_LEFT),
+    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_AGE),
         TAG_BIT(LINK_TAG_PUBLISH_PATH));
     publish->headers = cursor_bytes(&cursor, headers_size);
     publish->payload = cursor.rest;
@@ -71,6 +102,7 @@ link_decode_publish(struct span payload, struct arena *arena, struct link_publis
     if (publish->answers == 0) {
         publish->term = take_u64(&fields, LINK_TAG_PUBLISH_TERM);
         publish->topic = take_name(&fields, LINK_TAG_PUBLISH_TOPIC);
+        publish->age_ms = optional_u64(&fields, LINK_TAG_PUBLISH_AGE);
         take_route(&fields, arena, publish);
     }
     publish->message_id = take_bytes(&fields, LINK_TAG_PUBLISH_MESSAGE_ID, NAME_SIZE_MAX);

@@ -454,6 +454,13 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
     add_flag(out, LINK_TAG_INTEREST_DEGRADED, interest->degraded);
     add_flag(out, LINK_TAG_INTEREST_EXPORT_FAILS, interest->export_fails);
     add_flag(out, LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS, interest->knows_subscribers);
+    for (uint32_t i = 0; i < interest->consent_count; i++) {
+        const struct link_consent *consent = &interest->consents[i];
+        add_field(out, LINK_TAG_INTEREST_CONSENT, 2 * sizeof(uint64_t) + consent->pattern.size);
+        buf_add_u64(out, consent->age_max_ns);
+        buf_add_u64(out, consent->interval_ns);
+        buf_add(out, consent->pattern);
+    }
     end_frame(out, start, 0);
 }
 
@@ -514,6 +521,7 @@ link_encode_publish_head(struct buf *out, const struct link_publish *publish)
         add_field(out, LINK_TAG_PUBLISH_HOPS_LEFT, 1);
         buf_add_u8(out, publish->hops_left);
     }
+    add_optional_u64(out, LINK_TAG_PUBLISH_AGE, publish->age_ms);
     buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));
     end_frame(out, start, publish->headers.size + publish->payload.size);
 }

@@ -100,6 +100,7 @@ enum link_tag_interest {
     LINK_TAG_INTEREST_DEGRADED,
     LINK_TAG_INTEREST_EXPORT_FAILS,
     LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS,
+    LINK_TAG_INTEREST_CONSENT, /* repeated: two u64 and a pattern */
 };
 
 enum link_tag_publish {
@@ -113,6 +114,7 @@ enum link_tag_publish {
     LINK_TAG_PUBLISH_POSITION,
     LINK_TAG_PUBLISH_PATH, /* repeated */
     LINK_TAG_PUBLISH_HOPS_LEFT,
+    LINK_TAG_PUBLISH_AGE,
 };
 
 #define LINK_POSITION_SIZE ((size_t)32)

@@ -425,6 +425,8 @@ bool link_session_has_topics(const struct link_session *session);
 
 /* Whether it also accepts CHECKPOINT, and positions in PUBLISH. */
 bool link_session_has_streams(const struct link_session *session);
+/* Whether it also carries consents, and publications of streams with `keep`. */
+bool link_session_has_keep(const struct link_session *session);
 
 /*
  * Whether another publication may wait outside the session, where `queued` bytes of its direction wait already. The `opposite` bytes

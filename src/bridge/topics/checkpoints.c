@@ -2,13 +2,10 @@
 /* checkpoints.c - see checkpoints.h. */
 #include "bridge/topics/checkpoints.h"
 
-#include "base/ascii.h"
 #include "base/minmax.h"
+#include "bridge/topics/sibling_notes.h"
 
-/*
- * Between siblings, a checkpoint is a publication on this reserved topic, which bridges before 0.6.0 ignore. Its `publisher` is the
- * partner's federation, and its payload a string with the CHECKPOINT frame in hexadecimal digits.
- */
+/* Between siblings, a checkpoint is a note with the CHECKPOINT frame. Its subject is the partner's federation. */
 #define SHARED_TOPIC "mpreg.bridge.checkpoint"
 
 /* A partner decides how often its checkpoint changes, so siblings get it no more often than this. */
@@ -220,65 +217,12 @@ checkpoints_send(struct bridge *bridge, struct session *session)
 
 /* ---- Between siblings ---- */
 
-/* The whole message, which lives for the step. Empty: no memory. */
-static struct span
-compose_shared(struct bridge *bridge, const struct checkpoint *checkpoint)
-{
-    const struct member_config *own = &bridge->config.member;
-    encode(bridge, checkpoint);
-    const struct span frame = buf_span(&bridge->out);
-    size_t size = 2 * frame.size + 2;
-    char *payload = bridge->out.overflowed ? NULL : arena_take_raw(&bridge->arena, size);
-    if (payload == NULL) {
-        return SPAN_NONE;
-    }
-    payload[0] = payload[size - 1] = '"';
-    for (size_t i = 0; i < frame.size; i++) {
-        ascii_write_hex(&payload[1 + 2 * i], frame.data[i], 2);
-    }
-    const struct fabric_publication publication = {
-        .headers = {
-            .correlation_id = SPAN(FEED_ID_PREFIX "checkpoint"),
-            .source_cluster = own->cluster_id,
-            .routing_path = { &own->url, 1 },
-            .federation_path = { &own->cluster_id, 1 },
-            .has_hop_budget = true,
-        },
-        .published = {
-            .topic = SPAN(SHARED_TOPIC),
-            .message_id = SPAN("checkpoint"),
-            .publisher = checkpoint->federation,
-            .timestamp = bridge->now.wall,
-            .headers = SPAN("{}"),
-        },
-    };
-    buf_reset(&bridge->out);
-    fabric_publication_encode_head(&bridge->out, &publication);
-    pubsub_message_encode_head(&bridge->out, &publication.published);
-    buf_add(&bridge->out, span_from(payload, size));
-    pubsub_message_encode_tail(&bridge->out, &publication.published);
-    fabric_publication_encode_tail(&bridge->out, &publication);
-    return bridge_composed(bridge);
-}
-
 /* false: a connected sibling has not got it. */
 static bool
 share(struct bridge *bridge, const struct checkpoint *checkpoint)
 {
-    struct span message = SPAN_NONE;
-    bool is_shared = true;
-    BRIDGE_EACH_SIBLING(bridge, sibling)
-    {
-        struct conn_id conn = subscribers_connection(bridge->member, sibling->url);
-        /* Any client can give a subscription the id of a claim, which makes its server look like a sibling. */
-        if (conn.v == 0 || !member_is_bridge(bridge->member, sibling->url)) {
-            continue;
-        }
-        message = message.size == 0 ? compose_shared(bridge, checkpoint) : message;
-        is_shared = message.size > 0 &&
-                    member_post(bridge->member, conn, message) == MEMBER_CALL_OK && is_shared;
-    }
-    return is_shared;
+    encode(bridge, checkpoint);
+    return sibling_notes_send(bridge, SPAN(SHARED_TOPIC), checkpoint->federation);
 }
 
 void
@@ -307,33 +251,13 @@ checkpoints_reshare(struct bridge *bridge)
     topics_wake(&bridge->topics);
 }
 
-/* The bytes of a JSON string of hexadecimal digits. Empty: it is none, or there is no memory. */
-static struct span
-read_hex_string(struct arena *arena, struct span json)
-{
-    size_t size = json.size < 4 || json.data[0] != '"' ? 0 : json.size / 2 - 1;
-    uint8_t *bytes = size == 0 ? NULL : arena_take_raw(arena, size);
-    for (size_t i = 0; bytes != NULL && i < size; i++) {
-        uint64_t value;
-        if (!ascii_read_hex(span_part(json, 1 + 2 * i, 2), &value)) {
-            return SPAN_NONE;
-        }
-        bytes[i] = (uint8_t)value;
-    }
-    return bytes == NULL ? SPAN_NONE : span_from(bytes, size);
-}
-
 void
 checkpoints_receive_shared(
     struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
 {
     struct link_frame frame;
-    /* A client can publish on this topic too, and servers relay that. Bridges relay nothing. */
-    if (!span_is(message->topic, SHARED_TOPIC) || !member_is_bridge(bridge->member, from_url) ||
-        !span_equal(member_source_cluster(bridge->member, from_url, SPAN_NONE),
-            bridge->config.member.cluster_id) ||
-        link_decode(read_hex_string(&bridge->arena, message->payload), &bridge->arena, &frame) !=
-            LINK_OK ||
+    struct span note = sibling_notes_read(bridge, SPAN(SHARED_TOPIC), message, from_url);
+    if (note.size == 0 || link_decode(note, &bridge->arena, &frame) != LINK_OK ||
         frame.type != LINK_FRAME_CHECKPOINT) {
         return;
     }

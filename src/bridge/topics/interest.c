@@ -2,6 +2,7 @@
 /* interest.c - see interest.h. */
 #include "bridge/topics/interest.h"
 
+#include "base/minmax.h"
 #include "bridge/topics/stream_receiver.h"
 
 /* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
@@ -155,6 +156,28 @@ interest_subscribe(struct bridge *bridge)
 
 /* ---- On the links ---- */
 
+/* Those of the import rules with `keep`. If they do not fit, the last one is for `#`: the rules still judge each publication. */
+static uint32_t
+collect_consents(const struct topic_side *imports, struct link_consent *consents)
+{
+    uint32_t count = 0;
+    size_t size = 0;
+    for (uint32_t i = 0; i < imports->rule_count; i++) {
+        const struct topic_rule *rule = &imports->rules[i];
+        for (uint32_t k = 0; rule->keep.for_ns > 0 && k < rule->matched.count; k++) {
+            struct link_consent *consent = &consents[count++];
+            *consent = (struct link_consent){ rule->matched.items[k], rule->keep.for_ns,
+                max_u64(rule->keep.rate_per_ns / rule->keep.rate, 1) };
+            size += consent->pattern.size;
+            if (count == LINK_INTEREST_COUNT_MAX || size >= LINK_INTEREST_SIZE_MAX) {
+                consent->pattern = SPAN("#");
+                return count;
+            }
+        }
+    }
+    return count;
+}
+
 bool
 interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
 {
@@ -170,7 +193,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
             has_streams && (!imports->accepts || (has_joined && bridge->topics.knows_cluster)),
         .exports = session->link->topics.sides[POLICY_EXPORT].accepts && has_joined,
         .imports = imports->accepts,
-        .degraded = bridge->health.defers,
+        .degraded = bridge->health.defers || session->link->topics.yields,
         .export_fails = session->link->topics.export_fails,
     };
     if (!link_session_is_greeted(&session->protocol) ||
@@ -179,6 +202,12 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
             !(has_streams && topics->heard.exports))) {
         return true;
     }
+    /* Rules that are missing for lack of memory would read as a withdrawn consent, which discards the partner's backlog. */
+    if (link_session_has_keep(&session->protocol) &&
+        session->link->topics.policy_number !=
+            rib_policy_number(bridge->rib, session->link->index)) {
+        return false;
+    }
     struct pattern_set set = { .size = 0 };
     for (uint32_t i = 0; (takes || interest.knows_subscribers) && i < imports->rule_count; i++) {
         if (imports->rules[i].subscribers > 0) {
@@ -186,6 +215,10 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         }
     }
     interest.patterns = set.list;
+    struct link_consent consents[LINK_INTEREST_COUNT_MAX];
+    interest.consents = consents;
+    interest.consent_count =
+        link_session_has_keep(&session->protocol) ? collect_consents(imports, consents) : 0;
     buf_reset(&bridge->out);
     link_encode_interest(&bridge->out, &interest);
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&bridge->out)) | 1;
@@ -212,6 +245,24 @@ copy_patterns(struct session_topics *topics, const struct text_list *patterns)
         text_list_pack(&packer, pack_spans(&packer, patterns->count), patterns);
 }
 
+/* After copy_patterns(), into the same memory. Without memory, the INTEREST says nothing of consent and kept streams wait. */
+static void
+copy_consents(struct session_topics *topics, const struct link_interest *fresh)
+{
+    struct link_consent *consents =
+        fresh->consent_count == 0
+            ? NULL
+            : arena_take(&topics->heard_memory, fresh->consent_count * sizeof(*consents));
+    for (uint32_t i = 0; consents != NULL && i < fresh->consent_count; i++) {
+        consents[i] = fresh->consents[i];
+        consents[i].pattern = arena_copy(&topics->heard_memory, consents[i].pattern);
+        consents = consents[i].pattern.data == NULL ? NULL : consents;
+    }
+    topics->heard.consents = consents;
+    topics->heard.consent_count = consents == NULL ? 0 : fresh->consent_count;
+    topics->lacks_consents = topics->heard.consent_count < fresh->consent_count;
+}
+
 void
 interest_hear(struct bridge *bridge, struct session *session, const struct link_interest *interest)
 {
@@ -228,6 +279,9 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
         topics_wake(&bridge->topics);
     }
     topics->heard = *fresh;
+    topics->heard.consents = NULL;
+    topics->heard.consent_count = 0;
+    session->link->topics.has_new_interest = true;
     /* A partner that has just started does not know its subscribers yet. What it wanted before is logged meanwhile. */
     if (link_session_has_streams(&session->protocol) && fresh->term == 0 &&
         !fresh->knows_subscribers) {
@@ -238,6 +292,7 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     }
     topics->heard_age = INTEREST_CURRENT;
     copy_patterns(topics, &fresh->patterns);
+    copy_consents(topics, fresh);
 }
 
 bool

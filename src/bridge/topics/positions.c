@@ -84,7 +84,8 @@ remove_covered(struct positions *positions, uint32_t index)
     const struct link_position all = positions->items[index];
     uint32_t next = index + 1;
     while (next < positions->count && positions->items[next].source == all.source) {
-        if (positions->items[next].stamp <= all.stamp) {
+        if (positions->items[next].stamp <= all.stamp &&
+            !link_position_is_kept(&positions->items[next])) {
             remove_at(positions, next);
         } else {
             next++;
@@ -121,7 +122,8 @@ positions_newest(const struct positions *positions)
 {
     uint64_t newest = 0;
     for (uint32_t i = 0; i < positions->count; i++) {
-        newest = max_u64(newest, positions->items[i].stamp);
+        const struct link_position *position = &positions->items[i];
+        newest = link_position_is_kept(position) ? newest : max_u64(newest, position->stamp);
     }
     return newest;
 }
@@ -132,7 +134,8 @@ positions_prune(struct positions *positions, uint64_t age_ns)
     uint64_t newest = positions_newest(positions);
     uint32_t kept = 0;
     for (uint32_t i = 0; i < positions->count; i++) {
-        if (newest - positions->items[i].stamp <= age_ns) {
+        if (newest - positions->items[i].stamp <= age_ns ||
+            link_position_is_kept(&positions->items[i])) {
             positions->items[kept++] = positions->items[i];
         }
     }

@@ -29,10 +29,10 @@ MUST_CHECK bool positions_advance(
 /* The index of the first position that does not sort before this source and stream; or the count. */
 uint32_t positions_seek(const struct positions *positions, uint64_t source, uint64_t stream);
 
-/* The highest stamp; 0: the set is empty. */
+/* The highest stamp of the streams without `keep`; 0: they have no position. */
 uint64_t positions_newest(const struct positions *positions);
 
-/* Forget the positions that are more than `age_ns` older than the newest. */
+/* Forget the positions that are more than `age_ns` older than the newest, but not those of kept streams. */
 void positions_prune(struct positions *positions, uint64_t age_ns);
 
 #endif

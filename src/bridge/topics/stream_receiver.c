@@ -8,6 +8,9 @@
 #define BATCH_COUNT 256u
 #define BATCH_SIZE  ((size_t)1024 * 1024)
 
+/* An exporter stops at LINK_KEPT_UNCONFIRMED_MAX, so kept publications are confirmed well before that. */
+#define KEPT_BATCH_COUNT (LINK_KEPT_UNCONFIRMED_MAX / 4)
+
 /* Two carriers overwrite each other's checkpoint no more often. */
 #define OVERWRITE_PAUSE_NS SEC_NS
 
@@ -80,6 +83,7 @@ stream_receiver_take(
         return true;
     }
     receiver->unfenced_count++;
+    receiver->unfenced_kept += link_position_is_kept(&publish->position);
     receiver->unfenced_size += publish->payload.size;
     return positions_advance(&receiver->taken, &bridge->mem, &publish->position);
 }
@@ -93,6 +97,7 @@ begin_fence(struct bridge *bridge, struct carrier *carrier)
             &receiver->fenced, &bridge->mem, receiver->taken.items, receiver->taken.count)) {
         receiver->is_fencing = true;
         receiver->unfenced_count = 0;
+        receiver->unfenced_kept = 0;
         receiver->unfenced_size = 0;
         feeds_fence(bridge->member, &carrier->session->topics.feed);
     }
@@ -116,7 +121,7 @@ has_batch(const struct carrier *carrier)
 {
     const struct stream_receiver *receiver = &carrier->receiver;
     return receiver->unfenced_count >= BATCH_COUNT + 4 * receiver->taken.count ||
-           receiver->unfenced_size >= BATCH_SIZE ||
+           receiver->unfenced_size >= BATCH_SIZE || receiver->unfenced_kept >= KEPT_BATCH_COUNT ||
            (receiver->unfenced_count > 0 && carrier->session->protocol.far_drains);
 }
 

@@ -166,7 +166,7 @@ ensure_stream(struct link *link, uint32_t index)
     /* A stream keeps its queue while it has entries, so that they keep their order. */
     if (rule->stream != NULL && list_empty(&rule->stream->entries)) {
         rule->stream->rule = index;
-        rule->stream->queue = (uint8_t)(STREAMS_REPLY_QUEUE + 1 + index % (LINK_TOPIC_QUEUES - 1));
+        rule->stream->queue = streams_queue_of_rule(index);
     }
     return rule->stream;
 }
@@ -519,6 +519,16 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
     return true;
 }
 
+void
+streams_report_gap(struct bridge *bridge, struct link *link, struct wall from, struct wall until)
+{
+    link->topics.streams.gap = (struct stream_gap){ from, until, bridge->now.mono };
+    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
+        LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
+        LOG_U64("until_ms", (uint64_t)until.ns / MS_NS),
+        LOG_TEXT("reason", "no exporting bridge was connected to the cluster"));
+}
+
 /* Before the first term that this process serves. No bridge has logged what was published between two processes. */
 static void
 report_gap(struct bridge *bridge, struct link *link, const struct checkpoint *checkpoint)
@@ -530,11 +540,7 @@ report_gap(struct bridge *bridge, struct link *link, const struct checkpoint *ch
         publication_hold_has_resumed(bridge->member)) {
         return;
     }
-    link->topics.streams.gap = (struct stream_gap){ from, topics->joined_at, bridge->now.mono };
-    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
-        LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
-        LOG_U64("until_ms", (uint64_t)topics->joined_at.ns / MS_NS),
-        LOG_TEXT("reason", "no exporting bridge was connected to the cluster"));
+    streams_report_gap(bridge, link, from, topics->joined_at);
 }
 
 /* A carrier before 0.6.0 does not say what its predecessor has fed. */

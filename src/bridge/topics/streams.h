@@ -12,6 +12,12 @@
 /* The queue of the link's lane that replies have. Streams have the others. */
 #define STREAMS_REPLY_QUEUE 0u
 
+static inline uint8_t
+streams_queue_of_rule(uint32_t index)
+{
+    return (uint8_t)(STREAMS_REPLY_QUEUE + 1 + index % (LINK_TOPIC_QUEUES - 1));
+}
+
 void streams_init(struct bridge *bridge, struct link *link);
 
 /* The link has new rules. */
@@ -63,6 +69,10 @@ void streams_confirm(
 /* Count the entry with this result, and free it. */
 void streams_settle(struct bridge *bridge, struct session *session, struct stream_entry *entry,
     enum topic_result result);
+
+/* No exporting bridge has logged what was published between these times. */
+void streams_report_gap(
+    struct bridge *bridge, struct link *link, struct wall from, struct wall until);
 
 /* Once a second: follow the checkpoint, and drop what is too old or blocked. */
 void streams_review(struct bridge *bridge, struct link *link);

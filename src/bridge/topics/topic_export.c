@@ -14,7 +14,8 @@ export_to_link(struct bridge *bridge, struct stream_arrival *arrival, struct lin
     enum topic_result result = topic_judge(bridge, crossing);
     if (result != TOPIC_PASSED) {
         topic_count(bridge, crossing, result);
-    } else if (streams_accept(bridge, arrival, crossing)) {
+    } else if (!keep_accept(bridge, arrival, crossing) &&
+               streams_accept(bridge, arrival, crossing)) {
         LINK_EACH_SESSION (link, session) {
             stream_sender_run(bridge, session);
         }
@@ -94,6 +95,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
         checkpoints_receive_shared(bridge, message, from_url);
+        keep_hear_sibling(bridge, message, from_url);
         return;
     }
     struct stream_arrival arrival = {

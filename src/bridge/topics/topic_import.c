@@ -158,6 +158,14 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
     return result;
 }
 
+/* The patterns of an INTEREST can cover more than their rules, so the exporter cannot always tell which consent applies. */
+static bool
+is_too_old(const struct crossing *crossing, const struct link_publish *publish)
+{
+    const struct topic_side *side = &crossing->session->link->topics.sides[POLICY_IMPORT];
+    return publish->age_ms > side->rules[crossing->verdict.rule].keep.for_ns / MS_NS;
+}
+
 static enum topic_result
 import_publication(struct bridge *bridge, struct link_publish *publish, struct crossing *crossing)
 {
@@ -176,6 +184,7 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
         result =
             taken == TOPIC_PASSED ? add_subscribers(bridge, &receivers, publish->topic) : taken;
     }
+    result = result == TOPIC_PASSED && is_too_old(crossing, publish) ? TOPIC_EXPIRED : result;
     result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
     struct span reply_to = SPAN_NONE;

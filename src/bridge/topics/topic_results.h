@@ -21,7 +21,9 @@ enum topic_result {
     TOPIC_INVALID,
     TOPIC_LATE_REPLY, /* its request is unknown or too old, or has had too many replies */
     TOPIC_NO_MEMORY,
-    TOPIC_UNCERTAIN, /* it was never confirmed, and sending it again could double it */
+    TOPIC_DISCARDED,   /* with its backlog */
+    TOPIC_DISK_FAILED, /* it could not be saved, or not be read again */
+    TOPIC_UNCERTAIN,   /* it was never confirmed, and sending it again could double it */
 };
 #define TOPIC_FIRST_LOSS   TOPIC_LINK_DOWN
 #define TOPIC_RESULT_COUNT (TOPIC_UNCERTAIN + 1)
@@ -35,5 +37,15 @@ struct stream_books {
     uint64_t waiting;
     uint64_t results[TOPIC_RESULT_COUNT];
 };
+
+static inline void
+stream_books_add(struct stream_books *sum, const struct stream_books *books)
+{
+    sum->accepted += books->accepted;
+    sum->waiting += books->waiting;
+    for (uint32_t i = 0; i < TOPIC_RESULT_COUNT; i++) {
+        sum->results[i] += books->results[i];
+    }
+}
 
 #endif

@@ -27,6 +27,10 @@ static const struct {
     [TOPIC_LATE_REPLY] = { "late_reply",
         "a reply to a request that is unknown, too old or answered too often" },
     [TOPIC_NO_MEMORY] = { "no_memory", "the bridge has reached memory_max" },
+    [TOPIC_DISCARDED] = { "discarded", "its backlog was discarded: by an operator, or since the "
+                                       "partner has withdrawn its consent" },
+    [TOPIC_DISK_FAILED] = { "disk_failed",
+        "the disk of its backlog was full, too slow, failing or damaged" },
     [TOPIC_UNCERTAIN] = { "uncertain",
         "it may have arrived, but a bridge or connection failed before the confirmation" },
 };
@@ -81,6 +85,7 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
                     section, direction, i, POLICY_TOPICS_MATCHED, arena, &rule->matched) &&
                 policy_rule_topics(
                     section, direction, i, POLICY_TOPICS_RESULTING, arena, &rule->resulting);
+        rule->keep = policy_rule_keep(section, direction, i);
         rule->use = former_use(side, i, rule->id);
         side->accepts = side->accepts || rule->matched.count > 0;
     }
@@ -254,5 +259,17 @@ topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_r
                                   ? seen->lost_reply_to
                                   : crossing->is_request && !crossing->verdict.replies;
         seen->at = bridge->now.mono;
+    }
+}
+
+void
+topic_count_many(struct bridge *bridge, const struct crossing *crossing, enum topic_result result,
+    uint64_t count)
+{
+    struct topic_side *side = &crossing->session->link->topics.sides[crossing->direction];
+    topic_count(bridge, crossing, result);
+    crossing->session->topics.counters[crossing->direction].results[result] += count - 1;
+    if (crossing->verdict.rule < side->rule_count) {
+        side->rules[crossing->verdict.rule].use.dropped += count;
     }
 }

@@ -39,4 +39,8 @@ enum topic_result topic_judge_reply(
 /* The only place that counts a publication. */
 void topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_result result);
 
+/* The same for the loss of `count` > 0 publications whose topics are unknown. */
+void topic_count_many(struct bridge *bridge, const struct crossing *crossing,
+    enum topic_result result, uint64_t count);
+
 #endif

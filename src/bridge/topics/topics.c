@@ -37,6 +37,7 @@ topics_init_bridge(struct bridge *bridge)
     carriers_init(bridge);
     checkpoints_init(bridge);
     replies_init(bridge);
+    keep_init_bridge(bridge);
 }
 
 void
@@ -45,6 +46,7 @@ topics_destroy_bridge(struct bridge *bridge)
     subscribers_destroy(&bridge->topics.subscribers);
     carriers_destroy(bridge);
     checkpoints_destroy(bridge);
+    keep_destroy_bridge(bridge);
     map_destroy(&bridge->topics.replies);
 }
 
@@ -58,6 +60,8 @@ topics_init_link(struct bridge *bridge, struct link *link)
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
     topics->policy_number = UINT32_MAX;
     streams_init(bridge, link);
+    list_init(&topics->kept);
+    list_init(&topics->former_kept);
 }
 
 void
@@ -75,11 +79,19 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
                     checkpoints_assign(bridge, link, POLICY_EXPORT, false) &&
                     checkpoints_assign(bridge, link, POLICY_IMPORT, false);
     CHECK(assigned);
+    keep_detach_link(bridge, link);
     stream_log_destroy(&topics->streams.log);
     call_limits_destroy(&topics->limits);
     topic_side_destroy(bridge, &topics->sides[POLICY_EXPORT]);
     topic_side_destroy(bridge, &topics->sides[POLICY_IMPORT]);
     arena_destroy(&topics->rule_memory);
+}
+
+static void
+refill_lane(const struct link_topic_owner *owner)
+{
+    stream_sender_refill(owner);
+    keep_refill(owner->context, bridge_session(owner->context, owner->session));
 }
 
 void
@@ -90,7 +102,7 @@ topics_init_session(struct bridge *bridge, struct session *session)
     session->protocol.topic_owner = (struct link_topic_owner){
         .context = bridge,
         .session = session->id,
-        .refill = stream_sender_refill,
+        .refill = refill_lane,
         .dropped = topic_drops_count_export,
     };
     session->topics.feed = (struct feed_account){
@@ -141,6 +153,7 @@ follow_policies(struct bridge *bridge)
             bridge->topics.exporting[bridge->topics.exporting_count++] = link->index;
         }
     }
+    whole = keep_follow_policies(bridge) && whole;
     return interest_subscribe(bridge) && whole;
 }
 
@@ -248,6 +261,7 @@ topics_flush_session(struct bridge *bridge, struct session *session)
     }
     (void)streams_follow_checkpoint(bridge, session->link, false);
     stream_sender_run(bridge, session);
+    keep_flush_link(bridge, session->link);
 }
 
 /* ---- Draining and stopping ---- */
@@ -270,7 +284,8 @@ topics_close_session(struct bridge *bridge, struct session *session)
     if (carrier != NULL && carrier->receiver.is_tracked) {
         return false;
     }
-    return (stream_sender_is_flushed(session) && link_session_is_flushed(protocol)) ||
+    return (stream_sender_is_flushed(session) && keep_is_flushed(session) &&
+               link_session_is_flushed(protocol)) ||
            (reader->is_closing && instant_reached(reader->closes_by, bridge->now.mono));
 }
 

@@ -9,6 +9,8 @@
  *   replies.c       the way back of publish_with_reply
  *   topic_rules.c   judging and counting a publication   topic_drops.c   what lanes and feeds drop
  *
+ *   sibling_notes.c what siblings tell each other
+ *
  * Streams (docs/internals/streams.md):
  *
  *   streams.c          what enters and leaves a link's log   stream_log.c  the log
@@ -19,6 +21,7 @@
 #define BRIDGE_TOPICS_TOPICS_H
 
 #include "bridge/calls/call_limits.h"
+#include "bridge/keep/keep.h"
 #include "bridge/topics/stream_log.h"
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
@@ -32,10 +35,12 @@ struct topic_use {
 struct topic_rule {
     struct span id;
     struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */
-    struct text_list resulting; /* of an import rule */
+    struct text_list resulting; /* likewise, after a rename */
     uint32_t subscribers;       /* of an import rule: subscriptions that overlap `resulting` */
     struct topic_use use;       /* since the start; a rule keeps it over a reload */
     struct stream *stream;      /* of an export rule; NULL until its first publication */
+    struct policy_keep keep;
+    struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
 };
 
 /* One of the last TOPICS_RECENT_MAX topics of a link and direction. */
@@ -87,6 +92,7 @@ struct stream_receiver {
     struct positions fenced; /* of those before the last fence */
     bool is_fencing;
     uint32_t unfenced_count;
+    uint32_t unfenced_kept; /* of those, the ones of streams with `keep` */
     size_t unfenced_size;
     struct instant closes_by; /* .ns 0: it takes publications */
 };
@@ -155,6 +161,10 @@ struct link_topics {
     struct carrier *carrier;           /* NULL: the link imports no topics */
     struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
     struct link_streams streams;
+    struct list kept;        /* of struct kept_stream */
+    struct list former_kept; /* likewise: those that are removed, and stay for their books */
+    bool has_new_interest;   /* the kept streams have not followed its consents yet */
+    bool yields;             /* a kept stream asks the partner to change to a sibling */
     struct instant warn_at;
     bool export_fails; /* bridge_report_export_fault() */
 };
@@ -178,6 +188,7 @@ struct session_topics {
     struct link_interest heard;        /* the last; it stays when the session ends */
     enum interest_age heard_age;
     struct arena heard_memory;
+    bool lacks_consents;             /* there was no memory for those of `heard` */
     uint64_t told_digest;            /* of our last INTEREST in this session; 0: none */
     uint64_t term;                   /* see link_interest.term */
     uint64_t checkpoint_versions[2]; /* that the remote bridge has; by enum policy_direction */

@@ -90,6 +90,14 @@ call_limits(const struct policy_yaml_limits *limits)
     };
 }
 
+static struct policy_keep
+keep_of(const struct policy_yaml_keep *keep)
+{
+    const struct policy_keep given = { keep->for_ns, keep->size, keep->rate.count,
+        keep->rate.period_ns };
+    return keep->yaml == NULL ? (struct policy_keep){ .for_ns = 0 } : given;
+}
+
 bool
 policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
     struct policy_rule_source *source)
@@ -109,6 +117,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .merge = rule->merge,
         .replies = rule->replies,
         .limits = call_limits(&rule->limits),
+        .keep = keep_of(&rule->keep),
         .retries = rule->retry.yaml == NULL ? 0 : (uint32_t)rule->retry.max,
         .uncompressed = rule->compression == POLICY_YAML_COMPRESSION_OFF,
         .set_function = span_from_text(set->function),

@@ -439,14 +439,42 @@ static const struct yaml_key topic_limits_keys[] = {
 static const struct yaml_shape topic_limits_shape =
     YAML_SHAPE(struct policy_yaml_limits, topic_limits_keys, "the limits of a topic rule");
 
-#define TOPIC_RULE(replies_)                                                                       \
+#define KEEP_FOR                                                                                   \
+    YAML_DURATION(struct policy_yaml_keep, for_ns, "for", .required = true,                        \
+        .min = POLICY_KEEP_FOR_MIN_NS, .max = POLICY_KEEP_FOR_MAX_NS)
+
+static const struct yaml_key export_keep_keys[] = {
+    KEEP_FOR,
+    YAML_SIZE(struct policy_yaml_keep, size, "size", .fallback = "1GiB", .min = UINT64_C(1) << 20),
+};
+static const struct yaml_stray not_of_export_keep[] = {
+    { "rate", "the importing side sets the pace: write it into the partner's import rule" },
+    { NULL, NULL },
+};
+static const struct yaml_shape export_keep_shape = YAML_SHAPE(struct policy_yaml_keep,
+    export_keep_keys, "the keep of an export rule", .strays = not_of_export_keep);
+
+static const struct yaml_key import_keep_keys[] = {
+    KEEP_FOR,
+    YAML_RATE(struct policy_yaml_keep, rate, "rate", .fallback = "1000/s",
+        .zero = "to take no old publications, remove keep"),
+};
+static const struct yaml_stray not_of_import_keep[] = {
+    { "size", "the exporting side stores the backlog: write it into the partner's export rule" },
+    { NULL, NULL },
+};
+static const struct yaml_shape import_keep_shape = YAML_SHAPE(struct policy_yaml_keep,
+    import_keep_keys, "the keep of an import rule", .strays = not_of_import_keep);
+
+#define TOPIC_RULE(replies_, keep_shape_)                                                          \
     RULE_HEAD(&topic_match_shape), RULE_SET(&topic_set_shape),                                     \
         YAML_BOOLEAN(struct policy_yaml_rule, replies, "replies", .fallback = (replies_)),         \
-        YAML_GROUP(struct policy_yaml_rule, limits, &topic_limits_shape, "limits")
+        YAML_GROUP(struct policy_yaml_rule, limits, &topic_limits_shape, "limits"),                \
+        YAML_GROUP(struct policy_yaml_rule, keep, (keep_shape_), "keep")
 
 static const struct yaml_stray not_of_topics[] = {
     { "transit", "topics do not pass in transit: link the two federations directly" },
-    { "retry", "a publication is delivered at most once" },
+    { "retry", "to deliver publications after an outage, use keep" },
     { NULL, NULL },
 };
 static const struct yaml_stray not_of_services[] = {
@@ -456,8 +484,8 @@ static const struct yaml_stray not_of_services[] = {
 };
 
 NAME_SHAPES(topic);
-SIDE_SHAPE(topic_export, "topics.export", not_of_topics, TOPIC_RULE("false"));
-SIDE_SHAPE(topic_import, "topics.import", not_of_topics, TOPIC_RULE("true"));
+SIDE_SHAPE(topic_export, "topics.export", not_of_topics, TOPIC_RULE("false", &export_keep_shape));
+SIDE_SHAPE(topic_import, "topics.import", not_of_topics, TOPIC_RULE("true", &import_keep_shape));
 SECTION_SHAPE(topics, &topic_export_shape, &topic_import_shape);
 
 NAME_SHAPES(service);

@@ -87,6 +87,13 @@ struct policy_yaml_limits {
     uint64_t result_size;
 };
 
+struct policy_yaml_keep {
+    const struct yaml_node *yaml;
+    uint64_t for_ns;
+    uint64_t size;
+    struct rate rate;
+};
+
 enum policy_yaml_action {
     POLICY_YAML_UNKNOWN = 0, /* missing or refused, which is reported */
     POLICY_YAML_ACCEPT,
@@ -119,6 +126,7 @@ struct policy_yaml_rule {
     bool merge;
     bool replies;
     struct policy_yaml_limits limits;
+    struct policy_yaml_keep keep;
     struct policy_yaml_retry retry;
     enum policy_yaml_compression compression;
     enum policy_yaml_action action;

@@ -64,7 +64,7 @@ check_restrictions(struct policy_yaml_loader *loader, const struct policy_yaml_r
 static void
 check_section_rule(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
 {
-    static const char *const of_accepting[] = { "set", "merge", "replies", "limits" };
+    static const char *const of_accepting[] = { "set", "merge", "replies", "limits", "keep" };
     for (size_t i = 0; rule->action == POLICY_YAML_REJECT && i < COUNT_OF(of_accepting); i++) {
         const struct yaml_node *node = yaml_find(rule->yaml, of_accepting[i]);
         if (node != NULL) {
@@ -222,6 +222,11 @@ check_effect(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
         YAML_WARN(loader->errors, preference->key,
             "preference has no effect on export: it is never sent");
         yaml_errors_hint(loader->errors, "set cost, which the partner sees");
+    }
+    if (direction == POLICY_IMPORT && rule->keep.yaml != NULL && rule->limits.rate.count > 0) {
+        YAML_WARN(loader->errors, yaml_find(rule->yaml, "keep")->key,
+            "limits.rate drops the publications of a backlog that arrive faster");
+        yaml_errors_hint(loader->errors, "remove limits.rate: keep.rate delays them instead");
     }
     if (reason != NULL && rule->reason != NULL && rule->action == POLICY_YAML_ACCEPT) {
         YAML_WARN(loader->errors, reason->key,

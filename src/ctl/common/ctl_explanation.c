@@ -88,13 +88,14 @@ print_advertisement(const json_t *advertisement)
 
 /* "rate 500/s, in_flight 200" */
 static void
-print_limits(const json_t *limits)
+print_limits(const char *title, const json_t *limits)
 {
     static const struct {
         const char *key;
         const char *name;
         enum value_kind kind;
     } others[] = {
+        { "for_seconds", "for", VALUE_DURATION },
         { "burst", "burst", VALUE_NUMBER },
         { "in_flight", "in_flight", VALUE_NUMBER },
         { "timeout_seconds", "timeout", VALUE_DURATION },
@@ -104,7 +105,7 @@ print_limits(const json_t *limits)
     };
     const char *rate = ctl_text(limits, "rate");
     const char *separator = "";
-    (void)printf("  %-12s ", "limits");
+    (void)printf("  %-12s ", title);
     if (rate[0] != '\0') {
         (void)printf("rate %s", rate);
         separator = ", ";
@@ -144,7 +145,10 @@ ctl_explanation_print(const json_t *explanation)
         (void)printf("  %-12s off\n", "compression");
     }
     if (json_is_object(limits)) {
-        print_limits(limits);
+        print_limits("limits", limits);
+    }
+    if (json_is_object(json_object_get(explanation, "keep"))) {
+        print_limits("keep", json_object_get(explanation, "keep"));
     }
     if (ctl_flag(explanation, "merge")) {
         (void)printf(

@@ -255,6 +255,23 @@ print_keys(const json_t *group, FILE *out)
     buf_destroy(&text);
 }
 
+static void
+print_discards(const json_t *item, FILE *out)
+{
+    (void)fprintf(out,
+        "link %s: the backlog of rule %s, with %" JSON_INTEGER_FORMAT " publications, loses",
+        ctl_text(item, "link"), ctl_text(item, "rule"), ctl_integer(item, "waiting"));
+    if (ctl_integer(item, "discarded") > 0) {
+        (void)fprintf(out, " %" JSON_INTEGER_FORMAT " of its oldest %" JSON_INTEGER_FORMAT "%s",
+            ctl_integer(item, "discarded"), ctl_integer(item, "examined"),
+            ctl_integer(item, "excess_bytes") > 0 ? ", and" : "");
+    }
+    if (ctl_integer(item, "excess_bytes") > 0) {
+        (void)fprintf(out, " its oldest %s to keep.size", ctl_size(item, "excess_bytes").text);
+    }
+    (void)fputc('\n', out);
+}
+
 void
 ctl_policy_differences_print(const json_t *answer, FILE *out)
 {
@@ -269,6 +286,9 @@ ctl_policy_differences_print(const json_t *answer, FILE *out)
     if (hidden > 0) {
         (void)fprintf(
             out, "... and %" JSON_INTEGER_FORMAT " more, which the bridge does not list\n", hidden);
+    }
+    CTL_EACH (item, json_object_get(answer, "discards")) {
+        print_discards(item, out);
     }
     if (ctl_policy_differences_any(answer)) {
         for (size_t kind = 0; kind < COUNT_OF(kinds); kind++) {

@@ -95,6 +95,19 @@ parse_duration(const struct options *line, uint64_t *duration_ns)
     return result == VALUE_OK ? APP_OK : ctl_value_fault(line, VALUE_DURATION, result, line->value);
 }
 
+static int
+parse_keep(struct peering *peer, const struct options *line)
+{
+    uint64_t for_ns = 0;
+    int code = parse_duration(line, &for_ns);
+    if (code == APP_OK && (for_ns < POLICY_KEEP_FOR_MIN_NS || for_ns > POLICY_KEEP_FOR_MAX_NS)) {
+        return options_fault(line, "--keep takes a time from 1m to 30d");
+    }
+    (void)json_object_set_new(
+        peer->terms, "keep", json_string(value_write(VALUE_DURATION, for_ns).text));
+    return code;
+}
+
 /* The option is stored among the terms under its own name. */
 static bool
 is_term(const struct options *line)
@@ -134,6 +147,9 @@ take_option(void *owner, const struct options *line)
     if (options_is(line, "sibling")) {
         peer->sibling = line->value;
         return check_name(line);
+    }
+    if (options_is(line, "keep")) {
+        return parse_keep(peer, line);
     }
     if (options_is(line, "replies")) {
         (void)json_object_set_new(peer->terms, "replies", json_true());
@@ -249,6 +265,8 @@ ctl_peer_run(struct ctl *ctl)
         "let the partner's subscribers reply to the exported topics" }, \
     { 0, "import-topic", "PATTERN", COMMAND_TEXT, NULL, \
         "topics to take from the partner; repeatable (none)" }, \
+    { 0, "keep", "TIME", COMMAND_TEXT, NULL, \
+        "keep the topics through an outage of this long, if the partner does too" }, \
     { 0, "export-service", "PATTERN", COMMAND_TEXT, NULL, \
         "service records (NAME.NAMESPACE) that the partner may list; repeatable (none)" }, \
     { 0, "import-service", "PATTERN", COMMAND_TEXT, NULL, \

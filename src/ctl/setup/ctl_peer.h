@@ -137,6 +137,8 @@ void peering_terms_warn(struct peering *peer);
 /* Whether the rules of this section and direction get `replies: true`. */
 bool peering_terms_allow_replies(
     const struct peering *peer, enum policy_subject subject, const char *direction);
+/* The `keep.for` of the rules of this section; NULL: they have no `keep`. */
+const char *peering_terms_keep(const struct peering *peer, enum policy_subject subject);
 
 /* ---- ctl_peer_files.c ---- */
 

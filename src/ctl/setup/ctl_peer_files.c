@@ -186,6 +186,10 @@ add_rules(struct peering *peer, enum policy_subject subject, const char *directi
         if (peering_terms_allow_replies(peer, subject, direction)) {
             add_indented(out, subject, "      replies: true\n");
         }
+        if (peering_terms_keep(peer, subject) != NULL) {
+            add_indented(out, subject, "      keep: {");
+            peering_add_line(out, "for: ", peering_terms_keep(peer, subject), "}\n");
+        }
         add_indented(out, subject, "      action: accept\n");
     }
     for (size_t i = 0; i < json_array_size(origins); i++) {

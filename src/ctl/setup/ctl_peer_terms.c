@@ -33,7 +33,8 @@ peering_add_line(struct buf *out, const char *before, const char *value, const c
 bool
 peering_terms_are_empty(const json_t *terms)
 {
-    size_t count = json_object_get(terms, "prefix") != NULL || ctl_flag(terms, "replies");
+    size_t count = json_object_get(terms, "prefix") != NULL ||
+                   json_object_get(terms, "keep") != NULL || ctl_flag(terms, "replies");
     for (size_t i = 0; i < COUNT_OF(list_keys); i++) {
         count += json_array_size(json_object_get(terms, list_keys[i]));
     }
@@ -55,6 +56,9 @@ add_terms(json_t *terms, const json_t *more)
     }
     if (ctl_flag(more, "replies")) {
         (void)json_object_set_new(terms, "replies", json_true());
+    }
+    if (json_object_get(terms, "keep") == NULL) {
+        (void)json_object_set(terms, "keep", json_object_get(more, "keep"));
     }
     if (json_object_get(terms, "prefix") == NULL) {
         (void)json_object_set(terms, "prefix", json_object_get(more, "prefix"));
@@ -100,6 +104,13 @@ peering_terms_allow_replies(
            ctl_flag(peer->terms, "replies");
 }
 
+const char *
+peering_terms_keep(const struct peering *peer, enum policy_subject subject)
+{
+    return subject == POLICY_TOPICS ? json_string_value(json_object_get(peer->terms, "keep"))
+                                    : NULL;
+}
+
 /* ---- Showing ---- */
 
 static void
@@ -109,9 +120,10 @@ add_shared(const struct peering *peer, const char *direction, json_t *shared)
         const struct reason prefix = peering_terms_prefix(peer, subject, direction);
         CTL_EACH (item, peering_terms_patterns(peer, subject, direction)) {
             const char *pattern = json_string_value(item);
-            (void)json_array_append_new(shared,
-                json_pack("{s:s,s:s,s:s,s:s+}", "direction", direction, "kind",
-                    policy_subject_name(subject), "pattern", pattern, "as", prefix.text, pattern));
+            (void)json_array_append_new(
+                shared, json_pack("{s:s,s:s,s:s,s:s+,s:s*}", "direction", direction, "kind",
+                            policy_subject_name(subject), "pattern", pattern, "as", prefix.text,
+                            pattern, "keep", peering_terms_keep(peer, subject)));
             if (peering_terms_allow_replies(peer, subject, direction)) {
                 (void)json_object_set_new(
                     json_array_get(shared, json_array_size(shared) - 1), "replies", json_true());
@@ -148,10 +160,11 @@ print_direction(const json_t *shared, const char *direction, const char *heading
                 "%s %s: all functions imported from %s", heading, name, ctl_text(item, "origin"));
         } else {
             bool is_renamed = !ctl_is(item, "as", ctl_text(item, "pattern"));
-            ctl_print_line("%s %s: %s %s%s%s%s", heading, name, ctl_text(item, "kind"),
+            ctl_print_line("%s %s: %s %s%s%s%s%s%s", heading, name, ctl_text(item, "kind"),
                 ctl_text(item, "pattern"), is_renamed ? " as " : "",
                 is_renamed ? ctl_text(item, "as") : "",
-                ctl_flag(item, "replies") ? ", with replies" : "");
+                ctl_flag(item, "replies") ? ", with replies" : "",
+                json_object_get(item, "keep") == NULL ? "" : ", kept for ", ctl_text(item, "keep"));
         }
     }
     if (count == 0) {
@@ -229,6 +242,11 @@ peering_terms_warn(struct peering *peer)
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
         warn_of_patterns(peer, subject, "export");
         warn_of_patterns(peer, subject, "import");
+    }
+    if (peering_terms_keep(peer, POLICY_TOPICS) != NULL &&
+        peering_terms_patterns(peer, POLICY_TOPICS, "export") == NULL &&
+        peering_terms_patterns(peer, POLICY_TOPICS, "import") == NULL) {
+        ctl_warn(peer->ctl, "--keep has no effect without --export-topic or --import-topic");
     }
     const char *prefix = ctl_text(peer->terms, "prefix");
     const char *last = prefix[0] == '\0' ? "." : &prefix[strlen(prefix) - 1];

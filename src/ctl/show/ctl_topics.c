@@ -183,6 +183,9 @@ static const struct ctl_column stream_columns[] = { { "BRIDGE", "bridge", 0 }, {
     { "ACCEPTED", "accepted", 0 }, { "DELIVERED", "delivered", 0 }, { "WAITING", "waiting", 0 },
     { "OLDEST", "oldest_seconds", 1 }, { "LOST", "lost", 0 }, { "UNCERTAIN", "uncertain", 0 },
     { "RELEASED", "released", 2 }, { 0 } };
+static const struct ctl_column backlog_columns[] = { { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "BACKLOG", "rule", 0 },
+    { "WAITING", "waiting", 0 }, { "SIZE", "waiting_bytes", 1 }, { "OLDEST", "oldest_seconds", 3 }, { "FOR", "for_seconds", 4 },
+    { "USED %", "used_percent", 2 }, { "DONE %", "done_percent", 0 }, { "LEFT", "seconds_left", 0 }, { "STATE", "reason", 0 }, { 0 } };
 static const struct ctl_column loss_columns[] = { PLACE, { "LOST", "count", 0 }, { "RESULT", "result", 0 },
     { "REMEDY", "remedy", 0 }, { 0 } };
 static const struct ctl_column rule_columns[] = { PLACE, { "RULE", "rule", 0 }, { "ACTION", "action", 2 },
@@ -247,6 +250,23 @@ print_streams(const json_t *links)
 }
 
 static void
+print_backlogs(const json_t *links)
+{
+    json_t *rows = json_array();
+    CTL_EACH (link, links) {
+        CTL_EACH (backlog, is_shown(links, link_at, 0) ? ctl_at(link, "streams.backlogs") : NULL) {
+            json_t *row = json_deep_copy(backlog);
+            (void)json_object_update_new(
+                row, json_pack("{s:O*,s:s}", "bridge", ctl_at(link, "bridge"), "link",
+                         ctl_text(link, "name")));
+            (void)json_array_append_new(rows, row);
+        }
+    }
+    ctl_print_rows(rows, backlog_columns, true);
+    json_decref(rows);
+}
+
+static void
 print_note(const json_t *answer)
 {
     if (ctl_at(answer, "note") != NULL) {
@@ -269,6 +289,7 @@ print_topics(const json_t *answer)
     }
     print_sides(links, "losses", loss_columns, true);
     print_streams(links);
+    print_backlogs(links);
     print_sides(links, "rules", rule_columns, true);
     print_sides(links, "topics", topic_columns, true);
     print_note(answer);

@@ -26,8 +26,8 @@ static const char *const samples[][9] = {
     [YAML_TYPE_TEXT] = { "a", "b", "1.0.0", "2.0.0", "zone", "region", DIGEST("1"), DIGEST("2") },
     [YAML_TYPE_BOOLEAN] = { "true", "false" },
     [YAML_TYPE_NUMBER] = { "0", "2", "3" },
-    [YAML_TYPE_DURATION] = { "1s", "2s" },
-    [YAML_TYPE_SIZE] = { "1B", "2B" },
+    [YAML_TYPE_DURATION] = { "1m", "2m" },
+    [YAML_TYPE_SIZE] = { "1B", "2B", "1MiB", "2MiB" },
     [YAML_TYPE_RATE] = { "1/h", "1/s" },
     [YAML_TYPE_PERCENT] = { "0%", "1%" },
     [YAML_TYPE_TIME] = { "2026-01-01", "2027-01-01" },
@@ -43,8 +43,10 @@ sample(const struct yaml_key *key, size_t n)
         return key->choices[n].name;
     }
     for (const char *const *value = samples[key->type]; *value != NULL; value++) {
-        bool is_valid = (key->check == NULL || key->check(*value) == NULL) &&
-                        (key->zero == NULL || strcmp(*value, "0") != 0);
+        bool is_valid =
+            (key->check == NULL || key->check(*value) == NULL) &&
+            (key->zero == NULL || strcmp(*value, "0") != 0) &&
+            (key->type != YAML_TYPE_SIZE || key->min <= 1 || strstr(*value, "MiB") != NULL);
         if (is_valid && n-- == 0) {
             return *value;
         }

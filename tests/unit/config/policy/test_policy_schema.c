@@ -86,6 +86,21 @@ expect_key(const struct yaml_key *key, const json_t *object, const char *path)
     }
 }
 
+/* Both directions share a rule's schema. A key of only one says so there, and the other's loader refuses it with a hint. */
+static bool
+is_of_other_direction(const struct yaml_shape *shape, const char *name, const json_t *property)
+{
+    const struct span text =
+        span_from_text(json_string_value(json_object_get(property, "description")));
+    bool is_stray = false;
+    for (const struct yaml_stray *stray = shape->strays; stray != NULL && stray->name != NULL;
+         stray++) {
+        is_stray = is_stray || strcmp(stray->name, name) == 0;
+    }
+    return is_stray &&
+           (span_starts_with(text, SPAN("export: ")) || span_starts_with(text, SPAN("import: ")));
+}
+
 static void
 expect_shape(const struct yaml_shape *shape, const json_t *object, const char *path)
 {
@@ -104,7 +119,8 @@ expect_shape(const struct yaml_shape *shape, const json_t *object, const char *p
         for (size_t i = 0; i < shape->key_count; i++) {
             known = known || strcmp(shape->keys[i].name, name) == 0;
         }
-        ck_assert_msg(known, "%s.%s is in the schema alone", path, name);
+        ck_assert_msg(known || is_of_other_direction(shape, name, property),
+            "%s.%s is in the schema alone", path, name);
     }
 }
 

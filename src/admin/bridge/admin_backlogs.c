@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_backlogs.c - see admin_backlogs.h. */
+#include "admin/bridge/admin_backlogs.h"
+
+#include <inttypes.h>
+
+#include "admin/bridge/admin_topics.h"
+#include "base/minmax.h"
+#include "bridge/keep/keep_preview.h"
+
+/* A backlog that has used this much of its size or time is reported. */
+#define FILLING_PERCENT 75u
+
+/* A file that the start could not read is reported for this long. */
+#define DAMAGE_SHOWN_NS (3600 * SEC_NS)
+
+#define NO_STORE_TEXT "this bridge has no state_dir"
+
+#define EACH_BACKLOG(topics_, stream_)                                                             \
+    LIST_EACH (const struct kept_stream, stream_, &(topics_)->kept, in_link)
+
+static uint64_t
+used_percent(const struct admin_link *link, const struct kept_stream *stream)
+{
+    uint64_t of_size = spool_size(&stream->spool) / max_u64(stream->size_max / 100, 1);
+    uint64_t of_time = keep_oldest_age_ns(stream, link->now.wall) / (keep_age_max_ns(stream) / 100);
+    return min_u64(max_u64(of_size, of_time), 100);
+}
+
+static const char *
+describe_state(const struct admin_link *link, const struct kept_stream *stream)
+{
+    switch (stream->state) {
+    case KEEP_LIVE:
+        return "live";
+    case KEEP_CATCHING_UP:
+        return "catching up";
+    case KEEP_NO_CONSENT:
+        return stream->heard_consent_ns > 0 ? "live only: the sibling that sends does not keep"
+               : !link->is_up               ? "live only, until the partner has consented"
+               : link->stats.has_streams    ? "live only: the partner's import rule has no keep"
+                                            : "live only: the partner's bridge is older than 0.6.0";
+    case KEEP_NO_CARRIER:
+        return link->is_up ? "waits: the partner does not carry over this link"
+                           : "waits: the link is not up";
+    case KEEP_NO_SUBSCRIBER:
+        return "waits: the partner has no subscriber";
+    case KEEP_YIELDING:
+        break;
+    }
+    return "waits: a sibling has publications that this bridge has missed";
+}
+
+/* ---- /v1/topics and /v1/links ---- */
+
+static json_t *
+describe_stream(const struct admin_link *link, const struct kept_stream *stream)
+{
+    uint64_t waiting = stream->books.waiting;
+    uint64_t peak = max_u64(stream->peak_waiting, max_u64(waiting, 1));
+    bool catches_up = stream->state == KEEP_CATCHING_UP;
+    return json_pack("{s:o,s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:s?}", "rule",
+        admin_text(stream->rule_id), "state", keep_state_name(stream->state), "reason",
+        describe_state(link, stream), "waiting", admin_u64(waiting), "waiting_bytes",
+        admin_u64(spool_size(&stream->spool)), "oldest_seconds",
+        waiting == 0 ? json_null() : admin_seconds(keep_oldest_age_ns(stream, link->now.wall)),
+        "for_seconds",
+        stream->consent_ns == 0 ? json_null() : admin_seconds(keep_age_max_ns(stream)),
+        "size_bytes", admin_u64(stream->size_max), "used_percent",
+        admin_u64(used_percent(link, stream)), "done_percent",
+        catches_up ? admin_u64((peak - waiting) * 100 / peak) : json_null(), "seconds_left",
+        catches_up && stream->drain_rate > 0 ? admin_seconds(waiting / stream->drain_rate * SEC_NS)
+                                             : json_null(),
+        "disk_fault", keep_disk_fault(bridge_keep(link->admin->bridge), stream, link->now.mono));
+}
+
+json_t *
+admin_backlogs_describe(const struct admin_link *link)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
+    json_t *list = json_array();
+    EACH_BACKLOG (topics, stream) {
+        (void)json_array_append_new(list, describe_stream(link, stream));
+    }
+    for (uint32_t i = 0; i < side->rule_count && !bridge_keep(link->admin->bridge)->has_store;
+         i++) {
+        if (side->rules[i].keep.for_ns > 0) {
+            (void)json_array_append_new(
+                list, json_pack("{s:o,s:s,s:s}", "rule", admin_text(side->rules[i].id), "state",
+                          "no_state_dir", "reason", "live only: " NO_STORE_TEXT));
+        }
+    }
+    return list;
+}
+
+json_t *
+admin_backlogs_describe_previews(const struct admin_bridge *admin)
+{
+    json_t *list = json_array();
+    const struct keep_preview *preview = bridge_reload(admin->bridge)->discards;
+    for (; preview != NULL; preview = preview->next) {
+        (void)json_array_append_new(list,
+            json_pack("{s:o,s:o,s:o,s:o,s:o,s:o}", "link",
+                admin_text(bridge_link_stats(admin->bridge, preview->link).name), "rule",
+                admin_text(preview->rule_id), "waiting", admin_u64(preview->waiting), "examined",
+                admin_u64(preview->examined), "discarded", admin_u64(preview->discarded),
+                "excess_bytes", admin_u64(preview->excess_size)));
+    }
+    return list;
+}
+
+/* ---- Findings ---- */
+
+static void
+report(struct admin_bridge *admin, const struct admin_link *link, struct finding finding,
+    struct span rule_id)
+{
+    struct reason cause;
+    reason_set(&cause, "link %.*s, rule %.*s: %s", SPAN_ARGS(link->stats.name), SPAN_ARGS(rule_id),
+        finding.cause);
+    finding.subject = finding.link = link->stats.name;
+    finding.cause = cause.text;
+    findings_report(admin, &finding);
+}
+
+static void
+check_stream(
+    struct admin_bridge *admin, const struct admin_link *link, const struct kept_stream *stream)
+{
+    const char *fault = keep_disk_fault(bridge_keep(admin->bridge), stream, link->now.mono);
+    const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
+    struct reason cause;
+    if (fault != NULL) {
+        reason_set(&cause, "the backlog is not stored: %s", fault);
+        report(admin, link, (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text },
+            stream->rule_id);
+    }
+    if (used_percent(link, stream) >= FILLING_PERCENT) {
+        reason_set(&cause,
+            "the backlog of %" PRIu64 " publications has used %" PRIu64
+            " %% of keep.size or keep.for (%s)",
+            stream->books.waiting, used_percent(link, stream), describe_state(link, stream));
+        report(admin, link, (struct finding){ FINDING_BACKLOG_FILLING, .cause = cause.text },
+            stream->rule_id);
+    }
+    if (stream->state == KEEP_NO_CONSENT && link->is_up &&
+        (heard->imports || !link->stats.has_streams)) {
+        reason_set(&cause, "delivery is %s", describe_state(link, stream));
+        report(admin, link, (struct finding){ FINDING_KEEP_UNUSED, .cause = cause.text },
+            stream->rule_id);
+    }
+}
+
+void
+admin_backlogs_check_link(struct admin_bridge *admin, const struct admin_link *link)
+{
+    const struct link_topics *topics = admin_topics_of(link);
+    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
+    EACH_BACKLOG (topics, stream) {
+        check_stream(admin, link, stream);
+    }
+    for (uint32_t i = 0; i < side->rule_count && !bridge_keep(admin->bridge)->has_store; i++) {
+        if (side->rules[i].keep.for_ns > 0) {
+            report(admin, link,
+                (struct finding){ FINDING_KEEP_UNUSED,
+                    .cause = "delivery is live only: " NO_STORE_TEXT,
+                    .remedy = "set state_dir, and restart the bridge" },
+                side->rules[i].id);
+        }
+    }
+}
+
+void
+admin_backlogs_check_store(struct admin_bridge *admin, struct now now)
+{
+    const struct bridge_keep *keep = bridge_keep(admin->bridge);
+    struct reason cause;
+    if (keep->damaged_files > 0 &&
+        instant_between(admin->admin.started.mono, now.mono) < DAMAGE_SHOWN_NS) {
+        reason_set(&cause,
+            "backlogs whose files could not be read at the start, and are lost: %" PRIu32,
+            keep->damaged_files);
+        findings_report(admin, &(struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
+                                   .remedy = "check the disk of state_dir", .has_ended = true });
+    }
+}
+
+/* ---- Discarding ---- */
+
+void
+admin_backlogs_discard(
+    const struct admin_bridge *admin, const struct admin_call *call, uint32_t link)
+{
+    json_t *body = admin_parse(call->request->body);
+    const struct span wanted = admin_get_span(body, "rule");
+    uint64_t count = 0;
+    bool is_found = false;
+    EACH_BACKLOG (bridge_link_topics(admin->bridge, link), stream) {
+        if (span_equal(stream->rule_id, wanted)) {
+            is_found = true;
+            count = bridge_discard_backlog(admin->bridge, link, wanted);
+        }
+    }
+    if (is_found) {
+        admin_reply_json(
+            call->response, json_pack("{s:o,s:o,s:o}", "link",
+                                admin_text(bridge_link_stats(admin->bridge, link).name), "rule",
+                                admin_text(wanted), "discarded", admin_u64(count)));
+    } else {
+        admin_reply_error(call->response, 404,
+            "the link has no backlog of this rule; mpregctl topics lists the backlogs");
+    }
+    json_decref(body);
+}

@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* backlog_store.c - see backlog_store.h. */
+#include "admin/state/backlog_store.h"
+
+#include "state/keep_db.h"
+
+static bool
+restore(void *bridge, uint64_t key, struct span summary)
+{
+    return bridge_restore_stream(bridge, key, summary);
+}
+
+bool
+backlog_store_open(struct backlog_store *store, struct bridge *bridge, const char *state_directory,
+    const struct beside *beside, struct reason *reason)
+{
+    *store = (struct backlog_store){
+        .bridge = bridge, .db = keep_db_create(state_directory), .beside = *beside
+    };
+    if (store->db == NULL) {
+        reason_set(reason, "no memory for the backlogs in state_dir");
+        return false;
+    }
+    bridge_use_store(bridge);
+    return keep_db_list(store->db, restore, bridge, reason);
+}
+
+static void
+run_task(void *self)
+{
+    struct backlog_store *store = self;
+    store->result = keep_db_run(store->db, store->task);
+}
+
+static void
+finish_task(void *self)
+{
+    const struct backlog_store *store = self;
+    bridge_finish_store_task(store->bridge, store->result);
+}
+
+void
+backlog_store_notice(struct backlog_store *store)
+{
+    static const struct store_result refused = { .fault = {
+                                                     "no thread could be started for the disk" } };
+    const struct store_task *task =
+        store->db == NULL ? NULL : bridge_take_store_task(store->bridge);
+    if (task == NULL) {
+        return;
+    }
+    store->task = task;
+    if (!store->beside.run(store->beside.owner, store, run_task, finish_task)) {
+        bridge_finish_store_task(store->bridge, &refused);
+    }
+}
+
+void
+backlog_store_close(struct backlog_store *store)
+{
+    keep_db_free(store->db);
+    store->db = NULL;
+}

@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Rules with `keep`: the backlog on disk, between nodes and between MPREG servers, real ones if REFERENCE is set."""
+import glob
+import json
+import os
+import pathlib
+import unittest
+
+import pubsub
+from topic_world import StoringWorld, books, topics
+from world import await_that, programs_folder
+
+RULES = """\
+topics:
+  export: {rules: [{id: orders, match: {topic: "orders.**"}, keep: {for: 1h}, action: accept}]}
+  import: {rules: [{id: orders, match: {topic: "orders.**"}, keep: {for: 2h, rate: 100000/s}, action: accept}]}
+"""
+
+
+class KeepTest(unittest.TestCase):
+    def begin(self, servers):
+        self.world = StoringWorld(servers=servers, rules=RULES, more="leave_time: 0s\n")
+        self.addCleanup(self.world.close)
+        self.near, self.far = self.world.pairs[0]
+        await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+
+    def backlog(self):
+        return topics(self.near)["streams"]["backlogs"][0]
+
+    def await_backlog(self, **wanted):
+        await_that(f"the backlog has {wanted}", lambda: wanted.items() <= self.backlog().items())
+
+    def ctl(self, *arguments):
+        return self.world.ctl("--admin", self.near.admin_url, "--token-file", self.world.token_file, *arguments)
+
+    def files(self):
+        return glob.glob(self.world.path("us-1-state/keep/*"))
+
+    def subscribe(self):
+        subscriber = pubsub.Subscriber(self.world.eu[0], "orders.new")
+        self.addCleanup(subscriber.close)
+        return subscriber
+
+    def publish(self, numbers, padding=0):
+        self.assertEqual(pubsub.flood(self.world.us[0], "orders.new", ([n, "x" * padding] for n in numbers)), len(numbers))
+
+    def expect_books(self, **wanted):
+        for figures in (topics(self.near)["streams"], books(self.near, "orders")):
+            self.assertEqual({key: figures[key] for key in wanted}, wanted)
+
+    def restart(self, **options):
+        self.assertEqual(self.near.stop(), 0)
+        self.near.start(**options).await_fact("bridge.ready")
+
+    def check_outage(self, servers):
+        """The importer is away, and the exporter restarts meanwhile."""
+        self.begin(servers)
+        subscriber = self.subscribe()
+        self.publish(range(10))
+        subscriber.await_count(10)
+        self.await_backlog(waiting=0)
+        self.assertEqual(self.far.stop(), 0)
+        self.publish(range(10, 600), padding=1000)
+        self.await_backlog(waiting=590, state="no_carrier")
+        self.restart()
+        self.await_backlog(waiting=590)
+        self.assertRegex(self.ctl("topics").stdout, r"eu +orders +590 +\S+KiB .* waits: the link is not up")
+        self.far.start()
+        self.world.await_whole()
+        self.publish(range(600, 610))
+        subscriber.await_count(610)
+        self.await_backlog(waiting=0)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(610)))
+        self.expect_books(accepted=610, delivered=610, lost=0, uncertain=0)
+
+    def test_an_outage_between_nodes(self):
+        self.check_outage(servers=False)
+
+    def test_an_outage_between_servers(self):
+        self.check_outage(servers=True)
+
+    def test_a_backlog_waits_for_a_subscriber_and_follows_policy_and_operator(self):
+        self.begin(servers=False)
+        self.publish(range(20))
+        self.await_backlog(waiting=20, state="no_subscriber")
+        await_that("the backlog has a file", self.files)
+        self.assertEqual({os.stat(name).st_mode & 0o777 for name in self.files()}, {0o600})
+
+        narrow = self.world.write("narrow.yaml", "policy: us-eu\nlinks: eu\n" + RULES.replace("orders.**", "orders.old.**"))
+        self.assertIn("link eu: the backlog of rule orders, with 20 publications, loses 20 of its oldest 20", self.ctl("policy", "diff", narrow).stdout)
+        self.assertIn("no backlog of this rule", self.ctl("link", "discard", "eu", "--rule", "other").stderr)
+        self.assertEqual(self.ctl("link", "discard", "eu", "--rule", "orders", "--all").stdout,
+                         "us-1: link eu, rule orders: publications discarded: 20\n")
+        self.assertEqual(topics(self.near)["streams"]["lost_by_result"], {"discarded": 20})
+
+        self.publish(range(20, 30))
+        self.await_backlog(waiting=10)
+        self.world.write_policies(RULES.replace("id: orders", "id: renamed"))
+        self.world.reload(self.near)
+        subscriber = self.subscribe()
+        self.publish(range(30, 40))
+        subscriber.await_count(20)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(20, 40)))
+
+        self.world.write_policies(RULES.replace("keep: {for: 2h, rate: 100000/s}, ", ""))
+        self.world.reload(self.far)
+        await_that("doctor names the missing consent", lambda: "the partner's import rule has no keep" in self.near.get("/v1/findings"))
+        self.publish([40])
+        subscriber.await_count(21)
+
+        self.world.write_policies("topics: {export: {rules: []}}\n")
+        self.world.reload(self.near)
+        await_that("the files are gone", lambda: not self.files())
+
+    def test_the_books_of_a_renamed_rule_are_stored_once(self):
+        self.begin(servers=False)
+        self.publish(range(20))
+        self.await_backlog(waiting=20)
+        self.restart()
+        self.world.write_policies(RULES.replace("id: orders", "id: renamed"))
+        self.world.reload(self.near)
+        self.subscribe().await_count(20)
+        await_that("the old backlog is gone", lambda: [one["rule"] for one in topics(self.near)["streams"]["backlogs"]] == ["renamed"])
+        self.restart()
+        self.assertEqual([topics(self.near)["streams"][key] for key in ("accepted", "delivered")], [20, 20])
+        self.assertEqual([(one["rule"], one["delivered"]) for one in json.loads(self.ctl("usage", "-o", "json").stdout)["streams"]], [("orders", 20)])
+
+    def test_a_backlog_outlasts_a_kill_and_another_far_bridge_but_not_its_link(self):
+        self.begin(servers=False)
+        self.publish(range(20))
+        await_that("the last one is on disk", lambda: any(b"[19," in pathlib.Path(name).read_bytes() for name in self.files()))
+        written = max(map(os.path.getmtime, self.files()))
+        await_that("the next summary is on disk", lambda: max(map(os.path.getmtime, self.files())) > written)
+        self.near.kill()
+        self.near.start().await_fact("bridge.ready")
+        self.await_backlog(waiting=20)
+        await_that("the gap is reported", lambda: topics(self.near)["streams"]["gap"])
+
+        config = pathlib.Path(self.near.config_file)
+        config.write_text(config.read_text().replace("federation: eu,", "federation: eu, bridge: eu-1,"))
+        self.assertEqual(self.ctl("reload").returncode, 0)
+        self.near.await_fact("link.added")
+        subscriber = self.subscribe()
+        subscriber.await_count(20)
+        self.await_backlog(waiting=0)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(20)))
+
+        self.assertEqual(self.far.stop(), 0)
+        self.publish(range(5))
+        self.await_backlog(waiting=5)
+        before = set(self.files())
+        config.write_text(config.read_text().replace("federation: eu,", "federation: ap,"))
+        self.assertEqual(self.ctl("reload").returncode, 0)
+        self.near.await_fact("keep.discarded", count=5)
+        await_that("the files are gone", lambda: not before & set(self.files()))
+
+    def test_a_full_disk_stops_no_live_publication(self):
+        self.begin(servers=False)
+        self.restart(env={**os.environ, "LD_PRELOAD": os.path.join(programs_folder(), "tests", "faulty_disk.so"),
+                          "MPREG_FAULTY_DISK": os.path.realpath(self.world.path("us-1-state/keep"))})
+        marker = self.world.write("us-1-state/keep.full", "")
+        self.world.await_whole()
+        subscriber = self.subscribe()
+        self.publish(range(10))
+        await_that("the fault is reported", lambda: "backlog-not-stored" in self.near.get("/v1/findings"))
+        self.publish(range(10, 20))
+        subscriber.await_count(20)
+        os.remove(marker)
+        self.await_backlog(waiting=0, disk_fault=None)
+        self.expect_books(accepted=20, delivered=20, lost=0)

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_keep.c - a backlog beside changes of policy, block and link, and the importer's consent. */
+#include "tests/support/check_failed.h"
+#include "tests/support/topic_world.h"
+
+#define RULES_OF(id, topic, keep)                                                                  \
+    "{rules: [{id: " id ", match: {topic: '" topic "'}, " keep "action: accept}]}"
+#define EXPORTS(id, topic) "topics: {export: " RULES_OF(id, topic, "keep: {for: 1h}, ") "}\n"
+#define ALL                EXPORTS("all", "a.*")
+
+static struct link_checkpoint told;
+static struct link_position told_position;
+
+static void
+open_keep(const char *policy)
+{
+    told = (struct link_checkpoint){
+        .epoch = 1, .term = 1, .state = LINK_TERM_OPEN, .positions = &told_position
+    };
+    far_features = LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+    rig.has_stores = true;
+    open_world(policy);
+    pass(2 * SEC_NS);
+}
+
+static void
+tell_checkpoint(void)
+{
+    told.revision++;
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_CHECKPOINT, .checkpoint = told });
+}
+
+/* The partner carries and consents. `pattern` NULL: it has no subscriber. */
+static void
+tell_interest(const char *pattern)
+{
+    const struct link_consent consent = { SPAN("a.#"), 3600 * SEC_NS, MS_NS };
+    const struct span wanted = span_from_text(pattern);
+    rig_far_interest(&rig, far[TO_EU],
+        (struct link_interest){ .term = told.term,
+            .imports = true,
+            .knows_subscribers = true,
+            .patterns = { &wanted, pattern != NULL },
+            .consents = &consent,
+            .consent_count = 1 });
+    pass(SEC_NS);
+}
+
+/* Each letter L is a publication on a.L. */
+static void
+publish(const char *letters)
+{
+    for (const char *letter = letters; *letter != '\0'; letter++) {
+        const char topic[] = { 'a', '.', *letter, '\0' };
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){
+                .published = { .topic = span_from_text(topic), .payload = SPAN("1") } });
+    }
+}
+
+static void
+open_with_backlog(const char *policy, const char *letters)
+{
+    open_keep(policy);
+    tell_checkpoint();
+    tell_interest(NULL);
+    publish(letters);
+    pass(SEC_NS);
+}
+
+/* The letters that the partner has got. `told_position` becomes that of the last one. */
+static const char *
+exported(void)
+{
+    static char letters[2 * LINK_KEPT_UNCONFIRMED_MAX];
+    size_t count = 0;
+    for (uint32_t i = 0; i < rig.conns[far[TO_EU]].inbox_count; i++) {
+        ck_assert_int_eq(
+            link_decode(rig.conns[far[TO_EU]].inbox[i], &rig.wire.arena, &frame), LINK_OK);
+        if (frame.type == LINK_FRAME_PUBLISH) {
+            letters[count++] = (char)frame.publish.topic.data[2];
+            told_position = frame.publish.position;
+        }
+    }
+    letters[count] = '\0';
+    return letters;
+}
+
+static void
+confirm_all(void)
+{
+    (void)exported();
+    told.position_count = 1;
+    tell_checkpoint();
+    pass(2 * SEC_NS);
+}
+
+static void
+expect_books(uint64_t delivered, uint64_t waiting, enum topic_result result, uint64_t count)
+{
+    const struct stream_books books = keep_books_of(bridge_link_topics(us(), TO_EU), SPAN("all"));
+    ck_assert_uint_eq(books.results[TOPIC_PASSED], delivered);
+    ck_assert_uint_eq(books.waiting, waiting);
+    ck_assert_uint_eq(books.results[result], count);
+    ck_assert_uint_eq(books.accepted, delivered + waiting + count);
+}
+
+START_TEST(a_publication_leaves_only_if_the_policy_accepted_it_then_and_now)
+{
+    open_with_backlog(EXPORTS("all", "a.x"), "xyx");
+    reload(ALL);
+    publish("yz");
+    reload(EXPORTS("all", "a.y"));
+    tell_interest("a.#");
+    ck_assert_str_eq(exported(), "y");
+    confirm_all();
+    expect_books(1, 0, TOPIC_DENIED, 3);
+}
+END_TEST
+
+START_TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
+{
+    open_with_backlog(ALL, "yxx");
+    reload(EXPORTS("renamed", "a.*"));
+    tell_interest("a.x");
+    ck_assert_str_eq(exported(), "xx");
+    confirm_all();
+    ck_assert(!list_empty(&bridge_link_topics(us(), TO_EU)->former_kept));
+    expect_books(2, 0, TOPIC_NO_INTEREST, 1);
+    reload(ALL);
+    pass(SEC_NS);
+    publish("x");
+    expect_books(2, 1, TOPIC_NO_INTEREST, 1);
+}
+END_TEST
+
+START_TEST(equal_publications_fill_the_window_and_are_all_confirmed)
+{
+    char letters[LINK_KEPT_UNCONFIRMED_MAX + 11] = "";
+    memset(letters, 'x', sizeof(letters) - 1);
+    open_with_backlog(ALL, letters);
+    tell_interest("a.#");
+    ck_assert_uint_eq(strlen(exported()), LINK_KEPT_UNCONFIRMED_MAX);
+    confirm_all();
+    ck_assert_str_eq(exported(), letters);
+    expect_books(LINK_KEPT_UNCONFIRMED_MAX, 10, TOPIC_UNCERTAIN, 0);
+}
+END_TEST
+
+START_TEST(a_blocked_link_sends_nothing_and_takes_nothing)
+{
+    static struct bridge_link_config links[LINK_COUNT];
+    open_with_backlog(ALL, "xx");
+    struct bridge_config config = rig.bridges[US].config;
+    memcpy(links, config.links, sizeof(links));
+    config.links = links;
+    links[TO_EU].is_disabled = true;
+    ck_assert(bridge_reconfigure(us(), &config));
+    rig_run(&rig);
+    publish("y");
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert_str_eq(exported(), "");
+    ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
+    expect_books(0, 2, TOPIC_DISCARDED, 0);
+}
+END_TEST
+
+START_TEST(a_link_can_go_while_the_store_has_its_task)
+{
+    open_with_backlog(ALL, "");
+    rig.store_hangs = true;
+    publish("xx");
+    while (bridge_keep(us())->tasked == NULL || bridge_keep(us())->task.block_count == 0) {
+        rig_finish_store_task(us());
+        pass(200 * MS_NS);
+    }
+    struct bridge_config without = rig.bridges[US].config;
+    without.link_count = 0;
+    ck_assert(bridge_reconfigure(us(), &without));
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert(!list_empty(&bridge_keep(us())->streams));
+    rig.store_hangs = false;
+    rig_finish_store_task(us());
+    rig_pass(&rig, 2 * SEC_NS);
+    ck_assert(bridge_keep(us())->task.erases);
+    ck_assert(list_empty(&bridge_keep(us())->streams));
+}
+END_TEST
+
+START_TEST(a_hanging_disk_bounds_the_memory_and_counts_the_loss)
+{
+    static char payload[256 * 1024];
+    const uint32_t count = 200;
+    open_with_backlog(ALL, "");
+    rig.store_hangs = true;
+    memset(payload, '1', sizeof(payload));
+    payload[0] = payload[sizeof(payload) - 1] = '"';
+    for (uint32_t i = 0; i < count; i++) {
+        rig_peer_publish(&rig, node,
+            (struct fabric_publication){ .published = { .topic = SPAN("a.x"),
+                                             .payload = span_from(payload, sizeof(payload)) } });
+    }
+    const struct stream_books books = keep_books_of(bridge_link_topics(us(), TO_EU), SPAN_NONE);
+    ck_assert_uint_le(books.waiting * sizeof(payload), (size_t)33 << 20);
+    expect_books(0, books.waiting, TOPIC_DISK_FAILED, count - books.waiting);
+}
+END_TEST
+
+static const struct {
+    const char *policy;
+    uint64_t age_ms;
+    enum topic_result result;
+} ages[] = {
+    { "topics: {import: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", 60000, TOPIC_PASSED },
+    { "topics: {import: " RULES_OF("all", "a.*", "keep: {for: 1m}, ") "}\n", 60001, TOPIC_EXPIRED },
+    { "topics: {import: " RULES_OF("all", "a.*", "") "}\n", 31000, TOPIC_EXPIRED },
+};
+
+START_TEST(the_importer_takes_nothing_older_than_its_consent)
+{
+    open_keep(ages[_i].policy);
+    rig_peer_subscribe(&rig, node, "all", (struct text_list)LIST(T("a.#")), NO_TEXTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(5 * SEC_NS);
+    uint64_t term = bridge_session_topics(us(), TO_EU)->term;
+    rig_far_send(&rig, far[TO_EU],
+        &(struct link_frame){ .type = LINK_FRAME_PUBLISH,
+            .publish = { .term = term,
+                .topic = SPAN("a.x"),
+                .message_id = SPAN("m"),
+                .headers = SPAN("{}"),
+                .payload = SPAN("1"),
+                .position = { 1, 2, 3, 4 },
+                .age_ms = ages[_i].age_ms } });
+    ck_assert_uint_eq(
+        bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[ages[_i].result], 1);
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("bridge_keep");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_test(tcase, a_publication_leaves_only_if_the_policy_accepted_it_then_and_now);
+    tcase_add_test(tcase, a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books);
+    tcase_add_test(tcase, equal_publications_fill_the_window_and_are_all_confirmed);
+    tcase_add_test(tcase, a_blocked_link_sends_nothing_and_takes_nothing);
+    tcase_add_test(tcase, a_link_can_go_while_the_store_has_its_task);
+    tcase_add_test(tcase, a_hanging_disk_bounds_the_memory_and_counts_the_loss);
+    tcase_add_loop_test(
+        tcase, the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages));
+    return run_suite("bridge_keep", tcase);
+}
