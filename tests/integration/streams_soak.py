@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""streams_soak.py SECONDS [--servers] - each event of the promise in docs/concepts/topics.md, under a flow of publications.
+"""streams_soak.py SECONDS [--servers] [--keep] - each event of the promise in docs/concepts/topics.md, under a flow of publications.
 
 A row compares what the subscriber got with the books of an exporting bridge. The rows repeat until the time is over.
+With --keep, the rules have `keep`.
 """
 import collections
 import contextlib
@@ -12,7 +13,7 @@ from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 import pubsub
-from topic_world import StoringWorld, TopicWorld, counting, topics
+from topic_world import RULES, StoringWorld, TopicWorld, counting, topics
 from world import Bridge, await_that
 
 TOPIC = "news.soak"
@@ -20,6 +21,8 @@ EXPORTER, IMPORTER = 0, 1
 DOWN_SECONDS = 2
 SHORT_OUTAGE_SECONDS, LONG_OUTAGE_SECONDS = 10, 40
 ROW = "{:44} {:>6} {:>7} {:>7} {:>9} {:>5} {:>9} {:>4}"
+KEEP_RULES = RULES.replace("{id: news,", "{id: news, keep: {for: 1h},").replace("{id: rest,", "{id: rest, keep: {for: 1h},")
+UNCONFIRMED_MAX = 256
 
 
 class Row(NamedTuple):
@@ -43,6 +46,13 @@ def counts_each_loss(row: Row) -> bool:
 
 def reports_a_gap(row: Row) -> bool:
     return row.has_gap
+
+
+def is_right(row: Row, holds: Callable[[Row], bool], keeps: bool, has_killed_importer: bool) -> bool:
+    """With `keep`, only a gap loses publications, and only a killed importer repeats some."""
+    if keeps and has_killed_importer:
+        return loses_nothing(row) and row.doubled <= UNCONFIRMED_MAX and row.reordered == 0
+    return (loses_nothing if keeps and holds is counts_each_loss else holds)(row) and row.doubled == row.reordered == 0
 
 
 class Run:
@@ -98,7 +108,7 @@ class Run:
         changes = [(before[near], topics(near)["streams"]) for near in before if near is not self.victim or len(before) == 1]
         lost, uncertain = (max(new[key] - old[key] for old, new in changes) for key in ("lost", "uncertain"))
         return Row(end - first, end - first - len(set(got)), sum(count - 1 for count in collections.Counter(got).values()),
-                   sum(a > b for a, b in itertools.pairwise(got)), lost, uncertain,
+                   sum(a > b for a, b in itertools.pairwise(dict.fromkeys(got))), lost, uncertain,
                    any(new["gap"] not in (None, old["gap"]) for old, new in changes))
 
 
@@ -107,25 +117,29 @@ def settled(bridge: Bridge) -> int:
     return books["accepted"] - books["waiting"]
 
 
+def kill_importer(run: Run) -> None:
+    run.restart(IMPORTER, True)
+
+
 # For one bridge a side, and for two: the name, the event, and what must hold besides "none is doubled or reordered".
 EVENTS: dict[int, list[tuple[str, Callable[[Run], None], Callable[[Row], bool]]]] = {
     1: [("TERM of the only exporter", lambda run: run.restart(EXPORTER, False), loses_nothing),
         ("TERM of the only importer", lambda run: run.restart(IMPORTER, False), loses_nothing),
         (f"the link is away for {SHORT_OUTAGE_SECONDS} s", lambda run: run.break_link(SHORT_OUTAGE_SECONDS), loses_nothing),
         (f"the link is away for {LONG_OUTAGE_SECONDS} s", lambda run: run.break_link(LONG_OUTAGE_SECONDS), counts_each_loss),
-        ("KILL of the only importer", lambda run: run.restart(IMPORTER, True), counts_each_loss),
+        ("KILL of the only importer", kill_importer, counts_each_loss),
         ("KILL of the only exporter", lambda run: run.restart(EXPORTER, True), reports_a_gap)],
     2: [("TERM of the exporter that sends, of two", lambda run: run.restart(EXPORTER, False), loses_nothing),
         ("TERM of the carrier, of two", lambda run: run.restart(IMPORTER, False), loses_nothing),
         ("drain of the link that carries, of two", Run.drain, loses_nothing),
         ("KILL of the exporter that sends, of two", lambda run: run.restart(EXPORTER, True), loses_nothing),
-        ("KILL of the carrier, of two", lambda run: run.restart(IMPORTER, True), counts_each_loss)],
+        ("KILL of the carrier, of two", kill_importer, counts_each_loss)],
 }
 
 
 @contextlib.contextmanager
-def flowing(pairs: int, servers: bool) -> Iterator[Run]:
-    with contextlib.closing(StoringWorld(pairs=pairs, servers=servers)) as world:
+def flowing(pairs: int, servers: bool, keeps: bool) -> Iterator[Run]:
+    with contextlib.closing(StoringWorld(pairs=pairs, servers=servers, rules=KEEP_RULES if keeps else RULES)) as world:
         try:
             with pubsub.Subscriber(world.eu[0], f"us.{TOPIC}") as subscriber:
                 world.await_interest("us.#")
@@ -140,22 +154,22 @@ def flowing(pairs: int, servers: bool) -> Iterator[Run]:
                     bridge.kill()  # TERM would wait for leave_time
 
 
-def main(seconds: float, servers: bool) -> int:
+def main(seconds: float, servers: bool, keeps: bool) -> int:
     end = time.monotonic() + seconds
     faults = 0
     print(ROW.format("event", "sent", "missing", "doubled", "reordered", "lost", "uncertain", "gap"))
     while True:
         for pairs, events in EVENTS.items():
-            with flowing(pairs, servers) as run:
+            with flowing(pairs, servers, keeps) as run:
                 for name, event, holds in events:
                     row = run.measure(event)
-                    is_right = holds(row) and row.doubled == row.reordered == 0
-                    faults += not is_right
-                    print(ROW.format(name, *row[:-1], "yes" if row.has_gap else "no") + ("" if is_right else "  FAULT"), flush=True)
+                    passes = is_right(row, holds, keeps, event is kill_importer)
+                    faults += not passes
+                    print(ROW.format(name, *row[:-1], "yes" if row.has_gap else "no") + ("" if passes else "  FAULT"), flush=True)
         if time.monotonic() >= end:
             print(f"soak: {'failed' if faults else 'ok'}, {seconds / 60:g} minutes")
             return 1 if faults else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(float(sys.argv[1]), "--servers" in sys.argv))
+    sys.exit(main(float(sys.argv[1]), "--servers" in sys.argv, "--keep" in sys.argv))
