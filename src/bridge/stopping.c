@@ -40,19 +40,26 @@ drain_links(struct bridge *bridge)
     }
 }
 
-/* Whether a sibling is connected and does not stop, even if it is slow. */
-static bool
-has_running_sibling(const struct bridge *bridge)
+/* Since when a sibling has run that is connected and does not stop, even if it is slow. INSTANT_NEVER: there is none. */
+static struct instant
+running_sibling_since(const struct bridge *bridge)
 {
+    struct instant since = INSTANT_NEVER;
     BRIDGE_EACH_SIBLING(bridge, sibling)
     {
         const struct liveness *liveness = &sibling->liveness;
         if (liveness->is_connected && liveness->state != SIBLING_STOPPING &&
             liveness->state != SIBLING_RESTARTING) {
-            return true;
+            since = instant_earlier(since, sibling->instance_since);
         }
     }
-    return false;
+    return since;
+}
+
+static bool
+has_running_sibling(const struct bridge *bridge)
+{
+    return running_sibling_since(bridge).ns != INSTANT_NEVER.ns;
 }
 
 static void
@@ -148,7 +155,7 @@ is_drained(struct bridge *bridge)
 static void
 leave(struct bridge *bridge)
 {
-    topics_exit(bridge, has_running_sibling(bridge));
+    topics_exit(bridge, running_sibling_since(bridge));
     bridge->left = true;
     /* A busy server loses our last removals if we end before it has read them. */
     bool awaits_servers = bridge->stop.grace_ns == 0 && member_has_servers(bridge->member);

@@ -21,8 +21,9 @@
 /* 300 such publications are more than a window, so the backlog is read from the disk. */
 #define LARGE_SIZE 32000u
 
-/* Longer than a dial, the pause before the next one, and a server's cache of routes. */
-#define RETURN_NS (15 * SEC_NS + SIM_ROUTE_CACHE_NS)
+/* Longer than a dial and the pause before the next one; and then a server's cache of routes. */
+#define DIAL_NS   (15 * SEC_NS)
+#define RETURN_NS (DIAL_NS + SIM_ROUTE_CACHE_NS)
 
 struct episode {
     struct sim_pubsub *pubsub;
@@ -133,8 +134,10 @@ catch_up(struct episode *episode)
     struct sim_pubsub *pubsub = episode->pubsub;
     publish_until_joined(episode);
     for (uint64_t i = 0; i < RETURN_NS / SEC_NS; i++) {
-        /* It may have a rule without `keep`, whose positions must not cover the backlog. */
-        (void)sim_pubsub_publish(pubsub, episode->source, "wrap." TOPIC, 0, false);
+        /* It may have a rule without `keep`, whose positions must not cover the backlog. Such a rule needs the link. */
+        if (i >= DIAL_NS / SEC_NS) {
+            (void)sim_pubsub_publish(pubsub, episode->source, "wrap." TOPIC, 0, false);
+        }
         publish(episode, 1, SEC_NS);
     }
     uint32_t first_new = pubsub->count;
@@ -156,10 +159,36 @@ catch_up(struct episode *episode)
     }
 }
 
+/* Whether an exporter has reported a gap in this episode, while its sibling has no link to the importers. */
+static bool
+has_unfillable_gap(const struct episode *episode)
+{
+    bool has_gap = false;
+    bool are_all_linked = true;
+    uint64_t began_ns = episode->pubsub->publications[episode->books.first].at;
+    for (uint32_t i = 0; i < episode->exporters->bridge_count; i++) {
+        const struct sim_host *host = bridge_of(episode, episode->exporters, i);
+        bool is_linked = false;
+        for (uint32_t link = 0; host->alive && link < host->bridge_config.link_count; link++) {
+            if (host->link_far[link] == episode->target->federation) {
+                const struct stream_gap *gap = &bridge_link_topics(host->bridge, link)->streams.gap;
+                is_linked = is_linked || bridge_link_stats(host->bridge, link).state == LINK_UP;
+                has_gap = has_gap || gap->noticed_at.ns > began_ns;
+            }
+        }
+        are_all_linked = are_all_linked && is_linked;
+    }
+    return has_gap && !are_all_linked;
+}
+
 static void
 expect_no_loss(struct episode *episode)
 {
     catch_up(episode);
+    if (has_unfillable_gap(episode)) {
+        sim_books_compare(&episode->books, episode->pubsub, true);
+        return;
+    }
     sim_pubsub_check_delivered(episode->pubsub, episode->books.first);
     sim_books_expect_no_loss(&episode->books, episode->pubsub);
 }

@@ -208,8 +208,8 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         [TOPIC_DISCARDED] = "the log says why (keep.discarded)",
         [TOPIC_DISK_FAILED] =
             "check the free space, the speed and the health of the disk of state_dir",
-        [TOPIC_UNCERTAIN] = "look for a bridge that was killed or stalled, or a server that was "
-                            "cut off; stop bridges with TERM",
+        [TOPIC_UNCERTAIN] = ("look for a bridge that was killed or stalled, or a server that was "
+                             "cut off; stop bridges with TERM"),
     };
     /* Losses are the partner's, and are listed once: with the link, or with the session that stands for it. */
     struct admin_link whole = *link;
@@ -316,10 +316,15 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
 }
 
 static bool
+is_result(const char *name, enum topic_result result)
+{
+    return strcmp(name, topic_result_name(result)) == 0;
+}
+
+static bool
 is_of_lost_member(const char *result)
 {
-    return strcmp(result, topic_result_name(TOPIC_NODE_DOWN)) == 0 ||
-           strcmp(result, topic_result_name(TOPIC_UNCERTAIN)) == 0;
+    return is_result(result, TOPIC_NODE_DOWN) || is_result(result, TOPIC_UNCERTAIN);
 }
 
 /* Limits, policies and memory are the bridge's, which is the party of the finding's row. */
@@ -338,24 +343,52 @@ party_of_loss(const char *result, enum policy_direction direction)
             [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
     };
     for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
-        if (strcmp(result, topic_result_name(i)) == 0) {
+        if (is_result(result, i)) {
             return parties[i][direction];
         }
     }
     return PARTY_OF_ROW;
 }
 
-static bool
-is_disabled(const struct admin_link *link)
+/* For how long each round has found the link in this phase. */
+static uint64_t
+duration_of(struct findings *findings, const struct admin_link *link, const char *phase)
 {
-    return bridge_link_view(&link->stats) == BRIDGE_LINK_DISABLED;
+    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = link->stats.name };
+    return instant_between(findings_first_seen(findings, &about, phase), link->now.mono);
+}
+
+/*
+ * An operator who closes a link means its publications to stop. Those losses, and the losses during a silence, are not reported
+ * afterwards either. They include the publications that were waiting at the end. Each round must ask.
+ */
+static bool
+is_intended(struct admin_bridge *admin, const struct admin_link *link, const struct reason *key,
+    bool is_link_down, uint64_t age_ns)
+{
+    struct findings *findings = &admin->alerts.findings;
+    enum bridge_link_view view = bridge_link_view(&link->stats);
+    bool is_closed = is_link_down && (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
+    if (is_closed ||
+        admin_silences_cover(admin, (struct silence_subject){ .link = link->stats.name })) {
+        findings_add_key(findings, key->text);
+        return is_closed;
+    }
+    bool has_stayed =
+        findings_had_key(findings, key->text) &&
+        duration_of(findings, link, key->text) <= age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS;
+    if (has_stayed) {
+        findings_add_key(findings, key->text);
+    }
+    return has_stayed;
 }
 
 static void
 check_gap(struct admin_bridge *admin, const struct admin_link *link)
 {
     const struct stream_gap *gap = &admin_topics_of(link)->streams.gap;
-    if (gap->from.ns == 0 || instant_between(gap->noticed_at, link->now.mono) >= LOSS_NS) {
+    if (gap->from.ns == 0 || gap->was_cut_off ||
+        instant_between(gap->noticed_at, link->now.mono) >= LOSS_NS) {
         return;
     }
     json_t *times =
@@ -378,12 +411,23 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
     json_decref(times);
 }
 
+/* Whether the link carried well for as long as an unconfirmed publication waits. Then the partner has not confirmed it. */
+static bool
+has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
+{
+    uint64_t expired_ns = age_of(link,
+        admin_topics_key(link, POLICY_EXPORT, topic_result_name(TOPIC_EXPIRED), SPAN("")),
+        admin_topic_counters(link, POLICY_EXPORT).results[TOPIC_EXPIRED]);
+    return up_ns > age_ns + PUBLICATION_WAIT_MAX_NS && expired_ns >= LOSS_NS;
+}
+
 /* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent. */
 static bool
 check_losses(struct admin_bridge *admin, const struct admin_link *link,
     enum policy_direction direction, struct reason *summary)
 {
     json_t *losses = admin_topics_losses(link, direction);
+    uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, "up") : 0;
     bool is_recent = false;
     for (size_t i = 0; i < json_array_size(losses); i++) {
         const json_t *loss = json_array_get(losses, i);
@@ -391,10 +435,9 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         json_int_t count = json_integer_value(json_object_get(loss, "count"));
         struct reason cause;
         struct reason message;
-        uint64_t age_ns =
-            age_of(link, admin_topics_key(link, direction, result, SPAN("")), (uint64_t)count);
-        /* An operator who disables a link means its publications to stop. */
-        if (strcmp(result, topic_result_name(TOPIC_LINK_DOWN)) == 0 && is_disabled(link)) {
+        const struct reason key = admin_topics_key(link, direction, result, SPAN(""));
+        uint64_t age_ns = age_of(link, key, (uint64_t)count);
+        if (is_intended(admin, link, &key, is_result(result, TOPIC_LINK_DOWN), age_ns)) {
             continue;
         }
         is_recent = is_recent || age_ns < REPORTED_NS;
@@ -410,7 +453,7 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
         if (direction == POLICY_EXPORT) {
             admin_topics_add_books_text(&cause, link);
         }
-        const struct finding finding = {
+        struct finding finding = {
             .kind = FINDING_PUBLICATIONS_LOST,
             .subject = link->stats.name,
             .link = link->stats.name,
@@ -421,6 +464,12 @@ check_losses(struct admin_bridge *admin, const struct admin_link *link,
             .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
             .has_ended = age_ns > ONGOING_NS,
         };
+        if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
+            has_carried_well(link, up_ns, age_ns)) {
+            finding.party = PARTY_PARTNER_CLUSTER;
+            finding.remedy = "ask the partner to run mpregctl doctor: one of its subscribers does "
+                             "not read, or one of its servers or bridges has failed";
+        }
         findings_report(admin, &finding);
     }
     json_decref(losses);
@@ -456,6 +505,9 @@ static void
 note_link(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason summary = { "" };
+    if (findings_is_new_partner(&admin->alerts.findings, &link->stats)) {
+        bridge_report_new_partner(admin->bridge, link->stats.index);
+    }
     check_partner(admin, link);
     check_gap(admin, link);
     admin_backlogs_check_link(admin, link);

@@ -53,7 +53,7 @@ save_rule(struct admin_state *state, struct state_batch *batch, struct span link
         return;
     }
     uint64_t *saved = books->saved[source];
-    /* A rule that was removed and added again counts from 0. */
+    /* A link that was removed and added again counts from 0. */
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
         if (now->results[i] < saved[i]) {
             memset(saved, 0, sizeof(books->saved[source]));
@@ -85,6 +85,11 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
             const struct topic_rule *rule = &side->rules[i];
             save_rule(state, batch, name, rule->id, SOURCE_LOG,
                 rule->stream == NULL ? &unused : &rule->stream->books);
+        }
+        LIST_EACH (const struct stream, stream, &topics->streams.log.streams, in_all) {
+            if (stream->rule == POLICY_NO_RULE && stream->rule_id.size > 0) {
+                save_rule(state, batch, name, stream->rule_id, SOURCE_LOG, &stream->books);
+            }
         }
         for (size_t i = 0; i < COUNT_OF(backlogs); i++) {
             LIST_EACH (const struct kept_stream, stream, backlogs[i], in_link) {

@@ -43,6 +43,7 @@ detach(struct kept_stream *stream)
 {
     list_remove(&stream->in_link);
     stream->link = NULL;
+    stream->yields_since.ns = 0;
     stream->rule = POLICY_NO_RULE;
     keep_sender_reset(stream);
 }
@@ -396,6 +397,15 @@ keep_state_name(enum keep_state state)
     return names[state];
 }
 
+static void
+discard(struct bridge *bridge, struct kept_stream *stream)
+{
+    LOG_WARN(bridge->log, "keep.discarded", LOG_SPAN("link", link_name(stream->link)),
+        LOG_SPAN("rule", stream->rule_id), LOG_U64("count", stream->books.waiting),
+        LOG_TEXT("reason", "an operator has asked for it"));
+    keep_drop_all(bridge, stream, TOPIC_DISCARDED);
+}
+
 uint64_t
 bridge_discard_backlog(struct bridge *bridge, uint32_t link, struct span rule_id)
 {
@@ -403,10 +413,7 @@ bridge_discard_backlog(struct bridge *bridge, uint32_t link, struct span rule_id
     LINK_EACH_KEPT (bridge_link(bridge, link), stream) {
         if (span_equal(stream->rule_id, rule_id) && stream->books.waiting > 0) {
             count = stream->books.waiting;
-            LOG_WARN(bridge->log, "keep.discarded", LOG_SPAN("link", link_name(stream->link)),
-                LOG_SPAN("rule", rule_id), LOG_U64("count", count),
-                LOG_TEXT("reason", "an operator has asked for it"));
-            keep_drop_all(bridge, stream, TOPIC_DISCARDED);
+            discard(bridge, stream);
         }
     }
     return count;

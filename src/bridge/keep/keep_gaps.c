@@ -5,7 +5,7 @@
 #include "base/cursor.h"
 #include "base/minmax.h"
 #include "bridge/topics/sibling_notes.h"
-#include "bridge/topics/streams.h"
+#include "bridge/topics/stream_gaps.h"
 #include "core/member/topics/publication_hold.h"
 
 /* The note's subject is the partner's federation. For each stream it has seven u64: the id, the oldest stamp, the last gap, the consent, and whether it is sent from here. */
@@ -13,6 +13,8 @@
 
 /* A partner that has not changed to the sibling by then cannot reach it. */
 #define YIELD_NS (20 * SEC_NS)
+
+#define HANDOVER_POLL_NS (50 * MS_NS)
 
 /* A bridge defers at most this long after a silent path to a server has failed. */
 #define DEFERRAL_LAG_NS (60 * SEC_NS)
@@ -45,7 +47,7 @@ report(struct bridge *bridge, const struct kept_stream *stream, struct keep_gap 
 {
     if (!gap->is_reported) {
         gap->is_reported = true;
-        streams_report_gap(bridge, stream->link, (struct wall){ (int64_t)gap->from },
+        stream_gaps_report(bridge, stream->link, (struct wall){ (int64_t)gap->from },
             (struct wall){ (int64_t)gap->until });
     }
 }
@@ -76,7 +78,12 @@ static void
 end_start_gap(struct bridge *bridge, struct kept_stream *stream)
 {
     struct keep_gap *gap = &stream->gaps[stream->gap_count - 1];
-    gap->until = max_u64(keep_now(bridge), gap->from + 1);
+    uint64_t known_ns = instant_between(bridge->topics.coverage.known_at, bridge->now.mono);
+    if (stream->was_closed && !stream_gaps_knows_handover(bridge)) {
+        keep_wake_at(bridge, instant_after(bridge->now.mono, HANDOVER_POLL_NS));
+        return;
+    }
+    gap->until = max_u64(keep_now(bridge) - min_u64(keep_now(bridge), known_ns), gap->from + 1);
     stream->last_gap = *gap;
     if (stream->was_closed && publication_hold_has_resumed(bridge->member)) {
         stream->last_gap = (struct keep_gap){ .until = 0 };
@@ -86,9 +93,26 @@ end_start_gap(struct bridge *bridge, struct kept_stream *stream)
     keep_save_within(bridge, stream, SEC_NS);
 }
 
+/* A new term alone does not end it: all bridges of the partner may be linked to this one, and would then take turns for ever. */
+static void
+review_yielding(const struct bridge *bridge, struct kept_stream *stream)
+{
+    bool is_linked = false;
+    LINK_EACH_SESSION (stream->link, session) {
+        is_linked = is_linked || link_session_is_greeted(&session->protocol);
+    }
+    bool is_replaced = stream->reader.session == NULL &&
+                       !instant_reached(stream->kept_elsewhere_until, bridge->now.mono) &&
+                       instant_between(stream->yields_since, bridge->now.mono) > KEEP_HEARING_NS;
+    if (!is_linked || is_replaced || !is_heard(bridge, &stream->sibling)) {
+        stream->yields_since.ns = 0;
+    }
+}
+
 void
 keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
 {
+    review_yielding(bridge, stream);
     if (!bridge->topics.knows_cluster) {
         return;
     }
@@ -201,6 +225,29 @@ report_common_gaps(struct bridge *bridge, struct kept_stream *stream, struct kee
     }
 }
 
+/* `cursor` is at the numbers after the stream's id. */
+static void
+hear_of_stream(
+    struct bridge *bridge, struct kept_stream *stream, struct cursor cursor, struct span from_url)
+{
+    const struct keep_sibling heard = { hash_bytes(&bridge->hash_key, from_url),
+        cursor_u64(&cursor), bridge->now.mono };
+    struct keep_gap gap = { .from = cursor_u64(&cursor) };
+    gap.until = cursor_u64(&cursor);
+    struct keep_hearsay hearsay = { .consent_ns = cursor_u64(&cursor) };
+    hearsay.consent_stamp = cursor_u64(&cursor);
+    bool is_sending = cursor_u64(&cursor) != 0;
+    note_sibling(bridge, &stream->sibling, heard);
+    report_common_gaps(bridge, stream, gap);
+    if (is_sending) {
+        stream->kept_elsewhere_until = instant_after(bridge->now.mono, KEEP_HEARING_NS);
+        stream->kept_elsewhere_since = gap.until;
+    }
+    if (hearsay.consent_stamp >= stream->hearsay.consent_stamp) {
+        stream->hearsay = hearsay;
+    }
+}
+
 void
 keep_hear_sibling(struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
 {
@@ -208,25 +255,11 @@ keep_hear_sibling(struct bridge *bridge, const struct pubsub_publish *message, s
         cursor_over(sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url));
     while (cursor.rest.size >= 7 * sizeof(uint64_t)) {
         uint64_t id = cursor_u64(&cursor);
-        const struct keep_sibling heard = { hash_bytes(&bridge->hash_key, from_url),
-            cursor_u64(&cursor), bridge->now.mono };
-        struct keep_gap gap = { .from = cursor_u64(&cursor) };
-        gap.until = cursor_u64(&cursor);
-        struct keep_hearsay hearsay = { .consent_ns = cursor_u64(&cursor) };
-        hearsay.consent_stamp = cursor_u64(&cursor);
-        bool is_sending = cursor_u64(&cursor) != 0;
+        const struct span numbers = cursor_bytes(&cursor, 6 * sizeof(uint64_t));
         LIST_EACH (struct kept_stream, stream, &bridge->keep.streams, in_all) {
             if (stream->id == id && stream->link != NULL &&
                 span_equal(link_federation(stream->link), message->publisher)) {
-                note_sibling(bridge, &stream->sibling, heard);
-                report_common_gaps(bridge, stream, gap);
-                if (is_sending) {
-                    stream->kept_elsewhere_until = instant_after(bridge->now.mono, KEEP_HEARING_NS);
-                    stream->kept_elsewhere_since = gap.until;
-                }
-                stream->hearsay = hearsay.consent_stamp >= stream->hearsay.consent_stamp
-                                      ? hearsay
-                                      : stream->hearsay;
+                hear_of_stream(bridge, stream, cursor_over(numbers), from_url);
             }
         }
     }

@@ -37,7 +37,6 @@ keep_sender_reset(struct kept_stream *stream)
 {
     stream->reader = (struct keep_reader){ .wanted_since = INSTANT_NEVER };
     stream->spool.sending = stream->spool.head;
-    stream->yields_since.ns = 0;
     stream->starved_since.ns = 0;
 }
 

@@ -421,14 +421,17 @@ keep_disk_fault(
 
 /* ---- The exit ---- */
 
-static uint64_t
-count_unsaved(const struct kept_stream *stream)
+static void
+report_unsaved(const struct bridge *bridge, const struct kept_stream *stream)
 {
     uint64_t count = 0;
     LIST_EACH (const struct spool_block, block, &stream->spool.unsaved, in_unsaved) {
         count += block->end.number - max_u64(block->start.number, stream->spool.head.place.number);
     }
-    return count;
+    if (count > 0) {
+        LOG_WARN(bridge->log, "keep.abandoned", LOG_SPAN("rule", stream->rule_id),
+            LOG_U64("lost", count));
+    }
 }
 
 bool
@@ -448,10 +451,7 @@ keep_may_exit(struct bridge *bridge)
         return false;
     }
     LIST_EACH (const struct kept_stream, stream, &keep->streams, in_all) {
-        if (count_unsaved(stream) > 0) {
-            LOG_WARN(bridge->log, "keep.abandoned", LOG_SPAN("rule", stream->rule_id),
-                LOG_U64("lost", count_unsaved(stream)));
-        }
+        report_unsaved(bridge, stream);
     }
     return true;
 }

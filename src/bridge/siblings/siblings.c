@@ -171,6 +171,9 @@ update_sibling(struct bridge *bridge, struct sibling *sibling)
     if (contact.is_connected) {
         sibling->instance = claims_hash_instance(bridge, contact.instance_id);
     }
+    if (sibling->instance != instance_before && bridge->topics.knows_cluster) {
+        sibling->instance_since = bridge->now.mono;
+    }
     if (sibling->liveness.state != state_before) {
         LOG_INFO(bridge->log, "sibling.state", LOG_SPAN("sibling", sibling->url),
             LOG_TEXT("state", sibling_state_name(sibling->liveness.state)));

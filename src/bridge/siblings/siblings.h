@@ -19,6 +19,7 @@ struct sibling {
     struct span url; /* behind the struct */
     struct liveness liveness;
     uint64_t instance;                   /* of the process that was connected last; 0: none was */
+    struct instant instance_since;       /* when that process came; 0: perhaps before this one */
     struct map claims[CLAIM_KIND_COUNT]; /* struct sibling_claim, by subject */
 };
 

@@ -332,7 +332,7 @@ interest_of_link(const struct bridge *bridge, const struct link *link, struct sp
     if (has_current) {
         return INTEREST_UNWANTED;
     }
-    if (bridge->topics.has_met_sibling) {
+    if (bridge->topics.has_met_sibling || (link->topics.is_new_partner && !has_former)) {
         return INTEREST_POSSIBLE;
     }
     return has_former ? INTEREST_UNWANTED : INTEREST_WANTED;

@@ -129,12 +129,11 @@ positions_newest(const struct positions *positions)
 }
 
 void
-positions_prune(struct positions *positions, uint64_t age_ns)
+positions_prune(struct positions *positions, uint64_t stamp, uint64_t age_ns)
 {
-    uint64_t newest = positions_newest(positions);
     uint32_t kept = 0;
     for (uint32_t i = 0; i < positions->count; i++) {
-        if (newest - positions->items[i].stamp <= age_ns ||
+        if (stamp - min_u64(stamp, positions->items[i].stamp) <= age_ns ||
             link_position_is_kept(&positions->items[i])) {
             positions->items[kept++] = positions->items[i];
         }

@@ -32,7 +32,7 @@ uint32_t positions_seek(const struct positions *positions, uint64_t source, uint
 /* The highest stamp of the streams without `keep`; 0: they have no position. */
 uint64_t positions_newest(const struct positions *positions);
 
-/* Forget the positions that are more than `age_ns` older than the newest, but not those of kept streams. */
-void positions_prune(struct positions *positions, uint64_t age_ns);
+/* Forget the positions that are more than `age_ns` older than `stamp`, but not those of kept streams. */
+void positions_prune(struct positions *positions, uint64_t stamp, uint64_t age_ns);
 
 #endif

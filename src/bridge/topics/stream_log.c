@@ -60,7 +60,9 @@ stream_log_destroy(struct stream_log *log)
         stream_log_remove(log, entry);
     }
     LIST_EACH (struct stream, stream, &log->streams, in_all) {
-        stream_log_free_stream(log, stream);
+        list_remove(&stream->in_all);
+        mem_give_copy(log->mem, stream->rule_id);
+        mem_give(log->mem, stream, sizeof(*stream));
     }
     mem_give(log->mem, log->found, log->positions.count * sizeof(*log->found));
     positions_destroy(&log->positions, log->mem);
@@ -83,14 +85,6 @@ stream_log_ensure_stream(struct stream_log *log, uint64_t id)
         list_push(&log->streams, &stream->in_all);
     }
     return stream;
-}
-
-void
-stream_log_free_stream(struct stream_log *log, struct stream *stream)
-{
-    CHECK(list_empty(&stream->entries));
-    list_remove(&stream->in_all);
-    mem_give(log->mem, stream, sizeof(*stream));
 }
 
 /* ---- Entries ---- */

@@ -33,15 +33,16 @@ struct publication {
     struct span payload;
 };
 
-/* The publications that one export rule has accepted. */
+/* The publications that one export rule has accepted. It outlasts the rule, for its books. */
 struct stream {
     struct list in_all;
     struct list in_busy; /* while it has entries */
     struct list entries;
-    uint64_t id;   /* as in struct link_position */
-    uint32_t rule; /* its index in the present policy; POLICY_NO_RULE: the rule is gone */
-    uint8_t queue; /* of the link's lane */
-    size_t size;   /* of its entries */
+    uint64_t id;         /* as in struct link_position */
+    struct span rule_id; /* owned, and set by the log's owner; empty: there was no memory */
+    uint32_t rule;       /* its index in the present policy; POLICY_NO_RULE: the rule is gone */
+    uint8_t queue;       /* of the link's lane */
+    size_t size;         /* of its entries */
     struct stream_entry *cursors[LINK_SESSIONS_MAX]; /* each reader's next entry; NULL: none */
     struct stream_books books;
 };
@@ -93,8 +94,6 @@ void stream_log_destroy(struct stream_log *log);
 
 /* The stream with this id, which may be new. NULL: no memory. */
 MUST_CHECK struct stream *stream_log_ensure_stream(struct stream_log *log, uint64_t id);
-/* The stream must have no entries. */
-void stream_log_free_stream(struct stream_log *log, struct stream *stream);
 
 /* ---- Entries ---- */
 
@@ -102,7 +101,7 @@ void stream_log_free_stream(struct stream_log *log, struct stream *stream);
 static inline size_t
 stream_entry_size(const struct publication *publication, struct span name)
 {
-    return sizeof(struct stream_entry) + name.size + publication->text_size;
+    return sizeof(struct stream_entry) + name.size + sizeof(*publication) + publication->text_size;
 }
 
 /* Takes a reference of the publication, and a copy of the name. NULL: no memory. */

@@ -82,6 +82,7 @@ stream_receiver_take(
     if (!receiver->is_tracked || publish->position.source == 0) {
         return true;
     }
+    receiver->last_stamp = publish->position.stamp;
     receiver->unfenced_count++;
     receiver->unfenced_kept += link_position_is_kept(&publish->position);
     receiver->unfenced_size += publish->payload.size;
@@ -92,7 +93,7 @@ static void
 begin_fence(struct bridge *bridge, struct carrier *carrier)
 {
     struct stream_receiver *receiver = &carrier->receiver;
-    positions_prune(&receiver->taken, POSITION_AGE_MAX_NS);
+    positions_prune(&receiver->taken, receiver->last_stamp, POSITION_AGE_MAX_NS);
     if (positions_assign(
             &receiver->fenced, &bridge->mem, receiver->taken.items, receiver->taken.count)) {
         receiver->is_fencing = true;
@@ -157,9 +158,11 @@ stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
         begin_fence(bridge, carrier);
     }
     finish_fence(bridge, carrier);
-    if (instant_between(receiver->written_at, bridge->now.mono) >=
-        (checkpoint->is.term == receiver->own.term ? CHECKPOINT_REFRESH_NS : OVERWRITE_PAUSE_NS)) {
-        /* While a fence is open, the newest positions that are confirmed are those of the checkpoint. */
+    bool is_own = checkpoint->is.term == receiver->own.term;
+    /* While a fence is open, only our own checkpoint has the positions that our servers have confirmed. */
+    if ((is_own || !receiver->is_fencing) &&
+        instant_between(receiver->written_at, bridge->now.mono) >=
+            (is_own ? CHECKPOINT_REFRESH_NS : OVERWRITE_PAUSE_NS)) {
         (void)write_checkpoint(bridge, receiver, carrier->session,
             receiver->is_fencing ? &checkpoint->positions : &receiver->fenced);
     }

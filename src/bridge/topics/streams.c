@@ -5,8 +5,8 @@
 #include "base/minmax.h"
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/stream_gaps.h"
 #include "core/member/topics/barrier.h"
-#include "core/member/topics/publication_hold.h"
 
 /* A barrier costs each server a call, and the partner decides when a term begins. */
 #define BARRIER_PAUSE_NS (100 * MS_NS)
@@ -65,6 +65,12 @@ is_served_elsewhere(const struct bridge *bridge, const struct link *link, uint64
            streams_active_readers(link) == 0 && !streams_is_only_exporter(bridge, link);
 }
 
+bool
+streams_is_served_elsewhere(const struct bridge *bridge, const struct link *link)
+{
+    return is_served_elsewhere(bridge, link, TERM_SILENCE_NS);
+}
+
 /* By its operator or by a block. */
 static bool
 is_disabled(const struct link *link)
@@ -104,9 +110,6 @@ streams_follow_rules(struct link *link)
                 stream->rule = i;
                 side->rules[i].stream = stream;
             }
-        }
-        if (stream->rule == POLICY_NO_RULE && list_empty(&stream->entries)) {
-            stream_log_free_stream(log, stream);
         }
     }
 }
@@ -162,6 +165,9 @@ ensure_stream(struct link *link, uint32_t index)
     struct topic_rule *rule = &link->topics.sides[POLICY_EXPORT].rules[index];
     if (rule->stream == NULL) {
         rule->stream = stream_log_ensure_stream(&link->topics.streams.log, stream_id_of(rule->id));
+    }
+    if (rule->stream != NULL && rule->stream->rule_id.size == 0) {
+        rule->stream->rule_id = mem_copy(link->topics.streams.log.mem, rule->id);
     }
     /* A stream keeps its queue while it has entries, so that they keep their order. */
     if (rule->stream != NULL && list_empty(&rule->stream->entries)) {
@@ -483,6 +489,13 @@ forget_sending(struct link *link)
     }
 }
 
+static void
+pause_searching(const struct bridge *bridge, struct link_streams *streams, uint64_t visited)
+{
+    streams->search_at = instant_after(
+        bridge->now.mono, visited > FREE_SEARCH_COUNT ? visited * SEARCH_PAUSE_NS : 0);
+}
+
 bool
 streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urgent)
 {
@@ -514,33 +527,8 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
     if (checkpoint->is.state == LINK_TERM_CLOSED && other_readers(link, checkpoint->is.term) == 0) {
         forget_sending(link);
     }
-    streams->search_at = instant_after(
-        bridge->now.mono, visited > FREE_SEARCH_COUNT ? visited * SEARCH_PAUSE_NS : 0);
+    pause_searching(bridge, streams, visited);
     return true;
-}
-
-void
-streams_report_gap(struct bridge *bridge, struct link *link, struct wall from, struct wall until)
-{
-    link->topics.streams.gap = (struct stream_gap){ from, until, bridge->now.mono };
-    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
-        LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
-        LOG_U64("until_ms", (uint64_t)until.ns / MS_NS),
-        LOG_TEXT("reason", "no exporting bridge was connected to the cluster"));
-}
-
-/* Before the first term that this process serves. No bridge has logged what was published between two processes. */
-static void
-report_gap(struct bridge *bridge, struct link *link, const struct checkpoint *checkpoint)
-{
-    const struct bridge_topics *topics = &bridge->topics;
-    const struct wall from = { (int64_t)min_u64(
-        positions_newest(&checkpoint->positions), INT64_MAX) };
-    if (from.ns == 0 || from.ns >= topics->joined_at.ns || topics->had_sibling_at_start ||
-        publication_hold_has_resumed(bridge->member)) {
-        return;
-    }
-    streams_report_gap(bridge, link, from, topics->joined_at);
 }
 
 /* A carrier before 0.6.0 does not say what its predecessor has fed. */
@@ -573,6 +561,11 @@ streams_begin_term(struct bridge *bridge, struct session *session)
     struct link_streams *streams = &link->topics.streams;
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
     if (!link_session_has_streams(&session->protocol)) {
+        if (!instant_reached(streams->search_at, bridge->now.mono)) {
+            bridge->topics.due = instant_earlier(bridge->topics.due, streams->search_at);
+            return false;
+        }
+        pause_searching(bridge, streams, streams->books.waiting);
         begin_untracked_term(bridge, link);
         note_untracked(bridge, link);
         return true;
@@ -583,7 +576,7 @@ streams_begin_term(struct bridge *bridge, struct session *session)
         return false;
     }
     if (streams->served_term == 0) {
-        report_gap(bridge, link, checkpoint);
+        stream_gaps_note_first_term(bridge, link, checkpoint);
     }
     if (streams_active_readers(link) == 0) {
         forget_sending(link);
@@ -619,13 +612,13 @@ streams_review(struct bridge *bridge, struct link *link)
 }
 
 void
-streams_abandon(struct bridge *bridge, struct link *link, bool has_heir)
+streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling_since)
 {
     struct link_streams *streams = &link->topics.streams;
     const struct stream_books before = streams->books;
     (void)streams_follow_checkpoint(bridge, link, true);
     LIST_EACH (struct stream_entry, entry, &streams->log.entries, in_log) {
-        if (has_heir) {
+        if (instant_reached(sibling_since, entry->publication->arrived_at)) {
             streams_settle(bridge, streams_counting_session(link), entry, TOPIC_NOT_CARRIER);
         } else {
             drop(bridge, link, entry, TOPIC_LINK_DOWN, 0);

@@ -70,14 +70,13 @@ void streams_confirm(
 void streams_settle(struct bridge *bridge, struct session *session, struct stream_entry *entry,
     enum topic_result result);
 
-/* No exporting bridge has logged what was published between these times. */
-void streams_report_gap(
-    struct bridge *bridge, struct link *link, struct wall from, struct wall until);
+/* Whether a sibling or another link serves the partner now, and this link does not. */
+bool streams_is_served_elsewhere(const struct bridge *bridge, const struct link *link);
 
 /* Once a second: follow the checkpoint, and drop what is too old or blocked. */
 void streams_review(struct bridge *bridge, struct link *link);
 
-/* The bridge exits: count all entries. With `has_heir`, a sibling has them too. */
-void streams_abandon(struct bridge *bridge, struct link *link, bool has_heir);
+/* The bridge exits: count all entries. A sibling has those that arrived at or after `sibling_since`. */
+void streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling_since);
 
 #endif

@@ -2,6 +2,7 @@
 /* topic_export.c - a publication of our cluster enters the log of each link whose policy accepts it. A reply goes straight to its session. */
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/replies.h"
+#include "bridge/topics/stream_gaps.h"
 #include "bridge/topics/stream_sender.h"
 #include "bridge/topics/streams.h"
 #include "core/member/topics/publication_hold.h"
@@ -95,6 +96,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
         checkpoints_receive_shared(bridge, message, from_url);
+        stream_gaps_hear_sibling(bridge, message, from_url);
         keep_hear_sibling(bridge, message, from_url);
         return;
     }

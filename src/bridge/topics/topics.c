@@ -6,6 +6,7 @@
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
+#include "bridge/topics/stream_gaps.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/stream_sender.h"
 #include "bridge/topics/streams.h"
@@ -200,8 +201,9 @@ watch_joining(struct bridge *bridge)
         (member_has_met_bridges(bridge->member) ||
             instant_reached(topics->siblings_awaited_until, now))) {
         topics->knows_cluster = true;
-        topics->had_sibling_at_start = siblings_any_in_state(bridge, SIBLING_ALIVE) ||
-                                       siblings_any_in_state(bridge, SIBLING_STOPPING);
+        topics->coverage.known_at = now;
+        topics->coverage.had_sibling_at_start = siblings_any_in_state(bridge, SIBLING_ALIVE) ||
+                                                siblings_any_in_state(bridge, SIBLING_STOPPING);
         topics_wake(topics);
     }
 }
@@ -232,6 +234,7 @@ topics_step(struct bridge *bridge)
         is_done = review_session(bridge, session) && is_done;
     }
     checkpoints_share(bridge);
+    stream_gaps_review(bridge);
     topics->reviewed_at = now;
     due = instant_earlier(due, instant_after(now, is_done ? REVIEW_NS : RETRY_NS));
     topics->due = instant_earlier(topics->due, due);
@@ -327,10 +330,10 @@ topics_close_sessions(struct bridge *bridge)
 }
 
 void
-topics_exit(struct bridge *bridge, bool has_sibling)
+topics_exit(struct bridge *bridge, struct instant sibling_since)
 {
     BRIDGE_EACH_LINK (bridge, link) {
-        streams_abandon(bridge, link, has_sibling);
+        streams_abandon(bridge, link, sibling_since);
     }
 }
 
@@ -340,6 +343,12 @@ const struct link_topics *
 bridge_link_topics(const struct bridge *bridge, uint32_t link)
 {
     return &bridge_link(bridge, link)->topics;
+}
+
+void
+bridge_report_new_partner(struct bridge *bridge, uint32_t link)
+{
+    bridge_link(bridge, link)->topics.is_new_partner = true;
 }
 
 uint32_t

@@ -9,7 +9,7 @@
  *   replies.c       the way back of publish_with_reply
  *   topic_rules.c   judging and counting a publication   topic_drops.c   what lanes and feeds drop
  *
- *   sibling_notes.c what siblings tell each other
+ *   sibling_notes.c what siblings tell each other        stream_gaps.c   times without an exporter
  *
  * Streams (docs/internals/streams.md):
  *
@@ -90,6 +90,8 @@ struct stream_receiver {
     struct instant break_at;
     struct positions taken;  /* of all publications that were fed */
     struct positions fenced; /* of those before the last fence */
+    uint64_t
+        last_stamp; /* of the last one taken; an earlier exporter's clock may have been ahead */
     bool is_fencing;
     uint32_t unfenced_count;
     uint32_t unfenced_kept; /* of those, the ones of streams with `keep` */
@@ -111,13 +113,25 @@ struct stream_gap {
     struct wall from; /* the last publication that the partner got; .ns 0: there was no gap */
     struct wall until;
     struct instant noticed_at;
+    bool was_cut_off; /* the bridge ran, but no member answered it */
 };
 
-/* The exports of one link. Only streams.c writes it, but for the log's readers. */
+/* What tells a gap (stream_gaps.h). */
+struct coverage {
+    struct instant known_at; /* when the process came to know its cluster, and whether then it: */
+    bool had_sibling_at_start;
+    bool is_heard; /* a sibling has said since when bridges have run; the earliest: */
+    uint64_t heard_since;
+    bool is_told;         /* the siblings have our own note */
+    struct wall cut_from; /* .ns 0: the bridge is not cut off */
+};
+
+/* The exports of one link. Only streams.c writes it, but for the log's readers and the gap. */
 struct link_streams {
     struct stream_log log;
     struct stream_books books; /* of all streams, also of rules that are gone */
     struct stream_gap gap;
+    uint64_t resumed_stamp;      /* at which the first term began; 0: its gap is judged */
     uint64_t served_term;        /* the last that a session has read for */
     uint64_t checkpoint_version; /* that the log has followed */
     uint64_t positions_term;     /* of that checkpoint, and: */
@@ -166,7 +180,8 @@ struct link_topics {
     bool has_new_interest;   /* the kept streams have not followed its consents yet */
     bool yields;             /* a kept stream asks the partner to change to a sibling */
     struct instant warn_at;
-    bool export_fails; /* bridge_report_export_fault() */
+    bool export_fails;   /* bridge_report_export_fault() */
+    bool is_new_partner; /* bridge_report_new_partner() */
 };
 
 /* One direction of one session. An export that no session takes counts for the link's first one. */
@@ -218,7 +233,7 @@ struct bridge_topics {
     uint64_t source_seed;                    /* of link_position.source; the same on all siblings */
     uint64_t stamp;                          /* of the newest publication */
     struct wall joined_at;                   /* when this process joined its cluster */
-    bool had_sibling_at_start;
+    struct coverage coverage;
     struct instant exit_at; /* of topics_prepare_exit(); INSTANT_NEVER: not yet */
     uint64_t exit_barrier;  /* nodes hold their publications after it; 0: none */
     struct map replies;
@@ -235,6 +250,9 @@ const struct link_topics *bridge_link_topics(const struct bridge *bridge, uint32
 
 /* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
 uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
+
+/* The link was added for a partner that has never been up. So nothing counts as lost before its first INTEREST. */
+void bridge_report_new_partner(struct bridge *bridge, uint32_t link);
 
 /* The URL of the sibling that imports them, or empty. */
 struct span bridge_carrying_sibling(const struct bridge *bridge, uint32_t link);
@@ -282,7 +300,7 @@ bool topics_close_session(struct bridge *bridge, struct session *session);
  */
 void topics_prepare_exit(struct bridge *bridge, bool has_sibling);
 bool topics_close_sessions(struct bridge *bridge);
-void topics_exit(struct bridge *bridge, bool has_sibling);
+void topics_exit(struct bridge *bridge, struct instant sibling_since);
 
 /* For member_events.published. */
 void topic_export(void *owner, const struct fabric_publication *publication, struct span from_url);

@@ -5,7 +5,8 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 
-#define RULES "topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
+#define RULES   "topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
+#define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
 
 static const struct config_alerts no_alerts = { .enabled = false };
 static struct admin_bridge admin;
@@ -83,6 +84,106 @@ START_TEST(missing_export_rules_are_a_fault_of_the_partners_bridge)
 }
 END_TEST
 
+/* ---- Losses on export, over many rounds ---- */
+
+static void
+begin_exporting(void)
+{
+    far_features = LINK_FEATURE_STREAMS;
+    open_world(EXPORTS);
+    admin = (struct admin_bridge){ .bridge = us(), .name = SPAN("us-1"), .federation = SPAN("us") };
+    admin.alerts.config = &no_alerts;
+}
+
+/* Run a round after `pause_ns`. Returns the party of publications-lost on eu; "": there is no such finding. */
+static const char *
+party_after(uint64_t pause_ns)
+{
+    const char *party = "";
+    pass(pause_ns);
+    findings_begin_round(&admin.alerts.findings, rig.now);
+    admin_topics_notice(&admin, rig.now);
+    findings_end_round(&admin);
+    const json_t *list = findings_list(&admin.alerts.findings);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *finding = json_array_get(list, i);
+        if (strcmp(admin_get_text(finding, "id"), "publications-lost") == 0 &&
+            strcmp(admin_get_text(finding, "link"), "eu") == 0) {
+            party = admin_get_text(finding, "party");
+        }
+    }
+    return party;
+}
+
+static void
+lose(enum topic_result result)
+{
+    bridge_session(us(), TO_EU)->topics.counters[POLICY_EXPORT].results[result]++;
+}
+
+/* In row 0 the partner is new, and in row 1 it has been up before. */
+START_TEST(publications_for_a_new_partner_are_not_lost)
+{
+    begin_exporting();
+    admin.alerts.findings.known_partners = _i == 0 ? json_object() : NULL;
+    (void)party_after(0);
+    rig_peer_publish(&rig, node,
+        (struct fabric_publication){ .published = { .topic = SPAN("a.x"), .payload = SPAN("1") } });
+    ck_assert_str_eq(party_after(40 * SEC_NS), _i == 0 ? "" : "path");
+    ck_assert_uint_eq(
+        bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_NO_INTEREST], _i == 0);
+    findings_destroy(&admin.alerts.findings);
+}
+END_TEST
+
+START_TEST(the_losses_of_a_closed_link_are_not_reported_after_its_return_either)
+{
+    begin_exporting();
+    ck_assert_int_eq(
+        bridge_link_command(us(), TO_EU, _i == 0 ? LINK_VERB_DISABLE : LINK_VERB_DRAIN),
+        LINK_VERB_TAKEN);
+    pass(10 * SEC_NS);
+    lose(TOPIC_LINK_DOWN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_ENABLE), LINK_VERB_TAKEN);
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    lose(TOPIC_LINK_DOWN); /* it was waiting at the return */
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    ck_assert_str_eq(party_after(60 * SEC_NS), "");
+    lose(TOPIC_LINK_DOWN);
+    ck_assert_str_eq(party_after(SEC_NS), "path");
+    findings_destroy(&admin.alerts.findings);
+}
+END_TEST
+
+START_TEST(the_losses_during_a_silence_are_not_reported_after_it)
+{
+    begin_exporting();
+    admin.alerts.silences.active = json_pack("{s:b}", "link eu", true);
+    lose(TOPIC_LINK_DOWN);
+    (void)party_after(SEC_NS);
+    json_decref(admin.alerts.silences.active);
+    admin.alerts.silences.active = NULL;
+    ck_assert_str_eq(party_after(SEC_NS), "");
+    findings_destroy(&admin.alerts.findings);
+}
+END_TEST
+
+/* In row 1 publications expire too, so the link is slow. */
+START_TEST(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault)
+{
+    begin_exporting();
+    (void)party_after(0);
+    (void)party_after(40 * SEC_NS);
+    lose(TOPIC_UNCERTAIN);
+    if (_i == 1) {
+        lose(TOPIC_EXPIRED);
+    }
+    ck_assert_str_eq(party_after(SEC_NS), _i == 0 ? "partner_cluster" : "path");
+    findings_destroy(&admin.alerts.findings);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -92,6 +193,13 @@ main(void)
         tcase, a_loss_has_the_party_of_its_result_and_direction, 0, (int)COUNT_OF(losses));
     tcase_add_test(tcase, a_subscriber_that_does_not_read_is_a_fault_of_our_cluster);
     tcase_add_test(tcase, missing_export_rules_are_a_fault_of_the_partners_bridge);
+    tcase_add_loop_test(tcase, publications_for_a_new_partner_are_not_lost, 0, 2);
+    tcase_add_loop_test(
+        tcase, the_losses_of_a_closed_link_are_not_reported_after_its_return_either, 0, 2);
+    tcase_add_loop_test(
+        tcase, uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault, 0, 2);
+    tcase_add_test(tcase, the_losses_during_a_silence_are_not_reported_after_it);
+    tcase_set_timeout(tcase, 60);
     Suite *suite = suite_create("admin_topic_health");
     suite_add_tcase(suite, tcase);
     SRunner *runner = srunner_create(suite);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_streams.c - one bridge as exporter and as carrier, beside a partner that has streams. */
+#include <inttypes.h>
+
+#include "bridge/topics/stream_gaps.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 
@@ -336,11 +339,10 @@ START_TEST(a_carrier_that_has_forgotten_the_epoch_hears_it_again)
 }
 END_TEST
 
-/* In row 0 a sibling sends it, and in row 1 the node relays it for a client. */
-START_TEST(only_a_sibling_can_share_a_checkpoint)
+static struct rig_peer *
+join_bridge(void)
 {
     static const struct span bridge = T(MEMBER_CAPABILITY_BRIDGE);
-    open_streams(EXPORTS);
     rig.peers_read_long_versions = true;
     struct rig_peer *sibling = rig_peer_join(&rig, US, SIBLING);
     pass(SEC_NS);
@@ -352,11 +354,21 @@ START_TEST(only_a_sibling_can_share_a_checkpoint)
         .ttl_ns = 3600 * SEC_NS,
     };
     rig_peer_gossip(&rig, sibling, &(struct delta){ .nodes = &descriptor, .node_count = 1 });
+    return sibling;
+}
+
+/* In row 0 a sibling sends it, and in row 1 the node relays it for a client. */
+START_TEST(only_a_sibling_can_share_a_checkpoint)
+{
+    open_streams(EXPORTS);
+    struct rig_peer *sibling = join_bridge();
     begin_term(5, false);
     pass(100 * MS_NS);
     struct fabric_publication shared = { .published.topic = SPAN_NONE };
     for (uint32_t i = 0; i < rig.conns[sibling->conn].inbox_count; i++) {
-        (void)rig_read_publication(&rig, rig.conns[sibling->conn].inbox[i], &shared);
+        if (!span_is(shared.published.topic, "mpreg.bridge.checkpoint")) {
+            (void)rig_read_publication(&rig, rig.conns[sibling->conn].inbox[i], &shared);
+        }
     }
     ck_assert(span_is(shared.published.topic, "mpreg.bridge.checkpoint"));
     /* The same checkpoint, for a partner that has sent none. */
@@ -399,6 +411,59 @@ START_TEST(a_new_process_reports_a_gap_since_the_last_delivery)
     const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
     ck_assert_int_eq(gap->from.ns, last.ns);
     ck_assert_int_lt(gap->until.ns, rig.now.wall.ns - (int64_t)SEC_NS);
+}
+END_TEST
+
+/* In row 0 the sibling has started after the last delivery too, and in row 1 before it. */
+START_TEST(a_sibling_closes_a_gap_only_if_it_has_run_meanwhile)
+{
+    const uint64_t last = (uint64_t)rig.now.wall.ns - 60 * SEC_NS;
+    const uint64_t since = _i == 0 ? last + 50 * SEC_NS : last - SEC_NS;
+    char note[32];
+    open_streams(EXPORTS);
+    struct rig_peer *sibling = join_bridge();
+    us()->topics.coverage.had_sibling_at_start = true;
+    told = (struct link_checkpoint){ .epoch = 1, .term = 1, .positions = &told_position };
+    confirm((struct link_position){ .source = 1, .stamp = last }, LINK_TERM_CLOSED);
+    begin_term(3, true);
+    snprintf(note, sizeof(note), "\"%016" PRIx64 "\"", since);
+    rig_peer_publish(&rig, sibling,
+        (struct fabric_publication){ .published = { .topic = SPAN("mpreg.bridge.coverage"),
+                                         .payload = span_from_text(note) } });
+    pass(4 * SEC_NS);
+    const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
+    ck_assert_int_eq(gap->until.ns, _i == 0 ? (int64_t)since : 0);
+}
+END_TEST
+
+START_TEST(a_bridge_that_was_cut_off_reports_a_gap)
+{
+    open_streams(EXPORTS);
+    begin_term(5, true);
+    publish("1");
+    const struct wall last = rig.now.wall;
+    us()->health.is_cut_off = true;
+    stream_gaps_review(us());
+    us()->health.is_cut_off = false;
+    pass(2 * SEC_NS);
+    const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
+    ck_assert(gap->was_cut_off && gap->from.ns == last.ns && gap->until.ns > last.ns);
+}
+END_TEST
+
+START_TEST(an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got)
+{
+    open_streams(EXPORTS);
+    publish("12");
+    (void)join_bridge();
+    publish("3");
+    rig_stop(&rig, US);
+    for (uint32_t i = 0; i < 200 && !us()->left; i++) {
+        pass(100 * MS_NS);
+    }
+    const struct stream_books *books = &bridge_link_topics(us(), TO_EU)->streams.books;
+    ck_assert_uint_eq(books->results[TOPIC_LINK_DOWN], 2);
+    ck_assert_uint_eq(books->results[TOPIC_NOT_CARRIER], 1);
 }
 END_TEST
 
@@ -451,6 +516,39 @@ START_TEST(the_carrier_confirms_what_was_before_an_answered_fence)
     ck_assert_uint_eq(confirmed_stamp(), 0);
     answer_echoes();
     ck_assert_uint_eq(confirmed_stamp(), 2);
+}
+END_TEST
+
+START_TEST(a_position_from_a_clock_that_was_ahead_stops_no_confirmation)
+{
+    open_streams(IMPORTS);
+    told = (struct link_checkpoint){
+        .is_of_exports = true, .epoch = 8, .term = 5, .positions = &told_position
+    };
+    confirm((struct link_position){ .source = 3, .stamp = 3600 * SEC_NS }, LINK_TERM_CLOSED);
+    become_carrier();
+    import("a.x", 1);
+    pass(SEC_NS);
+    answer_echoes();
+    ck_assert_uint_eq(confirmed_stamp(), 1);
+}
+END_TEST
+
+START_TEST(a_carrier_does_not_confirm_the_positions_of_another)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    uint64_t term = last_checkpoint()->term;
+    import("a.x", 1);
+    pass(SEC_NS);
+    told = (struct link_checkpoint){
+        .is_of_exports = true, .epoch = 8, .term = 5, .positions = &told_position
+    };
+    confirm((struct link_position){ .source = 1, .stamp = 77 }, LINK_TERM_OPEN);
+    pass(3 * SEC_NS);
+    ck_assert(confirmed_stamp() == 0 || last_checkpoint()->term != term);
+    answer_echoes();
+    ck_assert(confirmed_stamp() == 1 && last_checkpoint()->term == term);
 }
 END_TEST
 
@@ -542,6 +640,11 @@ main(void)
     tcase_add_test(tcase, a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation);
     tcase_add_test(tcase, a_new_process_reports_a_gap_since_the_last_delivery);
     tcase_add_test(tcase, the_carrier_confirms_what_was_before_an_answered_fence);
+    tcase_add_loop_test(tcase, a_sibling_closes_a_gap_only_if_it_has_run_meanwhile, 0, 2);
+    tcase_add_test(tcase, a_bridge_that_was_cut_off_reports_a_gap);
+    tcase_add_test(tcase, an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got);
+    tcase_add_test(tcase, a_position_from_a_clock_that_was_ahead_stops_no_confirmation);
+    tcase_add_test(tcase, a_carrier_does_not_confirm_the_positions_of_another);
     tcase_add_test(tcase, a_full_batch_is_fenced_at_once);
     tcase_add_loop_test(
         tcase, a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2);

@@ -46,7 +46,7 @@ START_TEST(a_position_for_all_streams_replaces_only_older_ones_of_its_source)
         { 2, BULK, 1, 1 } };
     ck_assert_uint_eq(positions.count, COUNT_OF(wanted));
     ck_assert_mem_eq(positions.items, wanted, sizeof(wanted));
-    positions_prune(&positions, 4);
+    positions_prune(&positions, 9, 4);
     ck_assert_uint_eq(positions.count, 2);
 }
 END_TEST
