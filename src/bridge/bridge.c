@@ -90,6 +90,7 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         .is_exact = cluster_port_is_exact,
         .passes_block = link_block_covers_path,
         .standing = siblings_standing,
+        .cached_import_changed = cache_note_import,
     };
     bridge->rib = rib_create(&rib);
     struct member_events events = cluster_port_events(bridge);
@@ -147,6 +148,8 @@ bridge_create(
     services_init_bridge(bridge);
     fifo_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
+    cache_init(bridge);
+    purges_init(bridge);
     bridge_events_init(bridge);
     if (!create_tables(bridge, config->links) || !reload_init(bridge)) {
         bridge_free(bridge);
@@ -179,6 +182,8 @@ bridge_free(struct bridge *bridge)
     for (uint32_t i = 0; bridge->links != NULL && i < count; i++) {
         link_sessions_destroy(bridge, &bridge->links[i]);
     }
+    purges_destroy(bridge);
+    cache_destroy(bridge);
     topics_destroy_bridge(bridge);
     services_destroy_bridge(bridge);
     work_scheduler_destroy(bridge);
@@ -470,6 +475,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
     hold_step(bridge);
+    cache_step(bridge);
     work_scheduler_visit(bridge, event, session_flush);
     work_scheduler_visit(bridge, event, reporting_flush);
     /* A session that failed meanwhile has taken its imports along. */
@@ -513,6 +519,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);
     at = instant_earlier(at, hold_deadline(bridge));
+    at = instant_earlier(at, heap_deadline(&bridge->cache.reviews));
     at = bridge->scheduler.is_unordered ? instant_earlier(at, bridge_links_due(bridge)) : at;
     return instant_earlier(at, work_scheduler_deadline(&bridge->scheduler, now));
 }

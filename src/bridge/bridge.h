@@ -17,6 +17,8 @@
 #define BRIDGE_BRIDGE_H
 
 #include "bridge/bridge_events.h"
+#include "bridge/cache/cache.h"
+#include "bridge/cache/purges.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/traces.h"
 #include "bridge/link/link_session.h"
@@ -148,6 +150,7 @@ struct link_counters {
     uint64_t update_pauses; /* how often it was not read for a while: import.limits.updates */
     struct bridge_call_stats to_link;   /* calls of our cluster over this link */
     struct bridge_call_stats from_link; /* calls of the far side into our cluster */
+    struct cache_counters cache;        /* of to_link */
 };
 
 /*

@@ -180,6 +180,10 @@ bridge_record_call(struct bridge *bridge, const struct call_record *call)
     stats->by_result[call->result]++;
     stats->buckets[bridge_call_bucket(took_ns)]++;
     stats->sum_ns += took_ns;
+    if (call->cached.use != CACHE_UNUSED) {
+        link->cache.by_use[call->cached.use]++;
+        link->cache.saved_ns += call->cached.saved_us * US_NS;
+    }
 }
 
 /* ---- Links ---- */

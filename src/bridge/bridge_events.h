@@ -10,6 +10,7 @@
 
 #include "base/fifo.h"
 #include "base/instant.h"
+#include "bridge/cache/cache_use.h"
 #include "bridge/calls/call_error.h"
 #include "core/session_id.h"
 #include "policy/policy.h"
@@ -114,6 +115,7 @@ struct call_record {
     size_t result_size;
     uint32_t far_us;      /* the time that the far bridge reports for it; 0: unknown */
     struct span trace_id; /* or empty */
+    struct cache_note cached;
 };
 
 /* Is told about calls inside the step, and may read the RIB. Each callback may be NULL. */

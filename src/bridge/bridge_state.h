@@ -10,6 +10,7 @@
  *   partner/         links: their sessions, administrative state and limits
  *   session/         the relation with one remote bridge          ports/          the cluster
  *   calls/           calls of every origin
+ *   cache/           stored answers, and purges
  *   topics/          publications                                 services/       service records
  *   keep/            publications that wait on disk
  *   siblings/        the other bridges of our cluster: their liveness, claims and offers
@@ -100,6 +101,7 @@ struct bridge {
     struct hold hold;
     struct siblings siblings;
     struct repeats repeats;
+    struct bridge_cache cache;
     struct call_observer observer;
     struct fifo traces; /* of struct call_trace */
     struct round_robin round_robin;

@@ -172,7 +172,11 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
             pass_on_state(bridge, link);
         }
     }
+    uint32_t blocked_count = bridge->blocked.count;
     link_block_collect(bridge);
+    if (bridge->blocked.count > blocked_count) {
+        purges_note_block(bridge);
+    }
     bridge->reconfigured = true;
     return true;
 }
@@ -187,6 +191,9 @@ void
 bridge_note_blocks(struct bridge *bridge)
 {
     link_block_collect(bridge);
+    if (bridge->blocked.count > 0) {
+        purges_note_block(bridge);
+    }
     bridge->reconfigured = true;
     work_scheduler_request_full_pass(&bridge->scheduler);
 }

@@ -120,6 +120,18 @@ static const struct command link_verbs[] = {
     END,
 };
 
+static const struct command cache_verbs[] = {
+    { .name = "purge",
+        .usage = "NAME",
+        .summary = "drop the stored answers of a link, at both ends",
+        .text = "Drops the answers that our bridges have stored of the partner, and tells the "
+                "partner's bridges to drop those of our functions. It needs the token.\n"
+                "Exit codes: 0 done, 2 a sibling has not done it, 1 failed.",
+        .arguments = { { "NAME", COMMAND_LINK, NULL } },
+        .run = ctl_cache_purge },
+    END,
+};
+
 static const struct command_option links_options[] = { CTL_SHOW_ALL_OPTION, WATCH_OPTION, END };
 
 static const struct command_option status_options[] = { CTL_SHOW_ALL_OPTION,
@@ -547,6 +559,11 @@ static const struct command verbs[] = {
             "Changes a link of a bridge, or compares its ends. All verbs but agree need the token "
             "of admin.token_file (--token-file).",
         .verbs = link_verbs },
+    { .name = "cache",
+        .usage = "VERB NAME",
+        .summary = "purge the stored answers of a link",
+        .text = "Works on the answers that rules with cache have stored (docs/tasks/cache.md).",
+        .verbs = cache_verbs },
     { .name = "backup",
         .is_core = true,
         .usage = "[OPTION]... FILE",

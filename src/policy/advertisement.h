@@ -15,20 +15,34 @@
 /* A function imported from federation eu carries this tag and "eu" behind it in its cluster. */
 #define ADVERTISEMENT_TAG_ORIGIN "mpreg-bridge:origin="
 
+/* The consent of all rules on a route so far to sharing its calls and storing its answers. The smallest times apply. */
+struct cache_terms {
+    uint32_t for_ms;   /* the greatest age of an answer */
+    uint32_t stale_ms; /* the same while the function cannot be reached */
+    bool is_allowed;   /* false: some rule has no `cache`, and the times are 0 */
+};
+
+static inline bool
+cache_terms_equal(const struct cache_terms *a, const struct cache_terms *b)
+{
+    return a->is_allowed == b->is_allowed && a->for_ms == b->for_ms && a->stale_ms == b->stale_ms;
+}
+
 struct advertisement {
     struct function_identity identity;
     struct text_list tags;
     struct text_list resources;
     struct span scope;
-    struct span origin;      /* the federation that serves the function */
-    struct text_list path;   /* federations it passed, the origin first; loop control */
-    uint32_t hops_left;      /* how many more borders it may cross */
-    uint32_t cost;           /* lower is better */
-    uint32_t preference;     /* higher is better; set by import policy, never sent */
-    uint32_t timeout_ms;     /* that the exporter allows a call, if above the default; else 0 */
-    bool doubted;            /* a link that it passed before ours is damped, or its probes fail */
-    bool unreachable;        /* such a link does not work; implies `doubted` */
-    bool uncompressed;       /* a rule on its way turns compression off */
+    struct span origin;    /* the federation that serves the function */
+    struct text_list path; /* federations it passed, the origin first; loop control */
+    uint32_t hops_left;    /* how many more borders it may cross */
+    uint32_t cost;         /* lower is better */
+    uint32_t preference;   /* higher is better; set by import policy, never sent */
+    uint32_t timeout_ms;   /* that the exporter allows a call, if above the default; else 0 */
+    bool doubted;          /* a link that it passed before ours is damped, or its probes fail */
+    bool unreachable;      /* such a link does not work; implies `doubted` */
+    bool uncompressed;     /* a rule on its way turns compression off */
+    struct cache_terms cache;
     uint64_t ttl_ns;         /* remaining, never an absolute time (clocks differ) */
     struct span spec_digest; /* of its spec, as its own cluster says; or empty */
     struct span spec;        /* what it takes (function_share.h); empty: nobody said */

@@ -21,6 +21,7 @@ struct compiler {
     struct map ids;                   /* of the direction's rules so far: struct policy_rule */
     uint32_t change_count;            /* times in the `valid` keys so far */
     enum route_freedom route_freedom; /* the most that the conditions so far allow */
+    bool has_purge_topics;            /* in the rules so far */
     struct policy_fault fault;
 };
 
@@ -311,6 +312,23 @@ compile_keep(
 }
 
 static bool
+compile_cache(
+    struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
+{
+    if (!source->cache.terms.is_allowed) {
+        return true;
+    }
+    struct policy_cache *cache = take(compiler, sizeof(*cache));
+    if (cache == NULL) {
+        return false;
+    }
+    *cache = source->cache;
+    rule->cache = cache;
+    compiler->has_purge_topics |= source->cache.purge_on.size > 0;
+    return copy_text(compiler, source->cache.purge_on, &cache->purge_on);
+}
+
+static bool
 check_id(struct compiler *compiler, struct span id)
 {
     if (id.size == 0) {
@@ -352,6 +370,7 @@ compile_rule(
            compile_patterns(compiler, &source->function_ids, &rule->function_ids) &&
            compile_conditions(compiler, source, rule) && compile_set(compiler, source, rule) &&
            compile_limits(compiler, source, rule) && compile_keep(compiler, source, rule) &&
+           compile_cache(compiler, source, rule) &&
            copy_text(compiler, source->reason, &rule->reason) &&
            compile_id(compiler, source->id, rule);
 }
@@ -430,6 +449,7 @@ compile(const struct policy_source *source, struct policy *policy, struct policy
         compile_direction(&compiler, source, POLICY_IMPORT, &policy->rules[POLICY_IMPORT]) &&
         compile_changes(&compiler, source, policy);
     policy->settings = settings_of(source, compiler.route_freedom);
+    policy->settings.has_purge_topics = compiler.has_purge_topics;
     policy->subject = source->subject;
     *fault = done ? (struct policy_fault){ .result = POLICY_OK } : compiler.fault;
     return fault->result;
@@ -568,6 +588,13 @@ policy_rule_keep(const struct policy *section, enum policy_direction direction, 
     CHECK(rule < section->rules[direction].count);
     const struct policy_keep *keep = section->rules[direction].items[rule]->keep;
     return keep == NULL ? (struct policy_keep){ .for_ns = 0 } : *keep;
+}
+
+const struct policy_cache *
+policy_rule_cache(const struct policy *policy, enum policy_direction direction, uint32_t rule)
+{
+    CHECK(rule < policy->rules[direction].count);
+    return policy->rules[direction].items[rule]->cache;
 }
 
 const struct policy_settings *

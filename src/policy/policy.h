@@ -126,6 +126,16 @@ struct policy_keep {
     uint64_t rate_per_ns;
 };
 
+/* In milliseconds it fits 32 bits. */
+#define POLICY_CACHE_TIME_MAX_NS (SEC_NS * 3600 * 24 * 30)
+
+/* `cache` of a function rule (docs/tasks/cache.md). */
+struct policy_cache {
+    struct cache_terms terms; /* .is_allowed false: the rule has no `cache` */
+    uint64_t size;            /* import: bytes of the stored answers, for each link */
+    struct span purge_on;     /* export: a topic; or empty */
+};
+
 /* The rules whose `valid` says nothing hold for ever. */
 #define POLICY_VALID_FROM_EVER ((struct wall){ .ns = INT64_MIN })
 #define POLICY_VALID_FOR_EVER  ((struct wall){ .ns = INT64_MAX })
@@ -164,7 +174,8 @@ struct policy_rule_source {
     /* Export, accept: several functions may get one name by such rules; they are one service then. */
     bool merge;
     struct policy_call_limits limits;
-    struct policy_keep keep; /* accept, topics */
+    struct policy_keep keep;   /* accept, topics */
+    struct policy_cache cache; /* accept, functions */
     /* Import, accept: how often a call goes over another link although it may have been executed; <= POLICY_RETRIES_MAX. */
     uint32_t retries;
     bool uncompressed;        /* accept: arguments and results cross the link without compression */
@@ -258,12 +269,17 @@ const struct policy_call_limits *policy_rule_limits(
 struct policy_keep policy_rule_keep(
     const struct policy *section, enum policy_direction direction, uint32_t rule);
 
+/* NULL: the rule has no `cache`. Lives as long as the policy. */
+const struct policy_cache *policy_rule_cache(
+    const struct policy *policy, enum policy_direction direction, uint32_t rule);
+
 /* What holds for a policy as a whole. */
 struct policy_settings {
     struct policy_import_limits import_limits;
     enum policy_overlap overlap;
     enum policy_report report;
     uint32_t withdraw_max_percent; /* of functions that an unforced reload may remove */
+    bool has_purge_topics;         /* some rule has cache.purge_on */
     bool passes_through; /* some rule of its export accepts what other federations serve */
     enum route_freedom
         route_freedom; /* the parts of a route, path and origin, that no rule matches on */

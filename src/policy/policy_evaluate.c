@@ -2,6 +2,7 @@
 /*
  * policy_evaluate.c - judging one advertisement: deny, unless the first rule that matches accepts.
  */
+#include "base/minmax.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
 #include "policy/policy.h"
@@ -175,6 +176,25 @@ long_timeout_ms(const struct policy_call_limits *limits)
     return timeout_ms < UINT32_MAX ? (uint32_t)timeout_ms : UINT32_MAX;
 }
 
+/* The consent begins with the export rule of the function's own federation. Each later rule can only narrow it. */
+static struct cache_terms
+narrow_cache(const struct judge *judge)
+{
+    const struct policy_cache *own = judge->rule->cache;
+    const struct cache_terms *before = &judge->in->cache;
+    if (own != NULL && judge->direction == POLICY_EXPORT && judge->in->path.count <= 1) {
+        return own->terms;
+    }
+    if (own == NULL || !before->is_allowed) {
+        return (struct cache_terms){ .is_allowed = false };
+    }
+    return (struct cache_terms){
+        .for_ms = (uint32_t)min_u64(own->terms.for_ms, before->for_ms),
+        .stale_ms = (uint32_t)min_u64(own->terms.stale_ms, before->stale_ms),
+        .is_allowed = true,
+    };
+}
+
 static bool
 rewrite(struct judge *judge, struct advertisement *out)
 {
@@ -185,6 +205,7 @@ rewrite(struct judge *judge, struct advertisement *out)
     out->ttl_ns = out->ttl_ns < rewrites->ttl_ns ? out->ttl_ns : rewrites->ttl_ns;
     out->scope = rewrites->scope.size > 0 ? rewrites->scope : out->scope;
     out->uncompressed = out->uncompressed || judge->rule->uncompressed;
+    out->cache = narrow_cache(judge);
     if (judge->direction == POLICY_EXPORT) {
         out->timeout_ms = long_timeout_ms(judge->rule->limits);
     }

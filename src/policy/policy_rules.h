@@ -56,6 +56,7 @@ struct policy_rule {
     struct span reason;
     const struct policy_call_limits *limits; /* NULL: none */
     const struct policy_keep *keep;          /* NULL: none */
+    const struct policy_cache *cache;        /* NULL: none */
     enum policy_action action;
     bool transit;
     bool merge;

@@ -380,11 +380,11 @@ delete_before(struct state_db *db, int64_t before_ms)
     return execute(db,
         "BEGIN IMMEDIATE; DELETE FROM history WHERE at < %lld; DELETE FROM events WHERE at < %lld;"
         "DELETE FROM usage_topics WHERE at < %lld; DELETE FROM usage_streams WHERE at < %lld;"
-        "DELETE FROM usage WHERE at < %lld;"
+        "DELETE FROM usage_cache WHERE at < %lld; DELETE FROM usage WHERE at < %lld;"
         "DELETE FROM usage_keys WHERE changes() > 0 AND id NOT IN (SELECT id FROM usage);"
         "DELETE FROM recorded WHERE until <= %lld;"
         "UPDATE OR REPLACE recorded SET since = %lld WHERE since < %lld; COMMIT",
-        hour, hour, hour, hour, hour, hour, hour, hour);
+        hour, hour, hour, hour, hour, hour, hour, hour, hour);
 }
 
 /* A wrong clock must delete nothing, so a record goes only when the bridge has recorded STATE_KEEP_DAYS since. */

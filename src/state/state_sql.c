@@ -52,6 +52,12 @@ static const char add_topic_usage[] =
 static const char add_stream_usage[] = "INSERT INTO usage_streams VALUES(?1, ?2, ?3, ?4, ?5, ?6)"
                                        " ON CONFLICT DO UPDATE SET count = count + ?6";
 
+static const char add_cache_usage[] =
+    "INSERT INTO usage_cache VALUES(?1, ?2, ifnull(?3, ''), ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO "
+    "UPDATE SET"
+    " hits = hits + ?4, stale = stale + ?5, shared = shared + ?6, misses = misses + ?7,"
+    " saved_us = saved_us + ?8";
+
 static const char get_stream_usage[] = "SELECT link, rule, result, CAST(total(count) AS INTEGER)"
                                        " FROM usage_streams GROUP BY link, rule, result";
 
@@ -141,6 +147,10 @@ static const char query_usage[] =
     "  'lost_by_result', json_group_object(result, count) FILTER (WHERE outcome = 'lost')) AS item"
     "  FROM (SELECT link, rule, result, outcome, sum(count) AS count FROM usage_streams"
     "  WHERE at >= ?1 AND ?3 IN ('', link) GROUP BY link, rule, result) GROUP BY link, rule))),"
+    " 'cache', json((SELECT json_group_array(json(item)) FROM (SELECT json_object('link', link, 'function', function,"
+    "  'hits', sum(hits), 'stale', sum(stale), 'shared', sum(shared), 'misses', sum(misses),"
+    "  'saved_seconds', total(saved_us) / 1e6) AS item FROM usage_cache WHERE at >= ?1 AND ?3 IN ('', link)"
+    "  GROUP BY link, function ORDER BY sum(hits + stale + shared + misses) DESC, link, function LIMIT ?4))),"
     " 'links', json((SELECT json_group_array(json(item)) FROM (SELECT " USAGE_ITEM("json_object("
     "  'link', link, 'member', member, 'direction', direction)") " FROM named GROUP BY link, member, direction)))), '}')"
     " || ',\"functions\":['"
@@ -171,6 +181,7 @@ const char *const state_statements[STATE_STATEMENT_COUNT] = {
     [STATE_ADD_LATENCY] = add_latency,
     [STATE_ADD_TOPIC_USAGE] = add_topic_usage,
     [STATE_ADD_STREAM_USAGE] = add_stream_usage,
+    [STATE_ADD_CACHE_USAGE] = add_cache_usage,
     [STATE_GET_STREAM_USAGE] = get_stream_usage,
     [STATE_GET_RECENT_USAGE] = get_recent_usage,
     [STATE_ADD_RECORDED] = add_recorded,

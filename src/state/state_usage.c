@@ -33,6 +33,10 @@
     "CREATE TABLE IF NOT EXISTS " schema_ ".usage_streams(at, link, rule, result, outcome, count," \
     " PRIMARY KEY(at, link, rule, result)) WITHOUT ROWID;"
 
+#define CACHE_TABLE(schema_)                                                                       \
+    "CREATE TABLE IF NOT EXISTS " schema_ ".usage_cache(at, link, function, hits, stale, shared,"  \
+    " misses, saved_us, PRIMARY KEY(at, link, function)) WITHOUT ROWID;"
+
 /* Triggers keep the added tables right, also while an older version writes. */
 #define TRIGGER(event_, row_)                                                                      \
     "CREATE TRIGGER IF NOT EXISTS usage_" event_ " AFTER " event_ " ON usage BEGIN"                \
@@ -140,7 +144,7 @@ state_usage_migrate(sqlite3 *handle)
 {
     /* clang-format off */
     return sqlite3_exec(handle,
-        "BEGIN;" TABLES("main") STREAMS_TABLE("main")
+        "BEGIN;" TABLES("main") STREAMS_TABLE("main") CACHE_TABLE("main")
         TRIGGER("insert", "new") "END;" TRIGGER("update", "new") "END;"
         TRIGGER("delete", "old") "DELETE FROM usage_latency WHERE at = old.at AND id = old.id; END;"
         "COMMIT", NULL, NULL, NULL);
@@ -260,6 +264,10 @@ state_usage_sum(sqlite3 *handle, int64_t from_ms)
         NULL, NULL, NULL);
     if (code == SQLITE_OK && !state_usage_has_streams(handle)) {
         code = sqlite3_exec(handle, STREAMS_TABLE("temp"), NULL, NULL, NULL);
+    }
+    if (code == SQLITE_OK &&
+        sqlite3_exec(handle, "SELECT 1 FROM usage_cache LIMIT 0", NULL, NULL, NULL) != SQLITE_OK) {
+        code = sqlite3_exec(handle, CACHE_TABLE("temp"), NULL, NULL, NULL);
     }
     return code != SQLITE_OK
                ? code

@@ -197,8 +197,8 @@ send_table(void)
     }
     partner_send(
         liar, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = liar->sent + 1 });
-    if ((liar->own_hello.features & ~(LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP)) ==
-        PARTNER_FEATURES) {
+    if ((liar->own_hello.features &
+            ~(LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_CACHE)) == PARTNER_FEATURES) {
         partner_send(
             liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
     }
@@ -236,6 +236,7 @@ reconnect(void)
     hello.frame_size_max = one_in(4) ? LINK_FRAME_SIZE_MIN : 0;
     hello.features |= hello.keepalive_ns % 2 == 0 ? LINK_FEATURE_STREAMS : 0;
     hello.features |= hello.keepalive_ns % 4 == 0 ? LINK_FEATURE_KEEP : 0;
+    hello.features |= hello.keepalive_ns % 8 == 0 ? LINK_FEATURE_CACHE : 0;
     hello.federation = one_in(32) ? SPAN("eu") : hello.federation;
     if (partner_greet(liar, &hello) && !one_in(4)) {
         send_table();
@@ -325,6 +326,11 @@ draw_route(void)
     advertisement->timeout_ms = (uint32_t)distort(0, 4);
     advertisement->unreachable = one_in(8);
     advertisement->doubted = one_in(8) || advertisement->unreachable;
+    if (route.route_id % 2 == 1) {
+        /* The times are as wrong as the numbers that were drawn above. */
+        advertisement->cache =
+            (struct cache_terms){ (uint32_t)advertisement->ttl_ns, advertisement->cost, true };
+    }
     return route;
 }
 
@@ -414,6 +420,11 @@ cancel_or_recall(void)
         { .type = LINK_FRAME_RECALL, .recall = call_id },
     };
     partner_send(liar, &PICK(frames));
+    if ((liar->own_hello.features & LINK_FEATURE_CACHE) != 0) {
+        const uint64_t route_ids[] = { call_id % 4, call_id };
+        partner_send(
+            liar, &(struct link_frame){ .type = LINK_FRAME_PURGE, .purge = { route_ids, 2 } });
+    }
 }
 
 static void

@@ -161,6 +161,7 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_PUBLISH:
     case LINK_DELIVERS_SERVICES:
     case LINK_DELIVERS_CHECKPOINT:
+    case LINK_DELIVERS_PURGE:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -506,6 +507,8 @@ draw_withdraw(struct world *world)
     };
 }
 
+static const uint64_t purged_route_id = 1;
+
 static struct link_frame
 draw_frame(struct world *world)
 {
@@ -557,6 +560,9 @@ draw_frame(struct world *world)
         /* Without a topic it cannot be read. */
         frame.publish =
             (struct link_publish){ .topic = span_part(far_path[0], 0, next_byte(world) % 3) };
+        break;
+    case LINK_FRAME_PURGE:
+        frame.purge = (struct link_purge){ &purged_route_id, 1 };
         break;
     case LINK_FRAME_CHECKPOINT:
         frame.checkpoint = (struct link_checkpoint){ .epoch = pick, .term = 1 };

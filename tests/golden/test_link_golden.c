@@ -221,6 +221,8 @@ static const struct golden {
                 .position_count = 1 } } },
     { "services", "SERVICES without records", { .type = LINK_FRAME_SERVICES, .services = TEXT("[]") } },
     { "recall", "RECALL 77", { .type = LINK_FRAME_RECALL, .recall = 77 } },
+    { "purge", "PURGE of the routes 1 and 2",
+        { .type = LINK_FRAME_PURGE, .purge = { (const uint64_t[]){ 1, 2 }, 2 } } },
     { "refresh", "REFRESH 4", { .type = LINK_FRAME_REFRESH, .refresh = 4 } },
     { "ack", "ACK of everything up to 2", { .type = LINK_FRAME_ACK, .sequence = 2 } },
     { "call", "CALL 77 of route 1: 5000 ms left, come from ap over eu, [42], {\"currency\":\"EUR\"}",

@@ -108,7 +108,7 @@ class VerbsTest(unittest.TestCase):
 
     def test_the_page_lists_each_command(self):
         commands = {" ".join(command[1:]) for command in all_commands() if command[0] == "mpregctl"}
-        self.assertEqual(self.listed("Core commands") | self.listed("More commands"), commands - {"", "peer", "link", "policy", "cert"})
+        self.assertEqual(self.listed("Core commands") | self.listed("More commands"), commands - {"", "peer", "link", "policy", "cert", "cache"})
 
     def test_help_begins_with_the_twenty_core_commands(self):
         first = run(program("mpregctl"), "--help").stdout.partition("\nVerbs:\n")[2].partition("\n\n")[0]

@@ -52,6 +52,7 @@ FUNCTIONS = {
     "fail.now": fail,
     "only.here": lambda: "only here",
     "worker.pid": os.getpid,
+    "job.same": lambda value: value,
     "job.serial": run_serially,
     "job.parallel": time.sleep,
     "job.replica": run_replica,

@@ -120,6 +120,11 @@ draw_route(struct world *world, struct link_route *route)
     advertisement->unreachable = advertisement->doubted && prng_chance(&world->prng, 500);
     advertisement->uncompressed = prng_chance(&world->prng, 300);
     if (prng_chance(&world->prng, 300)) {
+        advertisement->cache.for_ms = (uint32_t)draw_number(world);
+        advertisement->cache.stale_ms = (uint32_t)draw_number(world);
+        advertisement->cache.is_allowed = true;
+    }
+    if (prng_chance(&world->prng, 300)) {
         advertisement->spec_digest = draw_text(world, 1);
         advertisement->spec = draw_text(world, 1);
     }
@@ -174,6 +179,14 @@ draw_withdraw(struct world *world, struct link_withdraw *withdraw)
         route_ids[i] = draw_number(world);
     }
     withdraw->route_ids = route_ids;
+}
+
+static void
+draw_purge(struct world *world, struct link_purge *purge)
+{
+    struct link_withdraw like;
+    draw_withdraw(world, &like);
+    *purge = (struct link_purge){ like.route_ids, like.route_count };
 }
 
 static void
@@ -366,11 +379,17 @@ draw_error(struct world *world, struct link_error *error)
     error->retry_after_ns = prng_chance(&world->prng, 500) ? draw_number(world) : 0;
 }
 
+static enum link_frame_type
+draw_type(struct world *world)
+{
+    uint64_t type = prng_below(&world->prng, LINK_FRAME_PURGE + 1);
+    return (enum link_frame_type)type;
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
-    uint64_t type = prng_below(&world->prng, LINK_FRAME_CHECKPOINT + 1);
-    struct link_frame frame = { .type = (enum link_frame_type)type };
+    struct link_frame frame = { .type = draw_type(world) };
     switch (frame.type) {
     case LINK_FRAME_READY:
     case LINK_FRAME_DRAIN:
@@ -388,7 +407,8 @@ draw_frame(struct world *world)
         frame.end_of_sync.sequence = 1 + draw_number(world) / 2;
         frame.end_of_sync.refresh = draw_number(world);
         break;
-    case LINK_FRAME_REFRESH:
+    case LINK_FRAME_ACK:
+    case LINK_FRAME_REFRESH: /* the same field of the union */
         frame.refresh = 1 + draw_number(world) / 2;
         break;
     case LINK_FRAME_FRAGMENT:
@@ -410,6 +430,9 @@ draw_frame(struct world *world)
     case LINK_FRAME_PUBLISH:
         draw_publish(world, &frame.publish);
         break;
+    case LINK_FRAME_PURGE:
+        draw_purge(world, &frame.purge);
+        break;
     case LINK_FRAME_CHECKPOINT:
         draw_checkpoint(world, &frame.checkpoint);
         break;
@@ -418,9 +441,6 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_REPORT:
         draw_report(world, &frame.report);
-        break;
-    case LINK_FRAME_ACK:
-        frame.sequence = 1 + draw_number(world) / 2;
         break;
     case LINK_FRAME_CALL:
         draw_call(world, &frame.call);

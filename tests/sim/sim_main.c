@@ -55,6 +55,7 @@ static const struct sim_scenario_kind scenarios[] = {
     { "carriers", sim_carriers_run },
     { "streams", sim_streams_run },
     { "keep", sim_keep_run },
+    { "cache", sim_cache_run },
     { "guards", sim_guards_run },
 };
 

@@ -88,6 +88,7 @@ void sim_topics_run(struct sim_scenario *scenario);
 void sim_carriers_run(struct sim_scenario *scenario);
 void sim_streams_run(struct sim_scenario *scenario);
 void sim_keep_run(struct sim_scenario *scenario);
+void sim_cache_run(struct sim_scenario *scenario);
 void sim_churn_run(struct sim_scenario *scenario);
 void sim_blocks_run(struct sim_scenario *scenario);
 void sim_guards_run(struct sim_scenario *scenario);

@@ -34,6 +34,21 @@ link_frames_encode_publish(struct buf *out, const struct link_publish *publish)
 }
 
 static inline void
+link_frames_encode_call(struct buf *out, const struct link_call *call)
+{
+    link_encode_call_head(out, call);
+    buf_add(out, call->args);
+    buf_add(out, call->kwargs);
+}
+
+static inline void
+link_frames_encode_reply(struct buf *out, const struct link_reply *reply)
+{
+    link_encode_reply_head(out, reply);
+    buf_add(out, reply->body);
+}
+
+static inline void
 link_frames_encode(struct buf *out, const struct link_frame *frame)
 {
     switch (frame->type) {
@@ -56,13 +71,10 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
         link_encode_ack(out, frame->sequence);
         break;
     case LINK_FRAME_CALL:
-        link_encode_call_head(out, &frame->call);
-        buf_add(out, frame->call.args);
-        buf_add(out, frame->call.kwargs);
+        link_frames_encode_call(out, &frame->call);
         break;
     case LINK_FRAME_REPLY:
-        link_encode_reply_head(out, &frame->reply);
-        buf_add(out, frame->reply.body);
+        link_frames_encode_reply(out, &frame->reply);
         break;
     case LINK_FRAME_PING:
         link_encode_ping(out, &frame->ping);
@@ -93,6 +105,9 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
         break;
     case LINK_FRAME_PUBLISH:
         link_frames_encode_publish(out, &frame->publish);
+        break;
+    case LINK_FRAME_PURGE:
+        link_encode_purge(out, &frame->purge);
         break;
     case LINK_FRAME_CHECKPOINT:
         link_encode_checkpoint(out, &frame->checkpoint);
@@ -134,7 +149,7 @@ link_frames_same_route(const struct link_route *a, const struct link_route *b)
            one->cost == two->cost && one->preference == two->preference &&
            one->timeout_ms == two->timeout_ms && one->ttl_ns == two->ttl_ns &&
            one->doubted == two->doubted && one->unreachable == two->unreachable &&
-           one->uncompressed == two->uncompressed &&
+           one->uncompressed == two->uncompressed && cache_terms_equal(&one->cache, &two->cache) &&
            span_equal(one->spec_digest, two->spec_digest) && span_equal(one->spec, two->spec);
 }
 
@@ -238,6 +253,13 @@ link_frames_same_report(const struct link_report *a, const struct link_report *b
 }
 
 static inline bool
+link_frames_same_purge(const struct link_purge *a, const struct link_purge *b)
+{
+    return a->route_count == b->route_count &&
+           memcmp(a->route_ids, b->route_ids, a->route_count * sizeof(uint64_t)) == 0;
+}
+
+static inline bool
 link_frames_same(const struct link_frame *a, const struct link_frame *b)
 {
     if (a->type != b->type) {
@@ -283,6 +305,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return link_frames_same_interest(&a->interest, &b->interest);
     case LINK_FRAME_PUBLISH:
         return link_frames_same_publish(&a->publish, &b->publish);
+    case LINK_FRAME_PURGE:
+        return link_frames_same_purge(&a->purge, &b->purge);
     case LINK_FRAME_CHECKPOINT:
         return link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
     case LINK_FRAME_SERVICES:

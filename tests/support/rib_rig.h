@@ -211,6 +211,7 @@ struct rib_route {
     bool doubted;
     bool unreachable;
     bool uncompressed;
+    struct cache_terms cache;
     uint64_t ttl_ns; /* 0: two minutes */
 };
 
@@ -234,6 +235,7 @@ rib_rig_route(const struct rib_rig *rig, uint32_t link, struct rib_route route)
             .doubted = route.doubted || route.unreachable,
             .unreachable = route.unreachable,
             .uncompressed = route.uncompressed,
+            .cache = route.cache,
             .preference = ADVERTISEMENT_PREFERENCE_DEFAULT,
             .ttl_ns = route.ttl_ns == 0 ? 120 * SEC_NS : route.ttl_ns,
         },

@@ -169,6 +169,15 @@ admin_link_check_taken(const struct admin_call *call, enum link_verb_result resu
     return result == LINK_VERB_TAKEN;
 }
 
+static void
+purge_link(const struct admin_bridge *admin, const struct admin_call *call, uint32_t link)
+{
+    const struct purge_counts counts = bridge_purge_link(admin->bridge, link);
+    admin_reply_json(call->response,
+        json_pack("{s:o,s:o,s:o}", "link", admin_text(bridge_link_stats(admin->bridge, link).name),
+            "answers", admin_u64(counts.answers), "functions", admin_u64(counts.functions)));
+}
+
 void
 admin_link_change(void *self, const struct admin_call *call)
 {
@@ -183,13 +192,17 @@ admin_link_change(void *self, const struct admin_call *call)
         admin_backlogs_discard(admin, call, session_id_link(link));
         return;
     }
+    if (span_is(what, "purge")) {
+        purge_link(admin, call, session_id_link(link));
+        return;
+    }
     while (verb < LINK_VERB_COUNT && !span_is(what, link_verb_name(verb))) {
         verb++;
     }
     if (verb == LINK_VERB_COUNT) {
         admin_reply_error(call->response, 404,
             "unknown change of a link; use /v1/links/NAME/ with enable, disable, refresh, drain, "
-            "forget or discard");
+            "forget, discard or purge");
         return;
     }
     enum link_block block = bridge_link_stats(admin->bridge, session_id_link(link)).block;

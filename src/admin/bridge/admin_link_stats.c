@@ -266,6 +266,59 @@ describe_counted(const struct admin_link *link)
         admin_u64(rib_limit_total(rib, link->stats.index, POLICY_LIMIT_BYTES)));
 }
 
+/* ---- The cache. A link that has never used it has no samples. ---- */
+
+static bool
+has_used_cache(const struct admin_link *link)
+{
+    const uint64_t *counts = link->stats.counters.cache.by_use;
+    return counts[CACHE_MISS] + counts[CACHE_HIT] + counts[CACHE_STALE] + counts[CACHE_SHARED] > 0;
+}
+
+static json_t *
+describe_cache(const struct admin_link *link)
+{
+    const struct cache_counters *counters = &link->stats.counters.cache;
+    const struct cache_stats stats = bridge_cache_stats(link->admin->bridge, link->stats.index);
+    return !has_used_cache(link) ? json_null()
+                                 : json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "hits",
+                                       admin_u64(counters->by_use[CACHE_HIT]), "stale",
+                                       admin_u64(counters->by_use[CACHE_STALE]), "shared",
+                                       admin_u64(counters->by_use[CACHE_SHARED]), "misses",
+                                       admin_u64(counters->by_use[CACHE_MISS]), "saved_seconds",
+                                       admin_seconds(counters->saved_ns), "answers",
+                                       admin_u64(stats.answers), "bytes", admin_u64(stats.size));
+}
+
+static void
+add_cache_uses(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    for (enum cache_use use = CACHE_MISS; has_used_cache(link) && use < CACHE_USE_COUNT; use++) {
+        admin_metrics_sample(metrics,
+            ADMIN_LABELS(
+                { "link", link->stats.name }, { "result", span_from_text(cache_use_name(use)) }),
+            link->stats.counters.cache.by_use[use]);
+    }
+}
+
+static void
+add_cache_saving(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    if (has_used_cache(link)) {
+        admin_metrics_seconds(metrics, ADMIN_LABELS({ "link", link->stats.name }),
+            (int64_t)link->stats.counters.cache.saved_ns);
+    }
+}
+
+static void
+add_cache_size(struct admin_metrics *metrics, const struct admin_link *link)
+{
+    if (has_used_cache(link)) {
+        admin_metrics_sample(metrics, ADMIN_LABELS({ "link", link->stats.name }),
+            bridge_cache_stats(link->admin->bridge, link->stats.index).size);
+    }
+}
+
 /* ---- The table ---- */
 
 /* Does not compile if the member has another type. */
@@ -453,6 +506,15 @@ const struct admin_link_stat admin_link_stats[] = {
         .by_port = true, .add_samples = add_open_breakers },
     { NULL, "mpreg_breakers_opened_total", "Circuit breakers that were closed and have opened.",
         COUNT(stats.counters.breakers_opened), .by_port = true },
+
+    /* Cache */
+    { "cache", "mpreg_cache_calls_total",
+        "Calls of functions with cache: hit, stale, shared or miss.", .label = "result",
+        .describe = describe_cache, .add_samples = add_cache_uses, .of_link = true },
+    { NULL, "mpreg_cache_saved_seconds_total", "Time that hits and shared calls did not wait.",
+        .add_samples = add_cache_saving, .of_link = true },
+    { NULL, "mpreg_cache_bytes", "Memory of the stored answers.", .add_samples = add_cache_size,
+        .of_link = true },
 
     /* Topics and services */
     { "topics", "mpreg_publications_total", "Publications that a link has judged, by result.",

@@ -25,6 +25,27 @@ struct subject {
     const struct rib_import *import; /* that policy accepted; NULL: another thing */
 };
 
+/* Whether the cache is in effect, and else which end lacks the key. NULL: no end that we know of has it. */
+static json_t *
+describe_caching(const struct question *question, const struct subject *subject, bool has_rule)
+{
+    bool is_import = question->direction == POLICY_IMPORT;
+    bool has_consent =
+        subject->in->cache.is_allowed || (!is_import && subject->in->path.count == 1);
+    if (subject->state_reason != NULL || (!has_rule && !subject->in->cache.is_allowed)) {
+        return NULL;
+    }
+    if (!has_rule || !has_consent) {
+        return json_pack("{s:s}", "lacks", has_rule ? "partner" : "here");
+    }
+    if (!is_import) {
+        return json_pack("{s:n}", "lacks");
+    }
+    const struct cache_terms *terms = cache_terms_of(subject->import);
+    return json_pack("{s:n,s:o,s:o}", "lacks", "for_seconds", admin_seconds(terms->for_ms * MS_NS),
+        "stale_seconds", admin_seconds(terms->stale_ms * MS_NS));
+}
+
 static void
 explain(struct question *question, const struct subject *subject)
 {
@@ -42,6 +63,11 @@ explain(struct question *question, const struct subject *subject)
             json, "state_reason", admin_string_or_null(subject->state_reason));
         (void)json_object_set_new(json, "state_text", admin_text_or_null(subject->state_text));
         (void)json_object_set_new(json, "in", policy_json_advertisement(subject->in));
+        json_t *caching =
+            describe_caching(question, subject, json_object_get(json, "cache") != NULL);
+        if (caching != NULL) {
+            (void)json_object_set_new(json, "caching", caching);
+        }
     }
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);

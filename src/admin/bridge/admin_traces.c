@@ -18,6 +18,18 @@ describe_hops(struct span hops)
     return list;
 }
 
+/* NULL: the function has no `cache`. */
+static json_t *
+describe_cache(const struct cache_note *note)
+{
+    bool was_stored = note->use == CACHE_HIT || note->use == CACHE_STALE;
+    return note->use == CACHE_UNUSED
+               ? NULL
+               : json_pack("{s:s,s:o,s:o}", "result", cache_use_name(note->use), "age_seconds",
+                     was_stored ? admin_seconds(note->age_ms * MS_NS) : json_null(),
+                     "saved_seconds", admin_seconds(note->saved_us * US_NS));
+}
+
 void
 admin_bridge_serve_traces(void *self, const struct admin_call *call)
 {
@@ -29,11 +41,11 @@ admin_bridge_serve_traces(void *self, const struct admin_call *call)
          trace = fifo_older(trace)) {
         if ((all || span_equal(trace->id, id)) &&
             bridge_link_is_there(admin->bridge, session_id_link(trace->session))) {
-            (void)json_array_append_new(
-                list, json_pack("{s:o,s:o,s:o,s:o,s:s,s:o}", "id", admin_text(trace->id), "at",
-                          admin_time(trace->at), "function", admin_text(trace->function), "link",
-                          admin_bridge_session_name(admin, trace->session), "result", trace->result,
-                          "hops", describe_hops(trace->hops)));
+            (void)json_array_append_new(list,
+                json_pack("{s:o,s:o,s:o,s:o,s:s,s:o,s:o*}", "id", admin_text(trace->id), "at",
+                    admin_time(trace->at), "function", admin_text(trace->function), "link",
+                    admin_bridge_session_name(admin, trace->session), "result", trace->result,
+                    "hops", describe_hops(trace->hops), "cache", describe_cache(&trace->cached)));
         }
     }
     admin_reply_json(call->response, json_pack("{s:o}", "traces", list));

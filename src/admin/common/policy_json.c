@@ -85,6 +85,17 @@ describe_keep(struct policy_keep keep)
                      rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
 }
 
+/* NULL: the rule has no `cache`. */
+static json_t *
+describe_cache(const struct policy_cache *cache, enum policy_direction direction)
+{
+    return cache == NULL ? NULL
+                         : json_pack("{s:f,s:f,s:o,s:o}", "for_seconds", cache->terms.for_ms / 1e3,
+                               "stale_seconds", cache->terms.stale_ms / 1e3, "size_bytes",
+                               count_or_null(direction == POLICY_IMPORT ? cache->size : 0),
+                               "purge_on", admin_text_or_null(cache->purge_on));
+}
+
 static json_t *
 describe_trace(const struct policy_source *source, enum policy_direction direction,
     const struct policy_explanation *explanation)
@@ -128,7 +139,7 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
                                    admin_text(verdict.out.identity.name), "replies",
                                    subject == POLICY_TOPICS ? json_boolean(verdict.replies) : NULL)
                              : json_null();
-    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:s?,s:o,s:o*,s:o}", "action",
+    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:s?,s:o,s:o*,s:o*,s:o}", "action",
         accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
         admin_text_or_null(verdict.reason), "advertisement", out, "merge",
         is_called && verdict.merge, "weight",
@@ -137,6 +148,9 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
         describe_limits(
             accepted ? policy_rule_limits(section, direction, verdict.rule) : NULL, subject),
         "keep", accepted ? describe_keep(policy_rule_keep(section, direction, verdict.rule)) : NULL,
+        "cache",
+        is_called ? describe_cache(policy_rule_cache(section, direction, verdict.rule), direction)
+                  : NULL,
         "trace", describe_trace(source, direction, &explanation));
 }
 

@@ -5,6 +5,7 @@
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/findings/findings.h"
+#include "config/value/value.h"
 #include "host/link/link_remedy.h"
 
 /* A session flaps if it has broken more often than this, with less than the quiet time between the breaks. */
@@ -342,6 +343,20 @@ check_topics(struct admin_bridge *admin, const struct bridge_link_stats *link)
     }
 }
 
+static void
+check_cache(struct admin_bridge *admin, const struct bridge_link_stats *link)
+{
+    const struct cache_stats stats = bridge_cache_stats(admin->bridge, link->index);
+    struct reason cause;
+    if (stats.stale_count > 0) {
+        uint64_t unit_ns = stats.stale_oldest_ns < 120 * SEC_NS ? SEC_NS : 60 * SEC_NS;
+        uint64_t age_ns = (stats.stale_oldest_ns / unit_ns + 1) * unit_ns;
+        reason_set(&cause, "Stale answers of %.*s are being served, up to %s old",
+            SPAN_ARGS(session_name_link(link->name)), value_write(VALUE_DURATION, age_ns).text);
+        report(admin, FINDING_STALE_ANSWERS, link, cause.text, NULL);
+    }
+}
+
 void
 findings_check_link(struct admin_bridge *admin, uint32_t index)
 {
@@ -354,6 +369,7 @@ findings_check_link(struct admin_bridge *admin, uint32_t index)
     } else {
         report_down(admin, &link);
     }
+    check_cache(admin, &link);
     for (uint32_t id = index; id != SESSION_NONE; id = bridge_next_session(admin->bridge, id)) {
         const struct bridge_link_stats session = bridge_session_stats(admin->bridge, id);
         if (!instant_reached(session.session->clone_until, admin->alerts.findings.now.mono)) {

@@ -268,6 +268,21 @@ add_detail(struct reason *text, const json_t *cause, size_t function_count, cons
     }
 }
 
+/* Callers may see no fault at all during such an outage, so the verdict names them whatever its lead is. */
+static void
+add_stale_answers(struct reason *text, const json_t *findings, const json_t *cause)
+{
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+        if (finding_kind_of(finding) == FINDING_STALE_ANSWERS) {
+            if (finding != cause) {
+                reason_add(text, "%s. ", admin_get_text(finding, "cause"));
+            }
+            return;
+        }
+    }
+}
+
 static json_t *
 describe_problem(
     const json_t *findings, const json_t *lead, const json_t *messages, struct wall now)
@@ -283,6 +298,7 @@ describe_problem(
     }
     add_since(&text, extent.since, has_stopped(lead), now);
     reason_add(&text, ". ");
+    add_stale_answers(&text, findings, cause);
     add_party(&text, cause);
     add_detail(&text, cause, extent.function_count, messages);
     return json_pack("{s:s,s:o,s:o,s:s,s:o,s:o,s:o}", "state", finding_severity_name(weigh(lead)),

@@ -113,6 +113,11 @@ function facts(link) {
     ["Connections that broke", count(link.session.flaps)],
     ["Last end", link.session.last_reason ?? "none"],
   ];
+  if (link.cache) {
+    const { hits, stale, shared, misses, saved_seconds, answers } = link.cache;
+    list.push(["Cache", `${count(hits)} hits, ${count(stale)} stale, ${count(shared)} shared, ${count(misses)} misses`],
+      ["Time saved by the cache", duration(saved_seconds)], ["Stored answers", count(answers)]);
+  }
   return h("dl", {}, list.map(([name, value]) => h("div", {}, h("dt", {}, name), h("dd", {}, value))));
 }
 

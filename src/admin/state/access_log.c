@@ -41,6 +41,19 @@ access_log_follow(struct access_log *log, const struct config_access_log *config
     }
 }
 
+static void
+write_cache(struct json_writer *json, const struct cache_note *note)
+{
+    json_write_part(json, SPAN(",\"cache\":"), false);
+    json_write_text(json, cache_use_name(note->use));
+    json_write_part(json, SPAN(",\"saved_seconds\":"), false);
+    json_write_seconds(json, (int64_t)(note->saved_us * US_NS));
+    if (note->use == CACHE_HIT || note->use == CACHE_STALE) {
+        json_write_part(json, SPAN(",\"age_seconds\":"), false);
+        json_write_seconds(json, (int64_t)(note->age_ms * MS_NS));
+    }
+}
+
 void
 access_log_write(struct access_log *log, const struct call_record *call,
     const struct usage_row *row, struct now now)
@@ -81,6 +94,9 @@ access_log_write(struct access_log *log, const struct call_record *call,
         json_write_null(&json);
     } else {
         json_write_string(&json, call->trace_id);
+    }
+    if (call->cached.use != CACHE_UNUSED) {
+        write_cache(&json, &call->cached);
     }
     buf_add_inline(line, call->is_probe ? SPAN(",\"probe\":true}\n") : SPAN("}\n"));
     line_file_put(log->file, line->overflowed ? SPAN_NONE : buf_span(line));

@@ -344,7 +344,12 @@ usage_count(struct usage *usage, const struct call_record *call, struct now now)
         row->series->buckets[bridge_call_bucket(took_ns)]++;
     }
     count_latency(usage, row, call, took_ns);
-    if (row->parent->ledger_item != NULL) {
+    if (call->cached.use != CACHE_UNUSED) {
+        row->unsaved.cache.by_use[call->cached.use]++;
+        row->unsaved.cache.saved_ns += call->cached.saved_us * US_NS;
+    }
+    /* The ledger judges executions. Beside hits, each of them would look slow. */
+    if (row->parent->ledger_item != NULL && !cache_use_saves_call(call->cached.use)) {
         count_in_ledger(usage, row->parent->ledger_item, call, took_ns, now);
     }
     row->unsaved.args_size += call->args_size;
@@ -546,6 +551,19 @@ save_all_topics(struct usage *usage, struct state_batch *batch)
     usage->saved_topics = saved;
 }
 
+static void
+save_cache(struct state_batch *batch, const struct usage_row *row)
+{
+    const struct cache_counters *cache = &row->unsaved.cache;
+    if (memcmp(cache, &(struct cache_counters){ .saved_ns = 0 }, sizeof(*cache)) != 0) {
+        STATE_ADD(batch, STATE_ADD_CACHE_USAGE, STATE_NUMBER(row->hour * USAGE_HOUR_MS),
+            STATE_SPAN(session_name_link(row->key.link)), STATE_SPAN(row->key.function),
+            STATE_NUMBER(cache->by_use[CACHE_HIT]), STATE_NUMBER(cache->by_use[CACHE_STALE]),
+            STATE_NUMBER(cache->by_use[CACHE_SHARED]), STATE_NUMBER(cache->by_use[CACHE_MISS]),
+            STATE_NUMBER(cache->saved_ns / US_NS));
+    }
+}
+
 void
 usage_save(struct usage *usage, struct state_batch *batch, struct now now)
 {
@@ -566,6 +584,7 @@ usage_save(struct usage *usage, struct state_batch *batch, struct now now)
         STATE_ADD(batch, STATE_ADD_LATENCY, STATE_SPAN(row->key.text),
             STATE_NUMBER(row->hour * USAGE_HOUR_MS), STATE_BLOB(buf_span(&usage->scratch)));
         latency_clear(&row->latency[1], &usage->latency_memory);
+        save_cache(batch, row);
         row->saved = row->total;
         memset(&row->unsaved, 0, sizeof(row->unsaved));
     }

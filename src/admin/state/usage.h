@@ -88,6 +88,7 @@ struct usage_row {
     struct usage_sums period_start[2]; /* the previous period, the present one */
     struct {
         uint64_t args_size, result_size, args_max, result_max, time_max_ns;
+        struct cache_counters cache;
     } unsaved;
     /* As period_start. A route has only [1], since the last save. */
     struct latency latency[2];

@@ -11,6 +11,7 @@
 
 #include "base/heap.h"
 #include "base/tickets.h"
+#include "bridge/cache/cache_use.h"
 #include "bridge/calls/call_limits.h"
 #include "bridge/calls/repeats.h"
 #include "bridge/rib/rib.h"
@@ -85,7 +86,7 @@ struct call_copy {
     struct attempt attempts[CALL_LINKS_MAX + 1]; /* the oldest first */
 };
 
-/* Somebody who waits for the answer of a call. A repeated copy of a call is one more caller. */
+/* Somebody who waits for the answer of a call. A repeated copy of a call is one more caller, and so is an equal call with `cache`. */
 struct caller {
     struct call *call;
     struct list in_call;
@@ -93,12 +94,14 @@ struct caller {
     struct instant started_at;
     struct instant deadline;
     struct member_back *back; /* CLUSTER */
+    struct heap_node timer;   /* CLUSTER: its deadline, if the call is shared */
     uint32_t probe;           /* PROBE: probes_begin() */
     uint32_t session;         /* LINK, PROBE */
     /* LINK: */
     uint64_t call_id;
     uint64_t route_id;
-    struct ticket by_id;          /* number 0: not indexed */
+    struct ticket
+        by_id; /* number 0: not indexed. A further caller from the cluster has its ticket here */
     struct identity *exported_as; /* the function as the far side knows it; held, or NULL */
     struct call_limit *limit;     /* of the export rule; held, or NULL */
     uint64_t rule_timeout_ns;     /* not 0: the deadline is that rule's */
@@ -150,7 +153,9 @@ struct call {
     struct caller first;    /* the caller that began the call, which may have left `callers` */
     const struct call_request *request; /* borrowed in the first step; later in `copy`, or NULL */
     struct call_copy *copy;
-    struct repeat *repeat; /* LINK: the entry of its id, or NULL */
+    struct repeat *repeat;      /* LINK: the entry of its id, or NULL */
+    struct shared_call *shared; /* CLUSTER: equal calls may join it (cache/cache.h); or NULL */
+    struct cache_note cached;
     struct call_outbound out;
     struct call_round round;
     bool idempotent;     /* the caller was told so, and may have made the call before */

@@ -25,6 +25,7 @@ call_table_init(struct call_table *table, struct mem *mem, struct hash_key hash_
     tickets_init(&table->by_ticket, mem);
     tickets_init(&table->by_id, mem);
     heap_init(&table->timers, mem);
+    heap_init(&table->caller_timers, mem);
     list_init(&table->held);
     list_init(&table->spent);
 }
@@ -39,6 +40,7 @@ call_table_destroy(struct call_table *table)
     }
     call_table_free_spent(table);
     heap_destroy(&table->timers);
+    heap_destroy(&table->caller_timers);
     pool_destroy(&table->pool);
 }
 
@@ -110,6 +112,9 @@ static void
 release_caller(struct call_table *table, struct caller *caller)
 {
     unindex(table, &caller->by_id);
+    if (caller->timer.place != 0) {
+        heap_remove(&table->caller_timers, &caller->timer);
+    }
     identity_release(caller->exported_as);
     call_limit_release(caller->limit);
     if (caller != &caller->call->first) {
@@ -144,6 +149,26 @@ call_table_remove(struct call_table *table, struct call *call)
     identity_release(call->out.served_as);
     call_limit_release(call->out.limit);
     pool_give(&table->pool, call, sizeof(*call) + call->function.size);
+}
+
+bool
+call_table_join(struct call_table *table, struct call *call, struct call *running)
+{
+    struct caller *caller =
+        call_table_add_caller(table, running, running->out.session, call->started_at);
+    if (caller == NULL) {
+        return false;
+    }
+    caller->deadline = call->first.deadline;
+    if (!call_table_set_caller_timer(table, caller)) {
+        call_table_remove_caller(table, caller);
+        return false;
+    }
+    caller->back = call->first.back;
+    caller_take_trace(caller, call->request);
+    tickets_add(&table->by_id, &caller->by_id, call->ticket.number);
+    call_table_remove(table, call);
+    return true;
 }
 
 bool
@@ -221,6 +246,14 @@ call_table_find(const struct call_table *table, uint64_t ticket)
     return call_of(tickets_find(&table->by_ticket, ticket));
 }
 
+struct caller *
+call_table_find_tracked(const struct call_table *table, uint64_t ticket)
+{
+    struct call *call = call_table_find(table, ticket);
+    return call != NULL ? &call->first
+                        : CONTAINER_OF(tickets_find(&table->by_id, ticket), struct caller, by_id);
+}
+
 static uint64_t
 inbound_number(const struct call_table *table, uint32_t session, uint64_t call_id)
 {
@@ -261,6 +294,19 @@ call_table_due(const struct call_table *table, struct instant now)
 {
     struct heap_node *first = heap_due(&table->timers, now);
     return first != NULL ? CONTAINER_OF(first, struct call, timer) : NULL;
+}
+
+bool
+call_table_set_caller_timer(struct call_table *table, struct caller *caller)
+{
+    return heap_set(&table->caller_timers, &caller->timer, heap_time(caller->deadline));
+}
+
+struct caller *
+call_table_due_caller(const struct call_table *table, struct instant now)
+{
+    struct heap_node *first = heap_due(&table->caller_timers, now);
+    return first != NULL ? CONTAINER_OF(first, struct caller, timer) : NULL;
 }
 
 static bool

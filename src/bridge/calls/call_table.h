@@ -21,8 +21,10 @@ struct call_table {
     struct hash_key hash_key;
     struct pool pool;
     struct tickets by_ticket;
-    struct tickets by_id; /* callers from links, by a hash of session and call_id */
+    struct tickets
+        by_id; /* callers from links by a hash of session and call_id; further ones from the cluster by ticket */
     struct heap timers;
+    struct heap caller_timers;
     struct list held;  /* the oldest first */
     struct list spent; /* copies that the actions of this step may point to */
     uint64_t last_ticket;
@@ -43,6 +45,8 @@ void call_table_remove(struct call_table *table, struct call *call);
 /* A further caller, which is charged to the link of `session`. NULL: no memory, or that link has used its share. */
 MUST_CHECK struct caller *call_table_add_caller(
     struct call_table *table, struct call *call, uint32_t session, struct instant now);
+/* Free a new call of the cluster, and make its caller one of `running`, with the same ticket and a timer. false: as above, and nothing has changed. */
+MUST_CHECK bool call_table_join(struct call_table *table, struct call *call, struct call *running);
 /* The same as call_table_remove() for one caller. The call must keep another one. */
 void call_table_remove_caller(struct call_table *table, struct caller *caller);
 
@@ -56,6 +60,9 @@ void call_table_free_spent(struct call_table *table);
 
 struct call *call_table_find(const struct call_table *table, uint64_t ticket);
 
+/* The caller from the cluster that member_track() knows by this ticket. */
+struct caller *call_table_find_tracked(const struct call_table *table, uint64_t ticket);
+
 /* From now on the far side of `session` knows the caller by `call_id`. */
 void call_table_address(
     struct call_table *table, struct caller *caller, uint32_t session, uint64_t call_id);
@@ -68,6 +75,10 @@ MUST_CHECK bool call_table_set_timer(
     struct call_table *table, struct call *call, struct instant at);
 /* The call with the earliest timer, if that has run out. */
 struct call *call_table_due(const struct call_table *table, struct instant now);
+
+/* The same for the deadline of one caller of a shared call. */
+MUST_CHECK bool call_table_set_caller_timer(struct call_table *table, struct caller *caller);
+struct caller *call_table_due_caller(const struct call_table *table, struct instant now);
 
 /* Link into `gathered` all calls that have a caller in the session or are on it. The caller unlinks or removes each. */
 void call_table_gather(struct call_table *table, uint32_t session, struct list *gathered);

@@ -15,7 +15,7 @@
  *   9  a refusal
  *
  * Steps 1 to 7 leave the call's present attempt, so they apply only if its log allows another one (attempts.h).
- * next_hop.h finds the best hop for steps 1 to 6.
+ * next_hop.h finds the best hop for steps 1 to 6. For a function with `cache`, cached_calls.h may answer in place of any step.
  */
 #ifndef BRIDGE_CALLS_DECISION_H
 #define BRIDGE_CALLS_DECISION_H

@@ -3,6 +3,7 @@
 #include "bridge/calls/dispatch.h"
 
 #include "bridge/calls/attempts.h"
+#include "bridge/calls/cached_calls.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
@@ -126,6 +127,9 @@ dispatch_event(struct bridge *bridge, struct call *call, const struct call_event
         attempts_add(call, &ended);
     }
     struct decision decision = decision_make(bridge, call, event, NULL, &bridge->arena);
+    if (cached_calls_apply(call, &decision) && cached_calls_serve(bridge, call, event, &decision)) {
+        return;
+    }
     struct decision_refusal refusal;
     while (!apply(bridge, call, event, &decision, &refusal.error)) {
         const struct decision refused = decision;

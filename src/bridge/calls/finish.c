@@ -21,6 +21,19 @@ trace_id_of(const struct caller *caller)
     return caller->trace_id[0] == '\0' ? SPAN_NONE : span_from(caller->trace_id, TRACE_ID_SIZE);
 }
 
+/* Of the callers of a shared call, the first one has caused the execution. */
+static struct cache_note
+cache_note_of(const struct caller *caller, uint32_t result)
+{
+    const struct call *call = caller->call;
+    if (call->cached.use != CACHE_MISS || caller == &call->first) {
+        return call->cached;
+    }
+    uint64_t head_start_us = instant_between(call->started_at, caller->started_at) / US_NS;
+    return (struct cache_note){ .use = CACHE_SHARED,
+        .saved_us = result == CALL_RESULT_OK ? (uint32_t)min_u64(head_start_us, UINT32_MAX) : 0 };
+}
+
 /* `body` is that of the reply, or empty. */
 static struct call_record
 record_of(const struct caller *caller, uint32_t result, struct span body)
@@ -39,14 +52,15 @@ record_of(const struct caller *caller, uint32_t result, struct span body)
 
 /*
  * Count the call on the link that it took or waited for, or else that last offered its function.
- * Of two siblings, the one that ends the call counts it.
+ * Of two siblings, the one that ends the call counts it. A sibling knows only the oldest caller of a shared call.
  */
 static void
 record_outbound(struct bridge *bridge, const struct caller *caller, uint32_t result,
     const struct call_error *error, struct span body)
 {
     const struct call *call = caller->call;
-    bool by_sibling = call->out.hop == CALL_AT_SIBLING && error == NULL;
+    bool by_sibling =
+        call->out.hop == CALL_AT_SIBLING && error == NULL && caller == call_caller(call);
     bool goes_back = call->from_sibling && error != NULL && error->not_run;
     if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling || goes_back) {
         return;
@@ -56,7 +70,8 @@ record_outbound(struct bridge *bridge, const struct caller *caller, uint32_t res
                          ? siblings_last_session(bridge, call->function)
                          : call->out.session;
     record.direction = POLICY_IMPORT;
-    record.far_us = call->far_us;
+    record.cached = cache_note_of(caller, result);
+    record.far_us = record.cached.use == CACHE_SHARED ? 0 : call->far_us;
     record.route_id = call->out.route_id;
     record.function =
         call->origin == CALL_FROM_LINK ? identity_name(call->out.served_as) : call->function;
@@ -164,6 +179,7 @@ note_trace(struct bridge *bridge, const struct caller *caller, uint32_t result, 
     *trace = (struct call_trace){
         .at = bridge->now.wall, .session = call->out.session, .result = call_result_name(result)
     };
+    trace->cached = cache_note_of(caller, result);
     trace->id = pack_text(&packer, trace_id_of(caller));
     trace->function = pack_text(&packer, call->function);
     trace->hops = pack_text(&packer, buf_span(&bridge->out));
@@ -277,6 +293,9 @@ remove_call(struct bridge *bridge, struct call *call)
     if (call->repeat != NULL) {
         repeats_forget(&bridge->repeats, call->repeat);
     }
+    if (call->shared != NULL) {
+        cache_release_call(bridge, call);
+    }
     call_table_remove(&bridge->calls, call);
 }
 
@@ -311,6 +330,24 @@ reply_to_all(struct bridge *bridge, struct call *call, const struct link_reply *
     }
 }
 
+/* Each caller from the cluster is a call of its own in the records. The oldest one is recorded with the call. */
+static void
+answer_cluster(struct bridge *bridge, const struct call *call, const struct link_reply *result)
+{
+    bool ok = result->status == LINK_REPLY_OK;
+    uint32_t counted = ok ? CALL_RESULT_OK : CALL_RESULT_FAILED;
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        member_answer(bridge->member, caller->back, ok, result->body);
+        note_trace(bridge, caller, counted, result->hops);
+        if (caller != call_caller(call)) {
+            record_outbound(bridge, caller, counted, NULL, result->body);
+        }
+    }
+    if (ok && call->shared != NULL) {
+        cache_store_result(bridge, call, result->body);
+    }
+}
+
 void
 finish_with_result(struct bridge *bridge, struct call *call, const struct link_reply *result)
 {
@@ -321,8 +358,7 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
     call->far_us = result->took_us;
     switch (call->origin) {
     case CALL_FROM_CLUSTER:
-        member_answer(bridge->member, caller->back, ok, result->body);
-        note_trace(bridge, caller, counted, result->hops);
+        answer_cluster(bridge, call, result);
         break;
     case CALL_FROM_LINK:
         reply_to_all(bridge, call, result);
@@ -349,6 +385,9 @@ finish_with_error(struct bridge *bridge, struct call *call, const struct call_er
     outbound_leave(bridge, call, true);
     LIST_EACH (struct caller, caller, &call->callers, in_call) {
         answer_error(bridge, caller, &told);
+        if (call->origin == CALL_FROM_CLUSTER && caller != call_caller(call)) {
+            record_outbound(bridge, caller, call_result_index(told.code), &told, SPAN_NONE);
+        }
     }
     record_outbound(bridge, call_caller(call), call_result_index(told.code), &told, SPAN_NONE);
     remove_call(bridge, call);
@@ -367,6 +406,28 @@ finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code)
     }
     record_outbound(bridge, caller, call_result_index(code), NULL, SPAN_NONE);
     remove_call(bridge, call);
+}
+
+void
+finish_caller(struct bridge *bridge, struct caller *caller, const struct call_error *error)
+{
+    struct call *call = caller->call;
+    if (call_has_one_caller(call)) {
+        if (error != NULL) {
+            finish_with_error(bridge, call, error);
+        } else {
+            finish_unanswered(bridge, call, CALL_TIMED_OUT);
+        }
+        return;
+    }
+    if (error != NULL) {
+        answer_error(bridge, caller, error);
+    } else {
+        member_drop(bridge->member, caller->back);
+    }
+    record_outbound(bridge, caller, call_result_index(error != NULL ? error->code : CALL_TIMED_OUT),
+        error, SPAN_NONE);
+    call_table_remove_caller(&bridge->calls, caller);
 }
 
 void

@@ -13,6 +13,9 @@ void finish_with_error(struct bridge *bridge, struct call *call, const struct ca
 /* The only caller has left. It is counted as ended by `code`. */
 void finish_unanswered(struct bridge *bridge, struct call *call, enum call_code code);
 
+/* A caller from the cluster gets this error, or with NULL has left. The call goes on if it has another caller. */
+void finish_caller(struct bridge *bridge, struct caller *caller, const struct call_error *error);
+
 /* Answer and count a request for which there is no call. `call` is in no table, and has only its first caller and its request. */
 void finish_refuse(struct bridge *bridge, const struct call *call, const struct call_error *error);
 

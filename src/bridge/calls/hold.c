@@ -103,11 +103,16 @@ hold_step(struct bridge *bridge)
     for (struct call *call; (call = call_table_due(&bridge->calls, bridge->now.mono)) != NULL;) {
         look_at(bridge, call);
     }
+    struct caller *caller;
+    while ((caller = call_table_due_caller(&bridge->calls, bridge->now.mono)) != NULL) {
+        retry_expire_caller(bridge, caller);
+    }
 }
 
 struct instant
 hold_deadline(const struct bridge *bridge)
 {
     struct instant at = instant_earlier(next_pass(bridge), heap_deadline(&bridge->calls.timers));
+    at = instant_earlier(at, heap_deadline(&bridge->calls.caller_timers));
     return bridge->hold.has_tables ? at : instant_earlier(at, tables_deadline(bridge));
 }

@@ -97,11 +97,12 @@ void
 inbound_cancelled(void *owner, uint64_t ticket)
 {
     struct bridge *bridge = owner;
-    struct call *call = call_table_find(&bridge->calls, ticket);
+    struct caller *caller = call_table_find_tracked(&bridge->calls, ticket);
+    const struct call *call = caller->call;
     if (call->state != CALL_AT_SIBLING && call->out.session != SESSION_NONE) {
         bridge_session(bridge, call->out.session)->counters.calls_cancelled++;
     }
-    finish_unanswered(bridge, call, CALL_TIMED_OUT);
+    finish_caller(bridge, caller, NULL);
 }
 
 /* From a link. */

@@ -97,6 +97,9 @@ rank_import(void *owner, const struct rib_import *import)
             !rib_export_accepts(bridge->rib, search->exported, import, &call->request->message))) {
         return RIB_ROUTE_EXCLUDED;
     }
+    if (call->shared != NULL && !call_has_one_caller(call) && !cache_terms_of(import)->is_allowed) {
+        return RIB_ROUTE_EXCLUDED;
+    }
     if (!session_carries(session) || rib_import_is_stale(bridge->rib, import) || bridge->stopping) {
         return rank_outage(bridge, session);
     }

@@ -137,16 +137,30 @@ outbound_resume(struct bridge *bridge, struct call *call, uint32_t session)
 
 /* The import rule. */
 
-/* If policy gives the function more time than the default, a caller of the cluster is asked to wait that long. */
-static void
-apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_import *import,
-    const struct call_limit *limit)
+static uint64_t
+find_rule_time(
+    const struct bridge *bridge, const struct rib_import *import, const struct call_limit *limit)
 {
     uint64_t time_ns = bridge_call_time(bridge, limit);
     if (limit == NULL || limit->limits.timeout_ns == 0) {
         uint64_t exported_ns = kept_attributes(&import->in)->timeout_ms * MS_NS;
         time_ns = max_u64(time_ns, min_u64(exported_ns, EXPORTED_TIME_MAX_NS));
     }
+    return time_ns;
+}
+
+uint64_t
+outbound_rule_time(const struct bridge *bridge, const struct rib_import *import)
+{
+    return find_rule_time(bridge, import, attempt_limit(bridge, import));
+}
+
+/* If policy gives the function more time than the default, a caller of the cluster is asked to wait that long. */
+static void
+apply_rule_time(struct bridge *bridge, struct call *call, const struct rib_import *import,
+    const struct call_limit *limit)
+{
+    uint64_t time_ns = find_rule_time(bridge, import, limit);
     struct instant longer = instant_after(call->started_at, time_ns);
     if (time_ns > bridge->config.call_timeout_ns && call->origin == CALL_FROM_CLUSTER &&
         longer.ns > call->deadline.ns &&
@@ -283,7 +297,9 @@ address_onward(struct bridge *bridge, const struct call *call, const struct rib_
         message->hops_left =
             (uint8_t)min_u64((uint64_t)in->path.count - 1 + in->hops_left, UINT8_MAX);
         message->path = (struct text_list){ .items = &bridge->config.federation, .count = 1 };
-        if (call->request->request_id.size > 0 && call_route_repeats(import) > 0) {
+        /* An id could bring a shared call the answer of an earlier copy, whose age is unknown. */
+        if (call->request->request_id.size > 0 && call_route_repeats(import) > 0 &&
+            call->shared == NULL) {
             message->id = call_id_of_request(bridge, call->request);
         }
         return true;

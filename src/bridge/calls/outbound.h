@@ -11,6 +11,9 @@ MUST_CHECK bool outbound_send(
 MUST_CHECK bool outbound_hold(
     struct bridge *bridge, struct call *call, const struct hop *hop, struct call_error *error);
 
+/* The time that policy gives a call by this import; at least the default. */
+uint64_t outbound_rule_time(const struct bridge *bridge, const struct rib_import *import);
+
 /* The call becomes idle. With `cancel` the hop is told, if it still has the call. */
 void outbound_leave(struct bridge *bridge, struct call *call, bool cancel);
 

@@ -44,6 +44,8 @@ path_limits_write(struct bridge *bridge, const struct call *call, const struct r
         call->origin == CALL_FROM_LINK
             ? freedom_on(bridge, call_caller(call)->session, message->freedom)
             : ROUTE_ANY_ORIGIN);
+    /* Consent to caching, and the purges, belong to the announced route. */
+    freedom = call->shared != NULL ? ROUTE_AS_ANNOUNCED : freedom;
     if (path->count == 1) {
         /* The neighbour serves the function itself, but may lose its provider and turn to transit before the call arrives. */
         bool is_limited = freedom != ROUTE_ANY_ORIGIN || message->target.size > 0 ||

@@ -242,6 +242,21 @@ retry_expire(struct bridge *bridge, struct call *call)
     finish_with_error(bridge, call, &error);
 }
 
+void
+retry_expire_caller(struct bridge *bridge, struct caller *caller)
+{
+    struct call *call = caller->call;
+    const struct call_error error =
+        bridge_call_error(bridge, CALL_DEADLINE_EXCEEDED, why_expired(call));
+    /* The circuit breaker of a call judges by the time that its first caller allows. */
+    if (call_has_one_caller(call) && caller == &call->first) {
+        call->out.rule_timeout_ns = 0;
+        retry_expire(bridge, call);
+    } else {
+        finish_caller(bridge, caller, &error);
+    }
+}
+
 /* Nodes and siblings. */
 
 /* The node or sibling has refused the call without running it. */

@@ -25,5 +25,7 @@ void retry_session_ended(struct bridge *bridge, struct session *session);
 
 /* The deadline of the call has come. */
 void retry_expire(struct bridge *bridge, struct call *call);
+/* The deadline of one caller of a shared call has come. */
+void retry_expire_caller(struct bridge *bridge, struct caller *caller);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/fifo.h"
 #include "base/instant.h"
+#include "bridge/cache/cache_use.h"
 #include "core/wire/traceparent.h"
 
 #define TRACES_MAX 256u
@@ -16,6 +17,7 @@ struct call_trace {
     const char *result; /* a literal: call_result_name() */
     struct span function;
     struct span hops; /* encoded struct link_hop; ours first */
+    struct cache_note cached;
 };
 
 #endif

@@ -152,6 +152,8 @@ link_frame_type_name(enum link_frame_type type)
         return "recall";
     case LINK_FRAME_CHECKPOINT:
         return "checkpoint";
+    case LINK_FRAME_PURGE:
+        return "purge";
     }
     return "unknown";
 }

@@ -38,6 +38,9 @@
 /* The same in an ANNOUNCE that is sent in segments. Larger batches compress better. */
 #define LINK_LARGE_BATCH_MAX 128u
 
+/* Route ids in one PURGE. */
+#define LINK_PURGE_ROUTES_MAX 128u
+
 /* Messages that may be in transit in segments at one time, in each direction. */
 #define LINK_LANES 10u
 /* The patterns of one INTEREST. Each publication is compared with all of them. */
@@ -77,6 +80,7 @@ enum link_frame_type {
     LINK_FRAME_SERVICES,
     LINK_FRAME_RECALL,
     LINK_FRAME_CHECKPOINT,
+    LINK_FRAME_PURGE,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
@@ -90,6 +94,7 @@ enum link_frame_type {
 #define LINK_FEATURE_PATH_LIMITS   UINT64_C(128) /* link_call.via and .avoid are obeyed */
 #define LINK_FEATURE_STREAMS       UINT64_C(256) /* CHECKPOINT, and link_publish.position */
 #define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
+#define LINK_FEATURE_CACHE         UINT64_C(1024) /* advertisement.cache, and PURGE */
 
 /* The bits that a MARK can change. The others stay as HELLO has set them. */
 #define LINK_FEATURES_OF_MARK UINT64_C(255)
@@ -165,6 +170,12 @@ struct link_announce {
 
 struct link_withdraw {
     uint64_t sequence;
+    const uint64_t *route_ids;
+    uint32_t route_count;
+};
+
+/* The receiver must drop the answers that it has stored of these routes. */
+struct link_purge {
     const uint64_t *route_ids;
     uint32_t route_count;
 };
@@ -406,6 +417,7 @@ struct link_frame {
         struct link_hello hello;
         struct link_announce announce;
         struct link_withdraw withdraw;
+        struct link_purge purge;
         struct link_end_of_sync end_of_sync;
         uint64_t sequence; /* ACK */
         struct link_call call;
@@ -457,6 +469,7 @@ void link_encode_hello(struct buf *out, const struct link_hello *hello);
 /* `digests` gets one a route, unless it is NULL. */
 void link_encode_announce(struct buf *out, const struct link_announce *announce, uint64_t *digests);
 void link_encode_withdraw(struct buf *out, const struct link_withdraw *withdraw);
+void link_encode_purge(struct buf *out, const struct link_purge *purge);
 void link_encode_end_of_sync(struct buf *out, const struct link_end_of_sync *end);
 void link_encode_ack(struct buf *out, uint64_t sequence);
 void link_encode_ping(struct buf *out, const struct link_ping *ping);

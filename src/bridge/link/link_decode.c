@@ -5,7 +5,7 @@
 #include "bridge/link/link_field_reader.h"
 #include "core/wire/function_spec.h"
 
-static_assert(LINK_TAG_ROUTE_UNCOMPRESSED < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
+static_assert(LINK_TAG_ROUTE_CACHE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(LINK_TAG_HELLO_STALE < LINK_TAG_LIMIT, "a tag has its slot in struct fields");
 static_assert(PATH_COUNT_MAX <= UINT8_MAX, "CALL counts its path in one byte");
 static_assert(NAME_SIZE_MAX <= UINT16_MAX, "CALL and REPLY give texts two bytes of size");
@@ -46,7 +46,7 @@ static enum link_result
 decode_route(struct span payload, struct arena *arena, struct link_route *route)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_UNCOMPRESSED),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_ROUTE_CACHE),
         TAG_BIT(LINK_TAG_ROUTE_TAG) | TAG_BIT(LINK_TAG_ROUTE_RESOURCE) |
             TAG_BIT(LINK_TAG_ROUTE_PATH));
     struct advertisement *advertisement = &route->advertisement;
@@ -78,6 +78,9 @@ decode_route(struct span payload, struct arena *arena, struct link_route *route)
     advertisement->doubted = doubt != 0;
     advertisement->unreachable = doubt == LINK_DOUBT_UNREACHABLE;
     advertisement->uncompressed = has(&fields, LINK_TAG_ROUTE_UNCOMPRESSED);
+    uint64_t cache_times = optional_u64(&fields, LINK_TAG_ROUTE_CACHE);
+    advertisement->cache = (struct cache_terms){ (uint32_t)(cache_times >> 32),
+        (uint32_t)cache_times, has(&fields, LINK_TAG_ROUTE_CACHE) };
     advertisement->spec_digest =
         optional_text(&fields, LINK_TAG_ROUTE_SPEC_DIGEST, LINK_TEXT_NOT_EMPTY);
     advertisement->spec = fields.value[LINK_TAG_ROUTE_SPEC];
@@ -119,6 +122,34 @@ decode_announce(
     return fields.result;
 }
 
+/* From 1 to `count_max` of them. NULL after a fault. */
+static const uint64_t *
+take_route_ids(
+    struct fields *fields, uint8_t tag, uint32_t count_max, struct arena *arena, uint32_t *count)
+{
+    if (!has(fields, tag)) {
+        fault(fields, LINK_MISSING_FIELD);
+    }
+    struct span ids = fields->value[tag];
+    if (ids.size % sizeof(uint64_t) != 0 || ids.size == 0) {
+        fault(fields, LINK_BAD_FIELD);
+    }
+    if (ids.size / sizeof(uint64_t) > count_max) {
+        fault(fields, LINK_TOO_LARGE);
+    }
+    uint64_t *route_ids = fields->result == LINK_OK ? arena_take(arena, ids.size) : NULL;
+    if (route_ids == NULL) {
+        fault(fields, LINK_NO_MEMORY);
+        return NULL;
+    }
+    struct cursor cursor = cursor_over(ids);
+    *count = (uint32_t)(ids.size / sizeof(uint64_t));
+    for (uint32_t i = 0; i < *count; i++) {
+        route_ids[i] = cursor_u64(&cursor);
+    }
+    return route_ids;
+}
+
 static enum link_result
 decode_withdraw(struct span payload, struct arena *arena, struct link_withdraw *withdraw)
 {
@@ -126,31 +157,19 @@ decode_withdraw(struct span payload, struct arena *arena, struct link_withdraw *
     read_fields(
         &fields, payload, TAG_BIT(LINK_TAG_TABLE_SEQUENCE) | TAG_BIT(LINK_TAG_TABLE_ROUTE_IDS), 0);
     withdraw->sequence = take_sequence(&fields);
-    if (!has(&fields, LINK_TAG_TABLE_ROUTE_IDS)) {
-        fault(&fields, LINK_MISSING_FIELD);
-    }
-    struct span ids = fields.value[LINK_TAG_TABLE_ROUTE_IDS];
-    if (ids.size % sizeof(uint64_t) != 0 || ids.size == 0) {
-        fault(&fields, LINK_BAD_FIELD);
-    }
-    if (ids.size / sizeof(uint64_t) > LINK_BATCH_MAX) {
-        fault(&fields, LINK_TOO_LARGE);
-    }
-    if (fields.result != LINK_OK) {
-        return fields.result;
-    }
-    uint32_t count = (uint32_t)(ids.size / sizeof(uint64_t));
-    uint64_t *route_ids = arena_take(arena, ids.size);
-    if (route_ids == NULL) {
-        return LINK_NO_MEMORY;
-    }
-    struct cursor cursor = cursor_over(ids);
-    for (uint32_t i = 0; i < count; i++) {
-        route_ids[i] = cursor_u64(&cursor);
-    }
-    withdraw->route_ids = route_ids;
-    withdraw->route_count = count;
-    return LINK_OK;
+    withdraw->route_ids = take_route_ids(
+        &fields, LINK_TAG_TABLE_ROUTE_IDS, LINK_BATCH_MAX, arena, &withdraw->route_count);
+    return fields.result;
+}
+
+static enum link_result
+decode_purge(struct span payload, struct arena *arena, struct link_purge *purge)
+{
+    struct fields fields;
+    read_fields(&fields, payload, TAG_BIT(LINK_TAG_PURGE_ROUTE_IDS), 0);
+    purge->route_ids = take_route_ids(
+        &fields, LINK_TAG_PURGE_ROUTE_IDS, LINK_PURGE_ROUTES_MAX, arena, &purge->route_count);
+    return fields.result;
 }
 
 static enum link_result
@@ -560,6 +579,8 @@ decode_payload(
         return link_decode_publish(payload, arena, &frame->publish);
     case LINK_FRAME_CHECKPOINT:
         return link_decode_checkpoint(payload, arena, &frame->checkpoint);
+    case LINK_FRAME_PURGE:
+        return decode_purge(payload, arena, &frame->purge);
     case LINK_FRAME_SERVICES:
         return decode_services(payload, &frame->services);
     case LINK_FRAME_RECALL:
@@ -587,7 +608,7 @@ decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct 
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_CHECKPOINT) {
+    if (type > LINK_FRAME_PURGE) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

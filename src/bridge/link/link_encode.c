@@ -152,6 +152,10 @@ add_route(struct buf *out, const struct link_route *route)
             out, LINK_TAG_ROUTE_DOUBTED, advertisement->unreachable ? LINK_DOUBT_UNREACHABLE : 1);
     }
     add_flag(out, LINK_TAG_ROUTE_UNCOMPRESSED, advertisement->uncompressed);
+    if (advertisement->cache.is_allowed) {
+        add_u64(out, LINK_TAG_ROUTE_CACHE,
+            (uint64_t)advertisement->cache.for_ms << 32 | advertisement->cache.stale_ms);
+    }
     add_optional_text(out, LINK_TAG_ROUTE_SPEC_DIGEST, advertisement->spec_digest);
     add_optional_text(out, LINK_TAG_ROUTE_SPEC, advertisement->spec);
     if (out->overflowed) {
@@ -190,6 +194,19 @@ link_encode_withdraw(struct buf *out, const struct link_withdraw *withdraw)
     add_field(out, LINK_TAG_TABLE_ROUTE_IDS, withdraw->route_count * sizeof(uint64_t));
     for (uint32_t i = 0; i < withdraw->route_count; i++) {
         buf_add_u64(out, withdraw->route_ids[i]);
+    }
+    end_frame(out, start, 0);
+}
+
+void
+link_encode_purge(struct buf *out, const struct link_purge *purge)
+{
+    CHECK(purge->route_count > 0);
+    CHECK(purge->route_count <= LINK_PURGE_ROUTES_MAX);
+    size_t start = begin_frame(out, LINK_FRAME_PURGE);
+    add_field(out, LINK_TAG_PURGE_ROUTE_IDS, purge->route_count * sizeof(uint64_t));
+    for (uint32_t i = 0; i < purge->route_count; i++) {
+        buf_add_u64(out, purge->route_ids[i]);
     }
     end_frame(out, start, 0);
 }

@@ -12,7 +12,7 @@
 #define LINK_TAG_CRITICAL 0x80u
 
 /* All tags of this version are below; a bit mask of them fits in 32 bits. */
-#define LINK_TAG_LIMIT 18u
+#define LINK_TAG_LIMIT 19u
 
 /* The value of LINK_TAG_ROUTE_DOUBTED for a route that is unreachable. */
 #define LINK_DOUBT_UNREACHABLE 2u
@@ -62,6 +62,11 @@ enum link_tag_route {
     LINK_TAG_ROUTE_SPEC,
     LINK_TAG_ROUTE_TIMEOUT,
     LINK_TAG_ROUTE_UNCOMPRESSED,
+    LINK_TAG_ROUTE_CACHE, /* two u32: for and stale, in milliseconds */
+};
+
+enum link_tag_purge {
+    LINK_TAG_PURGE_ROUTE_IDS = 1, /* eight bytes each */
 };
 
 enum link_tag_ping {

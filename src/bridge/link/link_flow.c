@@ -36,7 +36,8 @@ link_flow_offer_features(struct link_session *session)
 {
     uint64_t features = LINK_FEATURE_FRAGMENTS | LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS |
                         LINK_FEATURE_LONG_VERSIONS | LINK_FEATURE_RECALL |
-                        LINK_FEATURE_PATH_LIMITS | LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP;
+                        LINK_FEATURE_PATH_LIMITS | LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP |
+                        LINK_FEATURE_CACHE;
     if (session->config.fragment_size == 0) {
         return 0;
     }

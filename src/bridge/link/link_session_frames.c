@@ -366,6 +366,7 @@ deliver_message(const struct link_turn *turn, const struct link_frame *frame)
         [LINK_FRAME_PUBLISH] = LINK_DELIVERS_PUBLISH,
         [LINK_FRAME_SERVICES] = LINK_DELIVERS_SERVICES,
         [LINK_FRAME_CHECKPOINT] = LINK_DELIVERS_CHECKPOINT,
+        [LINK_FRAME_PURGE] = LINK_DELIVERS_PURGE,
     };
     deliver(turn, kinds[frame->type], frame);
 }
@@ -476,6 +477,7 @@ receive_negotiated(
     bool agreed = type == LINK_FRAME_FRAGMENT     ? session->config.fragment_size > 0
                   : type == LINK_FRAME_RECALL     ? link_flow_has_recall(session)
                   : type == LINK_FRAME_CHECKPOINT ? link_session_has_streams(session)
+                  : type == LINK_FRAME_PURGE      ? link_session_has_cache(session)
                   : type >= LINK_FRAME_INTEREST   ? link_session_has_topics(session)
                                                   : link_flow_has_segments(session);
     if (!agreed) {
@@ -532,6 +534,7 @@ receive_greeting_frame(
     case LINK_FRAME_SERVICES:
     case LINK_FRAME_RECALL:
     case LINK_FRAME_CHECKPOINT:
+    case LINK_FRAME_PURGE:
         refuse_type(session, turn, frame);
         break;
     }
@@ -575,6 +578,7 @@ receive_greeted_frame(
     case LINK_FRAME_SERVICES:
     case LINK_FRAME_RECALL:
     case LINK_FRAME_CHECKPOINT:
+    case LINK_FRAME_PURGE:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

@@ -125,6 +125,12 @@ link_session_send_table(struct link_session *session, struct span frame, uint32_
 }
 
 bool
+link_session_has_cache(const struct link_session *session)
+{
+    return link_flow_has_segments(session) && (session->sender.features & LINK_FEATURE_CACHE) != 0;
+}
+
+bool
 link_session_wants_table(const struct link_session *session)
 {
     return link_session_is_greeted(session) &&

@@ -14,6 +14,7 @@ bool
 link_replace_policy(struct bridge *bridge, struct link *link, struct policy *policy)
 {
     bridge_note_policy(bridge);
+    (void)bridge_purge_link(bridge, link->index);
     return rib_replace_policy(bridge->rib, link->index, policy) &&
            call_limits_replace(
                &link->call_limits, policy, rib_policy_number(bridge->rib, link->index));

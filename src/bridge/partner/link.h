@@ -42,6 +42,7 @@ struct link {
     struct instant dials_stall_at;       /* link_sessions.c; INSTANT_NEVER: no timer */
     struct instant covers_sibling_until; /* siblings_is_covering() */
     struct link_topics topics;
+    struct link_cache cache;
     struct service_pace service_pace;
     struct instant failure_logged_until; /* bridge_events.calls_until at its last failed call */
     struct link_health health;           /* only its availability: up while any session is */

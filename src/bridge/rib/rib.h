@@ -185,6 +185,12 @@ struct text_list rib_offer_resources(const struct rib_offer *offer);
 struct span rib_export_rule_id(const struct rib *rib, const struct rib_export *exported);
 struct span rib_import_rule_id(const struct rib *rib, const struct rib_import *import);
 
+/* What happens to an import whose answers may be stored. */
+enum rib_import_change {
+    RIB_IMPORT_ENDS = 0, /* it goes, or is no longer the same function on the same terms */
+    RIB_IMPORT_RECOVERS, /* it stays the same, and a hub no longer marks it as unreachable */
+};
+
 struct rib_config {
     struct mem *mem;
     struct log *log; /* or NULL */
@@ -208,6 +214,9 @@ struct rib_config {
     bool (*passes_block)(const void *owner, const struct text_list *path);
     /* Asked whenever an offer with a chosen import is reconsidered. NULL: always RIB_OFFERED. */
     enum rib_standing (*standing)(void *owner, const struct rib_offer *offer);
+    /* Called before the change. It must not change the RIB. NULL is allowed. */
+    void (*cached_import_changed)(
+        void *owner, const struct rib_import *import, enum rib_import_change change);
 };
 
 /* NULL: no memory. */
@@ -422,6 +431,7 @@ bool rib_unlearn(struct rib *rib, uint32_t session, uint64_t route_id, enum prun
  *   rib_mark_refresh  everything is announced again; nothing is stale meanwhile
  *   rib_sweep         what was not announced since the last of these two goes, for `reason`
  *   rib_unlearn_all   all goes, for `reason`
+ *                     (for PRUNE_STALE_TIMEOUT, an import with cache.stale stays for that time)
  *   rib_expire        what has been stale for its own ttl goes, which is due at rib_expiry_deadline()
  *
  * What goes, goes bit by bit in rib_work(), and choices among several links follow there, too.
@@ -567,6 +577,13 @@ void rib_requeue_long_versions(struct rib *rib);
 /* The export that a far bridge calls, or NULL: withdrawn or never announced. */
 const struct rib_export *rib_find_export(
     const struct rib *rib, uint32_t session, uint64_t route_id);
+
+/* The same whether or not a session has announced it. */
+const struct rib_export *rib_link_export(const struct rib *rib, uint32_t link, uint64_t route_id);
+
+/* The link's export that passes on this candidate, or one with the same path; or NULL. Call rib_pass_on() first. */
+const struct rib_export *rib_transit_export(
+    const struct rib *rib, const struct rib_import *import, uint32_t link);
 
 /* NULL: the session has not announced it, or it is gone. */
 struct rib_import *rib_find_import(const struct rib *rib, uint32_t session, uint64_t route_id);

@@ -683,6 +683,13 @@ rib_find_export(const struct rib *rib, uint32_t session, uint64_t route_id)
     return callable ? exported : NULL;
 }
 
+const struct rib_export *
+rib_link_export(const struct rib *rib, uint32_t link, uint64_t route_id)
+{
+    const struct rib_export *exported = find_route(rib, link, route_id);
+    return exported == NULL || rib_export_withdrawn(exported) ? NULL : exported;
+}
+
 bool
 rib_export_includes(const struct rib *rib, const struct rib_export *exported,
     const struct function_endpoint *endpoint)

@@ -5,6 +5,7 @@
  * Marking is O(1): an import has the epoch in which it was told last, and the session says what that means. What follows
  * from a mark is done by rib_work.c.
  */
+#include "base/minmax.h"
 #include "bridge/rib/rib_state.h"
 
 bool
@@ -108,6 +109,7 @@ rib_mark_session(struct rib *rib, uint32_t session)
     rib_mark_down(rib, session);
     hearing->down = false;
     hearing->syncing = true;
+    hearing->is_overdue = false;
     start_epoch(hearing);
 }
 
@@ -135,6 +137,7 @@ rib_unlearn_all(struct rib *rib, uint32_t session, enum prune_reason reason)
     struct rib_hearing *hearing = &rib_session_at(rib, session)->hearing;
     start_epoch(hearing);
     start_sweeping(hearing, reason);
+    hearing->is_overdue = hearing->down && reason == PRUNE_STALE_TIMEOUT;
     stop_expiring(hearing);
 }
 
@@ -267,10 +270,15 @@ rib_import_is_doubted(const struct rib *rib, const struct rib_import *import)
 }
 
 uint64_t
-rib_import_lifetime_ns(const struct rib_import *import)
+rib_import_lifetime_ns(const struct rib *rib, const struct rib_import *import)
 {
     bool is_candidate = import->state == RIB_IMPORT_CANDIDATE;
-    return kept_attributes(is_candidate ? &import->out : &import->in)->ttl_ns;
+    const struct advertisement *facts = kept_attributes(is_candidate ? &import->out : &import->in);
+    /* Stale answers are of use only while the function is advertised. */
+    uint64_t cached_ns = is_candidate ? facts->cache.stale_ms * MS_NS : 0;
+    return rib_session_at(rib, import->session)->hearing.is_overdue
+               ? cached_ns
+               : max_u64(facts->ttl_ns, cached_ns);
 }
 
 void
@@ -278,7 +286,8 @@ rib_note_lifetime(struct rib *rib, const struct rib_import *import)
 {
     struct rib_hearing *hearing = &rib_session_at(rib, import->session)->hearing;
     if (rib_import_is_stale(rib, import)) {
-        struct instant due = instant_after(hearing->stale_since, rib_import_lifetime_ns(import));
+        struct instant due =
+            instant_after(hearing->stale_since, rib_import_lifetime_ns(rib, import));
         hearing->expire_at = instant_earlier(hearing->expire_at, due);
     }
 }

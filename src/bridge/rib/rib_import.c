@@ -257,11 +257,40 @@ retire(struct rib *rib, struct rib_import *import)
     }
 }
 
+/* Whether only the lifetime and the health of the route differ. */
+static bool
+is_same_function(const struct kept *before, const struct kept *after)
+{
+    struct advertisement view = kept_view(before);
+    view.ttl_ns = kept_attributes(after)->ttl_ns;
+    view.doubted = kept_attributes(after)->doubted;
+    view.unreachable = kept_attributes(after)->unreachable;
+    return rib_kept_equal(after, &view);
+}
+
+/* Tell the owner of stored answers that `next` takes the place of `known`. NULL: nothing does. */
+static void
+notify_cache(const struct rib *rib, const struct rib_import *known, const struct rib_import *next)
+{
+    if (known->out.identity == NULL || !kept_attributes(&known->out)->cache.is_allowed ||
+        rib->config.cached_import_changed == NULL) {
+        return;
+    }
+    if (next == NULL || next->out.identity == NULL || known->state != RIB_IMPORT_CANDIDATE ||
+        !is_same_function(&known->in, &next->in) || !is_same_function(&known->out, &next->out)) {
+        rib->config.cached_import_changed(rib->config.owner, known, RIB_IMPORT_ENDS);
+    } else if (kept_attributes(&known->in)->unreachable &&
+               !kept_attributes(&next->in)->unreachable) {
+        rib->config.cached_import_changed(rib->config.owner, known, RIB_IMPORT_RECOVERS);
+    }
+}
+
 /* Remove the import from its session and from the offers, and free it. */
 static void
 forget_import(struct rib *rib, struct rib_import *import)
 {
     uint64_t hash = rib_hash_number(rib, import->route_id);
+    notify_cache(rib, import, NULL);
     retire(rib, import);
     rib_mark_judged(rib, import);
     map_remove(&rib_session_at(rib, import->session)->imports, hash, &import->route_id);
@@ -298,6 +327,7 @@ block(struct rib *rib, struct rib_import *import, enum policy_limit_kind kind)
 static void
 replace_import(struct rib *rib, struct rib_import *known, struct rib_import *import)
 {
+    notify_cache(rib, known, import);
     import->judged = known->judged;
     import->compared = known->compared;
     if (known->state == RIB_IMPORT_CANDIDATE) {

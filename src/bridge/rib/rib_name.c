@@ -94,7 +94,7 @@ rib_advertisement_equal(const struct advertisement *a, const struct advertisemen
            a->doubted == b->doubted && a->unreachable == b->unreachable &&
            a->uncompressed == b->uncompressed && a->ttl_ns == b->ttl_ns &&
            a->timeout_ms == b->timeout_ms && span_equal(a->spec_digest, b->spec_digest) &&
-           (a->spec.size > 0) == (b->spec.size > 0);
+           (a->spec.size > 0) == (b->spec.size > 0) && cache_terms_equal(&a->cache, &b->cache);
 }
 
 bool

@@ -131,7 +131,8 @@ struct rib_hearing {
     uint64_t confirmed;  /* imports of this epoch */
     bool admits_blocked; /* a walk has made room: blocked imports get it when the walk is over */
     bool down;
-    bool syncing; /* what is not of this epoch is stale */
+    bool is_overdue; /* stale_time is over; only imports with cache.stale are left */
+    bool syncing;    /* what is not of this epoch is stale */
     struct link_table table;
 };
 
@@ -462,7 +463,7 @@ bool rib_damping_has_work(const struct rib *rib);
 void rib_damping_clear(struct rib *rib, struct rib_session *session);
 
 /* rib_hear.c */
-uint64_t rib_import_lifetime_ns(const struct rib_import *import);
+uint64_t rib_import_lifetime_ns(const struct rib *rib, const struct rib_import *import);
 /* It was judged; if it is stale, its lifetime may be another. */
 void rib_note_lifetime(struct rib *rib, const struct rib_import *import);
 

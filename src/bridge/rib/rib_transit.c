@@ -181,3 +181,17 @@ rib_export_accepts(struct rib *rib, const struct rib_export *exported,
     return verdict.action == POLICY_ACCEPT && verdict.rule == exported->rule &&
            rib_kept_is_one(&exported->out, &verdict.out);
 }
+
+const struct rib_export *
+rib_transit_export(const struct rib *rib, const struct rib_import *import, uint32_t link)
+{
+    const struct rib_service *service = import->offer->transit;
+    if (service == NULL) {
+        return NULL;
+    }
+    struct text_list path = kept_attributes(&service->facts)->path;
+    path.count--;
+    return text_list_equal(&path, &kept_attributes(&import->in)->path)
+               ? rib_service_export(rib, link, service)
+               : NULL;
+}

@@ -29,7 +29,7 @@ expire(struct rib *rib, struct rib_hearing *hearing, struct rib_import *import)
     if (!rib_import_is_stale(rib, import)) {
         return;
     }
-    uint64_t ns = rib_import_lifetime_ns(import);
+    uint64_t ns = rib_import_lifetime_ns(rib, import);
     if (ns <= hearing->stale_ns) {
         rib_drop_import(rib, import, PRUNE_TTL_EXPIRED);
     } else if (ns < hearing->shortest_lifetime_ns) {
@@ -57,7 +57,10 @@ walk_imports(struct rib *rib, struct rib_session *session, uint32_t budget)
     struct rib_import *import;
     uint32_t done = 0;
     while (done < budget && (import = walk_on(hearing, RIB_SWEEPS)) != NULL) {
-        if (import->epoch < hearing->drop_before) {
+        if (hearing->is_overdue && rib_import_lifetime_ns(rib, import) >
+                                       instant_between(hearing->stale_since, rib->mono)) {
+            rib_note_lifetime(rib, import);
+        } else if (import->epoch < hearing->drop_before) {
             rib_drop_import(rib, import, hearing->drop_reason);
         }
         done++;

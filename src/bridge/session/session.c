@@ -45,6 +45,7 @@ session_init(struct bridge *bridge, struct session *session, struct link *link, 
     reporting_init(&session->reporting, &bridge->mem);
     probes_start(bridge, session);
     topics_init_session(bridge, session);
+    purges_init_session(bridge, session);
     services_init_link(bridge, session->id);
 }
 
@@ -53,6 +54,7 @@ session_destroy(struct bridge *bridge, struct session *session)
 {
     work_scheduler_remove(bridge, session);
     topics_destroy_session(bridge, session);
+    purges_destroy_session(bridge, session);
     services_destroy_link(bridge, session->id);
     link_session_destroy(&session->protocol);
     reporting_destroy(&session->reporting);
@@ -90,6 +92,8 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
     if (bridge->stopping) {
         link_session_drain(&session->protocol, &bridge->actions);
     }
+    cache_note_new_session(bridge, session->link);
+    purges_note_new_session(bridge, session);
 }
 
 static void
@@ -161,7 +165,7 @@ concerns_one_session(enum link_delivery_kind kind)
            kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_RECALL ||
            kind == LINK_DELIVERS_TABLE || kind == LINK_DELIVERS_INTEREST ||
            kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES ||
-           kind == LINK_DELIVERS_CHECKPOINT;
+           kind == LINK_DELIVERS_CHECKPOINT || kind == LINK_DELIVERS_PURGE;
 }
 
 static void
@@ -183,6 +187,20 @@ on_down(struct bridge *bridge, struct session *session, const struct link_delive
 }
 
 static void
+on_announce(struct bridge *bridge, struct session *session, const struct link_announce *announce)
+{
+    table_receiver_announce(bridge, session, announce);
+    pace_updates(bridge, session, announce->route_count);
+}
+
+static void
+on_withdraw(struct bridge *bridge, struct session *session, const struct link_withdraw *withdraw)
+{
+    table_receiver_withdraw(bridge, session, withdraw);
+    pace_updates(bridge, session, withdraw->route_count);
+}
+
+static void
 dispatch(struct bridge *bridge, struct session *session, const struct link_delivery *delivery)
 {
     const struct link_frame *frame = &delivery->frame;
@@ -194,12 +212,13 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         on_greeted(bridge, session, &frame->hello);
         break;
     case LINK_DELIVERS_ANNOUNCE:
-        table_receiver_announce(bridge, session, &frame->announce);
-        pace_updates(bridge, session, frame->announce.route_count);
+        on_announce(bridge, session, &frame->announce);
         break;
     case LINK_DELIVERS_WITHDRAW:
-        table_receiver_withdraw(bridge, session, &frame->withdraw);
-        pace_updates(bridge, session, frame->withdraw.route_count);
+        on_withdraw(bridge, session, &frame->withdraw);
+        break;
+    case LINK_DELIVERS_PURGE:
+        purges_receive(bridge, session, &frame->purge);
         break;
     case LINK_DELIVERS_SYNCED:
         table_receiver_end_of_sync(bridge, session, &frame->end_of_sync);
@@ -332,6 +351,7 @@ session_flush(struct bridge *bridge, struct session *session)
             bridge, session, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"));
     }
     protocol->table = rib_announced_table(bridge->rib, session->id);
+    purges_flush(bridge, session);
     topics_flush_session(bridge, session);
 }
 

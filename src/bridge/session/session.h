@@ -45,6 +45,7 @@ struct session {
     struct table_sender sender;
     struct reporting reporting;
     struct session_topics topics;
+    struct session_purges purges;
     struct link_services services;
     struct session_events events;
     struct session_name name;

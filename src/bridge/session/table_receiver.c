@@ -71,6 +71,16 @@ is_for_good(enum link_error_code error)
            error == LINK_ERROR_DISABLED || error == LINK_ERROR_IDENTITY;
 }
 
+/* The RIB removes imports bit by bit, but their stored answers end at once. */
+static void
+drop_all(struct bridge *bridge, struct session *session, enum prune_reason reason)
+{
+    if (rib_import_count(bridge->rib, session->id) > 0) {
+        cache_end_link(bridge, session->link);
+    }
+    rib_unlearn_all(bridge->rib, session->id, reason);
+}
+
 void
 table_receiver_down(struct bridge *bridge, struct session *session, enum link_error_code error)
 {
@@ -80,7 +90,7 @@ table_receiver_down(struct bridge *bridge, struct session *session, enum link_er
     rib_mark_down(bridge->rib, session->id);
     bool over = !link_session_is_suspended(&session->protocol);
     if (is_for_good(error) || (over && bridge->config.live.stale_time_ns == 0)) {
-        rib_unlearn_all(bridge->rib, session->id, PRUNE_LINK_DOWN);
+        drop_all(bridge, session, PRUNE_LINK_DOWN);
         session->receiver.stale_until = INSTANT_NEVER;
     } else {
         struct instant broke_at = session->protocol.stats.broke_at;
@@ -176,7 +186,7 @@ void
 table_receiver_clear(struct bridge *bridge, struct session *session, enum prune_reason reason)
 {
     session->receiver.stale_until = INSTANT_NEVER;
-    rib_unlearn_all(bridge->rib, session->id, reason);
+    drop_all(bridge, session, reason);
 }
 
 static void
@@ -241,12 +251,41 @@ table_receiver_verify(
     }
 }
 
+static bool
+allows_stale_answers(const struct policy *policy)
+{
+    uint32_t count = policy == NULL ? 0 : policy_rule_count(policy, POLICY_IMPORT);
+    for (uint32_t rule = 0; rule < count; rule++) {
+        const struct policy_cache *cache = policy_rule_cache(policy, POLICY_IMPORT, rule);
+        if (cache != NULL && cache->terms.stale_ms > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the partner has refused a dial on purpose, while stale answers could still be served in its name, here or behind us. */
+static bool
+is_revoked_during_outage(const struct bridge *bridge, const struct session *session)
+{
+    const struct link_session_stats *stats = &session->protocol.stats;
+    return stats->ended_far &&
+           (stats->last_error == LINK_ERROR_DISABLED ||
+               stats->last_error == LINK_ERROR_NOT_WANTED) &&
+           rib_is_down(bridge->rib, session->id) &&
+           rib_import_count(bridge->rib, session->id) > 0 &&
+           allows_stale_answers(link_policy(bridge, session->link));
+}
+
 void
 table_receiver_tick(struct bridge *bridge, struct session *session)
 {
     describe_remote_bridge(bridge, session);
     if (link_session_is_suspended(&session->protocol)) {
         return;
+    }
+    if (is_revoked_during_outage(bridge, session)) {
+        table_receiver_clear(bridge, session, PRUNE_LINK_DOWN);
     }
     if (instant_reached(session->receiver.stale_until, bridge->now.mono)) {
         drop_stale(bridge, session);

@@ -13,6 +13,7 @@
  *
  * Stale imports stay for stale_time or their ttl, and at least while the session may resume. So a restart of the remote bridge
  * withdraws nothing, and its next END_OF_SYNC removes what did not return. A deliberate end removes them at once.
+ * An import with cache.stale stays for that time, if it is longer.
  *
  * Each PING has a digest of what the remote bridge has announced. If ours differs, we send REFRESH, with a growing pause.
  */

@@ -41,6 +41,7 @@ flush_withdrawals(struct bridge *bridge, struct session *session, uint64_t *rout
            (exported = rib_next_export(bridge->rib, session->id)) != NULL &&
            rib_export_withdrawn(exported)) {
         route_ids[count++] = exported->route_id;
+        purges_note_withdrawal(bridge, session, exported->route_id);
         rib_export_take(bridge->rib, session->id, exported);
         rib_export_done(bridge->rib, session->id, exported, 0);
     }
@@ -88,6 +89,7 @@ flush_announcements(struct bridge *bridge, struct session *session, struct annou
             rib_export_omit(bridge->rib, session->id, exported);
             continue;
         }
+        purges_note_announcement(bridge, session, &batch->routes[count]);
         size += advertisement_size(&batch->routes[count].advertisement);
         rib_export_take(bridge->rib, session->id, exported);
         count++;

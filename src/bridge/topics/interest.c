@@ -145,6 +145,10 @@ interest_subscribe(struct bridge *bridge)
         }
         add_patterns(&set, &(struct text_list){ &replies, sides[POLICY_IMPORT].accepts ? 1 : 0 });
     }
+    size_t cursor = 0;
+    for (const struct span *topic; (topic = purges_next_topic(bridge, &cursor)) != NULL;) {
+        add_patterns(&set, &(struct text_list){ topic, 1 });
+    }
     if (set.list.count == 0 && topics->subscription_digest == 0) {
         return true;
     }

@@ -100,6 +100,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
         keep_hear_sibling(bridge, message, from_url);
         return;
     }
+    purges_note_publication(bridge, message->topic);
     struct stream_arrival arrival = {
         .borrowed = {
             .timestamp = message->timestamp,

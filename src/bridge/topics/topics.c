@@ -155,6 +155,7 @@ follow_policies(struct bridge *bridge)
         }
     }
     whole = keep_follow_policies(bridge) && whole;
+    whole = purges_follow_policies(bridge) && whole;
     return interest_subscribe(bridge) && whole;
 }
 

@@ -98,6 +98,17 @@ keep_of(const struct policy_yaml_keep *keep)
     return keep->yaml == NULL ? (struct policy_keep){ .for_ns = 0 } : given;
 }
 
+static struct policy_cache
+cache_of(const struct policy_yaml_cache *cache)
+{
+    const struct policy_cache given = {
+        .terms = { (uint32_t)(cache->for_ns / MS_NS), (uint32_t)(cache->stale_ns / MS_NS), true },
+        .size = cache->size,
+        .purge_on = span_from_text(cache->purge_on),
+    };
+    return cache->yaml == NULL ? (struct policy_cache){ .size = 0 } : given;
+}
+
 bool
 policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
     struct policy_rule_source *source)
@@ -118,6 +129,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .replies = rule->replies,
         .limits = call_limits(&rule->limits),
         .keep = keep_of(&rule->keep),
+        .cache = cache_of(&rule->cache),
         .retries = rule->retry.yaml == NULL ? 0 : (uint32_t)rule->retry.max,
         .uncompressed = rule->compression == POLICY_YAML_COMPRESSION_OFF,
         .set_function = span_from_text(set->function),

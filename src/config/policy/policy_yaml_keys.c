@@ -271,6 +271,29 @@ static const struct yaml_key retry_keys[] = {
 static const struct yaml_shape retry_shape =
     YAML_SHAPE(struct policy_yaml_retry, retry_keys, "retry");
 
+static const char *
+check_purge_topic(const char *text)
+{
+    if (strpbrk(text, "*#{}") != NULL) {
+        return "is a pattern; write the name of one topic";
+    }
+    return policy_is_reserved(POLICY_TOPICS, span_from_text(text))
+               ? "is reserved for servers and bridges"
+               : check_label(text);
+}
+
+static const struct yaml_key cache_keys[] = {
+    YAML_DURATION(
+        struct policy_yaml_cache, for_ns, "for", .required = true, .max = POLICY_CACHE_TIME_MAX_NS),
+    YAML_DURATION(struct policy_yaml_cache, stale_ns, "stale", .fallback = "0s",
+        .max = POLICY_CACHE_TIME_MAX_NS),
+    YAML_SIZE(struct policy_yaml_cache, size, "size", .fallback = "64MiB", .omit_absent = true,
+        .min = UINT64_C(1) << 16),
+    YAML_TEXT(struct policy_yaml_cache, purge_on, "purge_on", .check = check_purge_topic),
+};
+static const struct yaml_shape cache_shape =
+    YAML_SHAPE(struct policy_yaml_cache, cache_keys, "cache");
+
 static const struct yaml_choice compressions[] = {
     { "auto", POLICY_YAML_COMPRESSION_AUTO },
     { "off", POLICY_YAML_COMPRESSION_OFF },
@@ -303,6 +326,7 @@ static const struct yaml_key rule_keys[] = {
     RULE_SET(&rewrite_shape),
     YAML_GROUP(struct policy_yaml_rule, limits, &limits_shape, "limits"),
     YAML_GROUP(struct policy_yaml_rule, retry, &retry_shape, "retry"),
+    YAML_GROUP(struct policy_yaml_rule, cache, &cache_shape, "cache"),
     YAML_CHOICE(
         struct policy_yaml_rule, compression, compressions, "compression", .fallback = "auto"),
     RULE_TAIL,

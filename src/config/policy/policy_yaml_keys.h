@@ -94,6 +94,14 @@ struct policy_yaml_keep {
     struct rate rate;
 };
 
+struct policy_yaml_cache {
+    const struct yaml_node *yaml;
+    uint64_t for_ns;
+    uint64_t stale_ns;
+    uint64_t size;
+    const char *purge_on;
+};
+
 enum policy_yaml_action {
     POLICY_YAML_UNKNOWN = 0, /* missing or refused, which is reported */
     POLICY_YAML_ACCEPT,
@@ -127,6 +135,7 @@ struct policy_yaml_rule {
     bool replies;
     struct policy_yaml_limits limits;
     struct policy_yaml_keep keep;
+    struct policy_yaml_cache cache;
     struct policy_yaml_retry retry;
     enum policy_yaml_compression compression;
     enum policy_yaml_action action;

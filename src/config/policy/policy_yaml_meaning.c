@@ -26,6 +26,8 @@ static const struct restriction restrictions[] = {
         NULL, NULL },
     { "retry", "retry is not allowed in a rejecting rule: rejected functions are not called", NULL,
         NULL },
+    { "cache", "cache is not allowed in a rejecting rule: rejected functions are not called", NULL,
+        NULL },
     { "compression",
         "compression is not allowed in a rejecting rule: rejected functions are not called", NULL,
         NULL },
@@ -96,6 +98,32 @@ check_exporting(struct policy_yaml_loader *loader, const struct policy_yaml_rule
     if (weight != NULL) {
         report(loader, weight, "weight is not allowed on export: the caller's bridge splits calls",
             "write it into the import rules of the far side");
+    }
+}
+
+static void
+check_cache(struct policy_yaml_loader *loader, const struct policy_yaml_cache *cache,
+    enum policy_direction direction)
+{
+    if (!policy_yaml_is_mapping(cache->yaml)) {
+        return;
+    }
+    const struct yaml_node *size = yaml_find(cache->yaml, "size");
+    const struct yaml_node *purge_on = yaml_find(cache->yaml, "purge_on");
+    if (size != NULL && direction == POLICY_EXPORT) {
+        report(loader, size,
+            "cache.size is not allowed on export: the caller's bridge stores answers",
+            "write it into the partner's import rule");
+    }
+    if (purge_on != NULL && direction == POLICY_IMPORT) {
+        report(loader, purge_on,
+            "cache.purge_on is not allowed on import: the function's owner knows when it changes",
+            "write it into the partner's export rule");
+    }
+    if (cache->stale_ns > 0 && cache->stale_ns < cache->for_ns) {
+        YAML_WARN(loader->errors, yaml_find(cache->yaml, "stale")->key,
+            "cache.stale is shorter than cache.for, so it allows no older answer");
+        yaml_errors_hint(loader->errors, "both are the whole age of an answer; raise 'stale'");
     }
 }
 
@@ -243,6 +271,7 @@ policy_yaml_check_meaning(struct policy_yaml_loader *loader, const struct policy
     }
     if (subject == POLICY_FUNCTIONS) {
         check_restrictions(loader, rule, direction);
+        check_cache(loader, &rule->cache, direction);
         if (direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
             check_exporting(loader, rule);
         }

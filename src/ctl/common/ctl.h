@@ -121,6 +121,7 @@ int ctl_links(struct ctl *ctl);
 int ctl_link_change(struct ctl *ctl); /* enable, disable, drain, refresh or forget */
 int ctl_link_agreement(struct ctl *ctl);
 int ctl_link_discard(struct ctl *ctl);
+int ctl_cache_purge(struct ctl *ctl);
 int ctl_functions(struct ctl *ctl);
 int ctl_topics(struct ctl *ctl); /* also services */
 int ctl_events(struct ctl *ctl);

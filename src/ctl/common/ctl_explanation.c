@@ -123,6 +123,40 @@ print_limits(const char *title, const json_t *limits)
     (void)putchar('\n');
 }
 
+static void
+print_cache(const json_t *cache)
+{
+    (void)printf("  %-12s for %s", "cache", write_seconds(ctl_real(cache, "for_seconds")).text);
+    if (ctl_real(cache, "stale_seconds") > 0) {
+        (void)printf(", stale %s", write_seconds(ctl_real(cache, "stale_seconds")).text);
+    }
+    if (ctl_real(cache, "size_bytes") > 0) {
+        (void)printf(
+            ", size %s", value_write(VALUE_SIZE, (uint64_t)ctl_real(cache, "size_bytes")).text);
+    }
+    (void)fputs(ctl_text(cache, "purge_on")[0] == '\0' ? "" : ", purge_on ", stdout);
+    ctl_print_text(ctl_text(cache, "purge_on"));
+    (void)putchar('\n');
+}
+
+/* Only a running bridge knows the other end. */
+static void
+print_caching(const json_t *caching)
+{
+    (void)printf("  %-12s ", "caching");
+    if (ctl_is(caching, "lacks", "here")) {
+        (void)puts("off: the function's owner consents, but this rule has no cache");
+    } else if (ctl_is(caching, "lacks", "partner")) {
+        (void)puts("off: the export rule of the function's owner has no cache, or a rule or an "
+                   "older bridge on the way drops it");
+    } else if (json_object_get(caching, "for_seconds") == NULL) {
+        (void)puts("offered; the partner's import rule needs cache too");
+    } else {
+        (void)printf("on: for %s, stale %s\n", write_seconds(ctl_real(caching, "for_seconds")).text,
+            write_seconds(ctl_real(caching, "stale_seconds")).text);
+    }
+}
+
 void
 ctl_explanation_print(const json_t *explanation)
 {
@@ -149,6 +183,12 @@ ctl_explanation_print(const json_t *explanation)
     }
     if (json_is_object(json_object_get(explanation, "keep"))) {
         print_limits("keep", json_object_get(explanation, "keep"));
+    }
+    if (json_is_object(json_object_get(explanation, "cache"))) {
+        print_cache(json_object_get(explanation, "cache"));
+    }
+    if (json_is_object(json_object_get(explanation, "caching"))) {
+        print_caching(json_object_get(explanation, "caching"));
     }
     if (ctl_flag(explanation, "merge")) {
         (void)printf(

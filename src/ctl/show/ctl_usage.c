@@ -21,6 +21,22 @@ add_row(struct ctl_table *table, const json_t *row)
 }
 
 static void
+print_cache(const json_t *answer)
+{
+    struct ctl_table table;
+    CTL_TABLE(
+        &table, "BRIDGE", "LINK", "CACHED FUNCTION", "HITS", "STALE", "SHARED", "MISSES", "SAVED");
+    table.omits_first = json_object_get(answer, "bridges") == NULL;
+    CTL_EACH (row, json_object_get(answer, "cache")) {
+        CTL_ROW(&table, ctl_text(row, "bridge"), ctl_text(row, "link"), ctl_text(row, "function"),
+            ctl_count(row, "hits").text, ctl_count(row, "stale").text,
+            ctl_count(row, "shared").text, ctl_count(row, "misses").text,
+            ctl_duration(ctl_real(row, "saved_seconds")).text);
+    }
+    ctl_table_show_below(&table);
+}
+
+static void
 print_usage(const json_t *answer)
 {
     static const uint8_t ranks[] = { 0, 0, 0, 0, 0, 0, 0, 6, 5, 3, 4, 1, 2, 2 };
@@ -48,6 +64,7 @@ print_usage(const json_t *answer)
     ctl_print_line(
         "%s since %s", table.row_count > 0 ? "calls" : "no call", ctl_text(answer, "from"));
     ctl_table_show_rows(&table);
+    print_cache(answer);
     CTL_EACH (item, topics) {
         (void)json_object_set_new(
             json_array_get(topics, item_at), "link", json_string(ctl_latency_link(item)));

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cache.c - see cache.h. */
+#include "bridge/cache/cache.h"
+
+#include "base/minmax.h"
+#include "bridge/bridge_state.h"
+
+/* Answers and scopes that one step frees. */
+#define FREED_MAX 1024u
+
+/* A scope is reviewed at most this often. */
+#define REVIEW_PAUSE_NS SEC_NS
+
+/* A stale answer after such a pause begins a new count. */
+#define STALE_PAUSE_NS (300 * SEC_NS)
+
+/* Scopes. */
+
+static uint64_t
+hash_route(const struct bridge *bridge, uint64_t route_id)
+{
+    return hash_bytes(&bridge->hash_key, span_from(&route_id, sizeof(route_id)));
+}
+
+static struct cache_scope *
+find_scope(const struct bridge *bridge, const struct link *link, uint64_t route_id)
+{
+    return map_find(&link->cache.scopes_by_route, hash_route(bridge, route_id), &route_id);
+}
+
+static void
+end_scope(struct bridge *bridge, struct cache_scope *scope)
+{
+    if (scope != NULL && !cache_scope_has_ended(scope)) {
+        (void)map_remove(&bridge->links[scope->link].cache.scopes_by_route,
+            hash_route(bridge, scope->route_id), &scope->route_id);
+        list_remove(&scope->in_link);
+        heap_move(&bridge->cache.reviews, &scope->review, heap_time(bridge->now.mono));
+    }
+}
+
+static void
+release_rule(struct bridge *bridge, struct cache_rule *rule)
+{
+    if (--rule->scope_count == 0) {
+        list_remove(&rule->in_link);
+        answer_store_destroy(&rule->store);
+        mem_give(&bridge->mem, rule, sizeof(*rule));
+    }
+}
+
+/* It has no answers and no calls. */
+static void
+free_scope(struct bridge *bridge, struct cache_scope *scope)
+{
+    end_scope(bridge, scope);
+    heap_remove(&bridge->cache.reviews, &scope->review);
+    release_rule(bridge, scope->rule);
+    mem_give(&bridge->mem, scope, sizeof(*scope));
+}
+
+/* NULL: no memory. */
+static struct cache_rule *
+hold_rule(struct bridge *bridge, struct link *link, uint32_t index)
+{
+    LIST_EACH (struct cache_rule, known, &link->cache.rules, in_link) {
+        if (known->index == index) {
+            known->scope_count++;
+            return known;
+        }
+    }
+    struct cache_rule *rule = mem_take(&bridge->mem, sizeof(*rule));
+    if (rule != NULL) {
+        uint64_t size = policy_rule_cache(link_policy(bridge, link), POLICY_IMPORT, index)->size;
+        *rule = (struct cache_rule){ .index = index, .scope_count = 1 };
+        answer_store_init(&rule->store, &bridge->mem, (size_t)min_u64(size, SIZE_MAX));
+        list_push(&link->cache.rules, &rule->in_link);
+    }
+    return rule;
+}
+
+bool
+cache_covers(const struct bridge *bridge, const struct rib_import *import)
+{
+    return import != NULL && import->state == RIB_IMPORT_CANDIDATE &&
+           cache_terms_of(import)->is_allowed &&
+           import->policy_number == rib_policy_number(bridge->rib, rib_import_link(import));
+}
+
+bool
+cache_reaches(const struct bridge *bridge, const struct rib_import *import)
+{
+    return session_carries(bridge_session(bridge, import->session)) &&
+           !rib_import_is_lost(bridge->rib, import);
+}
+
+struct cache_scope *
+cache_find_scope(const struct bridge *bridge, const struct rib_import *import)
+{
+    return find_scope(bridge, bridge_link(bridge, rib_import_link(import)), import->route_id);
+}
+
+struct cache_scope *
+cache_ensure_scope(struct bridge *bridge, const struct rib_import *import)
+{
+    struct link *link = bridge_link(bridge, rib_import_link(import));
+    struct cache_scope *scope = cache_find_scope(bridge, import);
+    if (scope != NULL) {
+        return scope;
+    }
+    struct cache_rule *rule = hold_rule(bridge, link, import->rule);
+    scope = rule == NULL ? NULL : mem_take(&bridge->mem, sizeof(*scope));
+    if (scope == NULL) {
+        if (rule != NULL) {
+            release_rule(bridge, rule);
+        }
+        return NULL;
+    }
+    *scope = (struct cache_scope){ .route_id = import->route_id,
+        .number = ++bridge->cache.last_number,
+        .rule = rule,
+        .link = link->index };
+    list_init(&scope->in_link);
+    list_init(&scope->answers);
+    list_init(&scope->calls);
+    if (!heap_set(&bridge->cache.reviews, &scope->review,
+            heap_time(instant_after(bridge->now.mono, REVIEW_PAUSE_NS))) ||
+        !map_insert(&link->cache.scopes_by_route, hash_route(bridge, scope->route_id), scope)) {
+        free_scope(bridge, scope);
+        return NULL;
+    }
+    list_push(&link->cache.scopes, &scope->in_link);
+    return scope;
+}
+
+void
+cache_end_route(struct bridge *bridge, struct link *link, uint64_t route_id)
+{
+    end_scope(bridge, find_scope(bridge, link, route_id));
+}
+
+void
+cache_end_link(struct bridge *bridge, struct link *link)
+{
+    LIST_EACH (struct cache_scope, scope, &link->cache.scopes, in_link) {
+        end_scope(bridge, scope);
+    }
+    list_clear(&link->cache.rules);
+    link->cache.stale.count = 0;
+}
+
+void
+cache_note_new_session(struct bridge *bridge, struct link *link)
+{
+    LIST_EACH (struct cache_scope, scope, &link->cache.scopes, in_link) {
+        scope->fresh_since = bridge->now.mono;
+    }
+}
+
+void
+cache_note_import(void *owner, const struct rib_import *import, enum rib_import_change change)
+{
+    struct bridge *bridge = owner;
+    struct cache_scope *scope = cache_find_scope(bridge, import);
+    switch (change) {
+    case RIB_IMPORT_ENDS:
+        end_scope(bridge, scope);
+        break;
+    case RIB_IMPORT_RECOVERS:
+        if (scope != NULL) {
+            scope->fresh_since = bridge->now.mono;
+        }
+        break;
+    }
+}
+
+/* Shared calls. */
+
+static bool
+is_same_call(const void *item, const void *key)
+{
+    const struct shared_call *a = item;
+    const struct shared_call *b = key;
+    return a->variant == b->variant && answer_key_equal(&a->key, &b->key);
+}
+
+static uint64_t
+hash_call(const struct shared_call *shared)
+{
+    return shared->key.hash ^ shared->variant;
+}
+
+struct shared_call *
+cache_find_call(const struct bridge *bridge, const struct answer_key *key, uint64_t variant)
+{
+    const struct shared_call like = { .key = *key, .variant = variant };
+    return map_find(&bridge->cache.shared_calls, hash_call(&like), &like);
+}
+
+bool
+cache_share_call(struct bridge *bridge, const struct shared_call *like)
+{
+    struct map *calls = &bridge->cache.shared_calls;
+    struct shared_call *shared = mem_take(&bridge->mem, sizeof(*shared));
+    if (shared == NULL) {
+        return false;
+    }
+    *shared = *like;
+    struct shared_call *former = map_replace(calls, hash_call(shared), shared, shared);
+    if (former != NULL) {
+        former->is_indexed = false;
+    }
+    shared->is_indexed = former != NULL || map_insert(calls, hash_call(shared), shared);
+    list_push(&shared->scope->calls, &shared->in_scope);
+    shared->call->shared = shared;
+    return true;
+}
+
+void
+cache_release_call(struct bridge *bridge, struct call *call)
+{
+    struct shared_call *shared = call->shared;
+    if (shared->is_indexed) {
+        (void)map_remove(&bridge->cache.shared_calls, hash_call(shared), shared);
+    }
+    list_remove(&shared->in_scope);
+    mem_give(&bridge->mem, shared, sizeof(*shared));
+    call->shared = NULL;
+}
+
+/* An MPREG server passes the exception of a function on as a result with the member "error". */
+static bool
+may_be_error(struct bridge *bridge, struct span result)
+{
+    struct json_doc doc;
+    uint32_t error = 0;
+    const struct json_want wants[] = { { SPAN("error"), &error } };
+    if (span_find(result, '{') == result.size) {
+        return false;
+    }
+    if (json_scan(result, NULL, 0, &bridge->tape, &doc, NULL) != JSON_OK) {
+        return true;
+    }
+    return json_kind_of(&doc, 0) == JSON_KIND_OBJECT &&
+           (json_pick(&doc, 0, wants, COUNT_OF(wants), NULL) != JSON_PICK_OK ||
+               (error != 0 && json_kind_of(&doc, error) != JSON_KIND_NULL));
+}
+
+void
+cache_store_result(struct bridge *bridge, const struct call *call, struct span result)
+{
+    struct cache_scope *scope = call->shared->scope;
+    /* A sibling does not say how old its answer is. */
+    if (cache_scope_has_ended(scope) || call->out.hop != CALL_AT_LINK) {
+        return;
+    }
+    const struct rib_import *import =
+        rib_find_import(bridge->rib, call->out.session, call->out.route_id);
+    if (!cache_covers(bridge, import) || cache_find_scope(bridge, import) != scope) {
+        return;
+    }
+    const struct cache_terms *terms = cache_terms_of(import);
+    uint64_t took_ns = instant_between(call->started_at, bridge->now.mono);
+    scope->lifetime_ns = max_u64(terms->for_ms, terms->stale_ms) * MS_NS;
+    if (took_ns >= scope->lifetime_ns || may_be_error(bridge, result)) {
+        return;
+    }
+    /* A slow call must not replace the answer of one that began later. */
+    const struct stored_answer *known =
+        map_find(&scope->rule->store.by_key, call->shared->key.hash, &call->shared->key);
+    struct stored_answer *answer =
+        known != NULL && known->asked_at.ns > call->started_at.ns
+            ? NULL
+            : answer_store_put(&scope->rule->store, &call->shared->key, result);
+    if (answer != NULL) {
+        answer->session = import->session;
+        answer->asked_at = call->started_at;
+        answer->took_us = (uint32_t)min_u64(took_ns / US_NS, UINT32_MAX);
+        list_push(&scope->answers, &answer->in_scope);
+    }
+}
+
+/* Steps. */
+
+void
+cache_step(struct bridge *bridge)
+{
+    const struct instant now = bridge->now.mono;
+    struct heap_node *due;
+    for (uint32_t i = 0; i < FREED_MAX && (due = heap_due(&bridge->cache.reviews, now)) != NULL;
+         i++) {
+        struct cache_scope *scope = CONTAINER_OF(due, struct cache_scope, review);
+        struct stored_answer *oldest = LIST_FIRST(struct stored_answer, &scope->answers, in_scope);
+        const struct instant expires_at =
+            oldest == NULL ? now : instant_after(oldest->asked_at, scope->lifetime_ns);
+        if (oldest != NULL && (cache_scope_has_ended(scope) || instant_reached(expires_at, now))) {
+            answer_store_remove(&scope->rule->store, oldest);
+        } else if (oldest == NULL && list_empty(&scope->calls)) {
+            free_scope(bridge, scope);
+        } else {
+            const struct instant next = { max_u64(expires_at.ns, now.ns + REVIEW_PAUSE_NS) };
+            heap_move(&bridge->cache.reviews, due, heap_time(next));
+        }
+    }
+}
+
+void
+cache_init(struct bridge *bridge)
+{
+    heap_init(&bridge->cache.reviews, &bridge->mem);
+    map_init(&bridge->cache.shared_calls, &bridge->mem, is_same_call);
+}
+
+void
+cache_destroy(struct bridge *bridge)
+{
+    for (struct heap_node *first; (first = heap_first(&bridge->cache.reviews)) != NULL;) {
+        struct cache_scope *scope = CONTAINER_OF(first, struct cache_scope, review);
+        LIST_EACH (struct stored_answer, answer, &scope->answers, in_scope) {
+            answer_store_remove(&scope->rule->store, answer);
+        }
+        LIST_EACH (struct shared_call, shared, &scope->calls, in_scope) {
+            mem_give(&bridge->mem, shared, sizeof(*shared));
+        }
+        free_scope(bridge, scope);
+    }
+    map_destroy(&bridge->cache.shared_calls);
+    heap_destroy(&bridge->cache.reviews);
+}
+
+void
+cache_init_link(struct bridge *bridge, struct link *link)
+{
+    list_init(&link->cache.rules);
+    list_init(&link->cache.scopes);
+    map_init_by_number(
+        &link->cache.scopes_by_route, &bridge->mem, offsetof(struct cache_scope, route_id));
+}
+
+void
+cache_destroy_link(struct bridge *bridge, struct link *link)
+{
+    cache_end_link(bridge, link);
+    map_destroy(&link->cache.scopes_by_route);
+}
+
+/* For operators. */
+
+void
+cache_note_stale_answer(struct bridge *bridge, const struct rib_import *import, uint64_t age_ns)
+{
+    struct stale_answers *stale = &bridge_link(bridge, rib_import_link(import))->cache.stale;
+    const struct cache_scope *scope = cache_find_scope(bridge, import);
+    bool continues = stale->count > 0 && scope->fresh_since.ns <= stale->last_at.ns &&
+                     instant_between(stale->last_at, bridge->now.mono) < STALE_PAUSE_NS;
+    *stale = (struct stale_answers){
+        .count = continues ? stale->count + 1 : 1,
+        .oldest_ns = max_u64(continues ? stale->oldest_ns : 0, age_ns),
+        .last_at = bridge->now.mono,
+        .session = import->session,
+        .route_id = import->route_id,
+    };
+}
+
+struct cache_stats
+bridge_cache_stats(const struct bridge *bridge, uint32_t link)
+{
+    const struct link_cache *cache = &bridge_link(bridge, link)->cache;
+    const struct stale_answers *stale = &cache->stale;
+    struct cache_stats stats = { .answers = 0 };
+    LIST_EACH (const struct cache_rule, rule, &cache->rules, in_link) {
+        stats.answers += rule->store.by_key.count;
+        stats.size += rule->store.size;
+    }
+    const struct rib_import *last =
+        stale->count == 0 ? NULL : rib_find_import(bridge->rib, stale->session, stale->route_id);
+    if (cache_covers(bridge, last) && last->offer->chosen != NULL &&
+        !cache_reaches(bridge, last->offer->chosen) &&
+        instant_between(stale->last_at, bridge->now.mono) < STALE_PAUSE_NS) {
+        stats.stale_count = stale->count;
+        stats.stale_oldest_ns = stale->oldest_ns;
+    }
+    return stats;
+}

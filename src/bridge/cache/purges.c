@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* purges.c - see purges.h. */
+#include "bridge/cache/purges.h"
+
+#include "base/minmax.h"
+#include "bridge/bridge_state.h"
+
+struct consented_route {
+    uint64_t route_id;
+    struct list in_queue;
+};
+
+/* Its text follows the struct. */
+struct purge_topic {
+    struct span name;
+};
+
+/* The routes of a session. */
+
+static uint64_t
+hash_route(const struct bridge *bridge, uint64_t route_id)
+{
+    return hash_bytes(&bridge->hash_key, span_from(&route_id, sizeof(route_id)));
+}
+
+static struct consented_route *
+find_route(const struct bridge *bridge, const struct session *session, uint64_t route_id)
+{
+    const struct map *routes = &session->purges.routes;
+    return routes->count == 0 ? NULL : map_find(routes, hash_route(bridge, route_id), &route_id);
+}
+
+static void
+forget_route(struct bridge *bridge, struct session *session, struct consented_route *route)
+{
+    (void)map_remove(
+        &session->purges.routes, hash_route(bridge, route->route_id), &route->route_id);
+    list_remove(&route->in_queue);
+    mem_give(&bridge->mem, route, sizeof(*route));
+}
+
+/* false: no memory. */
+static bool
+remember_route(struct bridge *bridge, struct session *session, uint64_t route_id)
+{
+    if (find_route(bridge, session, route_id) != NULL) {
+        return true;
+    }
+    struct consented_route *route = mem_take(&bridge->mem, sizeof(*route));
+    if (route == NULL) {
+        return false;
+    }
+    route->route_id = route_id;
+    if (!map_insert(&session->purges.routes, hash_route(bridge, route_id), route)) {
+        mem_give(&bridge->mem, route, sizeof(*route));
+        return false;
+    }
+    list_push(&session->purges.idle, &route->in_queue);
+    return true;
+}
+
+void
+purges_init_session(struct bridge *bridge, struct session *session)
+{
+    map_init_by_number(
+        &session->purges.routes, &bridge->mem, offsetof(struct consented_route, route_id));
+    list_init(&session->purges.idle);
+    list_init(&session->purges.due);
+}
+
+void
+purges_destroy_session(struct bridge *bridge, struct session *session)
+{
+    list_move_all(&session->purges.idle, &session->purges.due);
+    LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
+        forget_route(bridge, session, route);
+    }
+    map_destroy(&session->purges.routes);
+}
+
+void
+purges_note_withdrawal(struct bridge *bridge, struct session *session, uint64_t route_id)
+{
+    struct consented_route *route = find_route(bridge, session, route_id);
+    if (route != NULL) {
+        forget_route(bridge, session, route);
+    }
+}
+
+void
+purges_note_announcement(struct bridge *bridge, struct session *session, struct link_route *route)
+{
+    if (!route->advertisement.cache.is_allowed || !link_session_has_cache(&session->protocol) ||
+        !remember_route(bridge, session, route->route_id)) {
+        route->advertisement.cache = (struct cache_terms){ .is_allowed = false };
+        purges_note_withdrawal(bridge, session, route->route_id);
+    }
+}
+
+void
+purges_note_new_session(struct bridge *bridge, struct session *session)
+{
+    LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
+        if (rib_link_export(bridge->rib, session->link->index, route->route_id) == NULL) {
+            forget_route(bridge, session, route);
+        }
+    }
+}
+
+static void
+mark_due(struct bridge *bridge, struct session *session, struct consented_route *route)
+{
+    list_move(&session->purges.due, &route->in_queue);
+    work_scheduler_request_full_pass(&bridge->scheduler);
+}
+
+void
+purges_flush(struct bridge *bridge, struct session *session)
+{
+    struct session_purges *purges = &session->purges;
+    while (!list_empty(&purges->due) && link_session_wants_table(&session->protocol)) {
+        uint64_t route_ids[LINK_PURGE_ROUTES_MAX];
+        struct link_purge purge = { .route_ids = route_ids };
+        LIST_EACH (struct consented_route, route, &purges->due, in_queue) {
+            if (purge.route_count == COUNT_OF(route_ids)) {
+                break;
+            }
+            route_ids[purge.route_count++] = route->route_id;
+        }
+        buf_reset(&bridge->out);
+        link_encode_purge(&bridge->out, &purge);
+        /* An older bridge may have taken the place of the one that got the consent. */
+        if (link_session_has_cache(&session->protocol) && !bridge_send_table(bridge, session)) {
+            return;
+        }
+        for (uint32_t i = 0; i < purge.route_count; i++) {
+            list_move(&purges->idle, purges->due.next);
+        }
+    }
+}
+
+/* Publications. */
+
+static void
+forget_topics(struct bridge *bridge)
+{
+    struct map *topics = &bridge->cache.purge_topics;
+    size_t cursor = 0;
+    for (struct purge_topic *topic; (topic = map_next(topics, &cursor)) != NULL;) {
+        mem_give(&bridge->mem, topic, sizeof(*topic) + topic->name.size);
+    }
+    map_destroy(topics);
+}
+
+void
+purges_init(struct bridge *bridge)
+{
+    map_init_by_text(&bridge->cache.purge_topics, &bridge->mem, offsetof(struct purge_topic, name));
+}
+
+void
+purges_destroy(struct bridge *bridge)
+{
+    forget_topics(bridge);
+}
+
+/* Empty: the rule has none. */
+static struct span
+topic_of_rule(const struct policy *policy, uint32_t rule)
+{
+    const struct policy_cache *cache = policy_rule_cache(policy, POLICY_EXPORT, rule);
+    return cache == NULL ? SPAN_NONE : cache->purge_on;
+}
+
+bool
+purges_follow_policies(struct bridge *bridge)
+{
+    struct map *topics = &bridge->cache.purge_topics;
+    forget_topics(bridge);
+    purges_init(bridge);
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct policy *policy = link_policy(bridge, link);
+        uint32_t count = policy_settings(policy)->has_purge_topics
+                             ? policy_rule_count(policy, POLICY_EXPORT)
+                             : 0;
+        for (uint32_t rule = 0; rule < count; rule++) {
+            const struct span name = topic_of_rule(policy, rule);
+            uint64_t hash = hash_bytes(&bridge->hash_key, name);
+            if (name.size > 0 && map_find(topics, hash, &name) == NULL &&
+                map_insert_new(topics, hash, sizeof(struct purge_topic), name) == NULL) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+const struct span *
+purges_next_topic(const struct bridge *bridge, size_t *cursor)
+{
+    const struct purge_topic *topic = map_next(&bridge->cache.purge_topics, cursor);
+    return topic == NULL ? NULL : &topic->name;
+}
+
+/* The rule of an export that the present policy has not judged yet is unknown, so any topic purges it. */
+static bool
+is_purged_by(const struct bridge *bridge, const struct rib_export *exported, struct span topic)
+{
+    return exported != NULL &&
+           (exported->policy_number != rib_policy_number(bridge->rib, exported->link) ||
+               span_equal(
+                   topic_of_rule(rib_policy(bridge->rib, exported->link), exported->rule), topic));
+}
+
+void
+purges_note_publication(struct bridge *bridge, struct span topic)
+{
+    const struct map *topics = &bridge->cache.purge_topics;
+    if (topics->count == 0 ||
+        map_find(topics, hash_bytes(&bridge->hash_key, topic), &topic) == NULL) {
+        return;
+    }
+    BRIDGE_EACH_SESSION (bridge, session) {
+        LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
+            if (is_purged_by(bridge,
+                    rib_link_export(bridge->rib, session->link->index, route->route_id), topic)) {
+                mark_due(bridge, session, route);
+            }
+        }
+    }
+}
+
+/* Partners and operators. */
+
+/* A purge follows the announced path of its route, so it cannot loop. */
+static void
+pass_on(struct bridge *bridge, const struct rib_import *import)
+{
+    BRIDGE_EACH_SESSION (bridge, session) {
+        const struct rib_export *exported =
+            session->purges.routes.count == 0
+                ? NULL
+                : rib_transit_export(bridge->rib, import, session->link->index);
+        struct consented_route *route =
+            exported == NULL ? NULL : find_route(bridge, session, exported->route_id);
+        if (route != NULL) {
+            mark_due(bridge, session, route);
+        }
+    }
+}
+
+void
+purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge)
+{
+    rib_pass_on(bridge->rib);
+    for (uint32_t i = 0; i < purge->route_count; i++) {
+        const struct rib_import *import =
+            rib_find_import(bridge->rib, session->id, purge->route_ids[i]);
+        cache_end_route(bridge, session->link, purge->route_ids[i]);
+        if (import != NULL && import->state == RIB_IMPORT_CANDIDATE &&
+            cache_terms_of(import)->is_allowed) {
+            pass_on(bridge, import);
+        }
+    }
+}
+
+static void
+mark_all_due(struct bridge *bridge, struct session *session)
+{
+    LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
+        mark_due(bridge, session, route);
+    }
+}
+
+void
+purges_note_block(struct bridge *bridge)
+{
+    BRIDGE_EACH_SESSION (bridge, session) {
+        mark_all_due(bridge, session);
+    }
+}
+
+struct purge_counts
+bridge_purge_link(struct bridge *bridge, uint32_t link)
+{
+    struct purge_counts counts = { .answers = bridge_cache_stats(bridge, link).answers };
+    cache_end_link(bridge, bridge_link(bridge, link));
+    LINK_EACH_SESSION (bridge_link(bridge, link), session) {
+        counts.functions = max_u64(counts.functions, session->purges.routes.count);
+        mark_all_due(bridge, session);
+    }
+    return counts;
+}

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * purges.h - ending the answers that partners have stored.
+ *
+ * A session remembers the routes that it has announced with consent. A purge marks some of them, and the next flush names those in
+ * PURGE frames. So any number of purges of one route wait as one, while the link is busy or down.
+ */
+#ifndef BRIDGE_CACHE_PURGES_H
+#define BRIDGE_CACHE_PURGES_H
+
+#include "base/list.h"
+#include "base/map.h"
+#include "bridge/link/link_codec.h"
+
+struct bridge;
+struct link;
+struct session;
+
+struct session_purges {
+    struct map routes; /* by route_id; each is in one of the lists */
+    struct list idle;
+    struct list due;
+};
+
+void purges_init(struct bridge *bridge);
+void purges_destroy(struct bridge *bridge);
+void purges_init_session(struct bridge *bridge, struct session *session);
+void purges_destroy_session(struct bridge *bridge, struct session *session);
+
+/* The session is about to announce this route. Its consent is removed if no purge could follow it. */
+void purges_note_announcement(
+    struct bridge *bridge, struct session *session, struct link_route *route);
+void purges_note_withdrawal(struct bridge *bridge, struct session *session, uint64_t route_id);
+/* A new session has begun. Forget the routes that went without a WITHDRAW. */
+void purges_note_new_session(struct bridge *bridge, struct session *session);
+
+/* Collect the topics that the export rules of all links name in `purge_on`. false: no memory. */
+MUST_CHECK bool purges_follow_policies(struct bridge *bridge);
+/* Iterate over them: *cursor starts as 0, NULL at the end. */
+const struct span *purges_next_topic(const struct bridge *bridge, size_t *cursor);
+
+/* Our cluster has published on this topic. */
+void purges_note_publication(struct bridge *bridge, struct span topic);
+
+/* A federation may have been blocked. If it is behind a hub, only a purge ends the answers that it has stored. */
+void purges_note_block(struct bridge *bridge);
+
+/* A PURGE frame. A hub passes it on to the partners that it has announced these routes to. */
+void purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge);
+
+void purges_flush(struct bridge *bridge, struct session *session);
+
+struct purge_counts {
+    uint64_t answers;   /* that this bridge had stored of the partner */
+    uint64_t functions; /* of ours, whose answers the partner is told to drop */
+};
+
+/* End all stored answers of a link, at both ends. Within a step, or between two. */
+struct purge_counts bridge_purge_link(struct bridge *bridge, uint32_t link);
+
+#endif

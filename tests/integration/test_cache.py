@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Rules with `cache`, between nodes and between MPREG servers, real ones if REFERENCE is set. eu calls what us exports."""
+import json
+import unittest
+
+import mpreg
+import pubsub
+from topic_world import StoringWorld
+from world import await_that
+
+RULES = """\
+export:
+  rules:
+    - {id: prices, match: {function: "job.{op}"}, set: {function: "OWN.{op}"}, action: accept,
+       cache: {for: 1h, stale: 2h, purge_on: prices.changed}}
+import: {rules: [{id: far, match: {function: "FAR.*"}, cache: {for: 30m, stale: 1h}, action: accept}]}
+"""
+
+
+class CacheWorld(StoringWorld):
+    def bridge(self, name, *arguments, more="", **options):
+        return super().bridge(name, *arguments, more=f"{more}access_log: {{file: {name}.access}}\n", **options)
+
+    def await_whole(self):
+        for members, bridge, far in zip((self.us, self.eu), self.pairs[0], ("eu", "us")):
+            bridge.await_fact("bridge.ready")
+            bridge.await_connected([*members, bridge])
+            if hasattr(members[0], "await_offers"):
+                members[0].await_offers(bridge, f"{far}.same")
+            else:
+                members[0].await_knows(f"{far}.same")
+            await_that("the member knows the subscription", lambda member=members[0], bridge=bridge: any(
+                entry["node_id"] == bridge.url and entry["patterns"] for entry in pubsub.subscriptions(member)))
+
+
+class CacheTest(unittest.TestCase):
+    def begin(self, servers, rules=RULES):
+        self.world = CacheWorld(servers=servers, rules=rules, more="leave_time: 0s\n")
+        self.addCleanup(self.world.close)
+        self.owner, self.caller = self.world.pairs[0]
+
+    def ctl(self, bridge, *arguments):
+        result = self.world.ctl("--admin", bridge.admin_url, "--token-file", self.world.token_file, *arguments)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return result.stdout
+
+    def read(self, value):
+        self.assertEqual(self.world.eu[0].call("us.same", value), value)
+        return self.world.executed(self.world.us[0]).count("job.same")
+
+    def await_stored(self, count):
+        await_that(f"eu has {count} answers", lambda: self.caller.link("us")["cache"]["answers"] == count)
+
+    def check_hits_and_purges(self, servers):
+        self.begin(servers)
+        self.assertEqual([self.read(value) for value in (1, 1, 2, 1, 2)], [1, 1, 2, 2, 2])
+        self.assertEqual([self.read({"error": "no"}) for _ in range(2)], [3, 4])
+        pubsub.publish(self.world.us[0], "prices.changed", 1)
+        self.await_stored(0)
+        self.assertEqual([self.read(1), self.read(1)], [5, 5])
+        self.assertEqual(self.ctl(self.owner, "cache", "purge", "eu"),
+                         "us-1: link eu: stored answers dropped: 0; functions purged at the partner: " + ("3\n" if servers else "1\n"))
+        self.await_stored(0)
+        self.assertEqual(self.read(1), 6)
+        self.assertIn("stored answers dropped: 1;", self.ctl(self.caller, "cache", "purge", "us"))
+        self.assertEqual(self.read(1), 7)
+        self.owner.kill()
+        await_that("the link is not up", lambda: self.caller.link("us")["state"] != "up")
+        self.assertEqual(self.read(1), 7)
+
+    def test_hits_and_purges_between_nodes(self):
+        self.check_hits_and_purges(servers=False)
+
+    def test_hits_and_purges_between_servers(self):
+        self.check_hits_and_purges(servers=True)
+
+    def test_each_tool_shows_the_cache(self):
+        self.begin(servers=False)
+        with mpreg.Client(self.world.eu[0].url) as client:
+            for _ in [client.begin_call("us.same", 1) for _ in range(50)]:
+                self.assertFalse(client.next_answer()["error"])
+        self.assertEqual(self.read(1), 1)
+        self.assertRegex(self.ctl(self.caller, "trace", "--url", self.world.eu[0].url, "us.same", "1"), r"cache: hit, age \S+, saved \S+")
+        figures = self.caller.link("us")["cache"]
+        self.assertEqual((figures["hits"] + figures["shared"], figures["misses"]), (51, 1))
+        self.assertEqual(self.caller.metric("mpreg_cache_calls_total", result="hit"), figures["hits"])
+        self.assertGreater(self.caller.metric("mpreg_cache_saved_seconds_total"), 0)
+        [row] = await_that("usage has them", lambda: [one for one in json.loads(self.ctl(self.caller, "usage", "-o", "json"))["cache"]
+                                                      if one["hits"] == figures["hits"]])
+        self.assertEqual((row["link"], row["function"], row["shared"], row["misses"]), ("us", "us.same", figures["shared"], 1))
+        self.assertRegex(self.ctl(self.caller, "usage"), rf"CACHED FUNCTION +HITS.*\nus +us.same +{row['hits']} +0 ")
+
+        def uses():
+            with open(self.world.path("eu-1.access"), encoding="utf-8") as file:
+                return [json.loads(line)["cache"] for line in file if line.endswith("\n")]
+        await_that("the access log has them", lambda: uses().count("hit") == figures["hits"] and uses().count("miss") == 1)
+
+        self.assertRegex(self.ctl(self.caller, "explain", "--import", "us", "us.same"), r"caching +on: for 30m, stale 1h")
+        self.assertRegex(self.ctl(self.owner, "explain", "--export", "eu", "job.same"), r"cache +for 1h, stale 2h, purge_on prices.changed")
+        without = "policy: eu-us\nlinks: us\n" + RULES.replace("cache: {for: 30m, stale: 1h}, ", "").replace("OWN", "eu").replace("FAR", "us")
+        self.assertIn("alter", self.world.ctl("--admin", self.caller.admin_url, "--token-file", self.world.token_file, "policy", "diff",
+                                              self.world.write("without.yaml", without)).stdout)
+        self.world.write("eu-us.yaml", without)
+        self.world.reload(self.caller)
+        self.assertIn("owner consents, but this rule has no cache", self.ctl(self.caller, "explain", "--import", "us", "us.same"))
+        self.assertEqual([self.read(1), self.read(1)], [2, 3])
+
+        self.world.write_policies(RULES.replace(",\n       cache: {for: 1h, stale: 2h, purge_on: prices.changed}", ""))
+        self.world.reload(self.caller, self.owner)
+        await_that("explain names the owner", lambda: "export rule of the function's owner has no cache"
+                   in self.ctl(self.caller, "explain", "--import", "us", "us.same"))
+        self.assertEqual([self.read(1), self.read(1)], [4, 5])
+
+    def test_the_verdict_names_stale_answers(self):
+        self.begin(servers=False, rules=RULES.replace("for: 30m", "for: 0s"))
+        self.assertEqual([self.read(1), self.read(1)], [1, 2])
+        self.owner.kill()
+        await_that("the link is not up", lambda: self.caller.link("us")["state"] != "up")
+        self.assertEqual(self.read(1), 2)
+        await_that("the verdict says so", lambda: "Stale answers of us are being served, up to " in self.caller.get_json("/v1/findings")["verdict"]["text"])
+        self.owner.start()
+        self.caller.await_link("us")
+        await_that("the finding ends", lambda: "stale-answers" not in self.caller.get("/v1/findings"))

@@ -1,0 +1,373 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_cache.c - the store of answers, and calls of functions with `cache` beside a scripted partner. */
+#include <stdlib.h>
+
+#include "tests/support/bridge_calls.h"
+#include "tests/support/cache_traffic.h"
+
+#define TERMS                                                                                      \
+    {                                                                                              \
+        10000, 600000, true                                                                        \
+    }
+
+static const struct policy_rule_source caching[] = {
+    { .id = T("all"), .cache = { .terms = TERMS, .size = 1 << 20 }, .action = POLICY_ACCEPT },
+};
+
+static uint32_t far;
+
+static uint64_t
+next_sequence(void)
+{
+    return link_stats().session->sequence_received + 1;
+}
+
+static void
+announce(struct rib_route route)
+{
+    rig_far_announce(&rig, far, next_sequence(), "eu", route);
+}
+
+/* The partner consents for g and h, but not for f. */
+static void
+open_caching(const struct policy_rule_source *imports)
+{
+    rig.stale_time_ns = STALE_NS;
+    rig.peers_read_long_versions = true;
+    far = open_with_policy(rig_policy(&rig, all, 1, imports, 1));
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
+    announce((struct rib_route){ .route_id = 3, .name = "h", .cache = TERMS });
+}
+
+static uint32_t
+calls_heard(void)
+{
+    return rig_far_heard(&rig, far, LINK_FRAME_CALL, &frame);
+}
+
+static void
+reply(const char *body)
+{
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_OK, 0, span_from_text(body));
+}
+
+static void
+fetch(const char *function, const char *args, const char *body)
+{
+    uint32_t before = calls_heard();
+    const struct span id = rig_peer_call(&rig, node, function, args);
+    ck_assert_uint_eq(calls_heard(), before + 1);
+    reply(body);
+    expect_result(id, body);
+}
+
+static void
+expect_stored(const char *function, const char *args, const char *body)
+{
+    uint32_t before = calls_heard();
+    expect_result(rig_peer_call(&rig, node, function, args), body);
+    ck_assert_uint_eq(calls_heard(), before);
+}
+
+/* The node stays a member meanwhile. */
+static void
+pass(uint64_t seconds)
+{
+    for (uint64_t i = 0; i < seconds; i++) {
+        rig_pass(&rig, SEC_NS);
+        rig_peer_status(&rig, node);
+        rig_peer_read(&rig, node);
+        rig.conns[node->conn].inbox_count = node->read = 0;
+    }
+}
+
+static struct span
+call_within(const struct rig_peer *peer, uint32_t timeout_ms)
+{
+    char text[40]; /* an id of our nodes' form, whose calls end with their connection */
+    snprintf(text, sizeof(text), "%016x-%016lx", 0u, (unsigned long)++rig.numbers);
+    const struct span id = rig_keep(&rig, span_from_text(text));
+    const struct fabric_request request = {
+        .headers = { .correlation_id = id,
+            .source_cluster = SPAN("us"),
+            .target_cluster = SPAN("us"),
+            .routing_path = { &peer->url, 1 },
+            .timeout_ms = timeout_ms },
+        .request_id = id,
+        .command = SPAN("g"),
+        .args = SPAN("[1]"),
+        .kwargs = SPAN("{}"),
+        .target_node = rig.bridges[US].config.member.url,
+        .reply_to = peer->url,
+    };
+    buf_reset(&rig.wire.out);
+    wire_join_request(&rig.wire.out, &rig.wire.mem, &request, rig.now.wall);
+    rig_peer_say(&rig, peer);
+    return id;
+}
+
+static uint64_t
+counted(enum cache_use use)
+{
+    return link_stats().counters.cache.by_use[use];
+}
+
+/* The store. */
+
+START_TEST(a_scan_leaves_nine_tenths_of_the_best_hit_rate)
+{
+    const struct cache_hit_rates rates = cache_traffic_run((struct cache_traffic){ 5000, 1, 500 });
+    ck_assert_double_ge(rates.store, 0.9 * rates.best);
+}
+END_TEST
+
+START_TEST(a_store_stays_within_its_size_and_half_of_its_account)
+{
+    const size_t sizes[][2] = { { 1 << 16, 1 << 30 }, { 1 << 30, 1 << 17 } };
+    struct mem mem;
+    struct answer_store store;
+    mem_init(&mem, sizes[_i][1]);
+    answer_store_init(&store, &mem, sizes[_i][0]);
+    for (uint64_t number = 0; number < 5000; number++) {
+        const struct answer_key key =
+            answer_key_make(&(struct hash_key){ 1, 2 }, number, SPAN("[]"), SPAN("{}"));
+        (void)answer_store_put(&store, &key, long_json('[', ']', number == 4000 ? 70000 : 100));
+        ck_assert_uint_le(store.size, sizes[_i][0]);
+        ck_assert_uint_le(mem.used, (1 << 16) + 8192); /* an index grows in steps */
+    }
+    ck_assert_uint_gt(store.by_key.count, 200);
+    answer_store_destroy(&store);
+    ck_assert_uint_eq(mem.used, 0);
+}
+END_TEST
+
+/* Stored answers. */
+
+START_TEST(an_answer_serves_its_own_function_and_arguments)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    fetch("g", "[2]", "2");
+    fetch("h", "[1]", "3");
+    expect_stored("g", "[1]", "1");
+    expect_stored("h", "[1]", "3");
+    ck_assert_uint_eq(counted(CACHE_HIT), 2);
+    ck_assert_uint_eq(counted(CACHE_MISS), 3);
+    ck_assert_uint_eq(link_stats().counters.to_link.by_result[CALL_RESULT_OK], 5);
+}
+END_TEST
+
+START_TEST(nothing_is_stored_or_shared_unless_both_ends_consent)
+{
+    const char *function = _i == 0 ? "f" : "g";
+    open_caching(_i == 0 ? caching : all);
+    fetch(function, "[1]", "1");
+    (void)rig_peer_call(&rig, node, function, "[1]");
+    fetch(function, "[1]", "2");
+    ck_assert_uint_eq(counted(CACHE_MISS), 0);
+}
+END_TEST
+
+START_TEST(the_age_counts_from_the_call_whatever_the_wall_clock_does)
+{
+    open_caching(caching);
+    (void)rig_peer_call(&rig, node, "g", "[1]");
+    pass(4);
+    reply("1");
+    rig.now.wall.ns -= (int64_t)(8 * SEC_NS);
+    pass(5);
+    expect_stored("g", "[1]", "1");
+    ck_assert_uint_eq(link_stats().counters.cache.saved_ns, 4 * SEC_NS);
+    pass(1);
+    fetch("g", "[1]", "2");
+}
+END_TEST
+
+START_TEST(an_error_is_not_stored)
+{
+    open_caching(caching);
+    (void)rig_peer_call(&rig, node, "g", "[1]");
+    far_replies(far, far_called(far)->call_id, LINK_REPLY_FAILED, 0, SPAN("{\"why\":1}"));
+    fetch("g", "[1]", "{\"error\":\"no\"}");
+    fetch("g", "[1]", "{\"error\":null,\"a\":{\"error\":1}}");
+    expect_stored("g", "[1]", "{\"error\":null,\"a\":{\"error\":1}}");
+}
+END_TEST
+
+START_TEST(a_decision_ends_stored_answers_and_an_older_call_stores_nothing)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    const struct span older = rig_peer_call(&rig, node, "g", "[2]");
+    uint64_t older_id = far_called(far)->call_id;
+    if (_i == 0) {
+        ck_assert_uint_eq(bridge_purge_link(rig.bridges[US].bridge, 0).answers, 1);
+    } else if (_i == 1) {
+        rig_far_withdraw(&rig, far, next_sequence(), 2);
+        announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
+    } else if (_i == 2) {
+        announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 9000, 0, true } });
+    } else {
+        struct policy *policy = rig_policy(&rig, all, 1, caching, 1);
+        struct policy *const policies[] = { policy, policy };
+        const struct reload_request request = { .policies = policies, .apply = true };
+        ck_assert(bridge_reload_begin(rig.bridges[US].bridge, &request));
+        rig_run(&rig);
+    }
+    far_replies(far, older_id, LINK_REPLY_OK, 0, SPAN("2"));
+    expect_result(older, "2");
+    fetch("g", "[1]", "3");
+    fetch("g", "[2]", "4");
+    expect_stored("g", "[2]", "4");
+}
+END_TEST
+
+START_TEST(stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(590);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
+    ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "g"));
+    expect_stored("g", "[1]", "1");
+    ck_assert_uint_eq(counted(CACHE_STALE), 1);
+    ck_assert_uint_eq(bridge_cache_stats(rig.bridges[US].bridge, 0).stale_oldest_ns, 590 * SEC_NS);
+    const struct span miss = rig_peer_call(&rig, node, "g", "[2]");
+    expect_near_error("a miss", miss, CALL_LINK_DOWN, "us-1", "near");
+    ck_assert(fabric_error_did_not_run(rig_peer_answered(&rig, node, miss)->error, &rig.wire.tape));
+    pass(13);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "g"));
+    ck_assert_uint_eq(bridge_cache_stats(rig.bridges[US].bridge, 0).size, 0);
+}
+END_TEST
+
+START_TEST(a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(100);
+    far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_send(&rig, far,
+        &(struct link_frame){ .type = LINK_FRAME_ERROR, .error.code = LINK_ERROR_DISABLED });
+    ck_assert(!rig_peer_answered(&rig, node, rig_peer_call(&rig, node, "g", "[1]"))->success);
+}
+END_TEST
+
+START_TEST(after_a_new_session_an_answer_is_fetched_again)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(1);
+    far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_hello(&rig, far, "eu", "eu-1");
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
+    fetch("g", "[1]", "2");
+}
+END_TEST
+
+/* Shared calls. */
+
+START_TEST(equal_calls_share_one_execution_and_each_is_counted)
+{
+    struct span ids[10];
+    open_caching(caching);
+    for (size_t i = 0; i < COUNT_OF(ids); i++) {
+        ids[i] = rig_peer_call(&rig, node, "g", "[1]");
+    }
+    ck_assert_uint_eq(calls_heard(), 1);
+    far_replies(far, far_called(far)->call_id, _i == 0 ? LINK_REPLY_OK : LINK_REPLY_ERROR,
+        _i == 0 ? 0 : CALL_RATE_LIMITED, SPAN("1"));
+    for (size_t i = 0; i < COUNT_OF(ids); i++) {
+        ck_assert_int_eq(rig_peer_answered(&rig, node, ids[i])->success, _i == 0);
+    }
+    ck_assert_uint_eq(counted(CACHE_SHARED), 9);
+    ck_assert_uint_eq(counted(CACHE_MISS), 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(each_caller_keeps_its_own_deadline)
+{
+    open_caching(caching);
+    const struct span first = call_within(node, 1000);
+    const struct span patient = call_within(node, 0);
+    const struct span hasty = call_within(node, 2000);
+    pass(1);
+    expect_near_error("the first", first, CALL_DEADLINE_EXCEEDED, "us-1", "near");
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, hasty));
+    pass(1);
+    expect_near_error("a later one", hasty, CALL_DEADLINE_EXCEEDED, "us-1", "near");
+    ck_assert_uint_eq(calls_heard(), 1);
+    ck_assert_uint_ge(far_called(far)->timeout_ms, 19000);
+    reply("1");
+    expect_result(patient, "1");
+}
+END_TEST
+
+START_TEST(a_caller_that_leaves_harms_no_other)
+{
+    open_caching(caching);
+    const struct rig_peer *leaver = rig_peer_join(&rig, US, "ws://us-other:1");
+    (void)call_within(_i == 0 ? leaver : node, 0);
+    (void)call_within(leaver, 0);
+    const struct span stays = call_within(node, 0);
+    rig_disconnect(&rig, leaver->conn, SPAN("reset"));
+    rig_run(&rig);
+    ck_assert_uint_eq(link_stats().counters.calls_cancelled, _i == 0 ? 2 : 1);
+    ck_assert_uint_eq(calls_heard(), 1);
+    reply("1");
+    expect_result(stays, "1");
+}
+END_TEST
+
+START_TEST(a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing)
+{
+    const struct policy_rule_source longer[] = { { .id = T("all"),
+        .cache = { .terms = { 60000, 0, true }, .size = 1 << 20 },
+        .action = POLICY_ACCEPT } };
+    open_caching(longer);
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = { 60000, 0, true } });
+    const struct span slow = rig_peer_call(&rig, node, "g", "[1]");
+    uint64_t slow_id = far_called(far)->call_id;
+    pass(11);
+    fetch("g", "[1]", "2");
+    far_replies(far, slow_id, LINK_REPLY_OK, 0, SPAN("1"));
+    expect_result(slow, "1");
+    expect_stored("g", "[1]", "2");
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("bridge_cache");
+    TCase *tcase = tcase_create("bridge_cache");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, a_scan_leaves_nine_tenths_of_the_best_hit_rate);
+    tcase_add_loop_test(tcase, a_store_stays_within_its_size_and_half_of_its_account, 0, 2);
+    tcase_add_test(tcase, an_answer_serves_its_own_function_and_arguments);
+    tcase_add_loop_test(tcase, nothing_is_stored_or_shared_unless_both_ends_consent, 0, 2);
+    tcase_add_test(tcase, the_age_counts_from_the_call_whatever_the_wall_clock_does);
+    tcase_add_test(tcase, an_error_is_not_stored);
+    tcase_add_loop_test(
+        tcase, a_decision_ends_stored_answers_and_an_older_call_stores_nothing, 0, 4);
+    tcase_add_test(tcase, stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted);
+    tcase_add_test(tcase, a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers);
+    tcase_add_test(tcase, after_a_new_session_an_answer_is_fetched_again);
+    tcase_add_loop_test(tcase, equal_calls_share_one_execution_and_each_is_counted, 0, 2);
+    tcase_add_test(tcase, each_caller_keeps_its_own_deadline);
+    tcase_add_loop_test(tcase, a_caller_that_leaves_harms_no_other, 0, 2);
+    tcase_add_test(
+        tcase, a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
