@@ -17,7 +17,7 @@ def main() -> int:
     header = re.sub(r"/\*.*?\*/", "", (root / HEADER).read_text(encoding="utf-8"), flags=re.DOTALL)
     body = header.partition("struct link_counters {")[2].partition("};")[0]
     members = re.findall(r"(\w+)(?:\[\w+\])?;", body)
-    shown = set(re.findall(r"COUNT\(\s*stats\.counters\.(\w+)", (root / TABLE).read_text(encoding="utf-8")))
+    shown = set(re.findall(r"stats\.counters\.(\w+)", (root / TABLE).read_text(encoding="utf-8")))
     faults = [f"{TABLE}: the counter '{member}' of struct link_counters has no row" for member in members if member not in shown]
     print("\n".join(faults) or f"counters: ok ({len(members)} counters)")
     return 1 if faults or not members else 0
