@@ -12,8 +12,8 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/calls/hold.h"
-#include "bridge/partner/link_block.h"
-#include "bridge/partner/link_sessions.h"
+#include "bridge/link/link_block.h"
+#include "bridge/link/link_sessions.h"
 #include "bridge/ports/cluster_health.h"
 #include "bridge/ports/cluster_port.h"
 #include "bridge/ports/specs.h"

@@ -23,8 +23,8 @@
 
 #include "bridge/bridge.h"
 #include "bridge/calls/call_table.h"
-#include "bridge/partner/link.h"
-#include "bridge/partner/link_block.h"
+#include "bridge/link/link.h"
+#include "bridge/link/link_block.h"
 #include "bridge/ports/cluster_health.h"
 #include "bridge/siblings/siblings.h"
 

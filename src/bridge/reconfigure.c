@@ -3,7 +3,7 @@
 #include "bridge/reconfigure.h"
 
 #include "bridge/bridge_state.h"
-#include "bridge/partner/link_sessions.h"
+#include "bridge/link/link_sessions.h"
 #include "bridge/siblings/sibling_offers.h"
 
 static bool

@@ -3,7 +3,7 @@
 #ifndef CONFIG_CONFIG_ALERTS_H
 #define CONFIG_CONFIG_ALERTS_H
 
-#include "bridge/link/link_health.h"
+#include "bridge/protocol/link_health.h"
 #include "config/yaml/yaml.h"
 #include "config/yaml/yaml_errors.h"
 #include "config/yaml/yaml_read.h"

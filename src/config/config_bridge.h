@@ -56,7 +56,7 @@ struct config_breaker {
     uint64_t open_ns;
 };
 
-/* The pauses between dials (bridge/link/link_retry.h). */
+/* The pauses between dials (bridge/protocol/link_retry.h). */
 struct config_retry {
     const struct yaml_node *yaml;
     uint64_t base_ns;

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 #include "config/config_common.h"
 #include "core/json/json_write.h"
 #include "host/ws/http_head.h"

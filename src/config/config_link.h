@@ -3,7 +3,7 @@
 #ifndef CONFIG_CONFIG_LINK_H
 #define CONFIG_CONFIG_LINK_H
 
-#include "bridge/link/probe.h"
+#include "bridge/protocol/probe.h"
 #include "config/yaml/yaml_read.h"
 #include "host/link/link.h"
 

@@ -3,7 +3,7 @@
 #include "ctl/ctl_commands.h"
 
 #include "ctl/common/ctl.h"
-#include "ctl/setup/ctl_peer.h"
+#include "ctl/peer/ctl_peer.h"
 
 #define END                                                                                        \
     {                                                                                              \

@@ -16,7 +16,7 @@
 
 #include <uv.h>
 
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "host/link/link.h"
 #include "tests/support/check_failed.h"
 

@@ -8,7 +8,7 @@
  *   bench_spokes PORT FOLDER COUNT FUNCTION DEPTH ARGUMENT_SIZE
  *       Each also keeps DEPTH calls of the hub's FUNCTION open: any reply, also a refusal, is followed by a new call.
  */
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "host/link/link_piece.h"
 #include "tests/bench/ends.h"
 #include "tests/support/link_numbered.h"

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"
 

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 #include "host/link/link_zstd.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"

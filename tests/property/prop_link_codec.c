@@ -12,7 +12,7 @@
 
 #include "base/cursor.h"
 #include "base/prng.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"

@@ -5,7 +5,7 @@
  * difference does not change, the offset is wrong by half of the shortest round trip at most.
  */
 #include "base/prng.h"
-#include "bridge/link/link_health.h"
+#include "bridge/protocol/link_health.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 

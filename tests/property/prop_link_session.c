@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 #include "base/prng.h"
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 

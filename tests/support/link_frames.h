@@ -5,7 +5,7 @@
 #ifndef TESTS_SUPPORT_LINK_FRAMES_H
 #define TESTS_SUPPORT_LINK_FRAMES_H
 
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 
 static inline void
 link_frames_encode_fixed(struct buf *out, const struct link_frame *frame)

@@ -3,7 +3,7 @@
 #ifndef TESTS_SUPPORT_LINK_NUMBERED_H
 #define TESTS_SUPPORT_LINK_NUMBERED_H
 
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 
 /* Frames that both ends count, so that a session can go on over another connection: they come once and in order. */
 static inline bool

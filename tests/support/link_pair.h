@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "base/minmax.h"
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 #include "host/link/link_zstd.h"
 #include "tests/support/link_frames.h"
 

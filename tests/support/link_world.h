@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 #include "tests/support/link_frames.h"
 
 #define KEEPALIVE_NS (10 * SEC_NS)

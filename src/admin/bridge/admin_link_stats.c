@@ -41,7 +41,7 @@ add_round_trips(struct admin_metrics *metrics, const struct admin_link *link)
             bounds_us, health->rtt_buckets, COUNT_OF(bounds_us), health->rtt_sum_ns });
 }
 
-/* ---- Probes (bridge/link/probe.h), named as users of Prometheus' blackbox exporter know them ---- */
+/* ---- Probes (bridge/protocol/probe.h), named as users of Prometheus' blackbox exporter know them ---- */
 
 static const char *
 result_at(uint32_t index)

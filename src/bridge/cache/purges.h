@@ -10,7 +10,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 
 struct bridge;
 struct link;

@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "core/wire/fabric.h"
 
 enum call_code {

@@ -6,7 +6,7 @@
 #include "bridge/calls/attempts.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "bridge/siblings/sibling_offers.h"
 #include "core/wire/function_rename.h"
 

@@ -17,7 +17,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "core/limits.h"
 
 /* Whoever sends a call again does so within its deadline. */

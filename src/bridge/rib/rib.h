@@ -36,7 +36,7 @@
 #include "base/instant.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "bridge/rib/damping.h"
 #include "bridge/rib/kept.h"
 #include "core/limits.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * probes.h - the probes of a session (bridge/link/probe.h has the states of one).
+ * probes.h - the probes of a session (bridge/protocol/probe.h has the states of one).
  *
  *     TRUSTED --a probe fails fail_after times--> DEGRADED --all probes succeed again, others are configured, or the bridge is another--> TRUSTED
  *
@@ -11,7 +11,7 @@
 #define BRIDGE_SESSION_PROBES_H
 
 #include "bridge/calls/call_error.h"
-#include "bridge/link/probe.h"
+#include "bridge/protocol/probe.h"
 
 struct bridge;
 struct session;

@@ -11,7 +11,7 @@
 #define BRIDGE_SESSION_REPORTING_H
 
 #include "base/arena.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 
 struct bridge;
 struct session;

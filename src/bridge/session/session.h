@@ -5,7 +5,7 @@
  * A session joins small state machines. Each has one file that writes it, and a header with its states:
  *
  *   protocol      link/link_session.h   connection, greeting, sequence numbers, resumption
- *   admin         partner/link_admin.h  what the operator wants
+ *   admin         link/link_admin.h     what the operator wants
  *   receiver      table_receiver.h      the remote bridge's table
  *   sender        table_sender.h        our table
  *   reachability  reachability.h        whether calls can start; flap damping
@@ -20,7 +20,7 @@
 #define BRIDGE_SESSION_SESSION_H
 
 #include "bridge/bridge.h"
-#include "bridge/partner/link_admin.h"
+#include "bridge/link/link_admin.h"
 #include "bridge/session/penalties.h"
 #include "bridge/session/probes.h"
 #include "bridge/session/reachability.h"

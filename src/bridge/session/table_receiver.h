@@ -20,7 +20,7 @@
 #ifndef BRIDGE_SESSION_TABLE_RECEIVER_H
 #define BRIDGE_SESSION_TABLE_RECEIVER_H
 
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 #include "core/member/prune.h"
 
 struct bridge;

@@ -14,7 +14,7 @@
 #ifndef BRIDGE_SESSION_TABLE_SENDER_H
 #define BRIDGE_SESSION_TABLE_SENDER_H
 
-#include "bridge/link/link_session.h"
+#include "bridge/protocol/link_session.h"
 
 struct bridge;
 struct session;

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_TOPICS_POSITIONS_H
 #define BRIDGE_TOPICS_POSITIONS_H
 
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 
 struct positions {
     struct link_position *items;

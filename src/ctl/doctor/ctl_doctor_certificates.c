@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "ctl/common/ctl_problems.h"
 #include "ctl/doctor/ctl_doctor.h"
-#include "ctl/setup/ctl_problems.h"
 #include "host/link/link_remedy.h"
 #include "host/link/link_visit.h"
 #include "host/loop/log_sink.h"

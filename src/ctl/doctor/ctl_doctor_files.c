@@ -10,9 +10,9 @@
 #include "base/shell_quote.h"
 #include "config/yaml/yaml_errors.h"
 #include "ctl/common/ctl_local.h"
+#include "ctl/common/ctl_problems.h"
 #include "ctl/doctor/ctl_doctor.h"
-#include "ctl/setup/ctl_init.h"
-#include "ctl/setup/ctl_problems.h"
+#include "ctl/init/ctl_init.h"
 #include "host/system/whole_file.h"
 
 static void

@@ -10,8 +10,8 @@
 #include "admin/common/admin_json.h"
 #include "config/config_tls_warnings.h"
 #include "ctl/common/ctl_local.h"
+#include "ctl/common/ctl_socket.h"
 #include "ctl/doctor/ctl_doctor.h"
-#include "ctl/setup/ctl_socket.h"
 
 #define SEED_TIMEOUT_NS (3 * SEC_NS)
 

@@ -31,7 +31,7 @@
  * nothing to speak of. It gets no word of when to come back: before the handshake there is no way to say
  * it, a plain answer to a TLS ClientHello would be an alert without a number, and whoever cannot prove who it is need not
  * be advised. A dialer of ours takes it for a failed dial and comes again after a random pause that grows
- * (bridge/link/link_retry.h). Who has proved its identity and is refused for it, is told (link_refusal.h), as is whom
+ * (bridge/protocol/link_retry.h). Who has proved its identity and is refused for it, is told (link_refusal.h), as is whom
  * the engine refuses later (ERROR): `retry_after`, so that it does not cost us a handshake every few seconds.
  * Each source address has a share of the limits (link_gate.h); names are known only after the handshake.
  *

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge_state.h"
-#include "bridge/link/link_codec.h"
+#include "bridge/protocol/link_codec.h"
 #include "tests/support/bridge_calls.h"
 
 #define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"

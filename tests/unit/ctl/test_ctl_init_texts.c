@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ctl/setup/ctl_init.h"
+#include "ctl/init/ctl_init.h"
 #include "tests/support/check_failed.h"
 
 static struct mem mem;

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* link_session_dial.c - one dial: the addresses take turns. */
+#include "base/check.h"
+#include "bridge/protocol/link_session_parts.h"
+
+/* A dial is delayed by this much if a preferred session is due too, so that that session claims the address first. */
+#define HEAD_START_NS (10 * MS_NS)
+
+void
+link_session_dial(struct link_session *session, struct instant now, struct actions *actions)
+{
+    const struct link_session_config *config = &session->config;
+    CHECK(session->dial_ticket == 0);
+    struct action *action = actions_add(actions, ACTION_DIAL);
+    if (action == NULL) {
+        link_session_arm_retry(session, now);
+        return;
+    }
+    while (session->dial_ticket == 0) {
+        session->dial_ticket = prng_next(session->prng);
+    }
+    action->port = PORT_LINK;
+    action->link = config->name;
+    action->ticket = session->dial_ticket;
+    action->timeout_ns = config->dial_timeout_ns;
+    action->mss = link_session_choose_mss(session, now);
+    session->address_dialed = session->address_next;
+    action->address = config->addresses[session->address_next];
+    session->address_next = (session->address_next + 1) % config->address_count;
+    session->retry_at = INSTANT_NEVER;
+    session->dial_is_outdated = false;
+    session->stats.dials++;
+    if (session->found_no_bridge) {
+        return;
+    }
+    LOG_INFO(session->log, "link.connecting", LOG_SPAN("link", config->name),
+        LOG_SPAN("address", action->address), LOG_U64("dials", session->stats.dials));
+}
+
+/* Not a session that expects a certain bridge back. */
+static bool
+waits_for_any_bridge(const struct link_session *session, struct instant now)
+{
+    return session->state == LINK_DOWN && session->retry_at.ns != INSTANT_NEVER.ns &&
+           !link_session_is_suspended(session) && instant_reached(session->restart_until, now) &&
+           instant_reached(session->upgrade_until, now);
+}
+
+bool
+link_session_pass_dial(struct link_session *session, struct link_session *other, struct instant now)
+{
+    const struct instant due = session->retry_at;
+    const struct link_retry retry = session->retry;
+    if (!instant_reached(due, now) || !waits_for_any_bridge(session, now) ||
+        !waits_for_any_bridge(other, now)) {
+        return false;
+    }
+    session->retry_at =
+        instant_reached(other->retry_at, now) ? instant_after(now, HEAD_START_NS) : other->retry_at;
+    session->retry = other->retry;
+    other->retry_at = due;
+    other->retry = retry;
+    return true;
+}
+
+bool
+link_session_dial_early(
+    struct link_session *session, const struct link_session *finder, struct instant now)
+{
+    if (!waits_for_any_bridge(session, now) || !instant_reached(session->asked_until, now)) {
+        return false;
+    }
+    session->address_next =
+        session->last_bridge.size > 0 ? session->address_held : finder->address_dialed;
+    session->retry_at = now;
+    return true;
+}

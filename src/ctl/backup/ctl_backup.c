@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_backup.c - `mpregctl backup`: the files that the configuration names, the folders of partners and authority, and the state. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <dirent.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ctl/backup/ctl_bundle.h"
+#include "ctl/common/ctl_problems.h"
+#include "ctl/common/ctl_siblings.h"
+#include "host/system/whole_file.h"
+#include "host/tls/tls_issue.h"
+#include "host/ws/http_host.h"
+
+/* A sibling that has missed this many bundles in a row needs --force. */
+#define HISTORY_MAX 1000u
+
+struct backup {
+    struct peering *peer;
+    struct bundle bundle;
+    const char *folder;
+    json_t *outside; /* [PATH] of files that are left out */
+};
+
+/* An owner goes by name, since numbers differ between hosts, unless it has none. NULL: errno says why. */
+static json_t *
+describe(const char *path)
+{
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        return NULL;
+    }
+    const struct passwd *user = getpwuid(status.st_uid);
+    const struct group *group = getgrgid(status.st_gid);
+    return json_pack("{s:i,s:o,s:o}", "mode", (int)(status.st_mode & ACCESSPERMS), "user",
+        user == NULL ? json_integer(status.st_uid) : json_string(user->pw_name), "group",
+        group == NULL ? json_integer(status.st_gid) : json_string(group->gr_name));
+}
+
+/* Add `name` with the permissions of `path`. Takes `text`; NULL: the contents of `path`, if that is a file. An absent path is skipped. */
+static bool
+add(struct backup *backup, const char *name, const char *path, json_t *text)
+{
+    struct stat status;
+    if (json_object_get(backup->bundle.files, name) != NULL ||
+        (stat(path, &status) != 0 && errno == ENOENT)) {
+        json_decref(text);
+        return true;
+    }
+    json_t *file = describe(path);
+    bool done = json_object_set_new(backup->bundle.files, name, file) == 0;
+    if (done && !S_ISDIR(status.st_mode)) {
+        errno = EINVAL;
+        text =
+            text != NULL || !S_ISREG(status.st_mode) ? text : peering_read_text(backup->peer, path);
+        done = json_object_set(backup->bundle.texts, name, text) == 0 &&
+               json_object_set_new(
+                   file, "size", json_integer((json_int_t)json_string_length(text))) == 0;
+    }
+    json_decref(text);
+    return done || ctl_fail_path(backup->peer->ctl, "read", path);
+}
+
+/* Hidden files and numbered copies are left out. */
+static int
+is_wanted(const struct dirent *entry)
+{
+    return entry->d_name[0] != '.' && entry->d_name[strlen(entry->d_name) - 1] != '~';
+}
+
+/* Add the file or folder at an absolute path, after the folders that lead to it. */
+static bool
+add_tree(struct backup *backup, const char *path)
+{
+    size_t size = strlen(backup->folder);
+    bool is_inside = strncmp(path, backup->folder, size) == 0 && path[size] == '/';
+    struct ctl_path rest = ctl_path("%s", is_inside ? &path[size] : "");
+    struct ctl_path name = { "" }; /* with a slash in front */
+    char *next = NULL;
+    bool done = true;
+    for (char *part = strtok_r(rest.text, "/", &next); done && is_inside && part != NULL;
+         part = strtok_r(NULL, "/", &next)) {
+        if (strcmp(part, "..") == 0) {
+            is_inside = name.text[0] != '\0';
+            *(is_inside ? strrchr(name.text, '/') : name.text) = '\0';
+        } else if (strcmp(part, ".") != 0) {
+            name = ctl_path("%s/%s", name.text, part);
+            if (backup->peer->sibling != NULL && strcmp(name.text, "/authority") == 0) {
+                return true; /* the root's key stays here */
+            }
+            done =
+                add(backup, &name.text[1], ctl_path("%s%s", backup->folder, name.text).text, NULL);
+        }
+    }
+    if (!is_inside) {
+        ctl_warn(backup->peer->ctl, "%s is outside of %s, and is left out", path, backup->folder);
+        (void)json_array_append_new(backup->outside, json_string(path));
+        return done;
+    }
+    struct dirent **entries = NULL;
+    int count = done ? scandir(path, &entries, is_wanted, alphasort) : 0;
+    done = done && (count >= 0 || errno == ENOTDIR || errno == ENOENT ||
+                       ctl_fail_path(backup->peer->ctl, "read", path));
+    for (int i = 0; i < count; i++) {
+        done = done && add_tree(backup, ctl_path("%s/%s", path, entries[i]->d_name).text);
+        free(entries[i]);
+    }
+    free(entries);
+    return done;
+}
+
+static bool
+add_files(struct backup *backup)
+{
+    static const char *const own[] = { "authority", BUNDLE_ROOT, BUNDLE_RECORD, SIBLINGS_FOLDER };
+    const struct peering *peer = backup->peer;
+    json_t *files = ctl_local_list_files(peer->config, peer->sibling == NULL);
+    bool done = add(backup, BUNDLE_CONFIG, peer->config_file, NULL);
+    CTL_EACH (file, files) {
+        done = done && add_tree(backup, json_string_value(file));
+    }
+    for (size_t i = 0; peer->sibling == NULL && i < COUNT_OF(own); i++) {
+        done = done && add_tree(backup, ctl_path("%s/%s", backup->folder, own[i]).text);
+    }
+    json_decref(files);
+    return done;
+}
+
+/* The sibling's intermediate authority is kept in authority/NAME, so that each bundle has the same one until the root changes. */
+static bool
+add_sibling_authority(struct backup *backup, const char *identity)
+{
+    struct peering *peer = backup->peer;
+    const struct config_bridge_tls *tls = &peer->config->tls;
+    struct reason reason;
+    const struct ctl_path root = ctl_path("%s/authority/ca.pem", backup->folder);
+    const struct ctl_path root_key = ctl_path_beside(root.text, "ca.key");
+    const struct ctl_path folder = ctl_path_beside(root.text, peer->sibling);
+    const struct ctl_path cert = ctl_path("%s/ca.pem", folder.text);
+    const struct ctl_path key = ctl_path("%s/ca.key", folder.text);
+    const struct ctl_path subject = ctl_path("%s authority", peer->sibling);
+    const struct tls_issue_request request = { .ca_cert_file = root.text,
+        .ca_key_file = root_key.text,
+        .name = subject.text,
+        .now = log_sink_now().wall,
+        /* Siblings trust an intermediate authority only if it names their federation. */
+        .uri = strchr(identity, ':') == NULL ? NULL : identity,
+        .is_authority = true,
+        .files = { .cert_file = cert.text, .key_file = key.text, .force = true } };
+    if (access(root_key.text, R_OK) != 0 && errno != ENOENT) {
+        return ctl_fail_path(peer->ctl, "read", root_key.text);
+    }
+    /* The root's key may be kept elsewhere once the sibling has its authority. */
+    bool is_issued = peering_has_issued(peer, root.text, cert.text, key.text);
+    if ((!is_issued && access(root_key.text, F_OK) != 0) ||
+        !peering_has_issued(peer, root.text, tls->cert_file, tls->key_file)) {
+        return true; /* another authority signs the sibling's request */
+    }
+    (void)mkdir(folder.text, 0700);
+    if (!is_issued && !tls_issue_create_certificate(&request, &reason)) {
+        (void)rmdir(folder.text);
+        return peering_fail(peer, "%s", reason.text);
+    }
+    return add(backup, "authority", folder.text, NULL) &&
+           add(backup, "authority/ca.pem", cert.text, NULL) &&
+           add(backup, "authority/ca.key", key.text, NULL);
+}
+
+/* The sibling makes its key itself. Its identity is ours, with its name in place of ours at the end. */
+static bool
+add_sibling_identity(struct backup *backup)
+{
+    struct peering *peer = backup->peer;
+    const struct config_bridge *config = peer->config;
+    struct reason identity;
+    if (config->tls.yaml == NULL || strcmp(peer->sibling, config->bridge.name) == 0) {
+        return peering_fail(peer,
+            "--sibling needs a bridge with a certificate, and another name than %s",
+            config->bridge.name);
+    }
+    if (!peering_find_authority(peer, NULL, &identity)) {
+        return false;
+    }
+    char *last = strrchr(identity.text, '/');
+    if (last != NULL && strcmp(&last[1], config->bridge.name) == 0) {
+        last[1] = '\0';
+        reason_add(&identity, "%s", peer->sibling);
+    }
+    (void)json_object_update_new(
+        backup->bundle.head, json_pack("{s:s,s:s,s:o*}", "sibling", peer->sibling, "identity",
+                                 identity.text, "key", describe(config->tls.key_file)));
+    return add(backup, BUNDLE_ROOT, config->tls.cert_file, peering_string(&peer->text)) &&
+           add_sibling_authority(backup, identity.text);
+}
+
+/* The sibling learns the names of all bridges. Its history tells it whether we were restored from an older backup. */
+static bool
+add_sibling_names(struct backup *backup, json_t *history)
+{
+    struct peering *peer = backup->peer;
+    const struct ctl_path folder = ctl_path_beside(peer->config_file, SIBLINGS_FOLDER);
+    json_t *names = expected_siblings_read(peer->config_file);
+    json_t *earlier = json_load_file(ctl_path("%s/%s", folder.text, peer->sibling).text, 0, NULL);
+    const char *name = NULL;
+    const json_t *value = NULL;
+    (void)json_array_extend(history, earlier);
+    (void)json_array_append(history, json_object_get(backup->bundle.head, "made"));
+    if (json_array_size(history) > HISTORY_MAX) {
+        (void)json_array_remove(history, 0);
+    }
+    (void)json_object_set(backup->bundle.head, "history", history);
+    (void)json_object_set_new(names, peer->sibling, json_true());
+    (void)json_object_set_new(names, peer->config->bridge.name, json_true());
+    const struct ctl_path own = ctl_path("%s/%s", folder.text, peer->config->bridge.name);
+    buf_reset(&peer->text);
+    bool done = peering_make_folder(peer, folder.text) &&
+                peering_write_text(peer, own.text, own.text) &&
+                add(backup, SIBLINGS_FOLDER, folder.text, NULL);
+    json_object_foreach(names, name, value)
+    {
+        done = done &&
+               add(backup, ctl_path(SIBLINGS_FOLDER "/%s", name).text, own.text, json_string(""));
+    }
+    json_decref(earlier);
+    json_decref(names);
+    return done;
+}
+
+/* From now on the sibling is expected. */
+static bool
+write_history(const struct backup *backup, const json_t *history)
+{
+    const struct ctl_path path =
+        ctl_path("%s/" SIBLINGS_FOLDER "/%s", backup->folder, backup->peer->sibling);
+    char *text = json_dumps(history, JSON_COMPACT);
+    bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0644, true)) ||
+                ctl_fail_path(backup->peer->ctl, "write", path.text);
+    free(text);
+    return done;
+}
+
+static bool
+is_local(const struct value_url *url)
+{
+    return http_host_is_loopback(
+        span_from_text(ctl_path(url->address.is_ipv6 ? "[%s]" : "%s", url->address.host).text));
+}
+
+static bool
+put_setting(struct state_db *db, const char *name, const json_t *value)
+{
+    char *text = json_dumps(value, JSON_COMPACT);
+    CHECK(text != NULL);
+    const struct state_command put = { STATE_PUT_SETTING, 2,
+        { STATE_TEXT(name), STATE_TEXT(text) } };
+    bool done = state_db_run(db, &put, NULL, NULL);
+    free(text);
+    return done;
+}
+
+/* A sibling starts with our disabled links and blocks, and with no other state. */
+static bool
+add_state(struct backup *backup)
+{
+    struct peering *peer = backup->peer;
+    struct state_db db = { .directory = peer->config->state_dir };
+    json_t *blocks = json_object_get(backup->bundle.head, "blocks");
+    if (db.directory == NULL || !state_db_exists(&db)) {
+        return true;
+    }
+    bool done = bundle_read_blocks(&db, blocks);
+    if (done && peer->sibling != NULL) {
+        json_t *shared = json_object();
+        json_t *disabled = json_object();
+        done = bundle_read_setting(&db, "partner_blocks", shared) &&
+               bundle_read_setting(&db, "disabled_links", disabled);
+        if (done) {
+            state_db_close(&db);
+            done = state_db_open_memory(&db) && put_setting(&db, "disabled_links", disabled) &&
+                   put_setting(&db, "partner_blocks", shared);
+        }
+        json_decref(shared);
+        json_decref(disabled);
+    }
+    buf_reset(&peer->text);
+    done =
+        (done && state_db_serialize(&db, &peer->text)) || peering_fail(peer, "%s", db.fault.text);
+    state_db_close(&db);
+    /* The empty journal replaces that of another database, which SQLite would apply to this one. */
+    const struct ctl_path path = ctl_path("%s" BUNDLE_STATE, db.directory);
+    return done && add(backup, "/", db.directory, NULL) &&
+           add(backup, BUNDLE_STATE "-wal", path.text, json_string("")) &&
+           add(backup, BUNDLE_STATE, path.text, peering_string(&peer->text));
+}
+
+/* The backup is written even if the bridge cannot work with it: it may be the only copy of the other files. */
+static int
+report(const struct backup *backup, bool is_piped, bool is_new_sibling)
+{
+    const struct peering *peer = backup->peer;
+    json_t *problems = json_array();
+    tls_context_unref(ctl_problems_add_certificates(problems, peer->config));
+    if (is_new_sibling) {
+        ctl_problems_add_sibling(problems, peer->config, peer->sibling);
+    }
+    CTL_EACH (problem, problems) {
+        ctl_warn(peer->ctl, "a bridge will not work fully with this backup: %s",
+            json_string_value(problem));
+    }
+    if (!is_piped && peer->ctl->json) {
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O}", "ok", 1, "file", peer->argument, "outside",
+            backup->outside, "problems", problems));
+    } else if (!is_piped) {
+        (void)printf(
+            "%s holds keys and tokens, unencrypted, and has the mode 0600. Keep it secret.\n",
+            peer->argument);
+    }
+    size_t count = json_array_size(backup->outside) + json_array_size(problems);
+    json_decref(problems);
+    return count > 0 ? APP_DIFFERENT : APP_OK;
+}
+
+int
+bundle_backup(struct peering *peer)
+{
+    const struct config_bridge *config = peer->config;
+    bool is_piped = strcmp(peer->argument, "-") == 0;
+    if (is_piped && isatty(STDOUT_FILENO)) {
+        return ctl_fail(peer->ctl, "a backup holds keys and is not written to a terminal");
+    }
+    struct backup backup = { .peer = peer,
+        .folder = config_folder(config->doc, peer->config_file),
+        .outside = json_array() };
+    struct bundle *bundle = &backup.bundle;
+    json_t *history = json_array();
+    const struct config_cluster *cluster = &config->cluster;
+    bool has_local_seeds = cluster->seed_count > 0;
+    for (size_t i = 0; i < cluster->seed_count; i++) {
+        has_local_seeds = has_local_seeds && is_local(&cluster->seeds[i]);
+    }
+    bundle->head = json_pack("{s:s,s:s*,s:b,s:s,s:s,s:I,s:{},s:{}}", "bridge", config->bridge.name,
+        "url", is_local(&cluster->advertise) ? NULL : cluster->advertise.text, "local_seeds",
+        has_local_seeds, "federation", config->bridge.federation, "folder", backup.folder, "made",
+        (json_int_t)log_sink_now().wall.ns, "blocks", "files");
+    bundle->files = json_object_get(bundle->head, "files");
+    bundle->texts = json_object();
+    bool done = (peer->sibling == NULL ||
+                    (add_sibling_identity(&backup) && add_sibling_names(&backup, history))) &&
+                add_files(&backup) && add_state(&backup) && bundle_write(peer, bundle) &&
+                (peer->sibling == NULL || write_history(&backup, history));
+    int code = done ? report(&backup, is_piped, json_array_size(history) == 1) : APP_FAILED;
+    json_decref(history);
+    json_decref(backup.outside);
+    json_decref(bundle->head);
+    json_decref(bundle->texts);
+    return code;
+}

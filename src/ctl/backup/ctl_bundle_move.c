@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_bundle_move.c - a configuration for another host. Values are replaced in its text, so that comments and variables stay. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ctl/backup/ctl_bundle.h"
+#include "host/ws/http_host.h"
+
+/* The text need not be UTF-8. */
+static void
+replace_part(json_t *text, const char *at, size_t size, const char *replacement)
+{
+    const char *start = json_string_value(text);
+    char *changed = NULL;
+    CHECK(asprintf(&changed, "%.*s%s%s", (int)(at - start), start, replacement, at + size) >= 0);
+    CHECK(json_string_set_nocheck(text, changed) == 0);
+    free(changed);
+}
+
+struct value {
+    struct ctl_path text; /* empty: the key is absent */
+    const char *at;       /* in the file's text; NULL: it is not written there as it reads */
+};
+
+/* The value of SECTION.KEY, or the first item of a list. `section` may be NULL. */
+static struct value
+find(const json_t *text, const char *section, const char *key,
+    const struct yaml_environment *environment)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_text(BUNDLE_CONFIG, peering_span(text), environment, &errors);
+    const struct yaml_node *node = doc == NULL ? NULL : yaml_doc_root(doc);
+    node = yaml_find(section == NULL ? node : yaml_find(node, section), key);
+    node = node != NULL && node->kind == YAML_SEQUENCE ? node->first : node;
+    struct value value = { ctl_path("%s", node == NULL || node->no_value ? "" : node->text), NULL };
+    const char *line = json_string_value(text);
+    for (uint32_t i = 1; node != NULL && i < node->line; i++) {
+        line += strcspn(line, "\n");
+        line += line[0] == '\n';
+    }
+    size_t size = strcspn(line, "\n");
+    if (value.text.text[0] != '\0' && node->column <= size) {
+        value.at = memmem(
+            &line[node->column - 1], size + 1 - node->column, node->text, strlen(node->text));
+    }
+    yaml_doc_free(doc);
+    yaml_errors_destroy(&errors);
+    return value;
+}
+
+/* Replace the value of a key that must be there. */
+static bool
+set(const struct peering *peer, json_t *text, const char *section, const char *key,
+    const char *replacement)
+{
+    const struct value value = find(text, section, key, NULL);
+    if (value.at == NULL) {
+        return peering_fail(peer,
+            "nothing was changed: cannot set %s; the saved configuration needs it as plain text on "
+            "one line, in UTF-8",
+            key);
+    }
+    /* The brackets of an IPv6 address need quotes. */
+    bool needs_quotes = strchr("'\"", value.at[-1]) == NULL && strchr(replacement, '[') != NULL;
+    replace_part(text, value.at, strlen(value.text.text),
+        ctl_path(needs_quotes ? "'%s'" : "%s", replacement).text);
+    return true;
+}
+
+/* Wildcards and variables stay, and no port but the cluster's is opened to the network if it was on loopback. */
+static bool
+move_address(const struct peering *peer, json_t *text, const char *section, const char *key)
+{
+    const struct value value = find(text, section, key, NULL);
+    const char *old = value.text.text;
+    const char *scheme = strstr(old, "://");
+    const char *host = scheme == NULL ? old : &scheme[3];
+    const char *port = strrchr(host, ':');
+    if (port == NULL || memchr(host, '$', (size_t)(port - host)) != NULL ||
+        strncmp(host, "0.0.0.0:", 8) == 0 || strncmp(host, "[::]:", 5) == 0 ||
+        (scheme == NULL && http_host_is_loopback(span_from_text(host)) &&
+            !http_host_is_loopback(span_from_text(peer->host)))) {
+        return true;
+    }
+    port = host + strcspn(host, host[0] == '[' ? "]" : ":") + (host[0] == '[');
+    return set(peer, text, section, key,
+        ctl_path(strchr(peer->host, ':') == NULL ? "%.*s%s%s" : "%.*s[%s]%s", (int)(host - old),
+            old, peer->host, port)
+            .text);
+}
+
+/* The sibling's certificate has the names that `init` gives, and so has its state_dir if that ends with the bridge's name. */
+static bool
+rename_bridge(const struct peering *peer, json_t *text, const char *old, const char *name)
+{
+    const struct value state = find(text, NULL, "state_dir", NULL);
+    const char *last = strrchr(state.text.text, '/');
+    const struct ctl_path heading = ctl_path("# Bridge %s of ", old);
+    if (span_starts_with(peering_span(text), span_from_text(heading.text))) {
+        replace_part(text, json_string_value(text), strlen(heading.text),
+            ctl_path("# Bridge %s of ", name).text);
+    }
+    return set(peer, text, "bridge", "name", name) &&
+           set(peer, text, "tls", "cert_file", ctl_path("%s.pem", name).text) &&
+           set(peer, text, "tls", "key_file", ctl_path("%s.key", name).text) &&
+           (last == NULL || strcmp(&last[1], old) != 0 ||
+               set(peer, text, NULL, "state_dir", ctl_path_beside(state.text.text, name).text));
+}
+
+/* Absolute paths into the old folder lead into the new one. */
+static void
+move_folder(json_t *text, const char *old, const char *folder)
+{
+    const struct ctl_path wanted = ctl_path("%s/", old);
+    const char *at = json_string_value(text);
+    while (old[0] == '/' && (at = strstr(at, wanted.text)) != NULL) {
+        size_t offset = (size_t)(at - json_string_value(text));
+        bool starts_path = offset > 0 && strchr(" '\"[,", at[-1]) != NULL;
+        replace_part(text, at, starts_path ? strlen(old) : 0, starts_path ? folder : "");
+        at = json_string_value(text) + offset + 1 + (starts_path ? strlen(folder) : 0);
+    }
+}
+
+/* On another host, a seed on loopback is a node of another cluster. A sibling joins through the first bridge instead. */
+static bool
+move_seed(const struct peering *peer, const json_t *head, json_t *text)
+{
+    const char *sibling = ctl_text(head, "sibling");
+    const char *url = ctl_text(head, "url");
+    if (peer->seed != NULL) {
+        return set(peer, text, "cluster", "seeds", peer->seed);
+    }
+    const struct value seed = find(text, "cluster", "seeds", NULL);
+    if (peer->host == NULL || !ctl_flag(head, "local_seeds") ||
+        strchr(seed.text.text, '$') != NULL ||
+        http_host_is_loopback(span_from_text(
+            ctl_path(strchr(peer->host, ':') == NULL ? "%s" : "[%s]", peer->host).text))) {
+        return true;
+    }
+    if (sibling[0] != '\0' && url[0] == '\0' &&
+        strcmp(sibling, ctl_text(peer->record, "bridge")) != 0) {
+        return peering_fail(peer,
+            "nothing was changed: %s and its seeds are on loopback, so %s could never meet it. "
+            "Stop that bridge, run "
+            "'mpregctl backup FILE' and 'mpregctl restore FILE --address ITS-IP --force' there, "
+            "start it, and repeat this command",
+            ctl_text(head, "bridge"), sibling);
+    }
+    bool is_replaced = sibling[0] != '\0' && url[0] != '\0';
+    ctl_warn(peer->ctl,
+        "the seed %s is on loopback, so this bridge joins %s; --seed URL names "
+        "another node",
+        reason_escape(span_from_text(seed.text.text)).text,
+        is_replaced ? "through the first bridge" : "the node on this host");
+    return !is_replaced || set(peer, text, "cluster", "seeds", url);
+}
+
+bool
+bundle_move(const struct peering *peer, const struct bundle *bundle, const char *folder,
+    struct ctl_path *state_dir)
+{
+    static const char *const addresses[][2] = { { "cluster", "listen" }, { "cluster", "advertise" },
+        { NULL, "link_listen" }, { "admin", "listen" }, { "monitoring", "listen" } };
+    const char *sibling = ctl_text(bundle->head, "sibling");
+    const char *name = NULL;
+    json_t *text = NULL;
+    json_object_foreach(bundle->texts, name, text)
+    {
+        const char *suffix = strrchr(name, '.');
+        if (suffix != NULL && (strcmp(suffix, ".yaml") == 0 || strcmp(suffix, ".yml") == 0)) {
+            move_folder(text, ctl_text(bundle->head, "folder"), folder);
+        }
+    }
+    text = json_object_get(bundle->texts, BUNDLE_CONFIG);
+    bool done = (sibling[0] == '\0' ||
+                    rename_bridge(peer, text, ctl_text(bundle->head, "bridge"), sibling)) &&
+                move_seed(peer, bundle->head, text);
+    for (size_t i = 0; peer->host != NULL && i < COUNT_OF(addresses); i++) {
+        done = done && move_address(peer, text, addresses[i][0], addresses[i][1]);
+    }
+    *state_dir = find(text, NULL, "state_dir", &yaml_process_environment).text;
+    if (state_dir->text[0] != '\0' && state_dir->text[0] != '/') {
+        *state_dir = ctl_path("%s/%s", folder, state_dir->text);
+    }
+    return done;
+}

@@ -1,0 +1,579 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_restore.c - `mpregctl restore`: all files are compared first, and the changes stay only if the bridge can use the result. */
+#include <stdlib.h>
+#include <string.h>
+
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "admin/common/admin_json.h"
+#include "base/sha256.h"
+#include "ctl/backup/ctl_bundle.h"
+#include "ctl/common/ctl_carry.h"
+#include "ctl/common/ctl_http.h"
+#include "ctl/common/ctl_problems.h"
+#include "ctl/common/ctl_siblings.h"
+#include "ctl/init/ctl_init.h"
+#include "host/system/whole_file.h"
+
+struct restore {
+    struct peering *peer;
+    struct bundle bundle;
+    struct ctl_path folder;
+    struct ctl_path state_dir;
+    const char *sibling; /* empty: the bundle is a backup */
+    bool is_update;      /* of a sibling that is installed; peer->record is its BUNDLE_RECORD */
+    bool needs_signing;
+    bool has_new_key;
+    bool replaces_authority;
+    struct ctl_token token; /* of the running sibling */
+    json_t *old_links;      /* of the sibling, before the update */
+    json_t *unchanged;      /* [NAME] that only get their permissions */
+    int lock;               /* of state_dir, or -1 */
+    json_t *digests;        /* {NAME: digest} for the next record */
+    json_t *changes;        /* [NAME] to write, or to remove if the bundle lacks it */
+    json_t *lost;           /* disabled links that the bundle lacks */
+    json_t *problems;       /* [TEXT] why the result cannot work */
+    json_t *blocked;        /* disabled links of the sibling, which an update leaves alone */
+};
+
+static struct ctl_path
+path_of(const struct restore *restore, const char *name)
+{
+    return strcmp(name, BUNDLE_CONFIG) == 0 ? ctl_path("%s", restore->peer->config_file)
+           : name[0] == '/'                 ? ctl_path("%s%s", restore->state_dir.text, name)
+                                            : ctl_path("%s/%s", restore->folder.text, name);
+}
+
+static json_t *
+get_links(const struct config_bridge *config)
+{
+    json_t *links = json_object();
+    for (size_t i = 0; config != NULL && i < config->link_count; i++) {
+        (void)json_object_set_new(
+            links, config->links[i].name, json_string(config->links[i].federation));
+    }
+    return links;
+}
+
+/* Note the links and the token of the sibling before its files change. */
+static void
+note_present(struct restore *restore)
+{
+    struct ctl quiet = *restore->peer->ctl;
+    struct ctl_local local;
+    const struct config_bridge *config = NULL;
+    quiet.quiet = true;
+    if (ctl_local_find_admin(&local, &quiet) && ctl_token_read(&local.ctl, &restore->token)) {
+        restore->peer->ctl->former_token = restore->token.text;
+    }
+    quiet.admin = NULL;
+    quiet.config_file = restore->peer->config_file;
+    restore->old_links = ctl_local_find(&quiet, &config) ? get_links(config) : NULL;
+}
+
+/* Why an update needs --force; NULL: it does not. */
+static const char *
+check_source(const struct restore *restore)
+{
+    const json_t *head = restore->bundle.head;
+    const json_t *record = restore->peer->record;
+    bool is_known = false;
+    CTL_EACH (made, json_object_get(head, "history")) {
+        is_known = is_known || json_integer_value(made) == ctl_integer(record, "made");
+    }
+    return !ctl_is(head, "federation", ctl_text(record, "federation"))
+               ? "these files are of another federation"
+           : ctl_integer(head, "made") < ctl_integer(record, "made")
+               ? "newer files were restored here"
+           : !is_known && json_array_size(restore->changes) > 0
+               ? "their source does not know the last update here. If it was restored from an "
+                 "older backup, it may bring back a retired authority or a removed partner"
+               : NULL;
+}
+
+/* An update keeps the address and seed of the last restore. */
+static bool
+prepare(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    const json_t *head = restore->bundle.head;
+    const struct ctl_path folder = ctl_path_beside(peer->config_file, "");
+    restore->sibling = ctl_text(head, "sibling");
+    peer->record = json_load_file(ctl_path_beside(peer->config_file, BUNDLE_RECORD).text, 0, NULL);
+    restore->is_update = restore->sibling[0] != '\0' &&
+                         strcmp(restore->sibling, ctl_text(peer->record, "bridge")) == 0;
+    if (restore->is_update) {
+        note_present(restore);
+        peer->host = peer->host != NULL
+                         ? peer->host
+                         : json_string_value(json_object_get(peer->record, "address"));
+        peer->seed = peer->seed != NULL ? peer->seed
+                                        : json_string_value(json_object_get(peer->record, "seed"));
+    }
+    if (restore->sibling[0] != '\0' &&
+        (peer->host == NULL || ctl_init_check_name(restore->sibling) != NULL)) {
+        return peering_fail(peer,
+            "nothing was changed: these files are for the bridge %s, and %s is not that bridge. "
+            "Restore them on its host; a new host needs --address",
+            reason_escape(span_from_text(restore->sibling)).text, peer->config_file);
+    }
+    const char *path = folder.text[0] == '\0' ? "." : folder.text;
+    if (!ctl_changes_make_folder(&peer->changes, path, 0755)) {
+        return false;
+    }
+    if (realpath(path, restore->folder.text) == NULL) {
+        return ctl_fail_path(peer->ctl, "make the folder", path);
+    }
+    return bundle_move(peer, &restore->bundle, restore->folder.text, &restore->state_dir);
+}
+
+/* Lock the state that is to be replaced, as a bridge does, and note which of its blocks would be lost. */
+static bool
+take_state(struct restore *restore)
+{
+    struct state_db db = { .directory = restore->state_dir.text };
+    const char *name = NULL;
+    json_t *value = NULL;
+    if (restore->is_update ? db.directory[0] == '\0'
+                           : json_object_get(restore->bundle.texts, BUNDLE_STATE) == NULL) {
+        return true;
+    }
+    if (db.directory[0] == '\0') {
+        return peering_fail(
+            restore->peer, "nothing was changed: state_dir needs a variable that is not set");
+    }
+    restore->lock =
+        restore->is_update ? -1 : open(db.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (restore->lock >= 0 && flock(restore->lock, LOCK_EX | LOCK_NB) != 0) {
+        return peering_fail(restore->peer,
+            "nothing was changed: a bridge runs with the state_dir %s; stop it first",
+            db.directory);
+    }
+    if (state_db_exists(&db) &&
+        !bundle_read_blocks(&db, restore->is_update ? restore->blocked : restore->lost)) {
+        ctl_warn(restore->peer->ctl, "the blocks here are unknown: %s", db.fault.text);
+    }
+    state_db_close(&db);
+    json_object_foreach(json_object_get(restore->bundle.head, "blocks"), name, value)
+    {
+        (void)json_object_del(restore->lost, name);
+    }
+    return true;
+}
+
+/* Compare a file here with that in the bundle, and with the one of the last restore. The digest of an absent file is empty. */
+static void
+compare(struct restore *restore, const char *name)
+{
+    struct peering *peer = restore->peer;
+    struct stat status;
+    char here[SHA256_TEXT_SIZE + 1] = "";
+    char wanted[SHA256_TEXT_SIZE + 1] = "";
+    const struct ctl_path path = path_of(restore, name);
+    const char *last =
+        restore->is_update ? admin_get_text(ctl_at(peer->record, "files"), name) : "";
+    const json_t *text = json_object_get(restore->bundle.texts, name);
+    if (text != NULL) {
+        sha256_write(peering_span(text), wanted);
+    }
+    if (lstat(path.text, &status) == 0) {
+        json_t *present = peering_read_text(peer, path.text);
+        sha256_write(present == NULL ? span_from_text(path.text) : peering_span(present), here);
+        json_decref(present);
+    }
+    /* A file that is gone at the source goes here too, edited or not: it may be the link of a removed partner. */
+    bool may_change = peer->force || text == NULL || strcmp(here, last) == 0;
+    bool is_kept = strcmp(here, wanted) != 0 && !may_change && strcmp(wanted, last) != 0;
+    if (is_kept) {
+        (void)json_array_append_new(peer->kept, json_string(path.text));
+    } else if (strcmp(here, wanted) != 0 && may_change) {
+        (void)json_array_append_new(restore->changes, json_string(name));
+        restore->replaces_authority |= here[0] != '\0' && strcmp(name, "authority/ca.pem") == 0;
+    } else if (text != NULL && strcmp(here, wanted) == 0) {
+        (void)json_array_append_new(restore->unchanged, json_string(name));
+    }
+    if (text != NULL && name[0] != '/') {
+        (void)json_object_set_new(restore->digests, name, json_string(is_kept ? last : wanted));
+    }
+}
+
+/* "eu, ap", without the further members of a link, and without the links in `except`. */
+static struct reason
+list_links(json_t *links, const json_t *except)
+{
+    struct reason list = { "" };
+    const char *name = NULL;
+    json_t *value = NULL;
+    json_object_foreach(links, name, value)
+    {
+        if (strchr(name, '~') == NULL && json_object_get(except, name) == NULL) {
+            reason_add(&list, "%s%s", list.text[0] == '\0' ? "" : ", ",
+                reason_escape(span_from_text(name)).text);
+        }
+    }
+    reason_add(&list, "%s", list.text[0] == '\0' ? "none" : "");
+    return list;
+}
+
+static bool
+plan(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    const char *name = NULL;
+    json_t *file = NULL;
+    struct stat status;
+    json_object_foreach(restore->bundle.files, name, file)
+    {
+        if (name[0] == '/' && restore->is_update) {
+            continue; /* the state is the sibling's own */
+        }
+        if (json_object_get(file, "size") != NULL) {
+            compare(restore, name);
+        } else if (lstat(path_of(restore, name).text, &status) != 0) {
+            (void)json_array_append_new(restore->changes, json_string(name));
+        } else if (!S_ISDIR(status.st_mode) && name[0] != '/') {
+            return peering_fail(peer,
+                "nothing was changed: %s is a file or a symbolic link, not a folder",
+                path_of(restore, name).text);
+        } else {
+            (void)json_array_append_new(restore->unchanged, json_string(name));
+        }
+    }
+    json_object_foreach(
+        restore->is_update ? json_object_get(peer->record, "files") : NULL, name, file)
+    {
+        if (json_object_get(restore->bundle.files, name) == NULL && strstr(name, "../") == NULL &&
+            name[0] != '/') {
+            compare(restore, name);
+        }
+    }
+    const char *fault = restore->is_update && !peer->force ? check_source(restore) : NULL;
+    if (fault != NULL) {
+        return peering_fail(
+            peer, "nothing was changed: %s; --force takes these files all the same", fault);
+    }
+    return restore->is_update || json_array_size(peer->kept) == 0 ||
+           peering_fail(peer,
+               "nothing was changed: %zu %s %s; --force replaces what differs and keeps copies. "
+               "Blocks that would be lost: %s",
+               json_array_size(peer->kept),
+               json_array_size(peer->kept) == 1 ? "file here differs:"
+                                                : "files here differ, such as",
+               json_string_value(json_array_get(peer->kept, 0)),
+               list_links(restore->lost, NULL).text);
+}
+
+/* Only root can give files away. If this host lacks the owner, a new file belongs to root and another stays as it is. */
+static bool
+set_permissions(const struct peering *peer, const char *path, const json_t *file, bool is_new)
+{
+    const struct passwd *user = getpwnam(ctl_text(file, "user"));
+    const struct group *group = getgrnam(ctl_text(file, "group"));
+    uid_t uid = user != NULL ? user->pw_uid : (uid_t)ctl_integer(file, "user");
+    gid_t gid = group != NULL ? group->gr_gid : (gid_t)ctl_integer(file, "group");
+    if (geteuid() == 0 && ((user == NULL && ctl_text(file, "user")[0] != '\0') ||
+                              (group == NULL && ctl_text(file, "group")[0] != '\0'))) {
+        if (!is_new) {
+            return true;
+        }
+        ctl_warn(peer->ctl, "this host lacks the user or group of %s; root takes its place", path);
+    }
+    return ctl_changes_set_permissions(
+        &peer->changes, path, uid, gid, (mode_t)ctl_integer(file, "mode") & ACCESSPERMS);
+}
+
+/* With --force, a symbolic link gives way to the file. Its target is not written: it may be outside the folder. */
+static bool
+remove_symbolic_link(const struct peering *peer, const char *name, const char *path)
+{
+    struct stat status;
+    if (!peer->force || name[0] == '/' || lstat(path, &status) != 0 || !S_ISLNK(status.st_mode)) {
+        return true;
+    }
+    ctl_warn(peer->ctl, "the symbolic link %s is replaced by a file, and kept as a copy", path);
+    return ctl_changes_remove(&peer->changes, path);
+}
+
+static bool
+write_files(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    CTL_EACH (change, restore->changes) {
+        const char *name = json_string_value(change);
+        const json_t *file = json_object_get(restore->bundle.files, name);
+        const json_t *text = json_object_get(restore->bundle.texts, name);
+        const struct ctl_path path = path_of(restore, name);
+        bool done = file != NULL && text == NULL
+                        ? ctl_changes_make_folder(&peer->changes, path.text, 0700)
+                        : remove_symbolic_link(peer, name, path.text) &&
+                              peering_replace_file(peer, path.text, text, 0600);
+        if (!done || (file != NULL && !set_permissions(peer, path.text, file, true))) {
+            return false;
+        }
+    }
+    CTL_EACH (name, restore->unchanged) {
+        struct stat status;
+        const struct ctl_path path = path_of(restore, json_string_value(name));
+        if (lstat(path.text, &status) == 0 && !S_ISLNK(status.st_mode) &&
+            (geteuid() == 0 || geteuid() == status.st_uid) &&
+            !set_permissions(peer, path.text,
+                json_object_get(restore->bundle.files, json_string_value(name)), false)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A sibling issues its own certificate, at first and after the root has changed. Without an authority it writes a request. */
+static bool
+make_certificate(struct restore *restore)
+{
+    struct peering *peer = restore->peer;
+    const json_t *head = restore->bundle.head;
+    const struct ctl_path cert = ctl_path("%s/%s.pem", restore->folder.text, restore->sibling);
+    const struct ctl_path key = ctl_path("%s/%s.key", restore->folder.text, restore->sibling);
+    const struct ctl_path root = path_of(restore, BUNDLE_ROOT);
+    bool has_authority = json_object_get(restore->bundle.texts, "authority/ca.key") != NULL;
+    const struct ctl_init init = { .own = ctl_text(head, "federation"),
+        .bridge = restore->sibling,
+        .identity = ctl_text(head, "identity"),
+        .certificate_only = true,
+        .authority = has_authority ? NULL : root.text,
+        .folder = restore->folder.text,
+        .force = true };
+    if (restore->sibling[0] == '\0' || peering_has_issued(peer, root.text, cert.text, NULL)) {
+        return true;
+    }
+    restore->needs_signing = !has_authority;
+    restore->has_new_key = has_authority || access(cert.text, F_OK) != 0;
+    return !restore->has_new_key ||
+           (peering_replace_file(peer, cert.text, NULL, 0) &&
+               peering_replace_file(peer, key.text, NULL, 0) &&
+               ctl_init_make(peer->ctl, &init) == APP_OK &&
+               set_permissions(peer, key.text, json_object_get(head, "key"), true) &&
+               set_permissions(
+                   peer, cert.text, json_object_get(restore->bundle.files, BUNDLE_ROOT), true));
+}
+
+static bool
+write_record(const struct restore *restore)
+{
+    const struct peering *peer = restore->peer;
+    const struct ctl_path path = path_of(restore, BUNDLE_RECORD);
+    json_t *record =
+        json_pack("{s:s,s:s,s:I,s:s,s:s*,s:O}", "bridge", restore->sibling, "federation",
+            peer->config->bridge.federation, "made", ctl_integer(restore->bundle.head, "made"),
+            "address", peer->host, "seed", peer->seed, "files", restore->digests);
+    char *text = json_dumps(record, JSON_INDENT(2));
+    bool done = (text != NULL && whole_file_write(path.text, span_from_text(text), 0600, true)) ||
+                ctl_fail_path(peer->ctl, "write", path.text);
+    free(text);
+    json_decref(record);
+    return done;
+}
+
+/* Empty the histories that the backup lacks: they are newer than the restored files. */
+static void
+clear_histories(const struct restore *restore)
+{
+    json_t *names = expected_siblings_read(restore->peer->config_file);
+    const char *name = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(names, name, value)
+    {
+        const struct ctl_path file = ctl_path(SIBLINGS_FOLDER "/%s", name);
+        if (json_object_get(restore->bundle.files, file.text) == NULL &&
+            !whole_file_write(path_of(restore, file.text).text, SPAN("[]"), 0644, true)) {
+            ctl_warn(restore->peer->ctl, "cannot empty %s", file.text);
+        }
+    }
+    json_decref(names);
+}
+
+static bool
+finish(const struct restore *restore)
+{
+    if (restore->sibling[0] == '\0') {
+        clear_histories(restore);
+        return true;
+    }
+    if (write_record(restore)) {
+        return true;
+    }
+    (void)fprintf(stderr, "%s: the files are restored; correct that error and repeat the command\n",
+        restore->peer->ctl->program);
+    return false;
+}
+
+static void
+print_update(const struct restore *restore, json_t *links)
+{
+    CTL_EACH (change, restore->changes) {
+        const char *name = json_string_value(change);
+        /* This file only keeps the edits of an ended partnership; the lines below name the links. */
+        if (strstr(name, PEERING_REMOVED_LINK) != NULL) {
+            continue;
+        }
+        ctl_print_line("%s %s%s",
+            json_object_get(restore->bundle.files, name) == NULL ? "Removed" : "Wrote", name,
+            strcmp(name, BUNDLE_ROOT) == 0 ? ": the federation has another authority" : "");
+    }
+    (void)printf("%sLinks added: %s\n",
+        restore->has_new_key ? "This bridge has a new key and certificate.\n" : "",
+        list_links(links, restore->old_links).text);
+    (void)printf("Links removed: %s\nDisabled here: %s\n",
+        list_links(restore->old_links, links).text, list_links(restore->blocked, NULL).text);
+    const char *link = NULL;
+    const json_t *value = NULL;
+    json_object_foreach(restore->blocked, link, value)
+    {
+        if (json_object_get(links, link) != NULL &&
+            json_object_get(json_object_get(restore->bundle.head, "blocks"), link) == NULL) {
+            ctl_print_line(
+                "Link %s is disabled here, but was not on %s. If it should be open: mpregctl link "
+                "enable %s --all",
+                link, ctl_text(restore->bundle.head, "bridge"), link);
+        }
+    }
+}
+
+static void
+print_result(const struct restore *restore, json_t *links, enum peering_reload reload)
+{
+    const struct peering *peer = restore->peer;
+    const struct config_bridge *config = peer->config;
+    const struct value_text made = value_write_time((struct wall){
+        .ns = ctl_integer(restore->bundle.head, "made") / (int64_t)SEC_NS * (int64_t)SEC_NS });
+    (void)printf("%s is bridge %s, as of %s.\nLinks: %s\n", peer->config_file, config->bridge.name,
+        made.text, list_links(links, NULL).text);
+    CTL_EACH (path, peer->kept) {
+        ctl_print_line(
+            "%s was edited here and stays; --force replaces it.", json_string_value(path));
+    }
+    if (restore->needs_signing) {
+        (void)printf("Have your authority sign %s.csr (mpregctl cert renew --force writes it "
+                     "anew), and write its certificate to %s.\n",
+            restore->sibling, config->tls.cert_file);
+    }
+    CTL_EACH (problem, restore->problems) {
+        ctl_print_line("Cannot work: %s", json_string_value(problem));
+    }
+    if (restore->is_update) {
+        print_update(restore, links);
+        (void)fputs(reload == PEERING_RELOADED ? "The bridge has reloaded.\n"
+                                               : peering_effect_text(peer, reload),
+            stdout);
+        return;
+    }
+    (void)printf("Disabled links: %s\nLinks that are enabled again: %s\n%s%s\n",
+        list_links(json_object_get(restore->bundle.head, "blocks"), NULL).text,
+        list_links(restore->lost, NULL).text,
+        restore->sibling[0] != '\0'
+            ? ""
+            : "Blocks and removals of partners after that time are missing. Repeat them.\nA block "
+              "that was made with --all returns by itself if a sibling knows it.\n",
+        json_array_size(restore->problems) == 0
+            ? "Start the bridge."
+            : "Correct what cannot work before you start the bridge.");
+    if (restore->replaces_authority && restore->sibling[0] == '\0') {
+        (void)puts("The backup has another authority than this host had. Partners that trust only "
+                   "that one refuse the bridge.");
+    }
+    if (peer->host != NULL) {
+        (void)printf("A partner that dials a name needs %s under that name; one that dials an "
+                     "address needs mpregctl peer update.\n",
+            peer->host);
+    }
+}
+
+/* Whether more than the state was written. */
+static bool
+has_changed_files(const struct restore *restore)
+{
+    CTL_EACH (name, restore->changes) {
+        if (json_string_value(name)[0] != '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int
+report(const struct restore *restore, enum peering_reload reload)
+{
+    const struct peering *peer = restore->peer;
+    json_t *links = get_links(peer->config);
+    tls_context_unref(ctl_problems_add_certificates(restore->problems, peer->config));
+    if (peer->host != NULL) {
+        ctl_problems_add_cluster_name(restore->problems, peer->config);
+    }
+    /* With --files-only the folder may be meant for another host. */
+    if (!peer->files_only) {
+        ctl_problems_add_addresses(restore->problems, peer->config);
+    }
+    if (peer->ctl->json) {
+        ctl_print_json(json_pack("{s:b,s:s,s:O,s:O,s:O,s:O*,s:O,s:b,s:b,s:O}", "ok", 1, "bridge",
+            peer->config->bridge.name, "links", links, "changed", restore->changes, "kept",
+            peer->kept, "blocks",
+            restore->is_update ? restore->blocked : json_object_get(restore->bundle.head, "blocks"),
+            "lost_blocks", restore->lost, "needs_signing", restore->needs_signing, "in_effect",
+            reload == PEERING_RELOADED, "problems", restore->problems));
+    } else {
+        print_result(restore, links, reload);
+    }
+    if (restore->sibling[0] == '\0' && has_changed_files(restore)) {
+        ctl_carry_print(peer->ctl, peer->config_file, peer->config->bridge.name, NULL);
+    }
+    json_decref(links);
+    return restore->needs_signing || json_array_size(restore->problems) > 0 ||
+                   json_array_size(peer->kept) + json_object_size(restore->lost) > 0 ||
+                   (restore->is_update && reload != PEERING_RELOADED && !peer->files_only)
+               ? APP_DIFFERENT
+               : APP_OK;
+}
+
+int
+bundle_restore(struct peering *peer)
+{
+    struct restore restore = { .peer = peer,
+        .bundle = { .texts = json_object() },
+        .lock = -1,
+        .digests = json_object(),
+        .changes = json_array(),
+        .unchanged = json_array(),
+        .problems = json_array(),
+        .blocked = json_object(),
+        .lost = json_object() };
+    int code = APP_FAILED;
+    if (bundle_read(peer, &restore.bundle) && prepare(&restore) && take_state(&restore) &&
+        plan(&restore) && write_files(&restore) && make_certificate(&restore)) {
+        peer->config = peering_load_config(peer);
+    }
+    enum peering_reload reload = peer->config == NULL ? PEERING_REFUSED
+                                 : restore.is_update  ? peering_apply(peer)
+                                                      : PEERING_NOT_RUNNING;
+    if (reload == PEERING_REFUSED) {
+        ctl_changes_undo(&peer->changes);
+    } else if (finish(&restore)) {
+        code = report(&restore, reload);
+    }
+    if (restore.lock >= 0) {
+        (void)close(restore.lock);
+    }
+    json_decref(restore.bundle.head);
+    json_decref(restore.bundle.texts);
+    json_decref(restore.digests);
+    json_decref(restore.changes);
+    json_decref(restore.lost);
+    json_decref(restore.problems);
+    json_decref(restore.blocked);
+    json_decref(restore.unchanged);
+    json_decref(restore.old_links);
+    peer->ctl->former_token = NULL;
+    return code;
+}

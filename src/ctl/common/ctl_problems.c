@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_problems.c - see ctl_problems.h. Certificates are read by the same code as in the daemons. */
+#include "ctl/common/ctl_problems.h"
+
+#include <errno.h>
+
+#include "admin/common/peers_json.h"
+#include "config/config_tls_warnings.h"
+#include "ctl/common/ctl_socket.h"
+
+static void
+add_problem(json_t *problems, const char *text)
+{
+    (void)json_array_append_new(problems, json_string_nocheck(text));
+}
+
+bool
+ctl_problems_check_certificate(const struct config_bridge *config,
+    struct tls_verdict_bridge options, const char *cert_file, const char *key_file,
+    struct reason *reason)
+{
+    struct buf announced = ctl_buf(PEERS_JSON_AUTHORITIES_SIZE_MAX);
+    peers_json_read_authorities(config->peers_dir, "*.json", &announced);
+    options.settings = (struct tls_settings){ .cert_file = config->tls.cert_file,
+        .ca_file = config->tls.ca_file,
+        .identity = config->tls.identity,
+        .federation = config->bridge.federation,
+        .bridge = options.settings.bridge != NULL ? options.settings.bridge : config->bridge.name };
+    options.config_file =
+        options.config_file != NULL ? options.config_file : yaml_doc_name(config->doc);
+    options.announced = buf_span(&announced);
+    options.now = options.now.ns != 0 ? options.now : log_sink_now().wall;
+    bool can_work = tls_verdict_for_links(&options, cert_file, key_file, reason);
+    buf_destroy(&announced);
+    return can_work;
+}
+
+void
+ctl_problems_warn_of_file(const struct ctl *ctl, const char *config_file, const char *file)
+{
+    static struct yaml_errors errors;
+    struct reason reason;
+    yaml_errors_init(&errors);
+    struct config_bridge *config =
+        config_bridge_load(config_file, CONFIG_LOAD_PARTLY, &yaml_process_environment, &errors);
+    for (size_t i = 0; config != NULL && i <= config->link_count; i++) {
+        const char *cert_file = i == 0 ? config->tls.cert_file : config->links[i - 1].cert_file;
+        const char *key_file = i == 0 ? config->tls.key_file : config->links[i - 1].key_file;
+        if (ctl_is_same_file(cert_file, file) &&
+            !ctl_problems_check_certificate(
+                config, (struct tls_verdict_bridge){ 0 }, cert_file, key_file, &reason)) {
+            ctl_warn(ctl, "the bridge of %s cannot work with this certificate: %s", config_file,
+                reason.text);
+            break;
+        }
+    }
+    config_bridge_free(config);
+    yaml_errors_destroy(&errors);
+}
+
+static void
+add_port(json_t *problems, const char *key, const struct config_tls *tls)
+{
+    struct reason reason;
+    const struct tls_peer_files files = {
+        .cert_file = tls->cert_file, .key_file = tls->key_file, .ca_file = tls->ca_file
+    };
+    if (tls->yaml != NULL && !tls_verdict_for_port(&files, log_sink_now().wall, &reason)) {
+        (void)json_array_append_new(
+            problems, json_string_nocheck(ctl_path("%s: %s", key, reason.text).text));
+    }
+}
+
+static void
+add_authority(json_t *problems, const struct config_bridge *config)
+{
+    struct reason reason;
+    const struct ctl_path cert = ctl_path_beside(yaml_doc_name(config->doc), "authority/ca.pem");
+    if (!tls_verdict_for_authority(cert.text, ctl_path_beside(cert.text, "ca.key").text, &reason)) {
+        add_problem(problems, reason.text);
+    }
+}
+
+struct tls_context *
+ctl_problems_add_certificates(json_t *problems, const struct config_bridge *config)
+{
+    struct reason reason;
+    const struct tls_verdict_bridge usual = { 0 };
+    add_port(problems, "cluster.tls", &config->cluster.tls);
+    add_port(problems, "admin.tls", &config->admin.tls);
+    if (config->tls.yaml == NULL) {
+        return NULL;
+    }
+    add_authority(problems, config);
+    struct tls_context *tls = config_bridge_read_tls(config, &config->bridge, NULL, &reason);
+    const char *shared = tls == NULL ? reason.text : tls_context_fault(tls);
+    if (shared != NULL) {
+        add_problem(problems, shared);
+    }
+    if (tls != NULL && !ctl_problems_check_certificate(
+                           config, usual, config->tls.cert_file, config->tls.key_file, &reason)) {
+        add_problem(problems, reason.text);
+    }
+    for (size_t i = 0; tls != NULL && i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        const char *fault = tls_context_link_fault(tls, span_from_text(link->name));
+        if (fault == NULL && link->cert_file != NULL &&
+            !ctl_problems_check_certificate(
+                config, usual, link->cert_file, link->key_file, &reason)) {
+            fault = reason.text;
+        }
+        if (fault != NULL) {
+            add_problem(problems, ctl_path("link %s: %s", link->name, fault).text);
+        }
+    }
+    return tls;
+}
+
+void
+ctl_problems_add_sibling(json_t *problems, const struct config_bridge *config, const char *sibling)
+{
+    struct reason reason;
+    const struct tls_verdict_bridge usual = { 0 };
+    const struct tls_verdict_bridge as_sibling = { .settings = { .bridge = sibling } };
+    for (size_t i = 0; i < config->link_count; i++) {
+        const struct config_link *link = &config->links[i];
+        if (link->cert_file != NULL &&
+            ctl_problems_check_certificate(
+                config, usual, link->cert_file, link->key_file, &reason) &&
+            !ctl_problems_check_certificate(
+                config, as_sibling, link->cert_file, link->key_file, &reason)) {
+            add_problem(problems,
+                ctl_path(
+                    "link %s: %s names this bridge, so %s needs a certificate of its own in that "
+                    "file; "
+                    "for another authority, mpregctl cert renew --force there writes the request",
+                    link->name, link->cert_file, sibling)
+                    .text);
+        }
+    }
+}
+
+void
+ctl_problems_add_cluster_name(json_t *problems, const struct config_bridge *config)
+{
+    struct reason reason;
+    if (!config_tls_check_cluster_name(&config->cluster, &reason)) {
+        add_problem(problems, ctl_path("cluster.tls: %s", reason.text).text);
+    }
+}
+
+void
+ctl_problems_add_warnings(json_t *problems, const struct config_bridge *config)
+{
+    const struct config_tls_warnings warnings = config_tls_check_bridge(config);
+    for (size_t i = 0; i < warnings.count; i++) {
+        const struct config_tls_warning *warning = &warnings.items[i];
+        add_problem(problems, ctl_path("%s: %s", warning->key, warning->reason.text).text);
+    }
+}
+
+void
+ctl_problems_add_addresses(json_t *problems, const struct config_bridge *config)
+{
+    const struct {
+        const char *key;
+        const struct value_address *address;
+    } listeners[] = { { "cluster.listen", &config->cluster.listen.address },
+        { "link_listen", &config->link_listen }, { "admin.listen", &config->admin.listen },
+        { "monitoring.listen", &config->monitoring.listen } };
+    for (size_t i = 0; i < COUNT_OF(listeners); i++) {
+        /* Any free port will do: a running bridge may hold the configured one. */
+        struct value_address any_port = *listeners[i].address;
+        any_port.port = 0;
+        if (listeners[i].address->port != 0 && config_is_numeric(any_port.host) &&
+            ctl_socket_try_listen(&any_port) == EADDRNOTAVAIL) {
+            (void)json_array_append_new(problems,
+                json_sprintf("%s: this host does not have the address %s; add it, or restore with "
+                             "--address IP --force",
+                    listeners[i].key, any_port.host));
+        }
+    }
+}

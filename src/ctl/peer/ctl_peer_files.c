@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_peer_files.c - a partner's files in peers_dir: NAME.yaml, and NAME.d with its authority and policy. None is secret. */
+#include <stdlib.h>
+#include <string.h>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "ctl/init/ctl_init.h"
+#include "ctl/peer/ctl_peer.h"
+#include "host/system/whole_file.h"
+#include "host/tls/tls_export.h"
+
+struct ctl_path
+peering_path(const struct peering *peer, const char *name, const char *suffix)
+{
+    return ctl_path("%s/%s%s", peer->config->peers_dir, name, suffix);
+}
+
+/* Root gives what it makes to the owner of bridge.yaml. */
+static bool
+set_owner(const struct peering *peer, const char *path)
+{
+    struct stat config;
+    return geteuid() != 0 ||
+           (stat(peer->config_file, &config) == 0 &&
+               lchown(path, config.st_uid, config.st_gid) == 0) ||
+           ctl_fail_path(peer->ctl, "write", path);
+}
+
+bool
+peering_make_folder(const struct peering *peer, const char *path)
+{
+    return access(path, F_OK) == 0 ||
+           (ctl_changes_make_folder(&peer->changes, path, 0755) && set_owner(peer, path));
+}
+
+bool
+peering_make_folders(const struct peering *peer, const char *name)
+{
+    return peering_make_folder(peer, peer->config->peers_dir) &&
+           peering_make_folder(peer, peering_path(peer, name, ".d").text);
+}
+
+void
+peering_load_partner(struct peering *peer, const char *name)
+{
+    peer->pending = json_load_file(peering_path(peer, name, PEERING_PENDING).text, 0, NULL);
+    json_t *record = json_load_file(peering_path(peer, name, PEERING_RECORD).text, 0, NULL);
+    peer->record = json_pack("{s:{},s:[]}", "written", "removed");
+    (void)json_object_update(peer->record, record);
+    json_decref(record);
+}
+
+struct yaml_doc *
+peering_load_removed_link(const struct peering *peer, const char *name)
+{
+    static struct yaml_errors errors;
+    yaml_errors_init(&errors);
+    struct yaml_doc *doc = yaml_load_file(
+        peering_path(peer, name, PEERING_REMOVED_LINK).text, &yaml_process_environment, &errors);
+    yaml_errors_destroy(&errors);
+    return doc;
+}
+
+json_t *
+peering_read_text(struct peering *peer, const char *path)
+{
+    struct buf text;
+    buf_init(&text, &peer->mem, peer->text.size_max);
+    json_t *string = whole_file_read(path, &text) ? peering_string(&text) : NULL;
+    buf_destroy(&text);
+    return string;
+}
+
+json_t *
+peering_string(const struct buf *text)
+{
+    return json_stringn_nocheck(text->size == 0 ? "" : (const char *)text->data, text->size);
+}
+
+bool
+peering_replace_file(struct peering *peer, const char *path, const json_t *text, mode_t mode)
+{
+    struct stat status;
+    if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+        return peering_fail(peer, "cannot write '%s': not a regular file", path);
+    }
+    return text == NULL ? ctl_changes_remove(&peer->changes, path)
+                        : ctl_changes_write(&peer->changes, path, peering_span(text), mode, true);
+}
+
+bool
+peering_write_text(struct peering *peer, const char *path, const char *like)
+{
+    struct stat status;
+    if (peer->text.overflowed) {
+        return peering_fail(peer, "cannot write '%s': too large", path);
+    }
+    json_t *before =
+        lstat(path, &status) == 0 && S_ISREG(status.st_mode) ? peering_read_text(peer, path) : NULL;
+    json_t *after = peering_string(&peer->text);
+    mode_t mode = stat(like, &status) == 0 ? status.st_mode & 0777 : 0644;
+    bool done = json_equal(before, after) ||
+                (peering_replace_file(peer, path, after, mode) && set_owner(peer, path));
+    json_decref(before);
+    json_decref(after);
+    return done;
+}
+
+bool
+peering_write_json(struct peering *peer, const char *path, const json_t *json)
+{
+    char *text = json_dumps(json, JSON_INDENT(2));
+    if (text == NULL) {
+        return ctl_fail_path(peer->ctl, "write", path);
+    }
+    buf_reset(&peer->text);
+    buf_add_text(&peer->text, text);
+    buf_add_u8(&peer->text, '\n');
+    free(text);
+    return peering_write_text(peer, path, path);
+}
+
+/* Begin a line of a rule with `text`. Those of a section are indented one level more. */
+static void
+add_indented(struct buf *out, enum policy_subject subject, const char *text)
+{
+    buf_add_text(out, subject == POLICY_FUNCTIONS ? "" : "  ");
+    buf_add_text(out, text);
+}
+
+static void
+add_name(struct buf *out, enum policy_subject subject, const char *key, const char *name)
+{
+    add_indented(out, subject, key);
+    buf_add_text(out, policy_subject_noun(subject));
+    peering_add_line(out, ": ", name, "}\n");
+}
+
+/* math.* with the prefix eu. becomes the pattern math.{part1} and the template eu.math.{part1}. */
+static void
+add_renaming(struct buf *out, enum policy_subject subject, const char *pattern, const char *prefix)
+{
+    struct reason match = { "" };
+    struct reason template;
+    reason_set(&template, "%s", prefix);
+    for (unsigned part = 1; pattern[0] != '\0'; part++) {
+        int size = (int)strcspn(pattern, "*");
+        size_t stars = strspn(&pattern[size], "*");
+        reason_add(&match, "%.*s", size, pattern);
+        reason_add(&template, "%.*s", size, pattern);
+        if (stars > 0) {
+            reason_add(&match, "{part%u%s}", part, stars > 1 ? "**" : "");
+            reason_add(&template, "{part%u}", part);
+        }
+        pattern += (size_t)size + stars;
+    }
+    add_name(out, subject, "      match: {", match.text);
+    add_name(out, subject, "      set: {", template.text);
+}
+
+static void
+add_rules(struct peering *peer, enum policy_subject subject, const char *direction)
+{
+    const struct reason prefix = peering_terms_prefix(peer, subject, direction);
+    struct buf *out = &peer->text;
+    const json_t *patterns = peering_terms_patterns(peer, subject, direction);
+    const json_t *origins = subject == POLICY_FUNCTIONS && strcmp(direction, "export") == 0
+                                ? json_object_get(peer->terms, "transit")
+                                : NULL;
+    peering_add_line(out, subject == POLICY_FUNCTIONS ? "\n" : "  ", direction, ":\n");
+    add_indented(out, subject,
+        json_array_size(patterns) + json_array_size(origins) == 0 ? "  rules: []\n" : "  rules:\n");
+    for (size_t i = 0; i < json_array_size(patterns); i++) {
+        const char *pattern = json_string_value(json_array_get(patterns, i));
+        add_indented(out, subject, "    - id: ");
+        peering_add_line(out, "", direction, "-");
+        buf_add_decimal(out, i + 1);
+        buf_add_u8(out, '\n');
+        if (pattern != NULL && prefix.text[0] != '\0') {
+            add_renaming(out, subject, pattern, prefix.text);
+        } else {
+            add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
+        }
+        if (peering_terms_allow_replies(peer, subject, direction)) {
+            add_indented(out, subject, "      replies: true\n");
+        }
+        if (peering_terms_keep(peer, subject) != NULL) {
+            add_indented(out, subject, "      keep: {");
+            peering_add_line(out, "for: ", peering_terms_keep(peer, subject), "}\n");
+        }
+        add_indented(out, subject, "      action: accept\n");
+    }
+    for (size_t i = 0; i < json_array_size(origins); i++) {
+        const char *origin = json_string_value(json_array_get(origins, i));
+        buf_add_text(out, "    - id: transit-");
+        buf_add_decimal(out, i + 1);
+        peering_add_line(out, "\n      match: {origin: ", origin == NULL ? "" : origin,
+            "}\n      transit: true\n      action: accept\n");
+    }
+}
+
+bool
+peering_policy_is_edited(struct peering *peer, const char *name)
+{
+    const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
+    json_t *present = peering_read_text(peer, path.text);
+    bool is_edited = access(path.text, F_OK) == 0 &&
+                     !json_equal(present, ctl_at(peer->record, "written.policy"));
+    json_decref(present);
+    return is_edited;
+}
+
+bool
+peering_write_policy(struct peering *peer, const char *name)
+{
+    struct buf *out = &peer->text;
+    buf_reset(out);
+    buf_add_text(out,
+        "# The first rule that matches a function decides; without one it does not pass.\n"
+        "# After a change: mpregctl reload\n");
+    peering_add_line(out, "policy: ", name, "\n");
+    peering_add_line(out, "federation: ", peer->config->bridge.federation, "\n");
+    peering_add_line(out, "links: ", name, "\n");
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        if (peering_terms_patterns(peer, subject, "export") == NULL &&
+            peering_terms_patterns(peer, subject, "import") == NULL) {
+            continue;
+        }
+        if (subject != POLICY_FUNCTIONS) {
+            peering_add_line(out, "\n", policy_subject_name(subject), ":\n");
+        }
+        add_rules(peer, subject, "export");
+        add_rules(peer, subject, "import");
+    }
+
+    const struct ctl_path path = peering_path(peer, name, PEERING_POLICY);
+    const struct ctl_path beside = peering_path(peer, name, PEERING_POLICY ".new");
+    bool is_edited = peering_policy_is_edited(peer, name);
+    (void)json_object_set_new(
+        json_object_get(peer->record, "written"), "policy", peering_string(out));
+    /* An edit that equals the new policy is no edit. */
+    is_edited = is_edited && peering_policy_is_edited(peer, name);
+    if (!is_edited) {
+        return peering_write_text(peer, path.text, path.text);
+    }
+    (void)json_array_append_new(peer->kept, json_string(path.text));
+    ctl_warn(peer->ctl,
+        "the edited policy %s stays in use; --export, --import and --prefix are not "
+        "applied. "
+        "To apply them, rename %s to it and reload",
+        path.text, beside.text);
+    return peering_write_text(peer, beside.text, path.text);
+}
+
+bool
+peering_write_authority(struct peering *peer, const char *name)
+{
+    const struct ctl_path path = peering_path(peer, name, ".d/ca.pem");
+    buf_reset(&peer->text);
+    const char *next =
+        peering_card_is_update(peer->far) ? "" : ctl_text(peer->far, "next_authority");
+    if (!tls_export_far(
+            span_from_text(ctl_text(peer->far, "authority")), log_sink_now().wall, &peer->text) ||
+        (next[0] != '\0' &&
+            !tls_export_far(span_from_text(next), log_sink_now().wall, &peer->text))) {
+        return peering_fail(peer, "an authority of %s is damaged or has expired", name);
+    }
+    if (peering_card_is_update(peer->far) && ctl_flag(peer->far, "keep_authorities")) {
+        json_t *present = peering_read_text(peer, path.text);
+        if (present == NULL) {
+            return ctl_fail_path(peer->ctl, "read", path.text);
+        }
+        if (memmem(json_string_value(present), json_string_length(present), peer->text.data,
+                peer->text.size) != NULL) {
+            buf_reset(&peer->text);
+        }
+        buf_add_text(&peer->text, json_string_value(present));
+        json_decref(present);
+    }
+    return peering_write_text(peer, path.text, path.text);
+}
