@@ -386,6 +386,13 @@ draw_type(struct world *world)
     return (enum link_frame_type)type;
 }
 
+static void
+draw_end_of_sync(struct world *world, struct link_frame *frame)
+{
+    frame->end_of_sync.sequence = 1 + draw_number(world) / 2;
+    frame->end_of_sync.refresh = draw_number(world);
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
@@ -404,8 +411,7 @@ draw_frame(struct world *world)
         draw_withdraw(world, &frame.withdraw);
         break;
     case LINK_FRAME_END_OF_SYNC:
-        frame.end_of_sync.sequence = 1 + draw_number(world) / 2;
-        frame.end_of_sync.refresh = draw_number(world);
+        draw_end_of_sync(world, &frame);
         break;
     case LINK_FRAME_ACK:
     case LINK_FRAME_REFRESH: /* the same field of the union */

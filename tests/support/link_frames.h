@@ -49,6 +49,18 @@ link_frames_encode_reply(struct buf *out, const struct link_reply *reply)
 }
 
 static inline void
+link_frames_encode_topics(struct buf *out, const struct link_frame *frame)
+{
+    if (frame->type == LINK_FRAME_INTEREST) {
+        link_encode_interest(out, &frame->interest);
+    } else if (frame->type == LINK_FRAME_PUBLISH) {
+        link_frames_encode_publish(out, &frame->publish);
+    } else {
+        link_encode_checkpoint(out, &frame->checkpoint);
+    }
+}
+
+static inline void
 link_frames_encode(struct buf *out, const struct link_frame *frame)
 {
     switch (frame->type) {
@@ -100,17 +112,13 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_RECALL:
         link_encode_recall(out, frame->recall);
         break;
-    case LINK_FRAME_INTEREST:
-        link_encode_interest(out, &frame->interest);
-        break;
-    case LINK_FRAME_PUBLISH:
-        link_frames_encode_publish(out, &frame->publish);
-        break;
     case LINK_FRAME_PURGE:
         link_encode_purge(out, &frame->purge);
         break;
+    case LINK_FRAME_INTEREST:
+    case LINK_FRAME_PUBLISH:
     case LINK_FRAME_CHECKPOINT:
-        link_encode_checkpoint(out, &frame->checkpoint);
+        link_frames_encode_topics(out, frame);
         break;
     case LINK_FRAME_SERVICES:
         link_encode_services(out, frame->services);

@@ -30,16 +30,18 @@ static void
 expect_party(const char *id, const char *party)
 {
     uint32_t count = 0;
+    const char *found = "";
     findings_begin_round(&admin.alerts.findings, rig.now);
     admin_topics_notice(&admin, rig.now);
     for (size_t i = 0; i < json_array_size(admin.alerts.findings.next.list); i++) {
         const json_t *finding = json_array_get(admin.alerts.findings.next.list, i);
         if (strcmp(admin_get_text(finding, "id"), id) == 0 &&
             strcmp(admin_get_text(finding, "link"), "eu") == 0) {
-            ck_assert_str_eq(admin_get_text(finding, "party"), party);
+            found = admin_get_text(finding, "party");
             count++;
         }
     }
+    ck_assert_str_eq(found, party);
     ck_assert_uint_eq(count, 1);
     findings_end_round(&admin);
     findings_destroy(&admin.alerts.findings);
