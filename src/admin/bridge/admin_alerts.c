@@ -388,6 +388,7 @@ end_round(struct admin_bridge *admin, struct now now)
         alerts->judge_state(admin, now);
     }
     admin_topics_notice(admin, now);
+    findings_report_unnamed(admin);
     findings_end_round(admin);
     if (alerts->config->enabled && has_alert_to_resolve(&alerts->book)) {
         for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {

@@ -2,23 +2,7 @@
 /* admin_topic_health.c - why publications do not pass or are lost. mpregctl, the page and the alert all show these texts. */
 #include <inttypes.h>
 
-#include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_topics.h"
-
-/* A loss is reported for this long. */
-#define LOSS_NS (300 * SEC_NS)
-
-/* A loss this recent is still going on. */
-#define ONGOING_NS (3 * SEC_NS)
-
-/* The partner is told of a loss for this long. */
-#define REPORTED_NS (10 * SEC_NS)
-
-/* An obstacle is an outage if publications have passed within this time before it. */
-#define IN_USE_NS (3600 * SEC_NS)
-
-/* The bridge needs about this long to name a member that has no connection. */
-#define CLUSTER_CHECK_S 30u
 
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)
@@ -61,6 +45,16 @@ admin_topic_counters(const struct admin_link *link, enum policy_direction direct
         }
     }
     return sums;
+}
+
+/* Released are those that no subscriber or policy wanted any more, and those that a sibling accounts for. */
+const char *
+admin_topics_outcome(enum topic_result result)
+{
+    if (result < TOPIC_FIRST_LOSS) {
+        return result == TOPIC_PASSED ? "delivered" : "released";
+    }
+    return result == TOPIC_UNCERTAIN ? "uncertain" : "lost";
 }
 
 /* ---- Obstacles ---- */
@@ -172,9 +166,8 @@ admin_topics_key(const struct admin_link *link, enum policy_direction direction,
     return key;
 }
 
-/* The time since a counter last changed; UINT64_MAX if it is 0. */
-static uint64_t
-age_of(const struct admin_link *link, struct reason key, uint64_t count)
+uint64_t
+admin_topics_age(const struct admin_link *link, struct reason key, uint64_t count)
 {
     const struct counter_log *log = &link->admin->alerts.findings.counters;
     return counter_log_read(log, key.text, count, 0, link->now.mono).age_ns;
@@ -184,7 +177,7 @@ uint64_t
 admin_topics_rule_age(
     const struct admin_link *link, enum policy_direction direction, const struct topic_rule *rule)
 {
-    return age_of(link, admin_topics_key(link, direction, "rule", rule->id),
+    return admin_topics_age(link, admin_topics_key(link, direction, "rule", rule->id),
         rule->use.passed + rule->use.dropped);
 }
 
@@ -225,319 +218,12 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
     for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
         const char *name = topic_result_name(i);
         uint64_t count = counters.results[i];
-        if (count > 0 &&
-            age_of(link, admin_topics_key(link, direction, name, SPAN("")), count) < LOSS_NS) {
+        if (count > 0 && admin_topics_age(link, admin_topics_key(link, direction, name, SPAN("")),
+                             count) < ADMIN_TOPICS_LOSS_NS) {
             (void)json_array_append_new(
                 list, json_pack("{s:s,s:o,s:s,s:s?}", "result", name, "count", admin_u64(count),
                           "reason", topic_result_text(i), "remedy", remedies[i]));
         }
     }
     return list;
-}
-
-/* ---- Each second ---- */
-
-/* Whether the obstacle came with a new policy, and has stayed since. Each round must ask. */
-static bool
-began_with_policy(struct findings *findings, const struct admin_link *link,
-    enum policy_direction direction, bool has_obstacle)
-{
-    const struct reason open = admin_topics_key(link, direction, "open", SPAN(""));
-    const struct reason closed = admin_topics_key(link, direction, "closed by policy", SPAN(""));
-    uint64_t number =
-        rib_policy_number(bridge_rib(link->admin->bridge), link->stats.index) + UINT64_C(1);
-    const struct counter_growth policy = counter_log_read(&findings->counters,
-        admin_topics_key(link, direction, "policy", SPAN("")).text, number, 0, link->now.mono);
-    bool has_changed = policy.age_ns < ONGOING_NS && policy.burst < number;
-    bool began = has_obstacle && (findings_had_key(findings, closed.text) ||
-                                     (has_changed && findings_had_key(findings, open.text)));
-    if (began || !has_obstacle) {
-        findings_add_key(findings, began ? closed.text : open.text);
-    }
-    return began;
-}
-
-/* An obstacle has a remedy if it is a fault. true: it has stopped publications that used to pass. */
-static bool
-check_obstacle(
-    struct admin_bridge *admin, const struct admin_link *link, enum policy_direction direction)
-{
-    uint64_t idle_ns = age_of(link, admin_topics_key(link, direction, "passed", SPAN("")),
-        admin_topic_counters(link, direction).results[TOPIC_PASSED]);
-    json_t *found = admin_topics_obstacle(link, direction);
-    const struct reason key = admin_topics_key(link, direction, "obstacle", SPAN(""));
-    const char *reason = admin_get_text(found, "reason");
-    struct reason cause;
-    struct finding finding = {
-        .subject = link->stats.name,
-        .link = link->stats.name,
-        .cause = cause.text,
-        .remedy = admin_get_text(found, "remedy"),
-    };
-    const struct span name = admin_get_span(found, "name");
-    bool is_of_policy = began_with_policy(&admin->alerts.findings, link, direction, name.size > 0);
-    if (is_of_policy && direction == POLICY_IMPORT && span_is(name, "no_interest") &&
-        idle_ns != UINT64_MAX) {
-        reason = "since the last change of the policy, no rule makes a topic that has a subscriber";
-        finding.remedy = "compare the import rules in mpregctl topics with the subscriptions";
-    }
-    if (finding.remedy[0] != '\0') {
-        bool was_in_use = idle_ns > ONGOING_NS && idle_ns < IN_USE_NS;
-        finding.kind = was_in_use ? FINDING_TOPICS_STOPPED : FINDING_TOPICS_BLOCKED;
-        /* Without a new policy, this obstacle may only mean that the partner's subscriber has left. */
-        if (is_of_policy || !span_is(name, "no_common_topic")) {
-            finding.kind = findings_keep_kind(
-                &admin->alerts.findings, key.text, finding.kind, FINDING_TOPICS_STOPPED);
-        }
-        finding.party = span_is(name, "slow_subscriber")        ? PARTY_CLUSTER
-                        : span_is(name, "partner_has_no_rules") ? PARTY_PARTNER_BRIDGE
-                                                                : PARTY_OF_ROW;
-        reason_set(&cause, "link %.*s: no topic is %sed: %s", SPAN_ARGS(link->stats.name),
-            admin_bridge_direction(direction), reason);
-        findings_report(admin, &finding);
-    }
-    json_decref(found);
-    return finding.kind == FINDING_TOPICS_STOPPED;
-}
-
-static void
-check_partner(struct admin_bridge *admin, const struct admin_link *link)
-{
-    struct reason cause;
-    if (link->is_up && admin_topics_is_carrying(link) &&
-        admin_session_topics(link, POLICY_IMPORT)->heard.export_fails) {
-        reason_set(&cause,
-            "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
-            "we want",
-            SPAN_ARGS(link->stats.name));
-        findings_report(admin, &(struct finding){ FINDING_PARTNER_TOPICS_FAILING, link->stats.name,
-                                   .cause = cause.text, .link = link->stats.name });
-    }
-}
-
-static bool
-is_result(const char *name, enum topic_result result)
-{
-    return strcmp(name, topic_result_name(result)) == 0;
-}
-
-static bool
-is_of_lost_member(const char *result)
-{
-    return is_result(result, TOPIC_NODE_DOWN) || is_result(result, TOPIC_UNCERTAIN);
-}
-
-/* Limits, policies and memory are the bridge's, which is the party of the finding's row. */
-static enum finding_party
-party_of_loss(const char *result, enum policy_direction direction)
-{
-    static const enum finding_party parties[TOPIC_RESULT_COUNT][2] = {
-        [TOPIC_LINK_DOWN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_PATH },
-        [TOPIC_QUEUE_FULL] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
-        [TOPIC_EXPIRED] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
-        [TOPIC_UNCERTAIN] = { [POLICY_EXPORT] = PARTY_PATH, [POLICY_IMPORT] = PARTY_CLUSTER },
-        [TOPIC_NODE_DOWN] = { [POLICY_EXPORT] = PARTY_CLUSTER, [POLICY_IMPORT] = PARTY_CLUSTER },
-        [TOPIC_INVALID] = { [POLICY_EXPORT] = PARTY_CLUSTER,
-            [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
-        [TOPIC_LATE_REPLY] = { [POLICY_EXPORT] = PARTY_CLUSTER,
-            [POLICY_IMPORT] = PARTY_PARTNER_CLUSTER },
-    };
-    for (enum topic_result i = TOPIC_FIRST_LOSS; i < TOPIC_RESULT_COUNT; i++) {
-        if (is_result(result, i)) {
-            return parties[i][direction];
-        }
-    }
-    return PARTY_OF_ROW;
-}
-
-/* For how long each round has found the link in this phase. */
-static uint64_t
-duration_of(struct findings *findings, const struct admin_link *link, const char *phase)
-{
-    const struct finding about = { .kind = FINDING_PUBLICATIONS_LOST, .subject = link->stats.name };
-    return instant_between(findings_first_seen(findings, &about, phase), link->now.mono);
-}
-
-/*
- * An operator who closes a link means its publications to stop. Those losses, and the losses during a silence, are not reported
- * afterwards either. They include the publications that were waiting at the end. Each round must ask.
- */
-static bool
-is_intended(struct admin_bridge *admin, const struct admin_link *link, const struct reason *key,
-    bool is_link_down, uint64_t age_ns)
-{
-    struct findings *findings = &admin->alerts.findings;
-    enum bridge_link_view view = bridge_link_view(&link->stats);
-    bool is_closed = is_link_down && (view == BRIDGE_LINK_DISABLED || view == BRIDGE_LINK_DRAINED);
-    if (is_closed ||
-        admin_silences_cover(admin, (struct silence_subject){ .link = link->stats.name })) {
-        findings_add_key(findings, key->text);
-        return is_closed;
-    }
-    bool has_stayed =
-        findings_had_key(findings, key->text) &&
-        duration_of(findings, link, key->text) <= age_ns + PUBLICATION_WAIT_MAX_NS + ONGOING_NS;
-    if (has_stayed) {
-        findings_add_key(findings, key->text);
-    }
-    return has_stayed;
-}
-
-static void
-check_gap(struct admin_bridge *admin, const struct admin_link *link)
-{
-    const struct stream_gap *gap = &admin_topics_of(link)->streams.gap;
-    if (gap->from.ns == 0 || gap->was_cut_off ||
-        instant_between(gap->noticed_at, link->now.mono) >= LOSS_NS) {
-        return;
-    }
-    json_t *times =
-        json_pack("{s:o,s:o}", "from", admin_time(gap->from), "until", admin_time(gap->until));
-    struct reason cause;
-    reason_set(&cause,
-        "link %.*s: no exporting bridge was connected, so publications between %s and %s may be "
-        "missing",
-        SPAN_ARGS(link->stats.name), admin_get_text(times, "from"), admin_get_text(times, "until"));
-    const struct finding finding = {
-        .kind = FINDING_PUBLICATIONS_LOST,
-        .subject = link->stats.name,
-        .link = link->stats.name,
-        .cause = cause.text,
-        .remedy = "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
-        .alert_message = cause.text,
-        .has_ended = true,
-    };
-    findings_report(admin, &finding);
-    json_decref(times);
-}
-
-/* Whether the link carried well for as long as an unconfirmed publication waits. Then the partner has not confirmed it. */
-static bool
-has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
-{
-    uint64_t expired_ns = age_of(link,
-        admin_topics_key(link, POLICY_EXPORT, topic_result_name(TOPIC_EXPIRED), SPAN("")),
-        admin_topic_counters(link, POLICY_EXPORT).results[TOPIC_EXPIRED]);
-    return up_ns > age_ns + PUBLICATION_WAIT_MAX_NS && expired_ns >= LOSS_NS;
-}
-
-/* All losses of a link share one alert, whose message grows in `summary`. true: one of them is recent. */
-static bool
-check_losses(struct admin_bridge *admin, const struct admin_link *link,
-    enum policy_direction direction, struct reason *summary)
-{
-    json_t *losses = admin_topics_losses(link, direction);
-    uint64_t up_ns = link->is_up ? duration_of(&admin->alerts.findings, link, "up") : 0;
-    bool is_recent = false;
-    for (size_t i = 0; i < json_array_size(losses); i++) {
-        const json_t *loss = json_array_get(losses, i);
-        const char *result = admin_get_text(loss, "result");
-        json_int_t count = json_integer_value(json_object_get(loss, "count"));
-        struct reason cause;
-        struct reason message;
-        const struct reason key = admin_topics_key(link, direction, result, SPAN(""));
-        uint64_t age_ns = age_of(link, key, (uint64_t)count);
-        if (is_intended(admin, link, &key, is_result(result, TOPIC_LINK_DOWN), age_ns)) {
-            continue;
-        }
-        is_recent = is_recent || age_ns < REPORTED_NS;
-        reason_add(summary, "%s %s on %s", summary->text[0] == '\0' ? ":" : ",", result,
-            admin_bridge_direction(direction));
-        reason_set(&message,
-            "Link %.*s has lost publications in the last 5m%s; see mpregctl doctor",
-            SPAN_ARGS(link->stats.name), summary->text);
-        reason_set(&cause,
-            "link %.*s: publications are lost on %s (%" JSON_INTEGER_FORMAT " since the start): %s",
-            SPAN_ARGS(link->stats.name), admin_bridge_direction(direction), count,
-            admin_get_text(loss, "reason"));
-        if (direction == POLICY_EXPORT) {
-            admin_topics_add_books_text(&cause, link);
-        }
-        struct finding finding = {
-            .kind = FINDING_PUBLICATIONS_LOST,
-            .subject = link->stats.name,
-            .link = link->stats.name,
-            .cause = cause.text,
-            .remedy = json_string_value(json_object_get(loss, "remedy")),
-            .party = party_of_loss(result, direction),
-            .alert_message = message.text,
-            .alert_delay_s = is_of_lost_member(result) ? CLUSTER_CHECK_S : 0,
-            .has_ended = age_ns > ONGOING_NS,
-        };
-        if (direction == POLICY_EXPORT && is_result(result, TOPIC_UNCERTAIN) &&
-            has_carried_well(link, up_ns, age_ns)) {
-            finding.party = PARTY_PARTNER_CLUSTER;
-            finding.remedy = "ask the partner to run mpregctl doctor: one of its subscribers does "
-                             "not read, or one of its servers or bridges has failed";
-        }
-        findings_report(admin, &finding);
-    }
-    json_decref(losses);
-    return is_recent;
-}
-
-static void
-check_services(struct admin_bridge *admin, uint32_t index, struct now now)
-{
-    const struct admin_link link = admin_link_read(admin, index, now);
-    const uint64_t *counts =
-        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_IMPORT)->counts;
-    uint64_t held = counts[SERVICE_LOCAL_NAME] + counts[SERVICE_OTHER_PARTNER];
-    json_t *found = admin_link_obstacle(&link);
-    struct reason cause;
-    struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .cause = cause.text,
-        .link = link.stats.name };
-    if (held > 0) {
-        reason_set(&cause, "link %.*s: service records held back for a name conflict: %" PRIu64,
-            SPAN_ARGS(link.stats.name), held);
-        findings_report(admin, &finding);
-    }
-    finding.remedy = admin_get_text(found, "remedy");
-    if (finding.remedy[0] != '\0') {
-        reason_set(&cause, "link %.*s: no service record passes: %s", SPAN_ARGS(link.stats.name),
-            admin_get_text(found, "reason"));
-        findings_report(admin, &finding);
-    }
-    json_decref(found);
-}
-
-static void
-note_link(struct admin_bridge *admin, const struct admin_link *link)
-{
-    struct reason summary = { "" };
-    if (findings_is_new_partner(&admin->alerts.findings, &link->stats)) {
-        bridge_report_new_partner(admin->bridge, link->stats.index);
-    }
-    check_partner(admin, link);
-    check_gap(admin, link);
-    admin_backlogs_check_link(admin, link);
-    EACH_DIRECTION (direction) {
-        const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-        bool has_stopped = check_obstacle(admin, link, direction);
-        bool loses = check_losses(admin, link, direction, &summary);
-        if (direction == POLICY_EXPORT) {
-            bridge_report_export_fault(admin->bridge, link->stats.index, has_stopped || loses);
-        }
-        for (uint32_t i = 0; i < side->rule_count; i++) {
-            (void)admin_topics_rule_age(link, direction, &side->rules[i]);
-        }
-    }
-}
-
-void
-admin_topics_notice(struct admin_bridge *admin, struct now now)
-{
-    admin_backlogs_check_store(admin, now);
-    for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
-        struct admin_link link = {
-            .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true
-        };
-        if (admin_topics_is_used(&link)) {
-            link = admin_link_read(admin, i, now);
-            note_link(admin, &link);
-        }
-        if (admin_section_of(&link, POLICY_SERVICES) != NULL) {
-            check_services(admin, i, now);
-        }
-    }
 }

@@ -62,16 +62,6 @@ shows_books(const struct admin_link *link)
            (link->is_sum || session_id_number(link->stats.session_id) == 0);
 }
 
-/* Released are those that no subscriber or policy wanted any more, and those that a sibling accounts for. */
-const char *
-admin_topics_outcome(enum topic_result result)
-{
-    if (result < TOPIC_FIRST_LOSS) {
-        return result == TOPIC_PASSED ? "delivered" : "released";
-    }
-    return result == TOPIC_UNCERTAIN ? "uncertain" : "lost";
-}
-
 static uint64_t
 count_outcome(const struct stream_books *books, const char *outcome)
 {

@@ -57,9 +57,6 @@ void admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_l
 void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link);
 void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
 
-/* The column of the books that counts the result: "delivered", "lost", "uncertain" or "released". */
-const char *admin_topics_outcome(enum topic_result result);
-
 /* The books of an export rule, with those of earlier processes. Null: it has accepted nothing. */
 json_t *admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule *rule);
 
@@ -68,18 +65,29 @@ void admin_topics_add_books_text(struct reason *text, const struct admin_link *l
 
 /* admin_topic_health.c */
 
+/* A loss is reported for this long. */
+#define ADMIN_TOPICS_LOSS_NS (300 * SEC_NS)
+
+/* The column of the books that counts the result: "delivered", "lost", "uncertain" or "released". */
+const char *admin_topics_outcome(enum topic_result result);
+
 /* Why nothing passes now: {name, reason, remedy}, or null. The first also applies to service records. */
 json_t *admin_link_obstacle(const struct admin_link *link);
 json_t *admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction);
 
-/* Each second: note when the counters last grew, and report the findings about topics and services. */
-void admin_topics_notice(struct admin_bridge *admin, struct now now);
 struct reason admin_topics_key(const struct admin_link *link, enum policy_direction direction,
     const char *kind, struct span name);
+/* The time since the counter with this key last changed; UINT64_MAX if it is 0. */
+uint64_t admin_topics_age(const struct admin_link *link, struct reason key, uint64_t count);
 
 /* The losses of the last 5 minutes; the time since a rule's last publication, or UINT64_MAX. */
 json_t *admin_topics_losses(const struct admin_link *link, enum policy_direction direction);
 uint64_t admin_topics_rule_age(
     const struct admin_link *link, enum policy_direction direction, const struct topic_rule *rule);
+
+/* admin_topic_findings.c */
+
+/* Each second: note when the counters last grew, and report the findings about topics and services. */
+void admin_topics_notice(struct admin_bridge *admin, struct now now);
 
 #endif

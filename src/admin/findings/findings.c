@@ -261,7 +261,6 @@ void
 findings_end_round(struct admin_bridge *admin)
 {
     struct findings *findings = &admin->alerts.findings;
-    findings_report_unnamed(admin);
     for (enum finding_kind kind = 0; kind < FINDING_KIND_COUNT; kind++) {
         for (enum finding_severity severity = 0; severity < FINDING_SEVERITY_COUNT; severity++) {
             append_rest(admin, kind, severity);

@@ -231,7 +231,7 @@ const struct alert *findings_find_firing(
     const struct admin_bridge *admin, const struct finding *finding);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
-/* finding_quota.c: whether to report this finding about one function. If not, the end of the round reports it together with others. */
+/* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
 bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
 void findings_report_unnamed(struct admin_bridge *admin);
 

@@ -8,9 +8,6 @@
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/streams.h"
 
-/* A checkpoint that is younger than this shows that its term goes on. */
-#define TERM_SILENCE_NS (2 * CHECKPOINT_REFRESH_NS)
-
 /* A stream stops keeping when another exporter has sent for this long without doing so. */
 #define LIVE_TERM_NS (3 * CHECKPOINT_REFRESH_NS)
 

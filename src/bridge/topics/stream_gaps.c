@@ -116,7 +116,7 @@ follow_cut(struct bridge *bridge)
     }
     BRIDGE_EACH_LINK (bridge, link) {
         if (link->topics.sides[POLICY_EXPORT].accepts &&
-            !streams_is_served_elsewhere(bridge, link)) {
+            !streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)) {
             stream_gaps_report(bridge, link, coverage->cut_from, bridge->now.wall);
             link->topics.streams.gap.was_cut_off = true;
         }

@@ -14,9 +14,6 @@
 /* A node whose position is missing holds up its stream for at most this long. */
 #define LAG_WAIT_NS (5 * SEC_NS)
 
-/* A checkpoint that is younger than this shows that its term goes on. */
-#define TERM_SILENCE_NS (2 * CHECKPOINT_REFRESH_NS)
-
 /* After a search of more entries, the next one waits this long for each. So a partner cannot keep the bridge searching. */
 #define FREE_SEARCH_COUNT 4096u
 #define SEARCH_PAUSE_NS   200u
@@ -31,44 +28,6 @@ streams_init(struct bridge *bridge, struct link *link)
 {
     link->topics.streams = (struct link_streams){ .policy_number = UINT32_MAX };
     stream_log_init(&link->topics.streams.log, &bridge->mem);
-}
-
-/* ---- Who exports ---- */
-
-uint32_t
-streams_active_readers(const struct link *link)
-{
-    uint32_t connected = 0;
-    LINK_EACH_SESSION (link, session) {
-        connected |=
-            link_session_is_greeted(&session->protocol) ? 1u << session_id_number(session->id) : 0;
-    }
-    return link->topics.streams.log.readers & connected;
-}
-
-bool
-streams_is_only_exporter(const struct bridge *bridge, const struct link *link)
-{
-    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    return bridge->topics.knows_cluster && !bridge->topics.has_met_sibling &&
-           (checkpoint == NULL || checkpoint->link_count == 1);
-}
-
-/* Whether a sibling or another link has served the partner within the last `age_ns`, and this link does not. */
-static bool
-is_served_elsewhere(const struct bridge *bridge, const struct link *link, uint64_t age_ns)
-{
-    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    return checkpoint != NULL && checkpoint->version != 0 &&
-           checkpoint->is.term != link->topics.streams.served_term &&
-           instant_between(checkpoint->changed_at, bridge->now.mono) < age_ns &&
-           streams_active_readers(link) == 0 && !streams_is_only_exporter(bridge, link);
-}
-
-bool
-streams_is_served_elsewhere(const struct bridge *bridge, const struct link *link)
-{
-    return is_served_elsewhere(bridge, link, TERM_SILENCE_NS);
 }
 
 /* By its operator or by a block. */
@@ -264,7 +223,7 @@ drop(struct bridge *bridge, struct link *link, struct stream_entry *entry, enum 
     uint64_t age_ns)
 {
     enum topic_result result = entry->skip != TOPIC_PASSED ? entry->skip : cause;
-    if (is_served_elsewhere(bridge, link, age_ns)) {
+    if (streams_is_served_elsewhere(bridge, link, age_ns)) {
         result = TOPIC_NOT_CARRIER;
     } else if (entry->is_sent) {
         result = TOPIC_UNCERTAIN;
@@ -369,7 +328,7 @@ check_demand(const struct bridge *bridge, const struct link *link, enum interest
     }
     /* No checkpoint would confirm it. */
     return checkpoint != NULL && checkpoint->is.state == LINK_TERM_UNTRACKED &&
-                   is_served_elsewhere(bridge, link, TERM_SILENCE_NS)
+                   streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)
                ? TOPIC_NOT_CARRIER
                : TOPIC_PASSED;
 }
@@ -392,9 +351,9 @@ streams_accept(
         if (result == TOPIC_PASSED) {
             return true;
         }
-        result = is_served_elsewhere(bridge, link, TERM_SILENCE_NS) ? TOPIC_NOT_CARRIER
-                 : interest == INTEREST_WANTED                      ? result
-                                                                    : TOPIC_NO_INTEREST;
+        result = streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS) ? TOPIC_NOT_CARRIER
+                 : interest == INTEREST_WANTED                              ? result
+                                                                            : TOPIC_NO_INTEREST;
         book_result(link, stream, result);
     }
     struct crossing counted = *crossing;

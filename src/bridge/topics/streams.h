@@ -7,6 +7,7 @@
 #ifndef BRIDGE_TOPICS_STREAMS_H
 #define BRIDGE_TOPICS_STREAMS_H
 
+#include "bridge/topics/stream_exporters.h"
 #include "bridge/topics/topic_rules.h"
 
 /* The queue of the link's lane that replies have. Streams have the others. */
@@ -47,14 +48,8 @@ bool streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is
 /* Prepare the log for the term that the session's INTEREST names. false: it cannot be served yet. */
 MUST_CHECK bool streams_begin_term(struct bridge *bridge, struct session *session);
 
-/* A bit for the number of each session that reads the log, and has a connection. */
-uint32_t streams_active_readers(const struct link *link);
-
 /* Results count for the session that reads the log, or else for the link's first one. */
 struct session *streams_counting_session(const struct link *link);
-
-/* Whether no other bridge or link can have exported this link's publications. */
-bool streams_is_only_exporter(const struct bridge *bridge, const struct link *link);
 
 /* Whether publications that the node has sent before the last barrier may still arrive. */
 bool streams_awaits_node(const struct bridge *bridge, const struct link *link, struct span node_id);
@@ -69,9 +64,6 @@ void streams_confirm(
 /* Count the entry with this result, and free it. */
 void streams_settle(struct bridge *bridge, struct session *session, struct stream_entry *entry,
     enum topic_result result);
-
-/* Whether a sibling or another link serves the partner now, and this link does not. */
-bool streams_is_served_elsewhere(const struct bridge *bridge, const struct link *link);
 
 /* Once a second: follow the checkpoint, and drop what is too old or blocked. */
 void streams_review(struct bridge *bridge, struct link *link);

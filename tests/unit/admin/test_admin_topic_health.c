@@ -182,6 +182,7 @@ START_TEST(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault
         lose(TOPIC_EXPIRED);
     }
     ck_assert_str_eq(party_after(SEC_NS), _i == 0 ? "partner_cluster" : "path");
+    ck_assert(bridge_link_topics(admin.bridge, 0)->export_fails == (_i == 1));
     findings_destroy(&admin.alerts.findings);
 }
 END_TEST
