@@ -90,7 +90,7 @@ create_tables(struct bridge *bridge, const struct bridge_link_config *links)
         .is_exact = cluster_port_is_exact,
         .passes_block = link_block_covers_path,
         .standing = siblings_standing,
-        .cached_import_changed = cache_note_import,
+        .cached_import_changed = purges_note_import,
     };
     bridge->rib = rib_create(&rib);
     struct member_events events = cluster_port_events(bridge);

@@ -153,6 +153,16 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
     bridge->mem.cap = live->memory_max;
 }
 
+/* Any of the blocks may be new, and a needless purge costs only misses. */
+static void
+collect_blocks(struct bridge *bridge)
+{
+    link_block_collect(bridge);
+    if (bridge->blocked.count > 0) {
+        purges_note_block(bridge);
+    }
+}
+
 bool
 bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
 {
@@ -172,11 +182,7 @@ bridge_reconfigure(struct bridge *bridge, const struct bridge_config *config)
             pass_on_state(bridge, link);
         }
     }
-    uint32_t blocked_count = bridge->blocked.count;
-    link_block_collect(bridge);
-    if (bridge->blocked.count > blocked_count) {
-        purges_note_block(bridge);
-    }
+    collect_blocks(bridge);
     bridge->reconfigured = true;
     return true;
 }
@@ -190,10 +196,7 @@ bridge_use_block_list(struct bridge *bridge, struct block_list list)
 void
 bridge_note_blocks(struct bridge *bridge)
 {
-    link_block_collect(bridge);
-    if (bridge->blocked.count > 0) {
-        purges_note_block(bridge);
-    }
+    collect_blocks(bridge);
     bridge->reconfigured = true;
     work_scheduler_request_full_pass(&bridge->scheduler);
 }

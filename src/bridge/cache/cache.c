@@ -71,7 +71,8 @@ hold_rule(struct bridge *bridge, struct link *link, uint32_t index)
     }
     struct cache_rule *rule = mem_take(&bridge->mem, sizeof(*rule));
     if (rule != NULL) {
-        uint64_t size = policy_rule_cache(link_policy(bridge, link), POLICY_IMPORT, index)->size;
+        uint64_t size =
+            policy_rule_cache(rib_policy(bridge->rib, link->index), POLICY_IMPORT, index)->size;
         *rule = (struct cache_rule){ .index = index, .scope_count = 1 };
         answer_store_init(&rule->store, &bridge->mem, (size_t)min_u64(size, SIZE_MAX));
         list_push(&link->cache.rules, &rule->in_link);
@@ -158,9 +159,9 @@ cache_note_new_session(struct bridge *bridge, struct link *link)
 }
 
 void
-cache_note_import(void *owner, const struct rib_import *import, enum rib_import_change change)
+cache_note_import(
+    struct bridge *bridge, const struct rib_import *import, enum rib_import_change change)
 {
-    struct bridge *bridge = owner;
     struct cache_scope *scope = cache_find_scope(bridge, import);
     switch (change) {
     case RIB_IMPORT_ENDS:

@@ -124,8 +124,8 @@ void cache_end_link(struct bridge *bridge, struct link *link);
 /* A new session has begun, so purges may have been missed. The link's answers remain only as stale ones. */
 void cache_note_new_session(struct bridge *bridge, struct link *link);
 
-/* For rib_config.cached_import_changed. */
-void cache_note_import(void *owner, const struct rib_import *import, enum rib_import_change change);
+void cache_note_import(
+    struct bridge *bridge, const struct rib_import *import, enum rib_import_change change);
 
 /* Free some answers that have expired or ended. */
 void cache_step(struct bridge *bridge);

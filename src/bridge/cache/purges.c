@@ -5,8 +5,12 @@
 #include "base/minmax.h"
 #include "bridge/bridge_state.h"
 
+/* A path can be dead for this long before its session ends. */
+#define UNNOTICED_NS (120 * SEC_NS)
+
 struct consented_route {
     uint64_t route_id;
+    struct instant purged_at; /* .ns 0: never */
     struct list in_queue;
 };
 
@@ -97,16 +101,6 @@ purges_note_announcement(struct bridge *bridge, struct session *session, struct 
     }
 }
 
-void
-purges_note_new_session(struct bridge *bridge, struct session *session)
-{
-    LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
-        if (rib_link_export(bridge->rib, session->link->index, route->route_id) == NULL) {
-            forget_route(bridge, session, route);
-        }
-    }
-}
-
 static void
 mark_due(struct bridge *bridge, struct session *session, struct consented_route *route)
 {
@@ -114,10 +108,56 @@ mark_due(struct bridge *bridge, struct session *session, struct consented_route 
     work_scheduler_request_full_pass(&bridge->scheduler);
 }
 
+/*
+ * Purge the link's functions at the partners that this bridge passes them on to. With `spares_unreachable`, not those that are marked
+ * as unreachable: their recovery tells the partners that a purge may have been missed, and leaves them their stale answers.
+ */
+static void
+pass_on_link(struct bridge *bridge, uint32_t link, bool spares_unreachable)
+{
+    BRIDGE_EACH_SESSION (bridge, session) {
+        LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
+            const struct rib_export *exported =
+                rib_link_export(bridge->rib, session->link->index, route->route_id);
+            const struct text_list *path =
+                exported == NULL ? NULL : &kept_attributes(&exported->out)->path;
+            if (path != NULL && path->count > 1 &&
+                span_equal(path->items[path->count - 2], bridge->link_federations[link]) &&
+                !(spares_unreachable && kept_attributes(&exported->out)->unreachable)) {
+                mark_due(bridge, session, route);
+            }
+        }
+    }
+}
+
+void
+purges_note_new_session(struct bridge *bridge, struct session *session)
+{
+    LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
+        if (rib_link_export(bridge->rib, session->link->index, route->route_id) == NULL) {
+            forget_route(bridge, session, route);
+        } else if (route->purged_at.ns != 0 &&
+                   instant_between(route->purged_at, session->purges.up_at) < UNNOTICED_NS) {
+            mark_due(bridge, session, route);
+        }
+    }
+    pass_on_link(bridge, session->link->index, true);
+}
+
+void
+purges_end_link(struct bridge *bridge, struct link *link)
+{
+    cache_end_link(bridge, link);
+    pass_on_link(bridge, link->index, false);
+}
+
 void
 purges_flush(struct bridge *bridge, struct session *session)
 {
     struct session_purges *purges = &session->purges;
+    if (session->protocol.state == LINK_UP) {
+        purges->up_at = bridge->now.mono;
+    }
     while (!list_empty(&purges->due) && link_session_wants_table(&session->protocol)) {
         uint64_t route_ids[LINK_PURGE_ROUTES_MAX];
         struct link_purge purge = { .route_ids = route_ids };
@@ -134,6 +174,8 @@ purges_flush(struct bridge *bridge, struct session *session)
             return;
         }
         for (uint32_t i = 0; i < purge.route_count; i++) {
+            LIST_FIRST(struct consented_route, &purges->due, in_queue)->purged_at =
+                bridge->now.mono;
             list_move(&purges->idle, purges->due.next);
         }
     }
@@ -179,7 +221,7 @@ purges_follow_policies(struct bridge *bridge)
     forget_topics(bridge);
     purges_init(bridge);
     BRIDGE_EACH_LINK (bridge, link) {
-        const struct policy *policy = link_policy(bridge, link);
+        const struct policy *policy = rib_policy(bridge->rib, link->index);
         uint32_t count = policy_settings(policy)->has_purge_topics
                              ? policy_rule_count(policy, POLICY_EXPORT)
                              : 0;
@@ -250,6 +292,16 @@ pass_on(struct bridge *bridge, const struct rib_import *import)
 }
 
 void
+purges_note_import(void *owner, const struct rib_import *import, enum rib_import_change change)
+{
+    cache_note_import(owner, import, change);
+    /* Another import with the same path may keep the function announced, so no WITHDRAW need follow. */
+    if (change == RIB_IMPORT_ENDS && import->state == RIB_IMPORT_CANDIDATE) {
+        pass_on(owner, import);
+    }
+}
+
+void
 purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge)
 {
     rib_pass_on(bridge->rib);
@@ -284,7 +336,7 @@ struct purge_counts
 bridge_purge_link(struct bridge *bridge, uint32_t link)
 {
     struct purge_counts counts = { .answers = bridge_cache_stats(bridge, link).answers };
-    cache_end_link(bridge, bridge_link(bridge, link));
+    purges_end_link(bridge, bridge_link(bridge, link));
     LINK_EACH_SESSION (bridge_link(bridge, link), session) {
         counts.functions = max_u64(counts.functions, session->purges.routes.count);
         mark_all_due(bridge, session);

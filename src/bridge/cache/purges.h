@@ -11,6 +11,7 @@
 #include "base/list.h"
 #include "base/map.h"
 #include "bridge/protocol/link_codec.h"
+#include "bridge/rib/rib.h"
 
 struct bridge;
 struct link;
@@ -20,6 +21,7 @@ struct session_purges {
     struct map routes; /* by route_id; each is in one of the lists */
     struct list idle;
     struct list due;
+    struct instant up_at; /* when the session was last seen up */
 };
 
 void purges_init(struct bridge *bridge);
@@ -31,7 +33,10 @@ void purges_destroy_session(struct bridge *bridge, struct session *session);
 void purges_note_announcement(
     struct bridge *bridge, struct session *session, struct link_route *route);
 void purges_note_withdrawal(struct bridge *bridge, struct session *session, uint64_t route_id);
-/* A new session has begun. Forget the routes that went without a WITHDRAW. */
+/*
+ * A new session has begun. Forget the routes that went without a WITHDRAW, and repeat the last purges of the old session. Those of the
+ * partner may have been lost too, so a hub purges its functions further on.
+ */
 void purges_note_new_session(struct bridge *bridge, struct session *session);
 
 /* Collect the topics that the export rules of all links name in `purge_on`. false: no memory. */
@@ -44,6 +49,12 @@ void purges_note_publication(struct bridge *bridge, struct span topic);
 
 /* A federation may have been blocked. If it is behind a hub, only a purge ends the answers that it has stored. */
 void purges_note_block(struct bridge *bridge);
+
+/* End the answers of the link's imports, here and at the partners that get them in transit. */
+void purges_end_link(struct bridge *bridge, struct link *link);
+/* The same for one import; for rib_config.cached_import_changed. */
+void purges_note_import(
+    void *owner, const struct rib_import *import, enum rib_import_change change);
 
 /* A PURGE frame. A hub passes it on to the partners that it has announced these routes to. */
 void purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge);

@@ -194,6 +194,20 @@ begin_sharing(struct bridge *bridge, struct call *call, const struct lookup *loo
     }
 }
 
+/* A held call has told nobody its deadline yet, so it can wait as long as its latest caller. false: no memory. */
+static bool
+join(struct bridge *bridge, struct call *call, struct call *running)
+{
+    const struct instant deadline = call->first.deadline;
+    if (!call_table_join(&bridge->calls, call, running)) {
+        return false;
+    }
+    if (running->state == CALL_HELD && running->out.rule_timeout_ns == 0) {
+        running->deadline.ns = max_u64(running->deadline.ns, deadline.ns);
+    }
+    return true;
+}
+
 /* The order of the steps. */
 
 /* true: the search is over. */
@@ -271,7 +285,7 @@ cached_calls_serve(struct bridge *bridge, struct call *call, const struct call_e
         return false;
     }
     extend_caller(bridge, &call->first, rule_time_ns);
-    if (lookup.running != NULL && call_table_join(&bridge->calls, call, lookup.running->call)) {
+    if (lookup.running != NULL && join(bridge, call, lookup.running->call)) {
         return true;
     }
     begin_sharing(bridge, call, &lookup);

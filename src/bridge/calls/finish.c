@@ -425,6 +425,8 @@ finish_caller(struct bridge *bridge, struct caller *caller, const struct call_er
     } else {
         member_drop(bridge->member, caller->back);
     }
+    /* A sibling that has the call counts one caller, and that is one who stays. */
+    list_move(&call->callers, &caller->in_call);
     record_outbound(bridge, caller, call_result_index(error != NULL ? error->code : CALL_TIMED_OUT),
         error, SPAN_NONE);
     call_table_remove_caller(&bridge->calls, caller);

@@ -217,8 +217,15 @@ export_rewrite(struct rib *rib, struct rib_export *old, const struct policy_verd
         slot->exported = exported;
         list_move(&exported->slots, &slot->in_export);
     }
+    /* The partner stores answers by the old terms until it hears of the change, so that cannot wait. */
+    bool is_urgent = kept_attributes(&old->out)->cache.is_allowed;
     export_replace(rib, old, exported);
     rib_announce_change(rib, exported);
+    RIB_EACH_SESSION (rib, exported->link, session) {
+        if (is_urgent) {
+            (void)rib_announce_at_once(rib, session->id, exported);
+        }
+    }
 }
 
 /* Slots. */

@@ -219,6 +219,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         break;
     case LINK_DELIVERS_PURGE:
         purges_receive(bridge, session, &frame->purge);
+        pace_updates(bridge, session, frame->purge.route_count);
         break;
     case LINK_DELIVERS_SYNCED:
         table_receiver_end_of_sync(bridge, session, &frame->end_of_sync);

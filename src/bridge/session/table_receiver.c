@@ -76,7 +76,7 @@ static void
 drop_all(struct bridge *bridge, struct session *session, enum prune_reason reason)
 {
     if (rib_import_count(bridge->rib, session->id) > 0) {
-        cache_end_link(bridge, session->link);
+        purges_end_link(bridge, session->link);
     }
     rib_unlearn_all(bridge->rib, session->id, reason);
 }
@@ -252,19 +252,18 @@ table_receiver_verify(
 }
 
 static bool
-allows_stale_answers(const struct policy *policy)
+allows_cache(const struct policy *policy)
 {
     uint32_t count = policy == NULL ? 0 : policy_rule_count(policy, POLICY_IMPORT);
     for (uint32_t rule = 0; rule < count; rule++) {
-        const struct policy_cache *cache = policy_rule_cache(policy, POLICY_IMPORT, rule);
-        if (cache != NULL && cache->terms.stale_ms > 0) {
+        if (policy_rule_cache(policy, POLICY_IMPORT, rule) != NULL) {
             return true;
         }
     }
     return false;
 }
 
-/* Whether the partner has refused a dial on purpose, while stale answers could still be served in its name, here or behind us. */
+/* Whether the partner has refused a dial on purpose, while stored answers could still be served in its name, here or behind us. */
 static bool
 is_revoked_during_outage(const struct bridge *bridge, const struct session *session)
 {
@@ -274,7 +273,7 @@ is_revoked_during_outage(const struct bridge *bridge, const struct session *sess
                stats->last_error == LINK_ERROR_NOT_WANTED) &&
            rib_is_down(bridge->rib, session->id) &&
            rib_import_count(bridge->rib, session->id) > 0 &&
-           allows_stale_answers(link_policy(bridge, session->link));
+           allows_cache(link_policy(bridge, session->link));
 }
 
 void

@@ -244,10 +244,13 @@ END_TEST
 
 START_TEST(a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers)
 {
-    open_caching(caching);
+    static const struct policy_rule_source without_stale[] = { { .id = T("all"),
+        .cache = { .terms = { 10000, 0, true }, .size = 1 << 20 },
+        .action = POLICY_ACCEPT } };
+    open_caching(_i == 0 ? caching : without_stale);
     fetch("g", "[1]", "1");
     rig_disconnect(&rig, far, SPAN("reset"));
-    pass(100);
+    pass(_i == 1 ? 1 : 100);
     far = rig_far_connect(&rig, US, "eu", "eu-1");
     rig_far_send(&rig, far,
         &(struct link_frame){ .type = LINK_FRAME_ERROR, .error.code = LINK_ERROR_DISABLED });
@@ -268,7 +271,105 @@ START_TEST(after_a_new_session_an_answer_is_fetched_again)
 }
 END_TEST
 
+/* Hubs. */
+
+static uint32_t spoke;
+
+static uint32_t
+join_spoke(void)
+{
+    uint32_t conn = rig_far_connect(&rig, US, "ap", "ap-1");
+    rig_far_greet(&rig, conn, "ap", "ap-1",
+        (struct link_hello){ .features = LINK_FEATURE_SEGMENTS | LINK_FEATURE_CACHE });
+    rig_far_send(&rig, conn, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+    return conn;
+}
+
+/* We are the hub between two bridges of eu, which both announce g, and ap. `far` is the first. */
+static void
+open_hub(void)
+{
+    static const char *const names[] = { "eu-1", "eu-2", "ap-1" };
+    static const struct policy_rule_source through[] = {
+        { .id = T("all"), .transit = true, .cache = { .terms = TERMS }, .action = POLICY_ACCEPT },
+    };
+    struct policy *policy = rig_policy(&rig, through, 1, caching, 1);
+    const struct rig_link links[] = { { "eu", NULL, policy }, { "eu", NULL, policy },
+        { "ap", NULL, policy } };
+    rig.stale_time_ns = STALE_NS;
+    rig.peers_read_long_versions = true;
+    rig.far_bridges = names;
+    rig.fragment_size = 16384;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    for (uint32_t i = 2; i > 0; i--) {
+        far = rig_far_join(&rig, US, "eu", names[i - 1]);
+        rig_far_announce(
+            &rig, far, 2, "eu", (struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
+    }
+    spoke = join_spoke();
+    pass(1);
+    ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_ANNOUNCE, &frame), 1);
+    ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), 0);
+}
+
+START_TEST(a_hub_passes_on_each_end_of_answers_although_the_function_stays)
+{
+    open_hub();
+    if (_i == 0) {
+        rig_far_withdraw(&rig, far, 3, 2);
+    } else if (_i == 1) {
+        rig_far_send(&rig, far,
+            &(struct link_frame){ .type = LINK_FRAME_ERROR, .error.code = LINK_ERROR_DISABLED });
+    } else if (_i == 2) {
+        (void)bridge_purge_link(rig.bridges[US].bridge, 0);
+    } else {
+        rig_disconnect(&rig, far, SPAN("reset"));
+        far = rig_far_connect(&rig, US, "eu", "eu-1");
+        rig_far_hello(&rig, far, "eu", "eu-1");
+    }
+    pass(1);
+    ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_WITHDRAW, &frame), 0);
+    ck_assert_uint_ge(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), 1);
+}
+END_TEST
+
+START_TEST(a_new_session_repeats_only_a_purge_that_may_have_been_lost)
+{
+    open_hub();
+    (void)bridge_purge_link(rig.bridges[US].bridge, 2);
+    for (uint32_t i = 0; i < (_i == 0 ? 1 : 30); i++) {
+        pass(5);
+        rig_far_send(&rig, spoke, &(struct link_frame){ .type = LINK_FRAME_PING });
+    }
+    ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), 1);
+    rig_disconnect(&rig, spoke, SPAN("reset"));
+    pass(1);
+    spoke = join_spoke();
+    pass(1);
+    ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), _i == 0);
+}
+END_TEST
+
 /* Shared calls. */
+
+START_TEST(a_held_call_waits_as_long_as_its_latest_caller)
+{
+    rig.resume_window_ns = 60 * SEC_NS;
+    open_caching(caching);
+    rig_disconnect(&rig, far, SPAN("reset"));
+    const struct span first = call_within(node, 0);
+    pass(9);
+    const struct span later = call_within(node, 0);
+    pass(13);
+    expect_near_error("the first", first, CALL_DEADLINE_EXCEEDED, "us-1", "near");
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, later));
+    pass(9);
+    expect_near_error("the later one", later, CALL_DEADLINE_EXCEEDED, "us-1", "near");
+    ck_assert_uint_eq(counted(CACHE_SHARED), 1);
+}
+END_TEST
 
 START_TEST(equal_calls_share_one_execution_and_each_is_counted)
 {
@@ -356,7 +457,12 @@ main(void)
     tcase_add_loop_test(
         tcase, a_decision_ends_stored_answers_and_an_older_call_stores_nothing, 0, 4);
     tcase_add_test(tcase, stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted);
-    tcase_add_test(tcase, a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers);
+    tcase_add_loop_test(
+        tcase, a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers, 0, 2);
+    tcase_add_loop_test(
+        tcase, a_hub_passes_on_each_end_of_answers_although_the_function_stays, 0, 4);
+    tcase_add_loop_test(tcase, a_new_session_repeats_only_a_purge_that_may_have_been_lost, 0, 2);
+    tcase_add_test(tcase, a_held_call_waits_as_long_as_its_latest_caller);
     tcase_add_test(tcase, after_a_new_session_an_answer_is_fetched_again);
     tcase_add_loop_test(tcase, equal_calls_share_one_execution_and_each_is_counted, 0, 2);
     tcase_add_test(tcase, each_caller_keeps_its_own_deadline);
