@@ -4,4 +4,4 @@ topics:
   export:
     rules:
       - {id: cards, match: {topic: "orders.secret.**"}, action: reject, reason: card data stays in us}
-      - {id: orders, match: {topic: "orders.{rest**}"}, set: {topic: "us.orders.{rest}"}, action: accept}
+      - {id: orders, match: {topic: "orders.{rest**}"}, set: {topic: "us.orders.{rest}"}, keep: {for: 1h}, action: accept}

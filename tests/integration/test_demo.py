@@ -160,7 +160,7 @@ class DemoTest(unittest.TestCase):
         process = self.start_and_await_up()
         before = self.members()["eu-1"]
         commands = re.findall(r"(?m)^  (bash .*)$", self.said)
-        self.assertEqual(len(commands), 2, self.said)
+        self.assertEqual(len(commands), 3, self.said)
         for command in commands:
             done = subprocess.run(command, shell=True, capture_output=True, text=True, timeout=PATIENCE_SECONDS * 3, check=False)
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
