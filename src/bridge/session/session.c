@@ -201,6 +201,13 @@ on_withdraw(struct bridge *bridge, struct session *session, const struct link_wi
 }
 
 static void
+on_purge(struct bridge *bridge, struct session *session, const struct link_purge *purge)
+{
+    purges_receive(bridge, session, purge);
+    pace_updates(bridge, session, purge->route_count);
+}
+
+static void
 dispatch(struct bridge *bridge, struct session *session, const struct link_delivery *delivery)
 {
     const struct link_frame *frame = &delivery->frame;
@@ -218,8 +225,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         on_withdraw(bridge, session, &frame->withdraw);
         break;
     case LINK_DELIVERS_PURGE:
-        purges_receive(bridge, session, &frame->purge);
-        pace_updates(bridge, session, frame->purge.route_count);
+        on_purge(bridge, session, &frame->purge);
         break;
     case LINK_DELIVERS_SYNCED:
         table_receiver_end_of_sync(bridge, session, &frame->end_of_sync);
