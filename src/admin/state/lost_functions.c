@@ -260,7 +260,8 @@ raise_alert(struct admin_state *state, const struct usage_row *row, struct now n
         .cause = message.text,
         .link = session_name_link(row->key.link),
         .party = row->direction == POLICY_EXPORT ? PARTY_CLUSTER : PARTY_PARTNER_CLUSTER,
-        .function = { row->key.function, admin_bridge_direction(row->direction) } };
+        .function = {
+            .name = row->key.function, .direction = admin_bridge_direction(row->direction) } };
     reason_set(&subject, "%.*s:%s:%.*s", SPAN_ARGS(finding.link), finding.function.direction,
         SPAN_ARGS(row->key.function));
     finding.subject = span_from_text(subject.text);

@@ -208,6 +208,13 @@ on_purge(struct bridge *bridge, struct session *session, const struct link_purge
 }
 
 static void
+on_synced(struct bridge *bridge, struct session *session, const struct link_frame *frame)
+{
+    table_receiver_end_of_sync(bridge, session, &frame->end_of_sync);
+    hold_wake(bridge);
+}
+
+static void
 dispatch(struct bridge *bridge, struct session *session, const struct link_delivery *delivery)
 {
     const struct link_frame *frame = &delivery->frame;
@@ -228,8 +235,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         on_purge(bridge, session, &frame->purge);
         break;
     case LINK_DELIVERS_SYNCED:
-        table_receiver_end_of_sync(bridge, session, &frame->end_of_sync);
-        hold_wake(bridge);
+        on_synced(bridge, session, frame);
         break;
     case LINK_DELIVERS_TABLE:
         table_receiver_verify(bridge, session, &frame->ping.table);
