@@ -141,16 +141,13 @@ check_delivery(struct world *world)
         world->delivered = 0;
         break;
     case LINK_DELIVERS_ANNOUNCE:
-        CHECK(delivery->frame.announce.sequence == ++world->delivered);
-        CHECK(world->greeted);
+        CHECK(world->greeted && delivery->frame.announce.sequence == ++world->delivered);
         break;
     case LINK_DELIVERS_WITHDRAW:
-        CHECK(delivery->frame.withdraw.sequence == ++world->delivered);
-        CHECK(world->greeted);
+        CHECK(world->greeted && delivery->frame.withdraw.sequence == ++world->delivered);
         break;
     case LINK_DELIVERS_SYNCED:
-        CHECK(delivery->frame.end_of_sync.sequence == ++world->delivered);
-        CHECK(world->greeted);
+        CHECK(world->greeted && delivery->frame.end_of_sync.sequence == ++world->delivered);
         break;
     case LINK_DELIVERS_CALL:
     case LINK_DELIVERS_REPLY:
@@ -510,6 +507,13 @@ draw_withdraw(struct world *world)
 static const uint64_t purged_route_id = 1;
 
 static struct link_frame
+draw_announce(struct world *world)
+{
+    return (struct link_frame){ .type = LINK_FRAME_ANNOUNCE,
+        .announce = { .sequence = draw_sequence(world), .routes = &route, .route_count = 1 } };
+}
+
+static struct link_frame
 draw_frame(struct world *world)
 {
     uint8_t pick = next_byte(world);
@@ -518,10 +522,7 @@ draw_frame(struct world *world)
     case LINK_FRAME_HELLO:
         return draw_hello(world);
     case LINK_FRAME_ANNOUNCE:
-        frame.announce = (struct link_announce){
-            .sequence = draw_sequence(world), .routes = &route, .route_count = 1
-        };
-        break;
+        return draw_announce(world);
     case LINK_FRAME_WITHDRAW:
         return draw_withdraw(world);
     case LINK_FRAME_END_OF_SYNC:
