@@ -153,6 +153,16 @@ flush(struct node *node, struct held_queue *queue)
     return false;
 }
 
+static void
+log_dropped(const struct node *node, const struct held_queue *queue)
+{
+    if (queue->dropped > 0) {
+        LOG_WARN(node->log, "pubsub.hold_failed", LOG_SPAN("node", queue->node_id),
+            LOG_U64("dropped", queue->dropped),
+            LOG_TEXT("reason", "the bridge did not return in time, or too much waited for it"));
+    }
+}
+
 void
 held_step(struct node *node)
 {
@@ -165,11 +175,7 @@ held_step(struct node *node)
                 topics->held_due, instant_after(node->now.mono, has_more ? 0 : POLL_NS));
             continue;
         }
-        if (queue->dropped > 0) {
-            LOG_WARN(node->log, "pubsub.hold_failed", LOG_SPAN("node", queue->node_id),
-                LOG_U64("dropped", queue->dropped),
-                LOG_TEXT("reason", "the bridge did not return in time, or too much waited for it"));
-        }
+        log_dropped(node, queue);
         free_queue(node, queue);
     }
 }
