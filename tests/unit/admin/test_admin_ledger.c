@@ -37,6 +37,10 @@ open_world(void)
 static void
 close_world(void)
 {
+    struct admin_sibling *sibling = &admin_us.siblings.slots[0];
+    json_decref(sibling->error_messages);
+    json_decref(sibling->entry);
+    *sibling = (struct admin_sibling){ .entry = NULL };
     admin_state_stop(&admin_us);
     admin_alerts_end(&admin_us.alerts);
     tear_down();
@@ -227,9 +231,6 @@ START_TEST(the_verdict_has_the_last_message_of_a_sibling)
     expect_verdict(&(struct admin_token){ .name = "viewer" }, "partner_cluster",
         "ConnectionError: database is down");
     expect_verdict(NULL, "partner_cluster", ": ConnectionError");
-    json_decref(sibling->error_messages);
-    json_decref(sibling->entry);
-    *sibling = (struct admin_sibling){ .entry = NULL };
 }
 END_TEST
 
