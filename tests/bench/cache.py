@@ -46,7 +46,7 @@ def read_without_partner(world: CacheWorld, seconds: int) -> int:
         while time.monotonic() < end:
             failed += bool(client.finish(client.begin_call("us.same", calls % KEYS))["error"])
             calls += 1
-            time.sleep(0.02)
+            time.sleep(0.02)  # paces the calls at about 50 a second
     print_table("the partner's bridge is killed", ["seconds", "calls of stored keys", "failed"], [[seconds, calls, failed]])
     return failed
 

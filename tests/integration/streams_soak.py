@@ -69,12 +69,12 @@ class Run:
         else:
             bridge.popen.terminate()
             bridge.popen.wait(120)
-        time.sleep(DOWN_SECONDS)
+        time.sleep(DOWN_SECONDS)  # the length of the outage
         bridge.start().await_fact("bridge.ready")
 
     def break_link(self, seconds: int) -> None:
         self.world.wires[0].break_off()
-        time.sleep(seconds)
+        time.sleep(seconds)  # the length of the outage
         self.world.wires[0].mend()
 
     def drain(self) -> None:

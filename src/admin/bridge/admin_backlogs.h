@@ -8,7 +8,7 @@
 /* One item for each export rule with `keep`, and for each backlog whose rule is gone. */
 json_t *admin_backlogs_describe(const struct admin_link *link);
 
-/* What the policies of the last comparison would discard. */
+/* The kept publications that the policies of the last comparison would discard. */
 json_t *admin_backlogs_describe_previews(const struct admin_bridge *admin);
 
 /* In each round of findings. */

@@ -16,7 +16,7 @@
 #define STEADY_ROUNDS 20u
 #define STEADY_NS     (10 * MINUTE_NS)
 
-/* It has stopped after so many times its longest pause, and at least this time. The warning then lasts for an hour. */
+/* A topic counts as stopped after QUIET_PAUSES times its longest pause, and at least QUIET_MIN_NS. The warning then lasts for an hour. */
 #define QUIET_PAUSES 5u
 #define QUIET_MIN_NS (2 * MINUTE_NS)
 #define SHOWN_NS     (60 * MINUTE_NS)

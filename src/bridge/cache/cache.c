@@ -49,7 +49,7 @@ release_rule(struct bridge *bridge, struct cache_rule *rule)
     }
 }
 
-/* It has no answers and no calls. */
+/* The scope must have no answers and no calls. */
 static void
 free_scope(struct bridge *bridge, struct cache_scope *scope)
 {

@@ -8,7 +8,7 @@
 /* The pause after a recall doubles, so a call that the other hop keeps refusing does not bounce. */
 #define RECALL_PAUSE_NS SEC_NS
 
-/* What a decision is made from. */
+/* The inputs of one decision. */
 struct situation {
     const struct bridge *bridge;
     const struct call *call;

@@ -21,7 +21,7 @@ trace_id_of(const struct caller *caller)
     return caller->trace_id[0] == '\0' ? SPAN_NONE : span_from(caller->trace_id, TRACE_ID_SIZE);
 }
 
-/* Of the callers of a shared call, the first one has caused the execution. */
+/* The first caller of a shared call counts as a miss, since it caused the execution. The others count as shared. */
 static struct cache_note
 cache_note_of(const struct caller *caller, uint32_t result)
 {

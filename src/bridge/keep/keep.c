@@ -11,7 +11,7 @@
 
 #define REVIEW_NS SEC_NS
 
-/* Of one backlog. The streams of a bridge share keep_store_memory_max(). */
+/* The limits of one backlog's window in memory. The streams of a bridge share keep_store_memory_max(). */
 #define WINDOW_SIZE_MIN ((size_t)256 * 1024)
 #define WINDOW_SIZE_MAX ((size_t)8 * 1024 * 1024)
 
@@ -322,7 +322,7 @@ review(struct bridge *bridge)
         }
         link->topics.yields = yields;
     }
-    keep_gaps_tell_siblings(bridge);
+    keep_gaps_notify_siblings(bridge);
 }
 
 void

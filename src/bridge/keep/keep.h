@@ -22,7 +22,7 @@
 
 #define KEEP_GAPS_MAX 8u
 
-/* What a stream does, or why it waits. */
+/* The state of a kept stream: how it sends, or why it waits. */
 enum keep_state {
     KEEP_LIVE = 0,
     KEEP_CATCHING_UP,
@@ -168,7 +168,7 @@ const struct bridge_keep *bridge_keep(const struct bridge *bridge);
 /* The books of the link's backlogs since the start, also of removed ones. With a `rule_id` that is not empty, only of that rule. */
 struct stream_books keep_books_of(const struct link_topics *topics, struct span rule_id);
 
-/* Of the oldest publication; 0: there is none, or it is not read from the disk yet. */
+/* The age of the oldest publication; 0: there is none, or it is not read from the disk yet. */
 uint64_t keep_oldest_age_ns(const struct kept_stream *stream, struct wall now);
 
 /* The smaller of both sides' keep.for. */
@@ -213,7 +213,7 @@ void keep_refill(struct bridge *bridge, struct session *session);
 bool keep_is_flushed(const struct session *session);
 
 /* A publication that is not to be exported. It counts only if a sibling has sent it to say what it keeps. */
-void keep_hear_sibling(
+void keep_receive_note(
     struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
 
 /* The bridge has left its cluster. true: all is saved, or the time for that is over. */

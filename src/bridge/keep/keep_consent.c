@@ -28,7 +28,7 @@ consent_of(const struct kept_stream *stream, const struct link_interest *heard)
 static uint64_t
 hear_consent(const struct bridge *bridge, struct kept_stream *stream)
 {
-    /* Of the sessions that do not carry, and of those that do. */
+    /* Index 0 is for the sessions that do not carry the topics, and index 1 for those that do. */
     uint64_t consents_ns[2] = { 0, 0 };
     bool is_heard[2] = { false, false };
     LINK_EACH_SESSION (stream->link, session) {

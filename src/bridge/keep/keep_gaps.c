@@ -181,7 +181,7 @@ oldest_stamp(const struct kept_stream *stream)
 }
 
 void
-keep_gaps_tell_siblings(struct bridge *bridge)
+keep_gaps_notify_siblings(struct bridge *bridge)
 {
     BRIDGE_EACH_LINK (bridge, link) {
         buf_reset(&bridge->out);
@@ -249,7 +249,7 @@ hear_of_stream(
 }
 
 void
-keep_hear_sibling(struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+keep_receive_note(struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
 {
     struct cursor cursor =
         cursor_over(sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url));

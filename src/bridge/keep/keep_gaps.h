@@ -20,6 +20,6 @@ void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);
 bool keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp);
 
 /* Once a second. */
-void keep_gaps_tell_siblings(struct bridge *bridge);
+void keep_gaps_notify_siblings(struct bridge *bridge);
 
 #endif

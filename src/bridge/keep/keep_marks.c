@@ -132,7 +132,7 @@ search_records(struct kept_stream *stream, struct spool_cursor *cursor, uint64_t
     }
 }
 
-/* What a sibling has done with the record: TOPIC_PASSED if the policy accepts it and the partner wants it. */
+/* The probable result of a record that a sibling has sent: TOPIC_PASSED if the policy accepts it and the partner wants it. */
 static enum topic_result
 guess_result(
     struct bridge *bridge, const struct kept_stream *stream, const struct spool_record *record)
@@ -213,7 +213,7 @@ seems_covered(const struct bridge *bridge, const struct kept_stream *stream,
 }
 
 enum keep_coverage
-keep_marks_judge(const struct bridge *bridge, const struct kept_stream *stream,
+keep_marks_evaluate(const struct bridge *bridge, const struct kept_stream *stream,
     const struct spool_record *record)
 {
     const struct spool *spool = &stream->spool;
@@ -255,7 +255,7 @@ settle_head(struct bridge *bridge, struct kept_stream *stream)
     if (!spool_peek(&stream->spool, &cursor, &record)) {
         return false;
     }
-    enum keep_coverage coverage = keep_marks_judge(bridge, stream, &record);
+    enum keep_coverage coverage = keep_marks_evaluate(bridge, stream, &record);
     if (coverage == KEEP_COVERED) {
         keep_marks_confirm(bridge, stream, &record);
     } else if (coverage == KEEP_NOT_COVERED && is_passed_over(bridge, stream, &record)) {

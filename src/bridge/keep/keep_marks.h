@@ -20,8 +20,8 @@ enum keep_coverage {
 };
 
 /* For a record that keep_marks_follow() has left. */
-enum keep_coverage keep_marks_judge(const struct bridge *bridge, const struct kept_stream *stream,
-    const struct spool_record *record);
+enum keep_coverage keep_marks_evaluate(const struct bridge *bridge,
+    const struct kept_stream *stream, const struct spool_record *record);
 
 /* A position covers the record. keep_advance() must follow. */
 void keep_marks_confirm(

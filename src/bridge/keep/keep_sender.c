@@ -278,7 +278,7 @@ static enum outcome
 send_record(struct bridge *bridge, struct kept_stream *stream, const struct spool_record *record)
 {
     struct crossing crossing = keep_crossing(stream, record);
-    switch (keep_marks_judge(bridge, stream, record)) {
+    switch (keep_marks_evaluate(bridge, stream, record)) {
     case KEEP_UNDECIDED:
         keep_wake_at(bridge, instant_after(bridge->now.mono, BURST_NS));
         note_starving(bridge, stream);

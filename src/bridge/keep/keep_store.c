@@ -14,7 +14,7 @@
 /* The gap after a KILL begins at the last summary, so a quiet stream saves one this often. */
 #define HEARTBEAT_NS (5 * SEC_NS)
 
-/* Of one task. */
+/* The most bytes that one task of the store writes and reads. */
 #define WRITE_SIZE_MAX ((size_t)4 * 1024 * 1024)
 #define READ_SIZE_MAX  ((size_t)1024 * 1024)
 

@@ -185,7 +185,7 @@ struct text_list rib_offer_resources(const struct rib_offer *offer);
 struct span rib_export_rule_id(const struct rib *rib, const struct rib_export *exported);
 struct span rib_import_rule_id(const struct rib *rib, const struct rib_import *import);
 
-/* What happens to an import whose answers may be stored. */
+/* A change of an import whose answers may be stored. */
 enum rib_import_change {
     RIB_IMPORT_ENDS = 0, /* it goes, or is no longer the same function on the same terms */
     RIB_IMPORT_RECOVERS, /* it stays the same, and a hub no longer marks it as unreachable */

@@ -248,7 +248,7 @@ checkpoints_reshare(struct bridge *bridge)
     LIST_EACH (struct checkpoint, checkpoint, &bridge->topics.checkpoints, in_all) {
         checkpoint->shared_version = 0;
     }
-    bridge->topics.coverage.is_told = false;
+    bridge->topics.coverage.is_note_sent = false;
     topics_wake(&bridge->topics);
 }
 

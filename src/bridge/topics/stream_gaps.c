@@ -47,7 +47,7 @@ covered_since(const struct bridge *bridge)
     uint64_t own = publication_hold_has_resumed(bridge->member)
                        ? 0
                        : wall_between((struct wall){ 0 }, bridge->topics.joined_at);
-    return coverage->is_heard ? min_u64(own, coverage->heard_since) : own;
+    return coverage->has_sibling_note ? min_u64(own, coverage->heard_since) : own;
 }
 
 static bool
@@ -65,7 +65,7 @@ judge_start(struct bridge *bridge, struct link *link)
     uint64_t from = link->topics.streams.resumed_stamp;
     if (from == 0 || !stream_gaps_knows_handover(bridge) ||
         (coverage->had_sibling_at_start &&
-            (!coverage->is_heard ||
+            (!coverage->has_sibling_note ||
                 instant_between(coverage->known_at, bridge->now.mono) < HEARING_NS))) {
         return;
     }
@@ -85,7 +85,7 @@ stream_gaps_note_first_term(
 }
 
 void
-stream_gaps_hear_sibling(
+stream_gaps_receive_note(
     struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
 {
     struct coverage *coverage = &bridge->topics.coverage;
@@ -93,10 +93,10 @@ stream_gaps_hear_sibling(
         cursor_over(sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url));
     uint64_t since = cursor_u64(&cursor);
     if (!cursor.failed &&
-        (!coverage->is_heard || (since < coverage->heard_since && !is_settled(bridge)))) {
-        coverage->is_heard = true;
+        (!coverage->has_sibling_note || (since < coverage->heard_since && !is_settled(bridge)))) {
+        coverage->has_sibling_note = true;
         coverage->heard_since = since;
-        coverage->is_told = false;
+        coverage->is_note_sent = false;
     }
 }
 
@@ -135,9 +135,10 @@ stream_gaps_review(struct bridge *bridge)
     BRIDGE_EACH_LINK (bridge, link) {
         judge_start(bridge, link);
     }
-    if (!coverage->is_told) {
+    if (!coverage->is_note_sent) {
         buf_reset(&bridge->out);
         buf_add_u64(&bridge->out, is_settled(bridge) ? 0 : covered_since(bridge));
-        coverage->is_told = sibling_notes_send(bridge, SPAN(NOTE_TOPIC), bridge->config.federation);
+        coverage->is_note_sent =
+            sibling_notes_send(bridge, SPAN(NOTE_TOPIC), bridge->config.federation);
     }
 }

@@ -20,7 +20,7 @@ void stream_gaps_note_first_term(
 void stream_gaps_review(struct bridge *bridge);
 
 /* A publication that is not to be exported. It counts only if a sibling has sent it to say since when it has logged. */
-void stream_gaps_hear_sibling(
+void stream_gaps_receive_note(
     struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
 
 #endif

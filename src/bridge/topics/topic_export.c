@@ -96,8 +96,8 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
         checkpoints_receive_shared(bridge, message, from_url);
-        stream_gaps_hear_sibling(bridge, message, from_url);
-        keep_hear_sibling(bridge, message, from_url);
+        stream_gaps_receive_note(bridge, message, from_url);
+        keep_receive_note(bridge, message, from_url);
         return;
     }
     purges_note_publication(bridge, message->topic);

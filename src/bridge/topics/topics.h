@@ -120,9 +120,9 @@ struct stream_gap {
 struct coverage {
     struct instant known_at; /* when the process came to know its cluster, and whether then it: */
     bool had_sibling_at_start;
-    bool is_heard; /* a sibling has said since when bridges have run; the earliest: */
+    bool has_sibling_note; /* a sibling has said since when bridges have run; the earliest: */
     uint64_t heard_since;
-    bool is_told;         /* the siblings have our own note */
+    bool is_note_sent;    /* the siblings have our own note */
     struct wall cut_from; /* .ns 0: the bridge is not cut off */
 };
 
