@@ -58,17 +58,17 @@ check_bytes(struct span bytes)
     struct mem mem;
     struct arena arena;
     struct link_frame frame;
-    struct link_frame before;
+    unsigned char before[sizeof(frame)];
     mem_init(&mem, MEMORY_MAX);
     arena_init(&arena, &mem);
     memset(&frame, 0x5a, sizeof(frame));
-    memcpy(&before, &frame, sizeof(frame));
+    memcpy(before, &frame, sizeof(frame));
     enum link_result result = link_decode(bytes, &arena, &frame);
     CHECK(result != LINK_NO_MEMORY);
     if (result == LINK_OK) {
         check_again(&frame, &mem);
     } else {
-        CHECK(memcmp(&before, &frame, sizeof(frame)) == 0);
+        CHECK(memcmp(before, (const unsigned char *)&frame, sizeof(frame)) == 0);
     }
     check_without_memory(bytes, result);
     arena_destroy(&arena);
