@@ -272,60 +272,38 @@ compile_set(
     return rewrites != NULL && compile_rewrites(compiler, source, rule, rewrites);
 }
 
+/* The rules without actions share one empty set. */
 static bool
-limits_anything(const struct policy_call_limits *limits)
-{
-    return limits->rate > 0 || limits->in_flight > 0 || limits->timeout_ns > 0 ||
-           limits->args_size > 0 || limits->result_size > 0;
-}
-
-static bool
-compile_limits(
+compile_actions(
     struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
 {
-    if (!limits_anything(&source->limits)) {
+    static const struct policy_actions none = { .present = 0 };
+    struct policy_actions found = none;
+    rule->actions = &none;
+    for (uint32_t i = 0; i < POLICY_ACTION_COUNT; i++) {
+        const struct policy_action_row *row = &policy_action_rows[i];
+        const void *member = (const uint8_t *)source + row->source_offset;
+        if (!row->is_set(member)) {
+            continue;
+        }
+        found.present |= UINT32_C(1) << i;
+        memcpy((uint8_t *)&found + row->offset, member, row->size);
+        struct span *text = (void *)((uint8_t *)&found + row->text_offset);
+        if (row->text_offset != 0 && !copy_text(compiler, *text, text)) {
+            return false;
+        }
+    }
+    if (found.present == 0) {
         return true;
     }
-    struct policy_call_limits *limits = take(compiler, sizeof(*limits));
-    if (limits == NULL) {
+    struct policy_actions *actions = take(compiler, sizeof(*actions));
+    if (actions == NULL) {
         return false;
     }
-    *limits = source->limits;
-    rule->limits = limits;
+    *actions = found;
+    rule->actions = actions;
+    compiler->has_purge_topics |= found.cache.purge_on.size > 0;
     return true;
-}
-
-static bool
-compile_keep(
-    struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
-{
-    if (source->keep.for_ns == 0) {
-        return true;
-    }
-    struct policy_keep *keep = take(compiler, sizeof(*keep));
-    if (keep == NULL) {
-        return false;
-    }
-    *keep = source->keep;
-    rule->keep = keep;
-    return true;
-}
-
-static bool
-compile_cache(
-    struct compiler *compiler, const struct policy_rule_source *source, struct policy_rule *rule)
-{
-    if (!source->cache.terms.is_allowed) {
-        return true;
-    }
-    struct policy_cache *cache = take(compiler, sizeof(*cache));
-    if (cache == NULL) {
-        return false;
-    }
-    *cache = source->cache;
-    rule->cache = cache;
-    compiler->has_purge_topics |= source->cache.purge_on.size > 0;
-    return copy_text(compiler, source->cache.purge_on, &cache->purge_on);
 }
 
 static bool
@@ -360,17 +338,12 @@ compile_rule(
     *made = rule;
     rule->action = source->action;
     rule->transit = source->transit;
-    rule->merge = source->merge;
-    rule->retries = source->retries;
-    rule->replies = source->replies;
-    rule->uncompressed = source->uncompressed;
     rule->weight = source->has_weight ? source->weight : POLICY_WEIGHT_DEFAULT;
     return check_id(compiler, source->id) &&
            compile_patterns(compiler, &source->functions, &rule->functions) &&
            compile_patterns(compiler, &source->function_ids, &rule->function_ids) &&
            compile_conditions(compiler, source, rule) && compile_set(compiler, source, rule) &&
-           compile_limits(compiler, source, rule) && compile_keep(compiler, source, rule) &&
-           compile_cache(compiler, source, rule) &&
+           compile_actions(compiler, source, rule) &&
            copy_text(compiler, source->reason, &rule->reason) &&
            compile_id(compiler, source->id, rule);
 }
@@ -575,26 +548,31 @@ policy_rule_id(const struct policy *policy, enum policy_direction direction, uin
     return policy->rules[direction].items[rule]->id;
 }
 
+const struct policy_actions *
+policy_rule_actions(const struct policy *policy, enum policy_direction direction, uint32_t rule)
+{
+    CHECK(rule < policy->rules[direction].count);
+    return policy->rules[direction].items[rule]->actions;
+}
+
 const struct policy_call_limits *
 policy_rule_limits(const struct policy *policy, enum policy_direction direction, uint32_t rule)
 {
-    CHECK(rule < policy->rules[direction].count);
-    return policy->rules[direction].items[rule]->limits;
+    const struct policy_actions *actions = policy_rule_actions(policy, direction, rule);
+    return policy_actions_have(actions, POLICY_ACTION_LIMITS) ? &actions->limits : NULL;
 }
 
 struct policy_keep
 policy_rule_keep(const struct policy *section, enum policy_direction direction, uint32_t rule)
 {
-    CHECK(rule < section->rules[direction].count);
-    const struct policy_keep *keep = section->rules[direction].items[rule]->keep;
-    return keep == NULL ? (struct policy_keep){ .for_ns = 0 } : *keep;
+    return policy_rule_actions(section, direction, rule)->keep;
 }
 
 const struct policy_cache *
 policy_rule_cache(const struct policy *policy, enum policy_direction direction, uint32_t rule)
 {
-    CHECK(rule < policy->rules[direction].count);
-    return policy->rules[direction].items[rule]->cache;
+    const struct policy_actions *actions = policy_rule_actions(policy, direction, rule);
+    return policy_actions_have(actions, POLICY_ACTION_CACHE) ? &actions->cache : NULL;
 }
 
 const struct policy_settings *

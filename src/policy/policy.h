@@ -16,6 +16,7 @@
 #include "base/arena.h"
 #include "base/instant.h"
 #include "policy/advertisement.h"
+#include "policy/policy_actions.h"
 
 enum policy_direction {
     POLICY_EXPORT = 0, /* from our cluster to a link */
@@ -45,17 +46,6 @@ struct policy_set_match {
 struct policy_rename {
     struct span from;
     struct span to;
-};
-
-/* What calls of the functions that a rule lets pass may cost. 0: no limit of this kind. */
-struct policy_call_limits {
-    uint64_t rate; /* calls in `rate_per_ns`, of all functions of the rule together */
-    uint64_t rate_per_ns;
-    uint64_t burst;       /* calls at once after a pause; 0: what a second allows, at least 1 */
-    uint64_t in_flight;   /* calls under way at once */
-    uint64_t timeout_ns;  /* the most time that a call gets */
-    uint64_t args_size;   /* bytes of arguments, positional and named together */
-    uint64_t result_size; /* bytes of a result */
 };
 
 /* What of a link's table is limited. It is counted before the rules, so no rule changes it. */
@@ -107,34 +97,9 @@ enum policy_overlap {
     POLICY_OVERLAP_BALANCE,  /* always offered, beside them */
 };
 
-/* Over each link a call goes once. */
-#define POLICY_RETRIES_MAX 10u
-
 /* An import's share of the calls among equally good links. 0: none while another of them has a weight. */
 #define POLICY_WEIGHT_DEFAULT 100u
 #define POLICY_WEIGHT_MAX     1000u
-
-/* Without `keep`, a publication waits for 30 s. */
-#define POLICY_KEEP_FOR_MIN_NS (60 * SEC_NS)
-#define POLICY_KEEP_FOR_MAX_NS (SEC_NS * 3600 * 24 * 30)
-
-/* `keep` of a topic rule (docs/tasks/keep-publications.md). */
-struct policy_keep {
-    uint64_t for_ns; /* 0: the rule has no `keep` */
-    uint64_t size;   /* export: bytes of the backlog */
-    uint64_t rate;   /* import: so many old publications in: */
-    uint64_t rate_per_ns;
-};
-
-/* In milliseconds it fits 32 bits. */
-#define POLICY_CACHE_TIME_MAX_NS (SEC_NS * 3600 * 24 * 30)
-
-/* `cache` of a function rule (docs/tasks/cache.md). */
-struct policy_cache {
-    struct cache_terms terms; /* .is_allowed false: the rule has no `cache` */
-    uint64_t size;            /* import: bytes of the stored answers, for each link */
-    struct span purge_on;     /* export: a topic; or empty */
-};
 
 /* The rules whose `valid` says nothing hold for ever. */
 #define POLICY_VALID_FROM_EVER ((struct wall){ .ns = INT64_MIN })
@@ -171,17 +136,9 @@ struct policy_rule_source {
      * rule of an export matches only what our own cluster serves (advertisement path of one).
      */
     bool transit;
-    /* Export, accept: several functions may get one name by such rules; they are one service then. */
-    bool merge;
-    struct policy_call_limits limits;
-    struct policy_keep keep;   /* accept, topics */
-    struct policy_cache cache; /* accept, functions */
-    /* Import, accept: how often a call goes over another link although it may have been executed; <= POLICY_RETRIES_MAX. */
-    uint32_t retries;
-    bool uncompressed;        /* accept: arguments and results cross the link without compression */
-    bool replies;             /* accept, topics: a publication may ask for replies */
-                              /* Rewrites of an accepted advertisement. */
-    struct span set_function; /* template */
+    POLICY_ACTION_TABLE(POLICY_ACTION_MEMBER)
+    /* Rewrites of an accepted advertisement. */
+    struct span set_function;    /* template */
     struct span set_function_id; /* template; may use captures of function_ids too */
     struct span set_scope;
     struct text_list add_tags;
@@ -259,6 +216,10 @@ struct span policy_name(const struct policy *policy);
 uint32_t policy_rule_count(const struct policy *policy, enum policy_direction direction);
 /* Lives as long as the policy. Of POLICY_NO_RULE: "default". */
 struct span policy_rule_id(
+    const struct policy *policy, enum policy_direction direction, uint32_t rule);
+
+/* Never NULL. Lives as long as the policy. */
+const struct policy_actions *policy_rule_actions(
     const struct policy *policy, enum policy_direction direction, uint32_t rule);
 
 /* NULL: none. Lives as long as the policy. */

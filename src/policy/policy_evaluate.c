@@ -169,7 +169,7 @@ rewrite_list(struct judge *judge, bool of_tags, struct text_list *list)
 static uint32_t
 long_timeout_ms(const struct policy_call_limits *limits)
 {
-    uint64_t timeout_ms = limits == NULL ? 0 : limits->timeout_ns / MS_NS;
+    uint64_t timeout_ms = limits->timeout_ns / MS_NS;
     if (timeout_ms <= ADVERTISEMENT_TIMEOUT_DEFAULT_MS) {
         return 0;
     }
@@ -180,17 +180,17 @@ long_timeout_ms(const struct policy_call_limits *limits)
 static struct cache_terms
 narrow_cache(const struct judge *judge)
 {
-    const struct policy_cache *own = judge->rule->cache;
+    const struct cache_terms *own = &judge->rule->actions->cache.terms;
     const struct cache_terms *before = &judge->in->cache;
-    if (own != NULL && judge->direction == POLICY_EXPORT && judge->in->path.count <= 1) {
-        return own->terms;
+    if (own->is_allowed && judge->direction == POLICY_EXPORT && judge->in->path.count <= 1) {
+        return *own;
     }
-    if (own == NULL || !before->is_allowed) {
+    if (!own->is_allowed || !before->is_allowed) {
         return (struct cache_terms){ .is_allowed = false };
     }
     return (struct cache_terms){
-        .for_ms = (uint32_t)min_u64(own->terms.for_ms, before->for_ms),
-        .stale_ms = (uint32_t)min_u64(own->terms.stale_ms, before->stale_ms),
+        .for_ms = (uint32_t)min_u64(own->for_ms, before->for_ms),
+        .stale_ms = (uint32_t)min_u64(own->stale_ms, before->stale_ms),
         .is_allowed = true,
     };
 }
@@ -204,10 +204,10 @@ rewrite(struct judge *judge, struct advertisement *out)
     out->preference = rewrites->has_preference ? rewrites->preference : out->preference;
     out->ttl_ns = out->ttl_ns < rewrites->ttl_ns ? out->ttl_ns : rewrites->ttl_ns;
     out->scope = rewrites->scope.size > 0 ? rewrites->scope : out->scope;
-    out->uncompressed = out->uncompressed || judge->rule->uncompressed;
+    out->uncompressed = out->uncompressed || judge->rule->actions->uncompressed;
     out->cache = narrow_cache(judge);
     if (judge->direction == POLICY_EXPORT) {
-        out->timeout_ms = long_timeout_ms(judge->rule->limits);
+        out->timeout_ms = long_timeout_ms(&judge->rule->actions->limits);
     }
     return rewrite_identity(judge, &out->identity) && rewrite_list(judge, true, &out->tags) &&
            rewrite_list(judge, false, &out->resources);
@@ -249,11 +249,11 @@ accept(struct judge *judge, struct policy_verdict *verdict)
         return deny_reserved(verdict);
     }
     verdict->action = POLICY_ACCEPT;
-    verdict->merge = judge->rule->merge;
-    verdict->retries = judge->rule->retries;
+    verdict->merge = judge->rule->actions->merge;
+    verdict->retries = judge->rule->actions->retries;
     verdict->weight = judge->rule->weight;
-    verdict->uncompressed = judge->rule->uncompressed;
-    verdict->replies = judge->rule->replies;
+    verdict->uncompressed = judge->rule->actions->uncompressed;
+    verdict->replies = judge->rule->actions->replies;
     verdict->out = out;
     return POLICY_EVALUATED;
 }

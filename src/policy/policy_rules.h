@@ -54,15 +54,9 @@ struct policy_rule {
     const struct policy_rewrites *rewrites; /* never NULL */
     struct span id;
     struct span reason;
-    const struct policy_call_limits *limits; /* NULL: none */
-    const struct policy_keep *keep;          /* NULL: none */
-    const struct policy_cache *cache;        /* NULL: none */
+    const struct policy_actions *actions; /* never NULL */
     enum policy_action action;
     bool transit;
-    bool merge;
-    bool uncompressed;
-    bool replies;
-    uint32_t retries;
     uint32_t weight;
 };
 

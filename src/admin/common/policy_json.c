@@ -2,6 +2,8 @@
 /* policy_json.c - errors, advertisements and explanations as JSON. */
 #include "admin/common/policy_json.h"
 
+#include <assert.h>
+
 #include "admin/common/admin_json.h"
 #include "config/value/value.h"
 
@@ -49,11 +51,32 @@ count_or_null(uint64_t count)
     return count == 0 ? json_null() : json_integer((json_int_t)count);
 }
 
+/* The actions of the rule that has decided. Those of a reject are empty. */
+struct decided {
+    const struct policy_actions *actions;
+    enum policy_subject subject;
+    enum policy_direction direction;
+    bool is_called; /* a function was accepted */
+};
+
+static json_t *
+describe_merge(const struct decided *by)
+{
+    return json_boolean(by->is_called && by->actions->merge);
+}
+
+static json_t *
+describe_compression(const struct decided *by)
+{
+    return by->is_called ? json_string(by->actions->uncompressed ? "off" : "auto") : json_null();
+}
+
 /* A limit that is not set becomes null. */
 static json_t *
-describe_limits(const struct policy_call_limits *limits, enum policy_subject subject)
+describe_limits(const struct decided *by)
 {
-    if (limits == NULL) {
+    const struct policy_call_limits *limits = &by->actions->limits;
+    if (!policy_actions_have(by->actions, POLICY_ACTION_LIMITS)) {
         return json_null();
     }
     struct rate rate = { .count = limits->rate, .period_ns = limits->rate_per_ns };
@@ -61,7 +84,7 @@ describe_limits(const struct policy_call_limits *limits, enum policy_subject sub
     (void)json_object_set_new(
         json, "rate", rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
     (void)json_object_set_new(json, "burst", count_or_null(limits->burst));
-    if (subject == POLICY_TOPICS) {
+    if (by->subject == POLICY_TOPICS) {
         (void)json_object_set_new(json, "size_bytes", count_or_null(limits->args_size));
         return json;
     }
@@ -73,27 +96,53 @@ describe_limits(const struct policy_call_limits *limits, enum policy_subject sub
     return json;
 }
 
-/* NULL: the rule has no `keep`. */
 static json_t *
-describe_keep(struct policy_keep keep)
+describe_keep(const struct decided *by)
 {
-    const struct rate rate = { .count = keep.rate, .period_ns = keep.rate_per_ns };
-    return keep.for_ns == 0
+    const struct policy_keep *keep = &by->actions->keep;
+    const struct rate rate = { .count = keep->rate, .period_ns = keep->rate_per_ns };
+    return !policy_actions_have(by->actions, POLICY_ACTION_KEEP)
                ? NULL
-               : json_pack("{s:f,s:o,s:o}", "for_seconds", (double)keep.for_ns / 1e9, "size_bytes",
-                     count_or_null(keep.size), "rate",
+               : json_pack("{s:f,s:o,s:o}", "for_seconds", (double)keep->for_ns / 1e9, "size_bytes",
+                     count_or_null(keep->size), "rate",
                      rate.count == 0 ? json_null() : json_string(value_write_rate(&rate).text));
 }
 
-/* NULL: the rule has no `cache`. */
 static json_t *
-describe_cache(const struct policy_cache *cache, enum policy_direction direction)
+describe_cache(const struct decided *by)
 {
-    return cache == NULL ? NULL
-                         : json_pack("{s:f,s:f,s:o,s:o}", "for_seconds", cache->terms.for_ms / 1e3,
-                               "stale_seconds", cache->terms.stale_ms / 1e3, "size_bytes",
-                               count_or_null(direction == POLICY_IMPORT ? cache->size : 0),
-                               "purge_on", admin_text_or_null(cache->purge_on));
+    const struct policy_cache *cache = &by->actions->cache;
+    return !policy_actions_have(by->actions, POLICY_ACTION_CACHE)
+               ? NULL
+               : json_pack("{s:f,s:f,s:o,s:o}", "for_seconds", cache->terms.for_ms / 1e3,
+                     "stale_seconds", cache->terms.stale_ms / 1e3, "size_bytes",
+                     count_or_null(by->direction == POLICY_IMPORT ? cache->size : 0), "purge_on",
+                     admin_text_or_null(cache->purge_on));
+}
+
+/* Add a member for each action, under its key. A function that returns NULL omits the member. */
+static void
+add_actions(json_t *json, const struct decided *by)
+{
+    static const struct {
+        enum policy_action_key action;
+        json_t *(*describe)(const struct decided *by);
+    } members[] = {
+        { POLICY_ACTION_MERGE, describe_merge },
+        { POLICY_ACTION_COMPRESSION, describe_compression },
+        { POLICY_ACTION_LIMITS, describe_limits },
+        { POLICY_ACTION_KEEP, describe_keep },
+        { POLICY_ACTION_CACHE, describe_cache },
+        { POLICY_ACTION_REPLIES, NULL }, /* it is a member of "advertisement" */
+        { POLICY_ACTION_RETRY, NULL },
+    };
+    static_assert(COUNT_OF(members) == POLICY_ACTION_COUNT, "each action needs a row here");
+    for (size_t i = 0; i < COUNT_OF(members); i++) {
+        json_t *value = members[i].describe == NULL ? NULL : members[i].describe(by);
+        if (value != NULL) {
+            (void)json_object_set_new(json, policy_action_rows[members[i].action].key, value);
+        }
+    }
 }
 
 static json_t *
@@ -133,25 +182,21 @@ policy_json_explain(const struct policy_json_question *question, struct arena *a
     CHECK(explanation.rule == verdict.rule || span_is(verdict.rule_id, POLICY_RESERVED_ID));
     bool accepted = verdict.action == POLICY_ACCEPT;
     bool is_called = accepted && subject == POLICY_FUNCTIONS;
-    const char *compression = verdict.uncompressed ? "off" : "auto";
     json_t *out = is_called  ? policy_json_advertisement(&verdict.out)
                   : accepted ? json_pack("{s:o,s:o*}", policy_subject_noun(subject),
                                    admin_text(verdict.out.identity.name), "replies",
                                    subject == POLICY_TOPICS ? json_boolean(verdict.replies) : NULL)
                              : json_null();
-    return json_pack("{s:s,s:o,s:o,s:o,s:b,s:o,s:s?,s:o,s:o*,s:o*,s:o}", "action",
-        accepted ? "accept" : "reject", "rule", admin_text(verdict.rule_id), "reason",
-        admin_text_or_null(verdict.reason), "advertisement", out, "merge",
-        is_called && verdict.merge, "weight",
-        is_called && direction == POLICY_IMPORT ? json_integer(verdict.weight) : json_null(),
-        "compression", is_called ? compression : NULL, "limits",
-        describe_limits(
-            accepted ? policy_rule_limits(section, direction, verdict.rule) : NULL, subject),
-        "keep", accepted ? describe_keep(policy_rule_keep(section, direction, verdict.rule)) : NULL,
-        "cache",
-        is_called ? describe_cache(policy_rule_cache(section, direction, verdict.rule), direction)
-                  : NULL,
-        "trace", describe_trace(source, direction, &explanation));
+    json_t *json = json_pack("{s:s,s:o,s:o,s:o,s:o}", "action", accepted ? "accept" : "reject",
+        "rule", admin_text(verdict.rule_id), "reason", admin_text_or_null(verdict.reason),
+        "advertisement", out, "weight",
+        is_called && direction == POLICY_IMPORT ? json_integer(verdict.weight) : json_null());
+    static const struct policy_actions none = { .present = 0 };
+    add_actions(json, &(const struct decided){
+                          accepted ? policy_rule_actions(section, direction, verdict.rule) : &none,
+                          subject, direction, is_called });
+    (void)json_object_set_new(json, "trace", describe_trace(source, direction, &explanation));
+    return json;
 }
 
 /* ---- Texts of a file; the path of an included file is as `include` writes it ---- */

@@ -76,39 +76,6 @@ describe_renames(struct policy_yaml_loader *loader, const struct policy_yaml_res
     return true;
 }
 
-static struct policy_call_limits
-call_limits(const struct policy_yaml_limits *limits)
-{
-    return (struct policy_call_limits){
-        .rate = limits->rate.count,
-        .rate_per_ns = limits->rate.period_ns,
-        .burst = limits->burst,
-        .in_flight = limits->in_flight,
-        .timeout_ns = limits->timeout_ns,
-        .args_size = limits->args_size,
-        .result_size = limits->result_size,
-    };
-}
-
-static struct policy_keep
-keep_of(const struct policy_yaml_keep *keep)
-{
-    const struct policy_keep given = { keep->for_ns, keep->size, keep->rate.count,
-        keep->rate.period_ns };
-    return keep->yaml == NULL ? (struct policy_keep){ .for_ns = 0 } : given;
-}
-
-static struct policy_cache
-cache_of(const struct policy_yaml_cache *cache)
-{
-    const struct policy_cache given = {
-        .terms = { (uint32_t)(cache->for_ns / MS_NS), (uint32_t)(cache->stale_ns / MS_NS), true },
-        .size = cache->size,
-        .purge_on = span_from_text(cache->purge_on),
-    };
-    return cache->yaml == NULL ? (struct policy_cache){ .size = 0 } : given;
-}
-
 bool
 policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
     struct policy_rule_source *source)
@@ -125,13 +92,6 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .has_valid_until = yaml_find(rule->valid.yaml, "until") != NULL,
         .valid_until = rule->valid.until,
         .transit = rule->transit,
-        .merge = rule->merge,
-        .replies = rule->replies,
-        .limits = call_limits(&rule->limits),
-        .keep = keep_of(&rule->keep),
-        .cache = cache_of(&rule->cache),
-        .retries = rule->retry.yaml == NULL ? 0 : (uint32_t)rule->retry.max,
-        .uncompressed = rule->compression == POLICY_YAML_COMPRESSION_OFF,
         .set_function = span_from_text(set->function),
         .set_function_id = span_from_text(set->function_id),
         .set_scope = span_from_text(set->scope),
@@ -145,6 +105,7 @@ policy_yaml_describe_rule(struct policy_yaml_loader *loader, const struct policy
         .action = rule->action == POLICY_YAML_ACCEPT ? POLICY_ACCEPT : POLICY_REJECT,
         .reason = span_from_text(rule->reason),
     };
+    policy_yaml_describe_actions(rule, source);
     return policy_yaml_describe_texts(loader, &match->functions, &source->functions) &&
            policy_yaml_describe_texts(loader, &match->function_ids, &source->function_ids) &&
            describe_conditions(loader, match, source) &&

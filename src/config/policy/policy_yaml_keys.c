@@ -56,6 +56,12 @@ check_label(const char *text)
     return pattern_is_plain(label) ? NULL : "has a control character in it, such as a line break";
 }
 
+const char *
+policy_yaml_check_label(const char *text)
+{
+    return check_label(text);
+}
+
 static const char *
 check_own_tag(const char *text)
 {
@@ -246,60 +252,6 @@ static const struct yaml_key valid_keys[] = {
 static const struct yaml_shape valid_shape =
     YAML_SHAPE(struct policy_yaml_valid, valid_keys, "valid");
 
-#define NO_CALLS "to allow no calls, reject the function"
-
-static const struct yaml_key limits_keys[] = {
-    YAML_RATE(struct policy_yaml_limits, rate, "rate", .zero = NO_CALLS),
-    YAML_NUMBER(struct policy_yaml_limits, burst, "burst", .zero = NO_CALLS),
-    YAML_NUMBER(struct policy_yaml_limits, in_flight, "in_flight", .zero = NO_CALLS),
-    YAML_DURATION(struct policy_yaml_limits, timeout_ns, "timeout", .zero = NO_CALLS),
-    YAML_SIZE(struct policy_yaml_limits, args_size, "args", .zero = NO_CALLS),
-    YAML_SIZE(struct policy_yaml_limits, result_size, "result", .zero = NO_CALLS),
-};
-static const struct yaml_shape limits_shape =
-    YAML_SHAPE(struct policy_yaml_limits, limits_keys, "limits");
-
-static const struct yaml_choice retry_causes[] = {
-    { "link_down", POLICY_YAML_RETRY_LINK_DOWN },
-    { NULL, 0 },
-};
-static const struct yaml_key retry_keys[] = {
-    YAML_CHOICE(struct policy_yaml_retry, on, retry_causes, "on", .required = true),
-    YAML_NUMBER(struct policy_yaml_retry, max, "max", .fallback = "1", .max = POLICY_RETRIES_MAX,
-        .zero = "to try once, remove 'retry'"),
-};
-static const struct yaml_shape retry_shape =
-    YAML_SHAPE(struct policy_yaml_retry, retry_keys, "retry");
-
-static const char *
-check_purge_topic(const char *text)
-{
-    if (strpbrk(text, "*#{}") != NULL) {
-        return "is a pattern; write the name of one topic";
-    }
-    return policy_is_reserved(POLICY_TOPICS, span_from_text(text))
-               ? "is reserved for servers and bridges"
-               : check_label(text);
-}
-
-static const struct yaml_key cache_keys[] = {
-    YAML_DURATION(
-        struct policy_yaml_cache, for_ns, "for", .required = true, .max = POLICY_CACHE_TIME_MAX_NS),
-    YAML_DURATION(struct policy_yaml_cache, stale_ns, "stale", .fallback = "0s",
-        .max = POLICY_CACHE_TIME_MAX_NS),
-    YAML_SIZE(struct policy_yaml_cache, size, "size", .fallback = "64MiB", .omit_absent = true,
-        .min = UINT64_C(1) << 16),
-    YAML_TEXT(struct policy_yaml_cache, purge_on, "purge_on", .check = check_purge_topic),
-};
-static const struct yaml_shape cache_shape =
-    YAML_SHAPE(struct policy_yaml_cache, cache_keys, "cache");
-
-static const struct yaml_choice compressions[] = {
-    { "auto", POLICY_YAML_COMPRESSION_AUTO },
-    { "off", POLICY_YAML_COMPRESSION_OFF },
-    { NULL, 0 },
-};
-
 static const struct yaml_choice actions[] = {
     { "accept", POLICY_YAML_ACCEPT },
     { "reject", POLICY_YAML_REJECT },
@@ -312,24 +264,29 @@ static const struct yaml_choice actions[] = {
         .names_item = true),                                                                       \
         YAML_GROUP(struct policy_yaml_rule, match, (match_shape_), "match"),                       \
         YAML_GROUP(struct policy_yaml_rule, valid, &valid_shape, "valid")
-#define RULE_SET(set_shape_)                                                                       \
-    YAML_GROUP(struct policy_yaml_rule, set, (set_shape_), "set"),                                 \
-        YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge", .fallback = "false")
+#define RULE_SET(set_shape_) YAML_GROUP(struct policy_yaml_rule, set, (set_shape_), "set")
 #define RULE_TAIL                                                                                  \
     YAML_CHOICE(struct policy_yaml_rule, action, actions, "action", .required = true),             \
         YAML_TEXT(                                                                                 \
             struct policy_yaml_rule, reason, "reason", .check = check_label, .free_text = true)
 
+/* Arguments of POLICY_ACTION_TABLE. Each gives the key, and a comma, if the rules of its subject may have the action. */
+#define KEY_YES(constant_, subject_, side_) POLICY_YAML_KEY_##constant_(subject_, side_),
+#define KEY_NO(constant_, subject_, side_)
+#define FUNCTION_ACTION(constant_, key_, member_, type_, functions_, ...)                          \
+    KEY_##functions_(constant_, functions, both)
+#define TOPIC_EXPORT_ACTION(constant_, key_, member_, type_, functions_, topics_, ...)             \
+    KEY_##topics_(constant_, topics, export)
+#define TOPIC_IMPORT_ACTION(constant_, key_, member_, type_, functions_, topics_, ...)             \
+    KEY_##topics_(constant_, topics, import)
+#define SERVICE_ACTION(constant_, key_, member_, type_, functions_, topics_, services_, ...)       \
+    KEY_##services_(constant_, services, both)
+
 static const struct yaml_key rule_keys[] = {
     RULE_HEAD(&match_shape),
     YAML_BOOLEAN(struct policy_yaml_rule, transit, "transit", .fallback = "false"),
     RULE_SET(&rewrite_shape),
-    YAML_GROUP(struct policy_yaml_rule, limits, &limits_shape, "limits"),
-    YAML_GROUP(struct policy_yaml_rule, retry, &retry_shape, "retry"),
-    YAML_GROUP(struct policy_yaml_rule, cache, &cache_shape, "cache"),
-    YAML_CHOICE(
-        struct policy_yaml_rule, compression, compressions, "compression", .fallback = "auto"),
-    RULE_TAIL,
+    POLICY_ACTION_TABLE(FUNCTION_ACTION) RULE_TAIL,
 };
 static const struct yaml_shape rule_shape =
     YAML_SHAPE(struct policy_yaml_rule, rule_keys, "this rule");
@@ -436,9 +393,10 @@ static const struct yaml_shape included_import_shape =
     static const struct yaml_shape noun_##_set_shape =                                             \
         YAML_SHAPE(struct policy_yaml_rewrite, noun_##_set_keys, "the set of a " #noun_ " rule")
 
-/* The shape of one direction of a section, from the keys of its rules. */
-#define SIDE_SHAPE(name_, title_, strays_, ...)                                                    \
-    static const struct yaml_key name_##_rule_keys[] = { __VA_ARGS__, RULE_TAIL };                 \
+/* The shape of one direction of a section. `action_` is an argument of POLICY_ACTION_TABLE. */
+#define SIDE_SHAPE(name_, title_, strays_, noun_, action_)                                         \
+    static const struct yaml_key name_##_rule_keys[] = { RULE_HEAD(&noun_##_match_shape),          \
+        RULE_SET(&noun_##_set_shape), POLICY_ACTION_TABLE(action_) RULE_TAIL };                    \
     static const struct yaml_shape name_##_rule_shape =                                            \
         YAML_SHAPE(struct policy_yaml_rule, name_##_rule_keys, "this rule", .strays = (strays_));  \
     static const struct yaml_key name_##_keys[] = { RULES_KEY(&name_##_rule_shape) };              \
@@ -453,49 +411,6 @@ static const struct yaml_shape included_import_shape =
     static const struct yaml_shape name_##_shape =                                                 \
         YAML_SHAPE(struct policy_yaml_section, name_##_keys, #name_)
 
-#define NO_PUBLICATIONS "to allow no publications, reject the topic"
-
-static const struct yaml_key topic_limits_keys[] = {
-    YAML_RATE(struct policy_yaml_limits, rate, "rate", .zero = NO_PUBLICATIONS),
-    YAML_NUMBER(struct policy_yaml_limits, burst, "burst", .zero = NO_PUBLICATIONS),
-    YAML_SIZE(struct policy_yaml_limits, args_size, "size", .zero = NO_PUBLICATIONS),
-};
-static const struct yaml_shape topic_limits_shape =
-    YAML_SHAPE(struct policy_yaml_limits, topic_limits_keys, "the limits of a topic rule");
-
-#define KEEP_FOR                                                                                   \
-    YAML_DURATION(struct policy_yaml_keep, for_ns, "for", .required = true,                        \
-        .min = POLICY_KEEP_FOR_MIN_NS, .max = POLICY_KEEP_FOR_MAX_NS)
-
-static const struct yaml_key export_keep_keys[] = {
-    KEEP_FOR,
-    YAML_SIZE(struct policy_yaml_keep, size, "size", .fallback = "1GiB", .min = UINT64_C(1) << 20),
-};
-static const struct yaml_stray not_of_export_keep[] = {
-    { "rate", "the importing side sets the pace: write it into the partner's import rule" },
-    { NULL, NULL },
-};
-static const struct yaml_shape export_keep_shape = YAML_SHAPE(struct policy_yaml_keep,
-    export_keep_keys, "the keep of an export rule", .strays = not_of_export_keep);
-
-static const struct yaml_key import_keep_keys[] = {
-    KEEP_FOR,
-    YAML_RATE(struct policy_yaml_keep, rate, "rate", .fallback = "1000/s",
-        .zero = "to take no old publications, remove keep"),
-};
-static const struct yaml_stray not_of_import_keep[] = {
-    { "size", "the exporting side stores the backlog: write it into the partner's export rule" },
-    { NULL, NULL },
-};
-static const struct yaml_shape import_keep_shape = YAML_SHAPE(struct policy_yaml_keep,
-    import_keep_keys, "the keep of an import rule", .strays = not_of_import_keep);
-
-#define TOPIC_RULE(replies_, keep_shape_)                                                          \
-    RULE_HEAD(&topic_match_shape), RULE_SET(&topic_set_shape),                                     \
-        YAML_BOOLEAN(struct policy_yaml_rule, replies, "replies", .fallback = (replies_)),         \
-        YAML_GROUP(struct policy_yaml_rule, limits, &topic_limits_shape, "limits"),                \
-        YAML_GROUP(struct policy_yaml_rule, keep, (keep_shape_), "keep")
-
 static const struct yaml_stray not_of_topics[] = {
     { "transit", "topics do not pass in transit: link the two federations directly" },
     { "retry", "to deliver publications after an outage, use keep" },
@@ -508,13 +423,13 @@ static const struct yaml_stray not_of_services[] = {
 };
 
 NAME_SHAPES(topic);
-SIDE_SHAPE(topic_export, "topics.export", not_of_topics, TOPIC_RULE("false", &export_keep_shape));
-SIDE_SHAPE(topic_import, "topics.import", not_of_topics, TOPIC_RULE("true", &import_keep_shape));
+SIDE_SHAPE(topic_export, "topics.export", not_of_topics, topic, TOPIC_EXPORT_ACTION);
+SIDE_SHAPE(topic_import, "topics.import", not_of_topics, topic, TOPIC_IMPORT_ACTION);
 SECTION_SHAPE(topics, &topic_export_shape, &topic_import_shape);
 
 NAME_SHAPES(service);
-SIDE_SHAPE(service_side, "services.export or services.import", not_of_services,
-    RULE_HEAD(&service_match_shape), RULE_SET(&service_set_shape));
+SIDE_SHAPE(
+    service_side, "services.export or services.import", not_of_services, service, SERVICE_ACTION);
 SECTION_SHAPE(services, &service_side_shape, &service_side_shape);
 
 /* ---- Tests ---- */
@@ -558,7 +473,7 @@ static const struct yaml_key expect_keys[] = {
     YAML_NUMBER(struct policy_yaml_expect, preference, "preference"),
     YAML_NUMBER(struct policy_yaml_expect, weight, "weight", .max = POLICY_WEIGHT_MAX),
     YAML_DURATION(struct policy_yaml_expect, ttl_ns, "ttl", .min = SEC_NS),
-    YAML_CHOICE(struct policy_yaml_expect, compression, compressions, "compression"),
+    YAML_CHOICE(struct policy_yaml_expect, compression, policy_yaml_compressions, "compression"),
     YAML_BOOLEAN(struct policy_yaml_expect, replies, "replies"),
 };
 static const struct yaml_shape expect_shape =

@@ -8,6 +8,7 @@
 #ifndef CONFIG_POLICY_POLICY_YAML_KEYS_H
 #define CONFIG_POLICY_POLICY_YAML_KEYS_H
 
+#include "config/policy/policy_yaml_actions.h"
 #include "config/yaml/yaml_read.h"
 #include "policy/policy_condition.h"
 #include "policy/prove/policy_prove.h"
@@ -76,52 +77,10 @@ struct policy_yaml_valid {
     struct wall until;
 };
 
-/* Of calls. */
-struct policy_yaml_limits {
-    const struct yaml_node *yaml;
-    struct rate rate;
-    uint64_t burst;
-    uint64_t in_flight;
-    uint64_t timeout_ns;
-    uint64_t args_size;
-    uint64_t result_size;
-};
-
-struct policy_yaml_keep {
-    const struct yaml_node *yaml;
-    uint64_t for_ns;
-    uint64_t size;
-    struct rate rate;
-};
-
-struct policy_yaml_cache {
-    const struct yaml_node *yaml;
-    uint64_t for_ns;
-    uint64_t stale_ns;
-    uint64_t size;
-    const char *purge_on;
-};
-
 enum policy_yaml_action {
     POLICY_YAML_UNKNOWN = 0, /* missing or refused, which is reported */
     POLICY_YAML_ACCEPT,
     POLICY_YAML_REJECT,
-};
-
-/* Whether a call goes over another link when its own one breaks. */
-enum policy_yaml_retry_on {
-    POLICY_YAML_RETRY_LINK_DOWN = 0,
-};
-
-struct policy_yaml_retry {
-    const struct yaml_node *yaml;
-    enum policy_yaml_retry_on on;
-    uint64_t max;
-};
-
-enum policy_yaml_compression {
-    POLICY_YAML_COMPRESSION_AUTO = 0,
-    POLICY_YAML_COMPRESSION_OFF,
 };
 
 struct policy_yaml_rule {
@@ -131,13 +90,7 @@ struct policy_yaml_rule {
     struct policy_yaml_valid valid;
     bool transit;
     struct policy_yaml_rewrite set;
-    bool merge;
-    bool replies;
-    struct policy_yaml_limits limits;
-    struct policy_yaml_keep keep;
-    struct policy_yaml_cache cache;
-    struct policy_yaml_retry retry;
-    enum policy_yaml_compression compression;
+    POLICY_ACTION_TABLE(POLICY_YAML_ACTION_MEMBER)
     enum policy_yaml_action action;
     const char *reason;
     /* Not keys: the loader sets these when it warns of the rule, so that later checks do not repeat it. */
@@ -271,6 +224,9 @@ extern const struct yaml_shape policy_yaml_included_shape;
 extern const struct yaml_shape policy_yaml_assert_shape;
 /* Of all keys only `include`. */
 extern const struct yaml_shape policy_yaml_includes_shape;
+
+/* A yaml_key.check for a name, tag or reason. */
+const char *policy_yaml_check_label(const char *text);
 
 /* Whether a key of the file holds rules. */
 bool policy_yaml_holds_rules(const char *key);

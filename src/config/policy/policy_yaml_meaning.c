@@ -5,125 +5,58 @@
  */
 #include "config/policy/policy_yaml_parts.h"
 
-/* A key that only some rules may have; each text is what is wrong and what to do, NULL: nothing. */
-struct restriction {
-    const char *key;
-    const char *on_reject;
-    const char *on_import;
-    const char *on_import_hint;
-};
-
-static const struct restriction restrictions[] = {
-    { "transit",
-        "transit is not allowed in a rejecting rule, which applies to functions in transit anyway",
-        "transit is not allowed on import: imported functions are never from the own cluster",
-        "remove it; match.origin and match.path select federations" },
-    { "set", "set is not allowed in a rejecting rule", NULL, NULL },
-    { "merge", "merge is not allowed in a rejecting rule: rejected functions get no name",
-        "merge is not allowed on import: of several functions with one name, one is used",
-        "remove it; set.preference decides which" },
-    { "limits", "limits are not allowed in a rejecting rule: rejected functions are not called",
-        NULL, NULL },
-    { "retry", "retry is not allowed in a rejecting rule: rejected functions are not called", NULL,
-        NULL },
-    { "cache", "cache is not allowed in a rejecting rule: rejected functions are not called", NULL,
-        NULL },
-    { "compression",
-        "compression is not allowed in a rejecting rule: rejected functions are not called", NULL,
-        NULL },
-};
-
-static void
-report(struct policy_yaml_loader *loader, const struct yaml_node *node, const char *message,
-    const char *hint)
+void
+policy_yaml_report_key(struct policy_yaml_loader *loader, const struct yaml_node *node,
+    const char *message, const char *hint)
 {
     YAML_FAIL(loader->errors, node->key, "%s", message);
     yaml_errors_hint(loader->errors, "%s", hint);
 }
 
-/* A fault is said once, even where both the action and the direction speak against the key. */
+void
+policy_yaml_report_in_reject(
+    struct policy_yaml_loader *loader, const struct yaml_node *node, const char *message)
+{
+    if (message != NULL) {
+        YAML_FAIL(loader->errors, node->key, "%s", message);
+    } else {
+        YAML_FAIL(
+            loader->errors, node->key, "%s is not allowed in a rejecting rule", node->key->text);
+    }
+    yaml_errors_hint(loader->errors, "remove '%s', or write action: accept", node->key->text);
+}
+
+/* One error is reported, even where both the action and the direction speak against the key. */
 static void
-check_restrictions(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
+check_transit(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
     enum policy_direction direction)
 {
-    for (size_t i = 0; i < COUNT_OF(restrictions); i++) {
-        const struct restriction *restriction = &restrictions[i];
-        const struct yaml_node *node = yaml_find(rule->yaml, restriction->key);
-        if (node == NULL) {
-            continue;
-        }
-        if (restriction->on_import != NULL && direction == POLICY_IMPORT) {
-            report(loader, node, restriction->on_import, restriction->on_import_hint);
-        } else if (rule->action == POLICY_YAML_REJECT) {
-            YAML_FAIL(loader->errors, node->key, "%s", restriction->on_reject);
-            yaml_errors_hint(
-                loader->errors, "remove '%s', or write action: accept", restriction->key);
-        }
+    const struct yaml_node *transit = yaml_find(rule->yaml, "transit");
+    if (transit != NULL && direction == POLICY_IMPORT) {
+        policy_yaml_report_key(loader, transit,
+            "transit is not allowed on import: imported functions are never from the own cluster",
+            "remove it; match.origin and match.path select federations");
+    } else if (transit != NULL && rule->action == POLICY_YAML_REJECT) {
+        policy_yaml_report_in_reject(loader, transit,
+            "transit is not allowed in a rejecting rule, which applies to functions in transit "
+            "anyway");
     }
 }
 
-/* A rule of a section has the same keys in both directions. */
 static void
-check_section_rule(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
+check_set(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
+    enum policy_subject subject, enum policy_direction direction)
 {
-    static const char *const of_accepting[] = { "set", "merge", "replies", "limits", "keep" };
-    for (size_t i = 0; rule->action == POLICY_YAML_REJECT && i < COUNT_OF(of_accepting); i++) {
-        const struct yaml_node *node = yaml_find(rule->yaml, of_accepting[i]);
-        if (node != NULL) {
-            YAML_FAIL(loader->errors, node->key, "%s is not allowed in a rejecting rule",
-                of_accepting[i]);
-            yaml_errors_hint(
-                loader->errors, "remove '%s', or write action: accept", of_accepting[i]);
-        }
-    }
-}
-
-/* Check the keys of a rule that accepts functions for export. */
-static void
-check_exporting(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule)
-{
-    const struct yaml_node *merge = yaml_find(rule->yaml, "merge");
-    const struct yaml_node *retry = yaml_find(rule->yaml, "retry");
+    const struct yaml_node *set = yaml_find(rule->yaml, "set");
     const struct yaml_node *weight = yaml_find(rule->set.yaml, "weight");
-    if (merge != NULL && yaml_find(rule->set.yaml, "function") == NULL) {
-        report(loader, merge,
-            "merge needs set.function: without it, each function keeps its own name",
-            "add set.function, or remove 'merge'");
+    if (set != NULL && rule->action == POLICY_YAML_REJECT) {
+        policy_yaml_report_in_reject(loader, set, NULL);
     }
-    /* Who calls tries again. */
-    if (retry != NULL) {
-        report(loader, retry, "retry is not allowed on export: the caller's bridge repeats calls",
-            "write it into the import rules of the far side, or tag the function 'idempotent'");
-    }
-    if (weight != NULL) {
-        report(loader, weight, "weight is not allowed on export: the caller's bridge splits calls",
+    if (weight != NULL && subject == POLICY_FUNCTIONS && direction == POLICY_EXPORT &&
+        rule->action == POLICY_YAML_ACCEPT) {
+        policy_yaml_report_key(loader, weight,
+            "weight is not allowed on export: the caller's bridge splits calls",
             "write it into the import rules of the far side");
-    }
-}
-
-static void
-check_cache(struct policy_yaml_loader *loader, const struct policy_yaml_cache *cache,
-    enum policy_direction direction)
-{
-    if (!policy_yaml_is_mapping(cache->yaml)) {
-        return;
-    }
-    const struct yaml_node *size = yaml_find(cache->yaml, "size");
-    const struct yaml_node *purge_on = yaml_find(cache->yaml, "purge_on");
-    if (size != NULL && direction == POLICY_EXPORT) {
-        report(loader, size,
-            "cache.size is not allowed on export: the caller's bridge stores answers",
-            "write it into the partner's import rule");
-    }
-    if (purge_on != NULL && direction == POLICY_IMPORT) {
-        report(loader, purge_on,
-            "cache.purge_on is not allowed on import: the function's owner knows when it changes",
-            "write it into the partner's export rule");
-    }
-    if (cache->stale_ns > 0 && cache->stale_ns < cache->for_ns) {
-        YAML_WARN(loader->errors, yaml_find(cache->yaml, "stale")->key,
-            "cache.stale is shorter than cache.for, so it allows no older answer");
-        yaml_errors_hint(loader->errors, "both are the whole age of an answer; raise 'stale'");
     }
 }
 
@@ -146,31 +79,12 @@ check_valid(struct policy_yaml_loader *loader, const struct policy_yaml_rule *ru
     struct wall begin;
     struct wall end;
     if (from == NULL && until == NULL) {
-        report(loader, valid, "valid has neither from nor until",
+        policy_yaml_report_key(loader, valid, "valid has neither from nor until",
             "give it at least one of them: valid: {until: 2027-01-01}");
     } else if (is_time(from, &begin) && is_time(until, &end) && end.ns <= begin.ns) {
         YAML_FAIL(loader->errors, until, "valid.until: %s is not later than valid.from, %s",
             value_quote(until->text).text, value_quote(from->text).text);
         yaml_errors_hint(loader->errors, "a rule applies from `from` on and ends at `until`");
-    }
-}
-
-static void
-check_limits(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_subject subject)
-{
-    const struct yaml_node *limits = rule->limits.yaml;
-    if (!policy_yaml_is_mapping(limits)) {
-        return;
-    }
-    const struct yaml_node *burst = yaml_find(limits, "burst");
-    if (limits->count == 0) {
-        report(loader, limits, "limits is empty",
-            subject == POLICY_FUNCTIONS ? "add a limit, such as in_flight: 200, or remove it"
-                                        : "add a limit, such as rate: 500/s, or remove it");
-    } else if (burst != NULL && yaml_find(limits, "rate") == NULL) {
-        report(loader, burst, "burst needs a rate",
-            "add a rate, such as rate: 500/s, or remove 'burst'");
     }
 }
 
@@ -234,7 +148,7 @@ policy_yaml_check_import_limits(struct policy_yaml_loader *loader)
     const struct yaml_node *limits =
         loader->file.sections[POLICY_FUNCTIONS].sides[POLICY_IMPORT].limits.yaml;
     if (policy_yaml_is_mapping(limits) && limits->count == 0) {
-        report(loader, limits, "import.limits is empty",
+        policy_yaml_report_key(loader, limits, "import.limits is empty",
             "add a limit, such as functions: {max: 10000}, or remove it");
     }
 }
@@ -251,11 +165,6 @@ check_effect(struct policy_yaml_loader *loader, const struct policy_yaml_rule *r
             "preference has no effect on export: it is never sent");
         yaml_errors_hint(loader->errors, "set cost, which the partner sees");
     }
-    if (direction == POLICY_IMPORT && rule->keep.yaml != NULL && rule->limits.rate.count > 0) {
-        YAML_WARN(loader->errors, yaml_find(rule->yaml, "keep")->key,
-            "limits.rate drops the publications of a backlog that arrive faster");
-        yaml_errors_hint(loader->errors, "remove limits.rate: keep.rate delays them instead");
-    }
     if (reason != NULL && rule->reason != NULL && rule->action == POLICY_YAML_ACCEPT) {
         YAML_WARN(loader->errors, reason->key,
             "reason has no effect in an accepting rule: it is shown when a rule rejects");
@@ -270,15 +179,10 @@ policy_yaml_check_meaning(struct policy_yaml_loader *loader, const struct policy
         return;
     }
     if (subject == POLICY_FUNCTIONS) {
-        check_restrictions(loader, rule, direction);
-        check_cache(loader, &rule->cache, direction);
-        if (direction == POLICY_EXPORT && rule->action == POLICY_YAML_ACCEPT) {
-            check_exporting(loader, rule);
-        }
-    } else {
-        check_section_rule(loader, rule);
+        check_transit(loader, rule, direction);
     }
+    check_set(loader, rule, subject, direction);
+    policy_yaml_check_actions(loader, rule, subject, direction);
     check_valid(loader, rule);
-    check_limits(loader, rule, subject);
     check_effect(loader, rule, direction);
 }

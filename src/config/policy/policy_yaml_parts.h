@@ -74,6 +74,19 @@ void policy_yaml_check_meaning(struct policy_yaml_loader *loader,
     const struct policy_yaml_rule *rule, enum policy_subject subject,
     enum policy_direction direction);
 
+/* The part of policy_yaml_check_meaning() for the keys of POLICY_ACTION_TABLE. */
+void policy_yaml_check_actions(struct policy_yaml_loader *loader,
+    const struct policy_yaml_rule *rule, enum policy_subject subject,
+    enum policy_direction direction);
+
+/* Report an error at the key of `node`. */
+void policy_yaml_report_key(struct policy_yaml_loader *loader, const struct yaml_node *node,
+    const char *message, const char *hint);
+
+/* Report that a rejecting rule has the key of `node`. A NULL message gives the plain one. */
+void policy_yaml_report_in_reject(
+    struct policy_yaml_loader *loader, const struct yaml_node *node, const char *message);
+
 /* The subject of a question in a test or assert, by its keys or those of its `as`. NULL is allowed. */
 enum policy_subject policy_yaml_subject_of(const struct yaml_node *question);
 
@@ -126,6 +139,10 @@ MUST_CHECK bool policy_yaml_describe_rules(
 
 /* One rule, of which any key may be missing. */
 MUST_CHECK bool policy_yaml_describe_rule(struct policy_yaml_loader *loader,
+    const struct policy_yaml_rule *rule, struct policy_rule_source *source);
+
+/* Set the members of POLICY_ACTION_TABLE. They borrow from the rule. */
+void policy_yaml_describe_actions(
     const struct policy_yaml_rule *rule, struct policy_rule_source *source);
 
 MUST_CHECK bool policy_yaml_describe_tests(

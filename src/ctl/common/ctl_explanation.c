@@ -2,6 +2,7 @@
 /* ctl_explanation.c - texts may come from anybody, and are made printable. */
 #include "ctl/common/ctl_explanation.h"
 
+#include <assert.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -157,12 +158,69 @@ print_caching(const json_t *caching)
     }
 }
 
+static void
+print_compression(const json_t *explanation, const char *key)
+{
+    if (ctl_is(explanation, key, "off")) {
+        (void)printf("  %-12s off\n", key);
+    }
+}
+
+static void
+print_amounts(const json_t *explanation, const char *key)
+{
+    if (json_is_object(json_object_get(explanation, key))) {
+        print_limits(key, json_object_get(explanation, key));
+    }
+}
+
+static void
+print_cache_and_caching(const json_t *explanation, const char *key)
+{
+    if (json_is_object(json_object_get(explanation, key))) {
+        print_cache(json_object_get(explanation, key));
+    }
+    if (json_is_object(json_object_get(explanation, "caching"))) {
+        print_caching(json_object_get(explanation, "caching"));
+    }
+}
+
+static void
+print_merge(const json_t *explanation, const char *key)
+{
+    if (ctl_flag(explanation, key)) {
+        (void)printf("  %-12s one service with all other functions merged under this name\n", key);
+    }
+}
+
+static void
+print_actions(const json_t *explanation)
+{
+    static const struct {
+        enum policy_action_key action;
+        void (*print)(const json_t *explanation, const char *key);
+    } lines[] = {
+        { POLICY_ACTION_COMPRESSION, print_compression },
+        { POLICY_ACTION_LIMITS, print_amounts },
+        { POLICY_ACTION_KEEP, print_amounts },
+        { POLICY_ACTION_CACHE, print_cache_and_caching },
+        { POLICY_ACTION_MERGE, print_merge },
+        { POLICY_ACTION_REPLIES, NULL }, /* it is printed with the advertisement */
+        { POLICY_ACTION_RETRY, NULL },
+    };
+    static_assert(COUNT_OF(lines) == POLICY_ACTION_COUNT, "each action needs a row here");
+    for (size_t i = 0; i < COUNT_OF(lines); i++) {
+        if (lines[i].print != NULL) {
+            lines[i].print(explanation, policy_action_rows[lines[i].action].key);
+        }
+    }
+}
+
 void
 ctl_explanation_print(const json_t *explanation)
 {
     const char *reason = ctl_text(explanation, "reason");
     const json_t *advertisement = json_object_get(explanation, "advertisement");
-    const json_t *limits = json_object_get(explanation, "limits");
     print_trace(json_object_get(explanation, "trace"));
     (void)printf("%s by rule '%s'%s", ctl_text(explanation, "action"),
         ctl_text(explanation, "rule"), reason[0] == '\0' ? "" : ": ");
@@ -175,25 +233,7 @@ ctl_explanation_print(const json_t *explanation)
     if (json_is_integer(weight) && json_integer_value(weight) != POLICY_WEIGHT_DEFAULT) {
         (void)printf("  %-12s %" JSON_INTEGER_FORMAT "\n", "weight", json_integer_value(weight));
     }
-    if (ctl_is(explanation, "compression", "off")) {
-        (void)printf("  %-12s off\n", "compression");
-    }
-    if (json_is_object(limits)) {
-        print_limits("limits", limits);
-    }
-    if (json_is_object(json_object_get(explanation, "keep"))) {
-        print_limits("keep", json_object_get(explanation, "keep"));
-    }
-    if (json_is_object(json_object_get(explanation, "cache"))) {
-        print_cache(json_object_get(explanation, "cache"));
-    }
-    if (json_is_object(json_object_get(explanation, "caching"))) {
-        print_caching(json_object_get(explanation, "caching"));
-    }
-    if (ctl_flag(explanation, "merge")) {
-        (void)printf(
-            "  %-12s one service with all other functions merged under this name\n", "merge");
-    }
+    print_actions(explanation);
 }
 
 /* ---- The choice among imports ---- */

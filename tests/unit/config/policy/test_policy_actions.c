@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_policy_actions.c - each row of the table of actions works from the file to the compiled rule. */
+#include "policy/policy_actions.h"
+
+#include <check.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "config/policy/policy_yaml.h"
+#include "tests/support/check_failed.h"
+
+#define FILE_SIZE 512
+
+/* A value that sets the action in a rule of each subject that may have it. */
+static const struct example {
+    const char *value;
+    enum policy_direction direction;
+} examples[POLICY_ACTION_COUNT] = {
+    [POLICY_ACTION_MERGE] = { "true", POLICY_EXPORT },
+    [POLICY_ACTION_REPLIES] = { "true", POLICY_EXPORT },
+    [POLICY_ACTION_LIMITS] = { "{rate: 5/s}", POLICY_EXPORT },
+    [POLICY_ACTION_RETRY] = { "{on: link_down}", POLICY_IMPORT },
+    [POLICY_ACTION_CACHE] = { "{for: 1s, purge_on: changed}", POLICY_EXPORT },
+    [POLICY_ACTION_COMPRESSION] = { "off", POLICY_EXPORT },
+    [POLICY_ACTION_KEEP] = { "{for: 1h}", POLICY_EXPORT },
+};
+
+static struct mem mem;
+static struct yaml_errors errors;
+static struct policy_yaml *loaded;
+
+static void
+set_up(void)
+{
+    mem_init(&mem, (size_t)16 * 1024 * 1024);
+    yaml_errors_init(&errors);
+    loaded = NULL;
+}
+
+static void
+tear_down(void)
+{
+    policy_yaml_free(loaded);
+    yaml_errors_destroy(&errors);
+    ck_assert_uint_eq(mem.used, 0);
+}
+
+/* Each case is one action in the rules of one subject. */
+static int
+action_of(int test)
+{
+    return test / POLICY_SUBJECT_COUNT;
+}
+
+static enum policy_subject
+subject_of(int test)
+{
+    return (enum policy_subject)(test % POLICY_SUBJECT_COUNT);
+}
+
+static bool
+is_allowed(int test)
+{
+    return (policy_action_rows[action_of(test)].subjects >> subject_of(test) & 1) != 0;
+}
+
+/* Load a policy whose only rule has the action. */
+static void
+load(int test, bool accepts)
+{
+    const char *key = policy_action_rows[action_of(test)].key;
+    const struct example *example = &examples[action_of(test)];
+    const char *noun = policy_subject_noun(subject_of(test));
+    char ending[FILE_SIZE / 4] = "action: reject";
+    char section[FILE_SIZE / 4] = "";
+    char text[FILE_SIZE];
+    ck_assert_msg(example->value != NULL, "%s has no example", key);
+    if (accepts) {
+        (void)snprintf(ending, sizeof(ending), "set: {%s: c.d}, action: accept", noun);
+    }
+    if (subject_of(test) != POLICY_FUNCTIONS) {
+        (void)snprintf(section, sizeof(section), "%s:\n  ", policy_subject_name(subject_of(test)));
+    }
+    (void)snprintf(text, sizeof(text),
+        "policy: p\nlinks: [l]\n%s%s: {rules: [{id: r, match: {%s: a.b}, %s: %s, %s}]}\n", section,
+        example->direction == POLICY_EXPORT ? "export" : "import", noun, key, example->value,
+        ending);
+    loaded = policy_yaml_load_text(
+        "p.yaml", span_from_text(text), &yaml_process_environment, &mem, &errors);
+}
+
+START_TEST(rule_has_this_action_and_no_other_if_its_subject_allows_it)
+{
+    const struct policy_action_row *row = &policy_action_rows[action_of(_i)];
+    load(_i, true);
+    ck_assert_msg((loaded != NULL) == is_allowed(_i), "%s in %s: %s", row->key,
+        policy_subject_name(subject_of(_i)), errors.count > 0 ? errors.list[0].message : "loads");
+    if (loaded == NULL) {
+        return;
+    }
+    const struct policy_actions *actions = policy_rule_actions(
+        policy_section(loaded->policy, subject_of(_i)), examples[action_of(_i)].direction, 0);
+    ck_assert_uint_eq(actions->present, UINT32_C(1) << action_of(_i));
+    for (int i = 0; i < POLICY_ACTION_COUNT; i++) {
+        const struct policy_action_row *each = &policy_action_rows[i];
+        ck_assert_msg(each->is_set((const uint8_t *)actions + each->offset) == (each == row),
+            "%s with %s", each->key, row->key);
+    }
+}
+END_TEST
+
+/* The compiled policy outlives the file, so it must not point to a text of the file. */
+START_TEST(compiler_copies_the_text_of_the_action)
+{
+    const struct policy_action_row *row = &policy_action_rows[action_of(_i)];
+    const enum policy_direction direction = examples[action_of(_i)].direction;
+    load(_i, true);
+    if (loaded == NULL) {
+        return;
+    }
+    const uint8_t *actions = (const void *)policy_rule_actions(
+        policy_section(loaded->policy, subject_of(_i)), direction, 0);
+    const uint8_t *source =
+        (const void *)policy_source_section(&loaded->source, subject_of(_i))->rules[direction];
+    if (row->text_offset != 0) {
+        const struct span *copy = (const void *)(actions + row->text_offset);
+        const struct span *text =
+            (const void *)(source + row->source_offset + row->text_offset - row->offset);
+        ck_assert_msg(text->size > 0, "the example of %s lacks its text", row->key);
+        ck_assert(span_equal(*copy, *text) && copy->data != text->data);
+    }
+}
+END_TEST
+
+START_TEST(rejecting_rule_may_not_have_the_action)
+{
+    load(_i, false);
+    ck_assert_ptr_null(loaded);
+    ck_assert_uint_eq(errors.count, 1);
+    const char *message = errors.list[0].message;
+    ck_assert_msg(strstr(message, policy_action_rows[action_of(_i)].key) != NULL, "%s", message);
+    ck_assert_msg((strstr(message, "not allowed in a rejecting rule") != NULL) == is_allowed(_i),
+        "%s", message);
+}
+END_TEST
+
+START_TEST(reference_has_a_row_for_the_action)
+{
+    char start[FILE_SIZE];
+    char line[FILE_SIZE];
+    bool found = false;
+    FILE *page = fopen("docs/reference/policy.md", "r");
+    ck_assert_ptr_nonnull(page);
+    (void)snprintf(start, sizeof(start), "| `%s", policy_action_rows[_i].key);
+    while (!found && fgets(line, sizeof(line), page) != NULL) {
+        found = strncmp(line, start, strlen(start)) == 0 && strspn(&line[strlen(start)], "`.") > 0;
+    }
+    (void)fclose(page);
+    ck_assert_msg(found, "docs/reference/policy.md has no row that begins with %s", start);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("policy_actions");
+    TCase *tcase = tcase_create("policy_actions");
+    const int cases = POLICY_ACTION_COUNT * POLICY_SUBJECT_COUNT;
+
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_loop_test(
+        tcase, rule_has_this_action_and_no_other_if_its_subject_allows_it, 0, cases);
+    tcase_add_loop_test(tcase, compiler_copies_the_text_of_the_action, 0, cases);
+    tcase_add_loop_test(tcase, rejecting_rule_may_not_have_the_action, 0, cases);
+    tcase_add_loop_test(tcase, reference_has_a_row_for_the_action, 0, POLICY_ACTION_COUNT);
+    suite_add_tcase(suite, tcase);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
