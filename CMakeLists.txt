@@ -48,7 +48,7 @@ house_add_room(admin/alerts config)
 house_add_room(admin/history base)
 house_add_room(admin/monitor admin/history core/wire core/json host/http)
 house_add_room(admin config state admin/alerts admin/monitor PkgConfig::jansson)
-house_embed(admin page docs/runbook/symptoms.md)
+house_embed(admin page docs/runbook/*.md docs/tasks/*.md docs/concepts/*.md docs/reference/*.md)
 house_add_room(ctl admin PkgConfig::libcurl PkgConfig::libwebsockets)
 house_add_room(app admin)
 

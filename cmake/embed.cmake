@@ -1,11 +1,16 @@
-# embed.cmake - files of a folder, and one other file, as C: cmake -D FOLDER=… -D OTHER=… -D OUTPUT=… -P embed.cmake
+# embed.cmake - files of a folder, and a list of others, as C: cmake -D FOLDER=… -D ROOT=… -D OTHERS=… -D OUTPUT=… -P embed.cmake
+# A file of the folder gets its name, and another one its path below ROOT.
 # The result defines `page_files` and `page_file_count` of src/admin/common/page_files.h.
 file(GLOB paths LIST_DIRECTORIES false "${FOLDER}/*")
 set(arrays "")
 set(table "")
 set(count 0)
-foreach(path IN LISTS paths OTHER)
+foreach(path IN LISTS paths OTHERS)
     get_filename_component(file "${path}" NAME)
+    list(FIND OTHERS "${path}" index)
+    if(index GREATER -1)
+        file(RELATIVE_PATH file "${ROOT}" "${path}")
+    endif()
     if(file STREQUAL "README.md")
         continue()
     endif()

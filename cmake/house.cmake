@@ -63,16 +63,16 @@ function(house_add_room room)
     endif()
 endfunction()
 
-# The files of src/ROOM/FOLDER, and one other file of the project, become arrays in the room's library.
-function(house_embed room folder other_file)
+# The files of src/ROOM/FOLDER, and those of the project that match the further patterns, become arrays in the room's library.
+function(house_embed room folder)
     house_list_targets(target ${room})
     set(output "${PROJECT_BINARY_DIR}/generated/${room}/${folder}_files.c")
     set(script "${PROJECT_SOURCE_DIR}/cmake/embed.cmake")
     house_glob(files "src/${room}/${folder}/*")
-    set(other "${PROJECT_SOURCE_DIR}/${other_file}")
-    add_custom_command(OUTPUT "${output}" VERBATIM DEPENDS ${files} "${other}" "${script}"
+    house_glob(others ${ARGN})
+    add_custom_command(OUTPUT "${output}" VERBATIM DEPENDS ${files} ${others} "${script}"
         COMMAND ${CMAKE_COMMAND} -D "FOLDER=${PROJECT_SOURCE_DIR}/src/${room}/${folder}" -D "OUTPUT=${output}"
-            -D "OTHER=${other}" -P "${script}")
+            -D "ROOT=${PROJECT_SOURCE_DIR}" -D "OTHERS=${others}" -P "${script}")
     target_sources(${target} PRIVATE "${output}")
 endfunction()
 

@@ -123,14 +123,16 @@ class PageTest(SharedTest):
         self.show("runbook")
         self.browser.await_text("Calls fail", ".runbook nav")
         faults = self.browser.run(r"""return import("/page/runbook.js").then(async ({ load, draw }) => {
-            const { sections } = await load([]);
-            const articles = sections.map((chosen) => draw({ sections, chosen }).firstChild);
+            const { path, sections } = await load([]);
+            const articles = sections.map((chosen) => draw({ path, sections, chosen }).firstChild);
             const faults = [];
             for (const article of articles) {
+              faults.push(...[...article.querySelectorAll(".hint")].map((unserved) => unserved.textContent));
               for (const link of article.querySelectorAll("a")) {
-                const anchor = link.hash.split("/")[2];
-                const { chosen } = await load([anchor]);
-                faults.push(...(chosen.text.toLowerCase().replace(/[^a-z0-9]/g, "").includes(anchor.replaceAll("-", "")) ? [] : [anchor]));
+                const [anchor, ...parts] = link.hash.split("/").slice(2);
+                const target = draw(await load([anchor, ...parts]));
+                const found = target.querySelector(`nav [aria-current][href="${link.hash}"], [data-anchor="${anchor}"]`);
+                faults.push(...(anchor === "" || found ? [] : [link.hash]));
               }
               article.querySelectorAll("code, pre").forEach((code) => code.remove());
               faults.push(...article.textContent.match(/.{0,20}(`|\*\*|\]\(|\|).{0,20}/g) ?? []);
@@ -138,6 +140,9 @@ class PageTest(SharedTest):
             return [sections.length > 10, faults];
           })""")
         self.assertEqual(faults, [True, []])
+        self.click("A bridge is down or not ready")
+        self.click("renew it")
+        self.browser.await_text("mpregctl cert renew --force", "article li pre")
 
     def test_a_hundred_partners_leave_the_faulty_one_on_top(self):
         self.show()
@@ -370,7 +375,7 @@ class QuietTest(SharedTest):
 
     def test_headers_and_types(self):
         for path, kind in (("/", "text/html"), ("/page/main.js", "text/javascript"), ("/page/page.css", "text/css"),
-                           ("/page/symptoms.md", "text/markdown")):
+                           ("/page/docs/runbook/symptoms.md", "text/markdown")):
             with urllib.request.urlopen(self.world.us_bridge.admin_url + path, timeout=PATIENCE_SECONDS) as answer:
                 self.assertTrue(answer.headers["content-type"].startswith(kind), path)
                 self.assertIn("default-src 'none'", answer.headers["content-security-policy"])

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* page_files.h - the files of src/admin/page, which the build puts into the program (cmake/embed.cmake). */
+/* page_files.h - the files of src/admin/page and the pages of the manual, which the build puts into the program (cmake/embed.cmake). */
 #ifndef ADMIN_PAGE_FILES_H
 #define ADMIN_PAGE_FILES_H
 

@@ -191,6 +191,7 @@ async function show() {
         main.focus({ preventScroll: true });
       }
       scrollTo(0, 0);
+      [...main.querySelectorAll("h3")].find((one) => one.dataset["anchor"] === names[0] && names.length > 0)?.scrollIntoView();
     }
     shown = key;
     drawHeader();
