@@ -2,7 +2,8 @@
 /*
  * ordinary_events.c - for LD_PRELOAD: a machine whose clock is set, and whose name servers do not answer.
  *
- *   MPREG_CLOCK_FILE         a file with one int64_t: by so many nanoseconds the wall clock is ahead, from now on
+ *   MPREG_CLOCK_FILE         a file with one int64_t: by so many nanoseconds the wall clock is ahead, from now on.
+ *                            A second one does the same for CLOCK_BOOTTIME, as if the machine had been suspended
  *   NAME.unanswered.invalid  is looked up for LOOKUP_SECONDS, and in vain. Nobody else is asked
  */
 #include <dlfcn.h>
@@ -45,7 +46,7 @@ open_clock(void)
     if (file < 0) {
         return;
     }
-    void *page = mmap(NULL, sizeof(*ahead_ns), PROT_READ, MAP_SHARED, file, 0);
+    void *page = mmap(NULL, 2 * sizeof(*ahead_ns), PROT_READ, MAP_SHARED, file, 0);
     ahead_ns = page == MAP_FAILED ? NULL : page;
     (void)close(file);
 }
@@ -57,10 +58,11 @@ clock_gettime(clockid_t clock, struct timespec *now)
         find("clock_gettime", &system_clock_gettime);
     }
     int result = system_clock_gettime(clock, now);
-    if (result == 0 && clock == CLOCK_REALTIME && ahead_ns != NULL) {
-        int64_t wall_ns = now->tv_sec * SECOND_NS + now->tv_nsec + atomic_load(ahead_ns);
-        now->tv_sec = wall_ns / SECOND_NS;
-        now->tv_nsec = wall_ns % SECOND_NS;
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_BOOTTIME) && ahead_ns != NULL) {
+        int64_t time_ns = now->tv_sec * SECOND_NS + now->tv_nsec +
+                          atomic_load(&ahead_ns[clock == CLOCK_BOOTTIME]);
+        now->tv_sec = time_ns / SECOND_NS;
+        now->tv_nsec = time_ns % SECOND_NS;
     }
     return result;
 }

@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """docs/node/getting-started.md and then the task pages, typed: their commands, their files, and what they say that they print."""
+from days import Days
 from tutorial import TutorialTest
 
 
 class GettingStartedTest(TutorialTest):
     PAGE = "node/getting-started.md"
     HOSTS = ("us", "eu", "ap")
+
+    def setUp(self):
+        super().setUp()
+        self.days = Days(self, self.folder)
 
     def here(self, text, host):
         if text.startswith("mpregctl init"):

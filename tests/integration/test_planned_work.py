@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/tasks/planned-work.md, typed: silences hold on all siblings, survive a restart, and are audited."""
-import re
+"""docs/tasks/planned-work.md, typed: silences hold on all siblings, survive a restart, and are audited.
 
+Also the tasks that involve siblings and a partner, whose operator takes a day for each step.
+"""
+import re
+import shutil
+
+from days import Days
 from hosts import HostsCase, printed_commands
 from test_findings import findings, replace
-from world import await_that
+from world import NotYet, await_that
 
 
 def alerts(*bridges):
@@ -59,3 +64,68 @@ class PlannedWorkTest(HostsCase):
             await_that("the loss is silenced", lambda bridge=bridge: "function-lost" in silenced(bridge))
             self.assertIn("this is silenced", str([one["cause"] for one in findings(bridge)]))
         self.assertNotIn("function-lost", alerts(self.us, self.eu))
+
+
+class SlowPartnerTest(HostsCase):
+    """eu dials us by its address."""
+
+    def setUp(self):
+        super().setUp()
+        self.days = Days(self, self.world.folder)
+        self.us, self.eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(self.us, self.eu, "--export 'math.*'", "--import 'math.*' --prefix us.")
+        self.bridges = [self.us, self.eu]
+
+    def await_no_alert(self):
+        """An alert that has fired stays listed, so only pending ones can go away."""
+        def is_quiet(bridge):
+            bridge.get_json("/v1/siblings?fresh=1")
+            bridge.get_json("/v1/findings?fresh=1")
+            if listed := bridge.get_json("/v1/alerts")["alerts"]:
+                raise NotYet(str([(alert["state"], alert["message"]) for alert in listed]))
+            return True
+        await_that("no bridge has an alert", lambda: all(map(is_quiet, self.bridges)))
+
+    def wait_a_day(self):
+        self.await_no_alert()
+        self.days.pass_one()
+        self.await_no_alert()
+
+    def add_second_bridge(self):
+        second = self.second_bridge(self.us)
+        self.us.shell(printed_commands("tasks/second-bridge.md", "Set it up")[1][1])
+        self.bridges.append(second.start())
+        code = self.us.json(f"peer update eu --address {self.us.address}:9443 --address {second.address}:9443 --out ../update")["code"]
+        await_that("us-2 has the silence", lambda: second.json("silence")["silences"])
+        self.wait_a_day()
+        self.eu.ctl(f"peer accept ../update --code {code}")
+        self.eu.await_far("us-1", "us-2")
+        self.us.shell(f"mpregctl silence --end {self.us.json('silence')['silences'][0]['id']} || [ $? = 2 ]")
+
+    def add_partner(self):
+        ap = self.first_bridge("ap").start()
+        self.bridges.append(ap)
+        ap.ctl("peer invite us --export 'text.*' --out ../invitation")
+        self.us.shell("mpregctl peer accept ../invitation --import 'text.*' --prefix ap. --out ../reply || [ $? = 2 ]")
+        self.carry(self.us)
+        self.wait_a_day()
+        ap.ctl("peer accept ../reply")
+        ap.await_far("us-1", "us-2")
+
+    def replace_authority(self):
+        """It is that of eu, so the page's names are swapped, and the partner has a sibling."""
+        code, hosts = "", {"us": self.eu, "eu": self.us}
+        for name, command in printed_commands("tasks/certificates.md", "Replace the authority"):
+            command = re.sub(r"\b(us|eu)\b", lambda found: hosts[found[1]].name[:2], command)
+            if "accept" in command:
+                shutil.copy(self.eu.path("eu-to-us.update"), self.us.folder)
+                self.wait_a_day()
+                await_that(command, lambda typed=command.replace("CODE", code): "not yet" not in self.us.shell(f"{typed} || echo not yet"))
+                self.carry(self.us)
+            elif "--sibling" not in command and "cert show" not in command:
+                code = "".join(re.findall(r"Code of the update: (.*)", hosts[name].shell(command))) or code
+
+    def test_no_step_raises_an_alert(self):
+        for task in (self.add_second_bridge, self.add_partner, self.replace_authority):
+            task()
+            self.await_no_alert()

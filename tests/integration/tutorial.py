@@ -22,6 +22,8 @@ from world import PATIENCE_SECONDS, ROOT, NotYet, await_that, program, programs_
 PORTS = (9100, 9101, 9180, 9181, 9443)
 # Asked again until they say what the page says: a link takes its time to come up.
 QUESTIONS = re.compile(r"mpregctl (links|call|functions|doctor|topics)\b")
+# One operator may wait a day for the other to type these.
+AWAITED_STEP = re.compile(r"mpregctl peer (accept|remove)\b")
 PROMPT = re.compile(r"(us|eu|ap|all)# (.*)")
 FILE = re.compile(r"On the host of (\w+), `/etc/mpreg/(\S+)`")
 
@@ -75,12 +77,12 @@ class Host:
         self.name, self.folder, self.address = name, folder, address
         self.services = {}
         self.commands = []
-        self.was_down = False  # its bridge was killed, or stopped for an unknown time
+        self.has_crashed = False
         os.mkdir(folder)
 
     def begin(self, command: str) -> subprocess.Popen[str]:
         """mpregctl finds bridge.yaml in the current folder, which stands for /etc/mpreg."""
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("MPREG_")}
+        environment = {name: value for name, value in os.environ.items() if name == "MPREG_CLOCK_FILE" or not name.startswith("MPREG_")}
         environment.update(LC_ALL="C.UTF-8", PATH=f"{programs_folder()}:{os.environ['PATH']}")
         process = subprocess.Popen(["bash", "-c", command], cwd=self.folder, stdin=subprocess.DEVNULL, env=environment,
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
@@ -121,7 +123,7 @@ class Host:
 
     def systemctl(self, verb, *arguments):
         unit = arguments[-1]
-        self.was_down |= verb in ("kill", "stop")
+        self.has_crashed |= verb == "kill"
         if verb != "start":
             self.services[unit].send_signal({"reload": signal.SIGHUP, "kill": signal.SIGKILL}.get(verb, signal.SIGTERM))
         if verb != "reload":
@@ -171,7 +173,7 @@ class TutorialTest(unittest.TestCase):
         self.commands = 0
         self.code = ""  # of the last `peer update`
         self.expects_quiet = False
-        self.cut_off = set()
+        self.days = None  # a subclass whose programs all follow the test's clock sets it
 
     def here(self, text, host):
         """What is meant on this machine."""
@@ -183,11 +185,14 @@ class TutorialTest(unittest.TestCase):
     def do(self, host, command, expected):
         self.commands += not command.startswith(("apt", "scp"))
         words = shlex.split(command, comments=True)
+        if AWAITED_STEP.match(command):
+            self.pass_day(f"a day before {command}")
         if words[0] == "scp":
             words[0] = "cp"
             command = shlex.join(words)
         elif hasattr(Host, words[0]):
             getattr(host, words[0])(*words[1:])
+            self.await_quiet(command)
             return
 
         def probe():
@@ -200,25 +205,28 @@ class TutorialTest(unittest.TestCase):
                 raise NotYet(seen)
             self.fail(seen)
         await_that(command, probe)
-        self.cut_off.update(re.findall(r"(?:link disable|peer remove) (ap)\b", command))
         self.await_quiet(command)
 
     def await_quiet(self, after, is_fresh=False):
         """A step can raise an alert on the partner or a sibling too. doctor makes a bridge judge anew."""
-        hosts = [host for host in self.hosts.values() if "mpreg-bridge" in host.services]
-        # While an only bridge is stopped, its links are down.
-        if self.expects_quiet and all(host.services["mpreg-bridge"].poll() is None for host in hosts):
+        hosts = [host for host in self.hosts.values() if "mpreg-bridge" in host.services and host.services["mpreg-bridge"].poll() is None]
+        if self.expects_quiet:
             for host in hosts:
                 if is_fresh:
                     host.run("mpregctl doctor")
                 await_that(f"{host.name} has no alert after {after}", lambda host=host: self.is_quiet(host))
 
+    def pass_day(self, what):
+        if self.expects_quiet and self.days:
+            self.await_quiet(what, is_fresh=True)
+            self.days.pass_one()
+            self.await_quiet(what, is_fresh=True)
+
     def is_quiet(self, host):
         """An alert that stays pending would fire if the next step took a day. A resolved one has fired."""
         alerts = json.loads(host.run("mpregctl alerts -o json").stdout)["alerts"]
-        # These are real outages: that of a partner that has been blocked or removed, and the publications that an only bridge has missed while it was down.
-        outages = ["Link eu is down"] * (host.name in self.cut_off) + ["no exporting bridge was connected"] * host.was_down
-        alerts = [alert for alert in alerts if not any(outage in alert["message"] for outage in outages)]
+        # The crash is no step of a page, and the bridge may have missed publications.
+        alerts = [alert for alert in alerts if not (host.has_crashed and "no exporting bridge was connected" in alert["message"])]
         if alerts:
             raise NotYet(str([(alert["state"], alert["message"]) for alert in alerts]))
         return True
@@ -254,5 +262,7 @@ class TutorialTest(unittest.TestCase):
         for section in task_pages.after_a_tutorial():
             self.follow(section)
             self.await_quiet(section.partition("\n")[0], is_fresh=True)
+            if "mpregctl silence" in section:
+                self.pass_day("the end of the silences")
         self.expects_quiet = False
         self.assertGreater(self.commands - before, 30)

@@ -463,13 +463,17 @@ usage_turn(struct usage *usage, struct now now)
     if (!is_period_over(usage, now.mono)) {
         return;
     }
+    /* Several periods have passed if the host was suspended. */
+    uint32_t periods =
+        (uint32_t)(instant_between(usage->period_start[1], now.mono) / USAGE_PERIOD_NS);
     usage->period_start[0] = usage->period_start[1];
     usage->period_start[1] = now.mono;
     size_t size = usage->size;
     LIST_EACH (struct usage_row, row, &usage->all, in_all) {
         row->period_start[0] = row->period_start[1];
         row->period_start[1] = row->total;
-        row->idle_periods = usage_recent(row).calls == 0 ? row->idle_periods + 1 : 0;
+        row->idle_periods =
+            usage_recent(row).calls == 0 ? row->idle_periods + periods : periods - 1;
         latency_clear(&row->latency[0], &usage->latency_memory);
         row->latency[0] = row->latency[1];
         memset(&row->latency[1], 0, sizeof(row->latency[1]));
