@@ -343,10 +343,17 @@ def _(world):
     call_with(world, 12)
 
 
-# A call fails only at its timeout, after 30 s.
-@case("function-hangs", "partner_cluster", "job.parallel.* timed out", function="job.parallel", argument=0, notice_seconds=90)
+@case("function-hangs", "partner_cluster", "job.parallel.* timed out", function="job.parallel", argument=0)
 def _(world):
     call_with(world, 600)
+
+
+# The member's connection times out after 40 s, and its export goes with it. That is still the same event.
+@case("only-provider-frozen", "cluster", MEMBER, member_count=2, members=("nodes",), watch_seconds=57)
+def _(world):
+    world.deploy(world.members["us"][-1], "text.reverse")
+    await_calls(world, 10)
+    world.freeze(world.members["us"][0])
 
 
 @case("one-bad-replica", "cluster", "job.replica.* (on member ws://|failed)", "eu", function="job.replica", argument="none", member_count=2,

@@ -198,6 +198,7 @@ alert_book_restore(
         alert->state = ALERT_FIRING;
         alert_book_tell(book, fault, now);
         alert->began_at = alert->fired_at = fired_at;
+        alert->is_own = true;
         alert->awaited_until = instant_after(now.mono, ALERT_RESTORED_NS);
     }
 }

@@ -67,8 +67,9 @@ struct alert {
     struct wall acknowledged_at;
     bool is_found; /* in this round; set it to keep an alert whose subject cannot be judged */
     /* For alert_sender.h. */
-    bool is_sent;                   /* that it fires */
-    bool is_sent_resolved;          /* that it is resolved */
+    bool is_sent;          /* that it fires */
+    bool is_sent_resolved; /* that it is resolved */
+    bool is_own;           /* this bridge has sent it, or tried to, so no sibling takes it over */
     enum alert_state message_state; /* what the message under way says of it; PENDING: nothing */
     /* Private. */
     uint64_t hash;

@@ -88,6 +88,8 @@ make_message(const struct alert_sender *sender, struct wall now)
     struct alert *alert = NULL;
     while (batch.count < count_max && (alert = next_news(sender->book, alert)) != NULL) {
         alert->message_state = alert->state;
+        alert->is_own = true;
+        alert->is_sent_resolved = false;
         alerts[batch.count++] = alert;
     }
     message->is_full = batch.count == count_max;
@@ -209,6 +211,18 @@ repeat_firing(struct alert_sender *sender, struct now now)
     }
 }
 
+/* An alert that the sibling no longer sends is news again. Its end is news only once this bridge has sent it. */
+static void
+leave_to_siblings(const struct alert_sender *sender)
+{
+    for (struct alert *alert = NULL; (alert = alert_next(&sender->book->now, alert)) != NULL;) {
+        if (alert->state == ALERT_FIRING && !alert->is_own) {
+            alert->is_sent = sender->is_sent_by_sibling(sender, alert);
+            alert->is_sent_resolved |= alert->is_sent;
+        }
+    }
+}
+
 void
 alert_sender_notice(struct alert_sender *sender, struct now now)
 {
@@ -226,7 +240,11 @@ alert_sender_notice(struct alert_sender *sender, struct now now)
         instant_reached(sender->repeat_at, now.mono)) {
         repeat_firing(sender, now);
     }
+    if (sender->is_sent_by_sibling != NULL) {
+        leave_to_siblings(sender);
+    }
     if (next_news(sender->book, NULL) == NULL) {
+        sender->due = (struct instant){ 0 };
         return;
     }
     if (sender->due.ns == 0) {

@@ -6,6 +6,8 @@
  * A message that does not arrive is sent again, after pauses that grow, with all that has happened meanwhile: so what
  * the server is told last is true. It may hear of an alert twice when its answer was lost.
  *
+ * An alert that a sibling sends to the same webhook is left to that sibling, for as long as it does so.
+ *
  * Messages are sent beside the loop, one at a time.
  */
 #ifndef ADMIN_ALERTS_ALERT_SENDER_H
@@ -46,6 +48,8 @@ struct alert_sender {
     struct span federation;
     /* Writes the federation's verdict for a message, without error messages; or NULL. */
     void (*write_verdict)(const struct alert_sender *sender, struct wall now, struct reason *text);
+    /* Whether a sibling sends this firing alert; or NULL. */
+    bool (*is_sent_by_sibling)(const struct alert_sender *sender, const struct alert *alert);
     struct alert_target target;
     struct alert_message *message; /* that is under way; or NULL */
     struct instant due;            /* .ns 0: there is nothing to send */
@@ -59,7 +63,7 @@ struct alert_sender {
     struct reason fault; /* why the last one failed; empty: it did not */
 };
 
-/* After each round of the book: they are the sender's clock. `sender` was zero but for its first seven members. */
+/* After each round of the book: they are the sender's clock. `sender` was zero but for its members before `target`. */
 void alert_sender_notice(struct alert_sender *sender, struct now now);
 
 /* The texts of the target before are not looked at any more. */

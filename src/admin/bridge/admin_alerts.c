@@ -373,6 +373,7 @@ begin_round(struct admin_bridge *admin, struct now now)
     alerts->is_outdated = false;
     findings_begin_round(&alerts->findings, now);
     admin_silences_update(admin, now.wall);
+    findings_note_sibling_outages(admin);
     findings_check_cluster(admin);
     findings_update_known_partners(admin);
     enter_stage(alerts, ALERT_STAGE_FINDINGS);
@@ -400,6 +401,7 @@ end_round(struct admin_bridge *admin, struct now now)
     }
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);
+    admin_alerts_ask_siblings(admin, now.mono);
     enter_stage(alerts, ALERT_STAGE_IDLE);
 }
 
@@ -521,7 +523,8 @@ admin_alerts_begin(struct admin_bridge *admin, const struct config_alerts *confi
         .post = http_post,
         .bridge = admin->name,
         .federation = admin->federation,
-        .write_verdict = write_verdict };
+        .write_verdict = write_verdict,
+        .is_sent_by_sibling = admin_alerts_is_sent_by_sibling };
     admin_silences_begin(admin);
     admin_alerts_follow(alerts, config);
 }

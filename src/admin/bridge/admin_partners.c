@@ -87,11 +87,12 @@ describe_carried(const struct admin_bridge *admin)
 json_t *
 admin_partners_describe(const struct admin_bridge *admin)
 {
-    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*,s:o,s:o,s:O*}", "bridge", admin_text(admin->name),
-        "url", admin->siblings.channel.url, "partners", describe_partners(admin), "shares_blocks",
-        true, "blocks", admin->blocks.set, "findings", findings_list(&admin->alerts.findings),
-        "carries", describe_carried(admin), "older_hubs", admin_blocks_list_older_hubs(admin),
-        "silences", admin->alerts.silences.set);
+    return json_pack("{s:o,s:s?,s:o,s:b,s:O*,s:O*,s:o,s:o,s:O*,s:o,s:O*}", "bridge",
+        admin_text(admin->name), "url", admin->siblings.channel.url, "partners",
+        describe_partners(admin), "shares_blocks", true, "blocks", admin->blocks.set, "findings",
+        findings_list(&admin->alerts.findings), "carries", describe_carried(admin), "older_hubs",
+        admin_blocks_list_older_hubs(admin), "silences", admin->alerts.silences.set, "sends",
+        admin_alerts_list_sent(&admin->alerts), "runs", admin->alerts.findings.shown.runs);
 }
 
 const char *

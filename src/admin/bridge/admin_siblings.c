@@ -56,6 +56,8 @@ set_fault(struct admin_sibling *sibling, const char *fault)
     (void)json_object_del(entry, "shares_blocks");
     (void)json_object_del(entry, "findings");
     (void)json_object_del(entry, "carries");
+    (void)json_object_del(entry, "sends");
+    (void)json_object_del(entry, "runs");
     (void)json_object_del(entry, "silences");
     (void)json_object_del(entry, "older_hubs");
     (void)json_object_set_new(entry, "error", admin_string(fault));
@@ -323,6 +325,8 @@ take_answer(struct admin_bridge *admin, struct admin_sibling *sibling, struct in
         copy_optional(sibling->entry, answer, "findings");
         set_error_messages(sibling, json_object_get(answer, "error_messages"));
         copy_optional(sibling->entry, answer, "carries");
+        copy_optional(sibling->entry, answer, "sends");
+        copy_optional(sibling->entry, answer, "runs");
         copy_optional(sibling->entry, answer, "older_hubs");
         admin->siblings.channel.on_blocks(
             admin, json_object_get(answer, "blocks"), admin_get_text(answer, "bridge"));

@@ -6,6 +6,7 @@
  * is released and raises its own alert. So neither a member that is unreachable for days, nor one that is silent now and then,
  * hides other events.
  */
+#include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
 
 /* A symptom can appear this long before its outage is found, or this long after. */
@@ -146,6 +147,36 @@ findings_explain(struct findings *findings, const struct finding *finding,
         note_outage(findings, finding, firing != NULL);
     }
     return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
+}
+
+/* One sibling may carry a link's calls and another its topics, and only the first notices lost functions. */
+static void
+note_sibling_outage(struct findings *findings, const json_t *item)
+{
+    uint32_t kind = finding_kind_of(item);
+    enum finding_severity severity = finding_severity_of(item);
+    if (kind == FINDING_KIND_COUNT || !finding_row(kind)->is_outage ||
+        finding_row(kind)->impact != FINDING_TRAFFIC_FAILS || severity < FINDING_SEVERITY_WARNING) {
+        return;
+    }
+    const struct finding outage = { (enum finding_kind)kind, admin_get_span(item, "subject"),
+        .link = admin_get_span(item, "link") };
+    /* These kinds fail when their alert fires. One whose harm has stopped is a warning only if its alert fires. */
+    if (outage.link.size > 0 && admin_get_span(item, "alert").size > 0) {
+        note_outage(findings, &outage,
+            severity == FINDING_SEVERITY_FAILED || json_is_true(json_object_get(item, "stopped")));
+    }
+}
+
+void
+findings_note_sibling_outages(struct admin_bridge *admin)
+{
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
+        for (size_t at = 0; at < json_array_size(list); at++) {
+            note_sibling_outage(&admin->alerts.findings, json_array_get(list, at));
+        }
+    }
 }
 
 bool

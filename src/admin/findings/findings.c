@@ -16,7 +16,8 @@ findings_begin_round(struct findings *findings, struct now now)
     findings->next = (struct finding_results){ .list = json_array(),
         .series = json_object(),
         .messages = json_object(),
-        .quotas = json_object() };
+        .quotas = json_object(),
+        .runs = json_object() };
     findings->notes_before = findings->notes;
     findings->notes = json_object();
     findings->now = now;
@@ -43,6 +44,7 @@ release_results(struct finding_results *results)
     json_decref(results->series);
     json_decref(results->messages);
     json_decref(results->quotas);
+    json_decref(results->runs);
 }
 
 void
@@ -62,10 +64,10 @@ subject_of(const struct admin_bridge *admin, const struct finding *finding)
     return finding->subject.size > 0 ? finding->subject : admin->name;
 }
 
-/* false: the finding has no alert. */
+/* false: the finding has no alert. `fault` may borrow from `group`. */
 static bool
-describe_alert(
-    const struct admin_bridge *admin, const struct finding *finding, struct alert_fault *fault)
+describe_alert(const struct admin_bridge *admin, const struct finding *finding,
+    struct alert_fault *fault, struct finding_group *group)
 {
     const struct finding_row *row = finding_row(finding->kind);
     const struct alert_fault built_in = {
@@ -78,6 +80,11 @@ describe_alert(
         .message = finding->alert_message != NULL ? finding->alert_message : finding->cause,
     };
     *fault = finding->rule != NULL ? *finding->rule : built_in;
+    if (findings_find_group(&admin->alerts.findings, finding, group)) {
+        fault->subject =
+            subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
+        fault->message = group->cause.text;
+    }
     /* An alert for lasting harm stays pending once the harm has stopped. It fires if the harm returns. */
     if (finding->has_ended && (finding->rule != NULL || row->fires_after_s > 0)) {
         fault->for_ns = UINT64_MAX;
@@ -168,7 +175,8 @@ const struct alert *
 findings_find_firing(const struct admin_bridge *admin, const struct finding *finding)
 {
     struct alert_fault fault;
-    return describe_alert(admin, finding, &fault)
+    struct finding_group group;
+    return describe_alert(admin, finding, &fault, &group)
                ? alert_book_find_firing(&admin->alerts.book, &fault)
                : NULL;
 }
@@ -178,7 +186,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
     struct findings *findings = &admin->alerts.findings;
     struct alert_fault fault;
-    bool has_alert = describe_alert(admin, finding, &fault);
+    struct finding_group group;
+    bool has_alert = describe_alert(admin, finding, &fault, &group);
     const struct alert *firing = findings_find_firing(admin, finding);
     bool is_silenced = findings_is_silenced(admin, finding);
     const char *explained_by = finding->is_of_new_partner
@@ -194,6 +203,9 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     const struct alert *alert = firing != NULL || (has_alert && !is_inhibited)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
                                     : NULL;
+    if (has_alert) {
+        findings_join_group(findings, finding, firing == NULL && !is_silenced);
+    }
     if (!findings_has_lasted(
             findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {
         return;

@@ -205,6 +205,7 @@ struct finding_results {
     json_t *series;   /* of mpreg_findings; findings_metrics.c */
     json_t *messages; /* {subject: {error type: message}} of the listed functions */
     json_t *quotas;   /* finding_quota.c */
+    json_t *runs;     /* for the siblings; admin/state/ledger_findings.c */
     uint32_t counts[FINDING_KIND_COUNT][FINDING_SEVERITY_COUNT];
     bool is_incomplete; /* the round has lacked memory */
 };
@@ -234,6 +235,18 @@ bool findings_is_silenced(const struct admin_bridge *admin, const struct finding
 /* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */
 bool findings_may_name(struct admin_bridge *admin, const struct finding *finding);
 void findings_report_unnamed(struct admin_bridge *admin);
+
+/* The texts of an alert that several functions share. */
+struct finding_group {
+    struct reason subject;
+    struct reason cause;
+};
+
+/* false: the finding's alert is its own. */
+bool findings_find_group(
+    const struct findings *findings, const struct finding *finding, struct finding_group *group);
+/* Once a round for each finding that has an alert: decide whether it shares that in the next round. */
+void findings_join_group(struct findings *findings, const struct finding *finding, bool may_join);
 
 /* Report "WHAT: ERROR" about this bridge, unless `error` is NULL or empty. */
 void findings_report_error(
@@ -277,11 +290,17 @@ bool findings_has_recovered(
 const char *findings_explain(struct findings *findings, const struct finding *finding,
     const struct alert *firing, bool is_silenced);
 
+/* At the start of a round: note the siblings' outages that harm the whole federation, so that they explain symptoms here too. */
+void findings_note_sibling_outages(struct admin_bridge *admin);
+
 /* Whether a configured rule of this round already alerts for the same calls. */
 bool findings_has_rule_alert(const struct findings *findings, const struct finding *finding);
 
 /* The checks of a round, each in the file of its name. Topics and stored state have theirs beside their data. */
 void findings_check_cluster(struct admin_bridge *admin);
+
+/* A member's finding stays in the next round, since an export was lost with that member. */
+void findings_keep_member(struct findings *findings, struct span url);
 
 /* findings_entry.c */
 void findings_check_entry(struct admin_bridge *admin);

@@ -7,6 +7,9 @@
 
 #define MEMBER_KEY "member "
 
+/* The exports of a member are found lost within this time after its connection has timed out. */
+#define EXPORTS_LOST_S 10u
+
 /* false: the member has no finding. */
 static bool
 describe_check(const struct member_node *node, struct span own_url, enum finding_kind *kind,
@@ -100,21 +103,50 @@ report_member(struct admin_bridge *admin, struct finding finding)
     findings_report(admin, &finding);
 }
 
-/* The bridge forgets a member whose connection has timed out, but it still lacks that member. true: there was one. */
-static bool
-report_lost_members(struct admin_bridge *admin, bool is_covered)
+static struct reason
+kept_key_of(struct span url)
 {
+    struct reason key;
+    reason_set(&key, "exports lost with %.*s", SPAN_ARGS(url));
+    return key;
+}
+
+void
+findings_keep_member(struct findings *findings, struct span url)
+{
+    findings_add_key(findings, kept_key_of(url).text);
+}
+
+static bool
+may_have_lost_exports(struct findings *findings, struct span url)
+{
+    return !findings_has_lasted(findings,
+               &(struct finding){ FINDING_MEMBER_SILENT, .subject = url }, "gone",
+               EXPORTS_LOST_S) ||
+           findings_had_key(findings, kept_key_of(url).text);
+}
+
+/*
+ * The bridge forgets a member whose connection has timed out. The member's finding stays while the bridge lacks members, or lacks
+ * exports that went with this one. true: there was such a finding.
+ */
+static bool
+report_lost_members(struct admin_bridge *admin, bool lacks_members, bool is_covered)
+{
+    struct findings *findings = &admin->alerts.findings;
     const char *key = NULL;
     const json_t *note = NULL;
     bool has_reported = false;
-    json_object_foreach(admin->alerts.findings.notes_before, key, note)
+    json_object_foreach(findings->notes_before, key, note)
     {
         if (!span_starts_with(span_from_text(key), SPAN(MEMBER_KEY))) {
             continue;
         }
         const struct span url = span_after(span_from_text(key), SPAN(MEMBER_KEY).size);
         struct reason cause;
-        if (!member_connected(bridge_member(admin->bridge), url)) {
+        if (!findings_has_key(findings, key) &&
+            !member_connected(bridge_member(admin->bridge), url) &&
+            (lacks_members || may_have_lost_exports(findings, url))) {
             reason_set(&cause,
                 "Member %.*s has stopped answering, and has no connection with the bridge",
                 SPAN_ARGS(url));
@@ -124,6 +156,25 @@ report_lost_members(struct admin_bridge *admin, bool is_covered)
         }
     }
     return has_reported;
+}
+
+/* Whether the member is a sibling that has found its own clock to be the wrong one. Its finding names the party. */
+static bool
+blames_own_clock(const struct admin_bridge *admin, struct span url)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *entry = admin->siblings.slots[i].entry;
+        const json_t *list = span_equal(admin_get_span(entry, "url"), url)
+                                 ? json_object_get(entry, "findings")
+                                 : NULL;
+        for (size_t k = 0; k < json_array_size(list); k++) {
+            const json_t *finding = json_array_get(list, k);
+            is_found |= finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
+                        span_is(admin_get_span(finding, "party"), finding_party_name(PARTY_BRIDGE));
+        }
+    }
+    return is_found;
 }
 
 /* true: a member has failed its check, which explains the verdict. */
@@ -145,7 +196,8 @@ check_members(struct admin_bridge *admin, bool is_covered)
             report_member(admin, finding);
             has_failure = true;
         }
-        if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
+        if (node.clock_differs && (node.dialed_up || node.inbound_up) &&
+            !blames_own_clock(admin, node.url)) {
             reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
             findings_report_clock(
                 admin, (struct finding){ .subject = node.url }, cause.text, node.clock_offset_ns);
@@ -296,8 +348,10 @@ findings_check_cluster(struct admin_bridge *admin)
     bool lacks_member =
         verdict == CLUSTER_LOST ||
         (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
-    bool is_explained = check_members(admin, is_covered) ||
-                        ((lacks_member || is_deferred) && report_lost_members(admin, is_covered));
+    bool has_failure = check_members(admin, is_covered);
+    bool is_explained =
+        report_lost_members(admin, !has_failure && (lacks_member || is_deferred), is_covered) ||
+        has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
     if (lacks_member && !is_explained) {

@@ -88,7 +88,10 @@ find_cause(const json_t *findings, const json_t *lead)
 {
     for (size_t i = 0; i < json_array_size(findings); i++) {
         const json_t *finding = json_array_get(findings, i);
-        if (have_same(finding, lead, "bridge") && explains(finding, lead)) {
+        uint32_t kind = finding_kind_of(finding);
+        bool is_of_all_bridges =
+            kind != FINDING_KIND_COUNT && finding_row(kind)->impact == FINDING_TRAFFIC_FAILS;
+        if ((is_of_all_bridges || have_same(finding, lead, "bridge")) && explains(finding, lead)) {
             return finding;
         }
     }

@@ -97,12 +97,19 @@ has_lasted(const struct baseline *baseline, uint64_t duration_ns)
     return instant_between(baseline->since, baseline->last_bad_at) >= duration_ns;
 }
 
+uint64_t
+baseline_first_run_length(const struct baseline *baseline)
+{
+    bool is_run = baseline->usual.bad == 0 && baseline->recovery.calls == 0 &&
+                  baseline->deviation.bad == baseline->deviation.calls;
+    return is_run ? baseline->deviation.bad : 0;
+}
+
 static bool
 is_first_run(const struct baseline *baseline, const struct baseline_rule *rule)
 {
-    return rule->run_min > 0 && baseline->usual.bad == 0 &&
-           baseline->deviation.bad == baseline->deviation.calls &&
-           baseline->deviation.bad >= rule->run_min && has_lasted(baseline, rule->lasts_ns);
+    return rule->run_min > 0 && baseline_first_run_length(baseline) >= rule->run_min &&
+           has_lasted(baseline, rule->lasts_ns);
 }
 
 static void
@@ -120,11 +127,12 @@ learn(struct baseline *baseline, struct baseline_counts *counts, struct instant 
 
 static void
 extend_deviation(struct baseline *baseline, const struct baseline_rule *rule,
-    struct baseline_counts counts, struct instant now)
+    struct baseline_counts counts, struct instant began_at, struct instant now)
 {
     struct baseline_counts *deviation = &baseline->deviation;
     if (deviation->calls == 0) {
-        baseline->since = baseline->resumed_at = baseline->last_bad_at = now;
+        baseline->since = baseline->resumed_at = began_at;
+        baseline->last_bad_at = now;
         baseline->longest_pause_ns = 0;
     }
     if (counts.bad > 0) {
@@ -158,13 +166,14 @@ has_recovered(const struct baseline *baseline, struct instant now)
 
 void
 baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
-    struct baseline_counts counts, struct instant now)
+    struct baseline_counts counts, uint64_t waited_ns, struct instant now)
 {
     if (counts.calls == 0) {
         return;
     }
+    const struct instant began_at = { now.ns - min_u64(waited_ns, now.ns) };
     if (!baseline->is_significant) {
-        extend_deviation(baseline, rule, counts, now);
+        extend_deviation(baseline, rule, counts, began_at, now);
         return;
     }
     if (baseline->recovery.calls == 0) {
@@ -172,13 +181,13 @@ baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
     }
     if (counts.bad > 0 && baseline->recovery.calls > 0 &&
         baseline_state(baseline, rule, now) != BASELINE_DEVIATES) {
-        baseline->resumed_at = now;
+        baseline->resumed_at = began_at;
     }
     baseline->recovery = sum_of(baseline->recovery, counts);
     if (is_above_limit(baseline, rule, baseline->recovery)) {
         counts = baseline->recovery;
         baseline->recovery = (struct baseline_counts){ 0 };
-        extend_deviation(baseline, rule, counts, now);
+        extend_deviation(baseline, rule, counts, began_at, now);
     } else if (has_recovered(baseline, now)) {
         baseline->deviation = (struct baseline_counts){ 0 };
         baseline->is_significant = false;

@@ -52,12 +52,18 @@ enum baseline_state {
     BASELINE_DEVIATES,
 };
 
-/* Add the calls that have ended since the last addition. Additions should be about a second apart while there are calls. */
+/*
+ * Add the calls that have ended since the last addition. Additions should be about a second apart while there are calls.
+ * A deviation that begins with these calls is dated `waited_ns` before `now`.
+ */
 void baseline_add(struct baseline *baseline, const struct baseline_rule *rule,
-    struct baseline_counts counts, struct instant now);
+    struct baseline_counts counts, uint64_t waited_ns, struct instant now);
 
 enum baseline_state baseline_state(
     const struct baseline *baseline, const struct baseline_rule *rule, struct instant now);
+
+/* The number of the latest calls if all of them were bad, and no usual call was. Else 0. */
+uint64_t baseline_first_run_length(const struct baseline *baseline);
 
 /* 0 without calls. */
 double baseline_share(struct baseline_counts counts);

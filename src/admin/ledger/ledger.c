@@ -170,6 +170,7 @@ ledger_count_failure(
         failure = read_function_error(ledger, call->function_error);
     } else {
         failure.place = place_of_refusal(call);
+        failure.waited_ns = instant_between(call->started_at, now.mono);
     }
     failure.message = ledger->keeps_messages ? failure.message : SPAN_NONE;
     ledger_entry_count_failure(&item->entry, &ledger->error_memory, &failure, now);

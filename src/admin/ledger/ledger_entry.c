@@ -11,14 +11,14 @@
 static const struct baseline_rule error_rule = { .factor = 1.2,
     .margin = 0.05,
     .usual_max = 0.35,
-    .lasts_ns = 10 * SEC_NS,
-    .run_min = 3 };
+    .lasts_ns = LEDGER_RUN_NS,
+    .run_min = LEDGER_RUN_CALLS };
 /* Refusals are no habit of a function, so hardly any share of them is usual. */
 static const struct baseline_rule refusal_rule = { .factor = 1.2,
     .margin = 0.05,
     .usual_max = 0.05,
-    .lasts_ns = 10 * SEC_NS,
-    .run_min = 3 };
+    .lasts_ns = LEDGER_RUN_NS,
+    .run_min = LEDGER_RUN_CALLS };
 static const struct baseline_rule slow_rule = { .factor = 1,
     .margin = 0.3,
     .usual_max = 1,
@@ -170,6 +170,7 @@ ledger_entry_count_failure(struct ledger_entry *entry, struct mem *mem,
     error->place = failure->place;
     error->count += failure->count;
     error->pending += failure->count;
+    error->pending_wait_ns = max_u64(error->pending_wait_ns, failure->waited_ns);
     error->last_at = now;
     copy_printable(error->message, LEDGER_MESSAGE_SIZE_MAX, failure->message);
 }
@@ -197,17 +198,19 @@ ledger_entry_update(struct ledger_entry *entry, struct instant now)
     if (successes == 0 && entry->pending_errors == 0) {
         return;
     }
+    uint64_t waited_ns = 0;
     for (struct ledger_error *error = entry->errors; error != NULL; error = error->next) {
         baseline_add(&error->baseline, rule_of(error),
             (struct baseline_counts){ .calls = successes + error->pending, .bad = error->pending },
-            now);
-        error->pending = 0;
+            error->pending_wait_ns, now);
+        waited_ns = max_u64(waited_ns, error->pending_wait_ns);
+        error->pending = error->pending_wait_ns = 0;
     }
     baseline_add(&entry->failures, &error_rule,
         (struct baseline_counts){
             .calls = successes + entry->pending_errors, .bad = entry->pending_errors },
-        now);
-    baseline_add(&entry->slowness, &slow_rule, entry->pending_successes, now);
+        waited_ns, now);
+    baseline_add(&entry->slowness, &slow_rule, entry->pending_successes, 0, now);
     if (entry->slowness.deviation.calls == 0) {
         entry->slow_time = (struct ledger_slow_time){ 0 };
     }

@@ -21,6 +21,10 @@
 /* A type that has not occurred for so long is not listed, and then counts from 0. It keeps its baseline while memory lasts. */
 #define LEDGER_ERROR_LISTED_NS (3600 * SEC_NS)
 
+/* So many calls in a row, over so long, make a function fail if it has never had their error. */
+#define LEDGER_RUN_CALLS 3u
+#define LEDGER_RUN_NS    (10 * SEC_NS)
+
 /* Where a call has failed. */
 enum ledger_place {
     LEDGER_AT_PROVIDER = 0, /* it has returned an error, has not answered in time, or is gone */
@@ -40,6 +44,7 @@ struct ledger_error {
     struct wall first_at;
     struct now last_at;
     uint64_t pending;         /* since the last update */
+    uint64_t pending_wait_ns; /* the longest ledger_failure.waited_ns of those */
     struct baseline baseline; /* these errors among themselves and the successes */
 };
 
@@ -94,6 +99,8 @@ struct ledger_failure {
     bool is_refusal;
     enum ledger_place place;
     uint64_t count;
+    uint64_t
+        waited_ns; /* for an answer that never came; the failure dates from the start of that wait */
 };
 
 /* Without memory for a new type, the calls count only in `failures`. */

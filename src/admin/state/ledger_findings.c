@@ -19,6 +19,10 @@
 /* The share of an older deviation says little about the present, so the recent usage counts. */
 #define RECENT_NS (300 * SEC_NS)
 
+/* A run of failures counts for the siblings while its last one is this recent. A bridge lists so many runs. */
+#define RUN_SHARED_NS (900 * SEC_NS)
+#define RUNS_MAX      200u
+
 static void
 add_duration(struct reason *text, uint64_t time_us)
 {
@@ -224,6 +228,85 @@ report_deviation(struct admin_state *state, const struct usage_row *row,
     }
 }
 
+/* ---- Runs of failures that are spread over siblings ---- */
+
+/* The latest calls of a function, which have all failed with an error that it has never had. The times are wall times. */
+struct run {
+    uint64_t calls;
+    int64_t first_ms;
+    int64_t last_ms;
+};
+
+/* NULL: the function has no recent run on this bridge. */
+static const struct ledger_error *
+find_run(const struct ledger_entry *entry, struct instant now)
+{
+    const struct ledger_error *error = entry->errors;
+    while (error != NULL && (baseline_first_run_length(&error->baseline) == 0 ||
+                                instant_between(error->last_at.mono, now) > RUN_SHARED_NS)) {
+        error = error->next;
+    }
+    return error;
+}
+
+/* List this bridge's run as [calls, first_ms, last_ms], and return its sum with those that the siblings list. */
+static struct run
+share_run(struct admin_bridge *admin, struct span subject, const struct ledger_error *error)
+{
+    json_t *runs = admin->alerts.findings.next.runs;
+    uint64_t length_ns = instant_between(error->baseline.since, error->last_at.mono);
+    struct run sum = { .calls = baseline_first_run_length(&error->baseline),
+        .first_ms = (error->last_at.wall.ns - (int64_t)length_ns) / (int64_t)MS_NS,
+        .last_ms = error->last_at.wall.ns / (int64_t)MS_NS };
+    struct reason key;
+    reason_set(&key, "%.*s %s", SPAN_ARGS(subject), error->type);
+    if (json_object_size(runs) < RUNS_MAX) {
+        (void)json_object_set_new(runs, key.text,
+            json_pack("[I,I,I]", (json_int_t)sum.calls, (json_int_t)sum.first_ms,
+                (json_int_t)sum.last_ms));
+    }
+    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
+        const json_t *run =
+            json_object_get(json_object_get(admin->siblings.slots[i].entry, "runs"), key.text);
+        json_int_t calls = json_integer_value(json_array_get(run, 0));
+        json_int_t first_ms = json_integer_value(json_array_get(run, 1));
+        json_int_t last_ms = json_integer_value(json_array_get(run, 2));
+        if (calls > 0 && calls <= UINT32_MAX && first_ms > 0) {
+            sum.calls += (uint64_t)calls;
+            sum.first_ms = first_ms < sum.first_ms ? first_ms : sum.first_ms;
+            sum.last_ms = last_ms > sum.last_ms ? last_ms : sum.last_ms;
+        }
+    }
+    return sum;
+}
+
+/* A node spreads the calls of a quiet function over the siblings, so no baseline sees enough of them. `is_reported`: this bridge's baseline does. */
+static void
+evaluate_run(
+    struct admin_state *state, const struct usage_row *row, bool is_reported, struct instant now)
+{
+    const struct ledger_error *error = find_run(&row->ledger_item->entry, now);
+    struct draft draft;
+    if (error == NULL || !has_siblings(state->admin) || !begin_draft(&draft, state, row)) {
+        return;
+    }
+    const struct run run = share_run(state->admin, draft.finding.subject, error);
+    if (is_reported || run.calls < LEDGER_RUN_CALLS ||
+        run.calls == baseline_first_run_length(&error->baseline) ||
+        run.last_ms - (int64_t)(LEDGER_RUN_NS / MS_NS) < run.first_ms) {
+        return;
+    }
+    blame_provider(state, row, &draft.finding);
+    draft.finding.since = error->baseline.since;
+    reason_add(&draft.cause, "the last %" PRIu64 " calls that this bridge and its siblings carried",
+        run.calls);
+    describe_failures(&draft.finding, &draft.cause,
+        &(struct ledger_status){ BASELINE_DEVIATES, &error->baseline, error });
+    if (findings_may_name(state->admin, &draft.finding)) {
+        findings_report(state->admin, &draft.finding);
+    }
+}
+
 /* ---- Rules ---- */
 
 static const struct ledger_error *
@@ -346,6 +429,9 @@ evaluate_row(struct admin_state *state, const struct usage_row *row, enum config
     const struct config_alert *rule = ledger_rules_next(&state->usage, row, when, NULL);
     if (rule == NULL) {
         report_deviation(state, row, &status, of_speed, now);
+    }
+    if (rule == NULL && !of_speed) {
+        evaluate_run(state, row, status.state != BASELINE_USUAL, now);
     }
     for (; rule != NULL; rule = ledger_rules_next(&state->usage, row, when, rule)) {
         size_t index = (size_t)(rule - state->admin->alerts.config->rules);

@@ -123,13 +123,13 @@ add_withdrawal(
 
 /* Name a member that was lost just before the export. The roster soon forgets it, so the rounds remember it. */
 static void
-add_lost_member(
-    struct reason *message, struct admin_bridge *admin, struct span subject, struct wall pruned_at)
+add_lost_member(struct reason *message, struct admin_bridge *admin, const struct finding *finding,
+    struct wall pruned_at)
 {
     struct findings *findings = &admin->alerts.findings;
     struct member_node node;
     struct reason key;
-    reason_set(&key, "lost member of %.*s", SPAN_ARGS(subject));
+    reason_set(&key, "lost member of %.*s", SPAN_ARGS(finding->subject));
     json_t *url = json_incref(json_object_get(findings->notes_before, key.text));
     for (size_t cursor = 0; url == NULL && member_next_node(bridge_member(admin->bridge), &cursor,
                                                findings->now, &node);) {
@@ -137,6 +137,9 @@ add_lost_member(
             llabs(pruned_at.ns - node.lost_at.ns) <= (int64_t)MEMBER_LOSS_NS) {
             url = admin_text(node.url);
         }
+    }
+    if (url != NULL && !findings_is_silenced(admin, finding)) {
+        findings_keep_member(findings, span_from_text(json_string_value(url)));
     }
     if (url != NULL) {
         reason_add(message, "; member %s was lost at that time",
@@ -168,7 +171,7 @@ add_cause(struct reason *message, struct finding *finding, struct admin_bridge *
     if (row->is_withdrawn) {
         finding->party = add_withdrawal(message, event, is_export, facts);
         if (event != NULL && finding->party == PARTY_CLUSTER) {
-            add_lost_member(message, admin, finding->subject, event->at);
+            add_lost_member(message, admin, finding, event->at);
         }
     } else if (is_export) {
         reason_add(message, "the partner rejects it");

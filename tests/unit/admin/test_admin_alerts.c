@@ -329,6 +329,7 @@ symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t af
     struct now now = findings->now;
     now.mono = instant_after(now.mono, after_s * SEC_NS);
     findings_begin_round(findings, now);
+    findings_note_sibling_outages(&admin_us);
     if (outage != NULL) {
         findings_report(&admin_us, outage);
     }
@@ -416,6 +417,54 @@ START_TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost
     other.subject = SPAN("eu:import:g");
     ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
     ck_assert(symptom_alerts(&lost, other, 1));
+}
+END_TEST
+
+START_TEST(the_outage_of_a_sibling_explains_symptoms_here)
+{
+    begin_rounds();
+    json_t *sibling = json_pack("{s:[{s:s,s:s,s:s,s:s,s:s}]}", "findings", "id",
+        "partner-unreachable", "subject", "eu", "link", "eu", "severity", "failed", "alert", "a");
+    admin_us.siblings.slots[0].entry = sibling;
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    ck_assert(!symptom_alerts(NULL, LOSSES, 3600));
+    ck_assert_int_eq(json_object_update_new(json_array_get(json_object_get(sibling, "findings"), 0),
+                         json_pack("{s:s,s:b}", "severity", "warning", "stopped", true)),
+        0);
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    admin_us.siblings.slots[0].entry = NULL;
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    ck_assert_msg(!symptom_alerts(NULL, LOSSES, 1), "nor in its aftermath");
+    json_decref(sibling);
+}
+END_TEST
+
+/* This bridge's own list stands for a sibling's. Row 0: a sibling whose name sorts later has sent it. Row 1: an earlier one is about to. */
+START_TEST(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_us.alerts.sender.target.wait_ns = 2 * SEC_NS;
+    join_both();
+    cut_off_eu();
+    judge_with_node(1);
+    json_t *sends = admin_alerts_list_sent(&admin_us.alerts);
+    ck_assert_uint_eq(json_object_size(sends), 1);
+    (void)json_object_iter_set_new(sends, json_object_iter(sends), json_boolean(_i == 0));
+    json_t *sibling = json_pack("{s:s,s:o}", "bridge", _i == 0 ? "us-2" : "us-0", "sends", sends);
+    admin_us.siblings.slots[0].entry = sibling;
+    judge_with_node(10);
+    ck_assert_uint_eq(told_count, 0);
+    ck_assert_msg(alert_next(&admin_us.alerts.book.now, NULL)->is_sent_resolved, "nor its end");
+    admin_us.siblings.slots[0].entry = NULL;
+    judge_with_node(4);
+    ck_assert_uint_eq(told_count, 1);
+    admin_us.siblings.slots[0].entry = sibling;
+    config.rule_count = 0;
+    judge_with_node(4);
+    ck_assert_uint_eq(told_count, 2);
+    ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
 }
 END_TEST
 
@@ -793,6 +842,8 @@ main(void)
     tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
     tcase_add_test(tests, a_link_that_a_sibling_covers_hides_no_lasting_failures);
     tcase_add_test(tests, an_intended_loss_explains_nothing);
+    tcase_add_test(tests, the_outage_of_a_sibling_explains_symptoms_here);
+    tcase_add_loop_test(tests, an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it, 0, 2);
     tcase_add_test(tests, an_old_outage_does_not_inherit_the_symptom_of_a_short_one);
     tcase_add_test(tests, short_outages_hold_back_no_alert);
     tcase_add_test(

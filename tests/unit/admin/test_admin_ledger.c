@@ -172,6 +172,59 @@ START_TEST(a_large_outage_names_five_functions_and_counts_all)
 }
 END_TEST
 
+/* The alerts after some rounds that are a second apart. */
+static size_t
+count_alerts(void)
+{
+    size_t count = 0;
+    for (int round = 0; round < 4; round++) {
+        pass_seconds(1);
+        admin_alerts_run_round(&admin_us, now);
+    }
+    for (struct alert *at = NULL; (at = alert_next(&admin_us.alerts.book.now, at)) != NULL;) {
+        count += strcmp(at->rule, "function-failing") == 0;
+    }
+    return count;
+}
+
+/* Row 0: each function has a finding. Row 1: they exceed the quota. */
+START_TEST(functions_that_fail_together_share_one_alert_and_a_later_one_has_its_own)
+{
+    const uint32_t together = _i == 0 ? 3 : 12;
+    call_functions(0, together + 1, NULL);
+    for (int i = 0; i < 8; i++) {
+        call_functions(0, together, DATABASE_DOWN);
+        ck_assert_uint_eq(count_alerts(), 1);
+    }
+    struct alert *shared = alert_next(&admin_us.alerts.book.now, NULL);
+    ck_assert_int_eq(shared->state, ALERT_FIRING);
+    ck_assert_str_eq(shared->subject, "eu");
+    ck_assert_uint_eq(strtoul(shared->message, NULL, 10), together);
+    shared->acknowledged_at = now.wall;
+    ck_assert_uint_eq(count_alerts(), 1);
+    expect_verdict_start("The bridges report only acknowledged");
+    call_functions(0, together + 1, DATABASE_DOWN);
+    ck_assert_uint_eq(count_alerts(), 2);
+}
+END_TEST
+
+/* This bridge's list after its first failure stands for a sibling's. */
+START_TEST(a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together)
+{
+    json_t *sibling = json_pack("{s:s}", "bridge", "us-2");
+    admin_us.siblings.slots[0].entry = sibling;
+    call_each(60, 10, NULL);
+    call_each(60, 1, DATABASE_DOWN);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    ck_assert_int_eq(json_object_set(sibling, "runs", admin_us.alerts.findings.shown.runs), 0);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    call_each(60, 1, DATABASE_DOWN);
+    ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "the last 3 calls"));
+    call_each(60, 1, NULL);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+}
+END_TEST
+
 START_TEST(silenced_or_recovered_functions_hide_no_outage_of_another)
 {
     call_functions(0, 8, NULL);
@@ -405,6 +458,24 @@ START_TEST(a_partial_outage_at_the_start_does_not_become_usual)
 {
     call_with_errors(_i == 0 ? 300 : 5000, _i == 0 ? 12 : 8);
     expect_severity(_i == 0 ? 12 : 8, "failed");
+}
+END_TEST
+
+START_TEST(a_function_that_hangs_is_named_when_three_waiting_calls_time_out)
+{
+    call_each(1, 20, NULL);
+    const struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .started_at = now.mono,
+        .result = call_result_index(CALL_TIMED_OUT) };
+    pass_seconds(30);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_str_eq(cause_of("calls-refused"), "");
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    ck_assert_ptr_nonnull(
+        strstr(cause_of("calls-refused"), "3 of 3 calls over link eu in the last 30 s"));
 }
 END_TEST
 
@@ -798,6 +869,10 @@ main(void)
     tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
     tcase_add_loop_test(tcase, a_partial_outage_at_the_start_does_not_become_usual, 0, 2);
     tcase_add_test(tcase, steady_refusals_do_not_become_usual);
+    tcase_add_test(tcase, a_function_that_hangs_is_named_when_three_waiting_calls_time_out);
+    tcase_add_test(tcase, a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together);
+    tcase_add_loop_test(
+        tcase, functions_that_fail_together_share_one_alert_and_a_later_one_has_its_own, 0, 2);
     tcase_add_test(tcase, the_severity_follows_the_present_share_of_errors);
     tcase_add_test(tcase, a_short_burst_before_a_pause_is_only_a_warning);
     tcase_add_loop_test(tcase, a_version_that_its_callers_have_left_is_replaced, 0, 2);
