@@ -51,6 +51,8 @@ open_clock(void)
     (void)close(file);
 }
 
+/* The headers of the C library name these parameters with reserved identifiers. */
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name) */
 int
 clock_gettime(clockid_t clock, struct timespec *now)
 {
@@ -109,3 +111,4 @@ getaddrinfo(const char *restrict host, const char *restrict service,
     }
     return system_getaddrinfo(host, service, hints, found);
 }
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */

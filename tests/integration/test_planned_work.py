@@ -112,6 +112,10 @@ class SlowPartnerTest(HostsCase):
         ap.ctl("peer accept ../reply")
         ap.await_far("us-1", "us-2")
 
+    def await_accepted(self, command):
+        """The second update is refused until all links use the new authority."""
+        await_that(command, lambda: "not yet" not in self.us.shell(f"{command} || echo not yet"))
+
     def replace_authority(self):
         """It is that of eu, so the page's names are swapped, and the partner has a sibling."""
         code, hosts = "", {"us": self.eu, "eu": self.us}
@@ -120,7 +124,7 @@ class SlowPartnerTest(HostsCase):
             if "accept" in command:
                 shutil.copy(self.eu.path("eu-to-us.update"), self.us.folder)
                 self.wait_a_day()
-                await_that(command, lambda typed=command.replace("CODE", code): "not yet" not in self.us.shell(f"{typed} || echo not yet"))
+                self.await_accepted(command.replace("CODE", code))
                 self.carry(self.us)
             elif "--sibling" not in command and "cert show" not in command:
                 code = "".join(re.findall(r"Code of the update: (.*)", hosts[name].shell(command))) or code
