@@ -246,9 +246,11 @@ findings_report_clock(
         (double)offset_ns / (is_ahead ? 1e9 : -1e9), is_ahead ? "ahead" : "behind");
     findings_add_key(findings, keys[is_partner][is_ahead]);
     /* If a member and a partner both differ in the same direction, this host's clock is the wrong one. */
-    about.party = findings_had_key(findings, keys[!is_partner][is_ahead]) ? PARTY_BRIDGE
-                  : is_partner                                            ? PARTY_PARTNER_BRIDGE
-                                                                          : PARTY_CLUSTER;
+    bool is_own = findings_had_key(findings, keys[!is_partner][is_ahead]);
+    about.party = is_own || about.party_link.size > 0 ? PARTY_BRIDGE
+                  : is_partner                        ? PARTY_PARTNER_BRIDGE
+                                                      : PARTY_CLUSTER;
+    about.party_link = is_own ? SPAN_NONE : about.party_link;
     about.kind = FINDING_CLOCK_DIFFERS;
     about.cause = cause.text;
     findings_report(admin, &about);

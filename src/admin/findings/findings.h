@@ -179,8 +179,9 @@ struct finding {
     int64_t value_billionths;       /* of the alert */
     const struct alert_fault *rule; /* the alert of a configured rule, in place of the row's */
     enum finding_party party;
-    struct span party_link; /* the link or federation that the party belongs to; empty: `link` */
-    struct instant since;   /* .ns 0: the first round that has found it */
+    struct span
+        party_link; /* the link, federation or sibling that the party belongs to; empty: `link` */
+    struct instant since; /* .ns 0: the first round that has found it */
     struct finding_function function;
 };
 
@@ -321,7 +322,7 @@ void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
 void findings_check_counters(struct admin_bridge *admin);
 
-/* Report a clock that differs by more than 5 s. `about` has the subject and the link; `whose` follows "the clock of". */
+/* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */
 void findings_report_clock(
     struct admin_bridge *admin, struct finding about, const char *whose, int64_t offset_ns);
 

@@ -158,23 +158,17 @@ report_lost_members(struct admin_bridge *admin, bool lacks_members, bool is_cove
     return has_reported;
 }
 
-/* Whether the member is a sibling that has found its own clock to be the wrong one. Its finding names the party. */
-static bool
-blames_own_clock(const struct admin_bridge *admin, struct span url)
+/* Empty: no known sibling has this URL. */
+static struct span
+find_sibling_name(const struct admin_bridge *admin, struct span url)
 {
-    bool is_found = false;
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
         const json_t *entry = admin->siblings.slots[i].entry;
-        const json_t *list = span_equal(admin_get_span(entry, "url"), url)
-                                 ? json_object_get(entry, "findings")
-                                 : NULL;
-        for (size_t k = 0; k < json_array_size(list); k++) {
-            const json_t *finding = json_array_get(list, k);
-            is_found |= finding_kind_of(finding) == FINDING_CLOCK_DIFFERS &&
-                        span_is(admin_get_span(finding, "party"), finding_party_name(PARTY_BRIDGE));
+        if (span_equal(admin_get_span(entry, "url"), url)) {
+            return admin_get_span(entry, "bridge");
         }
     }
-    return is_found;
+    return SPAN_NONE;
 }
 
 /* true: a member has failed its check, which explains the verdict. */
@@ -196,11 +190,12 @@ check_members(struct admin_bridge *admin, bool is_covered)
             report_member(admin, finding);
             has_failure = true;
         }
-        if (node.clock_differs && (node.dialed_up || node.inbound_up) &&
-            !blames_own_clock(admin, node.url)) {
+        if (node.clock_differs && (node.dialed_up || node.inbound_up)) {
             reason_set(&cause, "node %.*s", SPAN_ARGS(node.url));
-            findings_report_clock(
-                admin, (struct finding){ .subject = node.url }, cause.text, node.clock_offset_ns);
+            findings_report_clock(admin,
+                (struct finding){
+                    .subject = node.url, .party_link = find_sibling_name(admin, node.url) },
+                cause.text, node.clock_offset_ns);
         }
     }
     return has_failure;
@@ -209,11 +204,7 @@ check_members(struct admin_bridge *admin, bool is_covered)
 static bool
 is_sibling_url(const struct admin_bridge *admin, struct span url)
 {
-    bool found = false;
-    for (size_t i = 0; i < ADMIN_SIBLINGS_MAX && !found; i++) {
-        found = span_equal(admin_get_span(admin->siblings.slots[i].entry, "url"), url);
-    }
-    return found;
+    return find_sibling_name(admin, url).size > 0;
 }
 
 /* Whether the cluster is meant to have a server or node: a seed that does not answer is no known sibling. */

@@ -213,18 +213,26 @@ add_since(struct reason *text, struct wall since, bool is_over, struct wall now)
     }
 }
 
+static bool
+is_clock_of_sibling(const json_t *cause)
+{
+    return finding_kind_of(cause) == FINDING_CLOCK_DIFFERS && !has_text(cause, "party_link", "");
+}
+
 static const char *
 party_link_of(const json_t *cause)
 {
-    return admin_get_text(cause, has_text(cause, "party_link", "") ? "link" : "party_link");
+    bool has_own = !has_text(cause, "party_link", "") && !is_clock_of_sibling(cause);
+    return admin_get_text(cause, has_own ? "party_link" : "link");
 }
 
-/* A sibling that cannot be asked has the fault, not the bridge that misses it. */
+/* A sibling that cannot be asked, or whose clock differs, has the fault, not the bridge that reports it. */
 static const char *
 party_bridge_of(const json_t *cause)
 {
-    return admin_get_text(
-        cause, finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE ? "subject" : "bridge");
+    return admin_get_text(cause, finding_kind_of(cause) == FINDING_SIBLING_UNREACHABLE ? "subject"
+                                 : is_clock_of_sibling(cause) ? "party_link"
+                                                              : "bridge");
 }
 
 static void

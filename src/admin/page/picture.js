@@ -25,7 +25,8 @@ function blamedBy(finding, links) {
     return [""];
   }
   if (finding.party === "bridge" || finding.party === undefined) {
-    return finding.id === "sibling-unreachable" ? [finding.subject] : [finding.bridge, ...finding.also_on ?? []];
+    const sibling = finding.id === "sibling-unreachable" ? finding.subject : finding.id === "clock-differs" && finding.party_link;
+    return sibling ? [sibling] : [finding.bridge, ...finding.also_on ?? []];
   }
   const name = finding.party_link ?? finding.link;
   return [links.find((link) => link.name === name && link.bridge === finding.bridge)?.federation ?? name];
