@@ -155,7 +155,7 @@ bool
 call_table_join(struct call_table *table, struct call *call, struct call *running)
 {
     struct caller *caller =
-        call_table_add_caller(table, running, running->out.session, call->started_at);
+        call_table_add_caller(table, running, running->out.session, call->first.started_at);
     if (caller == NULL) {
         return false;
     }
@@ -165,7 +165,8 @@ call_table_join(struct call_table *table, struct call *call, struct call *runnin
         return false;
     }
     caller->back = call->first.back;
-    caller_take_trace(caller, call->request);
+    caller->sampled = call->first.sampled;
+    memcpy(caller->trace_id, call->first.trace_id, TRACE_ID_SIZE);
     tickets_add(&table->by_id, &caller->by_id, call->ticket.number);
     call_table_remove(table, call);
     return true;

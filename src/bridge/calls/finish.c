@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/calls/attempts.h"
+#include "bridge/calls/cached_calls.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/protocol/link_codec.h"
@@ -373,6 +374,24 @@ finish_with_result(struct bridge *bridge, struct call *call, const struct link_r
     remove_call(bridge, call);
 }
 
+/* Each caller from the cluster is a call of its own in the records, unless it has moved to another call. */
+static void
+fail_callers(struct bridge *bridge, const struct call *call, const struct call_error *error)
+{
+    const uint32_t result = call_result_index(error->code);
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        if (call->origin != CALL_FROM_CLUSTER) {
+            answer_error(bridge, caller, error);
+        } else if (!caller->is_gone) {
+            answer_error(bridge, caller, error);
+            record_outbound(bridge, caller, result, error, SPAN_NONE);
+        }
+    }
+    if (call->origin != CALL_FROM_CLUSTER) {
+        record_outbound(bridge, call_caller(call), result, error, SPAN_NONE);
+    }
+}
+
 void
 finish_with_error(struct bridge *bridge, struct call *call, const struct call_error *error)
 {
@@ -383,14 +402,14 @@ finish_with_error(struct bridge *bridge, struct call *call, const struct call_er
         told.code = call_code_is_outage(told.code) ? CALL_LINK_DOWN : told.code;
     }
     outbound_leave(bridge, call, true);
-    LIST_EACH (struct caller, caller, &call->callers, in_call) {
-        answer_error(bridge, caller, &told);
-        if (call->origin == CALL_FROM_CLUSTER && caller != call_caller(call)) {
-            record_outbound(bridge, caller, call_result_index(told.code), &told, SPAN_NONE);
-        }
+    struct list successors;
+    list_init(&successors);
+    if (call->shared != NULL && told.code == CALL_DEADLINE_EXCEEDED) {
+        cached_calls_detach_late_callers(bridge, call, &successors);
     }
-    record_outbound(bridge, call_caller(call), call_result_index(told.code), &told, SPAN_NONE);
+    fail_callers(bridge, call, &told);
     remove_call(bridge, call);
+    cached_calls_dispatch_successors(bridge, &successors);
 }
 
 void

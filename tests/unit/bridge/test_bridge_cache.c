@@ -408,6 +408,68 @@ START_TEST(each_caller_keeps_its_own_deadline)
 }
 END_TEST
 
+START_TEST(callers_that_joined_late_outlive_the_timeout_of_the_call)
+{
+    open_caching(caching);
+    const struct span first = call_within(node, 0);
+    pass(8);
+    const struct span later[] = { call_within(node, 0), call_within(node, 0) };
+    pass(11);
+    ck_assert_uint_eq(calls_heard(), 1);
+    if (_i == 0) {
+        pass(1);
+    } else {
+        far_replies(
+            far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_DEADLINE_EXCEEDED, SPAN("late"));
+    }
+    ck_assert(!rig_peer_answered(&rig, node, first)->success);
+    ck_assert_uint_eq(calls_heard(), 2);
+    pass(7);
+    reply("1");
+    expect_result(later[0], "1");
+    expect_result(later[1], "1");
+    ck_assert_uint_eq(counted(CACHE_MISS), 2);
+    ck_assert_uint_eq(counted(CACHE_SHARED), 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(a_late_caller_gets_the_time_of_the_rule_once)
+{
+    static const struct policy_rule_source limited[] = { { .id = T("all"),
+        .cache = { .terms = TERMS, .size = 1 << 20 },
+        .limits = { .timeout_ns = 6 * SEC_NS, .in_flight = 1 },
+        .action = POLICY_ACCEPT } };
+    open_caching(limited);
+    (void)call_within(node, _i == 0 ? 0 : 3000);
+    pass(2);
+    const struct span later = call_within(node, 0);
+    pass(5);
+    ck_assert_ptr_null(rig_peer_answered(&rig, node, later));
+    pass(1);
+    expect_near_error("the later one", later, CALL_DEADLINE_EXCEEDED, "us-1", "near");
+    ck_assert_uint_eq(calls_heard(), 2);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+}
+END_TEST
+
+START_TEST(a_late_caller_can_leave_its_second_call)
+{
+    open_caching(caching);
+    const struct rig_peer *leaver = rig_peer_join(&rig, US, "ws://us-other:1");
+    (void)call_within(node, 0);
+    uint64_t first_id = far_called(far)->call_id;
+    pass(2);
+    (void)call_within(leaver, 0);
+    far_replies(far, first_id, LINK_REPLY_ERROR, CALL_DEADLINE_EXCEEDED, SPAN("late"));
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 1);
+    rig_disconnect(&rig, leaver->conn, SPAN("reset"));
+    rig_run(&rig);
+    ck_assert_uint_eq(link_stats().counters.calls_cancelled, 1);
+    ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
+}
+END_TEST
+
 START_TEST(a_caller_that_leaves_harms_no_other)
 {
     open_caching(caching);
@@ -466,6 +528,9 @@ main(void)
     tcase_add_test(tcase, after_a_new_session_an_answer_is_fetched_again);
     tcase_add_loop_test(tcase, equal_calls_share_one_execution_and_each_is_counted, 0, 2);
     tcase_add_test(tcase, each_caller_keeps_its_own_deadline);
+    tcase_add_loop_test(tcase, callers_that_joined_late_outlive_the_timeout_of_the_call, 0, 2);
+    tcase_add_loop_test(tcase, a_late_caller_gets_the_time_of_the_rule_once, 0, 2);
+    tcase_add_test(tcase, a_late_caller_can_leave_its_second_call);
     tcase_add_loop_test(tcase, a_caller_that_leaves_harms_no_other, 0, 2);
     tcase_add_test(
         tcase, a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing);
