@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Rules with `cache`, between nodes and between MPREG servers, real ones if REFERENCE is set. eu calls what us exports."""
 import json
+import re
 import unittest
+from contextlib import closing
 
 import mpreg
 import pubsub
+import task_pages
+from browser import Browser
 from topic_world import StoringWorld
 from world import await_that
 
@@ -89,6 +93,10 @@ class CacheTest(unittest.TestCase):
                                                       if one["hits"] == figures["hits"]])
         self.assertEqual((row["link"], row["function"], row["shared"], row["misses"]), ("us", "us.same", figures["shared"], 1))
         self.assertRegex(self.ctl(self.caller, "usage"), rf"CACHED FUNCTION +HITS.*\nus +us.same +{row['hits']} +0 ")
+        with closing(Browser()) as browser:
+            browser.open(f"{self.caller.admin_url}/#/link/us")
+            browser.await_text(f"{figures['hits']} hits, 0 stale, {figures['shared']} shared, 1 misses")
+            browser.await_text("Time saved by the cache")
 
         def uses():
             with open(self.world.path("eu-1.access"), encoding="utf-8") as file:
@@ -110,6 +118,12 @@ class CacheTest(unittest.TestCase):
         await_that("explain names the owner", lambda: "export rule of the function's owner has no cache"
                    in self.ctl(self.caller, "explain", "--import", "us", "us.same"))
         self.assertEqual([self.read(1), self.read(1)], [4, 5])
+
+    def test_the_rules_of_the_task_page(self):
+        exporting, importing = re.findall(r"(?m)^ +- (\{id: .*)$", task_pages.sections("tasks/cache.md")["Set it up"])
+        exporting = exporting.replace('"price.*"}', '"job.{op}"}, set: {function: "OWN.{op}"}')
+        self.begin(servers=False, rules=f"export: {{rules: [{exporting}]}}\nimport: {{rules: [{importing.replace('price.*', 'FAR.*')}]}}\n")
+        self.assertRegex(self.ctl(self.caller, "explain", "--import", "us", "us.same"), r"caching +on: for 10s, stale 1h")
 
     def test_the_verdict_names_stale_answers(self):
         self.begin(servers=False, rules=RULES.replace("for: 30m", "for: 0s"))
