@@ -22,7 +22,8 @@ class Bridge:
     """`links` maps a far federation to the port to dial, or to None. `settings` are further keys of bridge.yaml."""
 
     def __init__(self, rig, programs, core, federation, links, link_host="127.0.0.1", far_host="127.0.0.1", link=None,
-                 prefix=None, **settings):
+                 prefix=None, cache=None, **settings):
+        self.actions = {"action": "accept", **({"cache": cache} if cache else {})}
         self.prefix, self.exported_tags = prefix or federation, ["public"]
         self.rig, self.federation, self.links = rig, federation, list(links)
         self.port, self.link_port, self.admin_port = rig.ports(), rig.ports(), rig.ports()
@@ -43,10 +44,10 @@ class Bridge:
 
     def write_policy(self, more_of_import):
         public = {"id": "public", "match": {"function": "{name**}", "tags": {"any": self.exported_tags}},
-                  "set": {"function": self.prefix + ".{name}"}, "action": "accept"}
+                  "set": {"function": self.prefix + ".{name}"}, **self.actions}
         return self.rig.write(f"{self.port}-policy.yaml", {
             "policy": "bench", "links": self.links, "export": {"rules": [public]},
-            "import": {**more_of_import, "rules": [{"id": "far", "match": {"function": "**"}, "action": "accept"}]}})
+            "import": {**more_of_import, "rules": [{"id": "far", "match": {"function": "**"}, **self.actions}]}})
 
     def limit_imports(self, limits):
         self.write_policy({"limits": limits})
