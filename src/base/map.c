@@ -175,7 +175,7 @@ free_from(const struct map_table *table, size_t at)
 }
 
 /* The first slot from the home of the hash on that is free or has no smaller hash. */
-static size_t
+static ALWAYS_INLINE size_t
 place_of(const struct map_table *table, uint32_t hash)
 {
     size_t at = home_of(table, hash);
@@ -189,7 +189,7 @@ place_of(const struct map_table *table, uint32_t hash)
     return at;
 }
 
-static bool
+static ALWAYS_INLINE bool
 find_in(const struct map *map, const struct map_table *table, uint32_t hash, const void *key,
     size_t *found)
 {
@@ -211,7 +211,7 @@ is_new(const struct map *map, uint32_t hash)
     return hash <= map->moved_to;
 }
 
-static struct spot
+static ALWAYS_INLINE struct spot
 find(const struct map *map, uint32_t hash, const void *key)
 {
     struct spot spot = { .table = is_new(map, hash) ? &map->table : &map->leaving };

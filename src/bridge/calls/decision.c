@@ -285,7 +285,7 @@ take_new_attempt(
     const struct call *call = at->call;
     if (seeks_hop(refusal)) {
         bool leaves_run = has_present_attempt(at->event) && is_repeat(at->event);
-        decision->hop = next_hop_choose(at->bridge, call, leaves_run, at->scratch);
+        next_hop_choose(at->bridge, call, leaves_run, at->scratch, &decision->hop);
     }
     /* A block may have begun since the call arrived. */
     if (path_limits_block_caller(at->bridge, &call->request->message)) {
@@ -298,25 +298,24 @@ take_new_attempt(
     return (seeks_hop(refusal) && take_best_hop(at, decision)) || take_recalled_hub(at, decision);
 }
 
-struct decision
+void
 decision_make(const struct bridge *bridge, const struct call *call, const struct call_event *event,
-    const struct decision_refusal *refusal, struct arena *scratch)
+    const struct decision_refusal *refusal, struct arena *scratch, struct decision *decision)
 {
     const struct situation at = { bridge, call, event, scratch };
-    struct decision decision = { .hop = { .step = HOP_STEP_REFUSE, .session = SESSION_NONE } };
+    *decision = (struct decision){ .hop = { .step = HOP_STEP_REFUSE, .session = SESSION_NONE } };
     if (refusal != NULL) {
-        follow_refusal(event, refusal, &decision);
+        follow_refusal(event, refusal, decision);
     } else if (event->error != NULL) {
-        decision.error = *event->error;
+        decision->error = *event->error;
     }
-    const enum hop_step refused = decision.step;
+    const enum hop_step refused = decision->step;
     if ((refused < HOP_STEP_RECALLED_HUB && may_leave(&at) &&
-            take_new_attempt(&at, refusal, &decision)) ||
-        (refused < HOP_STEP_OPEN_ATTEMPT && take_open_attempt(&at, &decision))) {
-        return decision;
+            take_new_attempt(&at, refusal, decision)) ||
+        (refused < HOP_STEP_OPEN_ATTEMPT && take_open_attempt(&at, decision))) {
+        return;
     }
-    bool gives_back = decision.hop.step == HOP_STEP_GIVE_BACK;
-    decision.step = gives_back ? HOP_STEP_GIVE_BACK : HOP_STEP_REFUSE;
-    decision.action = gives_back ? DECISION_GIVE_BACK : DECISION_FAIL;
-    return decision;
+    bool gives_back = decision->hop.step == HOP_STEP_GIVE_BACK;
+    decision->step = gives_back ? HOP_STEP_GIVE_BACK : HOP_STEP_REFUSE;
+    decision->action = gives_back ? DECISION_GIVE_BACK : DECISION_FAIL;
 }

@@ -60,8 +60,9 @@ struct decision_refusal {
     struct call_error error;
 };
 
-/* `refusal` is NULL for the first decision after the event. The result is valid until the tables change. */
-struct decision decision_make(const struct bridge *bridge, const struct call *call,
-    const struct call_event *event, const struct decision_refusal *refusal, struct arena *scratch);
+/* `refusal` is NULL for the first decision after the event. *decision is valid until the tables change. */
+void decision_make(const struct bridge *bridge, const struct call *call,
+    const struct call_event *event, const struct decision_refusal *refusal, struct arena *scratch,
+    struct decision *decision);
 
 #endif

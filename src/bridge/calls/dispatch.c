@@ -126,7 +126,8 @@ dispatch_event(struct bridge *bridge, struct call *call, const struct call_event
         outbound_leave(bridge, call, false);
         attempts_add(call, &ended);
     }
-    struct decision decision = decision_make(bridge, call, event, NULL, &bridge->arena);
+    struct decision decision;
+    decision_make(bridge, call, event, NULL, &bridge->arena, &decision);
     if (cached_calls_apply(call, &decision) && cached_calls_serve(bridge, call, event, &decision)) {
         return;
     }
@@ -134,6 +135,6 @@ dispatch_event(struct bridge *bridge, struct call *call, const struct call_event
     while (!apply(bridge, call, event, &decision, &refusal.error)) {
         const struct decision refused = decision;
         refusal.decision = &refused;
-        decision = decision_make(bridge, call, event, &refusal, &bridge->arena);
+        decision_make(bridge, call, event, &refusal, &bridge->arena, &decision);
     }
 }

@@ -51,21 +51,12 @@ record_of(const struct caller *caller, uint32_t result, struct span body)
     };
 }
 
-/*
- * Count the call on the link that it took or waited for, or else that last offered its function.
- * Of two siblings, the one that ends the call counts it. A sibling knows only the oldest caller of a shared call.
- */
+/* Count the call on the link that it took or waited for, or else that last offered its function. */
 static void
-record_outbound(struct bridge *bridge, const struct caller *caller, uint32_t result,
+count_outbound(struct bridge *bridge, const struct caller *caller, uint32_t result,
     const struct call_error *error, struct span body)
 {
     const struct call *call = caller->call;
-    bool by_sibling =
-        call->out.hop == CALL_AT_SIBLING && error == NULL && caller == call_caller(call);
-    bool goes_back = call->from_sibling && error != NULL && error->not_run;
-    if (call->origin == CALL_FROM_LINK ? call->out.hop != CALL_AT_LINK : by_sibling || goes_back) {
-        return;
-    }
     struct call_record record = record_of(caller, result, body);
     record.session = call->out.session == SESSION_NONE
                          ? siblings_last_session(bridge, call->function)
@@ -78,6 +69,21 @@ record_outbound(struct bridge *bridge, const struct caller *caller, uint32_t res
         call->origin == CALL_FROM_LINK ? identity_name(call->out.served_as) : call->function;
     record.error = call->origin == CALL_FROM_CLUSTER ? error : NULL; /* others report their own */
     bridge_record_call(bridge, &record);
+}
+
+/* Of two siblings, the one that ends the call counts it. A sibling knows only the oldest caller of a shared call. */
+static ALWAYS_INLINE void
+record_outbound(struct bridge *bridge, const struct caller *caller, uint32_t result,
+    const struct call_error *error, struct span body)
+{
+    const struct call *call = caller->call;
+    bool by_sibling =
+        call->out.hop == CALL_AT_SIBLING && error == NULL && caller == call_caller(call);
+    bool goes_back = call->from_sibling && error != NULL && error->not_run;
+    if (call->origin == CALL_FROM_LINK ? call->out.hop == CALL_AT_LINK
+                                       : !by_sibling && !goes_back) {
+        count_outbound(bridge, caller, result, error, body);
+    }
 }
 
 static void

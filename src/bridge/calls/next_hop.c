@@ -362,7 +362,7 @@ search_nodes(struct search *search, struct hop *best)
 
 /* The candidates for the next hop. */
 struct options {
-    struct hop route;   /* the best route; without an import, the outage that has taken it */
+    struct hop *route;  /* the best route; without an import, the outage that has taken it */
     bool wants_sibling; /* a sibling would be better */
     const struct catalog_node *sibling; /* the best one, if one is wanted; or NULL */
 };
@@ -424,7 +424,7 @@ find_fallbacks(struct search *search, struct options *options)
 {
     const struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
-    struct hop *route = &options->route;
+    struct hop *route = options->route;
     bool is_outage = route->import != NULL
                          ? route->rank > HOP_FULL
                          : call->origin == CALL_FROM_CLUSTER && find_outage(bridge, call, route);
@@ -498,7 +498,7 @@ static bool
 expects_route(struct search *search, const struct options *options, struct instant *until)
 {
     const struct bridge *bridge = search->bridge;
-    const struct hop *route = &options->route;
+    const struct hop *route = options->route;
     bool is_closed = route->rank == HOP_CLOSED;
     if (route->rank == HOP_EXPECTED ||
         (route->rank >= HOP_UNREACHABLE && awaits_sibling_route(bridge, search->call))) {
@@ -523,7 +523,7 @@ find_stale_sibling(struct search *search, const struct options *options)
 {
     const struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
-    uint32_t session = options->route.session;
+    uint32_t session = options->route->session;
     /* A call with a target has asked each sibling already. A refusal by the partner is no outage. */
     bool may_ask = options->wants_sibling && may_rely_on_sibling(search) &&
                    call->request->message.target.size == 0 && session != SESSION_NONE &&
@@ -534,7 +534,7 @@ find_stale_sibling(struct search *search, const struct options *options)
 static enum hop_step
 find_step(struct search *search, struct options *options)
 {
-    struct hop *route = &options->route;
+    struct hop *route = options->route;
     if (route->rank == HOP_HEALTHY) {
         return HOP_STEP_HEALTHY;
     }
@@ -588,7 +588,7 @@ take_sibling(struct hop *hop, const struct catalog_node *sibling, enum hop_rank 
 static void
 choose_route(struct search *search, struct options *options)
 {
-    struct hop *hop = &options->route;
+    struct hop *hop = options->route;
     search_links(search, hop);
     hop->step = find_step(search, options);
     switch (hop->step) {
@@ -655,7 +655,7 @@ choose_for_partner(struct search *search, struct options *options)
     const struct bridge *bridge = search->bridge;
     const struct call *call = search->call;
     const struct span target = call->request->message.target;
-    struct hop *hop = &options->route;
+    struct hop *hop = options->route;
     hop->exported = search->exported =
         call->request->exported != NULL
             ? call->request->exported
@@ -671,14 +671,13 @@ choose_for_partner(struct search *search, struct options *options)
     hop->step = step_of_rank(hop->rank);
 }
 
-struct hop
-next_hop_choose(
-    const struct bridge *bridge, const struct call *call, bool leaves_run, struct arena *scratch)
+void
+next_hop_choose(const struct bridge *bridge, const struct call *call, bool leaves_run,
+    struct arena *scratch, struct hop *hop)
 {
     struct search search = begin_search(bridge, call, leaves_run, scratch);
-    struct options options = {
-        .route = { .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER },
-    };
+    struct options options = { .route = hop };
+    *hop = (struct hop){ .rank = HOP_CLOSED, .session = SESSION_NONE, .until = INSTANT_NEVER };
     switch (call->origin) {
     case CALL_FROM_CLUSTER:
         choose_route(&search, &options);
@@ -687,16 +686,16 @@ next_hop_choose(
         choose_for_partner(&search, &options);
         break;
     case CALL_FROM_PROBE:
-        choose_for_probe(bridge, call, &options.route);
+        choose_for_probe(bridge, call, hop);
         break;
     }
-    return options.route;
 }
 
 bool
 next_hop_avoids_hub(const struct bridge *bridge, const struct call *call, struct arena *scratch)
 {
-    const struct hop hop = next_hop_choose(bridge, call, false, scratch);
+    struct hop hop;
+    next_hop_choose(bridge, call, false, scratch, &hop);
     if (hop.step == HOP_STEP_GIVE_BACK) {
         return true;
     }

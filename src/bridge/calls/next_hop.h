@@ -58,11 +58,11 @@ hop_gives_back_route(const struct hop *hop, enum hop_rank worst)
 }
 
 /*
- * The best hop that the call has not tried. It is valid until the tables change. `scratch` holds nothing that the result needs.
+ * Set *hop to the best hop that the call has not tried. It is valid until the tables change. `scratch` holds nothing that the result needs.
  * With `leaves_run`, the call would leave its present attempt, which may run.
  */
-struct hop next_hop_choose(
-    const struct bridge *bridge, const struct call *call, bool leaves_run, struct arena *scratch);
+void next_hop_choose(const struct bridge *bridge, const struct call *call, bool leaves_run,
+    struct arena *scratch, struct hop *hop);
 
 /* Whether a call that waits at a hub could take a working route instead: over another session, a sibling or its caller. */
 bool next_hop_avoids_hub(

@@ -59,6 +59,11 @@ static inline const uint8_t *
 skip_digits(const uint8_t *start, const uint8_t *end)
 {
     const uint8_t *at = start;
+    if ((size_t)(end - at) >= JSON_BLOCK_SIZE) {
+        json_block bytes;
+        memcpy(&bytes, at, sizeof(bytes));
+        at += json_block_run((bytes >= '0') & (bytes <= '9'));
+    }
     while (at < end && *at >= '0' && *at <= '9') {
         at++;
     }

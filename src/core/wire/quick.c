@@ -357,7 +357,8 @@ read_payload(const uint8_t *at, const uint8_t *end, bool is_pubsub, struct arena
                                                       : NULL;
 }
 
-bool
+/* Inlined into its large caller, its keys would count as unlikely there, and gcc would compare them by calls of memcmp(). */
+__attribute__((noinline)) bool
 quick_fabric(struct span message, struct arena *arena, struct fabric *fabric)
 {
     const struct span head = SPAN("{\"role\":\"fabric-message\",\"payload\":");

@@ -786,14 +786,15 @@ START_TEST(the_decision_is_the_first_step_that_applies_and_changes_nothing)
     mem_init(&mem, SIZE_MAX);
     arena_init(&scratch, &mem);
     memcpy(&before, bridge, sizeof(before));
-    const struct decision first = decision_make(bridge, &call, &event, NULL, &scratch);
+    struct decision first;
+    decision_make(bridge, &call, &event, NULL, &scratch, &first);
     struct decision decision = first;
     if (situations[_i].is_refused) {
         if (first.hop.node != NULL) {
             call.round.nodes[call.round.count++] = first.hop.node->number;
         }
-        decision = decision_make(
-            bridge, &call, &event, &(struct decision_refusal){ &first, error }, &scratch);
+        decision_make(bridge, &call, &event, &(struct decision_refusal){ &first, error }, &scratch,
+            &decision);
     }
     arena_destroy(&scratch);
     ck_assert_msg(decision.step == situations[_i].step && decision.action == situations[_i].action,
@@ -826,7 +827,8 @@ START_TEST(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed)
     struct arena scratch;
     mem_init(&mem, SIZE_MAX);
     arena_init(&scratch, &mem);
-    const struct hop hop = next_hop_choose(bridge, &call, false, &scratch);
+    struct hop hop;
+    next_hop_choose(bridge, &call, false, &scratch, &hop);
     arena_destroy(&scratch);
     ck_assert_int_eq(hop.step, _i == 0 ? 5 : 1);
 }
