@@ -476,6 +476,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     rib_pass_on(bridge->rib);
     hold_step(bridge);
     cache_step(bridge);
+    purges_step(bridge);
     work_scheduler_visit(bridge, event, session_flush);
     work_scheduler_visit(bridge, event, reporting_flush);
     /* A session that failed meanwhile has taken its imports along. */
@@ -520,6 +521,7 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, bridge->stop.phase_ends);
     at = instant_earlier(at, hold_deadline(bridge));
     at = instant_earlier(at, heap_deadline(&bridge->cache.reviews));
+    at = instant_earlier(at, bridge->cache.purge_again_at);
     at = bridge->scheduler.is_unordered ? instant_earlier(at, bridge_links_due(bridge)) : at;
     return instant_earlier(at, work_scheduler_deadline(&bridge->scheduler, now));
 }

@@ -155,7 +155,7 @@ class PathWorld(ServerFederations):
         owner = Server(self, "us0", "us", ["job.same"])
         self.entry = Server(self, "eu0", "eu", [])
         self.neighbour = Server(self, "eu1", "eu", ["job.same"], [self.entry.url])
-        far, self.near = self.bridge_pair(1, [owner], [self.entry, self.neighbour], RULES)
+        far, self.near = self.bridge_pair(1, [owner], [self.entry, self.neighbour], RULES.replace(", purge_on: prices.changed", ""))
         self.sides = {FAR: [owner, far], NEAR: [self.entry, self.neighbour, self.near]}
         for config in (Path(bridge.config_file) for bridge in (far, self.near)):
             text = re.sub(r'(link_listen: "|connect: \[")127.0.0.1', rf"\g<1>{ADDRESSES[NEAR]}", config.read_text())

@@ -119,6 +119,18 @@ class CacheTest(unittest.TestCase):
                    in self.ctl(self.caller, "explain", "--import", "us", "us.same"))
         self.assertEqual([self.read(1), self.read(1)], [4, 5])
 
+    def test_a_purge_that_waits_says_so_and_its_topic_is_no_drop(self):
+        self.begin(servers=False, rules=RULES + 'topics: {export: {rules: [{id: news, match: {topic: news}, action: accept}]}}\n')
+        self.assertEqual(self.read(1), 1)
+        pubsub.publish(self.world.us[0], "prices.changed", 1)
+        self.await_stored(0)
+        self.assertNotIn("prices.changed", self.ctl(self.owner, "topics"))
+        self.caller.kill()
+        await_that("the link is not up", lambda: self.owner.link("eu")["state"] != "up")
+        result = self.world.ctl("--admin", self.owner.admin_url, "--token-file", self.world.token_file, "cache", "purge", "eu")
+        self.assertEqual(result.returncode, 2)
+        self.assertIn("The purge waits", result.stdout)
+
     def test_the_rules_of_the_task_page(self):
         exporting, importing = re.findall(r"(?m)^ +- (\{id: .*)$", task_pages.sections("tasks/cache.md")["Set it up"])
         exporting = exporting.replace('"price.*"}', '"job.{op}"}, set: {function: "OWN.{op}"}')
@@ -132,6 +144,11 @@ class CacheTest(unittest.TestCase):
         await_that("the link is not up", lambda: self.caller.link("us")["state"] != "up")
         self.assertEqual(self.read(1), 2)
         await_that("the verdict says so", lambda: "Stale answers of us are being served, up to " in self.caller.get_json("/v1/findings")["verdict"]["text"])
+
+        def age():
+            return re.search(r"up to (\S+) old", self.caller.get_json("/v1/findings")["verdict"]["text"])[1]
+        first = age()
+        await_that("the age follows the answers", lambda: self.read(1) == 2 and age() != first)
         self.owner.start()
         self.caller.await_link("us")
         await_that("the finding ends", lambda: "stale-answers" not in self.caller.get("/v1/findings"))

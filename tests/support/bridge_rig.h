@@ -589,7 +589,7 @@ rig_far_send(struct rig *rig, uint32_t conn, const struct link_frame *frame)
     rig_say(rig, conn, buf_span(&rig->wire.out));
 }
 
-/* HELLO of the far bridge's session 5; of `more`, resume, received, stale and keepalive_ns (0: as ours) count. */
+/* HELLO of the far bridge's session 5; of `more`, resume, received, stale, boot and keepalive_ns (0: as ours) count. */
 static inline void
 rig_far_greet(struct rig *rig, uint32_t conn, const char *federation, const char *name,
     struct link_hello more)
@@ -600,7 +600,7 @@ rig_far_greet(struct rig *rig, uint32_t conn, const char *federation, const char
     hello.hello.federation = span_from_text(federation);
     hello.hello.bridge = span_from_text(name);
     hello.hello.session = 5;
-    hello.hello.boot = 6;
+    hello.hello.boot = more.boot == 0 ? 6 : more.boot;
     hello.hello.frame_size_max = rig->far_frame_size_max;
     hello.hello.keepalive_ns = more.keepalive_ns == 0 ? RIG_KEEPALIVE_NS : more.keepalive_ns;
     rig_far_send(rig, conn, &hello);

@@ -173,9 +173,11 @@ static void
 purge_link(const struct admin_bridge *admin, const struct admin_call *call, uint32_t link)
 {
     const struct purge_counts counts = bridge_purge_link(admin->bridge, link);
-    admin_reply_json(call->response,
-        json_pack("{s:o,s:o,s:o}", "link", admin_text(bridge_link_stats(admin->bridge, link).name),
-            "answers", admin_u64(counts.answers), "functions", admin_u64(counts.functions)));
+    admin_reply_json(
+        call->response, json_pack("{s:o,s:o,s:o,s:b}", "link",
+                            admin_text(bridge_link_stats(admin->bridge, link).name), "answers",
+                            admin_u64(counts.answers), "functions", admin_u64(counts.functions),
+                            "waiting", counts.is_waiting));
 }
 
 void

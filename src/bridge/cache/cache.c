@@ -81,6 +81,18 @@ hold_rule(struct bridge *bridge, struct link *link, uint32_t index)
 }
 
 bool
+cache_is_in_policy(const struct policy *policy, enum policy_direction direction)
+{
+    uint32_t count = policy == NULL ? 0 : policy_rule_count(policy, direction);
+    for (uint32_t rule = 0; rule < count; rule++) {
+        if (policy_rule_cache(policy, direction, rule) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
 cache_covers(const struct bridge *bridge, const struct rib_import *import)
 {
     return import != NULL && import->state == RIB_IMPORT_CANDIDATE &&

@@ -73,7 +73,10 @@ struct bridge_cache {
     struct heap reviews; /* of all scopes, also ended ones */
     struct map shared_calls;
     uint64_t last_number;
-    struct map purge_topics; /* of purges.c */
+    /* Of purges.c: */
+    struct map purge_topics;
+    struct instant purge_again_at; /* or INSTANT_NEVER */
+    bool has_met_server;
 };
 
 void cache_init(struct bridge *bridge);
@@ -87,6 +90,9 @@ cache_terms_of(const struct rib_import *import)
 {
     return &kept_attributes(&import->out)->cache;
 }
+
+/* Whether a rule of this direction has `cache`. NULL is allowed. */
+bool cache_is_in_policy(const struct policy *policy, enum policy_direction direction);
 
 /* Whether both ends consent to caching the import, by the policy that is in use now. NULL is allowed. */
 bool cache_covers(const struct bridge *bridge, const struct rib_import *import);

@@ -8,6 +8,9 @@
 /* A path can be dead for this long before its session ends. */
 #define UNNOTICED_NS (120 * SEC_NS)
 
+/* An MPREG server caches for 30 s where a topic goes, and needs a moment to learn our subscription. */
+#define SERVER_ROUTES_NS (35 * SEC_NS)
+
 struct consented_route {
     uint64_t route_id;
     struct instant purged_at; /* .ns 0: never */
@@ -131,7 +134,7 @@ pass_on_link(struct bridge *bridge, uint32_t link, bool spares_unreachable)
 }
 
 void
-purges_note_new_session(struct bridge *bridge, struct session *session)
+purges_note_new_session(struct bridge *bridge, struct session *session, uint64_t far_boot)
 {
     LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
         if (rib_link_export(bridge->rib, session->link->index, route->route_id) == NULL) {
@@ -141,7 +144,12 @@ purges_note_new_session(struct bridge *bridge, struct session *session)
             mark_due(bridge, session, route);
         }
     }
-    pass_on_link(bridge, session->link->index, true);
+    if (far_boot == session->purges.far_boot) {
+        pass_on_link(bridge, session->link->index, true);
+    } else {
+        purges_end_link(bridge, session->link);
+    }
+    session->purges.far_boot = far_boot;
 }
 
 void
@@ -198,6 +206,7 @@ void
 purges_init(struct bridge *bridge)
 {
     map_init_by_text(&bridge->cache.purge_topics, &bridge->mem, offsetof(struct purge_topic, name));
+    bridge->cache.purge_again_at = INSTANT_NEVER;
 }
 
 void
@@ -212,6 +221,14 @@ topic_of_rule(const struct policy *policy, uint32_t rule)
 {
     const struct policy_cache *cache = policy_rule_cache(policy, POLICY_EXPORT, rule);
     return cache == NULL ? SPAN_NONE : cache->purge_on;
+}
+
+static void
+await_server_routes(struct bridge *bridge)
+{
+    if (bridge->cache.has_met_server && bridge->cache.purge_topics.count > 0) {
+        bridge->cache.purge_again_at = instant_after(bridge->now.mono, SERVER_ROUTES_NS);
+    }
 }
 
 bool
@@ -234,6 +251,7 @@ purges_follow_policies(struct bridge *bridge)
             }
         }
     }
+    await_server_routes(bridge); /* our subscription may have a new topic */
     return true;
 }
 
@@ -248,20 +266,18 @@ purges_next_topic(const struct bridge *bridge, size_t *cursor)
 static bool
 is_purged_by(const struct bridge *bridge, const struct rib_export *exported, struct span topic)
 {
-    return exported != NULL &&
-           (exported->policy_number != rib_policy_number(bridge->rib, exported->link) ||
-               span_equal(
-                   topic_of_rule(rib_policy(bridge->rib, exported->link), exported->rule), topic));
+    if (exported == NULL ||
+        exported->policy_number != rib_policy_number(bridge->rib, exported->link)) {
+        return exported != NULL;
+    }
+    const struct span own = topic_of_rule(rib_policy(bridge->rib, exported->link), exported->rule);
+    return topic.size == 0 ? own.size > 0 : span_equal(own, topic);
 }
 
-void
-purges_note_publication(struct bridge *bridge, struct span topic)
+/* An empty topic stands for all that rules name. */
+static void
+purge_topic(struct bridge *bridge, struct span topic)
 {
-    const struct map *topics = &bridge->cache.purge_topics;
-    if (topics->count == 0 ||
-        map_find(topics, hash_bytes(&bridge->hash_key, topic), &topic) == NULL) {
-        return;
-    }
     BRIDGE_EACH_SESSION (bridge, session) {
         LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
             if (is_purged_by(bridge,
@@ -269,6 +285,43 @@ purges_note_publication(struct bridge *bridge, struct span topic)
                 mark_due(bridge, session, route);
             }
         }
+    }
+}
+
+bool
+purges_note_publication(struct bridge *bridge, struct span topic)
+{
+    const struct map *topics = &bridge->cache.purge_topics;
+    bool is_named =
+        topics->count > 0 && map_find(topics, hash_bytes(&bridge->hash_key, topic), &topic) != NULL;
+    if (is_named) {
+        purge_topic(bridge, topic);
+    }
+    return is_named;
+}
+
+void
+purges_note_member(struct bridge *bridge, struct span node_id)
+{
+    if (!member_connected(bridge->member, node_id) || member_is_bridge(bridge->member, node_id)) {
+        return;
+    }
+    if (bridge->cache.purge_topics.count > 0) {
+        purge_topic(bridge, SPAN_NONE);
+    }
+    /* Only our own programs run calls exactly. */
+    if (!member_runs_exactly(bridge->member, node_id)) {
+        bridge->cache.has_met_server = true;
+        await_server_routes(bridge);
+    }
+}
+
+void
+purges_step(struct bridge *bridge)
+{
+    if (instant_reached(bridge->cache.purge_again_at, bridge->now.mono)) {
+        bridge->cache.purge_again_at = INSTANT_NEVER;
+        purge_topic(bridge, SPAN_NONE);
     }
 }
 
@@ -332,14 +385,39 @@ purges_note_block(struct bridge *bridge)
     }
 }
 
+/* Whether an answer of a route that is due may still be young enough. A bridge that has left for good is not awaited for ever. */
+static bool
+may_outlast_outage(const struct bridge *bridge, const struct session *session)
+{
+    uint64_t down_ms = instant_between(session->purges.up_at, bridge->now.mono) / MS_NS;
+    LIST_EACH (const struct consented_route, route, &session->purges.due, in_queue) {
+        const struct rib_export *exported =
+            rib_link_export(bridge->rib, session->link->index, route->route_id);
+        const struct cache_terms *terms =
+            exported == NULL ? NULL : &kept_attributes(&exported->out)->cache;
+        if (terms != NULL && down_ms < max_u64(terms->for_ms, terms->stale_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct purge_counts
 bridge_purge_link(struct bridge *bridge, uint32_t link)
 {
     struct purge_counts counts = { .answers = bridge_cache_stats(bridge, link).answers };
+    bool reaches_partner = false;
     purges_end_link(bridge, bridge_link(bridge, link));
     LINK_EACH_SESSION (bridge_link(bridge, link), session) {
+        bool works = session_carries(session) &&
+                     !link_session_is_silent(&session->protocol, bridge->now.mono);
+        reaches_partner |= works;
         counts.functions = max_u64(counts.functions, session->purges.routes.count);
         mark_all_due(bridge, session);
+        counts.is_waiting |= !works && may_outlast_outage(bridge, session);
     }
+    /* The partner may have answers of our previous process. */
+    counts.is_waiting |=
+        !reaches_partner && cache_is_in_policy(rib_policy(bridge->rib, link), POLICY_EXPORT);
     return counts;
 }

@@ -22,6 +22,7 @@ struct session_purges {
     struct list idle;
     struct list due;
     struct instant up_at; /* when the session was last seen up */
+    uint64_t far_boot;    /* link_hello.boot of the last greeting */
 };
 
 void purges_init(struct bridge *bridge);
@@ -36,16 +37,24 @@ void purges_note_withdrawal(struct bridge *bridge, struct session *session, uint
 /*
  * A new session has begun. Forget the routes that went without a WITHDRAW, and repeat the last purges of the old session. Those of the
  * partner may have been lost too, so a hub purges its functions further on.
+ * A new process of the partner knows nothing of the purges that were waiting, so it ends all answers of the link.
  */
-void purges_note_new_session(struct bridge *bridge, struct session *session);
+void purges_note_new_session(struct bridge *bridge, struct session *session, uint64_t far_boot);
 
 /* Collect the topics that the export rules of all links name in `purge_on`. false: no memory. */
 MUST_CHECK bool purges_follow_policies(struct bridge *bridge);
 /* Iterate over them: *cursor starts as 0, NULL at the end. */
 const struct span *purges_next_topic(const struct bridge *bridge, size_t *cursor);
 
-/* Our cluster has published on this topic. */
-void purges_note_publication(struct bridge *bridge, struct span topic);
+/* Our cluster has published on this topic. false: no rule names it in `purge_on`. */
+bool purges_note_publication(struct bridge *bridge, struct span topic);
+
+/*
+ * A member has connected or disconnected. Its publications were missed while it was not connected, so each rule with `purge_on` is purged.
+ * An MPREG server may remember for 30 s more that a topic has no subscriber, so purges_step() repeats that purge.
+ */
+void purges_note_member(struct bridge *bridge, struct span node_id);
+void purges_step(struct bridge *bridge);
 
 /* A federation may have been blocked. If it is behind a hub, only a purge ends the answers that it has stored. */
 void purges_note_block(struct bridge *bridge);
@@ -64,6 +73,7 @@ void purges_flush(struct bridge *bridge, struct session *session);
 struct purge_counts {
     uint64_t answers;   /* that this bridge had stored of the partner */
     uint64_t functions; /* of ours, whose answers the partner is told to drop */
+    bool is_waiting;    /* a bridge of the partner that may have answers cannot be told now */
 };
 
 /* End all stored answers of a link, at both ends. Within a step, or between two. */

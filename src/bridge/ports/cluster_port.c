@@ -152,6 +152,7 @@ reached(void *owner, struct span node_id)
     topics_wake(&bridge->topics);
     service_lists_want(bridge, node_id);
     specs_node_connected(bridge, node_id);
+    purges_note_member(bridge, node_id);
     review_long_versions(bridge);
     hold_wake(bridge);
 }

@@ -93,7 +93,7 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
         link_session_drain(&session->protocol, &bridge->actions);
     }
     cache_note_new_session(bridge, session->link);
-    purges_note_new_session(bridge, session);
+    purges_note_new_session(bridge, session, hello->boot);
 }
 
 static void

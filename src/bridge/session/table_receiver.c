@@ -251,18 +251,6 @@ table_receiver_verify(
     }
 }
 
-static bool
-allows_cache(const struct policy *policy)
-{
-    uint32_t count = policy == NULL ? 0 : policy_rule_count(policy, POLICY_IMPORT);
-    for (uint32_t rule = 0; rule < count; rule++) {
-        if (policy_rule_cache(policy, POLICY_IMPORT, rule) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Whether the partner has refused a dial on purpose, while stored answers could still be served in its name, here or behind us. */
 static bool
 is_revoked_during_outage(const struct bridge *bridge, const struct session *session)
@@ -273,7 +261,26 @@ is_revoked_during_outage(const struct bridge *bridge, const struct session *sess
                stats->last_error == LINK_ERROR_NOT_WANTED) &&
            rib_is_down(bridge->rib, session->id) &&
            rib_import_count(bridge->rib, session->id) > 0 &&
-           allows_cache(link_policy(bridge, session->link));
+           cache_is_in_policy(link_policy(bridge, session->link), POLICY_IMPORT);
+}
+
+/* Imports outlive stale_time only for their stale answers. Those are of no use while another bridge of the partner has told us its table. */
+static bool
+is_overdue_without_outage(const struct bridge *bridge, const struct session *session)
+{
+    if (!rib_is_down(bridge->rib, session->id) ||
+        session->receiver.stale_until.ns != INSTANT_NEVER.ns ||
+        rib_import_count(bridge->rib, session->id) == 0 ||
+        rib_is_sweeping(bridge->rib, session->id)) {
+        return false;
+    }
+    LINK_EACH_SESSION (session->link, other) {
+        if (other->protocol.state == LINK_UP && other->protocol.far_synced &&
+            !link_session_is_silent(&other->protocol, bridge->now.mono)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void
@@ -288,6 +295,8 @@ table_receiver_tick(struct bridge *bridge, struct session *session)
     }
     if (instant_reached(session->receiver.stale_until, bridge->now.mono)) {
         drop_stale(bridge, session);
+    } else if (is_overdue_without_outage(bridge, session)) {
+        rib_unlearn_all(bridge->rib, session->id, PRUNE_LINK_DOWN);
     }
     if (instant_reached(rib_expiry_deadline(bridge->rib, session->id), bridge->now.mono)) {
         rib_expire(bridge->rib, session->id);

@@ -9,10 +9,14 @@
 
 static void
 export_to_link(struct bridge *bridge, struct stream_arrival *arrival, struct link *link,
-    struct crossing *crossing)
+    struct crossing *crossing, bool is_purge)
 {
     crossing->session = link->sessions[0];
     enum topic_result result = topic_judge(bridge, crossing);
+    /* A topic of `purge_on` needs no rule, so the lack of one is no drop. */
+    if (is_purge && result == TOPIC_DENIED && crossing->verdict.rule == POLICY_NO_RULE) {
+        return;
+    }
     if (result != TOPIC_PASSED) {
         topic_count(bridge, crossing, result);
     } else if (!keep_accept(bridge, arrival, crossing) &&
@@ -100,7 +104,7 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
         keep_receive_note(bridge, message, from_url);
         return;
     }
-    purges_note_publication(bridge, message->topic);
+    bool is_purge = purges_note_publication(bridge, message->topic);
     struct stream_arrival arrival = {
         .borrowed = {
             .timestamp = message->timestamp,
@@ -131,8 +135,8 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     crossing.topic = message->topic;
     streams_identify(bridge, borrowed, publication->headers.correlation_id);
     for (uint32_t i = 0; i < bridge->topics.exporting_count; i++) {
-        export_to_link(
-            bridge, &arrival, bridge_link(bridge, bridge->topics.exporting[i]), &crossing);
+        export_to_link(bridge, &arrival, bridge_link(bridge, bridge->topics.exporting[i]),
+            &crossing, is_purge);
     }
     if (arrival.copy != NULL) {
         publication_release(&bridge->mem, arrival.copy);

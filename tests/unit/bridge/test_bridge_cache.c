@@ -81,6 +81,16 @@ pass(uint64_t seconds)
     }
 }
 
+/* The far bridge keeps its session meanwhile. */
+static void
+pass_linked(uint64_t seconds)
+{
+    for (uint64_t i = 0; i < seconds; i++) {
+        pass(1);
+        rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_PING });
+    }
+}
+
 static struct span
 call_within(const struct rig_peer *peer, uint32_t timeout_ms)
 {
@@ -268,6 +278,89 @@ START_TEST(after_a_new_session_an_answer_is_fetched_again)
     rig_far_hello(&rig, far, "eu", "eu-1");
     announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
     fetch("g", "[1]", "2");
+}
+END_TEST
+
+START_TEST(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost_a_purge)
+{
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(1);
+    far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_greet(&rig, far, "eu", "eu-1", (struct link_hello){ .boot = _i == 0 ? 7 : 0 });
+    announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(1);
+    const struct span id = rig_peer_call(&rig, node, "g", "[1]");
+    ck_assert_int_eq(rig_peer_answered(&rig, node, id)->success, _i == 1);
+}
+END_TEST
+
+START_TEST(a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works)
+{
+    rig.max_bridges = 2;
+    open_caching(caching);
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(_i == 0 ? 1 : STALE_NS / SEC_NS + 5);
+    ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "g"));
+    far = rig_far_join(&rig, US, "eu", "eu-2");
+    pass_linked(_i == 0 ? STALE_NS / SEC_NS + 5 : 5);
+    ck_assert_ptr_null(rig_peer_sees(&rig, node, "g"));
+}
+END_TEST
+
+/* Owners. */
+
+static const struct policy_rule_source purging[] = { { .id = T("all"),
+    .cache = { .terms = TERMS, .purge_on = T("changed") },
+    .action = POLICY_ACCEPT } };
+
+/* We export e with consent to eu. */
+static void
+open_owner(const struct policy_rule_source *exports)
+{
+    const struct rig_link link = { "eu", NULL, rig_policy(&rig, exports, 1, all, 1) };
+    rig.peers_read_long_versions = true;
+    rig.fragment_size = 16384;
+    rig_add_bridge(&rig, "us", &link, 1);
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    rig_peer_offer(&rig, node, (struct rib_facts){ .name = "e" });
+    far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_greet(&rig, far, "eu", "eu-1",
+        (struct link_hello){ .features = LINK_FEATURE_SEGMENTS | LINK_FEATURE_CACHE });
+    rig_far_send(&rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = 1 });
+    pass_linked(1);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
+}
+
+START_TEST(a_member_that_connects_purges_for_the_publications_that_may_be_missed)
+{
+    static const struct {
+        const struct policy_rule_source *rules;
+        bool is_server;
+        uint32_t at_once;
+        uint32_t in_all;
+    } rows[] = { { purging, true, 1, 2 }, { purging, false, 1, 1 }, { caching, true, 0, 0 } };
+    open_owner(rows[_i].rules);
+    rig.peers_read_long_versions = !rows[_i].is_server;
+    (void)rig_peer_join(&rig, US, "ws://us-other:1");
+    rig.peers_read_long_versions = true;
+    pass_linked(30);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].at_once);
+    pass_linked(6);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].in_all);
+}
+END_TEST
+
+START_TEST(a_purge_says_whether_it_waits_for_the_link)
+{
+    open_owner(_i == 0 ? caching : all);
+    ck_assert(!bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting);
+    rig_disconnect(&rig, far, SPAN("reset"));
+    pass(1);
+    ck_assert_int_eq(bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting, _i == 0);
 }
 END_TEST
 
@@ -524,6 +617,13 @@ main(void)
     tcase_add_loop_test(
         tcase, a_hub_passes_on_each_end_of_answers_although_the_function_stays, 0, 4);
     tcase_add_loop_test(tcase, a_new_session_repeats_only_a_purge_that_may_have_been_lost, 0, 2);
+    tcase_add_loop_test(tcase,
+        a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost_a_purge, 0, 2);
+    tcase_add_loop_test(
+        tcase, a_member_that_connects_purges_for_the_publications_that_may_be_missed, 0, 3);
+    tcase_add_loop_test(tcase, a_purge_says_whether_it_waits_for_the_link, 0, 2);
+    tcase_add_loop_test(tcase,
+        a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works, 0, 2);
     tcase_add_test(tcase, a_held_call_waits_as_long_as_its_latest_caller);
     tcase_add_test(tcase, after_a_new_session_an_answer_is_fetched_again);
     tcase_add_loop_test(tcase, equal_calls_share_one_execution_and_each_is_counted, 0, 2);
