@@ -161,6 +161,16 @@ class PageTest(SharedTest):
         self.assertLessEqual(width, 390)
         self.browser.resize(1280, 900)
 
+    def test_a_function_without_a_route_does_not_look_well(self):
+        self.show()
+        self.browser.await_text("Availability")
+        states = self.browser.run("""return import("/page/ledger.js").then(({ markUnreachable }) => markUnreachable(
+            [["well", "eu"], ["lost", "eu"], ["far", "ap"]].map(([name, federation]) => ({ function: name, federation, direction: "import", state: "usual" })),
+            [{ id: "function-lost", function: "lost", direction: "import", link: "eu" }],
+            [{ name: "eu", federation: "eu", state: "down" }, { name: "eu", federation: "eu", state: "up" }, { name: "ap", federation: "ap", state: "down" }],
+          ).map((one) => `${one.function}: ${one.state}`))""")
+        self.assertEqual(states, ["lost: gone", "far: cut off", "well: usual"])
+
     def test_the_histories_of_siblings_add_up(self):
         self.show()
         self.browser.await_text("Availability")

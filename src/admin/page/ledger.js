@@ -12,7 +12,22 @@ const SPARK_POINTS = 24;
 export const nameOf = (one) => one.function ?? "(other)";
 
 /** @param {any} one */
-export const toneOfRow = (one) => (one.state === "failing" ? "bad" : one.state === "slow" ? "part" : one.state ? "good" : "off");
+export const toneOfRow = (one) => (["failing", "gone", "cut off"].includes(one.state) ? "bad" : one.state === "slow" ? "part" : one.state ? "good" : "off");
+
+/**
+ * Calls of a function without a route fail at their callers, so its figures still look well. Such a row gets another state, and comes first.
+ * @param {any[]} rows @param {any[]} findings @param {any[]} links of all bridges
+ */
+export function markUnreachable(rows, findings, links) {
+  const marked = rows.map((one) => {
+    const own = links.filter((link) => link.federation === one.federation);
+    const isGone = findings.some((finding) => finding.id === "function-lost" && finding.function === one.function
+      && finding.direction === one.direction && own.some((link) => link.name === finding.link));
+    const state = own.length > 0 && own.every((link) => link.state !== "up") ? "cut off" : isGone && "gone";
+    return state ? { ...one, state, isUnreachable: true } : one;
+  });
+  return marked.sort((a, b) => Number(b.isUnreachable === true) - Number(a.isUnreachable === true));
+}
 
 /** @param {any} one */
 export const partnerOf = (one) => (one.federation ? `${one.direction === "import" ? "from" : "for"} ${one.federation}` : "no link");

@@ -127,11 +127,18 @@ function topicsAndServices({ topics, services }) {
     const side = topics?.[direction];
     const interest = direction === "export" ? `the partner wants ${topics?.partner.wants.join(", ")}` : "this link carries";
     return row(direction, [direction, side ? side.obstacle?.reason ?? interest : "no rules", count(side && (side.results.passed ?? 0)),
-      [count(side?.lost), side?.losses.map((/** @type {any} */ one) => h("small", { class: "mark-bad" }, `${one.reason}: ${one.remedy}`))],
+      [count((direction === "export" ? topics?.streams?.lost : undefined) ?? side?.lost), side?.losses.map((/** @type {any} */ one) => h("small", { class: "mark-bad" }, `${one.reason}: ${one.remedy}`))],
       services?.obstacle?.reason ?? (Object.entries(services?.[direction] ?? {}).map(([result, amount]) =>
         `${count(amount)} ${result.replace(/local_name|other_partner/, "held back by a name conflict")}`).join(", ") || "–")]);
   });
   return (topics || services) && table("Topics and services", ["Direction", "Topics", "Passed", "Lost", "Service records"], rows, "");
+}
+
+/** @param {any} link */
+function backlogs({ topics }) {
+  const rows = (topics?.streams?.backlogs ?? []).map((/** @type {any} */ one) => row(one.rule, [h("code", {}, one.rule), [one.state, one.reason && h("small", {}, one.reason)],
+    count(one.waiting), one.waiting > 0 ? duration(one.oldest_seconds) : "–", one.used_percent === undefined ? "–" : percent(one.used_percent / 100)]));
+  return rows.length > 0 && table("Kept publications", ["Rule", "State", "Waiting", "Oldest", "Capacity used"], rows, "");
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
@@ -153,6 +160,7 @@ export function draw({ link, past, agreement, events, findings, status, sibling 
     h("figure", {}, h("figcaption", {}, h("strong", {}, "Availability")), strip(past, series, `When link ${link.name} was up`)),
     h("div", { class: "charts" }, charts(past, series)),
     findings.length > 0 && banner(findings),
+    backlogs(link),
     topicsAndServices(link),
     h("h3", {}, "Connection"),
     facts(link),

@@ -4,7 +4,8 @@ import { h } from "./dom.js";
 import { askEach, gather, itemsOf } from "./federation.js";
 import { banner, openFindings } from "./findings.js";
 import { some, time } from "./format.js";
-import { functionTable, loadSparks } from "./ledger.js";
+import { sign } from "./icons.js";
+import { functionTable, loadSparks, markUnreachable } from "./ledger.js";
 import { linkTable } from "./links.js";
 import { choices, needsAttention, RANGES, remarks } from "./parts.js";
 import { FEW_LINKS, sharedPast } from "./past.js";
@@ -31,6 +32,7 @@ export async function load(_names, status) {
       (answer) => answer.links.map((/** @type {any} */ one) => [one.link, one.series])),
     loadMarks(bridges), links.some((link) => link.topics) ? loadTopics(bridges, findings) : []]);
   addRecentCalls(links, usage);
+  ledger.functions = markUnreachable(ledger.functions, findings, links);
   return { links, bridges, past, marks, ledger, topics, status, silences, sparks: await loadSparks(bridges, ledger.functions),
     findings: [...findings, ...findingsOfOlderSiblings(links, bridges)] };
 }
@@ -66,6 +68,10 @@ function summary({ links, status, silences }) {
     : headline("good", silences.length > 0 ? "All is well, apart from planned work" : "All is well", h("p", {}, `${state}. ${status.verdict?.text ?? ""}`));
 }
 
+/** @param {any[]} rows of the ledger */
+const uncounted = (rows) => rows.some((one) => one.isUnreachable)
+  && h("p", { class: "uncounted mark-bad" }, sign("bad"), "Calls of functions that are gone or cut off fail at their callers. These charts may not show them.");
+
 /** @param {any[]} silences */
 const plannedWork = (silences) => silences.length > 0 && h("p", { class: "hint" }, "Silenced: ",
   silences.slice(0, SILENCES_SHOWN).map((one) => `${one.kind} ${one.name} until ${time(one.until)} UTC${one.comment ? ` (${one.comment})` : ""}`).join("; "),
@@ -96,6 +102,7 @@ export function draw(data, page) {
     links.length > 0 && picture(status, data.bridges, links, findings),
     links.length > 0 && [
       h("div", { class: "heading" }, h("h2", {}, "Traffic ", h("span", {}, chartedBridges(data.bridges))), choices(RANGES, past.range, (one) => { range = one; page.refresh(); })),
+      h("div", {}, uncounted(ledger.functions)),
       trafficCharts(slotsOf(past, [...past.series.values()]), ledger.functions.map((/** @type {any} */ one) => one.state), data.marks)],
     findings.length > 0 && banner(findings),
     links.length > 0 && functionTable(ledger, data.sparks, h("a", { href: "#/calls" }, "All functions")),

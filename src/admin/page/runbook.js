@@ -48,7 +48,7 @@ function link(path, label, target) {
 }
 
 /** Code, emphasis and links. @param {string} path @param {string} text @returns {Child} */
-const inline = (path, text) => text.split(/(!?\[[^\]]+\]\([^)]+\)|`[^`]+`|\*\*.+?\*\*|\*\w[^*`]*\*)/s).map((part, index) => {
+const inline = (path, text) => text.split(/(!?\[[^\]]+\]\([^)]+\)|`[^`]+`|\*\*(?:`[^`]*`|[^`])+?\*\*|\*\w[^*`]*\*)/s).map((part, index) => {
   const [, label = "", target = ""] = /^!?\[(.+)\]\((.+)\)$/s.exec(part) ?? [];
   if (index % 2 === 0) {
     return part;
@@ -59,7 +59,7 @@ const inline = (path, text) => text.split(/(!?\[[^\]]+\]\([^)]+\)|`[^`]+`|\*\*.+
   if (part.startsWith("`")) {
     return h("code", {}, part.slice(1, -1));
   }
-  return part.startsWith("**") ? h("strong", {}, inline(path, part.slice(2, -2))) : h("em", {}, part.slice(1, -1));
+  return part.startsWith("**") ? h("strong", {}, inline(path, part.slice(2, -2))) : h("em", {}, inline(path, part.slice(1, -1)));
 });
 
 /** @param {string} line */
