@@ -60,8 +60,7 @@ def edit_and_reload(world, side, *change):
 def edit_and_restart(world, bridges, *change):
     for bridge in bridges:
         world.edit(bridge, *change)
-        bridge.kill()
-        bridge.start()
+        world.restart(bridge)
 
 
 def block_links(world, listeners, how):
@@ -370,7 +369,7 @@ def _(world):
 @case("function-dropped-while-bridge-is-down", "partner_cluster", "text.upper", bridge_counts=(1,))
 def _(world):
     bridge = world.bridges["us"][0]
-    bridge.stop()
+    world.stop(bridge)
     world.deploy(provider(world), "text.reverse")
     bridge.start()
 
@@ -486,7 +485,7 @@ def _(world):
 def _(world):
     bridge = victim(world)
     bridge.ctl(f"silence --bridge {bridge.name} --for 2h")
-    bridge.stop()
+    world.stop(bridge)
     await_calls(world, 150)
     bridge.start()
 
@@ -512,7 +511,10 @@ def _(world):
     world.bridges["eu"][0].ctl("silence --function text.upper --for 2h")
     world.bridges["us"][0].ctl("silence --function eu.text.upper --for 2h")
     world.traffic.stop_calls("us")
-    world.deploy(provider(world), "text.reverse")
+    if world.has_servers:  # a server would restart, which ends the drill's subscription
+        edit_and_reload(world, "eu", "peers/us.d/policy.yaml", "'text.*'", "'text.reverse'")
+    else:
+        world.deploy(provider(world), "text.reverse")
 
 
 @case("policy-changed")

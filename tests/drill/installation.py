@@ -170,7 +170,11 @@ class Installation(World):
             path.write_text(re.sub(r'\{"?name.*, exec:', json.dumps(function)[:-1] + ", exec:", text), encoding="utf-8")
             member.popen.send_signal(signal.SIGHUP)
 
-    def restart(self, process):
+    def stop(self, process):
+        """Beside servers, a bridge waits until their cached routes have expired."""
         process.popen.terminate()
         process.popen.wait(SETUP_SECONDS)
+
+    def restart(self, process):
+        self.stop(process)
         process.start()
