@@ -149,6 +149,24 @@ findings_explain(struct findings *findings, const struct finding *finding,
     return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
 }
 
+const char *
+findings_explain_breaker(struct findings *findings, const struct finding *finding)
+{
+    struct reason key;
+    if (finding->function.name.size == 0) {
+        return NULL;
+    }
+    reason_set(
+        &key, "failing %.*s %.*s", SPAN_ARGS(finding->link), SPAN_ARGS(finding->function.name));
+    if ((finding->kind == FINDING_FUNCTION_FAILING || finding->kind == FINDING_CALLS_REFUSED) &&
+        !finding->has_ended) {
+        (void)json_object_set_new_nocheck(findings->notes, key.text, json_integer(finding->kind));
+    }
+    const json_t *kind =
+        finding->kind == FINDING_BREAKERS_OPEN ? read_note(findings, key.text) : NULL;
+    return kind == NULL ? NULL : finding_row((enum finding_kind)json_integer_value(kind))->id;
+}
+
 /* One sibling may carry a link's calls and another its topics, and only the first notices lost functions. */
 static void
 note_sibling_outage(struct findings *findings, const json_t *item)

@@ -64,6 +64,14 @@ subject_of(const struct admin_bridge *admin, const struct finding *finding)
     return finding->subject.size > 0 ? finding->subject : admin->name;
 }
 
+/* An alert for lasting harm stays pending once the harm has stopped. It fires if the harm returns. */
+static bool
+waits_for_harm(const struct finding *finding)
+{
+    return finding->has_ended &&
+           (finding->rule != NULL || finding_row(finding->kind)->fires_after_s > 0);
+}
+
 /* false: the finding has no alert. `fault` may borrow from `group`. */
 static bool
 describe_alert(const struct admin_bridge *admin, const struct finding *finding,
@@ -85,8 +93,7 @@ describe_alert(const struct admin_bridge *admin, const struct finding *finding,
             subject_of(admin, &(struct finding){ .subject = span_from_text(group->subject.text) });
         fault->message = group->cause.text;
     }
-    /* An alert for lasting harm stays pending once the harm has stopped. It fires if the harm returns. */
-    if (finding->has_ended && (finding->rule != NULL || row->fires_after_s > 0)) {
+    if (waits_for_harm(finding)) {
         fault->for_ns = UINT64_MAX;
     }
     return admin->alerts.config->enabled && fault->condition != NULL;
@@ -97,8 +104,8 @@ severity_of(struct findings *findings, const struct finding *finding, const stru
     bool is_silenced)
 {
     const struct finding_row *row = finding_row(finding->kind);
-    if (row->impact == FINDING_NOTE ||
-        (finding->has_ended && (alert == NULL || alert->state != ALERT_FIRING))) {
+    bool alerts = alert != NULL && (alert->state == ALERT_FIRING || !waits_for_harm(finding));
+    if (row->impact == FINDING_NOTE || (finding->has_ended && !alerts)) {
         return FINDING_SEVERITY_NOTE;
     }
     /* An acknowledgement or a silence cannot make a broken bridge look healthy. */
@@ -212,6 +219,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
     }
     enum finding_severity severity = severity_of(findings, finding, alert, is_silenced);
     findings_count_series(findings, finding, explained_by);
+    const char *failure = findings_explain_breaker(findings, finding);
+    explained_by = explained_by != NULL ? explained_by : failure;
     if (findings->next.counts[finding->kind][severity]++ < FINDINGS_OF_KIND_MAX) {
         append(admin, finding, alert, severity, explained_by);
     }

@@ -291,6 +291,12 @@ bool findings_has_recovered(
 const char *findings_explain(struct findings *findings, const struct finding *finding,
     const struct alert *firing, bool is_silenced);
 
+/*
+ * Note a failing function. For an open breaker of such a function, returns the id of that finding; else NULL. Only the list folds
+ * the breaker under it, since Prometheus alerts for the breaker in its place.
+ */
+const char *findings_explain_breaker(struct findings *findings, const struct finding *finding);
+
 /* At the start of a round: note the siblings' outages that harm the whole federation, so that they explain symptoms here too. */
 void findings_note_sibling_outages(struct admin_bridge *admin);
 
@@ -320,6 +326,8 @@ void findings_check_quiet_topics(
     struct admin_bridge *admin, struct span link, const struct topic_side *side, uint64_t interest);
 void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
+/* Whether the previous round has found our certificate for this link expired. */
+bool findings_has_expired_certificate(const struct findings *findings, struct span link);
 void findings_check_counters(struct admin_bridge *admin);
 
 /* Report a clock that differs by more than 5 s. `about` has the subject and the link, and for a sibling its name as `party_link`; `whose` follows "the clock of". */

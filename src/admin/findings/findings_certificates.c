@@ -7,6 +7,22 @@
 /* From here on, a certificate's end is worth a page. */
 #define EXPIRING_NS (UINT64_C(7) * 86400 * SEC_NS)
 
+/* An empty `link` stands for the certificate of all links. */
+static struct reason
+expired_key_of(struct span link)
+{
+    struct reason key;
+    reason_set(&key, "expired certificate of %.*s", SPAN_ARGS(link));
+    return key;
+}
+
+bool
+findings_has_expired_certificate(const struct findings *findings, struct span link)
+{
+    return findings_had_key(findings, expired_key_of(link).text) ||
+           findings_had_key(findings, expired_key_of(SPAN("")).text);
+}
+
 /*
  * `mpregctl cert renew` renews when a third of the lifetime is left. Issuers of short certificates may wait longer; the rule
  * `certificate` watches those.
@@ -18,6 +34,9 @@ check_renewal(void *owner, const struct tls_expiry *item)
     struct reason cause;
     if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
         return;
+    }
+    if (item->end.ns < admin->alerts.findings.now.wall.ns) {
+        findings_add_key(&admin->alerts.findings, expired_key_of(span_from_text(item->link)).text);
     }
     uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
     if (lifetime_ns < TLS_WARNING_NS ||

@@ -10,6 +10,9 @@
 /* The exports of a member are found lost within this time after its connection has timed out. */
 #define EXPORTS_LOST_S 10u
 
+/* A cluster that is lost again within this time is in a crash loop. */
+#define CRASH_LOOP_S 15u
+
 /* false: the member has no finding. */
 static bool
 describe_check(const struct member_node *node, struct span own_url, enum finding_kind *kind,
@@ -329,6 +332,35 @@ check_block_gaps(struct admin_bridge *admin)
     json_decref(gaps);
 }
 
+/*
+ * A member that crashes again and again is never gone for as long as the alert waits. So after a second loss, the finding stays
+ * between the losses as one that has stopped, which keeps its alert pending.
+ */
+static void
+check_cluster_lost(struct admin_bridge *admin, bool is_lost, bool is_covered)
+{
+    struct findings *findings = &admin->alerts.findings;
+    const struct finding finding = { .kind = FINDING_CLUSTER_LOST,
+        .cause = "No MPREG server or node of the cluster is connected",
+        .is_mild = is_covered,
+        .is_uncovered = !siblings_have_imports(admin),
+        .has_ended = !is_lost };
+    bool was_back = findings_had_key(findings, "cluster is back");
+    bool is_back = !is_lost && (was_back || findings_had_key(findings, "cluster is lost")) &&
+                   !findings_has_lasted(findings, &finding, "back", CRASH_LOOP_S);
+    bool is_loop = findings_had_key(findings, "cluster is lost again") ? is_lost || is_back
+                                                                       : is_lost && was_back;
+    if (is_lost || is_back) {
+        findings_add_key(findings, is_lost ? "cluster is lost" : "cluster is back");
+    }
+    if (is_loop) {
+        findings_add_key(findings, "cluster is lost again");
+    }
+    if (is_lost || is_loop) {
+        findings_report(admin, &finding);
+    }
+}
+
 void
 findings_check_cluster(struct admin_bridge *admin)
 {
@@ -345,12 +377,7 @@ findings_check_cluster(struct admin_bridge *admin)
         has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
-    if (lacks_member && !is_explained) {
-        findings_report(admin, &(struct finding){ .kind = FINDING_CLUSTER_LOST,
-                                   .cause = "No MPREG server or node of the cluster is connected",
-                                   .is_mild = is_covered,
-                                   .is_uncovered = !siblings_have_imports(admin) });
-    }
+    check_cluster_lost(admin, lacks_member && !is_explained, is_covered);
     if (is_deferred) {
         findings_report(admin, &(struct finding){ .kind = FINDING_DEFERRED,
                                    .cause = cluster_verdict_reason(verdict) });

@@ -79,6 +79,13 @@ findings_address_remedy(const struct member_node *node, const struct member_conf
 
 /* Seeds. */
 
+/* Whether the seed has answered, and the bridge has refused it (core/member/peers/isolation.c). */
+static bool
+is_of_other_cluster(const char *error)
+{
+    return strstr(error, "belongs to another federation") != NULL;
+}
+
 /* A seed of another cluster names its id in its refusal. */
 static struct reason
 seed_remedy(const char *error, bool has_joined)
@@ -94,6 +101,8 @@ seed_remedy(const char *error, bool has_joined)
         const char *id = found + strlen(label);
         reason_set(&remedy, "set cluster.cluster_id to %.*s, and restart the bridge",
             (int)strcspn(id, ","), id);
+    } else if (is_of_other_cluster(error)) {
+        reason_set(&remedy, "correct cluster.cluster_id or cluster.seeds, and restart the bridge");
     } else {
         reason_set(
             &remedy, "%s", usual != NULL ? usual : finding_row(FINDING_SEED_NOT_JOINED)->remedy);
@@ -111,7 +120,7 @@ check_seeds(struct admin_bridge *admin)
         const struct reason remedy = seed_remedy(error.text, member_has_provider(member));
         struct reason cause;
         reason_set(&cause, "this bridge has not joined the seed %.*s: %s", SPAN_ARGS(seed.url),
-            error.text);
+            is_of_other_cluster(error.text) ? "it has another cluster_id" : error.text);
         findings_report(admin, &(struct finding){ FINDING_SEED_NOT_JOINED, seed.url,
                                    .cause = cause.text, .remedy = remedy.text });
     }

@@ -56,7 +56,8 @@ static enum finding_party
 party_of_end(const struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     const char *error = link->session->last_reason;
-    if (bridge_is_stopping(admin->bridge)) {
+    if (bridge_is_stopping(admin->bridge) ||
+        findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
         return PARTY_BRIDGE;
     }
     if (link->session->ended_far || strstr(error, "does not trust") != NULL) {
@@ -72,6 +73,9 @@ report_down(struct admin_bridge *admin, const struct bridge_link_stats *link)
     struct reason cause;
     reason_set(&cause, "link %.*s is %s%s%s", SPAN_ARGS(link->name),
         bridge_link_view_name(bridge_link_view(link)), error[0] == '\0' ? "" : ": ", error);
+    if (findings_has_expired_certificate(&admin->alerts.findings, link->name)) {
+        reason_add(&cause, "; our certificate has expired");
+    }
     const char *cover = admin_partners_find_cover(admin, link);
     if (cover != NULL) {
         reason_add(&cause, "; %s carries its traffic", cover);

@@ -158,11 +158,15 @@ add_harm(struct reason *text, const json_t *lead, size_t function_count)
 {
     const char *link = admin_get_text(lead, "link");
     bool has_failed = weigh(lead) == FINDING_SEVERITY_FAILED;
+    size_t other_count = json_array_size(json_object_get(lead, "also_on"));
     switch (harm_of(lead)) {
     case HARM_NONE:
         break;
     case HARM_CLUSTER:
-        if (has_failed) {
+        if (has_failed && other_count > 0) {
+            reason_add(text, "Traffic between our cluster and %zu bridges is interrupted",
+                other_count + 1);
+        } else if (has_failed) {
             reason_add(text, "Traffic between our cluster and %s is interrupted",
                 admin_get_text(lead, "bridge"));
         }

@@ -636,6 +636,25 @@ START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
 }
 END_TEST
 
+START_TEST(a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    judge_with_node(3);
+    for (int second = 0; second < 120; second++) {
+        if (second % 40 == 0) {
+            rig_peer_leave(rig, us_node);
+        } else if (second % 40 == 35) {
+            us_node = rig_peer_join(rig, US, "ws://us-n:1");
+        }
+        judge();
+    }
+    expect_state("firing", "No MPREG server or node");
+    judge_with_node(20);
+    expect_state("resolved", "No MPREG server or node");
+}
+END_TEST
+
 START_TEST(a_link_that_was_down_for_too_long_is_not_available)
 {
     begin(CONDITION_AVAILABILITY, 990000, LINK_WINDOW_5_MINUTES);
@@ -854,6 +873,7 @@ main(void)
     tcase_add_test(tests, a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them);
     tcase_add_loop_test(tests, the_health_page_follows_the_findings, 0, 3);
     tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
+    tcase_add_test(tests, a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster);
     tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
     tcase_add_test(tests, a_place_that_was_unused_does_not_make_its_link_unavailable);
     tcase_add_test(tests, functions_that_vanish_are_counted_by_reason);

@@ -63,6 +63,8 @@ static const struct {
         "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2: why" },
     { "a sibling's wrong clock", "[" FINDING("clock-differs", "warning", ",'party':'bridge','party_link':'us-2'") "]", "warning", 1, "bridge",
         "Bridge us-2 needs attention, since 09:42 UTC (4 min). The fault is in our bridge us-2: why" },
+    { "a member that two bridges miss", "[" FINDING("member-silent", "failed", ",'also_on':['us-2']") "]", "failed", 1, "cluster",
+        "Traffic between our cluster and 2 bridges is interrupted, since 09:42 UTC (4 min). The fault is in our cluster: why" },
     { "a new partner", "[" FINDING("link-down", "failed", ",'explained_by':'new-partner','since':'2026-03-01T00:00:00Z'") "]", "warning", 1,
         "path", "Bridge us-1 needs attention, since 2026-03-01 (4 days). The fault is on the path to eu, or at its end: why" },
     { "a sibling's clock is ahead", "[" FINDING("partner-topics-failing", "failed", ",'since':'2026-03-05T10:00:00Z'") "]", "failed", 1,
