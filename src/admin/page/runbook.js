@@ -75,7 +75,7 @@ const blocks = (path, text) => (text.match(BLOCK) ?? []).map((one) => block(path
 function block(path, text) {
   const lines = text.split("\n");
   if (text.startsWith("|")) {
-    return table("", cellsOf(lines[0] ?? "").map((head) => head.replaceAll("`", "")),
+    return table("", cellsOf(lines[0] ?? "").map((head) => head.replace(/`|\[|\]\([^)]*\)/g, "")),
       lines.slice(2).map((line) => row(line, cellsOf(line).map((cell) => inline(path, cell)))), "");
   }
   if (/^(\d+\.|-) /.test(text)) {
