@@ -112,10 +112,10 @@ def loopback(rig: Rig) -> None:
                 ["window", "", "delivered/s", "ratio", "clients", *processes[1:]], rows)
 
 
-def record_lines() -> str:
+def record_lines(size: int) -> str:
     """Arrays of records. Each record occurs once, so that a compressor finds no copy of it nearby."""
     text, boundary, lines, begin = all_records(), b',{"order_id"', [], 0
-    while (end := text.find(boundary, begin + wan.RESULT_SIZE)) > 0:
+    while (end := text.find(boundary, begin + size)) > 0:
         lines.append(f"[{text[begin + 1:end].decode()}]\n")
         begin = end
     return "".join(lines)
@@ -125,7 +125,7 @@ def wide(rig: Rig) -> None:
     if os.geteuid() != 0 or not os.path.exists("/dev/net/tun"):
         print(f"bench: {WIDE} is left out; it needs root and /dev/net/tun", file=sys.stderr)
         return
-    records, path, rows = rig.write("records", record_lines()), wan.PATHS["A"], []
+    records, path, rows = rig.write("records", record_lines(wan.RESULT_SIZE)), wan.PATHS["A"], []
     chosen = subjects(rig, {"uncompressed": partial(bridges, programs=BUILD, link={"compression": "off"})})
     for window in rig.options.window or WINDOWS[WIDE]:
         for name, start in chosen.items():
