@@ -18,9 +18,21 @@
 #include "base/arena.h"
 #include "base/ascii.h"
 #include "base/hash.h"
+#include "state/row_salvage.h"
 
 #define APPLICATION_ID 0x4d504b50 /* "MPKP" */
 #define KEY_DIGITS     16u
+#define FILE_PAGE_SIZE 16384u
+
+/* Above a block with the largest publication. */
+#define ROW_SIZE_MAX ((size_t)32 * 1024 * 1024)
+
+/* A file that is rebuilt commits after this many rows, so that its journal stays short. */
+#define REBUILD_BATCH_COUNT 256u
+
+/* The suffixes of a file that is being rebuilt, and of one that a start could not read. */
+#define REBUILT    ".new"
+#define UNREADABLE ".unreadable"
 
 /* Further files are opened in turn. */
 #define OPEN_FILES_MAX 16u
@@ -35,12 +47,14 @@
 static const char settings[] = "PRAGMA locking_mode = EXCLUSIVE; PRAGMA synchronous = FULL;"
                                "PRAGMA cache_size = -512; PRAGMA temp_store = MEMORY;"
                                "PRAGMA secure_delete = OFF; PRAGMA journal_size_limit = 4194304;"
-                               "PRAGMA wal_autocheckpoint = 256";
+                               "PRAGMA wal_autocheckpoint = 64";
 
+/* The last block of each write has a copy of the summary, which replaces a damaged one. */
 static const char schema[] =
-    "PRAGMA page_size = 16384; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; BEGIN;"
+    "PRAGMA page_size = %u; PRAGMA auto_vacuum = INCREMENTAL; PRAGMA journal_mode = WAL; BEGIN;"
     "CREATE TABLE summary(id INTEGER PRIMARY KEY, checksum INTEGER, bytes BLOB);"
-    "CREATE TABLE blocks(id INTEGER PRIMARY KEY, checksum INTEGER, bytes BLOB);"
+    "CREATE TABLE blocks(id INTEGER PRIMARY KEY, checksum INTEGER, bytes BLOB,"
+    " summary_checksum INTEGER, summary BLOB);"
     "PRAGMA application_id = %d; PRAGMA user_version = %d; COMMIT";
 
 struct keep_file {
@@ -50,7 +64,7 @@ struct keep_file {
 };
 
 struct keep_db {
-    char folder[PATH_MAX - 32];
+    char folder[PATH_MAX - 64];
     struct keep_file files[OPEN_FILES_MAX];
     uint32_t next_slot;
     struct mem mem;
@@ -161,9 +175,9 @@ sync_folder(const char *path)
 
 /* SQLite gives the journal the mode of its file. */
 static bool
-create_private(struct keep_db *db, uint64_t key)
+create_private(struct keep_db *db, uint64_t key, const char *suffix)
 {
-    const struct path path = path_of(db, key, "");
+    const struct path path = path_of(db, key, suffix);
     struct path parent;
     if (access(path.text, F_OK) == 0) {
         return true;
@@ -193,6 +207,21 @@ check_version(struct keep_db *db, struct keep_file *file)
     return !db->is_damaged || fail(db, file->key, "it is not a backlog of mpreg-bridge");
 }
 
+/* false: reported, and the file is closed. */
+static bool
+connect_file(struct keep_db *db, struct keep_file *file, const char *suffix)
+{
+    db->is_damaged = false;
+    if (!create_private(db, file->key, suffix) ||
+        !succeeded(db, file,
+            sqlite3_open_v2(path_of(db, file->key, suffix).text, &file->handle,
+                SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL)) ||
+        !execute(db, file, settings) || !check_version(db, file)) {
+        close_file(file);
+    }
+    return file->handle != NULL;
+}
+
 /* NULL: reported. */
 static struct keep_file *
 open_file(struct keep_db *db, uint64_t key)
@@ -208,23 +237,14 @@ open_file(struct keep_db *db, uint64_t key)
     file = file != NULL ? file : &db->files[db->next_slot++ % OPEN_FILES_MAX];
     close_file(file);
     file->key = key;
-    db->is_damaged = false;
-    if (!create_private(db, key) ||
-        !succeeded(db, file,
-            sqlite3_open_v2(path_of(db, key, "").text, &file->handle,
-                SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL)) ||
-        !execute(db, file, settings) || !check_version(db, file)) {
-        close_file(file);
-        return NULL;
-    }
-    return file;
+    return connect_file(db, file, "") ? file : NULL;
 }
 
 /* The journal goes first, so that it never meets a new file. */
 static bool
 erase(struct keep_db *db, uint64_t key)
 {
-    static const char *const suffixes[] = { "-wal", "-journal", "" };
+    static const char *const suffixes[] = { REBUILT "-wal", REBUILT, "-wal", "-journal", "" };
     struct keep_file *file = find_file(db, key);
     if (file != NULL) {
         (void)sqlite3_db_config(file->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
@@ -241,17 +261,50 @@ erase(struct keep_db *db, uint64_t key)
 /* ---- Writing ---- */
 
 static bool
-put_rows(struct keep_db *db, const struct keep_file *file, const char *sql,
-    const struct store_block *rows, uint32_t count)
+ensure_tables(struct keep_db *db, struct keep_file *file)
+{
+    char sql[sizeof(schema) + 32];
+    if (!file->has_tables) {
+        (void)snprintf(sql, sizeof(sql), schema, FILE_PAGE_SIZE, APPLICATION_ID, KEEP_DB_VERSION);
+        file->has_tables = execute(db, file, sql);
+    }
+    return file->has_tables;
+}
+
+/* Bind the checksum as the parameter `index`, and the bytes as the next one. Returns SQLite's code. */
+static int
+bind_bytes(sqlite3_stmt *statement, int index, uint64_t key, struct store_block row)
+{
+    (void)sqlite3_bind_int64(statement, index, checksum_of(key, row.end, row.bytes));
+    return sqlite3_bind_blob64(statement, index + 1, row.bytes.data, row.bytes.size, SQLITE_STATIC);
+}
+
+static bool
+put_summary(struct keep_db *db, const struct keep_file *file, struct span summary)
 {
     sqlite3_stmt *statement = NULL;
-    bool done = count == 0 || prepare(db, file, sql, &statement);
+    bool done = prepare(db, file, "REPLACE INTO summary VALUES (0, ?, ?)", &statement) &&
+                succeeded(db, file,
+                    bind_bytes(statement, 1, file->key, (struct store_block){ 0, summary })) &&
+                succeeded(db, file, sqlite3_step(statement));
+    (void)sqlite3_finalize(statement);
+    return done;
+}
+
+/* `summary` may be empty. */
+static bool
+put_blocks(struct keep_db *db, const struct keep_file *file, const struct store_block *blocks,
+    uint32_t count, struct span summary)
+{
+    sqlite3_stmt *statement = NULL;
+    bool done =
+        count == 0 || prepare(db, file, "REPLACE INTO blocks VALUES (?, ?, ?, ?, ?)", &statement);
     for (uint32_t i = 0; done && i < count; i++) {
-        (void)sqlite3_bind_int64(statement, 1, (int64_t)rows[i].end);
-        (void)sqlite3_bind_int64(statement, 2, checksum_of(file->key, rows[i].end, rows[i].bytes));
-        done = succeeded(db, file,
-                   sqlite3_bind_blob64(
-                       statement, 3, rows[i].bytes.data, rows[i].bytes.size, SQLITE_STATIC)) &&
+        (void)sqlite3_bind_int64(statement, 1, (int64_t)blocks[i].end);
+        if (i + 1 == count && summary.size > 0) {
+            (void)bind_bytes(statement, 4, file->key, (struct store_block){ 0, summary });
+        }
+        done = succeeded(db, file, bind_bytes(statement, 2, file->key, blocks[i])) &&
                succeeded(db, file, sqlite3_step(statement));
         (void)sqlite3_reset(statement);
     }
@@ -290,11 +343,8 @@ static bool
 commit(struct keep_db *db, const struct keep_file *file, const struct store_task *task, bool adds,
     bool deletes)
 {
-    const struct store_block summary = { 0, task->summary };
-    bool done = execute(db, file, "BEGIN IMMEDIATE") &&
-                put_rows(db, file, "REPLACE INTO summary VALUES (?, ?, ?)", &summary, 1) &&
-                put_rows(db, file, "REPLACE INTO blocks VALUES (?, ?, ?)", task->blocks,
-                    adds ? task->block_count : 0) &&
+    bool done = execute(db, file, "BEGIN IMMEDIATE") && put_summary(db, file, task->summary) &&
+                put_blocks(db, file, task->blocks, adds ? task->block_count : 0, task->summary) &&
                 (!deletes || delete_blocks(db, file, task->first)) && execute(db, file, "COMMIT");
     if (!done) {
         (void)sqlite3_exec(file->handle, "ROLLBACK", NULL, NULL, NULL);
@@ -306,12 +356,7 @@ commit(struct keep_db *db, const struct keep_file *file, const struct store_task
 static bool
 write_task(struct keep_db *db, struct keep_file *file, const struct store_task *task)
 {
-    char sql[sizeof(schema) + 32];
-    if (!file->has_tables) {
-        (void)snprintf(sql, sizeof(sql), schema, APPLICATION_ID, KEEP_DB_VERSION);
-        file->has_tables = execute(db, file, sql);
-    }
-    if (!file->has_tables) {
+    if (!ensure_tables(db, file)) {
         return false;
     }
     if (commit(db, file, task, true, true)) {
@@ -395,7 +440,103 @@ read_task(struct keep_db *db, const struct keep_file *file, const struct store_t
     return code == SQLITE_DONE || code == SQLITE_CORRUPT || db->result.block_count > 0;
 }
 
+/* ---- Rebuilding a file that SQLite cannot use ---- */
+
+struct rebuilding {
+    struct keep_db *db;
+    struct keep_file file;
+    uint64_t row_count;
+    uint64_t
+        summary_rank; /* of the summary that is written: the id of its block, or UINT64_MAX for the original */
+};
+
+/* The bytes after the row's checksum in this column. Empty: they do not match. */
+static struct span
+salvaged_bytes(const struct salvaged_row *row, size_t column, uint64_t key, uint64_t id)
+{
+    const struct span bytes = row->blobs[column + 1];
+    return checksum_of(key, id, bytes) == row->numbers[column] ? bytes : SPAN_NONE;
+}
+
+static bool
+copy_row(void *owner, const struct salvaged_row *row)
+{
+    struct rebuilding *rebuilding = owner;
+    struct keep_db *db = rebuilding->db;
+    const struct keep_file *file = &rebuilding->file;
+    const struct store_block block = { row->id, salvaged_bytes(row, 1, file->key, row->id) };
+    const struct span summary = row->id == 0 ? block.bytes : salvaged_bytes(row, 3, file->key, 0);
+    uint64_t rank = row->id == 0 ? UINT64_MAX : row->id;
+    if (block.bytes.size == 0) {
+        return true;
+    }
+    if (summary.size > 0 && rank > rebuilding->summary_rank) {
+        rebuilding->summary_rank = rank;
+        if (!put_summary(db, file, summary)) {
+            return false;
+        }
+    }
+    return put_blocks(db, file, &block, row->id != 0, summary) &&
+           (++rebuilding->row_count % REBUILD_BATCH_COUNT != 0 ||
+               execute(db, file, "COMMIT; BEGIN"));
+}
+
+/* Replace the file by one with its intact rows. false: the disk has failed, and the file is as it was. */
+static bool
+rebuild(struct keep_db *db, uint64_t key)
+{
+    struct rebuilding rebuilding = { db, .file.key = key };
+    struct keep_file *file = &rebuilding.file;
+    const struct path path = path_of(db, key, "");
+    const struct path rebuilt = path_of(db, key, REBUILT);
+    if (find_file(db, key) != NULL) {
+        close_file(find_file(db, key));
+    }
+    (void)unlink(path_of(db, key, REBUILT "-wal").text);
+    (void)unlink(rebuilt.text);
+    int descriptor = open(path.text, O_RDONLY | O_CLOEXEC);
+    bool done = descriptor >= 0 && connect_file(db, file, REBUILT) && ensure_tables(db, file) &&
+                execute(db, file, "BEGIN") &&
+                row_salvage(descriptor, FILE_PAGE_SIZE, ROW_SIZE_MAX, copy_row, &rebuilding) &&
+                execute(db, file, "COMMIT; PRAGMA wal_checkpoint(TRUNCATE)");
+    close_file(file);
+    if (descriptor >= 0) {
+        (void)close(descriptor);
+    }
+    done = done && (unlink(path_of(db, key, "-wal").text) == 0 || errno == ENOENT) &&
+           rename(rebuilt.text, path.text) == 0 && sync_folder(db->folder);
+    (void)unlink(rebuilt.text);
+    return done;
+}
+
 /* ---- The interface ---- */
+
+/* Do the parts of the task that are left. true: damage has made one of them fail as a whole. */
+static bool
+attempt(struct keep_db *db, const struct store_task *task)
+{
+    struct store_result *result = &db->result;
+    struct keep_file *file = open_file(db, task->key);
+    if (file == NULL) {
+        result->is_read = result->is_read || (task->read_size > 0 && db->is_damaged);
+        return db->is_damaged;
+    }
+    bool is_broken = false;
+    if (task->summary.size > 0 && !result->is_written) {
+        result->is_written = write_task(db, file, task);
+        is_broken = !result->is_written && db->is_damaged;
+    }
+    if (task->read_size > 0 && result->block_count == 0) {
+        db->is_damaged = false;
+        result->is_read = read_task(db, file, task);
+        is_broken = is_broken || (result->block_count == 0 && db->is_damaged);
+    }
+    /* The next attempt notices a disk that has become writable. */
+    if (result->fault.text[0] != '\0') {
+        close_file(file);
+    }
+    return is_broken;
+}
 
 const struct store_result *
 keep_db_run(struct keep_db *db, const struct store_task *task)
@@ -407,42 +548,72 @@ keep_db_run(struct keep_db *db, const struct store_task *task)
     if (task->erases != result->is_erased || (task->summary.size == 0 && task->read_size == 0)) {
         return result;
     }
-    struct keep_file *file = open_file(db, task->key);
-    if (file == NULL) {
-        result->is_read = task->read_size > 0 && db->is_damaged;
-        return result;
-    }
-    result->is_written = task->summary.size > 0 && write_task(db, file, task);
-    result->is_read = task->read_size > 0 && read_task(db, file, task);
-    /* The next attempt notices a disk that has become writable. */
-    if (result->fault.text[0] != '\0') {
-        close_file(file);
+    if (attempt(db, task) && rebuild(db, task->key)) {
+        (void)attempt(db, task);
     }
     return result;
+}
+
+/* *summary is empty if the file has none yet, and lives until the next task. false: reported. */
+static bool
+read_summary(struct keep_db *db, uint64_t key, struct span *summary)
+{
+    sqlite3_stmt *statement = NULL;
+    const struct keep_file *file = open_file(db, key);
+    int code = SQLITE_DONE;
+    bool is_read = file != NULL &&
+                   (!file->has_tables ||
+                       (prepare(db, file, "SELECT id, checksum, bytes FROM summary", &statement) &&
+                           succeeded(db, file, code = sqlite3_step(statement))));
+    *summary = SPAN_NONE;
+    if (is_read && code == SQLITE_ROW) {
+        const struct span bytes = intact_bytes(statement, key);
+        db->is_damaged = bytes.size == 0;
+        *summary = arena_copy(&db->read_memory, bytes);
+        is_read =
+            summary->size > 0 ||
+            fail(db, key, db->is_damaged ? "the summary does not match its checksum" : "no memory");
+    }
+    (void)sqlite3_finalize(statement);
+    return is_read;
+}
+
+/* A file that cannot be read now may be readable later, so the next backlog must not replace it. */
+static void
+set_aside(struct keep_db *db, uint64_t key)
+{
+    if (find_file(db, key) != NULL) {
+        close_file(find_file(db, key));
+    }
+    (void)rename(path_of(db, key, "-wal").text, path_of(db, key, UNREADABLE "-wal").text);
+    if (rename(path_of(db, key, "").text, path_of(db, key, UNREADABLE).text) == 0) {
+        reason_add(&db->result.fault, "; it now has the suffix " UNREADABLE);
+    }
 }
 
 /* false: db->result.fault says why. */
 static bool
 list_file(struct keep_db *db, uint64_t key, keep_db_found *found, void *owner)
 {
-    sqlite3_stmt *statement = NULL;
-    struct keep_file *file = open_file(db, key);
-    int code = SQLITE_DONE;
-    bool is_read = file != NULL &&
-                   (!file->has_tables ||
-                       (prepare(db, file, "SELECT id, checksum, bytes FROM summary", &statement) &&
-                           succeeded(db, file, code = sqlite3_step(statement))));
-    const struct span summary =
-        is_read && code == SQLITE_ROW ? intact_bytes(statement, key) : SPAN_NONE;
-    /* A process may have ended before the first summary. */
-    bool is_blank = is_read && code == SQLITE_DONE;
-    bool is_taken =
-        is_blank || (!db->is_newer && (found(owner, key, summary) || fail(db, key, "no memory")));
-    (void)sqlite3_finalize(statement);
-    if (is_taken && summary.size == 0) {
+    struct span summary;
+    arena_destroy(&db->read_memory);
+    bool is_read = read_summary(db, key, &summary) ||
+                   (db->is_damaged && rebuild(db, key) && read_summary(db, key, &summary));
+    if (db->is_newer) {
+        return false;
+    }
+    if (!is_read) {
+        set_aside(db, key);
+    } else if (summary.size == 0) {
         (void)erase(db, key);
     }
-    return is_taken;
+    /* A process may have ended before the first summary. */
+    const char *fault = db->result.fault.text[0] == '\0' ? NULL : db->result.fault.text;
+    if ((summary.size == 0 && fault == NULL) || found(owner, key, summary, fault)) {
+        return true;
+    }
+    db->result.fault.text[0] = '\0';
+    return fail(db, key, "no memory");
 }
 
 bool

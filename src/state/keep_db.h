@@ -20,8 +20,11 @@ MUST_CHECK struct keep_db *keep_db_create(const char *state_directory);
 /* NULL is allowed. */
 void keep_db_free(struct keep_db *db);
 
-/* `summary` is borrowed. Empty: the file cannot be read, and is removed if that is possible. false: no memory. */
-typedef bool keep_db_found(void *owner, uint64_t key, struct span summary);
+/*
+ * All is borrowed. `fault` is NULL for an intact file. Otherwise the file was rebuilt, or else `summary` is empty and the file is gone.
+ * false: no memory.
+ */
+typedef bool keep_db_found(void *owner, uint64_t key, struct span summary, const char *fault);
 
 /* Call `found` for each file. false: one is of a newer version, or there is no memory; *reason says which. */
 MUST_CHECK bool keep_db_list(

@@ -4,10 +4,11 @@ import glob
 import json
 import os
 import pathlib
+import signal
 import unittest
 
 import pubsub
-from topic_world import StoringWorld, books, topics
+from topic_world import StoringWorld, books, count, topics
 from world import await_that, programs_folder
 
 RULES = """\
@@ -79,6 +80,31 @@ class KeepTest(unittest.TestCase):
     def test_an_outage_between_servers(self):
         self.check_outage(servers=True)
 
+    def check_failing_member(self, servers):
+        """The subscriber's member stops reading and is then killed, so that publications are in its socket, at the importer and on the link."""
+        self.begin(servers)
+        member, first = self.world.eu[0], self.subscribe()
+        self.publish(range(10))
+        first.await_count(10)
+        self.await_backlog(waiting=0)
+        member.popen.send_signal(signal.SIGSTOP)
+        self.publish(range(10, 400))
+        await_that("the importer has fed some", lambda: count(self.far, "import", "passed") > 100)
+        member.kill()
+        member.start()
+        self.world.await_whole()
+        second = self.subscribe()
+        second.await_count(390)
+        self.assertEqual([payload[0] for payload in second.payloads()], list(range(10, 400)))
+        self.await_backlog(waiting=0)
+        self.expect_books(accepted=400, delivered=400, lost=0, uncertain=0)
+
+    def test_a_killed_node_loses_nothing(self):
+        self.check_failing_member(servers=False)
+
+    def test_a_killed_server_loses_nothing(self):
+        self.check_failing_member(servers=True)
+
     def test_a_backlog_waits_for_a_subscriber_and_follows_policy_and_operator(self):
         self.begin(servers=False)
         self.publish(range(20))
@@ -124,6 +150,50 @@ class KeepTest(unittest.TestCase):
         self.restart()
         self.assertEqual([topics(self.near)["streams"][key] for key in ("accepted", "delivered")], [20, 20])
         self.assertEqual([(one["rule"], one["delivered"]) for one in json.loads(self.ctl("usage", "-o", "json").stdout)["streams"]], [("orders", 20)])
+
+    def test_a_rule_that_is_renamed_during_an_outage_keeps_and_stays_in_order(self):
+        self.begin(servers=False)
+        subscriber = self.subscribe()
+        self.assertEqual(self.far.stop(), 0)
+        self.publish(range(10))
+        self.await_backlog(waiting=10)
+        self.world.write_policies(RULES.replace("id: orders", "id: renamed"))
+        self.world.reload(self.near)
+        self.publish(range(10, 30))
+        await_that("both backlogs wait", lambda: [one["waiting"] for one in topics(self.near)["streams"]["backlogs"]] == [10, 20])
+        self.assertRegex(self.ctl("topics").stdout, r"eu +orders +10 +0 +10 ")
+        self.restart()
+        self.far.start()
+        subscriber.await_count(30)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(30)))
+
+    def test_a_start_rebuilds_a_file_whose_head_is_damaged(self):
+        self.begin(servers=False)
+        self.publish(range(200), padding=1000)
+        self.await_backlog(waiting=200)
+        self.assertEqual(self.near.stop(), 0)
+        with open(self.files()[0], "r+b") as file:
+            file.write(bytes(65536))
+        self.near.start().await_fact("keep.damaged", backlog="rebuilt from its intact parts")
+        subscriber = self.subscribe()
+        subscriber.await_count(200)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(200)))
+        self.assertIn("damaged or unreadable at the start: 1", self.near.get("/v1/findings"))
+
+    def test_findings_name_a_full_backlog_and_what_a_stop_has_lost(self):
+        self.begin(servers=False)
+        self.subscribe()
+        self.world.await_interest("orders.#")
+        self.assertEqual(self.far.stop(), 0)
+        self.world.write_policies(RULES.replace("for: 1h", "for: 1h, size: 1MiB").replace(
+            "rules: [", "rules: [{id: live, match: {topic: orders.live}, action: accept}, "))
+        self.world.reload(self.near)
+        self.publish(range(20), padding=100_000)
+        await_that("the limit is named", lambda: "the backlog of rule orders has reached keep.size" in self.near.get("/v1/findings"))
+        self.assertEqual(pubsub.flood(self.world.us[0], "orders.live", range(3)), 3)
+        await_that("the live ones wait", lambda: (books(self.near, "live") or {}).get("waiting") == 3)
+        self.restart()
+        await_that("the loss is reported", lambda: "not confirmed when this bridge stopped: 3" in self.near.get("/v1/findings"))
 
     def test_a_backlog_outlasts_a_kill_and_another_far_bridge_but_not_its_link(self):
         self.begin(servers=False)

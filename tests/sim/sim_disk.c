@@ -169,7 +169,7 @@ mount(struct sim_world *world, struct sim_host *host)
     for (size_t i = 0; i < FILES_MAX; i++) {
         bool is_restored =
             disk->files[i].summary.size == 0 ||
-            bridge_restore_stream(host->bridge, disk->files[i].key, disk->files[i].summary);
+            bridge_restore_stream(host->bridge, disk->files[i].key, disk->files[i].summary, NULL);
         CHECK(is_restored);
     }
 }

@@ -42,7 +42,9 @@ describe_state(const struct admin_link *link, const struct kept_stream *stream)
                                             : "live only: the partner's bridge is older than 0.6.0";
     case KEEP_NO_CARRIER:
         return link->is_up ? "waits: the partner does not carry over this link"
-                           : "waits: the link is not up";
+               : link->stats.block != LINK_BLOCK_NONE
+                   ? "waits, and takes nothing new: the partner is blocked"
+                   : "waits: the link is not up";
     case KEEP_NO_SUBSCRIBER:
         return "waits: the partner has no subscriber";
     case KEEP_YIELDING:
@@ -81,7 +83,12 @@ admin_backlogs_describe(const struct admin_link *link)
     const struct topic_side *side = &topics->sides[POLICY_EXPORT];
     json_t *list = json_array();
     EACH_BACKLOG (topics, stream) {
-        (void)json_array_append_new(list, describe_stream(link, stream));
+        json_t *backlog = describe_stream(link, stream);
+        if (stream->rule == POLICY_NO_RULE) {
+            (void)json_object_set_new(backlog, "stream",
+                admin_topics_describe_stream(link, &(struct topic_rule){ .id = stream->rule_id }));
+        }
+        (void)json_array_append_new(list, backlog);
     }
     for (uint32_t i = 0; i < side->rule_count && !bridge_keep(link->admin->bridge)->has_store;
          i++) {
@@ -179,10 +186,12 @@ admin_backlogs_check_store(struct admin_bridge *admin, struct now now)
     if (keep->damaged_files > 0 &&
         instant_between(admin->admin.started.mono, now.mono) < DAMAGE_SHOWN_NS) {
         reason_set(&cause,
-            "backlogs whose files could not be read at the start, and are lost: %" PRIu32,
+            "files of backlogs that were damaged or unreadable at the start: %" PRIu32,
             keep->damaged_files);
-        findings_report(admin, &(struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
-                                   .remedy = "check the disk of state_dir", .has_ended = true });
+        findings_report(admin,
+            &(struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
+                .remedy = "check the disk of state_dir; keep.damaged in the log names each file",
+                .has_ended = true });
     }
 }
 

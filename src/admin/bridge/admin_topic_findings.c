@@ -4,6 +4,7 @@
 
 #include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_topics.h"
+#include "admin/state/admin_state.h"
 
 /* A loss this recent is still going on. */
 #define ONGOING_NS (3 * SEC_NS)
@@ -191,6 +192,32 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
     json_decref(times);
 }
 
+static void
+check_abandoned(struct admin_bridge *admin, const struct admin_link *link)
+{
+    const struct wall since = { link->now.wall.ns - (int64_t)ADMIN_TOPICS_LOSS_NS };
+    uint64_t count = admin_state_abandoned(admin, session_name_link(link->stats.name), since);
+    if (count == 0) {
+        return;
+    }
+    struct reason cause;
+    reason_set(&cause,
+        "link %.*s: publications that the partner had not confirmed when this bridge stopped: "
+        "%" PRIu64,
+        SPAN_ARGS(link->stats.name), count);
+    const struct finding finding = {
+        .kind = FINDING_PUBLICATIONS_LOST,
+        .subject = link->stats.name,
+        .link = link->stats.name,
+        .cause = cause.text,
+        .remedy = "only rules with keep outlast a restart while the link is down "
+                  "(docs/tasks/keep-publications.md)",
+        .alert_message = cause.text,
+        .has_ended = true,
+    };
+    findings_report(admin, &finding);
+}
+
 /* Whether the link carried well for as long as an unconfirmed publication waits. Then the partner has not confirmed it. */
 static bool
 has_carried_well(const struct admin_link *link, uint64_t up_ns, uint64_t age_ns)
@@ -291,6 +318,7 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     }
     check_partner(admin, link);
     check_gap(admin, link);
+    check_abandoned(admin, link);
     admin_backlogs_check_link(admin, link);
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];

@@ -181,15 +181,33 @@ admin_topics_rule_age(
         rule->use.passed + rule->use.dropped);
 }
 
+/* The rules whose backlogs have dropped publications with this result at their limit, and that limit. Empty: there are none. */
+static struct reason
+describe_full_backlogs(const struct admin_link *link, enum topic_result result)
+{
+    struct reason text = { "" };
+    LIST_EACH (const struct kept_stream, stream, &admin_topics_of(link)->kept, in_link) {
+        if ((result == TOPIC_QUEUE_FULL || result == TOPIC_EXPIRED) &&
+            stream->books.results[result] > 0 && stream->state != KEEP_LIVE) {
+            reason_add(&text, "%sthe backlog of rule %.*s has reached %s",
+                text.text[0] == '\0' ? "" : "; ", SPAN_ARGS(stream->rule_id),
+                result == TOPIC_EXPIRED ? "keep.for" : "keep.size");
+        }
+    }
+    return text;
+}
+
 json_t *
 admin_topics_losses(const struct admin_link *link, enum policy_direction direction)
 {
     static const char slow[] = "publish less; mpregctl links shows a slow link, mpregctl topics a "
                                "full backlog, and the log a server whose subscriber does not "
                                "read (feed.interrupted)";
+    static const char raise_limit[] =
+        "raise that limit; mpregctl topics shows why the backlog waits";
     static const char *const remedies[TOPIC_RESULT_COUNT] = {
-        [TOPIC_LINK_DOWN] =
-            "mpregctl links shows why the link was down; publications wait for it for 30 s",
+        [TOPIC_LINK_DOWN] = ("mpregctl links shows why the link was down; publications wait for it "
+                             "for 30 s, or longer with keep"),
         [TOPIC_RATE_LIMITED] = "publish less, or raise limits.rate; mpregctl topics names the rule",
         [TOPIC_TOO_LARGE] = "send smaller messages, or raise limits.size (docs/concepts/topics.md)",
         [TOPIC_QUEUE_FULL] = slow,
@@ -220,9 +238,12 @@ admin_topics_losses(const struct admin_link *link, enum policy_direction directi
         uint64_t count = counters.results[i];
         if (count > 0 && admin_topics_age(link, admin_topics_key(link, direction, name, SPAN("")),
                              count) < ADMIN_TOPICS_LOSS_NS) {
+            const struct reason full = describe_full_backlogs(link, i);
+            bool is_of_backlog = direction == POLICY_EXPORT && full.text[0] != '\0';
             (void)json_array_append_new(
-                list, json_pack("{s:s,s:o,s:s,s:s?}", "result", name, "count", admin_u64(count),
-                          "reason", topic_result_text(i), "remedy", remedies[i]));
+                list, json_pack("{s:s,s:o,s:o,s:s?}", "result", name, "count", admin_u64(count),
+                          "reason", admin_string(is_of_backlog ? full.text : topic_result_text(i)),
+                          "remedy", is_of_backlog ? raise_limit : remedies[i]));
         }
     }
     return list;

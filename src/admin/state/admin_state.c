@@ -74,7 +74,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
     if (done) {
         stored_events_restore(state);
         stored_history_restore(state, now);
-        stored_books_restore(state);
+        stored_books_restore(state, settings);
         lost_functions_restore(state);
         log_applied(state);
     } else {

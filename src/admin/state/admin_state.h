@@ -51,6 +51,10 @@ uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
 void admin_state_add_earlier_books(
     const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
 
+/* The link's publications that an earlier process has lost at its exit, if that was at or after `since`. */
+uint64_t admin_state_abandoned(
+    const struct admin_bridge *admin, struct span link, struct wall since);
+
 /* `self` is a struct admin_bridge. */
 void admin_state_serve_audit(void *self, const struct admin_call *call);
 void admin_state_serve_verify(void *self, const struct admin_call *call);

@@ -46,7 +46,8 @@ struct admin_state {
     struct mem mem;
     struct usage usage;
     struct requirements requirements;
-    struct map books;                                /* stored_books.c */
+    struct map books;  /* stored_books.c */
+    json_t *abandoned; /* likewise: the stored setting of that name, or NULL */
     struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
@@ -134,7 +135,7 @@ void stored_history_restore(struct admin_state *state, struct now now);
 void stored_books_init(struct admin_state *state);
 void stored_books_destroy(struct admin_state *state);
 void stored_books_save(struct admin_state *state, struct state_batch *batch);
-void stored_books_restore(struct admin_state *state);
+void stored_books_restore(struct admin_state *state, const json_t *settings);
 
 /* ---- stored_members.c ---- */
 

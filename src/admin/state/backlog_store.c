@@ -5,9 +5,9 @@
 #include "state/keep_db.h"
 
 static bool
-restore(void *bridge, uint64_t key, struct span summary)
+restore(void *bridge, uint64_t key, struct span summary, const char *fault)
 {
-    return bridge_restore_stream(bridge, key, summary);
+    return bridge_restore_stream(bridge, key, summary, fault);
 }
 
 bool

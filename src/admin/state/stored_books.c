@@ -27,6 +27,7 @@ stored_books_destroy(struct admin_state *state)
         mem_give(&state->mem, books, sizeof(*books) + books->key.size);
     }
     map_destroy(&state->books);
+    json_decref(state->abandoned);
 }
 
 /* NULL: there are none, and `adds` is false or there is no memory. */
@@ -70,11 +71,33 @@ save_rule(struct admin_state *state, struct state_batch *batch, struct span link
     }
 }
 
+/* The setting "abandoned" has the "count" and "at_ms" of each link's losses at an exit. The next process reports them. */
+static void
+save_abandoned(const struct admin_state *state, struct state_batch *batch)
+{
+    json_t *links = NULL;
+    for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
+        uint64_t count = bridge_link_topics(state->admin->bridge, link)->streams.abandoned;
+        struct session_name buffer;
+        const struct span name = bridge_session_name(state->admin->bridge, link, &buffer);
+        if (count > 0) {
+            links = links != NULL ? links : json_object();
+            (void)json_object_setn_new(links, (const char *)name.data, name.size,
+                json_pack("{s:o,s:I}", "count", admin_u64(count), "at_ms",
+                    (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS)));
+        }
+    }
+    if (links != NULL) {
+        stored_put(batch, STATE_PUT_SETTING, "abandoned", links);
+    }
+}
+
 void
 stored_books_save(struct admin_state *state, struct state_batch *batch)
 {
     static const struct stream_books unused = { .accepted = 0 };
     const struct bridge *bridge = state->admin->bridge;
+    save_abandoned(state, batch);
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         const struct link_topics *topics = bridge_link_topics(bridge, link);
         const struct topic_side *side = &topics->sides[POLICY_EXPORT];
@@ -123,8 +146,9 @@ restore_row(void *owner, const struct state_value *columns)
 }
 
 void
-stored_books_restore(struct admin_state *state)
+stored_books_restore(struct admin_state *state, const json_t *settings)
 {
+    state->abandoned = json_incref(json_object_get(settings, "abandoned"));
     state_read(state->disk, STATE_GET_STREAM_USAGE, restore_row, state);
 }
 
@@ -138,4 +162,14 @@ admin_state_add_earlier_books(
         sum->accepted += books->earlier[i];
         sum->results[i] += books->earlier[i];
     }
+}
+
+uint64_t
+admin_state_abandoned(const struct admin_bridge *admin, struct span link, struct wall since)
+{
+    const json_t *entry = json_object_getn(
+        admin->state == NULL ? NULL : admin->state->abandoned, (const char *)link.data, link.size);
+    return json_integer_value(json_object_get(entry, "at_ms")) < since.ns / (int64_t)MS_NS
+               ? 0
+               : (uint64_t)json_integer_value(json_object_get(entry, "count"));
 }

@@ -182,6 +182,7 @@ keep_follow_policies(struct bridge *bridge)
             WINDOW_SIZE_MIN, min_u64(WINDOW_SIZE_MAX, keep_store_memory_max(bridge) / count));
         keep->due = bridge->now.mono;
     }
+    keep->reviewed_at.ns = 0; /* a new stream learns its consent in this step */
     return is_whole;
 }
 
@@ -272,6 +273,7 @@ keep_accept(
         link_block_find(bridge, link) != LINK_BLOCK_NONE) {
         return false;
     }
+    size_t tail_size = stream->spool.tail_size;
     enum topic_result result = append(bridge, stream, arrival, crossing);
     stream->books.accepted++;
     if (result != TOPIC_PASSED) {
@@ -281,7 +283,7 @@ keep_accept(
     }
     stream->books.waiting++;
     stream->reader.credit += stream->reader.credit < LINK_KEPT_UNCONFIRMED_MAX;
-    keep_store_note_append(bridge, stream);
+    keep_store_note_append(bridge, stream, tail_size);
     flush_stream(bridge, stream);
     if (spool_size(&stream->spool) > stream->size_max) {
         keep_trim(bridge, stream);

@@ -84,7 +84,8 @@ struct kept_stream {
     uint64_t size_max;
     uint64_t consent_ns;       /* heard_consent_ns while the stream keeps; else 0 */
     uint64_t heard_consent_ns; /* the partner's keep.for, as it was last heard; 0: no consent */
-    uint64_t consent_stamp;    /* when some bridge heard it; 1: in an earlier process; 0: never */
+    uint64_t
+        consent_stamp; /* when some bridge heard it; 1: in an earlier process, or it is presumed; 0: never */
     struct spool spool;
     struct stream_books books; /* what a start finds on disk counts as accepted */
     enum keep_state state;
@@ -135,7 +136,7 @@ struct bridge_keep {
     struct kept_stream *tasked; /* NULL: no task is under way */
     struct instant tasked_at;
     struct arena task_memory;
-    uint32_t damaged_files; /* that the start could not read */
+    uint32_t damaged_files; /* that the start has found */
     struct instant exit_by; /* .ns 0: the bridge does not exit yet */
 };
 
@@ -152,8 +153,9 @@ struct stream_arrival;
 /* Before the first step: there is a store. Without one, rules with `keep` deliver as those without. */
 void bridge_use_store(struct bridge *bridge);
 
-/* Before the first step, for each file of the store. An empty summary stands for a file that was damaged. false: no memory. */
-MUST_CHECK bool bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary);
+/* Before the first step, for each file of the store. `fault` is NULL for an intact one; `summary` is empty for a lost one. false: no memory. */
+MUST_CHECK bool bridge_restore_stream(
+    struct bridge *bridge, uint64_t key, struct span summary, const char *fault);
 
 /* After each step. NULL: there is none. It lives until bridge_finish_store_task(). */
 const struct store_task *bridge_take_store_task(struct bridge *bridge);

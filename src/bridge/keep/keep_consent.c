@@ -24,6 +24,17 @@ consent_of(const struct kept_stream *stream, const struct link_interest *heard)
     return age_max_ns;
 }
 
+/* A stream that is new during an outage, such as that of a renamed rule, presumes the consent of the link's other streams. */
+static uint64_t
+presume_consent(const struct kept_stream *stream)
+{
+    uint64_t consent_ns = 0;
+    LINK_EACH_KEPT (stream->link, other) {
+        consent_ns = max_u64(consent_ns, other->heard_consent_ns);
+    }
+    return consent_ns;
+}
+
 /* The partner's carrier decides, or else any of its bridges. While none is connected, the last word that any sibling has heard holds. */
 static uint64_t
 hear_consent(const struct bridge *bridge, struct kept_stream *stream)
@@ -47,6 +58,10 @@ hear_consent(const struct bridge *bridge, struct kept_stream *stream)
     if (stream->hearsay.consent_stamp > stream->consent_stamp) {
         stream->consent_stamp = stream->hearsay.consent_stamp;
         return stream->hearsay.consent_ns;
+    }
+    if (stream->consent_stamp == 0) {
+        stream->heard_consent_ns = presume_consent(stream);
+        stream->consent_stamp = stream->heard_consent_ns > 0;
     }
     return stream->heard_consent_ns;
 }

@@ -12,6 +12,9 @@
 /* Above the size after which the carrier confirms. One publication may be larger. */
 #define UNCONFIRMED_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
+/* Each millisecond of the path's round trip lets this many more publications be unconfirmed. A stream can then carry 50,000 a second. */
+#define UNCONFIRMED_PER_MS 50u
+
 /* The subscribers of a site that restarts come one after another, and each should get the whole backlog. */
 #define SUBSCRIBERS_WAIT_NS (3 * SEC_NS)
 
@@ -314,7 +317,8 @@ has_room(const struct kept_stream *stream)
 {
     const struct keep_reader *reader = &stream->reader;
     const struct link_session *protocol = &reader->session->protocol;
-    return reader->unconfirmed_count < LINK_KEPT_UNCONFIRMED_MAX &&
+    uint64_t on_path = protocol->sender.path.round_trip_ns / MS_NS * UNCONFIRMED_PER_MS;
+    return reader->unconfirmed_count < LINK_KEPT_UNCONFIRMED_MAX + on_path &&
            reader->unconfirmed_size < UNCONFIRMED_SIZE_MAX && link_session_is_greeted(protocol) &&
            (link_session_topic_queues(protocol) >> stream->queue & 1) == 0;
 }

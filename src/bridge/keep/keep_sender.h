@@ -2,7 +2,7 @@
 /*
  * keep_sender.h - one session reads a backlog while it serves a term (docs/internals/keep.md).
  *
- * Each term begins at the head, so what no checkpoint covers is sent again. At most LINK_KEPT_UNCONFIRMED_MAX are unconfirmed.
+ * Each term begins at the head, so what no checkpoint covers is sent again. The unconfirmed ones are bounded by what the path holds.
  */
 #ifndef BRIDGE_KEEP_KEEP_SENDER_H
 #define BRIDGE_KEEP_KEEP_SENDER_H

@@ -131,16 +131,19 @@ bridge_use_store(struct bridge *bridge)
 }
 
 bool
-bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary)
+bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, const char *fault)
 {
     struct kept_stream saved = { .key = key };
     uint64_t saved_at = 0;
-    if (!decode_summary(summary, &saved, &saved_at)) {
+    bool is_valid = decode_summary(summary, &saved, &saved_at);
+    if (!is_valid || fault != NULL) {
         bridge->keep.damaged_files++;
         LOG_ERROR(bridge->log, "keep.damaged",
-            LOG_TEXT(
-                "reason", "the file of a backlog cannot be read, so its publications are lost"),
+            LOG_TEXT("reason", fault != NULL ? fault : "the summary of a backlog is invalid"),
+            LOG_TEXT("backlog", is_valid ? "rebuilt from its intact parts" : "lost"),
             LOG_TEXT("advice", "check the disk of state_dir"));
+    }
+    if (!is_valid) {
         return true;
     }
     struct kept_stream *stream = keep_store_create(bridge, key, saved.id, saved.rule_id);
@@ -171,11 +174,12 @@ bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary)
 /* ---- Memory ---- */
 
 void
-keep_store_note_append(struct bridge *bridge, struct kept_stream *stream)
+keep_store_note_append(struct bridge *bridge, struct kept_stream *stream, size_t tail_size)
 {
     bool is_urgent = stream->spool.tail_size >= SAVE_SIZE;
     keep_save_within(bridge, stream, is_urgent || bridge->left ? 0 : SAVE_NS);
-    if (stream->spool.tail_size == 0) {
+    /* Most records fit into memory that the tail already has. */
+    if (stream->spool.tail_size <= tail_size) {
         return;
     }
     size_t total = 0;

@@ -10,8 +10,8 @@ MUST_CHECK struct kept_stream *keep_store_create(
     struct bridge *bridge, uint64_t key, uint64_t id, struct span rule_id);
 void keep_store_free(struct bridge *bridge, struct kept_stream *stream);
 
-/* A record was appended: have it saved, and bound the memory of what is not saved yet. */
-void keep_store_note_append(struct bridge *bridge, struct kept_stream *stream);
+/* A record was appended to a tail of `tail_size` bytes: have it saved, and bound the memory of what is not saved yet. */
+void keep_store_note_append(struct bridge *bridge, struct kept_stream *stream, size_t tail_size);
 
 /* Once a second: a reader that has waited too long for the disk continues after the stored part. */
 void keep_store_review(struct bridge *bridge, struct kept_stream *stream);

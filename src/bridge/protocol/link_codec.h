@@ -362,7 +362,7 @@ link_position_is_kept(const struct link_position *position)
     return position->stream != LINK_ALL_STREAMS && (position->stream & 1) == 0;
 }
 
-/* An exporter sends no more publications of such a stream before a CHECKPOINT covers them. */
+/* A carrier feeds at most this many publications of such streams beyond the CHECKPOINT that it has sent. */
 #define LINK_KEPT_UNCONFIRMED_MAX 256u
 
 static inline bool

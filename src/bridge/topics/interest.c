@@ -182,6 +182,29 @@ collect_consents(const struct topic_side *imports, struct link_consent *consents
     return count;
 }
 
+static void
+collect_wanted(const struct topic_side *imports, struct pattern_set *set)
+{
+    for (uint32_t i = 0; i < imports->rule_count; i++) {
+        if (imports->rules[i].subscribers > 0) {
+            add_patterns(set, &imports->rules[i].matched);
+        }
+    }
+}
+
+bool
+interest_asks_for(const struct link *link, struct span topic)
+{
+    struct pattern_set set = { .size = 0 };
+    collect_wanted(&link->topics.sides[POLICY_IMPORT], &set);
+    for (uint32_t i = 0; i < set.list.count; i++) {
+        if (pubsub_topic_matches(set.items[i], topic, false)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool
 interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
 {
@@ -213,10 +236,8 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         return false;
     }
     struct pattern_set set = { .size = 0 };
-    for (uint32_t i = 0; (takes || interest.knows_subscribers) && i < imports->rule_count; i++) {
-        if (imports->rules[i].subscribers > 0) {
-            add_patterns(&set, &imports->rules[i].matched);
-        }
+    if (takes || interest.knows_subscribers) {
+        collect_wanted(imports, &set);
     }
     interest.patterns = set.list;
     struct link_consent consents[LINK_INTEREST_COUNT_MAX];

@@ -24,6 +24,9 @@ void interest_notice(struct bridge *bridge, enum item_change change, const struc
 /* Send INTEREST if it has changed. false: that has to wait. */
 bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined);
 
+/* Whether an INTEREST that was sent now would ask for the topic, which has its name on the link. */
+bool interest_asks_for(const struct link *link, struct span topic);
+
 /* The partner's INTEREST. With NULL a new session has begun, in which neither side has sent one. */
 void interest_hear(
     struct bridge *bridge, struct session *session, const struct link_interest *interest);

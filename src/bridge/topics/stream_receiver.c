@@ -8,8 +8,11 @@
 #define BATCH_COUNT 256u
 #define BATCH_SIZE  ((size_t)1024 * 1024)
 
-/* An exporter stops at LINK_KEPT_UNCONFIRMED_MAX, so kept publications are confirmed well before that. */
-#define KEPT_BATCH_COUNT (LINK_KEPT_UNCONFIRMED_MAX / 4)
+/* A KILL can lose the newest checkpoint before it has left the process, so the carrier uses half of the limit. */
+#define KEPT_TAKEN_MAX (LINK_KEPT_UNCONFIRMED_MAX / 2)
+
+/* One batch of kept publications is fed while the fence of the previous one is open. */
+#define KEPT_BATCH_COUNT (KEPT_TAKEN_MAX / 2)
 
 /* Two carriers overwrite each other's checkpoint no more often. */
 #define OVERWRITE_PAUSE_NS SEC_NS
@@ -28,6 +31,7 @@ stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *receiver)
 {
     positions_destroy(&receiver->taken, &bridge->mem);
     positions_destroy(&receiver->fenced, &bridge->mem);
+    import_queue_clear(&receiver->queue, &bridge->mem);
 }
 
 /* false: no memory. */
@@ -52,12 +56,14 @@ stream_receiver_begin(
     struct bridge *bridge, struct stream_receiver *receiver, struct session *session)
 {
     const struct checkpoint *last = checkpoint_of(session);
+    import_queue_clear(&receiver->queue, &bridge->mem);
     *receiver = (struct stream_receiver){
         .is_tracked = link_session_has_streams(&session->protocol),
         .generation = session_generation(session),
         .own = { .term = checkpoints_draw_term(bridge), .state = LINK_TERM_OPEN },
         .taken = receiver->taken,
         .fenced = receiver->fenced,
+        .has_repeated = receiver->has_repeated || receiver->intake == KEPT_REPEATED,
     };
     if (!receiver->is_tracked) {
         session->topics.term++;
@@ -72,6 +78,33 @@ stream_receiver_begin(
     return positions_assign(&receiver->taken, &bridge->mem, start->items, start->count) &&
            positions_assign(&receiver->fenced, &bridge->mem, start->items, start->count) &&
            write_checkpoint(bridge, receiver, session, &receiver->fenced);
+}
+
+bool
+stream_receiver_may_take_kept(const struct stream_receiver *receiver)
+{
+    return receiver->unfenced_kept + receiver->fenced_kept < KEPT_TAKEN_MAX;
+}
+
+void
+stream_receiver_refuse_kept(struct bridge *bridge, struct stream_receiver *receiver)
+{
+    receiver->intake = receiver->intake == KEPT_TAKEN ? KEPT_REFUSED : receiver->intake;
+    topics_wake(&bridge->topics);
+}
+
+/* A server that fails on the same publications again would stop the stream, so only a member that has gone causes a second repeat. */
+void
+stream_receiver_note_drop(
+    struct bridge *bridge, struct stream_receiver *receiver, enum feed_drop_reason reason)
+{
+    if (receiver->unfenced_kept + receiver->fenced_kept == 0 || reason == FEED_DROP_DISPLACED ||
+        (receiver->has_repeated && reason != FEED_DROP_DISCARDED)) {
+        return;
+    }
+    receiver->intake = KEPT_REPEATED;
+    import_queue_clear(&receiver->queue, &bridge->mem);
+    topics_wake(&bridge->topics);
 }
 
 bool
@@ -98,6 +131,7 @@ begin_fence(struct bridge *bridge, struct carrier *carrier)
             &receiver->fenced, &bridge->mem, receiver->taken.items, receiver->taken.count)) {
         receiver->is_fencing = true;
         receiver->unfenced_count = 0;
+        receiver->fenced_kept += receiver->unfenced_kept;
         receiver->unfenced_kept = 0;
         receiver->unfenced_size = 0;
         feeds_fence(bridge->member, &carrier->session->topics.feed);
@@ -109,10 +143,18 @@ finish_fence(struct bridge *bridge, struct carrier *carrier)
 {
     struct stream_receiver *receiver = &carrier->receiver;
     struct session *session = carrier->session;
+    if (receiver->intake == KEPT_REPEATED) {
+        return;
+    }
     if (receiver->is_fencing && feeds_are_fenced(&session->topics.feed) &&
         write_checkpoint(bridge, receiver, session, &receiver->fenced)) {
         receiver->is_fencing = false;
         (void)checkpoints_send(bridge, session); /* else the next review does */
+    }
+    if (!receiver->is_fencing && receiver->fenced_kept > 0 &&
+        link_session_is_greeted(&session->protocol) && checkpoints_send(bridge, session)) {
+        receiver->fenced_kept = 0;
+        receiver->has_repeated = false;
     }
 }
 
@@ -177,6 +219,7 @@ stream_receiver_close(struct bridge *bridge, struct carrier *carrier, struct ins
         return;
     }
     receiver->closes_by = deadline;
+    import_queue_clear(&receiver->queue, &bridge->mem);
     if (receiver->is_tracked) {
         feeds_fence(bridge->member, &carrier->session->topics.feed);
     }
@@ -189,6 +232,24 @@ stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carri
            instant_reached(carrier->receiver.closes_by, bridge->now.mono);
 }
 
+/* Set the kept streams back to their confirmed positions. */
+static void
+forget_unconfirmed_kept(struct positions *taken, const struct positions *confirmed)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < taken->count; i++) {
+        const struct link_position position = taken->items[i];
+        uint32_t index = positions_seek(confirmed, position.source, position.stream);
+        if (!link_position_is_kept(&position)) {
+            taken->items[count++] = position;
+        } else if (index < confirmed->count &&
+                   !link_position_sorts_before(&position, &confirmed->items[index])) {
+            taken->items[count++] = confirmed->items[index];
+        }
+    }
+    taken->count = count;
+}
+
 void
 stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_successor)
 {
@@ -199,6 +260,9 @@ stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_suc
     }
     /* A carrier that has been replaced must not overwrite its successor. Without memory the term stays open, which doubles nothing. */
     if (receiver->is_tracked && checkpoint_of(session)->is.term == receiver->own.term) {
+        if (receiver->intake == KEPT_REPEATED) {
+            forget_unconfirmed_kept(&receiver->taken, &checkpoint_of(session)->positions);
+        }
         receiver->own.state = LINK_TERM_CLOSED;
         (void)write_checkpoint(bridge, receiver, session, &receiver->taken);
     }

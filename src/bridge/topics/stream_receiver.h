@@ -19,6 +19,16 @@ void stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *rece
 MUST_CHECK bool stream_receiver_begin(
     struct bridge *bridge, struct stream_receiver *receiver, struct session *session);
 
+/* false: a kept publication has to wait for a fence, or a KILL could double too many. */
+bool stream_receiver_may_take_kept(const struct stream_receiver *receiver);
+
+/* Leave further kept publications to the next term. This one ends when its queue is empty. */
+void stream_receiver_refuse_kept(struct bridge *bridge, struct stream_receiver *receiver);
+
+/* A feed of the term has dropped publications. Kept ones that are unconfirmed then come again in the next term. */
+void stream_receiver_note_drop(
+    struct bridge *bridge, struct stream_receiver *receiver, enum feed_drop_reason reason);
+
 /* The functions below are for a carrier that has a session. */
 
 /* A publication of the term is about to be judged and fed. false: no memory, so it must not be fed. */

@@ -351,9 +351,12 @@ streams_accept(
         if (result == TOPIC_PASSED) {
             return true;
         }
-        result = streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS) ? TOPIC_NOT_CARRIER
-                 : interest == INTEREST_WANTED                              ? result
-                                                                            : TOPIC_NO_INTEREST;
+        /* A block holds for all siblings, so the last checkpoint does not mean that one still serves. */
+        bool is_served = link->admin.block != LINK_BLOCK_FEDERATION &&
+                         streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS);
+        result = is_served                     ? TOPIC_NOT_CARRIER
+                 : interest == INTEREST_WANTED ? result
+                                               : TOPIC_NO_INTEREST;
         book_result(link, stream, result);
     }
     struct crossing counted = *crossing;
@@ -585,6 +588,7 @@ streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling
     }
     uint64_t lost = streams->books.results[TOPIC_LINK_DOWN] - before.results[TOPIC_LINK_DOWN];
     uint64_t uncertain = streams->books.results[TOPIC_UNCERTAIN] - before.results[TOPIC_UNCERTAIN];
+    streams->abandoned += lost + uncertain;
     if (lost + uncertain > 0) {
         LOG_WARN(bridge->log, "topics.abandoned", LOG_SPAN("link", link_name(link)),
             LOG_U64("lost", lost), LOG_U64("uncertain", uncertain));

@@ -2,6 +2,7 @@
 /* topic_drops.c - see topic_drops.h. */
 #include "bridge/topics/topic_drops.h"
 
+#include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/streams.h"
 
 void
@@ -40,5 +41,9 @@ topic_drops_count_imports(const struct feed_account *account, struct span topic,
         topic_find_rule(bridge, crossing.session->link, POLICY_IMPORT, topic, &rule_id);
     for (uint64_t i = 0; i < count; i++) {
         topic_count(bridge, &crossing, results[reason]);
+    }
+    struct carrier *carrier = crossing.session->link->topics.carrier;
+    if (carrier != NULL && carrier->session == crossing.session) {
+        stream_receiver_note_drop(bridge, &carrier->receiver, reason);
     }
 }

@@ -6,6 +6,7 @@
  */
 #include "base/utf8.h"
 #include "bridge/topics/carriers.h"
+#include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/topic_rules.h"
@@ -222,8 +223,8 @@ import_reply(struct bridge *bridge, struct link_publish *publish, const struct c
                                   : result;
 }
 
-void
-topic_import(struct bridge *bridge, struct session *session, const struct link_publish *publish)
+static void
+import_frame(struct bridge *bridge, struct session *session, const struct link_publish *publish)
 {
     struct link_publish renamed = *publish;
     struct crossing crossing = {
@@ -242,5 +243,93 @@ topic_import(struct bridge *bridge, struct session *session, const struct link_p
     struct carrier *carrier = session->link->topics.carrier;
     if (carrier != NULL && carrier->session == session) {
         stream_receiver_poll(bridge, carrier);
+    }
+}
+
+/* ---- Kept publications that wait for a fence or a member ---- */
+
+/*
+ * Whether the carrier may take the kept publication now. If its last subscriber has left, the term ends before it, and the exporter
+ * keeps it for the next subscriber.
+ */
+static bool
+is_ready(struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
+{
+    struct crossing crossing = {
+        .session = carrier->session, .direction = POLICY_IMPORT, .topic = publish->topic
+    };
+    if (!stream_receiver_may_take_kept(&carrier->receiver)) {
+        return false;
+    }
+    if (topic_judge(bridge, &crossing) != TOPIC_PASSED) {
+        return true;
+    }
+    const struct subscription *match =
+        subscriptions_match(&bridge->topics.subscribers.table, crossing.verdict.out.identity.name);
+    if (match == NULL && !interest_asks_for(carrier->session->link, publish->topic)) {
+        import_queue_clear(&carrier->receiver.queue, &bridge->mem);
+        stream_receiver_refuse_kept(bridge, &carrier->receiver);
+        return false;
+    }
+    bool can_reach = match == NULL;
+    for (; match != NULL && !can_reach; match = match->next_match) {
+        const struct item *item = match->owner;
+        can_reach = feeds_can_reach(bridge->member, item->is.key.node_id);
+    }
+    return can_reach;
+}
+
+/* false: none is queued, or there is no memory. */
+static bool
+import_oldest(struct bridge *bridge, struct carrier *carrier)
+{
+    struct link_publish publish;
+    if (!import_queue_pop(&carrier->receiver.queue, &bridge->mem, &bridge->arena, &publish)) {
+        return false;
+    }
+    import_frame(bridge, carrier->session, &publish);
+    return true;
+}
+
+void
+topic_import_poll(struct bridge *bridge, struct carrier *carrier)
+{
+    stream_receiver_poll(bridge, carrier);
+    const struct link_publish *oldest;
+    while ((oldest = import_queue_peek(&carrier->receiver.queue)) != NULL &&
+           is_ready(bridge, carrier, oldest) && import_oldest(bridge, carrier)) {
+    }
+}
+
+/* false: the publication is to be imported now. Otherwise it is queued, or left for the next term. */
+static bool
+defer_kept(struct bridge *bridge, struct session *session, const struct link_publish *publish)
+{
+    if (!link_position_is_kept(&publish->position) || publish->answers != 0 ||
+        publish->topic.size == 0 || publish->path.count > 0 ||
+        !carriers_take(bridge, session, publish->term)) {
+        return false;
+    }
+    struct carrier *carrier = session->link->topics.carrier;
+    struct stream_receiver *receiver = &carrier->receiver;
+    if (receiver->intake == KEPT_TAKEN && import_queue_peek(&receiver->queue) == NULL &&
+        is_ready(bridge, carrier, publish)) {
+        return false;
+    }
+    size_t others = session->topics.feed.queued_size + session->link->topics.streams.log.size;
+    if (receiver->intake == KEPT_TAKEN &&
+        !(link_session_has_topic_capacity(
+              &session->protocol, receiver->queue.size, others, publish->payload.size) &&
+            import_queue_push(&receiver->queue, &bridge->mem, publish))) {
+        stream_receiver_refuse_kept(bridge, receiver);
+    }
+    return true;
+}
+
+void
+topic_import(struct bridge *bridge, struct session *session, const struct link_publish *publish)
+{
+    if (!defer_kept(bridge, session, publish)) {
+        import_frame(bridge, session, publish);
     }
 }

@@ -256,7 +256,7 @@ topics_flush_session(struct bridge *bridge, struct session *session)
         return;
     }
     if (carrier_on(session) != NULL) {
-        stream_receiver_poll(bridge, carrier_on(session));
+        topic_import_poll(bridge, carrier_on(session));
     }
     /* An exporter logs until it hears that nothing is wanted, so a bridge without topic rules answers too. */
     if (session->topics.heard.exports && session->topics.told_digest == 0 &&

@@ -16,12 +16,14 @@
  *   streams.c          what enters and leaves a link's log   stream_log.c  the log
  *   stream_sender.c    a session that reads the log          positions.c   a set of positions
  *   stream_receiver.c  the carrier's term and its fences     checkpoints.c the newest checkpoint, and how it spreads
+ *   import_queue.c     kept publications that wait for a fence
  */
 #ifndef BRIDGE_TOPICS_TOPICS_H
 #define BRIDGE_TOPICS_TOPICS_H
 
 #include "bridge/calls/call_limits.h"
 #include "bridge/keep/keep.h"
+#include "bridge/topics/import_queue.h"
 #include "bridge/topics/stream_log.h"
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
@@ -81,7 +83,14 @@ struct checkpoint {
     struct instant changed_at;
 };
 
-/* The term of a carrier. Only stream_receiver.c writes it. */
+/* What a term does with further publications of kept streams. Unless it takes them, it ends when its queue is empty. */
+enum kept_intake {
+    KEPT_TAKEN = 0,
+    KEPT_REFUSED,  /* the next term brings them */
+    KEPT_REPEATED, /* likewise, and also the unconfirmed ones, since a member has failed */
+};
+
+/* The term of a carrier. Only stream_receiver.c writes it, but for the queue. */
 struct stream_receiver {
     bool is_tracked;            /* the exporter sends positions */
     uint32_t generation;        /* session_generation() at its beginning */
@@ -96,7 +105,11 @@ struct stream_receiver {
     uint32_t unfenced_count;
     uint32_t unfenced_kept; /* of those, the ones of streams with `keep` */
     size_t unfenced_size;
-    struct instant closes_by; /* .ns 0: it takes publications */
+    uint32_t fenced_kept; /* kept publications before a fence whose checkpoint is not sent yet */
+    enum kept_intake intake;
+    bool has_repeated; /* an earlier term had KEPT_REPEATED, and none has been confirmed since */
+    struct import_queue queue; /* kept publications that the term cannot take yet */
+    struct instant closes_by;  /* .ns 0: it takes publications */
 };
 
 /* A session as a reader of its link's log. Only stream_sender.c writes it. */
@@ -131,6 +144,7 @@ struct link_streams {
     struct stream_log log;
     struct stream_books books; /* of all streams, also of rules that are gone */
     struct stream_gap gap;
+    uint64_t abandoned;          /* publications that were lost or uncertain at the exit */
     uint64_t resumed_stamp;      /* at which the first term began; 0: its gap is judged */
     uint64_t served_term;        /* the last that a session has read for */
     uint64_t checkpoint_version; /* that the log has followed */
@@ -306,6 +320,9 @@ void topics_exit(struct bridge *bridge, struct instant sibling_since);
 void topic_export(void *owner, const struct fabric_publication *publication, struct span from_url);
 void topic_import(
     struct bridge *bridge, struct session *session, const struct link_publish *publish);
+
+/* For a carrier that has a session: follow its fences, and import the queued publications that they make room for. */
+void topic_import_poll(struct bridge *bridge, struct carrier *carrier);
 
 /* The next topics_step() has work. */
 static inline void

@@ -222,19 +222,29 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
     json_decref(rows);
 }
 
-/* The books of each export rule that has accepted a publication, and the gaps. */
+/* A row for each item of the link's list that has books. */
+static void
+add_stream_rows(json_t *rows, const json_t *link, const char *list)
+{
+    CTL_EACH (rule, ctl_at(link, list)) {
+        if (json_is_object(ctl_at(rule, "stream"))) {
+            json_t *row = json_pack("{s:O*,s:s,s:s}", "bridge", ctl_at(link, "bridge"), "link",
+                ctl_text(link, "name"), "rule", ctl_text(rule, "rule"));
+            (void)json_object_update(row, ctl_at(rule, "stream"));
+            (void)json_array_append_new(rows, row);
+        }
+    }
+}
+
+/* The books of each export rule that has accepted a publication, those of backlogs without a rule, and the gaps. */
 static void
 print_streams(const json_t *links)
 {
     json_t *rows = json_array();
     CTL_EACH (link, links) {
-        CTL_EACH (rule, is_shown(links, link_at, 0) ? ctl_at(link, "export.rules") : NULL) {
-            if (json_is_object(ctl_at(rule, "stream"))) {
-                json_t *row = json_pack("{s:O*,s:s,s:s}", "bridge", ctl_at(link, "bridge"), "link",
-                    ctl_text(link, "name"), "rule", ctl_text(rule, "rule"));
-                (void)json_object_update(row, ctl_at(rule, "stream"));
-                (void)json_array_append_new(rows, row);
-            }
+        if (is_shown(links, link_at, 0)) {
+            add_stream_rows(rows, link, "export.rules");
+            add_stream_rows(rows, link, "streams.backlogs");
         }
     }
     ctl_print_rows(rows, stream_columns, true);

@@ -135,12 +135,26 @@ START_TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
 }
 END_TEST
 
-START_TEST(equal_publications_fill_the_window_and_are_all_confirmed)
+/* The echoes of pass() make a round trip of up to 100 ms. */
+START_TEST(a_long_path_has_a_larger_window)
 {
     char letters[LINK_KEPT_UNCONFIRMED_MAX + 11] = "";
     memset(letters, 'x', sizeof(letters) - 1);
     open_with_backlog(ALL, letters);
     tell_interest("a.#");
+    ck_assert_str_eq(exported(), letters);
+}
+END_TEST
+
+START_TEST(equal_publications_fill_the_window_and_are_all_confirmed)
+{
+    char letters[LINK_KEPT_UNCONFIRMED_MAX + 11] = "";
+    memset(letters, 'x', sizeof(letters) - 1);
+    open_with_backlog(ALL, "");
+    tell_interest("a.#");
+    publish(letters);
+    echo(far[TO_EU]); /* at once, so the path has no length */
+    pass(SEC_NS);
     ck_assert_uint_eq(strlen(exported()), LINK_KEPT_UNCONFIRMED_MAX);
     confirm_all();
     ck_assert_str_eq(exported(), letters);
@@ -246,6 +260,7 @@ main(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_publication_leaves_only_if_the_policy_accepted_it_then_and_now);
     tcase_add_test(tcase, a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books);
+    tcase_add_test(tcase, a_long_path_has_a_larger_window);
     tcase_add_test(tcase, equal_publications_fill_the_window_and_are_all_confirmed);
     tcase_add_test(tcase, a_blocked_link_sends_nothing_and_takes_nothing);
     tcase_add_test(tcase, a_link_can_go_while_the_store_has_its_task);

@@ -564,6 +564,47 @@ START_TEST(a_full_batch_is_fenced_at_once)
 }
 END_TEST
 
+static void
+import_kept(uint64_t count)
+{
+    uint64_t term = last_checkpoint()->term;
+    for (uint64_t stamp = 1; stamp <= count; stamp++) {
+        rig_far_publish(&rig, far[TO_EU],
+            (struct link_publish){ .term = term,
+                .topic = SPAN("a.x"),
+                .position = { .source = 1, .stream = 2, .stamp = stamp } });
+    }
+}
+
+START_TEST(kept_publications_wait_for_fences_and_others_do_not)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import_kept(300);
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2);
+    import("a.x", 301);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2 + 1);
+    answer_echoes();
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 301);
+}
+END_TEST
+
+START_TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
+{
+    open_streams(IMPORTS);
+    become_carrier();
+    import_kept(300);
+    ck_assert_int_eq(bridge_link_command(us(), TO_EU, LINK_VERB_DRAIN), LINK_VERB_TAKEN);
+    pass(100 * MS_NS);
+    answer_echoes();
+    pass(100 * MS_NS);
+    ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_CLOSED);
+    ck_assert_uint_eq(confirmed_stamp(), LINK_KEPT_UNCONFIRMED_MAX / 2);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2);
+}
+END_TEST
+
 /* The node answers the last fence, or does not. */
 START_TEST(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence)
 {
@@ -646,6 +687,8 @@ main(void)
     tcase_add_test(tcase, a_position_from_a_clock_that_was_ahead_stops_no_confirmation);
     tcase_add_test(tcase, a_carrier_does_not_confirm_the_positions_of_another);
     tcase_add_test(tcase, a_full_batch_is_fenced_at_once);
+    tcase_add_test(tcase, kept_publications_wait_for_fences_and_others_do_not);
+    tcase_add_test(tcase, a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait);
     tcase_add_loop_test(
         tcase, a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2);
     tcase_add_loop_test(tcase, a_new_carrier_continues_at_the_checkpoint_of_its_exporter, 0, 3);

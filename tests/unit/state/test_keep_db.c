@@ -20,6 +20,7 @@ static char folder[80];
 static char path[128];
 static struct keep_db *db;
 static char found_summary[32];
+static char found_fault[512];
 static uint32_t found_count;
 
 static void
@@ -80,9 +81,10 @@ read_blocks(uint64_t from, uint64_t until, size_t size)
 }
 
 static bool
-note_found(void *owner, uint64_t key, struct span summary)
+note_found(void *owner, uint64_t key, struct span summary, const char *fault)
 {
     (void)owner;
+    (void)snprintf(found_fault, sizeof(found_fault), "%s", fault == NULL ? "" : fault);
     ck_assert_uint_eq(key, KEY);
     (void)snprintf(found_summary, sizeof(found_summary), "%.*s",
         summary.size == 0 ? 0 : (int)summary.size,
@@ -129,6 +131,7 @@ START_TEST(a_restart_finds_the_summary_and_the_blocks_in_private_files)
     ck_assert(list(&reason));
     ck_assert_uint_eq(found_count, 1);
     ck_assert_str_eq(found_summary, "summary");
+    ck_assert_str_eq(found_fault, "");
     const struct store_result *result = read_blocks(15, 40, SIZE_MAX);
     ck_assert_uint_eq(result->block_count, 3);
     ck_assert_uint_eq(result->blocks[0].end, 20);
@@ -150,36 +153,117 @@ START_TEST(deleted_blocks_return_their_space)
 }
 END_TEST
 
-/* Each page in turn, but for the first ones, which have the summary and the root of the blocks. */
-START_TEST(a_damaged_page_costs_only_its_blocks)
+/* The number of blocks that can be read. *is_reported becomes true if a read has a fault. */
+static uint32_t
+count_blocks(uint64_t until, bool *is_reported)
 {
     uint32_t count = 0;
+    for (uint64_t from = 0; from < until;) {
+        const struct store_result *result = read_blocks(from, until, SIZE_MAX);
+        *is_reported = *is_reported || result->fault.text[0] != '\0';
+        count += result->block_count;
+        from = result->block_count == 0 ? until : result->blocks[result->block_count - 1].end;
+    }
+    return count;
+}
+
+/* Each page in turn after the first four, which have no blocks. */
+START_TEST(a_damaged_page_costs_only_its_blocks)
+{
+    bool is_reported = false;
     write_blocks(12);
     restart();
     overwrite((off_t)(4 + _i) * PAGE_BYTES, 0xee, PAGE_BYTES);
-    const struct store_result *result = read_blocks(0, 120, SIZE_MAX);
-    bool is_reported = false;
-    while (result->block_count > 0) {
-        count += result->block_count;
-        is_reported = is_reported || result->fault.text[0] != '\0';
-        result = read_blocks(result->blocks[result->block_count - 1].end, 120, SIZE_MAX);
-    }
-    ck_assert(is_reported || result->fault.text[0] != '\0');
+    uint32_t count = count_blocks(120, &is_reported);
+    ck_assert(is_reported);
     ck_assert_uint_lt(count, 12);
     ck_assert_uint_ge(count, 9);
 }
 END_TEST
 
-START_TEST(a_file_without_its_head_is_reported_and_removed)
+/* The bits are the pages with the header, the map of pointers, the summary and the root of the blocks. */
+START_TEST(damage_in_the_first_pages_costs_no_block)
+{
+    struct reason reason;
+    write_blocks(12);
+    restart();
+    for (int page = 0; page < 4; page++) {
+        if ((_i >> page & 1) != 0) {
+            overwrite((off_t)page * PAGE_BYTES, _i % 3 == 0 ? 0 : 0xee, PAGE_BYTES);
+        }
+    }
+    ck_assert(list(&reason));
+    ck_assert_str_eq(found_summary, "summary");
+    bool is_reported = found_fault[0] != '\0';
+    ck_assert_uint_eq(count_blocks(120, &is_reported), 12);
+    ck_assert(is_reported || _i == 2); /* only a write uses the map */
+    write_blocks(13);
+    ck_assert_uint_eq(count_blocks(130, &is_reported), 13);
+    ck_assert_uint_eq(status_of(path).st_mode & 0777, 0600);
+}
+END_TEST
+
+START_TEST(a_truncated_file_keeps_the_blocks_before_the_cut)
+{
+    struct reason reason;
+    bool is_reported = false;
+    write_blocks(12);
+    restart();
+    ck_assert_int_eq(truncate(path, status_of(path).st_size - 2 * BLOCK_SIZE), 0);
+    ck_assert(list(&reason));
+    ck_assert_str_eq(found_summary, "summary");
+    ck_assert_str_ne(found_fault, "");
+    ck_assert_uint_ge(count_blocks(120, &is_reported), 8);
+}
+END_TEST
+
+/* Each seed changes single bytes all over the file, so that the search for rows meets invalid sizes, offsets and page numbers. */
+START_TEST(scattered_damage_returns_no_wrong_block)
+{
+    struct reason reason;
+    bool is_reported = false;
+    uint64_t random = (uint64_t)_i;
+    write_blocks(12);
+    restart();
+    overwrite(0, 0xee, 16);
+    for (off_t page = 1; page < status_of(path).st_size / PAGE_BYTES; page++) {
+        random = random * 6364136223846793005u + 1442695040888963407u;
+        overwrite(
+            page * PAGE_BYTES + (off_t)(random >> 60), (uint8_t)(random >> 40), random >> 32 & 1);
+    }
+    ck_assert(list(&reason));
+    ck_assert_str_ne(found_fault, "");
+    ck_assert_uint_le(count_blocks(120, &is_reported), 12);
+}
+END_TEST
+
+START_TEST(a_file_without_an_intact_row_is_reported_and_removed)
 {
     struct reason reason;
     write_blocks(2);
     restart();
+    ck_assert_int_eq(truncate(path, 200), 0);
     overwrite(0, 0xee, 100);
     ck_assert(list(&reason));
     ck_assert_uint_eq(found_count, 1);
     ck_assert_str_eq(found_summary, "");
+    ck_assert_str_ne(found_fault, "");
     ck_assert_int_ne(access(path, F_OK), 0);
+}
+END_TEST
+
+/* A folder stands for any file that cannot be opened, since root may open all others. */
+START_TEST(a_file_that_cannot_be_opened_is_set_aside)
+{
+    struct reason reason;
+    char aside[160];
+    (void)snprintf(aside, sizeof(aside), "%s.unreadable", path);
+    ck_assert_int_eq(mkdir(folder, 0700), 0);
+    ck_assert_int_eq(mkdir(path, 0700), 0);
+    ck_assert(list(&reason));
+    ck_assert_ptr_nonnull(strstr(found_fault, "it now has the suffix .unreadable"));
+    write_blocks(1);
+    ck_assert_int_eq(rmdir(aside), 0);
 }
 END_TEST
 
@@ -200,10 +284,15 @@ main(void)
 {
     TCase *tcase = tcase_create("keep_db");
     tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_restart_finds_the_summary_and_the_blocks_in_private_files);
     tcase_add_test(tcase, deleted_blocks_return_their_space);
     tcase_add_loop_test(tcase, a_damaged_page_costs_only_its_blocks, 0, 12);
-    tcase_add_test(tcase, a_file_without_its_head_is_reported_and_removed);
+    tcase_add_loop_test(tcase, damage_in_the_first_pages_costs_no_block, 1, 16);
+    tcase_add_test(tcase, a_truncated_file_keeps_the_blocks_before_the_cut);
+    tcase_add_loop_test(tcase, scattered_damage_returns_no_wrong_block, 0, 10);
+    tcase_add_test(tcase, a_file_without_an_intact_row_is_reported_and_removed);
+    tcase_add_test(tcase, a_file_that_cannot_be_opened_is_set_aside);
     tcase_add_test(tcase, a_file_of_a_newer_version_stops_the_start_and_stays);
     Suite *suite = suite_create("keep_db");
     suite_add_tcase(suite, tcase);

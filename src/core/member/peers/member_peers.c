@@ -337,6 +337,32 @@ is_only_peer(const struct member *member, const struct peer *peer)
     return true;
 }
 
+/*
+ * Subscribers end with their member's process, and the new process withdraws nothing. Its snapshot brings the subscriptions that it
+ * has. Those of a bridge outlast its restart.
+ */
+static void
+note_instance(struct member *member, struct roster_node *node, const struct peer *peer)
+{
+    const struct span instance_id = peer_text_span(&peer->instance_id);
+    if (instance_id.size == 0 || (!peer->dialed && roster_connection(node).v != 0)) {
+        return;
+    }
+    uint64_t former = node->instance_digest;
+    node->instance_digest = hash_bytes(&member->roster.hash_key, instance_id) | 1;
+    if (former == 0 || former == node->instance_digest) {
+        return;
+    }
+    const struct item *next = items_next_of_node(member->items, peer_text_span(&node->url), NULL);
+    while (next != NULL) {
+        const struct item_key key = next->is.key;
+        next = items_next_of_node(member->items, peer_text_span(&node->url), next);
+        if (key.kind == ITEM_TOPIC && !span_starts_with(key.name, SPAN(FEED_ID_PREFIX))) {
+            (void)items_remove(member->items, &key);
+        }
+    }
+}
+
 void
 member_met(struct member *member, struct peer *peer, const struct status *status)
 {
@@ -350,6 +376,7 @@ member_met(struct member *member, struct peer *peer, const struct status *status
     if (roster_connection(node).v == 0) {
         member_check_reset(member, node);
     }
+    note_instance(member, node, peer);
     publication_hold_note_meeting(member, node, peer);
     stop_notice_meet(&node->stop, status->instance_id, member->now->mono);
     presence_connect(&node->presence);

@@ -79,6 +79,7 @@ struct roster_node {
     struct member_check check;
     struct echo_track echoes[ECHO_PURPOSE_COUNT];
     uint64_t barrier;                   /* the newest that it was connected for (barrier.h) */
+    uint64_t instance_digest;           /* of the process that we met last; 0: none */
     struct peer_text replaced_instance; /* the last one that lost the URL to another */
     struct instant repair_after;        /* the earliest next repair of a stale dial of it */
     struct dialer dialer;

@@ -351,11 +351,23 @@ compose(struct member *member, const struct peer *peer, const struct pubsub_publ
     return text.size > 0;
 }
 
+static bool
+is_connected(const struct peer *peer)
+{
+    return peer != NULL && (!peer->serial || peer->dialed);
+}
+
+bool
+feeds_can_reach(struct member *member, struct span node_id)
+{
+    return is_connected(member_peer_of(member, node_id));
+}
+
 enum member_call_result
 feeds_send(struct member *member, struct span node_id, const struct feed_publication *publication)
 {
     const struct peer *peer = member_peer_of(member, node_id);
-    if (peer == NULL || (peer->serial && !peer->dialed)) {
+    if (!is_connected(peer)) {
         return MEMBER_CALL_NOT_CONNECTED;
     }
     struct span parts[3] = { [1] = publication->message.payload };

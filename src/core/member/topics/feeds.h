@@ -43,6 +43,9 @@ struct feed_publication {
     bool may_queue; /* else a publication that would have to wait is MEMBER_CALL_CONGESTED */
 };
 
+/* false: feeds_send() would return MEMBER_CALL_NOT_CONNECTED. */
+bool feeds_can_reach(struct member *member, struct span node_id);
+
 MUST_CHECK enum member_call_result feeds_send(
     struct member *member, struct span node_id, const struct feed_publication *publication);
 
