@@ -353,6 +353,7 @@ apply(void *self, void *next)
 {
     struct bridge_settings *settings = self;
     struct config_bridge *config = next;
+    admin_state_save_statistics(settings->admin);
     if (!change_engine(settings, config)) {
         return false;
     }

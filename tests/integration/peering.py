@@ -7,8 +7,8 @@ from world import free_port
 
 
 class PeerCase(PartnersCase):
-    def side(self, name, starts=True, serves=False):
-        more = {"peers_dir": f"{name}-peers", "link_listen": f"127.0.0.1:{free_port()}"}
+    def side(self, name, starts=True, serves=False, **settings):
+        more = {"peers_dir": f"{name}-peers", "link_listen": f"127.0.0.1:{free_port()}", **settings}
         node = self.world.node(f"{name}-node", name, free_port(), [], [("text.upper", ""), ("vault.open", "")])
         if serves:
             node.start().await_fact("node.ready")

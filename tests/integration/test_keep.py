@@ -4,6 +4,7 @@ import glob
 import json
 import os
 import pathlib
+import shutil
 import signal
 import unittest
 
@@ -223,6 +224,40 @@ class KeepTest(unittest.TestCase):
         self.assertEqual(self.ctl("reload").returncode, 0)
         self.near.await_fact("keep.discarded", count=5)
         await_that("the files are gone", lambda: not before & set(self.files()))
+
+    def test_a_backlog_is_counted_if_its_file_or_its_link_goes(self):
+        def lost():
+            return {one["link"]: one["lost"] for one in json.loads(self.ctl("usage", "-o", "json").stdout)["streams"]}
+
+        self.begin(servers=False)
+        self.publish(range(20))
+        self.await_backlog(waiting=20)
+        self.assertEqual(self.near.stop(), 0)
+        shutil.rmtree(self.world.path("us-1-state/keep"))
+        self.near.start().await_fact("bridge.ready")
+        await_that("the loss is reported", lambda: "has not found in the folder keep of state_dir: 20" in self.near.get("/v1/findings"))
+        self.expect_books(accepted=20, lost_by_result={"disk_failed": 20})
+        self.restart()
+        self.world.await_whole()
+        await_that("the partner consents", lambda: self.backlog()["state"] != "no_consent")
+        self.publish(range(7))
+        self.await_backlog(waiting=7)
+        for name, old, new in (self.near.config_file, "name: eu,", "name: europe,"), (self.world.path("us-eu.yaml"), "links: eu", "links: europe"):
+            pathlib.Path(name).write_text(pathlib.Path(name).read_text().replace(old, new))
+        self.assertEqual(self.ctl("reload").returncode, 0)
+        await_that("the loss is reported", lambda: "were discarded with their link: 7" in self.near.get("/v1/findings"))
+        await_that("usage has both losses", lambda: lost() == {"eu": 27})
+
+    def test_a_backlog_outlasts_an_import_rule_that_is_removed_by_mistake(self):
+        self.begin(servers=False)
+        self.publish(range(20))
+        self.await_backlog(waiting=20)
+        self.world.write_policies("topics: {import: {rules: []}}\n")
+        self.world.reload(self.far)
+        await_that("the exporter has heard it", lambda: not topics(self.near)["partner"]["imports"])
+        self.world.write_policies(RULES)
+        self.world.reload(self.far)
+        self.subscribe().await_count(20)
 
     def test_a_full_disk_stops_no_live_publication(self):
         self.begin(servers=False)

@@ -3,7 +3,9 @@
 import json
 from pathlib import Path
 
+import pubsub
 from peering import PeerCase
+from topic_world import topics
 from world import await_that
 
 OFFLINE = "--files-only"
@@ -89,6 +91,13 @@ class PeersAgain(PeerCase):
             self.assertEqual(json.loads(answer)["keep"]["for_seconds"], 6 * 3600)
         refused = self.world.ctl("peer", "invite", "ap", "--config", us.config_file, "--export-topic", "orders.**", "--keep", "5s")
         self.assertEqual((refused.returncode, "from 1m to 30d" in refused.stderr), (64, True))
+
+    def test_a_removal_names_the_backlogs_that_it_discards(self):
+        us, eu = self.side("us", serves=True, state_dir="us-state"), self.side("eu", serves=True)
+        self.pair(us, eu, ["--export-topic", "orders.**", "--keep", "6h"], ["--import-topic", "orders.**", "--keep", "6h"])
+        await_that("a publication is kept", lambda: pubsub.flood(us.node, "orders.new", [1]) and topics(us)["streams"]["backlogs"][0]["waiting"])
+        done = self.world.ctl("peer", "remove", "eu", "--config", us.config_file)
+        self.assertRegex(done.stderr, r"the backlog of rule \S+ is discarded; publications: [1-9]")
 
     def test_topic_rules_follow_the_options_unless_they_were_edited(self):
         us, eu = self.sides()

@@ -140,7 +140,10 @@ check_stream(
     struct reason cause;
     if (fault != NULL) {
         reason_set(&cause, "the backlog is not stored: %s", fault);
-        report(admin, link, (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text },
+        report(admin, link,
+            (struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
+                .remedy = "free or repair the disk of state_dir; the bridge tries again by itself, "
+                          "and a restart would lose what is not stored" },
             stream->rule_id);
     }
     if (used_percent(link, stream) >= FILLING_PERCENT) {

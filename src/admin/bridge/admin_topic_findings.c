@@ -193,29 +193,29 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
 }
 
 static void
-check_abandoned(struct admin_bridge *admin, const struct admin_link *link)
+check_stored_losses(struct admin_bridge *admin, struct now now)
 {
-    const struct wall since = { link->now.wall.ns - (int64_t)ADMIN_TOPICS_LOSS_NS };
-    uint64_t count = admin_state_abandoned(admin, session_name_link(link->stats.name), since);
-    if (count == 0) {
-        return;
+    json_t *losses = admin_state_losses(admin, now.wall);
+    for (size_t i = 0; i < json_array_size(losses); i++) {
+        const json_t *loss = json_array_get(losses, i);
+        const struct span link = admin_get_span(loss, "link");
+        struct reason cause;
+        reason_set(&cause, "link %.*s: %s: %" JSON_INTEGER_FORMAT, SPAN_ARGS(link),
+            admin_get_text(loss, "cause"), json_integer_value(json_object_get(loss, "count")));
+        const struct finding finding = {
+            .kind = FINDING_PUBLICATIONS_LOST,
+            .subject = link,
+            .link = link,
+            .cause = cause.text,
+            .remedy =
+                "have them published again; docs/tasks/keep-publications.md says what outlasts "
+                "a restart or a change",
+            .alert_message = cause.text,
+            .has_ended = true,
+        };
+        findings_report(admin, &finding);
     }
-    struct reason cause;
-    reason_set(&cause,
-        "link %.*s: publications that the partner had not confirmed when this bridge stopped: "
-        "%" PRIu64,
-        SPAN_ARGS(link->stats.name), count);
-    const struct finding finding = {
-        .kind = FINDING_PUBLICATIONS_LOST,
-        .subject = link->stats.name,
-        .link = link->stats.name,
-        .cause = cause.text,
-        .remedy = "only rules with keep outlast a restart while the link is down "
-                  "(docs/tasks/keep-publications.md)",
-        .alert_message = cause.text,
-        .has_ended = true,
-    };
-    findings_report(admin, &finding);
+    json_decref(losses);
 }
 
 /* Whether the link carried well for as long as an unconfirmed publication waits. Then the partner has not confirmed it. */
@@ -318,7 +318,6 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     }
     check_partner(admin, link);
     check_gap(admin, link);
-    check_abandoned(admin, link);
     admin_backlogs_check_link(admin, link);
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
@@ -337,6 +336,7 @@ void
 admin_topics_notice(struct admin_bridge *admin, struct now now)
 {
     admin_backlogs_check_store(admin, now);
+    check_stored_losses(admin, now);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true

@@ -75,6 +75,7 @@ restore(struct admin_state *state, struct now now, struct reason *reason)
         stored_events_restore(state);
         stored_history_restore(state, now);
         stored_books_restore(state, settings);
+        stored_losses_restore(state, settings);
         lost_functions_restore(state);
         log_applied(state);
     } else {
@@ -130,6 +131,15 @@ admin_state_follow(struct admin_bridge *admin, const struct config_bridge *confi
         log_applied(admin->state);
         admin->state->was_reloaded = true;
         admin->state->due.ns = 0;
+    }
+}
+
+void
+admin_state_save_statistics(struct admin_bridge *admin)
+{
+    if (admin->state != NULL && admin->state->disk != NULL && admin->state->changed > 0) {
+        json_memory_begin_task();
+        stored_statistics_submit(admin->state, admin_now(admin));
     }
 }
 
@@ -220,6 +230,7 @@ admin_state_stop(struct admin_bridge *admin)
     state_close(state->disk);
     access_log_destroy(&state->access_log);
     stored_books_destroy(state);
+    json_decref(state->losses);
     usage_destroy(&state->usage);
     requirements_destroy(&state->requirements);
     audit_destroy(&state->audit);

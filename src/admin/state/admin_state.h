@@ -51,9 +51,11 @@ uint32_t admin_state_availability_ppm(const struct admin_bridge *admin,
 void admin_state_add_earlier_books(
     const struct admin_bridge *admin, struct span link, struct span rule, struct stream_books *sum);
 
-/* The link's publications that an earlier process has lost at its exit, if that was at or after `since`. */
-uint64_t admin_state_abandoned(
-    const struct admin_bridge *admin, struct span link, struct wall since);
+/* The recent losses of publications whose process or link is gone: a new array of {link, cause, count}. */
+json_t *admin_state_losses(const struct admin_bridge *admin, struct wall now);
+
+/* Before a reload, which may remove links with their counters. */
+void admin_state_save_statistics(struct admin_bridge *admin);
 
 /* `self` is a struct admin_bridge. */
 void admin_state_serve_audit(void *self, const struct admin_call *call);

@@ -46,8 +46,8 @@ struct admin_state {
     struct mem mem;
     struct usage usage;
     struct requirements requirements;
-    struct map books;  /* stored_books.c */
-    json_t *abandoned; /* likewise: the stored setting of that name, or NULL */
+    struct map books;                                /* stored_books.c */
+    json_t *losses;                                  /* stored_losses.c; NULL: none */
     struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */
@@ -136,6 +136,14 @@ void stored_books_init(struct admin_state *state);
 void stored_books_destroy(struct admin_state *state);
 void stored_books_save(struct admin_state *state, struct state_batch *batch);
 void stored_books_restore(struct admin_state *state, const json_t *settings);
+
+/* ---- stored_losses.c ---- */
+
+void stored_losses_restore(struct admin_state *state, const json_t *settings);
+
+/* `cause` names the publications, for a finding. */
+void stored_losses_add(struct admin_state *state, struct state_batch *batch, struct span link,
+    const char *cause, uint64_t count);
 
 /* ---- stored_members.c ---- */
 

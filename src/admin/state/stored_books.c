@@ -2,15 +2,22 @@
 /* stored_books.c - the results of each export rule's stream, by hour, so that its books outlast the process. */
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state_parts.h"
+#include "base/minmax.h"
 
 /* A rule's results come from its log and from its backlog, which begin and end at different times. */
 enum source { SOURCE_LOG, SOURCE_BACKLOG, SOURCE_COUNT };
+
+/* When the length of a backlog was noted. The file of an earlier process must still have what was waiting at its exit. */
+enum noted { NOTED_BEFORE = 0, NOTED_NOW, NOTED_BY_EARLIER_PROCESS, NOTED_AT_EXIT };
 
 /* The results of one rule on one link; with an empty rule, of the whole link. */
 struct stored_books {
     struct span key;                                  /* "LINK RULE"; follows the struct */
     uint64_t earlier[TOPIC_RESULT_COUNT];             /* of earlier processes */
     uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
+    uint64_t waiting;                                 /* in its backlog */
+    enum noted noted;
+    uint64_t abandoned; /* of the whole link, as of the last save */
 };
 
 void
@@ -27,7 +34,6 @@ stored_books_destroy(struct admin_state *state)
         mem_give(&state->mem, books, sizeof(*books) + books->key.size);
     }
     map_destroy(&state->books);
-    json_decref(state->abandoned);
 }
 
 /* NULL: there are none, and `adds` is false or there is no memory. */
@@ -46,6 +52,15 @@ find_books(struct admin_state *state, struct span link, struct span rule, bool a
 /* ---- Saving ---- */
 
 static void
+add_usage(const struct admin_state *state, struct state_batch *batch, struct span link,
+    struct span rule, enum topic_result result, uint64_t count)
+{
+    STATE_ADD(batch, STATE_ADD_STREAM_USAGE, STATE_NUMBER(state->usage.hour * USAGE_HOUR_MS),
+        STATE_SPAN(link), STATE_SPAN(rule), STATE_TEXT(topic_result_name(result)),
+        STATE_TEXT(admin_topics_outcome(result)), STATE_NUMBER(count));
+}
+
+static void
 save_rule(struct admin_state *state, struct state_batch *batch, struct span link, struct span rule,
     enum source source, const struct stream_books *now)
 {
@@ -62,33 +77,97 @@ save_rule(struct admin_state *state, struct state_batch *batch, struct span link
     }
     for (enum topic_result i = 0; i < TOPIC_RESULT_COUNT; i++) {
         if (now->results[i] > saved[i]) {
-            STATE_ADD(batch, STATE_ADD_STREAM_USAGE,
-                STATE_NUMBER(state->usage.hour * USAGE_HOUR_MS), STATE_SPAN(link), STATE_SPAN(rule),
-                STATE_TEXT(topic_result_name(i)), STATE_TEXT(admin_topics_outcome(i)),
-                STATE_NUMBER(now->results[i] - saved[i]));
+            add_usage(state, batch, link, rule, i, now->results[i] - saved[i]);
             saved[i] = now->results[i];
         }
     }
 }
 
-/* The setting "abandoned" has the "count" and "at_ms" of each link's losses at an exit. The next process reports them. */
 static void
-save_abandoned(const struct admin_state *state, struct state_batch *batch)
+add_earlier(struct admin_state *state, struct span link, struct span rule, enum topic_result result,
+    uint64_t count)
 {
-    json_t *links = NULL;
-    for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
-        uint64_t count = bridge_link_topics(state->admin->bridge, link)->streams.abandoned;
-        struct session_name buffer;
-        const struct span name = bridge_session_name(state->admin->bridge, link, &buffer);
-        if (count > 0) {
-            links = links != NULL ? links : json_object();
-            (void)json_object_setn_new(links, (const char *)name.data, name.size,
-                json_pack("{s:o,s:I}", "count", admin_u64(count), "at_ms",
-                    (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS)));
+    const struct span rules[] = { rule, SPAN("") };
+    for (size_t i = 0; i < COUNT_OF(rules); i++) {
+        struct stored_books *books = find_books(state, link, rules[i], true);
+        if (books != NULL) {
+            books->earlier[result] += count;
         }
     }
-    if (links != NULL) {
-        stored_put(batch, STATE_PUT_SETTING, "abandoned", links);
+}
+
+/* Count publications that are missing from a backlog. The engine cannot, since it lacks their file or their link. */
+static void
+save_missing(struct admin_state *state, struct state_batch *batch, struct span key,
+    enum topic_result result, uint64_t count)
+{
+    const struct span link = span_part(key, 0, span_find(key, ' '));
+    const struct span rule = span_after(key, min_u64(link.size + 1, key.size));
+    struct reason cause;
+    add_usage(state, batch, link, rule, result, count);
+    add_earlier(state, link, rule, result, count);
+    reason_set(&cause, "publications of the backlog of rule %.*s that %s", SPAN_ARGS(rule),
+        result == TOPIC_DISCARDED ? "were discarded with their link"
+                                  : "the start has not found in the folder keep of state_dir");
+    stored_losses_add(state, batch, link, cause.text, count);
+}
+
+/* The entry of the whole link is made too, so that save_backlogs() adds none while it walks the map. */
+static void
+note_backlog(struct admin_state *state, struct state_batch *batch, struct span link,
+    const struct kept_stream *stream)
+{
+    struct stored_books *books =
+        find_books(state, link, stream->rule_id, stream->books.waiting > 0);
+    if (books == NULL || find_books(state, link, SPAN(""), true) == NULL) {
+        return;
+    }
+    uint64_t missing = books->waiting - min_u64(books->waiting, stream->restored_count);
+    if (missing > 0 && books->noted == NOTED_AT_EXIT) {
+        save_missing(state, batch, books->key, TOPIC_DISK_FAILED, missing);
+    } else if (missing > 0 && books->noted == NOTED_BY_EARLIER_PROCESS && !stream->is_restored) {
+        save_missing(state, batch, books->key, TOPIC_UNCERTAIN, missing);
+    }
+    books->waiting = stream->books.waiting + (books->noted == NOTED_NOW ? books->waiting : 0);
+    books->noted = NOTED_NOW;
+}
+
+/* The setting "backlogs" is {"is_exit", "waiting": {"LINK RULE": count}}. A backlog that this save has not met is gone. */
+static void
+save_backlogs(struct admin_state *state, struct state_batch *batch)
+{
+    const struct bridge_keep *keep = bridge_keep(state->admin->bridge);
+    json_t *waiting = json_object();
+    size_t cursor = 0;
+    bool has_any = !list_empty(&keep->streams);
+    for (struct stored_books *books; (books = map_next(&state->books, &cursor)) != NULL;) {
+        if (books->noted == NOTED_NOW && books->waiting > 0) {
+            (void)json_object_setn_new(
+                waiting, (const char *)books->key.data, books->key.size, admin_u64(books->waiting));
+        } else if (books->waiting > 0) {
+            save_missing(state, batch, books->key, TOPIC_DISCARDED, books->waiting);
+            books->waiting = 0;
+            has_any = true;
+        }
+        books->noted = NOTED_BEFORE;
+    }
+    if (has_any) {
+        stored_put(batch, STATE_PUT_SETTING, "backlogs",
+            json_pack("{s:b,s:O}", "is_exit", keep->exit_by.ns != 0, "waiting", waiting));
+    }
+    json_decref(waiting);
+}
+
+static void
+save_abandoned(
+    struct admin_state *state, struct state_batch *batch, struct span link, uint64_t count)
+{
+    struct stored_books *books = count == 0 ? NULL : find_books(state, link, SPAN(""), true);
+    if (books != NULL && count > books->abandoned) {
+        stored_losses_add(state, batch, link,
+            "publications that the partner had not confirmed when this bridge stopped",
+            count - books->abandoned);
+        books->abandoned = count;
     }
 }
 
@@ -97,7 +176,9 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
 {
     static const struct stream_books unused = { .accepted = 0 };
     const struct bridge *bridge = state->admin->bridge;
-    save_abandoned(state, batch);
+    if (keep_awaits_links(bridge)) {
+        return;
+    }
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
         const struct link_topics *topics = bridge_link_topics(bridge, link);
         const struct topic_side *side = &topics->sides[POLICY_EXPORT];
@@ -117,9 +198,12 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
         for (size_t i = 0; i < COUNT_OF(backlogs); i++) {
             LIST_EACH (const struct kept_stream, stream, backlogs[i], in_link) {
                 save_rule(state, batch, name, stream->rule_id, SOURCE_BACKLOG, &stream->books);
+                note_backlog(state, batch, name, stream);
             }
         }
+        save_abandoned(state, batch, name, topics->streams.abandoned);
     }
+    save_backlogs(state, batch);
 }
 
 /* ---- Restoring ---- */
@@ -128,27 +212,36 @@ stored_books_save(struct admin_state *state, struct state_batch *batch)
 static void
 restore_row(void *owner, const struct state_value *columns)
 {
-    const struct span rules[] = { columns[1].bytes, SPAN("") };
     enum topic_result result = 0;
     while (result < TOPIC_RESULT_COUNT && !span_is(columns[2].bytes, topic_result_name(result))) {
         result++;
     }
-    if (result == TOPIC_RESULT_COUNT || columns[0].bytes.size == 0 || rules[0].size == 0 ||
+    if (result == TOPIC_RESULT_COUNT || columns[0].bytes.size == 0 || columns[1].bytes.size == 0 ||
         columns[3].number <= 0) {
         return;
     }
-    for (size_t i = 0; i < COUNT_OF(rules); i++) {
-        struct stored_books *books = find_books(owner, columns[0].bytes, rules[i], true);
-        if (books != NULL) {
-            books->earlier[result] += (uint64_t)columns[3].number;
-        }
-    }
+    add_earlier(owner, columns[0].bytes, columns[1].bytes, result, (uint64_t)columns[3].number);
 }
 
 void
 stored_books_restore(struct admin_state *state, const json_t *settings)
 {
-    state->abandoned = json_incref(json_object_get(settings, "abandoned"));
+    const json_t *backlogs = json_object_get(settings, "backlogs");
+    const char *text;
+    json_t *count;
+    json_object_foreach(json_object_get(backlogs, "waiting"), text, count)
+    {
+        const struct span key = span_from_text(text);
+        const struct span link = span_part(key, 0, span_find(key, ' '));
+        struct stored_books *books =
+            find_books(state, link, span_after(key, min_u64(link.size + 1, key.size)), true);
+        if (books != NULL && find_books(state, link, SPAN(""), true) != NULL) {
+            books->waiting = (uint64_t)json_integer_value(count);
+            books->noted = json_is_true(json_object_get(backlogs, "is_exit"))
+                               ? NOTED_AT_EXIT
+                               : NOTED_BY_EARLIER_PROCESS;
+        }
+    }
     state_read(state->disk, STATE_GET_STREAM_USAGE, restore_row, state);
 }
 
@@ -162,14 +255,4 @@ admin_state_add_earlier_books(
         sum->accepted += books->earlier[i];
         sum->results[i] += books->earlier[i];
     }
-}
-
-uint64_t
-admin_state_abandoned(const struct admin_bridge *admin, struct span link, struct wall since)
-{
-    const json_t *entry = json_object_getn(
-        admin->state == NULL ? NULL : admin->state->abandoned, (const char *)link.data, link.size);
-    return json_integer_value(json_object_get(entry, "at_ms")) < since.ns / (int64_t)MS_NS
-               ? 0
-               : (uint64_t)json_integer_value(json_object_get(entry, "count"));
 }

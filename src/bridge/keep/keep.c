@@ -370,6 +370,12 @@ bridge_keep(const struct bridge *bridge)
     return &bridge->keep;
 }
 
+bool
+keep_awaits_links(const struct bridge *bridge)
+{
+    return bridge->topics.policies_changed && !bridge->left;
+}
+
 struct stream_books
 keep_books_of(const struct link_topics *topics, struct span rule_id)
 {
@@ -406,6 +412,7 @@ discard(struct bridge *bridge, struct kept_stream *stream)
         LOG_SPAN("rule", stream->rule_id), LOG_U64("count", stream->books.waiting),
         LOG_TEXT("reason", "an operator has asked for it"));
     keep_drop_all(bridge, stream, TOPIC_DISCARDED);
+    keep_consent_follow(bridge, stream);
 }
 
 uint64_t

@@ -111,6 +111,8 @@ struct kept_stream {
     uint64_t live_term;                  /* that an exporter serves without keeping; 0: none */
     struct instant live_term_since;
     /* keep_store.c */
+    bool is_restored; /* the start has found its file, with so many publications: */
+    uint64_t restored_count;
     bool was_closed; /* the previous process has saved all, and has exited */
     bool is_removed;
     bool needs_erasing;
@@ -166,6 +168,9 @@ void bridge_finish_store_task(struct bridge *bridge, const struct store_result *
 /* ---- For operators. All is borrowed until the next step. ---- */
 
 const struct bridge_keep *bridge_keep(const struct bridge *bridge);
+
+/* Whether a start or a reload has not yet given each backlog its link, or discarded it. */
+bool keep_awaits_links(const struct bridge *bridge);
 
 /* The books of the link's backlogs since the start, also of removed ones. With a `rule_id` that is not empty, only of that rule. */
 struct stream_books keep_books_of(const struct link_topics *topics, struct span rule_id);

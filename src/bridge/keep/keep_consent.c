@@ -139,10 +139,29 @@ stop_keeping(struct bridge *bridge, struct kept_stream *stream, bool is_sent_liv
     keep_drop_all(bridge, stream, TOPIC_DISCARDED);
 }
 
+/* Whether a bridge of the partner asks for a topic of the stream. */
+static bool
+is_wanted(const struct kept_stream *stream)
+{
+    LINK_EACH_SESSION (stream->link, session) {
+        const struct text_list *wanted = &session->topics.heard.patterns;
+        for (uint32_t i = 0; i < wanted->count; i++) {
+            if (keep_sender_overlaps(stream, wanted->items[i])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void
 keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
 {
     uint64_t consent_ns = hear_consent(bridge, stream);
+    /* A withdrawal may be a mistake. It takes effect when new publications would overtake the backlog. */
+    if (consent_ns == 0 && stream->books.waiting > 0 && !is_wanted(stream)) {
+        consent_ns = stream->consent_ns;
+    }
     stream->heard_consent_ns = consent_ns;
     /* A backlog without a rule only drains, also beside siblings that do not have it. */
     bool is_sent_live =

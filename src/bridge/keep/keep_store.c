@@ -140,7 +140,7 @@ bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, 
         bridge->keep.damaged_files++;
         LOG_ERROR(bridge->log, "keep.damaged",
             LOG_TEXT("reason", fault != NULL ? fault : "the summary of a backlog is invalid"),
-            LOG_TEXT("backlog", is_valid ? "rebuilt from its intact parts" : "lost"),
+            LOG_TEXT("backlog", is_valid ? "rebuilt from its intact parts" : "not restored"),
             LOG_TEXT("advice", "check the disk of state_dir"));
     }
     if (!is_valid) {
@@ -159,7 +159,8 @@ bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, 
     stream->needs_erasing = false;
     stream->saved_end = saved.spool.next.number;
     stream->books.waiting = saved.spool.next.number - saved.spool.head.place.number;
-    stream->books.accepted = stream->books.waiting;
+    stream->books.accepted = stream->restored_count = stream->books.waiting;
+    stream->is_restored = true;
     for (uint32_t i = 0; i < saved.gap_count; i++) {
         keep_gaps_add(stream, saved.gaps[i]);
     }

@@ -300,6 +300,31 @@ warn_if_block_ends(struct peering *peer, const struct config_link *link)
     }
 }
 
+/* As remove_link(), and names the backlogs that go with the link. */
+static enum peering_reload
+remove_link_and_backlogs(struct peering *peer, const struct config_link *link)
+{
+    json_t *links = peering_get(peer, "/v1/topics", "links", false);
+    enum peering_reload result = remove_link(peer, link);
+    const json_t *backlogs = NULL;
+    /* Each session of a link has a row with the same backlogs. */
+    CTL_EACH (row, result == PEERING_RELOADED ? links : NULL) {
+        if (span_is(ctl_link_name(row, "name"), link->name)) {
+            backlogs = ctl_at(row, "streams.backlogs");
+        }
+    }
+    CTL_EACH (backlog, backlogs) {
+        json_int_t waiting = json_integer_value(ctl_at(backlog, "waiting"));
+        if (waiting > 0) {
+            ctl_warn(peer->ctl,
+                "the backlog of rule %s is discarded; publications: %" JSON_INTEGER_FORMAT,
+                ctl_text(backlog, "rule"), waiting);
+        }
+    }
+    json_decref(links);
+    return result;
+}
+
 int
 peering_remove(struct peering *peer)
 {
@@ -326,7 +351,7 @@ peering_remove(struct peering *peer)
     } else if (is_repeat) {
         read_removed_federation(peer, name, &block.federation);
     }
-    enum peering_reload result = link != NULL ? remove_link(peer, link)
+    enum peering_reload result = link != NULL ? remove_link_and_backlogs(peer, link)
                                  : is_repeat  ? peering_apply(peer)
                                               : PEERING_RELOADED;
     if (result == PEERING_REFUSED) {
