@@ -23,6 +23,8 @@ struct store_block {
 struct store_task {
     uint64_t key;
     bool erases; /* remove the file */
+    bool
+        sets_aside; /* with `erases`: keep it under another name, since the engine has not read it */
     /* Unless the summary is empty: write it and the blocks, durably and as a whole. Delete the blocks with end <= first. */
     struct span summary;
     const struct store_block *blocks;

@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -30,9 +31,11 @@
 /* A file that is rebuilt commits after this many rows, so that its journal stays short. */
 #define REBUILD_BATCH_COUNT 256u
 
-/* The suffixes of a file that is being rebuilt, and of one that a start could not read. */
-#define REBUILT    ".new"
-#define UNREADABLE ".unreadable"
+/* A larger file is rebuilt only at a start, since all backlogs wait for the store meanwhile. */
+#define REBUILT_SIZE_MAX ((off_t)1024 * 1024 * 1024)
+
+/* The suffix of a file that is being rebuilt. */
+#define REBUILT ".new"
 
 /* Further files are opened in turn. */
 #define OPEN_FILES_MAX 16u
@@ -64,7 +67,7 @@ struct keep_file {
 };
 
 struct keep_db {
-    char folder[PATH_MAX - 64];
+    char folder[PATH_MAX - 80];
     struct keep_file files[OPEN_FILES_MAX];
     uint32_t next_slot;
     struct mem mem;
@@ -255,6 +258,26 @@ erase(struct keep_db *db, uint64_t key)
             return fail(db, key, strerror(errno));
         }
     }
+    return true;
+}
+
+/* Rename a file that cannot be used now, since it may be readable later. true also if there is none. */
+static bool
+set_aside(struct keep_db *db, uint64_t key)
+{
+    char suffix[32];
+    char journal_suffix[40];
+    (void)snprintf(suffix, sizeof(suffix), ".aside-%" PRIu32, (uint32_t)time(NULL));
+    (void)snprintf(journal_suffix, sizeof(journal_suffix), "%s-wal", suffix);
+    if (find_file(db, key) != NULL) {
+        close_file(find_file(db, key));
+    }
+    if (rename(path_of(db, key, "").text, path_of(db, key, suffix).text) != 0) {
+        return errno == ENOENT || fail(db, key, strerror(errno));
+    }
+    (void)rename(path_of(db, key, "-wal").text, path_of(db, key, journal_suffix).text);
+    (void)fail(db, key, "the start has not read it");
+    reason_add(&db->result.fault, "; it now has the suffix %s", suffix);
     return true;
 }
 
@@ -538,17 +561,26 @@ attempt(struct keep_db *db, const struct store_task *task)
     return is_broken;
 }
 
+static bool
+is_small(const struct keep_db *db, uint64_t key)
+{
+    struct stat status;
+    return stat(path_of(db, key, "").text, &status) == 0 && status.st_size <= REBUILT_SIZE_MAX;
+}
+
 const struct store_result *
 keep_db_run(struct keep_db *db, const struct store_task *task)
 {
     struct store_result *result = &db->result;
     arena_destroy(&db->read_memory);
     *result = (struct store_result){ .blocks = db->read_blocks };
-    result->is_erased = task->erases && erase(db, task->key);
+    result->is_erased =
+        task->erases && (!task->sets_aside || set_aside(db, task->key)) && erase(db, task->key);
     if (task->erases != result->is_erased || (task->summary.size == 0 && task->read_size == 0)) {
         return result;
     }
-    if (attempt(db, task) && rebuild(db, task->key)) {
+    if (attempt(db, task) &&
+        ((is_small(db, task->key) && rebuild(db, task->key)) || set_aside(db, task->key))) {
         (void)attempt(db, task);
     }
     return result;
@@ -578,19 +610,6 @@ read_summary(struct keep_db *db, uint64_t key, struct span *summary)
     return is_read;
 }
 
-/* A file that cannot be read now may be readable later, so the next backlog must not replace it. */
-static void
-set_aside(struct keep_db *db, uint64_t key)
-{
-    if (find_file(db, key) != NULL) {
-        close_file(find_file(db, key));
-    }
-    (void)rename(path_of(db, key, "-wal").text, path_of(db, key, UNREADABLE "-wal").text);
-    if (rename(path_of(db, key, "").text, path_of(db, key, UNREADABLE).text) == 0) {
-        reason_add(&db->result.fault, "; it now has the suffix " UNREADABLE);
-    }
-}
-
 /* false: db->result.fault says why. */
 static bool
 list_file(struct keep_db *db, uint64_t key, keep_db_found *found, void *owner)
@@ -603,7 +622,7 @@ list_file(struct keep_db *db, uint64_t key, keep_db_found *found, void *owner)
         return false;
     }
     if (!is_read) {
-        set_aside(db, key);
+        (void)set_aside(db, key);
     } else if (summary.size == 0) {
         (void)erase(db, key);
     }

@@ -21,7 +21,7 @@ MUST_CHECK struct keep_db *keep_db_create(const char *state_directory);
 void keep_db_free(struct keep_db *db);
 
 /*
- * All is borrowed. `fault` is NULL for an intact file. Otherwise the file was rebuilt, or else `summary` is empty and the file is gone.
+ * All is borrowed. `fault` is NULL for an intact file. Otherwise the file was rebuilt, or else `summary` is empty and the file is removed or set aside.
  * false: no memory.
  */
 typedef bool keep_db_found(void *owner, uint64_t key, struct span summary, const char *fault);

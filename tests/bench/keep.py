@@ -20,7 +20,7 @@ from wan_subjects import FAR, NEAR, Network
 
 RECORD_SIZE, LARGE_RECORD_SIZE = 850, 16_000  # a record ends at the next boundary, so the first has 1 kB on average
 WINDOWS = {"loopback": 1024, "path A": 8192}
-FILL_BYTES_A_SECOND = 60_000_000
+FILL_BYTES_A_SECOND = 30_000_000  # less than the disk takes
 CATCH_UP_SECONDS = 40
 
 Start = Callable[[Rig, Network | None], Keeper]

@@ -81,7 +81,7 @@ class KeepTest(unittest.TestCase):
     def test_an_outage_between_servers(self):
         self.check_outage(servers=True)
 
-    def check_failing_member(self, servers):
+    def check_failing_member(self, servers, stops_importer=False):
         """The subscriber's member stops reading and is then killed, so that publications are in its socket, at the importer and on the link."""
         self.begin(servers)
         member, first = self.world.eu[0], self.subscribe()
@@ -91,14 +91,22 @@ class KeepTest(unittest.TestCase):
         member.popen.send_signal(signal.SIGSTOP)
         self.publish(range(10, 400))
         await_that("the importer has fed some", lambda: count(self.far, "import", "passed") > 100)
+        if stops_importer:
+            self.assertEqual(self.far.stop(), 0)
         member.kill()
         member.start()
+        if stops_importer:
+            self.far.start()
         self.world.await_whole()
         second = self.subscribe()
         second.await_count(390)
         self.assertEqual([payload[0] for payload in second.payloads()], list(range(10, 400)))
         self.await_backlog(waiting=0)
         self.expect_books(accepted=400, delivered=400, lost=0, uncertain=0)
+        self.assertEqual([count(self.far, "import", result) for result in ("uncertain", "node_down")], [0, 0])
+
+    def test_a_stop_beside_a_stalled_node_loses_nothing(self):
+        self.check_failing_member(servers=False, stops_importer=True)
 
     def test_a_killed_node_loses_nothing(self):
         self.check_failing_member(servers=False)
@@ -223,6 +231,7 @@ class KeepTest(unittest.TestCase):
         config.write_text(config.read_text().replace("federation: eu,", "federation: ap,"))
         self.assertEqual(self.ctl("reload").returncode, 0)
         self.near.await_fact("keep.discarded", count=5)
+        await_that("the loss is reported", lambda: "were discarded with their link: 5" in self.near.get("/v1/findings"))
         await_that("the files are gone", lambda: not before & set(self.files()))
 
     def test_a_backlog_is_counted_if_its_file_or_its_link_goes(self):
@@ -254,7 +263,7 @@ class KeepTest(unittest.TestCase):
         self.await_backlog(waiting=20)
         self.world.write_policies("topics: {import: {rules: []}}\n")
         self.world.reload(self.far)
-        await_that("the exporter has heard it", lambda: not topics(self.near)["partner"]["imports"])
+        await_that("the exporter has heard it", lambda: "withdrawn its consent" in self.backlog()["reason"])
         self.world.write_policies(RULES)
         self.world.reload(self.far)
         self.subscribe().await_count(20)

@@ -30,6 +30,9 @@ used_percent(const struct admin_link *link, const struct kept_stream *stream)
 static const char *
 describe_state(const struct admin_link *link, const struct kept_stream *stream)
 {
+    if (stream->consent_ns > 0 && stream->heard_consent_ns == 0) {
+        return "waits, and takes nothing new: the partner has withdrawn its consent";
+    }
     switch (stream->state) {
     case KEEP_LIVE:
         return "live";

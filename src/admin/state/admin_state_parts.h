@@ -46,8 +46,9 @@ struct admin_state {
     struct mem mem;
     struct usage usage;
     struct requirements requirements;
-    struct map books;                                /* stored_books.c */
-    json_t *losses;                                  /* stored_losses.c; NULL: none */
+    struct map books;           /* stored_books.c */
+    uint64_t backlogs_noted_ms; /* likewise: when the previous process last noted their lengths */
+    json_t *losses;             /* stored_losses.c; NULL: none */
     struct instant unreachable_until[RIB_LINKS_MAX]; /* of each link's partner; lost_functions.c */
     struct access_log access_log;
     struct state *disk; /* NULL: no state_dir; of the rest only `due` is used */

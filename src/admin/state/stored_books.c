@@ -17,7 +17,8 @@ struct stored_books {
     uint64_t saved[SOURCE_COUNT][TOPIC_RESULT_COUNT]; /* of this process, as of the last save */
     uint64_t waiting;                                 /* in its backlog */
     enum noted noted;
-    uint64_t abandoned; /* of the whole link, as of the last save */
+    uint64_t backlog_key; /* of its file; another federation makes it differ */
+    uint64_t abandoned;   /* of the whole link, as of the last save */
 };
 
 void
@@ -123,16 +124,23 @@ note_backlog(struct admin_state *state, struct state_batch *batch, struct span l
         return;
     }
     uint64_t missing = books->waiting - min_u64(books->waiting, stream->restored_count);
-    if (missing > 0 && books->noted == NOTED_AT_EXIT) {
+    /* A file that is newer than the note belongs to a later run, as after a restore. */
+    if (missing > 0 && books->noted == NOTED_AT_EXIT &&
+        stream->restored_stamp / MS_NS <= state->backlogs_noted_ms) {
         save_missing(state, batch, books->key, TOPIC_DISK_FAILED, missing);
-    } else if (missing > 0 && books->noted == NOTED_BY_EARLIER_PROCESS && !stream->is_restored) {
+    } else if (missing > 0 && books->noted == NOTED_BY_EARLIER_PROCESS &&
+               stream->restored_stamp == 0) {
         save_missing(state, batch, books->key, TOPIC_UNCERTAIN, missing);
+    } else if (books->waiting > 0 && books->noted == NOTED_BEFORE &&
+               books->backlog_key != stream->key) {
+        save_missing(state, batch, books->key, TOPIC_DISCARDED, books->waiting);
     }
+    books->backlog_key = stream->key;
     books->waiting = stream->books.waiting + (books->noted == NOTED_NOW ? books->waiting : 0);
     books->noted = NOTED_NOW;
 }
 
-/* The setting "backlogs" is {"is_exit", "waiting": {"LINK RULE": count}}. A backlog that this save has not met is gone. */
+/* The setting "backlogs" is {"is_exit", "at_ms", "waiting": {"LINK RULE": count}}. A backlog that this save has not met is gone. */
 static void
 save_backlogs(struct admin_state *state, struct state_batch *batch)
 {
@@ -153,7 +161,9 @@ save_backlogs(struct admin_state *state, struct state_batch *batch)
     }
     if (has_any) {
         stored_put(batch, STATE_PUT_SETTING, "backlogs",
-            json_pack("{s:b,s:O}", "is_exit", keep->exit_by.ns != 0, "waiting", waiting));
+            json_pack("{s:b,s:I,s:O}", "is_exit", keep->exit_by.ns != 0, "at_ms",
+                (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting",
+                waiting));
     }
     json_decref(waiting);
 }
@@ -229,6 +239,7 @@ stored_books_restore(struct admin_state *state, const json_t *settings)
     const json_t *backlogs = json_object_get(settings, "backlogs");
     const char *text;
     json_t *count;
+    state->backlogs_noted_ms = (uint64_t)json_integer_value(json_object_get(backlogs, "at_ms"));
     json_object_foreach(json_object_get(backlogs, "waiting"), text, count)
     {
         const struct span key = span_from_text(text);

@@ -269,7 +269,7 @@ keep_accept(
     struct link *link = crossing->session->link;
     struct kept_stream *stream =
         link->topics.sides[POLICY_EXPORT].rules[crossing->verdict.rule].kept;
-    if (stream == NULL || stream->consent_ns == 0 ||
+    if (stream == NULL || stream->consent_ns == 0 || stream->heard_consent_ns == 0 ||
         link_block_find(bridge, link) != LINK_BLOCK_NONE) {
         return false;
     }
@@ -412,7 +412,6 @@ discard(struct bridge *bridge, struct kept_stream *stream)
         LOG_SPAN("rule", stream->rule_id), LOG_U64("count", stream->books.waiting),
         LOG_TEXT("reason", "an operator has asked for it"));
     keep_drop_all(bridge, stream, TOPIC_DISCARDED);
-    keep_consent_follow(bridge, stream);
 }
 
 uint64_t

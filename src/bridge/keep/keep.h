@@ -89,7 +89,9 @@ struct kept_stream {
     struct spool spool;
     struct stream_books books; /* what a start finds on disk counts as accepted */
     enum keep_state state;
-    uint64_t sent_end; /* the number after the last record that this process has sent */
+    uint64_t sent_end;     /* the number after the last record that this process has sent */
+    uint64_t break_term;   /* the last break that a reader has met, and `sent_end` at that time: */
+    uint64_t doubtful_end; /* the partner may have the records before it without a confirmation */
     struct keep_reader reader;
     /* keep_marks.c */
     struct keep_mark *marks; /* sorted by source */
@@ -111,14 +113,16 @@ struct kept_stream {
     uint64_t live_term;                  /* that an exporter serves without keeping; 0: none */
     struct instant live_term_since;
     /* keep_store.c */
-    bool is_restored; /* the start has found its file, with so many publications: */
+    uint64_t
+        restored_stamp; /* of the summary that the start has found, or 0; it had so many publications: */
     uint64_t restored_count;
     bool was_closed; /* the previous process has saved all, and has exited */
     bool is_removed;
     bool needs_erasing;
-    uint64_t saved_end;           /* the number after the last record on disk */
-    struct instant save_at;       /* INSTANT_NEVER: the disk is up to date */
-    struct instant retry_at;      /* after a fault, no task begins sooner */
+    bool owns_file;          /* else a file with its key may be one that the start could not read */
+    uint64_t saved_end;      /* the number after the last record on disk */
+    struct instant save_at;  /* INSTANT_NEVER: the disk is up to date */
+    struct instant retry_at; /* after a fault, no task begins sooner */
     struct instant starved_since; /* .ns 0: the reader does not wait for the disk */
     struct reason fault;          /* of the last task; empty: none */
     /* For operators, each second: */

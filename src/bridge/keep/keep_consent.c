@@ -125,10 +125,11 @@ static void
 stop_keeping(struct bridge *bridge, struct kept_stream *stream, bool is_sent_live)
 {
     bool is_young = keep_oldest_age_ns(stream, bridge->now.wall) < PUBLICATION_WAIT_MAX_NS;
-    if (stream->books.waiting == 0) {
+    /* Young publications need no consent, so they still leave. */
+    if (stream->books.waiting == 0 || (is_young && !is_sent_live)) {
         return;
     }
-    if (is_sent_live && is_young) {
+    if (is_young) {
         keep_drop_all(bridge, stream, TOPIC_NOT_CARRIER);
         return;
     }
@@ -145,7 +146,7 @@ is_wanted(const struct kept_stream *stream)
 {
     LINK_EACH_SESSION (stream->link, session) {
         const struct text_list *wanted = &session->topics.heard.patterns;
-        for (uint32_t i = 0; i < wanted->count; i++) {
+        for (uint32_t i = 0; session_is_established(session) && i < wanted->count; i++) {
             if (keep_sender_overlaps(stream, wanted->items[i])) {
                 return true;
             }
@@ -158,11 +159,11 @@ void
 keep_consent_follow(struct bridge *bridge, struct kept_stream *stream)
 {
     uint64_t consent_ns = hear_consent(bridge, stream);
-    /* A withdrawal may be a mistake. It takes effect when new publications would overtake the backlog. */
+    stream->heard_consent_ns = consent_ns;
+    /* A withdrawal may be a mistake. The backlog takes nothing new, and stays until live publications would overtake it. */
     if (consent_ns == 0 && stream->books.waiting > 0 && !is_wanted(stream)) {
         consent_ns = stream->consent_ns;
     }
-    stream->heard_consent_ns = consent_ns;
     /* A backlog without a rule only drains, also beside siblings that do not have it. */
     bool is_sent_live =
         consent_ns > 0 && stream->rule != POLICY_NO_RULE &&

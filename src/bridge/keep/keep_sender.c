@@ -69,6 +69,10 @@ follow_term(struct kept_stream *stream)
             reader->term = term_of(session);
         }
     }
+    if (reader->session != NULL && stream->break_term != stream->link->topics.streams.break_term) {
+        stream->break_term = stream->link->topics.streams.break_term;
+        stream->doubtful_end = stream->sent_end;
+    }
 }
 
 /* ---- Whether a record may leave ---- */
@@ -181,7 +185,7 @@ check_record(const struct kept_stream *stream, const struct crossing *crossing,
         (consent == NULL || age_ns > min_u64(consent->age_max_ns, rule->keep.for_ns))) {
         return TOPIC_EXPIRED;
     }
-    if (consent == NULL && record->number < stream->sent_end) {
+    if (consent == NULL && record->number < stream->doubtful_end) {
         return TOPIC_UNCERTAIN;
     }
     return stream_sender_is_too_large(crossing->session, crossing->size) ? TOPIC_TOO_LARGE
@@ -355,6 +359,11 @@ keep_sender_run(struct bridge *bridge, struct kept_stream *stream)
             keep_advance(bridge, stream);
             may_send = keep_marks_follow(bridge, stream);
         }
+    }
+    /* A reader whose partner confirms nothing looks at no record. */
+    if (stream->state == KEEP_LIVE && stream->reader.unconfirmed_count > 0 &&
+        instant_between(stream->reader.confirmed_at, bridge->now.mono) > PUBLICATION_WAIT_MAX_NS) {
+        stream->state = KEEP_CATCHING_UP;
     }
     stream->state = stream->consent_ns == 0 ? KEEP_NO_CONSENT
                     : stream->reader.session == NULL ||

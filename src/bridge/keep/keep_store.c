@@ -160,7 +160,8 @@ bridge_restore_stream(struct bridge *bridge, uint64_t key, struct span summary, 
     stream->saved_end = saved.spool.next.number;
     stream->books.waiting = saved.spool.next.number - saved.spool.head.place.number;
     stream->books.accepted = stream->restored_count = stream->books.waiting;
-    stream->is_restored = true;
+    stream->restored_stamp = saved_at;
+    stream->owns_file = true;
     for (uint32_t i = 0; i < saved.gap_count; i++) {
         keep_gaps_add(stream, saved.gaps[i]);
     }
@@ -296,7 +297,9 @@ compose_task(struct bridge *bridge, struct kept_stream *stream)
     /* A new file repairs a damaged one, and frees a full disk at once. */
     bool is_spent = stream->fault.text[0] != '\0' &&
                     spool->head.place.number >= stream->saved_end && stream->saved_end > 0;
-    *task = (struct store_task){ .key = stream->key, .erases = stream->needs_erasing || is_spent };
+    *task = (struct store_task){ .key = stream->key,
+        .erases = stream->needs_erasing || is_spent,
+        .sets_aside = !stream->owns_file };
     stream->needs_erasing = false;
     if (needs_reading(stream)) {
         task->read_from = spool_window_end(spool).number;
@@ -393,6 +396,7 @@ bridge_finish_store_task(struct bridge *bridge, const struct store_result *resul
     } else if (task->read_size > 0) {
         stream->retry_at = instant_after(bridge->now.mono, RETRY_NS);
     }
+    stream->owns_file = stream->owns_file || result->is_erased;
     stream->saved_end = result->is_erased ? 0 : stream->saved_end;
     if (result->is_written && task->block_count > 0) {
         stream->saved_end = task->blocks[task->block_count - 1].end;

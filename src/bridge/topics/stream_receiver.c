@@ -14,6 +14,9 @@
 /* One batch of kept publications is fed while the fence of the previous one is open. */
 #define KEPT_BATCH_COUNT (KEPT_TAKEN_MAX / 2)
 
+/* A server that fails on the same kept publications more often loses them, or it would stop their stream for ever. */
+#define REPEATS_MAX 3u
+
 /* Two carriers overwrite each other's checkpoint no more often. */
 #define OVERWRITE_PAUSE_NS SEC_NS
 
@@ -63,7 +66,7 @@ stream_receiver_begin(
         .own = { .term = checkpoints_draw_term(bridge), .state = LINK_TERM_OPEN },
         .taken = receiver->taken,
         .fenced = receiver->fenced,
-        .has_repeated = receiver->has_repeated || receiver->intake == KEPT_REPEATED,
+        .repeat_count = receiver->repeat_count + (receiver->intake == KEPT_REPEATED),
     };
     if (!receiver->is_tracked) {
         session->topics.term++;
@@ -86,25 +89,23 @@ stream_receiver_may_take_kept(const struct stream_receiver *receiver)
     return receiver->unfenced_kept + receiver->fenced_kept < KEPT_TAKEN_MAX;
 }
 
+/* The next review ends the term. So a faulty exporter cannot cause more than one term a second. */
 void
-stream_receiver_refuse_kept(struct bridge *bridge, struct stream_receiver *receiver)
+stream_receiver_refuse_kept(struct stream_receiver *receiver)
 {
     receiver->intake = receiver->intake == KEPT_TAKEN ? KEPT_REFUSED : receiver->intake;
-    topics_wake(&bridge->topics);
 }
 
-/* A server that fails on the same publications again would stop the stream, so only a member that has gone causes a second repeat. */
-void
-stream_receiver_note_drop(
-    struct bridge *bridge, struct stream_receiver *receiver, enum feed_drop_reason reason)
+bool
+stream_receiver_repeat_kept(struct bridge *bridge, struct stream_receiver *receiver)
 {
-    if (receiver->unfenced_kept + receiver->fenced_kept == 0 || reason == FEED_DROP_DISPLACED ||
-        (receiver->has_repeated && reason != FEED_DROP_DISCARDED)) {
-        return;
+    if (receiver->unfenced_kept + receiver->fenced_kept > 0 &&
+        receiver->repeat_count < REPEATS_MAX) {
+        receiver->intake = KEPT_REPEATED;
+        import_queue_clear(&receiver->queue, &bridge->mem);
+        topics_wake(&bridge->topics);
     }
-    receiver->intake = KEPT_REPEATED;
-    import_queue_clear(&receiver->queue, &bridge->mem);
-    topics_wake(&bridge->topics);
+    return receiver->intake == KEPT_REPEATED;
 }
 
 bool
@@ -154,7 +155,7 @@ finish_fence(struct bridge *bridge, struct carrier *carrier)
     if (!receiver->is_fencing && receiver->fenced_kept > 0 &&
         link_session_is_greeted(&session->protocol) && checkpoints_send(bridge, session)) {
         receiver->fenced_kept = 0;
-        receiver->has_repeated = false;
+        receiver->repeat_count = 0;
     }
 }
 
@@ -255,6 +256,10 @@ stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_suc
 {
     struct stream_receiver *receiver = &carrier->receiver;
     struct session *session = carrier->session;
+    if (receiver->unfenced_kept + receiver->fenced_kept > 0 &&
+        !feeds_are_fenced(&session->topics.feed)) {
+        receiver->intake = KEPT_REPEATED;
+    }
     if (has_successor) {
         feeds_drop(bridge->member, &session->topics.feed, receiver->is_tracked);
     }

@@ -23,11 +23,10 @@ MUST_CHECK bool stream_receiver_begin(
 bool stream_receiver_may_take_kept(const struct stream_receiver *receiver);
 
 /* Leave further kept publications to the next term. This one ends when its queue is empty. */
-void stream_receiver_refuse_kept(struct bridge *bridge, struct stream_receiver *receiver);
+void stream_receiver_refuse_kept(struct stream_receiver *receiver);
 
-/* A feed of the term has dropped publications. Kept ones that are unconfirmed then come again in the next term. */
-void stream_receiver_note_drop(
-    struct bridge *bridge, struct stream_receiver *receiver, enum feed_drop_reason reason);
+/* A member has missed kept publications. true: the term ends, and the next one brings all unconfirmed ones again. */
+bool stream_receiver_repeat_kept(struct bridge *bridge, struct stream_receiver *receiver);
 
 /* The functions below are for a carrier that has a session. */
 

@@ -20,7 +20,7 @@ topic_drops_count_export(
 }
 
 void
-topic_drops_count_imports(const struct feed_account *account, struct span topic,
+topic_drops_count_imports(const struct feed_account *account, struct span label,
     enum feed_drop_reason reason, uint64_t count)
 {
     static const enum topic_result results[] = {
@@ -30,6 +30,8 @@ topic_drops_count_imports(const struct feed_account *account, struct span topic,
         [FEED_DROP_UNCONFIRMED] = TOPIC_UNCERTAIN,
     };
     struct bridge *bridge = account->context;
+    bool is_kept = span_starts_with(label, KEPT_LABEL_PREFIX);
+    const struct span topic = is_kept ? span_after(label, KEPT_LABEL_PREFIX.size) : label;
     struct span rule_id;
     struct crossing crossing = {
         .session = bridge_session(bridge, account->link),
@@ -37,13 +39,17 @@ topic_drops_count_imports(const struct feed_account *account, struct span topic,
         .topic = topic,
         .was_queued = true,
     };
+    struct carrier *carrier = crossing.session->link->topics.carrier;
+    /* Publications without a label may be of either kind, so they are both repeated and counted. */
+    bool repeats = (is_kept || label.size == 0) && carrier != NULL &&
+                   carrier->session == crossing.session &&
+                   stream_receiver_repeat_kept(bridge, &carrier->receiver);
+    if (repeats && is_kept) {
+        return;
+    }
     crossing.verdict.rule =
         topic_find_rule(bridge, crossing.session->link, POLICY_IMPORT, topic, &rule_id);
     for (uint64_t i = 0; i < count; i++) {
         topic_count(bridge, &crossing, results[reason]);
-    }
-    struct carrier *carrier = crossing.session->link->topics.carrier;
-    if (carrier != NULL && carrier->session == crossing.session) {
-        stream_receiver_note_drop(bridge, &carrier->receiver, reason);
     }
 }

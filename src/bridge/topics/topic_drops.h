@@ -10,7 +10,10 @@ void topic_drops_count_export(
     const struct link_topic_owner *owner, uint8_t queue, enum link_drop_reason reason);
 
 /* For feed_account.dropped. The label of an import is its topic on the link. */
-void topic_drops_count_imports(const struct feed_account *account, struct span topic,
+void topic_drops_count_imports(const struct feed_account *account, struct span label,
     enum feed_drop_reason reason, uint64_t count);
+
+/* A feed's label is the publication's topic on the link. That of a kept publication begins with this byte, which no topic has. */
+#define KEPT_LABEL_PREFIX SPAN("\0")
 
 #endif

@@ -9,6 +9,7 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/stream_receiver.h"
+#include "bridge/topics/topic_drops.h"
 #include "bridge/topics/topic_rules.h"
 #include "core/json/json_skip.h"
 
@@ -144,7 +145,7 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
             .payload = publish->payload,
             .headers = publish->headers,
         },
-        .label = crossing->topic,
+        .label = link_position_is_kept(&publish->position) ? ARENA_JOIN(&bridge->arena, KEPT_LABEL_PREFIX, crossing->topic) : crossing->topic,
         .account = &session->topics.feed,
     };
     struct span ignored;
@@ -239,9 +240,15 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
                                : publish->topic.size > 0
                                    ? import_publication(bridge, &renamed, &crossing)
                                    : TOPIC_INVALID;
-    topic_count(bridge, &crossing, result);
     struct carrier *carrier = session->link->topics.carrier;
-    if (carrier != NULL && carrier->session == session) {
+    bool carries = carrier != NULL && carrier->session == session;
+    bool is_short = result == TOPIC_NO_MEMORY || result == TOPIC_QUEUE_FULL;
+    if (is_short && carries && link_position_is_kept(&publish->position) &&
+        stream_receiver_repeat_kept(bridge, &carrier->receiver)) {
+        result = TOPIC_NOT_CARRIER;
+    }
+    topic_count(bridge, &crossing, result);
+    if (carries) {
         stream_receiver_poll(bridge, carrier);
     }
 }
@@ -253,7 +260,7 @@ import_frame(struct bridge *bridge, struct session *session, const struct link_p
  * keeps it for the next subscriber.
  */
 static bool
-is_ready(struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
+admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
 {
     struct crossing crossing = {
         .session = carrier->session, .direction = POLICY_IMPORT, .topic = publish->topic
@@ -261,14 +268,15 @@ is_ready(struct bridge *bridge, struct carrier *carrier, const struct link_publi
     if (!stream_receiver_may_take_kept(&carrier->receiver)) {
         return false;
     }
-    if (topic_judge(bridge, &crossing) != TOPIC_PASSED) {
-        return true;
+    enum topic_result result = topic_judge(bridge, &crossing);
+    if (result != TOPIC_PASSED) {
+        return result == TOPIC_DENIED;
     }
     const struct subscription *match =
         subscriptions_match(&bridge->topics.subscribers.table, crossing.verdict.out.identity.name);
     if (match == NULL && !interest_asks_for(carrier->session->link, publish->topic)) {
         import_queue_clear(&carrier->receiver.queue, &bridge->mem);
-        stream_receiver_refuse_kept(bridge, &carrier->receiver);
+        stream_receiver_refuse_kept(&carrier->receiver);
         return false;
     }
     bool can_reach = match == NULL;
@@ -297,7 +305,7 @@ topic_import_poll(struct bridge *bridge, struct carrier *carrier)
     stream_receiver_poll(bridge, carrier);
     const struct link_publish *oldest;
     while ((oldest = import_queue_peek(&carrier->receiver.queue)) != NULL &&
-           is_ready(bridge, carrier, oldest) && import_oldest(bridge, carrier)) {
+           admit_kept(bridge, carrier, oldest) && import_oldest(bridge, carrier)) {
     }
 }
 
@@ -313,7 +321,7 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
     struct carrier *carrier = session->link->topics.carrier;
     struct stream_receiver *receiver = &carrier->receiver;
     if (receiver->intake == KEPT_TAKEN && import_queue_peek(&receiver->queue) == NULL &&
-        is_ready(bridge, carrier, publish)) {
+        admit_kept(bridge, carrier, publish)) {
         return false;
     }
     size_t others = session->topics.feed.queued_size + session->link->topics.streams.log.size;
@@ -321,7 +329,7 @@ defer_kept(struct bridge *bridge, struct session *session, const struct link_pub
         !(link_session_has_topic_capacity(
               &session->protocol, receiver->queue.size, others, publish->payload.size) &&
             import_queue_push(&receiver->queue, &bridge->mem, publish))) {
-        stream_receiver_refuse_kept(bridge, receiver);
+        stream_receiver_refuse_kept(receiver);
     }
     return true;
 }

@@ -378,7 +378,9 @@ bridge_topics_queued(const struct bridge *bridge, uint32_t id, enum policy_direc
     const struct session *session = bridge_session(bridge, id);
     const struct stream_log *log = &session->link->topics.streams.log;
     if (direction == POLICY_IMPORT) {
-        return session->topics.feed.queued_size;
+        const struct carrier *carrier = carrier_on(session);
+        return session->topics.feed.queued_size +
+               (carrier == NULL ? 0 : carrier->receiver.queue.size);
     }
     /* The log is the link's, and counts for one of its sessions. */
     size_t unsent =

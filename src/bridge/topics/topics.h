@@ -107,7 +107,8 @@ struct stream_receiver {
     size_t unfenced_size;
     uint32_t fenced_kept; /* kept publications before a fence whose checkpoint is not sent yet */
     enum kept_intake intake;
-    bool has_repeated; /* an earlier term had KEPT_REPEATED, and none has been confirmed since */
+    uint32_t
+        repeat_count; /* terms with KEPT_REPEATED since a kept publication was last confirmed */
     struct import_queue queue; /* kept publications that the term cannot take yet */
     struct instant closes_by;  /* .ns 0: it takes publications */
 };

@@ -162,6 +162,26 @@ START_TEST(equal_publications_fill_the_window_and_are_all_confirmed)
 }
 END_TEST
 
+START_TEST(young_publications_leave_without_consent_also_after_a_closed_term)
+{
+    const struct span wanted = SPAN("a.#");
+    struct link_interest interest = {
+        .term = 1, .imports = true, .knows_subscribers = true, .patterns = { &wanted, 1 }
+    };
+    open_with_backlog(ALL, "xy");
+    rig_far_interest(&rig, far[TO_EU], interest);
+    pass(SEC_NS);
+    ck_assert_str_eq(exported(), "xy");
+    told.epoch = told.term = interest.term = 2;
+    told.break_term = _i == 0 ? 0 : 2;
+    tell_checkpoint();
+    rig_far_interest(&rig, far[TO_EU], interest);
+    pass(SEC_NS);
+    ck_assert_str_eq(exported(), _i == 0 ? "xyxy" : "xy");
+    expect_books(0, _i == 0 ? 2 : 0, TOPIC_UNCERTAIN, _i == 0 ? 0 : 2);
+}
+END_TEST
+
 START_TEST(a_blocked_link_sends_nothing_and_takes_nothing)
 {
     static struct bridge_link_config links[LINK_COUNT];
@@ -262,6 +282,8 @@ main(void)
     tcase_add_test(tcase, a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books);
     tcase_add_test(tcase, a_long_path_has_a_larger_window);
     tcase_add_test(tcase, equal_publications_fill_the_window_and_are_all_confirmed);
+    tcase_add_loop_test(
+        tcase, young_publications_leave_without_consent_also_after_a_closed_term, 0, 2);
     tcase_add_test(tcase, a_blocked_link_sends_nothing_and_takes_nothing);
     tcase_add_test(tcase, a_link_can_go_while_the_store_has_its_task);
     tcase_add_test(tcase, a_hanging_disk_bounds_the_memory_and_counts_the_loss);

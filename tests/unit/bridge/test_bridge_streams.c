@@ -605,6 +605,20 @@ START_TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
 }
 END_TEST
 
+START_TEST(a_term_ends_before_kept_publications_that_nobody_wants_any_more)
+{
+    open_streams(IMPORTS);
+    rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
+    pass(300 * MS_NS);
+    uint64_t term = last_checkpoint()->term;
+    import_kept(3);
+    pass(2 * SEC_NS);
+    ck_assert_uint_ne(last_checkpoint()->term, term);
+    ck_assert_uint_eq(confirmed_stamp(), 0);
+    ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), 0);
+}
+END_TEST
+
 /* The node answers the last fence, or does not. */
 START_TEST(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence)
 {
@@ -687,6 +701,7 @@ main(void)
     tcase_add_test(tcase, a_position_from_a_clock_that_was_ahead_stops_no_confirmation);
     tcase_add_test(tcase, a_carrier_does_not_confirm_the_positions_of_another);
     tcase_add_test(tcase, a_full_batch_is_fenced_at_once);
+    tcase_add_test(tcase, a_term_ends_before_kept_publications_that_nobody_wants_any_more);
     tcase_add_test(tcase, kept_publications_wait_for_fences_and_others_do_not);
     tcase_add_test(tcase, a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait);
     tcase_add_loop_test(

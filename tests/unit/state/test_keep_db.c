@@ -228,12 +228,12 @@ START_TEST(scattered_damage_returns_no_wrong_block)
     overwrite(0, 0xee, 16);
     for (off_t page = 1; page < status_of(path).st_size / PAGE_BYTES; page++) {
         random = random * 6364136223846793005u + 1442695040888963407u;
-        overwrite(
-            page * PAGE_BYTES + (off_t)(random >> 60), (uint8_t)(random >> 40), random >> 32 & 1);
+        overwrite(page * PAGE_BYTES + (off_t)(random >> 60), (uint8_t)(random >> 40),
+            (random >> 32) % 4 == 0);
     }
     ck_assert(list(&reason));
     ck_assert_str_ne(found_fault, "");
-    ck_assert_uint_le(count_blocks(120, &is_reported), 12);
+    ck_assert_uint_ge(count_blocks(120, &is_reported), 1);
 }
 END_TEST
 
@@ -252,18 +252,38 @@ START_TEST(a_file_without_an_intact_row_is_reported_and_removed)
 }
 END_TEST
 
+/* Remove the file or folder that the fault names as set aside. */
+static void
+remove_aside(const char *fault)
+{
+    char aside[200];
+    const char *suffix = strstr(fault, ".aside-");
+    ck_assert_ptr_nonnull(suffix);
+    (void)snprintf(aside, sizeof(aside), "%s%.40s", path, suffix);
+    ck_assert_int_eq(remove(aside), 0);
+}
+
 /* A folder stands for any file that cannot be opened, since root may open all others. */
 START_TEST(a_file_that_cannot_be_opened_is_set_aside)
 {
     struct reason reason;
-    char aside[160];
-    (void)snprintf(aside, sizeof(aside), "%s.unreadable", path);
     ck_assert_int_eq(mkdir(folder, 0700), 0);
     ck_assert_int_eq(mkdir(path, 0700), 0);
     ck_assert(list(&reason));
-    ck_assert_ptr_nonnull(strstr(found_fault, "it now has the suffix .unreadable"));
     write_blocks(1);
-    ck_assert_int_eq(rmdir(aside), 0);
+    remove_aside(found_fault);
+}
+END_TEST
+
+START_TEST(a_file_that_appears_after_the_start_is_set_aside)
+{
+    const struct store_task first = { .key = KEY, .erases = true, .sets_aside = true };
+    ck_assert_str_eq(keep_db_run(db, &first)->fault.text, "");
+    write_blocks(2);
+    restart();
+    const struct store_result *result = keep_db_run(db, &first);
+    ck_assert(result->is_erased);
+    remove_aside(result->fault.text);
 }
 END_TEST
 
@@ -293,6 +313,7 @@ main(void)
     tcase_add_loop_test(tcase, scattered_damage_returns_no_wrong_block, 0, 10);
     tcase_add_test(tcase, a_file_without_an_intact_row_is_reported_and_removed);
     tcase_add_test(tcase, a_file_that_cannot_be_opened_is_set_aside);
+    tcase_add_test(tcase, a_file_that_appears_after_the_start_is_set_aside);
     tcase_add_test(tcase, a_file_of_a_newer_version_stops_the_start_and_stays);
     Suite *suite = suite_create("keep_db");
     suite_add_tcase(suite, tcase);
