@@ -247,7 +247,7 @@ open_file(struct keep_db *db, uint64_t key)
 static bool
 erase(struct keep_db *db, uint64_t key)
 {
-    static const char *const suffixes[] = { REBUILT "-wal", REBUILT, "-wal", "-journal", "" };
+    static const char *const suffixes[] = { (REBUILT "-wal"), REBUILT, "-wal", "-journal", "" };
     struct keep_file *file = find_file(db, key);
     if (file != NULL) {
         (void)sqlite3_db_config(file->handle, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);

@@ -16,7 +16,7 @@ from record import Items, compare
 from servers import REFERENCE, Server, ServerFederations
 from test_resume import CutFederations
 from test_siblings import Siblings, check_ledger_is_the_sum
-from topic_world import RULES, TopicWorld, count, topics
+from topic_world import RULES, StoringWorld, TopicWorld, count, counting, topics
 from world import PATIENCE_SECONDS, await_that, free_port, program
 
 CALLS = 20
@@ -286,6 +286,19 @@ class MixedPairs(TopicWorld):
         use_released_programs(self, ("us-1", "eu-2"))
 
 
+class KeepingBesideReleased(StoringWorld):
+    """One bridge a side. That of us is of today, and all its topic rules have `keep`."""
+
+    def __init__(self):
+        super().__init__(servers=False, more="leave_time: 0s\n")
+
+    def _describe(self):
+        super()._describe()
+        rule = '{rules: [{id: all, match: {topic: "**"}, keep: {for: 1h}, action: accept}]}'
+        self.write("us-eu.yaml", f"policy: us-eu\nlinks: eu\ntopics: {{export: {rule}, import: {rule}}}\n")
+        use_released_programs(self, ("eu-1",))
+
+
 class MixedSiblings(Siblings):
     def _describe(self):
         super()._describe()
@@ -316,6 +329,24 @@ class SiblingsTest(unittest.TestCase):
                     self.assertEqual([payload for payload in subscriber.payloads() if payload != "first"], list(range(CALLS)))
             for bridge in world.carrying_pair():
                 self.assertEqual(bridge.stop(), 0)
+
+    def test_rules_with_keep_deliver_live_and_in_order_through_restarts_of_both_versions(self):
+        if released_is_before(0, 5) or not released_is_before(0, 6):
+            self.skipTest("0.5.0 stands for the releases without keep")
+        world = self.begin(KeepingBesideReleased)
+        us, eu = world.us[0], world.eu[0]
+        with pubsub.Subscriber(eu, "us.ticks.out") as far, pubsub.Subscriber(us, "eu.news.in") as near, \
+                counting(us, "us.ticks.out") as exported, counting(eu, "news.in") as imported:
+            for bridge in (*world.pairs[0], None):
+                for subscriber, sent in (far, exported), (near, imported):
+                    await_that("new publications arrive", lambda subscriber=subscriber, first=len(sent): max(subscriber.payloads(), default=-1) > first)
+                if bridge:
+                    self.assertEqual(bridge.stop(), 0)
+                    bridge.start()
+            for subscriber in far, near:
+                payloads = subscriber.payloads()
+                self.assertEqual(payloads, sorted(set(payloads)))
+        await_that("doctor says why", lambda: "live only: the partner's bridge is older than 0.6.0" in world.pairs[0][0].get("/v1/findings"))
 
     def test_the_ledger_counts_the_calls_of_an_older_sibling(self):
         if released_is_before(0, 5):
