@@ -240,7 +240,7 @@ end_meaning(enum link_conn_state state, ssize_t status)
     if (status != UV_EOF) {
         return uv_strerror((int)status);
     }
-    return state == LINK_CONN_OPEN ? "the other end went away without a goodbye (close_notify)"
+    return state == LINK_CONN_OPEN ? "the other end went away without closing the link"
                                    : "the other end closed the connection during the handshake";
 }
 

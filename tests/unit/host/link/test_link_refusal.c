@@ -373,8 +373,7 @@ START_TEST(large_frame_that_never_comes_takes_no_memory)
     raw_hang_up(&peer);
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the end");
     ck_assert_uint_lt(rig.mem.peak, (size_t)4 * 1024 * 1024);
-    ck_assert_str_eq(
-        rig.acceptor.reason, "the other end went away without a goodbye (close_notify)");
+    ck_assert_str_eq(rig.acceptor.reason, "the other end went away without closing the link");
     ck_assert_uint_eq(rig.acceptor.frames, 0);
     rig_close(&rig);
 }
