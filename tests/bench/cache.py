@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import mpreg
 from rig import BUILD, ENDS, Rig, median, print_table, ratio, run
 from servers import REFERENCE, Server, ServerFederations
-from subjects import Bridge
+from subjects import Bridge, Echo
 from test_cache import RULES, CacheWorld
 from wan import PATHS
 from wan_subjects import ADDRESSES, FAR, NEAR, Network
@@ -91,7 +91,7 @@ class CachingPair:
 
     def measure(self, connections: str, depth: str) -> dict[str, float]:
         command = self.near.load("eu.bench.echo", connections, depth, self.rig.options.seconds)
-        figures: dict[str, float] = self.rig.measure(1, command, {"gateway": self.near.process})
+        figures: dict[str, float] = self.rig.measure(1, command, {"server": self.near.process})
         return figures
 
 
@@ -118,26 +118,27 @@ class Nginx:
 
     def measure(self, connections: str, depth: str) -> dict[str, float]:
         command = [ENDS / "bench_http", self.port, "/", connections, depth, self.rig.options.seconds]
-        figures: dict[str, float] = self.rig.measure(1, command, {"gateway": self.process})
+        figures: dict[str, float] = self.rig.measure(1, command, {"server": self.process})
         return figures
 
 
 def show_rates(rig: Rig) -> None:
-    subjects: dict[tuple[str, str], CachingPair | Nginx] = {
-        ("bridge", "forwarded"): CachingPair(rig, None), ("bridge", "hits"): CachingPair(rig, {"for": "1h"})}
+    """A bare WebSocket echo reads and writes as often as a bridge with hits, so it shows what the sockets allow."""
+    subjects: dict[tuple[str, str], CachingPair | Echo | Nginx] = {
+        ("bridge", "forwarded"): CachingPair(rig, None), ("bridge", "hits"): CachingPair(rig, {"for": "1h"}),
+        ("bridge", "a bare echo in its place"): Echo(rig, None)}
     if NGINX.exists():
         subjects |= {("nginx", "forwarded"): Nginx(rig, False), ("nginx", "hits"): Nginx(rig, True)}
     else:
         print(f"bench: nginx is left out; script/bootstrap --with-tests unpacks it as {NGINX}", file=sys.stderr)
+    subjects = {name: subject for name, subject in subjects.items() if re.search(rig.options.subjects, name[0])}
     rows = []
     for shape in rig.options.shape or ("64x1", "64x64"):
         rounds = rig.alternate(subjects, lambda subject, shape=shape: subject.measure(*shape.split("x")))
-        for figures in (figures for own in rounds.values() for figures in own):
-            figures["cpu"] = figures["gateway user"] + figures["gateway system"]
         rows += [[shape, *name, f"{median(own, 'rate'):,.0f}", f"{ratio(own, rounds[name[0], 'forwarded']):.2f}",
-                  f"{median(own, 'cpu'):.2f}", f"{ratio(rounds[name[0], 'forwarded'], own, 'cpu'):.2f}"] for name, own in rounds.items()]
-    print_table(f"equal 931-byte calls at one gateway; {rig.method()}; ratios to its forwarded calls",
-                ["shape", "", "", "calls/s", "ratio", "its CPU, µs a call", "calls per CPU time"], rows)
+                  f"{median(own, 'server user'):.2f} + {median(own, 'server system'):.2f}"] for name, own in rounds.items()]
+    print_table(f"equal 931-byte calls at one gateway; {rig.method()}; CPU in µs a call, user + system",
+                ["shape", "", "", "calls/s", "ratio to forwarded", "its CPU"], rows)
 
 
 # ---- A hit beside MPREG servers
