@@ -18,7 +18,7 @@ struct lookup {
     const struct rib_import *chosen;
     bool allows_stale;
     bool may_join;
-    uint64_t variant; /* these two are set with may_join */
+    uint64_t variant; /* these two are set by prepare_sharing() */
     uint64_t time_ns;
     /* The results: */
     const struct stored_answer *answer;
@@ -133,6 +133,18 @@ variant_of(const struct bridge *bridge, const struct call *call)
     hash = hash_fold(secret, hash, request->function_id);
     hash = hash_fold(secret, hash, request->version_constraint);
     return text_list_fold(secret, hash, &request->resources);
+}
+
+/* Most calls are hits, and need none of this. */
+static void
+prepare_sharing(struct lookup *lookup)
+{
+    const struct call *call = lookup->call;
+    if (lookup->time_ns == 0) {
+        lookup->variant = variant_of(lookup->bridge, call);
+        lookup->time_ns = max_u64(instant_between(call->started_at, call->first.deadline),
+            outbound_rule_time(lookup->bridge, lookup->chosen));
+    }
 }
 
 /* A caller joins only a call that is as well off as its own would be, and that has at least half of its time left. */
@@ -284,6 +296,7 @@ search_import(void *owner, const struct rib_import *import)
         consider_answer(lookup, scope, answer);
     }
     if (!lookup->is_fresh && lookup->may_join && lookup->running == NULL) {
+        prepare_sharing(lookup);
         struct shared_call *shared = cache_find_call(bridge, &key, lookup->variant);
         lookup->running = shared != NULL && may_join(lookup, shared) ? shared : NULL;
     }
@@ -320,16 +333,10 @@ cached_calls_serve(struct bridge *bridge, struct call *call, const struct call_e
     if (call->request == NULL || !cache_covers(bridge, lookup.chosen)) {
         return false;
     }
-    uint64_t rule_time_ns = outbound_rule_time(bridge, lookup.chosen);
     lookup.allows_stale = is_partner_away(&lookup, event);
     lookup.may_join = call->state == CALL_IDLE && call->out.hop == CALL_IDLE &&
                       decision->hop.kind == CALL_AT_LINK &&
                       (decision->action == DECISION_SEND || decision->action == DECISION_HOLD);
-    if (lookup.may_join) {
-        lookup.variant = variant_of(bridge, call);
-        lookup.time_ns =
-            max_u64(instant_between(call->started_at, call->first.deadline), rule_time_ns);
-    }
     if (!search_import(&lookup, lookup.chosen) && rib_has_choice(lookup.chosen->offer)) {
         (void)rib_has_route(lookup.chosen->offer, search_other_link, &lookup);
     }
@@ -339,7 +346,8 @@ cached_calls_serve(struct bridge *bridge, struct call *call, const struct call_e
     if (!lookup.may_join) {
         return false;
     }
-    extend_caller(bridge, &call->first, rule_time_ns);
+    prepare_sharing(&lookup);
+    extend_caller(bridge, &call->first, outbound_rule_time(bridge, lookup.chosen));
     if (lookup.running != NULL && join(bridge, call, lookup.running->call)) {
         return true;
     }
