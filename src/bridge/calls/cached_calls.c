@@ -4,7 +4,6 @@
 
 #include "base/minmax.h"
 #include "bridge/calls/attempts.h"
-#include "bridge/calls/dispatch.h"
 #include "bridge/calls/finish.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
@@ -219,60 +218,6 @@ join(struct bridge *bridge, struct call *call, struct call *running)
         running->deadline.ns = max_u64(running->deadline.ns, deadline.ns);
     }
     return true;
-}
-
-/* A new call for the caller, which is not dispatched yet. NULL: no memory. */
-static struct call *
-add_successor(struct bridge *bridge, const struct caller *caller, struct instant deadline)
-{
-    const struct call *ended = caller->call;
-    struct call *call =
-        call_table_add(&bridge->calls, CALL_FROM_CLUSTER, ended->function, bridge->now.mono);
-    if (call == NULL) {
-        return NULL;
-    }
-    call_take_request(call, ended->request);
-    call->from_sibling = ended->from_sibling;
-    call->idempotent = ended->idempotent;
-    call->first.back = caller->back;
-    call->first.started_at = caller->started_at;
-    call->first.deadline = deadline;
-    call->first.sampled = caller->sampled;
-    memcpy(call->first.trace_id, caller->trace_id, TRACE_ID_SIZE);
-    call_set_deadline(call, deadline, bridge->config.call_timeout_ns);
-    member_track(caller->back, call->ticket.number);
-    return call;
-}
-
-/* A successor's caller has arrived before that call began, so it is owed nothing after a second timeout. */
-void
-cached_calls_detach_late_callers(struct bridge *bridge, struct call *call, struct list *successors)
-{
-    const uint64_t time_ns = instant_between(call->started_at, bridge->now.mono);
-    /* The successors borrow the copy, which lasts until the next step. Its id and trace are those of the first caller. */
-    struct call_request *request = &call->copy->request;
-    request->request_id = request->message.trace = request->message.tracestate = SPAN_NONE;
-    LIST_EACH (struct caller, caller, &call->callers, in_call) {
-        const struct instant deadline =
-            instant_earlier(caller->deadline, instant_after(caller->started_at, time_ns));
-        struct call *successor = instant_reached(deadline, bridge->now.mono)
-                                     ? NULL
-                                     : add_successor(bridge, caller, deadline);
-        if (successor != NULL) {
-            list_push(successors, &successor->gathered);
-            caller->is_gone = true;
-        }
-    }
-}
-
-void
-cached_calls_dispatch_successors(struct bridge *bridge, struct list *successors)
-{
-    while (!list_empty(successors)) {
-        struct call *call = CONTAINER_OF(successors->next, struct call, gathered);
-        list_remove(&call->gathered);
-        dispatch_call(bridge, call);
-    }
 }
 
 /* The order of the steps. */

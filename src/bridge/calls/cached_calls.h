@@ -28,14 +28,4 @@ cached_calls_apply(const struct call *call, const struct decision *decision)
 MUST_CHECK bool cached_calls_serve(struct bridge *bridge, struct call *call,
     const struct call_event *event, const struct decision *decision);
 
-/*
- * A shared call has timed out. Each caller is owed as much time as the call had, counted from its own arrival.
- * Those who joined late enough are marked as gone, and each gets a new call in `successors`, linked by call.gathered.
- */
-void cached_calls_detach_late_callers(
-    struct bridge *bridge, struct call *call, struct list *successors);
-
-/* Dispatch them, in the same step. The old call must have ended, since it has a place in the limits of its rule. */
-void cached_calls_dispatch_successors(struct bridge *bridge, struct list *successors);
-
 #endif

@@ -4,7 +4,6 @@
 
 #include "base/minmax.h"
 #include "bridge/calls/attempts.h"
-#include "bridge/calls/cached_calls.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/protocol/link_codec.h"
@@ -408,14 +407,8 @@ finish_with_error(struct bridge *bridge, struct call *call, const struct call_er
         told.code = call_code_is_outage(told.code) ? CALL_LINK_DOWN : told.code;
     }
     outbound_leave(bridge, call, true);
-    struct list successors;
-    list_init(&successors);
-    if (call->shared != NULL && told.code == CALL_DEADLINE_EXCEEDED) {
-        cached_calls_detach_late_callers(bridge, call, &successors);
-    }
     fail_callers(bridge, call, &told);
     remove_call(bridge, call);
-    cached_calls_dispatch_successors(bridge, &successors);
 }
 
 void

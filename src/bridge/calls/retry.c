@@ -30,6 +30,83 @@ end_attempt(struct bridge *bridge, struct call *call, const struct call_error *e
         bridge, call, &(struct call_event){ CALL_EVENT_ENDED, outcome_of(error), error });
 }
 
+/* Unlink the next gathered call. NULL: none is left. */
+static struct call *
+pop(struct list *gathered)
+{
+    struct list *first = gathered->next;
+    if (first == gathered) {
+        return NULL;
+    }
+    list_remove(first);
+    return CONTAINER_OF(first, struct call, gathered);
+}
+
+/* Shared calls that time out. */
+
+/* A new call for the caller, which is not dispatched yet. NULL: no memory. */
+static struct call *
+add_successor(struct bridge *bridge, const struct caller *caller, struct instant deadline)
+{
+    const struct call *ended = caller->call;
+    struct call *call =
+        call_table_add(&bridge->calls, CALL_FROM_CLUSTER, ended->function, bridge->now.mono);
+    if (call == NULL) {
+        return NULL;
+    }
+    call_take_request(call, ended->request);
+    call->from_sibling = ended->from_sibling;
+    call->idempotent = ended->idempotent;
+    call->first.back = caller->back;
+    call->first.started_at = caller->started_at;
+    call->first.deadline = deadline;
+    call->first.sampled = caller->sampled;
+    memcpy(call->first.trace_id, caller->trace_id, TRACE_ID_SIZE);
+    call_set_deadline(call, deadline, bridge->config.call_timeout_ns);
+    member_track(caller->back, call->ticket.number);
+    return call;
+}
+
+/*
+ * Each caller is owed as much time as the call had, counted from its own arrival. Those with time left are marked as gone, and get
+ * a call in `successors`. They have arrived before that call began, so they are owed nothing after a second timeout.
+ */
+static void
+detach_late_callers(struct bridge *bridge, struct call *call, struct list *successors)
+{
+    const uint64_t time_ns = instant_between(call->started_at, bridge->now.mono);
+    /* The successors borrow the copy, which lasts until the next step. Its id and trace are those of the first caller. */
+    struct call_request *request = &call->copy->request;
+    request->request_id = request->message.trace = request->message.tracestate = SPAN_NONE;
+    LIST_EACH (struct caller, caller, &call->callers, in_call) {
+        const struct instant deadline =
+            instant_earlier(caller->deadline, instant_after(caller->started_at, time_ns));
+        struct call *successor = instant_reached(deadline, bridge->now.mono)
+                                     ? NULL
+                                     : add_successor(bridge, caller, deadline);
+        if (successor != NULL) {
+            list_push(successors, &successor->gathered);
+            caller->is_gone = true;
+        }
+    }
+}
+
+/* finish_with_error(), but the timeout of a shared call does not end the callers that joined it late. */
+static void
+fail_call(struct bridge *bridge, struct call *call, const struct call_error *error)
+{
+    struct list successors;
+    list_init(&successors);
+    if (call->shared != NULL && error->code == CALL_DEADLINE_EXCEEDED) {
+        detach_late_callers(bridge, call, &successors);
+    }
+    finish_with_error(
+        bridge, call, error); /* first, since it has a place in the limits of its rule */
+    for (struct call *next; (next = pop(&successors)) != NULL;) {
+        dispatch_call(bridge, next);
+    }
+}
+
 /* Links. */
 
 /* The call did not reach a function, or the far side has lost it. */
@@ -55,7 +132,7 @@ take_error(struct bridge *bridge, struct call *call, const struct link_reply *re
         end_attempt(bridge, call, &error);
     } else {
         outbound_leave(bridge, call, false);
-        finish_with_error(bridge, call, &error);
+        fail_call(bridge, call, &error);
     }
 }
 
@@ -115,18 +192,6 @@ retry_take_reply(struct bridge *bridge, struct session *session, const struct li
         outbound_leave(bridge, call, false);
         take_result(bridge, call, reply);
     }
-}
-
-/* Unlink the next gathered call. NULL: none is left. */
-static struct call *
-pop(struct list *gathered)
-{
-    struct list *first = gathered->next;
-    if (first == gathered) {
-        return NULL;
-    }
-    list_remove(first);
-    return CONTAINER_OF(first, struct call, gathered);
 }
 
 /* Tell the calls on the session of an event that does not end their attempts. */
@@ -239,7 +304,7 @@ retry_expire(struct bridge *bridge, struct call *call)
                 bridge_session(bridge, call->out.session), call->ticket.number))) {
         providers_note_error(bridge, call, CALL_DEADLINE_EXCEEDED);
     }
-    finish_with_error(bridge, call, &error);
+    fail_call(bridge, call, &error);
 }
 
 void
