@@ -6,9 +6,9 @@
  *       Publishes COUNT records, at most RATE a second, and waits for their acknowledgements.
  *   bench_backlog drain mpreg|jetstream|mqtt PORT COUNT SECONDS PATTERN
  *       Prints "subscribed". Then it takes COUNT publications, or those that arrive within SECONDS of the first, and prints
- *       their rate as one line of JSON.
+ *       their rate and the number of repeated ones as one line of JSON.
  *
- * Exit 1 when a publication was refused, lost, repeated or out of order.
+ * Exit 1 when a publication was refused, lost or out of order.
  */
 #include "tests/bench/topic_clients.h"
 
@@ -19,6 +19,7 @@
 
 static struct {
     uint64_t count;
+    uint64_t repeated;
     uint64_t first_ns;
     uint64_t last_ns;
 } delivered;
@@ -26,6 +27,10 @@ static struct {
 static void
 note_delivery(uint64_t number)
 {
+    if (number < delivered.count) {
+        delivered.repeated++;
+        return;
+    }
     if (number != delivered.count) {
         fprintf(stderr, "bench_backlog: expected %lu, got %lu\n", (unsigned long)delivered.count,
             (unsigned long)number);
@@ -67,8 +72,8 @@ drain(uint64_t count, double seconds)
         ends_turn(100);
     }
     seconds = (double)(delivered.last_ns - delivered.first_ns + 1) / 1e9;
-    printf("{\"calls\":%lu,\"rate\":%.0f}\n", (unsigned long)delivered.count,
-        (double)delivered.count / seconds);
+    printf("{\"calls\":%lu,\"repeated\":%lu,\"rate\":%.0f}\n", (unsigned long)delivered.count,
+        (unsigned long)delivered.repeated, (double)delivered.count / seconds);
 }
 
 int

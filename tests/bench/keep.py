@@ -21,7 +21,8 @@ from wan_subjects import FAR, NEAR, Network
 RECORD_SIZE, LARGE_RECORD_SIZE = 850, 16_000  # a record ends at the next boundary, so the first has 1 kB on average
 WINDOWS = {"loopback": 1024, "path A": 8192}
 FILL_BYTES_A_SECOND = 30_000_000  # less than the disk takes
-CATCH_UP_SECONDS = 40
+CATCH_UP_SECONDS = 60
+KILLED_COUNT = 60_000
 
 Start = Callable[[Rig, Network | None], Keeper]
 
@@ -69,7 +70,29 @@ def catch_up(subject: Keeper, _: str) -> float:
     fill(subject, count, RECORD_SIZE)
     subscriber = subscribe(subject, count, CATCH_UP_SECONDS)
     subject.connect()
-    return float(subject.rig.result(subscriber)["rate"])
+    figures = subject.rig.result(subscriber)
+    if figures["repeated"] > 0:
+        sys.exit(f"bench: publications were repeated: {figures}")
+    return float(figures["rate"])
+
+
+def kill_importer(options: Any) -> None:
+    """The window of unconfirmed publications is full at the KILL."""
+    rows = []
+    for _ in range(options.rounds):
+        with Rig(options) as rig:
+            subject = KeepingBridges(rig, network_of(rig, "path A"))
+            fill(subject, KILLED_COUNT, RECORD_SIZE)
+            subscriber = subscribe(subject, KILLED_COUNT, 3600)
+            subject.connect()
+            rig.wait_for("half of the backlog", lambda subject=subject: subject.backlog()["waiting"] < KILLED_COUNT / 2)
+            subject.far.process.kill()
+            subject.far.process.wait()
+            with subject.at(FAR):
+                rig.start(None, *subject.far.process.args)
+            figures = rig.result(subscriber)
+            rows.append([f"{figures['calls']:,}", figures["repeated"]])
+    print_table("KILL of the importer while it catches up on path A", ["delivered in order", "twice"], rows)
 
 
 def compare(options: Any, title: str, measure: Callable[[Keeper, str], float], path: str) -> None:
@@ -139,6 +162,7 @@ def show(rig: Rig) -> None:
     for path in WINDOWS:
         for title, measure in (f"live on {path}", live), (f"catching up {options.backlog:,} on {path}", catch_up):
             benchmarks[title] = partial(compare, options, title, measure, path)
+    benchmarks["KILL on path A"] = partial(kill_importer, options)
     benchmarks["a large backlog on path A"] = partial(large_backlog, rig)
     for title, benchmark in benchmarks.items():
         if not re.search(options.rows, title):

@@ -5,19 +5,26 @@ import os
 import re
 import shutil
 import sys
+import time
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
+
+import pubsub
 import wan
-from rig import BUILD, ENDS, Rig, median, print_table, ratio, run
+from rig import BUILD, ENDS, Rig, cpu_seconds, median, print_table, ratio, run
 from subjects import Bridge, NatsPair
+from topic_world import TopicWorld
 from wan_subjects import ADDRESSES, FAR, NEAR, Network, nats
 from wan_worker import all_records
 
 LOOPBACK = "931-byte publications on loopback"
 WIDE = "16 kB records over path A"
+SERVERS = "CPU time of MPREG servers"
+SERVER_RATE = 500
 WINDOWS = {LOOPBACK: [1, 64, 1024], WIDE: [1024]}
 WIDE_WARM_SECONDS, WIDE_SECONDS = 4, 12
 
@@ -140,8 +147,47 @@ def wide(rig: Rig) -> None:
                 ["window", "", "delivered/s", "Mbit/s", "ratio to the path"], rows)
 
 
+class ServerWorld(TopicWorld):
+    """A server and a bridge on each side."""
+
+    def __init__(self, programs: Path) -> None:
+        self.programs = str(programs)
+        super().__init__()
+
+    def bridge(self, *arguments: Any, **options: Any) -> Any:
+        bridge = super().bridge(*arguments, **options)
+        bridge.programs = self.programs
+        return bridge
+
+    def measure(self, seconds: float) -> dict[str, float]:
+        count, servers = round(SERVER_RATE * seconds), {"publisher's": self.us[0].popen, "subscriber's": self.eu[0].popen}
+        with pubsub.Subscriber(self.eu[0], "us.news.bench") as subscriber, pubsub.Publisher(self.us[0]) as publisher:
+            while not subscriber.payloads():
+                publisher.publish("news.bench", -1)
+                time.sleep(0.2)  # until the subscription has crossed
+            before, began = {name: sum(cpu_seconds(it)) for name, it in servers.items()}, time.monotonic()
+            for number in range(count):
+                publisher.publish("news.bench", [number, "x" * 700])
+                time.sleep(max(0, began + number / SERVER_RATE - time.monotonic()))  # until the next one is due
+            subscriber.await_payload([count - 1, "x" * 700])
+            return {name: (sum(cpu_seconds(it)) - before[name]) * 1e6 / count for name, it in servers.items()}
+
+
+def server_time(rig: Rig) -> None:
+    if not os.environ.get("REFERENCE"):
+        print(f"bench: {SERVERS} is left out; it needs REFERENCE", file=sys.stderr)
+        return
+    os.environ["INTEGRATION_PROGRAMS"] = str(BUILD)
+    with contextlib.ExitStack() as stack:
+        worlds = {name: stack.enter_context(contextlib.closing(ServerWorld(programs))) for name, programs in rig.versions("bridge").items()}
+        rounds = rig.alternate(worlds, lambda world: world.measure(rig.options.seconds))
+    last, keys = list(rounds.values())[-1], ["publisher's", "subscriber's"]
+    print_table(f"{SERVERS} at {SERVER_RATE} publications a second; {rig.method()}; µs a publication, and the ratio to the last row", ["", *keys],
+                [[name, *(f"{median(own, key):.0f} ({ratio(own, last, key):.2f})" for key in keys)] for name, own in rounds.items()])
+
+
 def show(rig: Rig) -> None:
-    for title, benchmark in ((LOOPBACK, loopback), (WIDE, wide)):
+    for title, benchmark in ((LOOPBACK, loopback), (WIDE, wide), (SERVERS, server_time)):
         if re.search(rig.options.rows, title):
             with Rig(rig.options) as own:
                 benchmark(own)
