@@ -86,12 +86,7 @@ admin_backlogs_describe(const struct admin_link *link)
     const struct topic_side *side = &topics->sides[POLICY_EXPORT];
     json_t *list = json_array();
     EACH_BACKLOG (topics, stream) {
-        json_t *backlog = describe_stream(link, stream);
-        if (stream->rule == POLICY_NO_RULE) {
-            (void)json_object_set_new(backlog, "stream",
-                admin_topics_describe_stream(link, &(struct topic_rule){ .id = stream->rule_id }));
-        }
-        (void)json_array_append_new(list, backlog);
+        (void)json_array_append_new(list, describe_stream(link, stream));
     }
     for (uint32_t i = 0; i < side->rule_count && !bridge_keep(link->admin->bridge)->has_store;
          i++) {

@@ -185,6 +185,7 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .link = link->stats.name,
         .cause = cause.text,
         .remedy = "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
+        .alert_delay_s = CLUSTER_CHECK_S,
         .alert_message = cause.text,
         .has_ended = true,
     };

@@ -234,13 +234,29 @@ admin_topics_add_books_text(struct reason *text, const struct admin_link *link)
     }
 }
 
+/* A backlog whose rule is gone gets its books, since no rule shows them. */
+static json_t *
+describe_backlogs(const struct admin_link *link)
+{
+    json_t *backlogs = admin_backlogs_describe(link);
+    size_t index = 0;
+    LIST_EACH (const struct kept_stream, stream, &admin_topics_of(link)->kept, in_link) {
+        json_t *backlog = json_array_get(backlogs, index++);
+        if (stream->rule == POLICY_NO_RULE) {
+            (void)json_object_set_new(backlog, "stream",
+                admin_topics_describe_stream(link, &(struct topic_rule){ .id = stream->rule_id }));
+        }
+    }
+    return backlogs;
+}
+
 static json_t *
 describe_streams(const struct admin_link *link)
 {
     const struct link_streams *streams = &admin_topics_of(link)->streams;
     const struct tally tally = tally_with_earlier(link);
     json_t *json = describe_books(&tally);
-    (void)json_object_set_new(json, "backlogs", admin_backlogs_describe(link));
+    (void)json_object_set_new(json, "backlogs", describe_backlogs(link));
     (void)json_object_set_new(json, "gap",
         streams->gap.from.ns == 0 ? json_null()
                                   : json_pack("{s:o,s:o}", "from", admin_time(streams->gap.from),
