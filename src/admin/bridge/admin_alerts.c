@@ -12,6 +12,9 @@
 #include "base/printable.h"
 #include "host/link/link.h"
 
+/* So long before a message, the siblings are asked in each round of the alerts. */
+#define ASK_BEFORE_NS (2 * ADMIN_ALERTS_ROUND_NS)
+
 #define PPM 1000000u
 
 /* One rule in one round. */
@@ -379,6 +382,17 @@ begin_round(struct admin_bridge *admin, struct now now)
     enter_stage(alerts, ALERT_STAGE_FINDINGS);
 }
 
+/* Ask the siblings if a message is nearly due, so that their lists are recent when it is written. */
+static void
+ask_siblings(struct admin_bridge *admin, struct instant now)
+{
+    const struct alert_sender *sender = &admin->alerts.sender;
+    if (sender->due.ns != 0 && sender->message == NULL &&
+        instant_between(now, sender->due) <= ASK_BEFORE_NS) {
+        (void)admin_siblings_want_round(&admin->siblings);
+    }
+}
+
 /* keep_alerts() must see the links in the same state as the rules for certificates, so the last slice runs both. */
 static void
 end_round(struct admin_bridge *admin, struct now now)
@@ -401,7 +415,7 @@ end_round(struct admin_bridge *admin, struct now now)
     }
     alert_book_end_round(&alerts->book, now);
     alert_sender_notice(&alerts->sender, now);
-    admin_alerts_ask_siblings(admin, now.mono);
+    ask_siblings(admin, now.mono);
     enter_stage(alerts, ALERT_STAGE_IDLE);
 }
 

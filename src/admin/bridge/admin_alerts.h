@@ -65,8 +65,6 @@ void admin_alerts_end(struct admin_alerts *alerts);
 /* admin_alerts_siblings.c: the member "sends" of /v1/partners, {key of an alert: whether it has been sent}. */
 json_t *admin_alerts_list_sent(const struct admin_alerts *alerts);
 bool admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct alert *alert);
-/* Ask the siblings if a message is nearly due, so that their lists are recent when it is written. */
-void admin_alerts_ask_siblings(struct admin_bridge *admin, struct instant now);
 
 /* /v1/alerts; `self` is a struct admin_bridge. */
 void admin_alerts_serve(void *self, const struct admin_call *call);

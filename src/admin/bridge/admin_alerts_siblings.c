@@ -11,9 +11,6 @@
 #include "admin/bridge/admin_bridge.h"
 #include "base/hash.h"
 
-/* So long before a message, the siblings are asked in each round of the alerts. */
-#define ASK_BEFORE_NS (2 * ADMIN_ALERTS_ROUND_NS)
-
 /* The URL may hold a secret, so its digest is too short to confirm a guess. */
 static struct reason
 key_of(const struct alert_sender *sender, const struct alert *alert)
@@ -56,14 +53,4 @@ admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct 
         }
     }
     return false;
-}
-
-void
-admin_alerts_ask_siblings(struct admin_bridge *admin, struct instant now)
-{
-    const struct alert_sender *sender = &admin->alerts.sender;
-    if (sender->due.ns != 0 && sender->message == NULL &&
-        instant_between(now, sender->due) <= ASK_BEFORE_NS) {
-        (void)admin_siblings_want_round(&admin->siblings);
-    }
 }

@@ -243,7 +243,7 @@ struct finding_group {
     struct reason cause;
 };
 
-/* false: the finding's alert is its own. */
+/* finding_groups.c. false: the finding's alert is its own. */
 bool findings_find_group(
     const struct findings *findings, const struct finding *finding, struct finding_group *group);
 /* Once a round for each finding that has an alert: decide whether it shares that in the next round. */
