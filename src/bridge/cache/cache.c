@@ -107,6 +107,19 @@ cache_reaches(const struct bridge *bridge, const struct rib_import *import)
            !rib_import_is_lost(bridge->rib, import);
 }
 
+bool
+cache_hub_reports_outage(const struct bridge *bridge, const struct link *link, uint64_t route_id)
+{
+    LINK_EACH_SESSION (link, session) {
+        const struct rib_import *import = rib_find_import(bridge->rib, session->id, route_id);
+        if (session_has_current_table(session, bridge->now.mono) && cache_covers(bridge, import) &&
+            kept_attributes(&import->in)->unreachable) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct cache_scope *
 cache_find_scope(const struct bridge *bridge, const struct rib_import *import)
 {
@@ -170,6 +183,36 @@ cache_note_new_session(struct bridge *bridge, struct link *link)
     }
 }
 
+/* The import goes too. A hub that starts during the outage does not announce it again, and its later removal would end the scope. */
+static void
+forget_session(struct bridge *bridge, struct cache_scope *scope, uint32_t session)
+{
+    LIST_EACH (struct stored_answer, answer, &scope->answers, in_scope) {
+        if (answer->session == session) {
+            answer_store_remove(&scope->rule->store, answer);
+        }
+    }
+    scope->is_spared = true;
+    (void)rib_unlearn(bridge->rib, session, scope->route_id, PRUNE_LINK_DOWN);
+    scope->is_spared = false;
+}
+
+void
+cache_note_new_process(struct bridge *bridge, const struct session *session)
+{
+    struct link *link = session->link;
+    LIST_EACH (struct cache_scope, scope, &link->cache.scopes, in_link) {
+        if (cache_hub_reports_outage(bridge, link, scope->route_id)) {
+            forget_session(bridge, scope, session->id);
+        } else {
+            end_scope(bridge, scope);
+        }
+    }
+    if (list_empty(&link->cache.scopes)) {
+        cache_end_link(bridge, link);
+    }
+}
+
 void
 cache_note_import(
     struct bridge *bridge, const struct rib_import *import, enum rib_import_change change)
@@ -177,7 +220,9 @@ cache_note_import(
     struct cache_scope *scope = cache_find_scope(bridge, import);
     switch (change) {
     case RIB_IMPORT_ENDS:
-        end_scope(bridge, scope);
+        if (scope != NULL && !scope->is_spared) {
+            end_scope(bridge, scope);
+        }
         break;
     case RIB_IMPORT_RECOVERS:
         if (scope != NULL) {

@@ -19,6 +19,7 @@
 struct bridge;
 struct call;
 struct link;
+struct session;
 
 struct cache_rule {
     struct list in_link; /* until the link's policy changes */
@@ -33,6 +34,7 @@ struct cache_scope {
     struct cache_rule *rule;
     struct list in_link; /* unlinked once it has ended */
     uint32_t link;
+    bool is_spared; /* from the end of an import; only within cache_note_new_process() */
     struct heap_node review;
     struct list answers;  /* the oldest first */
     struct list calls;    /* of struct shared_call */
@@ -100,6 +102,10 @@ bool cache_covers(const struct bridge *bridge, const struct rib_import *import);
 /* Whether the import's provider can be reached, and its purges arrive. */
 bool cache_reaches(const struct bridge *bridge, const struct rib_import *import);
 
+/* Whether a working bridge of the link, which is then a hub, reports this route as unreachable. */
+bool cache_hub_reports_outage(
+    const struct bridge *bridge, const struct link *link, uint64_t route_id);
+
 static inline bool
 cache_scope_has_ended(const struct cache_scope *scope)
 {
@@ -129,6 +135,12 @@ void cache_end_link(struct bridge *bridge, struct link *link);
 
 /* A new session has begun, so purges may have been missed. The link's answers remain only as stale ones. */
 void cache_note_new_session(struct bridge *bridge, struct link *link);
+
+/*
+ * A new process of the partner knows nothing of the purges that were waiting, so the link's answers end. Where another bridge of the
+ * link reports an outage, only those end that this session has brought: the owner's purges of the others come by their own sessions.
+ */
+void cache_note_new_process(struct bridge *bridge, const struct session *session);
 
 void cache_note_import(
     struct bridge *bridge, const struct rib_import *import, enum rib_import_change change);

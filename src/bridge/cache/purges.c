@@ -134,7 +134,19 @@ pass_on_link(struct bridge *bridge, uint32_t link, bool spares_unreachable)
 }
 
 void
-purges_note_new_session(struct bridge *bridge, struct session *session, uint64_t far_boot)
+purges_note_greeting(struct bridge *bridge, struct session *session, uint64_t far_boot)
+{
+    bool is_same_process = far_boot == session->purges.far_boot;
+    session->purges.far_boot = far_boot;
+    cache_note_new_session(bridge, session->link);
+    if (!is_same_process) {
+        cache_note_new_process(bridge, session);
+    }
+    pass_on_link(bridge, session->link->index, is_same_process);
+}
+
+void
+purges_note_new_session(struct bridge *bridge, struct session *session)
 {
     LIST_EACH (struct consented_route, route, &session->purges.idle, in_queue) {
         if (rib_link_export(bridge->rib, session->link->index, route->route_id) == NULL) {
@@ -144,12 +156,6 @@ purges_note_new_session(struct bridge *bridge, struct session *session, uint64_t
             mark_due(bridge, session, route);
         }
     }
-    if (far_boot == session->purges.far_boot) {
-        pass_on_link(bridge, session->link->index, true);
-    } else {
-        purges_end_link(bridge, session->link);
-    }
-    session->purges.far_boot = far_boot;
 }
 
 void
@@ -192,9 +198,8 @@ purges_flush(struct bridge *bridge, struct session *session)
 /* Publications. */
 
 static void
-forget_topics(struct bridge *bridge)
+forget_topics(struct bridge *bridge, struct map *topics)
 {
-    struct map *topics = &bridge->cache.purge_topics;
     size_t cursor = 0;
     for (struct purge_topic *topic; (topic = map_next(topics, &cursor)) != NULL;) {
         mem_give(&bridge->mem, topic, sizeof(*topic) + topic->name.size);
@@ -212,7 +217,7 @@ purges_init(struct bridge *bridge)
 void
 purges_destroy(struct bridge *bridge)
 {
-    forget_topics(bridge);
+    forget_topics(bridge, &bridge->cache.purge_topics);
 }
 
 /* Empty: the rule has none. */
@@ -231,12 +236,11 @@ await_server_routes(struct bridge *bridge)
     }
 }
 
-bool
-purges_follow_policies(struct bridge *bridge)
+/* false: no memory. */
+static bool
+collect_topics(struct bridge *bridge)
 {
     struct map *topics = &bridge->cache.purge_topics;
-    forget_topics(bridge);
-    purges_init(bridge);
     BRIDGE_EACH_LINK (bridge, link) {
         const struct policy *policy = rib_policy(bridge->rib, link->index);
         uint32_t count = policy_settings(policy)->has_purge_topics
@@ -251,8 +255,23 @@ purges_follow_policies(struct bridge *bridge)
             }
         }
     }
-    await_server_routes(bridge); /* our subscription may have a new topic */
     return true;
+}
+
+bool
+purges_follow_policies(struct bridge *bridge)
+{
+    struct map former = bridge->cache.purge_topics;
+    map_init_by_text(&bridge->cache.purge_topics, &bridge->mem, offsetof(struct purge_topic, name));
+    bool is_whole = collect_topics(bridge);
+    size_t cursor = 0;
+    for (const struct span *name; (name = purges_next_topic(bridge, &cursor)) != NULL;) {
+        if (map_find(&former, hash_bytes(&bridge->hash_key, *name), name) == NULL) {
+            await_server_routes(bridge); /* our subscription has a new topic */
+        }
+    }
+    forget_topics(bridge, &former);
+    return is_whole;
 }
 
 const struct span *
@@ -416,8 +435,9 @@ bridge_purge_link(struct bridge *bridge, uint32_t link)
         mark_all_due(bridge, session);
         counts.is_waiting |= !works && may_outlast_outage(bridge, session);
     }
-    /* The partner may have answers of our previous process. */
-    counts.is_waiting |=
-        !reaches_partner && cache_is_in_policy(rib_policy(bridge->rib, link), POLICY_EXPORT);
+    /* The partner may have answers of our previous process. They end when a link that is not enabled refuses its dial. */
+    counts.is_waiting |= !reaches_partner &&
+                         link_admin_is_enabled(&bridge_link(bridge, link)->admin) &&
+                         cache_is_in_policy(rib_policy(bridge->rib, link), POLICY_EXPORT);
     return counts;
 }

@@ -35,11 +35,12 @@ void purges_note_announcement(
     struct bridge *bridge, struct session *session, struct link_route *route);
 void purges_note_withdrawal(struct bridge *bridge, struct session *session, uint64_t route_id);
 /*
- * A new session has begun. Forget the routes that went without a WITHDRAW, and repeat the last purges of the old session. Those of the
- * partner may have been lost too, so a hub purges its functions further on.
- * A new process of the partner knows nothing of the purges that were waiting, so it ends all answers of the link.
+ * A new session has begun, so purges of the partner may have been lost. Its answers become stale, or end if it is a new process.
+ * A hub purges its functions further on.
  */
-void purges_note_new_session(struct bridge *bridge, struct session *session, uint64_t far_boot);
+void purges_note_greeting(struct bridge *bridge, struct session *session, uint64_t far_boot);
+/* A new session begins to announce. Forget the routes that went without a WITHDRAW, and repeat the last purges of the old session. */
+void purges_note_new_session(struct bridge *bridge, struct session *session);
 
 /* Collect the topics that the export rules of all links name in `purge_on`. false: no memory. */
 MUST_CHECK bool purges_follow_policies(struct bridge *bridge);

@@ -62,28 +62,33 @@ add_successor(struct bridge *bridge, const struct caller *caller, struct instant
     call->first.deadline = deadline;
     call->first.sampled = caller->sampled;
     memcpy(call->first.trace_id, caller->trace_id, TRACE_ID_SIZE);
-    call_set_deadline(call, deadline, bridge->config.call_timeout_ns);
+    call->deadline = deadline;
+    call->time_class = ended->time_class; /* as a shared call it gets the full time again */
     member_track(caller->back, call->ticket.number);
     return call;
 }
 
 /*
- * Each caller is owed as much time as the call had, counted from its own arrival. Those with time left are marked as gone, and get
- * a call in `successors`. They have arrived before that call began, so they are owed nothing after a second timeout.
+ * Each caller is owed as much time as the call had, counted from its own arrival. Those with more than the link's round trip left are
+ * marked as gone, and get a call in `successors`. They have arrived before that call began, so they are owed nothing after a second timeout.
  */
 static void
 detach_late_callers(struct bridge *bridge, struct call *call, struct list *successors)
 {
     const uint64_t time_ns = instant_between(call->started_at, bridge->now.mono);
+    const uint64_t trip_ns =
+        call->out.session == SESSION_NONE
+            ? 0
+            : bridge_session(bridge, call->out.session)->protocol.stats.health.rtt_smoothed_ns;
+    const struct instant answer_at = instant_after(bridge->now.mono, trip_ns);
     /* The successors borrow the copy, which lasts until the next step. Its id and trace are those of the first caller. */
     struct call_request *request = &call->copy->request;
     request->request_id = request->message.trace = request->message.tracestate = SPAN_NONE;
     LIST_EACH (struct caller, caller, &call->callers, in_call) {
         const struct instant deadline =
             instant_earlier(caller->deadline, instant_after(caller->started_at, time_ns));
-        struct call *successor = instant_reached(deadline, bridge->now.mono)
-                                     ? NULL
-                                     : add_successor(bridge, caller, deadline);
+        struct call *successor =
+            instant_reached(deadline, answer_at) ? NULL : add_successor(bridge, caller, deadline);
         if (successor != NULL) {
             list_push(successors, &successor->gathered);
             caller->is_gone = true;

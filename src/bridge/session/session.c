@@ -80,8 +80,9 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
         reachability_end_interruption(&session->reachability);
         reachability_note_flap(bridge, session);
     }
-    table_receiver_begin(
-        bridge, session); /* first, so that no call takes a route of the old session */
+    /* These two come first, so that no call takes a route of the old session, or an answer that ends with it. */
+    table_receiver_begin(bridge, session);
+    purges_note_greeting(bridge, session, hello->boot);
     retry_session_ended(bridge, session);
     penalties_assign(bridge, session);
     table_sender_begin(bridge, session, hello);
@@ -92,8 +93,7 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
     if (bridge->stopping) {
         link_session_drain(&session->protocol, &bridge->actions);
     }
-    cache_note_new_session(bridge, session->link);
-    purges_note_new_session(bridge, session, hello->boot);
+    purges_note_new_session(bridge, session);
 }
 
 static void

@@ -75,6 +75,15 @@ session_carries(const struct session *session)
            (link_session_is_moving(protocol) && !protocol->far_drains);
 }
 
+/* The remote bridge has told its whole table, and its changes arrive. */
+static inline bool
+session_has_current_table(const struct session *session, struct instant now)
+{
+    const struct link_session *protocol = &session->protocol;
+    return protocol->state == LINK_UP && protocol->far_synced &&
+           !link_session_is_silent(protocol, now);
+}
+
 /* Both bridges have greeted, and it has not ended since. It may lack a connection. */
 static inline bool
 session_is_established(const struct session *session)

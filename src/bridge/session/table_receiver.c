@@ -264,7 +264,23 @@ is_revoked_during_outage(const struct bridge *bridge, const struct session *sess
            cache_is_in_policy(link_policy(bridge, session->link), POLICY_IMPORT);
 }
 
-/* Imports outlive stale_time only for their stale answers. Those are of no use while another bridge of the partner has told us its table. */
+static bool
+has_route_in_outage(const struct bridge *bridge, const struct session *session)
+{
+    uint64_t cursor = 0;
+    for (const struct rib_import *import;
+         (import = rib_each_import(bridge->rib, session->id, &cursor)) != NULL;) {
+        if (cache_hub_reports_outage(bridge, session->link, import->route_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * Imports outlive stale_time only for their stale answers. Those are of no use while another bridge of the partner has told us its
+ * table, unless that bridge reports an outage behind it.
+ */
 static bool
 is_overdue_without_outage(const struct bridge *bridge, const struct session *session)
 {
@@ -275,9 +291,8 @@ is_overdue_without_outage(const struct bridge *bridge, const struct session *ses
         return false;
     }
     LINK_EACH_SESSION (session->link, other) {
-        if (other->protocol.state == LINK_UP && other->protocol.far_synced &&
-            !link_session_is_silent(&other->protocol, bridge->now.mono)) {
-            return true;
+        if (session_has_current_table(other, bridge->now.mono)) {
+            return !has_route_in_outage(bridge, session);
         }
     }
     return false;
@@ -307,8 +322,11 @@ struct instant
 table_receiver_deadline(const struct bridge *bridge, const struct session *session)
 {
     /* A session that goes on does not tell again what it has told. */
-    return link_session_is_suspended(&session->protocol)
-               ? INSTANT_NEVER
+    if (link_session_is_suspended(&session->protocol)) {
+        return INSTANT_NEVER;
+    }
+    return is_overdue_without_outage(bridge, session)
+               ? bridge->now.mono
                : instant_earlier(
                      session->receiver.stale_until, rib_expiry_deadline(bridge->rib, session->id));
 }

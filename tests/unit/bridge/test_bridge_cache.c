@@ -2,6 +2,7 @@
 /* test_bridge_cache.c - the store of answers, and calls of functions with `cache` beside a scripted partner. */
 #include <stdlib.h>
 
+#include "bridge/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/cache_traffic.h"
 
@@ -297,16 +298,100 @@ START_TEST(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_los
 }
 END_TEST
 
+START_TEST(a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends)
+{
+    rig.resume_window_ns = 60 * SEC_NS;
+    open_caching(caching);
+    fetch("g", "[1]", "1");
+    pass_linked(11);
+    const struct span id = rig_peer_call(&rig, node, "g", "[1]");
+    far = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_greet(&rig, far, "eu", "eu-1", (struct link_hello){ .boot = 7 });
+    ck_assert(!rig_peer_answered(&rig, node, id)->success);
+    ck_assert_uint_eq(counted(CACHE_STALE), 0);
+}
+END_TEST
+
 START_TEST(a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works)
 {
     rig.max_bridges = 2;
     open_caching(caching);
-    rig_disconnect(&rig, far, SPAN("reset"));
-    pass(_i == 0 ? 1 : STALE_NS / SEC_NS + 5);
-    ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "g"));
+    uint32_t dying = far;
     far = rig_far_join(&rig, US, "eu", "eu-2");
-    pass_linked(_i == 0 ? STALE_NS / SEC_NS + 5 : 5);
+    rig_disconnect(&rig, dying, SPAN("reset"));
+    if (_i == 0) {
+        pass_linked(STALE_NS / SEC_NS - 1);
+        ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "g"));
+    } else {
+        rig_disconnect(&rig, far, SPAN("reset"));
+        pass(STALE_NS / SEC_NS + 5);
+        ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "g"));
+        far = rig_far_join(&rig, US, "eu", "eu-2");
+    }
+    pass_linked(3);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "g"));
+}
+END_TEST
+
+static void
+second_announces(struct rib_route route)
+{
+    const struct session *second = bridge_session(rig.bridges[US].bridge, session_id(0, 1));
+    rig_far_announce(&rig, far, second->protocol.stats.sequence_received + 1, "eu", route);
+    ck_assert(session_has_current_table(second, rig.now.mono));
+}
+
+/* eu-1 has brought g [1] and has died. eu-2 has brought g [2], and is `far`. */
+static void
+lose_one_of_two_bridges(bool reports_outage)
+{
+    struct rib_route route = { .route_id = 2, .name = "g", .cache = TERMS };
+    rig.max_bridges = 2;
+    open_caching(caching);
+    uint32_t other = rig_far_join(&rig, US, "eu", "eu-2");
+    fetch("g", "[1]", "1");
+    rig_far_announce(&rig, other, 2, "eu", route);
+    rig_disconnect(&rig, far, SPAN("reset"));
+    far = other;
+    fetch("g", "[2]", "2");
+    route.unreachable = reports_outage;
+    second_announces(route);
+}
+
+START_TEST(stale_answers_outlive_a_dead_hub_while_another_one_reports_the_outage)
+{
+    lose_one_of_two_bridges(true);
+    pass_linked(STALE_NS / SEC_NS + 30);
+    expect_stored("g", "[1]", "1");
+    expect_stored("g", "[2]", "2");
+}
+END_TEST
+
+static bool
+succeeds_at_once(const char *args)
+{
+    const struct span id = rig_peer_call(&rig, node, "g", args);
+    return rig_peer_answered(&rig, node, id) != NULL && rig_peer_answered(&rig, node, id)->success;
+}
+
+START_TEST(a_hub_that_restarts_during_an_outage_ends_only_its_own_answers)
+{
+    const struct rib_route lost = {
+        .route_id = 2, .name = "g", .unreachable = true, .cache = TERMS
+    };
+    lose_one_of_two_bridges(_i < 2);
+    pass_linked(11);
+    uint32_t conn = rig_far_connect(&rig, US, "eu", "eu-1");
+    rig_far_greet(&rig, conn, "eu", "eu-1", (struct link_hello){ .boot = 7 });
+    if (_i > 0) {
+        rig_far_announce(&rig, conn, 1, "eu", lost);
+    }
+    rig_far_send(&rig, conn,
+        &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = _i > 0 ? 2 : 1 });
+    second_announces(lost);
+    pass_linked(1);
+    ck_assert(!succeeds_at_once("[1]"));
+    ck_assert_int_eq(succeeds_at_once("[2]"), _i < 2);
 }
 END_TEST
 
@@ -351,6 +436,40 @@ START_TEST(a_member_that_connects_purges_for_the_publications_that_may_be_missed
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].at_once);
     pass_linked(6);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].in_all);
+}
+END_TEST
+
+START_TEST(only_a_new_topic_is_purged_later_for_the_routes_of_a_server)
+{
+    static const struct policy_rule_source other[] = { { .id = T("all"),
+        .cache = { .terms = TERMS, .purge_on = T("other") },
+        .action = POLICY_ACCEPT } };
+    open_owner(purging);
+    rig.peers_read_long_versions = false;
+    (void)rig_peer_join(&rig, US, "ws://us-other:1");
+    rig.peers_read_long_versions = true;
+    pass_linked(20);
+    struct policy *const policies[] = { rig_policy(&rig, _i == 0 ? purging : other, 1, all, 1) };
+    const struct reload_request request = { .policies = policies, .apply = true };
+    ck_assert(bridge_reload_begin(rig.bridges[US].bridge, &request));
+    pass_linked(5);
+    uint32_t before = rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame);
+    pass_linked(15);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), before + (_i == 0));
+    pass_linked(20);
+    ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), before + 1);
+}
+END_TEST
+
+START_TEST(a_purge_does_not_wait_for_a_disabled_link)
+{
+    const struct rig_link link = { "eu", NULL, rig_policy(&rig, caching, 1, all, 1) };
+    rig_add_bridge(&rig, "us", &link, 1);
+    rig_start(&rig);
+    ck_assert(bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting);
+    ck_assert(bridge_link_command(rig.bridges[US].bridge, 0, LINK_VERB_DISABLE) == LINK_VERB_TAKEN);
+    rig_pass(&rig, SEC_NS);
+    ck_assert(!bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting);
 }
 END_TEST
 
@@ -527,6 +646,32 @@ START_TEST(callers_that_joined_late_outlive_the_timeout_of_the_call)
 }
 END_TEST
 
+static uint16_t
+last_time_class(void)
+{
+    return call_table_find(&rig.bridges[US].bridge->calls, far_called(far)->call_id)->time_class;
+}
+
+START_TEST(a_late_caller_needs_a_round_trip_and_stays_with_its_circuit_breaker)
+{
+    open_caching(caching);
+    (void)call_within(node, 0);
+    uint16_t time_class = last_time_class();
+    pass(1);
+    const struct span later = call_within(node, 0);
+    bridge_session(rig.bridges[US].bridge, 0)->protocol.stats.health.rtt_smoothed_ns =
+        (_i == 0 ? 900 : 1100) * MS_NS;
+    far_replies(
+        far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_DEADLINE_EXCEEDED, SPAN("late"));
+    ck_assert_uint_eq(calls_heard(), _i == 0 ? 2 : 1);
+    if (_i == 0) {
+        ck_assert_uint_eq(last_time_class(), time_class);
+    } else {
+        ck_assert(!rig_peer_answered(&rig, node, later)->success);
+    }
+}
+END_TEST
+
 START_TEST(a_late_caller_gets_the_time_of_the_rule_once)
 {
     static const struct policy_rule_source limited[] = { { .id = T("all"),
@@ -624,6 +769,14 @@ main(void)
     tcase_add_loop_test(tcase, a_purge_says_whether_it_waits_for_the_link, 0, 2);
     tcase_add_loop_test(tcase,
         a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works, 0, 2);
+    tcase_add_test(tcase, a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends);
+    tcase_add_test(tcase, stale_answers_outlive_a_dead_hub_while_another_one_reports_the_outage);
+    tcase_add_loop_test(
+        tcase, a_hub_that_restarts_during_an_outage_ends_only_its_own_answers, 0, 3);
+    tcase_add_loop_test(tcase, only_a_new_topic_is_purged_later_for_the_routes_of_a_server, 0, 2);
+    tcase_add_test(tcase, a_purge_does_not_wait_for_a_disabled_link);
+    tcase_add_loop_test(
+        tcase, a_late_caller_needs_a_round_trip_and_stays_with_its_circuit_breaker, 0, 2);
     tcase_add_test(tcase, a_held_call_waits_as_long_as_its_latest_caller);
     tcase_add_test(tcase, after_a_new_session_an_answer_is_fetched_again);
     tcase_add_loop_test(tcase, equal_calls_share_one_execution_and_each_is_counted, 0, 2);
