@@ -7,6 +7,7 @@ import threading
 
 from browser import Browser
 from case import SharedTest
+from hosts import HostsCase
 from world import POLICIES, Federations, await_that, free_port
 
 
@@ -114,3 +115,36 @@ class AlertTest(SharedTest):
                  if alert["status"] == "firing"]
         self.assertEqual(len(fired), len(set(fired)), "each is told once")
         self.assertGreaterEqual(bridge.metric("mpreg_alert_messages_total", result="failed"), 1)
+
+
+class SiblingsTest(HostsCase):
+    def test_siblings_send_a_shared_alert_once_until_its_sender_is_gone(self):
+        def watch(host, *names):
+            rules = "".join(f"    - {{name: {name}, when: link_down, for: 0s, severity: warning}}\n" for name in names)
+            host.append("bridge.yaml", f"alerts:\n  webhook: {{url: '{webhook.url}', wait: 1s}}\n  rules:\n{rules}")
+            host.ctl("reload")
+
+        def senders(name):
+            return [alert["labels"]["bridge"] for message in webhook.messages for alert in message["alerts"] if alert["labels"]["alertname"] == name]
+
+        def knows_the_list():
+            return any(" gone " in key for bridge in second.get_json("/v1/siblings?fresh=1")["bridges"] if bridge["bridge"] == "us-1"
+                       for key in bridge.get("sends", ()))
+        webhook = Webhook()
+        self.addCleanup(webhook.close)
+        webhook.refused = 1  # so it takes the first message too
+        us, eu = self.first_bridge("us").start(), self.first_bridge("eu").start()
+        self.pair(eu, us, "--export 'math.*'", "--import 'math.*' --prefix eu.")
+        second = self.second_bridge(us).start()
+        self.addCleanup(second.kill)
+        for host in (us, second):
+            host.await_far("eu-1")
+        eu.kill()
+        watch(us, "gone")
+        await_that("us-1 has sent it", lambda: senders("gone"))
+        await_that("us-2 knows that", knows_the_list)
+        watch(second, "gone", "own")
+        await_that("us-2 has sent the alert that only it has", lambda: senders("own"))
+        self.assertEqual(senders("gone"), ["us-1"])
+        us.kill()
+        await_that("us-2 takes over", lambda: senders("gone") == ["us-1", "us-2"])

@@ -222,6 +222,13 @@ class TutorialTest(unittest.TestCase):
             self.days.pass_one()
             self.await_quiet(what, is_fresh=True)
 
+    def end_link_silences(self):
+        """Without a clock that passes days, such a silence would cover all later pages."""
+        for host in self.hosts.values():
+            for silence in json.loads(host.run("mpregctl silence -o json").stdout or "{}").get("silences", ()):
+                if silence["kind"] == "link":
+                    self.type([f"{host.name}# mpregctl silence --end {silence['id']}"])
+
     def is_quiet(self, host):
         """An alert that stays pending would fire if the next step took a day. A resolved one has fired."""
         alerts = json.loads(host.run("mpregctl alerts -o json").stdout)["alerts"]
@@ -264,5 +271,7 @@ class TutorialTest(unittest.TestCase):
             self.await_quiet(section.partition("\n")[0], is_fresh=True)
             if "mpregctl silence" in section:
                 self.pass_day("the end of the silences")
+            if "mpregctl silence --link" in section and not self.days:
+                self.end_link_silences()
         self.expects_quiet = False
         self.assertGreater(self.commands - before, 30)

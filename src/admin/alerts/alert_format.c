@@ -92,12 +92,12 @@ write_alerts(const struct alert_batch *batch, struct json_writer *json)
     json_end_array(json);
 }
 
-/* The group is the whole bridge, so alerts of earlier messages count too. */
+/* The group is the whole bridge, so alerts of earlier messages count too. The end of an alert that is left to a sibling comes in that sibling's group. */
 static bool
 group_fires(const struct alert_book *book)
 {
     const struct alert *alert = alert_next(&book->now, NULL);
-    while (alert != NULL && alert->state != ALERT_FIRING) {
+    while (alert != NULL && (alert->state != ALERT_FIRING || (alert->is_sent && !alert->is_own))) {
         alert = alert_next(&book->now, alert);
     }
     return alert != NULL;

@@ -62,9 +62,12 @@ void admin_alerts_refresh(struct admin_bridge *admin, struct now now);
 /* After the loop. */
 void admin_alerts_end(struct admin_alerts *alerts);
 
-/* admin_alerts_siblings.c: the member "sends" of /v1/partners, {key of an alert: whether it has been sent}. */
+/* admin_alerts_siblings.c: the member "sends" of /v1/partners, {key of an alert: [whether it has been sent, when it has fired in ms]}. */
 json_t *admin_alerts_list_sent(const struct admin_alerts *alerts);
 bool admin_alerts_is_sent_by_sibling(const struct alert_sender *sender, const struct alert *alert);
+/* Whether this bridge has a webhook, and the sibling with this entry does not send its alert to it. */
+bool admin_alerts_misses_webhook(
+    const struct admin_alerts *alerts, const json_t *sibling, const struct alert_fault *fault);
 
 /* /v1/alerts; `self` is a struct admin_bridge. */
 void admin_alerts_serve(void *self, const struct admin_call *call);

@@ -8,6 +8,7 @@
  */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/findings/findings.h"
+#include "config/value/value.h"
 
 /* A symptom can appear this long before its outage is found, or this long after. */
 #define LOOKBACK_S   30u
@@ -54,12 +55,13 @@ read_note(const struct findings *findings, const char *key)
 }
 
 static void
-note_outage(struct findings *findings, const struct finding *finding, bool is_firing)
+note_outage(
+    struct findings *findings, const struct finding *finding, bool is_firing, bool may_be_new)
 {
     const struct span scopes[] = { finding->link, ANY_LINK };
     struct reason key;
     reason_set(&key, "outage %d %.*s", (int)finding->kind, SPAN_ARGS(finding->subject));
-    bool is_new = !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S);
+    bool is_new = !findings_has_lasted(findings, finding, "new", OUTAGE_NEW_S) && may_be_new;
     bool has_alerted = finding->kind == FINDING_LINK_DOWN
                            ? findings_has_lasted(findings, finding, "alerted", LINK_DOWN_ALERT_S)
                            : is_firing;
@@ -144,7 +146,7 @@ findings_explain(struct findings *findings, const struct finding *finding,
     bool is_covered = finding->kind == FINDING_LINK_DOWN && finding->is_mild &&
                       findings_has_lasted(findings, finding, "covered", AFTERMATH_S);
     if (row->is_outage && cause == FINDING_KIND_COUNT && !is_intended && !is_covered) {
-        note_outage(findings, finding, firing != NULL);
+        note_outage(findings, finding, firing != NULL, true);
     }
     return cause == FINDING_KIND_COUNT ? NULL : finding_row(cause)->id;
 }
@@ -167,9 +169,29 @@ findings_explain_breaker(struct findings *findings, const struct finding *findin
     return kind == NULL ? NULL : finding_row((enum finding_kind)json_integer_value(kind))->id;
 }
 
+/* The subject in the id of an alert, "RULE:SUBJECT:NUMBER". That of a shared alert differs from the finding's. */
+static struct span
+subject_in_id(struct span id, struct span rule)
+{
+    while (id.size > 0 && id.data[id.size - 1] != ':') {
+        id.size--;
+    }
+    return id.size > rule.size + 2 ? span_from(id.data + rule.size + 1, id.size - rule.size - 2)
+                                   : SPAN("");
+}
+
+/* The sibling's start counts, since this bridge may see an old outage for the first time. */
+static bool
+has_begun_lately(const json_t *item, struct wall now)
+{
+    struct wall since = { 0 };
+    return value_read_time(admin_get_text(item, "since"), &since) == VALUE_OK &&
+           since.ns > now.ns - (int64_t)(OUTAGE_NEW_S * SEC_NS);
+}
+
 /* One sibling may carry a link's calls and another its topics, and only the first notices lost functions. */
 static void
-note_sibling_outage(struct findings *findings, const json_t *item)
+note_sibling_outage(struct admin_alerts *alerts, const json_t *sibling, const json_t *item)
 {
     uint32_t kind = finding_kind_of(item);
     enum finding_severity severity = finding_severity_of(item);
@@ -179,10 +201,25 @@ note_sibling_outage(struct findings *findings, const json_t *item)
     }
     const struct finding outage = { (enum finding_kind)kind, admin_get_span(item, "subject"),
         .link = admin_get_span(item, "link") };
+    const struct finding_row *row = finding_row(kind);
+    const struct span rule = span_from_text(row->alert != NULL ? row->alert : row->id);
+    const struct alert_fault fault = { .rule = rule,
+        .subject = subject_in_id(admin_get_span(item, "alert"), rule),
+        .condition = row->condition,
+        .severity = row->severity };
+    if (outage.link.size == 0 || fault.subject.size == 0 || fault.condition == NULL) {
+        return;
+    }
     /* These kinds fail when their alert fires. One whose harm has stopped is a warning only if its alert fires. */
-    if (outage.link.size > 0 && admin_get_span(item, "alert").size > 0) {
-        note_outage(findings, &outage,
-            severity == FINDING_SEVERITY_FAILED || json_is_true(json_object_get(item, "stopped")));
+    bool is_firing =
+        severity == FINDING_SEVERITY_FAILED || json_is_true(json_object_get(item, "stopped"));
+    bool is_new = has_begun_lately(item, alerts->findings.now.wall);
+    /* An outage hides nothing if our webhook does not hear of it, or if it is acknowledged here. */
+    bool is_unheard =
+        (is_firing || !is_new) && admin_alerts_misses_webhook(alerts, sibling, &fault);
+    const struct alert *own = alert_book_find_firing(&alerts->book, &fault);
+    if (!is_unheard && (own == NULL || own->acknowledged_at.ns == 0)) {
+        note_outage(&alerts->findings, &outage, is_firing, is_new);
     }
 }
 
@@ -190,9 +227,10 @@ void
 findings_note_sibling_outages(struct admin_bridge *admin)
 {
     for (size_t i = 0; i < ADMIN_SIBLINGS_MAX; i++) {
-        const json_t *list = json_object_get(admin->siblings.slots[i].entry, "findings");
+        const json_t *sibling = admin->siblings.slots[i].entry;
+        const json_t *list = json_object_get(sibling, "findings");
         for (size_t at = 0; at < json_array_size(list); at++) {
-            note_sibling_outage(&admin->alerts.findings, json_array_get(list, at));
+            note_sibling_outage(&admin->alerts, sibling, json_array_get(list, at));
         }
     }
 }

@@ -38,7 +38,7 @@ findings_may_name(struct admin_bridge *admin, const struct finding *finding)
         note_unnamed(quota, finding);
     }
     /* The function stays with the group's alert when a place becomes free, as after an acknowledgement. */
-    if (!is_quiet || shares) {
+    if (shares || (!is_quiet && !findings_is_group_acknowledged(admin, finding))) {
         findings_add_key(&admin->alerts.findings, finding_group_sharing_key(finding).text);
     }
     return false;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "admin/bridge/admin_bridge.h"
+#include "admin/findings/finding_groups.h"
 #include "core/member/peers/roster.h"
 
 #define CLOCK_OFFSET_MAX_NS ((int64_t)ROSTER_CLOCK_OFFSET_MAX_NS)
@@ -188,6 +189,19 @@ findings_find_firing(const struct admin_bridge *admin, const struct finding *fin
                : NULL;
 }
 
+bool
+findings_is_group_acknowledged(const struct admin_bridge *admin, const struct finding *finding)
+{
+    struct finding_group group;
+    if (finding->function.direction == NULL) {
+        return false;
+    }
+    finding_group_describe(finding, 0, &group);
+    const struct alert *alert = findings_find_firing(
+        admin, &(struct finding){ finding->kind, span_from_text(group.subject.text), .cause = "" });
+    return alert != NULL && alert->acknowledged_at.ns != 0;
+}
+
 void
 findings_report(struct admin_bridge *admin, const struct finding *finding)
 {
@@ -211,7 +225,8 @@ findings_report(struct admin_bridge *admin, const struct finding *finding)
                                     ? alert_book_tell(&admin->alerts.book, &fault, findings->now)
                                     : NULL;
     if (has_alert) {
-        findings_join_group(findings, finding, firing == NULL && !is_silenced);
+        findings_join_group(findings, finding,
+            firing == NULL && !is_silenced && !findings_is_group_acknowledged(admin, finding));
     }
     if (!findings_has_lasted(
             findings, finding, "found", finding_row(finding->kind)->shown_after_s)) {

@@ -231,6 +231,9 @@ void findings_report(struct admin_bridge *admin, const struct finding *finding);
 /* The finding's alert, if that fires. */
 const struct alert *findings_find_firing(
     const struct admin_bridge *admin, const struct finding *finding);
+/* Whether the alert that the finding's function would share with others is acknowledged. That must cover no function that comes later. */
+bool findings_is_group_acknowledged(
+    const struct admin_bridge *admin, const struct finding *finding);
 bool findings_is_silenced(const struct admin_bridge *admin, const struct finding *finding);
 
 /* finding_quota.c: whether to report this finding about one function. If not, the second function reports it together with others, last in the round. */

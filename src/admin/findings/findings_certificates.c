@@ -9,18 +9,18 @@
 
 /* An empty `link` stands for the certificate of all links. */
 static struct reason
-expired_key_of(struct span link)
+key_of(const char *which, struct span link)
 {
     struct reason key;
-    reason_set(&key, "expired certificate of %.*s", SPAN_ARGS(link));
+    reason_set(&key, "%s certificate of %.*s", which, SPAN_ARGS(link));
     return key;
 }
 
 bool
 findings_has_expired_certificate(const struct findings *findings, struct span link)
 {
-    return findings_had_key(findings, expired_key_of(link).text) ||
-           findings_had_key(findings, expired_key_of(SPAN("")).text);
+    bool has_own = findings_had_key(findings, key_of("own", link).text);
+    return findings_had_key(findings, key_of("expired", has_own ? link : SPAN("")).text);
 }
 
 /*
@@ -35,8 +35,10 @@ check_renewal(void *owner, const struct tls_expiry *item)
     if (item->of_peer || item->kind != TLS_ITEM_CERTIFICATE || item->end.ns <= item->start.ns) {
         return;
     }
+    findings_add_key(&admin->alerts.findings, key_of("own", span_from_text(item->link)).text);
     if (item->end.ns < admin->alerts.findings.now.wall.ns) {
-        findings_add_key(&admin->alerts.findings, expired_key_of(span_from_text(item->link)).text);
+        findings_add_key(
+            &admin->alerts.findings, key_of("expired", span_from_text(item->link)).text);
     }
     uint64_t lifetime_ns = (uint64_t)item->end.ns - (uint64_t)item->start.ns;
     if (lifetime_ns < TLS_WARNING_NS ||

@@ -129,17 +129,35 @@ may_have_lost_exports(struct findings *findings, struct span url)
            findings_had_key(findings, kept_key_of(url).text);
 }
 
+/* Whether the cluster has worked on without this member. A later loss of the cluster is then another event. */
+static bool
+is_outlived(struct findings *findings, struct span url, bool has_cluster)
+{
+    struct reason key;
+    reason_set(&key, "cluster has outlived %.*s", SPAN_ARGS(url));
+    bool has_worked =
+        findings_had_key(findings, key.text) ||
+        (has_cluster && findings_has_lasted(findings,
+                            &(struct finding){ FINDING_MEMBER_SILENT, .subject = url }, "outlived",
+                            EXPORTS_LOST_S));
+    if (has_worked) {
+        findings_add_key(findings, key.text);
+    }
+    return has_worked;
+}
+
 /*
  * The bridge forgets a member whose connection has timed out. The member's finding stays while the bridge lacks members, or lacks
- * exports that went with this one. true: there was such a finding.
+ * exports that went with this one. true: such a finding explains a lack of members.
  */
 static bool
-report_lost_members(struct admin_bridge *admin, bool lacks_members, bool is_covered)
+report_lost_members(
+    struct admin_bridge *admin, bool lacks_members, bool has_cluster, bool is_covered)
 {
     struct findings *findings = &admin->alerts.findings;
     const char *key = NULL;
     const json_t *note = NULL;
-    bool has_reported = false;
+    bool explains = false;
     json_object_foreach(findings->notes_before, key, note)
     {
         if (!span_starts_with(span_from_text(key), SPAN(MEMBER_KEY))) {
@@ -155,10 +173,10 @@ report_lost_members(struct admin_bridge *admin, bool lacks_members, bool is_cove
                 SPAN_ARGS(url));
             report_member(admin, (struct finding){ FINDING_MEMBER_SILENT, url, .cause = cause.text,
                                      .is_mild = is_covered });
-            has_reported = true;
+            explains = !is_outlived(findings, url, has_cluster) || explains;
         }
     }
-    return has_reported;
+    return explains;
 }
 
 /* Empty: no known sibling has this URL. */
@@ -372,9 +390,9 @@ findings_check_cluster(struct admin_bridge *admin)
         verdict == CLUSTER_LOST ||
         (!member_has_provider(member) && (verdict != CLUSTER_USABLE || expects_member(admin)));
     bool has_failure = check_members(admin, is_covered);
-    bool is_explained =
-        report_lost_members(admin, !has_failure && (lacks_member || is_deferred), is_covered) ||
-        has_failure;
+    bool is_explained = report_lost_members(admin, !has_failure && (lacks_member || is_deferred),
+                            !lacks_member && member_has_provider(member), is_covered) ||
+                        has_failure;
     findings_check_entry(admin);
     check_skipped(admin);
     check_cluster_lost(admin, lacks_member && !is_explained, is_covered);

@@ -203,6 +203,12 @@ baseline_is_learning(const struct baseline *baseline)
                baseline->deviation.calls > baseline->usual.calls);
 }
 
+uint64_t
+baseline_silence_ns(uint64_t pause_ns)
+{
+    return min_u64(max_u64(3 * pause_ns, SILENCE_MIN_NS), SILENCE_MAX_NS);
+}
+
 enum baseline_state
 baseline_state(
     const struct baseline *baseline, const struct baseline_rule *rule, struct instant now)
@@ -214,8 +220,7 @@ baseline_state(
         return BASELINE_USUAL;
     }
     uint64_t pause_ns = instant_between(baseline->last_bad_at, now);
-    uint64_t silence_ns =
-        min_u64(max_u64(3 * baseline->longest_pause_ns, SILENCE_MIN_NS), SILENCE_MAX_NS);
+    uint64_t silence_ns = baseline_silence_ns(baseline->longest_pause_ns);
     if (pause_ns >= silence_ns + FORGOTTEN_NS) {
         return BASELINE_USUAL;
     }

@@ -65,6 +65,9 @@ enum baseline_state baseline_state(
 /* The number of the latest calls if all of them were bad, and no usual call was. Else 0. */
 uint64_t baseline_first_run_length(const struct baseline *baseline);
 
+/* The time without calls after which bad calls with this pause between them have ended. */
+uint64_t baseline_silence_ns(uint64_t pause_ns);
+
 /* 0 without calls. */
 double baseline_share(struct baseline_counts counts);
 

@@ -170,6 +170,9 @@ ledger_count_failure(
         failure = read_function_error(ledger, call->function_error);
     } else {
         failure.place = place_of_refusal(call);
+    }
+    if (call->result == call_result_index(CALL_TIMED_OUT) ||
+        call->result == call_result_index(CALL_DEADLINE_EXCEEDED)) {
         failure.waited_ns = instant_between(call->started_at, now.mono);
     }
     failure.message = ledger->keeps_messages ? failure.message : SPAN_NONE;

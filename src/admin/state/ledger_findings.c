@@ -280,6 +280,15 @@ share_run(struct admin_bridge *admin, struct span subject, const struct ledger_e
     return sum;
 }
 
+/* The mean pause stands for the longest one, which the siblings do not list. The run has several calls. */
+static bool
+has_run_ended(struct run run, struct wall now)
+{
+    uint64_t pause_ms = ((uint64_t)run.last_ms - (uint64_t)run.first_ms) / (run.calls - 1);
+    uint64_t silence_ns = baseline_silence_ns(min_u64(pause_ms, UINT32_MAX) * MS_NS);
+    return (now.ns - (int64_t)silence_ns) / (int64_t)MS_NS >= run.last_ms;
+}
+
 /* A node spreads the calls of a quiet function over the siblings, so no baseline sees enough of them. `is_reported`: this bridge's baseline does. */
 static void
 evaluate_run(
@@ -291,13 +300,14 @@ evaluate_run(
         return;
     }
     const struct run run = share_run(state->admin, draft.finding.subject, error);
-    if (is_reported || run.calls < LEDGER_RUN_CALLS ||
+    if (is_reported || error->baseline.is_significant || run.calls < LEDGER_RUN_CALLS ||
         run.calls == baseline_first_run_length(&error->baseline) ||
         run.last_ms - (int64_t)(LEDGER_RUN_NS / MS_NS) < run.first_ms) {
         return;
     }
     blame_provider(state, row, &draft.finding);
     draft.finding.since = error->baseline.since;
+    draft.finding.has_ended = has_run_ended(run, state->admin->alerts.findings.now.wall);
     reason_add(&draft.cause, "the last %" PRIu64 " calls that this bridge and its siblings carried",
         run.calls);
     describe_failures(&draft.finding, &draft.cause,

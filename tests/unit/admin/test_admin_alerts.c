@@ -1,100 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_alerts.c - each condition finds what is wrong with a bridge, and whoever asks or waits is told. */
-#include "bridge/bridge_state.h"
-#include "tests/support/admin_world.h"
-
-static struct log quiet = { .level = LOG_LEVEL_ERROR };
-static char told[4096]; /* the last message to the webhook */
-static uint32_t told_count;
-
-static bool
-run_at_once(void *owner, void *self, void (*work)(void *self), void (*done)(void *self))
-{
-    (void)owner;
-    work(self);
-    done(self);
-    return true;
-}
-
-static bool
-take_message(const struct http_post *post, struct reason *reason)
-{
-    (void)reason;
-    (void)snprintf(told, sizeof(told), "%.*s", SPAN_ARGS(post->body));
-    told_count++;
-    return true;
-}
-
-static struct config_alert rule;
-static struct config_alerts config;
-
-static void
-begin(enum config_condition when, uint64_t limit, enum link_window window)
-{
-    static const struct beside beside = { .run = run_at_once };
-    rule = (struct config_alert){ .name = "watch",
-        .when = when,
-        .limit = "1%",
-        .limit_value = limit,
-        .window_value = window,
-        .severity = "error" };
-    config = (struct config_alerts){ .enabled = true,
-        .webhook = { .url = "http://127.0.0.1:9/" },
-        .rules = &rule,
-        .rule_count = 1 };
-    told_count = 0;
-    admin_alerts_begin(&admin_us, &config, &beside, &quiet);
-    admin_us.alerts.sender.post = take_message;
-}
-
-static void
-close_world(void)
-{
-    admin_alerts_end(&admin_us.alerts);
-    ck_assert_uint_eq(admin_us.alerts.book.mem.used, 0);
-    tear_down();
-}
-
-/* A second later there is another round. */
-static void
-judge(void)
-{
-    rig_pass(rig, ADMIN_ALERTS_ROUND_NS);
-    admin_bridge_note_history(&admin_us, rig->now.mono);
-    admin_alerts_notice(&admin_us, rig->now);
-}
-
-/* So many rounds, in which the node stays alive. */
-static void
-judge_with_node(int rounds)
-{
-    for (int i = 0; i < rounds; i++) {
-        rig_peer_status(rig, us_node);
-        judge();
-    }
-}
-
-/* Time without rounds, in which the node stays alive. */
-static void
-pass_with_node(int seconds)
-{
-    for (int passed = 0; passed < seconds; passed += 10) {
-        rig_pass(rig, 10 * SEC_NS);
-        rig_peer_status(rig, us_node);
-    }
-}
-
-static void
-cut_off_eu(void)
-{
-    rig->bridges[EU].unreachable = true;
-    for (uint32_t i = 0; i < rig->conn_count; i++) {
-        if (rig->conns[i].port == PORT_LINK) {
-            rig_disconnect(rig, i, SPAN("reset"));
-        }
-    }
-    rig_run(rig);
-}
+#include "tests/support/alerts_world.h"
 
 /* The state of the only alert, or "(none)". */
 static void
@@ -321,44 +227,6 @@ START_TEST(a_path_that_tcp_limits_is_a_warning_that_names_the_setting)
 }
 END_TEST
 
-/* One round with only these findings. Returns whether the symptom has an alert. */
-static bool
-symptom_alerts(const struct finding *outage, struct finding symptom, uint64_t after_s)
-{
-    struct findings *findings = &admin_us.alerts.findings;
-    struct now now = findings->now;
-    now.mono = instant_after(now.mono, after_s * SEC_NS);
-    findings_begin_round(findings, now);
-    findings_note_sibling_outages(&admin_us);
-    if (outage != NULL) {
-        findings_report(&admin_us, outage);
-    }
-    if (symptom.cause != NULL) {
-        findings_report(&admin_us, &symptom);
-    }
-    findings_end_round(&admin_us);
-    alert_book_end_round(&admin_us.alerts.book, now);
-    const json_t *last =
-        json_array_get(findings->shown.list, json_array_size(findings->shown.list) - 1);
-    return symptom.cause != NULL && json_is_string(json_object_get(last, "alert"));
-}
-
-#define ON_LINK(kind_, link_)                                                                      \
-    ((struct finding){ kind_, SPAN(link_), .cause = "test", .link = SPAN(link_) })
-#define LOSSES     ON_LINK(FINDING_PUBLICATIONS_LOST, "eu")
-#define NO_SYMPTOM ((struct finding){ .cause = NULL })
-
-static const struct finding cluster_lost = { .kind = FINDING_CLUSTER_LOST, .cause = "test" };
-
-/* The second round forgets that the link of the first one was down. */
-static void
-begin_rounds(void)
-{
-    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
-    judge();
-    (void)symptom_alerts(NULL, NO_SYMPTOM, 1);
-}
-
 START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
 {
     begin_rounds();
@@ -417,54 +285,6 @@ START_TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost
     other.subject = SPAN("eu:import:g");
     ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
     ck_assert(symptom_alerts(&lost, other, 1));
-}
-END_TEST
-
-START_TEST(the_outage_of_a_sibling_explains_symptoms_here)
-{
-    begin_rounds();
-    json_t *sibling = json_pack("{s:[{s:s,s:s,s:s,s:s,s:s}]}", "findings", "id",
-        "partner-unreachable", "subject", "eu", "link", "eu", "severity", "failed", "alert", "a");
-    admin_us.siblings.slots[0].entry = sibling;
-    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
-    ck_assert(!symptom_alerts(NULL, LOSSES, 3600));
-    ck_assert_int_eq(json_object_update_new(json_array_get(json_object_get(sibling, "findings"), 0),
-                         json_pack("{s:s,s:b}", "severity", "warning", "stopped", true)),
-        0);
-    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
-    admin_us.siblings.slots[0].entry = NULL;
-    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
-    ck_assert_msg(!symptom_alerts(NULL, LOSSES, 1), "nor in its aftermath");
-    json_decref(sibling);
-}
-END_TEST
-
-/* This bridge's own list stands for a sibling's. Row 0: a sibling whose name sorts later has sent it. Row 1: an earlier one is about to. */
-START_TEST(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it)
-{
-    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
-    admin_us.alerts.sender.target.wait_ns = 2 * SEC_NS;
-    join_both();
-    cut_off_eu();
-    judge_with_node(1);
-    json_t *sends = admin_alerts_list_sent(&admin_us.alerts);
-    ck_assert_uint_eq(json_object_size(sends), 1);
-    (void)json_object_iter_set_new(sends, json_object_iter(sends), json_boolean(_i == 0));
-    json_t *sibling = json_pack("{s:s,s:o}", "bridge", _i == 0 ? "us-2" : "us-0", "sends", sends);
-    admin_us.siblings.slots[0].entry = sibling;
-    judge_with_node(10);
-    ck_assert_uint_eq(told_count, 0);
-    ck_assert_msg(alert_next(&admin_us.alerts.book.now, NULL)->is_sent_resolved, "nor its end");
-    admin_us.siblings.slots[0].entry = NULL;
-    judge_with_node(4);
-    ck_assert_uint_eq(told_count, 1);
-    admin_us.siblings.slots[0].entry = sibling;
-    config.rule_count = 0;
-    judge_with_node(4);
-    ck_assert_uint_eq(told_count, 2);
-    ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
-    admin_us.siblings.slots[0].entry = NULL;
-    json_decref(sibling);
 }
 END_TEST
 
@@ -633,6 +453,49 @@ START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
     us_node = rig_peer_join(rig, US, "ws://us-n:1");
     judge();
     expect_state("resolved", "No MPREG server or node");
+}
+END_TEST
+
+START_TEST(a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster)
+{
+    struct findings *findings = &admin_us.alerts.findings;
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    join_both();
+    judge_with_node(1);
+    (void)findings_keep_kind(
+        findings, "member ws://us-m:1", FINDING_MEMBER_SILENT, FINDING_MEMBER_SILENT);
+    for (int i = 0; i < 20; i++) {
+        findings_keep_member(findings, SPAN("ws://us-m:1"));
+        judge_with_node(1);
+    }
+    expect_state("pending", "ws://us-m:1 has stopped answering");
+    rig_peer_leave(rig, us_node);
+    for (int i = 0; i < 80; i++) {
+        findings_keep_member(findings, SPAN("ws://us-m:1"));
+        judge();
+    }
+    ck_assert_ptr_nonnull(strstr(told, "cluster-lost"));
+}
+END_TEST
+
+static void
+list_expired_shared_certificate(
+    void *self, enum runtime_certificate_use use, tls_visit_expiry visit, void *owner)
+{
+    (void)self;
+    (void)use;
+    visit(owner, &(struct tls_expiry){ TLS_ITEM_CERTIFICATE, .end = { 1 } });
+    visit(owner, &(struct tls_expiry){ TLS_ITEM_CERTIFICATE, "ap", .end = { INT64_MAX } });
+}
+
+START_TEST(an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_us.admin.source.list_expiries = list_expired_shared_certificate;
+    judge();
+    findings_begin_round(&admin_us.alerts.findings, rig->now);
+    ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")));
+    ck_assert(!findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("ap")));
 }
 END_TEST
 
@@ -861,8 +724,9 @@ main(void)
     tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
     tcase_add_test(tests, a_link_that_a_sibling_covers_hides_no_lasting_failures);
     tcase_add_test(tests, an_intended_loss_explains_nothing);
-    tcase_add_test(tests, the_outage_of_a_sibling_explains_symptoms_here);
-    tcase_add_loop_test(tests, an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it, 0, 2);
+    tcase_add_test(
+        tests, a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster);
+    tcase_add_test(tests, an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own);
     tcase_add_test(tests, an_old_outage_does_not_inherit_the_symptom_of_a_short_one);
     tcase_add_test(tests, short_outages_hold_back_no_alert);
     tcase_add_test(

@@ -2,96 +2,8 @@
 /* test_admin_ledger.c - calls in simulated time become findings and /v1/ledger, and the ledgers of siblings add up. */
 #include "admin/ledger/ledger_merge.h"
 #include "admin/ledger/ledger_store.h"
-#include "admin/state/admin_state_parts.h"
 #include "policy/pattern.h"
-#include "tests/support/admin_world.h"
-
-#define DATABASE_DOWN "{\"error\":\"database\\nis down\",\"error_type\":\"ConnectionError\"}"
-#define KEY_ERROR     "{\"error\":\"'id'\",\"error_type\":\"KeyError\"}"
-
-static struct log quiet = { .level = LOG_LEVEL_ERROR };
-static struct now now; /* of the ledger; it runs ahead of the bridges, whose steps are costly */
-
-static void
-judge_functions(struct admin_bridge *admin, struct now time)
-{
-    lost_versions_evaluate(admin->state, time);
-    ledger_findings_evaluate(admin->state, time);
-}
-
-static void
-open_world(void)
-{
-    static const struct beside beside = { 0 };
-    static const struct config_alerts alerts = { .enabled = true };
-    static const struct config_bridge config = { .error_messages = true };
-    struct reason reason;
-    set_up();
-    join_both();
-    admin_alerts_begin(&admin_us, &alerts, &beside, &quiet);
-    ck_assert(admin_state_start(&admin_us, &config, &quiet, &reason));
-    admin_us.alerts.judge_state = judge_functions;
-    now = rig->now;
-}
-
-static void
-close_world(void)
-{
-    struct admin_sibling *sibling = &admin_us.siblings.slots[0];
-    json_decref(sibling->error_messages);
-    json_decref(sibling->entry);
-    *sibling = (struct admin_sibling){ .entry = NULL };
-    admin_state_stop(&admin_us);
-    admin_alerts_end(&admin_us.alerts);
-    tear_down();
-}
-
-static const char *called = "eu.render";
-
-/* One call of that function ends now. `error` NULL: it succeeds. */
-static void
-end_call(const char *error, uint64_t took_ms, uint32_t far_ms)
-{
-    const struct call_record call = { .direction = POLICY_IMPORT,
-        .function = span_from_text(called),
-        .started_at = now.mono,
-        .result = error == NULL ? CALL_RESULT_OK : CALL_RESULT_FAILED,
-        .function_error = span_from_text(error == NULL ? "" : error),
-        .far_us = far_ms * 1000 };
-    const struct now end = { instant_after(now.mono, took_ms * MS_NS), now.wall };
-    ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, end));
-    ledger_update(&admin_us.state->usage.ledger, now.mono);
-}
-
-static void
-pass_seconds(uint64_t seconds)
-{
-    now.mono.ns += seconds * SEC_NS;
-    now.wall.ns += (int64_t)(seconds * SEC_NS);
-}
-
-static void
-call_each(uint64_t seconds, uint32_t count, const char *error)
-{
-    for (uint32_t i = 0; i < count; i++) {
-        pass_seconds(seconds);
-        end_call(error, 50, 10);
-    }
-}
-
-/* The cause of the finding with this id after a round; "" if there is none. */
-static const char *
-cause_of(const char *id)
-{
-    admin_alerts_run_round(&admin_us, now);
-    const json_t *list = findings_list(&admin_us.alerts.findings);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (strcmp(text_at(json_array_get(list, i), "id"), id) == 0) {
-            return text_at(json_array_get(list, i), "cause");
-        }
-    }
-    return "";
-}
+#include "tests/support/ledger_world.h"
 
 START_TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
 {
@@ -222,6 +134,58 @@ START_TEST(a_quiet_function_is_named_by_its_third_failure_on_all_siblings_togeth
     ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "the last 3 calls"));
     call_each(60, 1, NULL);
     ck_assert_str_eq(cause_of("function-failing"), "");
+}
+END_TEST
+
+/* Row 0: only the sum of the siblings is a run. Row 1: this bridge's baseline reports it too. */
+START_TEST(a_burst_that_is_spread_over_siblings_stops_without_an_alert)
+{
+    json_t *sibling = json_pack("{s:s}", "bridge", "us-2");
+    admin_us.siblings.slots[0].entry = sibling;
+    call_each(60, 10, NULL);
+    call_each(10, 1, DATABASE_DOWN);
+    ck_assert_str_eq(cause_of("function-failing"), "");
+    ck_assert_int_eq(json_object_set(sibling, "runs", admin_us.alerts.findings.shown.runs), 0);
+    call_each(10, _i == 0 ? 1 : 3, DATABASE_DOWN);
+    ck_assert_str_ne(cause_of("function-failing"), "");
+    for (int minute = 0; minute < 15; minute++) {
+        pass_seconds(61);
+        const char *cause = cause_of("function-failing");
+        ck_assert_msg(cause[0] == '\0' || strstr(cause, "has stopped") != NULL, "got %s", cause);
+    }
+}
+END_TEST
+
+START_TEST(an_acknowledgement_covers_no_later_function_beyond_the_quota)
+{
+    call_functions(0, 16, NULL);
+    for (int i = 0; i < 8; i++) {
+        call_functions(0, 3, DATABASE_DOWN);
+        ck_assert_uint_eq(count_alerts(), 1);
+    }
+    alert_next(&admin_us.alerts.book.now, NULL)->acknowledged_at = now.wall;
+    call_functions(0, 11, DATABASE_DOWN);
+    ck_assert_uint_eq(count_alerts(), 1 + 5);
+    call_functions(3, 8, NULL);
+    call_functions(8, 11, DATABASE_DOWN);
+    (void)count_alerts();
+    expect_verdict_start("3 functions of eu are failing");
+}
+END_TEST
+
+START_TEST(old_calls_that_one_break_of_the_link_ends_are_no_lasting_failure)
+{
+    call_each(1, 20, NULL);
+    const struct call_record call = { .direction = POLICY_IMPORT,
+        .function = SPAN("eu.render"),
+        .started_at = now.mono,
+        .result = call_result_index(CALL_LINK_DOWN) };
+    pass_seconds(30);
+    for (int i = 0; i < 3; i++) {
+        ck_assert_ptr_nonnull(usage_count(&admin_us.state->usage, &call, now));
+        ledger_update(&admin_us.state->usage.ledger, now.mono);
+    }
+    ck_assert_str_eq(cause_of("calls-refused"), "");
 }
 END_TEST
 
@@ -868,6 +832,9 @@ main(void)
     tcase_add_test(tcase, a_stored_ledger_goes_on_judging_against_the_old_normal);
     tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
     tcase_add_loop_test(tcase, a_partial_outage_at_the_start_does_not_become_usual, 0, 2);
+    tcase_add_loop_test(tcase, a_burst_that_is_spread_over_siblings_stops_without_an_alert, 0, 2);
+    tcase_add_test(tcase, an_acknowledgement_covers_no_later_function_beyond_the_quota);
+    tcase_add_test(tcase, old_calls_that_one_break_of_the_link_ends_are_no_lasting_failure);
     tcase_add_test(tcase, steady_refusals_do_not_become_usual);
     tcase_add_test(tcase, a_function_that_hangs_is_named_when_three_waiting_calls_time_out);
     tcase_add_test(tcase, a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together);

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_admin_alerts_siblings.c - siblings send a shared alert once, and a doubt costs a second message. */
+#include "tests/support/alerts_world.h"
+
+/* This bridge's own outage and list become those of a sibling. With `stays`, the outage stays here too, and is acknowledged. */
+static json_t *
+add_sibling_with_outage(const struct finding *outage, bool stays)
+{
+    (void)symptom_alerts(outage, NO_SYMPTOM, 1);
+    (void)symptom_alerts(outage, NO_SYMPTOM, 30);
+    json_t *sibling =
+        json_pack("{s:o,s:o}", "findings", json_deep_copy(admin_us.alerts.findings.shown.list),
+            "sends", admin_alerts_list_sent(&admin_us.alerts));
+    ck_assert_str_eq(text_at(sibling, "findings.0.severity"), "failed");
+    if (stays) {
+        alert_next(&admin_us.alerts.book.now, NULL)->acknowledged_at = rig->now.wall;
+    }
+    (void)symptom_alerts(stays ? outage : NULL, NO_SYMPTOM, 1);
+    admin_us.siblings.slots[0].entry = sibling;
+    return sibling;
+}
+
+/* Row 0: the sibling has another webhook. Row 1: its outage is old. Row 2: the outage is acknowledged here. */
+START_TEST(the_outage_of_a_sibling_hides_nothing_in_doubt)
+{
+    const struct finding outage = ON_LINK(FINDING_PARTNER_UNREACHABLE, "eu");
+    begin_rounds();
+    json_t *sibling = add_sibling_with_outage(&outage, _i == 2);
+    if (_i == 0) {
+        admin_us.alerts.sender.target.url = "http://127.0.0.1:9/other";
+    } else if (_i == 1) {
+        admin_us.alerts.findings.now.wall.ns += (int64_t)(600 * SEC_NS);
+    }
+    ck_assert(symptom_alerts(_i == 2 ? &outage : NULL, LOSSES, 1));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+END_TEST
+
+START_TEST(the_outage_of_a_sibling_explains_symptoms_here)
+{
+    begin_rounds();
+    json_t *sibling = add_sibling_with_outage(&ON_LINK(FINDING_PARTNER_UNREACHABLE, "eu"), false);
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    ck_assert(!symptom_alerts(NULL, LOSSES, 3600));
+    ck_assert_int_eq(json_object_update_new(json_array_get(json_object_get(sibling, "findings"), 0),
+                         json_pack("{s:s,s:b}", "severity", "warning", "stopped", true)),
+        0);
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    admin_us.siblings.slots[0].entry = NULL;
+    ck_assert(!symptom_alerts(NULL, LOSSES, 1));
+    ck_assert_msg(!symptom_alerts(NULL, LOSSES, 1), "nor in its aftermath");
+    json_decref(sibling);
+}
+END_TEST
+
+/* The link goes down. This bridge's own list stands for that of a sibling, whose alert has fired `earlier_s` before. */
+static json_t *
+add_sibling_with_alert(const char *name, bool has_sent, json_int_t earlier_s)
+{
+    begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
+    admin_us.alerts.sender.target.wait_ns = 2 * SEC_NS;
+    join_both();
+    cut_off_eu();
+    judge_with_node(1);
+    json_t *sends = admin_alerts_list_sent(&admin_us.alerts);
+    ck_assert_uint_eq(json_object_size(sends), 1);
+    void *first = json_object_iter(sends);
+    json_int_t fired_ms = json_integer_value(json_array_get(json_object_iter_value(first), 1));
+    (void)json_object_iter_set_new(
+        sends, first, json_pack("[b,I]", has_sent, fired_ms - earlier_s * 1000));
+    admin_us.siblings.slots[0].entry = json_pack("{s:s,s:o}", "bridge", name, "sends", sends);
+    return admin_us.siblings.slots[0].entry;
+}
+
+/* Row 0: a sibling whose name sorts later has not sent it yet. Row 1: the sibling's alert is old. Row 2: it has another webhook. */
+START_TEST(an_alert_is_sent_in_doubt)
+{
+    json_t *sibling = add_sibling_with_alert("us-2", _i != 0, _i == 1 ? 600 : 0);
+    if (_i == 2) {
+        admin_us.alerts.sender.target.url = "http://127.0.0.1:9/other";
+    }
+    judge_with_node(4);
+    ck_assert_uint_eq(told_count, 1);
+    admin_us.alerts.sender.failures = 1;
+    json_t *sends = admin_alerts_list_sent(&admin_us.alerts);
+    ck_assert_msg(json_object_size(sends) == 0, "a bridge whose webhook fails lists nothing");
+    json_decref(sends);
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+END_TEST
+
+START_TEST(a_group_resolves_beside_an_alert_that_is_left_to_a_sibling)
+{
+    json_t *sibling = add_sibling_with_alert("us-2", true, 0);
+    const struct alert_fault other = { SPAN("other"), SPAN("eu"), "test", "error", .message = "" };
+    for (int i = 0; i < 4; i++) {
+        (void)alert_book_tell(&admin_us.alerts.book, &other, rig->now);
+        judge_with_node(1);
+    }
+    judge_with_node(4);
+    ck_assert_uint_eq(told_count, 2);
+    ck_assert_ptr_null(strstr(told, "\"status\":\"firing\""));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+END_TEST
+
+/* Row 0: a sibling whose name sorts later has sent it. Row 1: an earlier one is about to. */
+START_TEST(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it)
+{
+    json_t *sibling = add_sibling_with_alert(_i == 0 ? "us-2" : "us-0", _i == 0, 60);
+    judge_with_node(10);
+    ck_assert_uint_eq(told_count, 0);
+    ck_assert_msg(alert_next(&admin_us.alerts.book.now, NULL)->is_sent_resolved, "nor its end");
+    admin_us.siblings.slots[0].entry = NULL;
+    judge_with_node(4);
+    ck_assert_uint_eq(told_count, 1);
+    admin_us.siblings.slots[0].entry = sibling;
+    config.rule_count = 0;
+    judge_with_node(4);
+    ck_assert_uint_eq(told_count, 2);
+    ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
+    admin_us.siblings.slots[0].entry = NULL;
+    json_decref(sibling);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("admin_alerts_siblings");
+    TCase *tests = tcase_create("alerts");
+    tcase_add_checked_fixture(tests, set_up, close_world);
+    tcase_add_loop_test(tests, the_outage_of_a_sibling_hides_nothing_in_doubt, 0, 3);
+    tcase_add_test(tests, the_outage_of_a_sibling_explains_symptoms_here);
+    tcase_add_loop_test(tests, an_alert_is_sent_in_doubt, 0, 3);
+    tcase_add_test(tests, a_group_resolves_beside_an_alert_that_is_left_to_a_sibling);
+    tcase_add_loop_test(tests, an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it, 0, 2);
+    suite_add_tcase(suite, tests);
+
+    SRunner *runner = srunner_create(suite);
+    srunner_run_all(runner, CK_ENV);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
