@@ -115,16 +115,79 @@ topic_rules_load(struct bridge *bridge, struct link *link)
 
 /* ---- Judging ---- */
 
+/* NULL: the topic is not among the recent ones. Publications often come in runs of one topic, so the newest is tried first. */
+static struct topic_seen *
+find_seen(const struct bridge *bridge, const struct topic_side *side, struct span topic)
+{
+    if (list_empty(&side->recent)) {
+        return NULL;
+    }
+    struct topic_seen *newest = CONTAINER_OF(side->recent.prev, struct topic_seen, in_recent);
+    return span_equal(newest->topic, topic)
+               ? newest
+               : map_find(&side->seen, hash_bytes(&bridge->hash_key, topic), &topic);
+}
+
+/* Set crossing->verdict from a remembered one. false: it does not hold now, or there is no memory. */
+static bool
+recall_verdict(struct bridge *bridge, const struct topic_verdict *known, struct crossing *crossing)
+{
+    const struct link *link = crossing->session->link;
+    if (known->policy_number != rib_policy_number(bridge->rib, link->index) ||
+        bridge->now.wall.ns < known->period.from.ns ||
+        bridge->now.wall.ns >= known->period.until.ns) {
+        return false;
+    }
+    crossing->verdict.action = known->action;
+    crossing->verdict.rule = known->rule;
+    crossing->verdict.rule_id = known->rule_id;
+    crossing->verdict.replies = known->replies;
+    /* The entry may be forgotten before the step ends. */
+    crossing->verdict.out.identity.name =
+        known->name.size == 0 ? crossing->topic : arena_copy(&bridge->arena, known->name);
+    return crossing->verdict.out.identity.name.size > 0;
+}
+
+static void
+remember_verdict(
+    struct bridge *bridge, struct topic_verdict *known, const struct crossing *crossing)
+{
+    const struct link *link = crossing->session->link;
+    const struct policy_verdict *verdict = &crossing->verdict;
+    bool renames = verdict->action == POLICY_ACCEPT &&
+                   !span_equal(verdict->out.identity.name, crossing->topic);
+    mem_give_copy(&bridge->mem, known->name);
+    *known = (struct topic_verdict){
+        .policy_number = link->topics.policy_number,
+        .action = verdict->action,
+        .rule = verdict->rule,
+        .rule_id = verdict->rule_id,
+        .name = renames ? mem_copy(&bridge->mem, verdict->out.identity.name) : SPAN_NONE,
+        .replies = verdict->replies,
+    };
+    if (!renames || known->name.size > 0) {
+        known->period = policy_period(link_policy(bridge, link), bridge->now.wall);
+    }
+}
+
 enum topic_result
 topic_judge(struct bridge *bridge, struct crossing *crossing)
 {
     const struct link *link = crossing->session->link;
+    struct topic_seen *seen =
+        find_seen(bridge, &link->topics.sides[crossing->direction], crossing->topic);
+    if (seen != NULL && recall_verdict(bridge, &seen->verdict, crossing)) {
+        return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
+    }
     enum policy_evaluation evaluation = policy_evaluate_name(section_of(bridge, link),
         crossing->direction, crossing->topic, bridge->now.wall, &bridge->arena, &crossing->verdict);
     if (evaluation == POLICY_OUT_OF_MEMORY ||
         link->topics.policy_number != rib_policy_number(bridge->rib, link->index)) {
         crossing->verdict.rule = POLICY_NO_RULE;
         return TOPIC_NO_MEMORY;
+    }
+    if (seen != NULL) {
+        remember_verdict(bridge, &seen->verdict, crossing);
     }
     return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
 }
@@ -191,6 +254,7 @@ forget_seen(struct bridge *bridge, struct topic_side *side, struct topic_seen *s
 {
     map_remove(&side->seen, hash_bytes(&bridge->hash_key, seen->topic), &seen->topic);
     list_remove(&seen->in_recent);
+    mem_give_copy(&bridge->mem, seen->verdict.name);
     mem_give(&bridge->mem, seen, sizeof(*seen) + seen->topic.size);
 }
 
@@ -207,15 +271,15 @@ topic_side_destroy(struct bridge *bridge, struct topic_side *side)
 static struct topic_seen *
 touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
 {
-    uint64_t hash = hash_bytes(&bridge->hash_key, topic);
-    struct topic_seen *seen = map_find(&side->seen, hash, &topic);
+    struct topic_seen *seen = find_seen(bridge, side, topic);
     if (seen != NULL) {
         list_remove(&seen->in_recent);
     } else {
         if (side->seen.count == TOPICS_RECENT_MAX) {
             forget_seen(bridge, side, LIST_FIRST(struct topic_seen, &side->recent, in_recent));
         }
-        seen = map_insert_new(&side->seen, hash, sizeof(*seen), topic);
+        seen =
+            map_insert_new(&side->seen, hash_bytes(&bridge->hash_key, topic), sizeof(*seen), topic);
     }
     if (seen != NULL) {
         list_push(&side->recent, &seen->in_recent);

@@ -22,7 +22,7 @@ MUST_CHECK bool topic_rules_load(struct bridge *bridge, struct link *link);
 void topic_side_init(struct bridge *bridge, struct topic_side *side);
 void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
 
-/* Set crossing->verdict. TOPIC_PASSED: the policy accepts it. */
+/* Set the action, rule, rule_id, replies and resulting name of crossing->verdict. TOPIC_PASSED: the policy accepts it. */
 enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
 
 /* The index and id of the rule that matches the topic now, or POLICY_NO_RULE. It does not use the step's arena, so it suits loops. */

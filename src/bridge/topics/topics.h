@@ -45,6 +45,17 @@ struct topic_rule {
     struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
 };
 
+/* What the policy with this number says of a topic during the period, so that its next publication needs no evaluation. */
+struct topic_verdict {
+    uint32_t policy_number;
+    struct policy_period period; /* empty: the topic has no verdict yet */
+    enum policy_action action;
+    uint32_t rule;
+    struct span rule_id; /* borrows from the policy */
+    struct span name;    /* owned; empty: the topic keeps its name */
+    bool replies;
+};
+
 /* One of the last TOPICS_RECENT_MAX topics of a link and direction. */
 struct topic_seen {
     struct list in_recent;
@@ -53,6 +64,7 @@ struct topic_seen {
     bool lost_reply_to; /* the last publication asked for replies, which its rule does not allow */
     enum topic_result result; /* of the last publication, at: */
     struct instant at;
+    struct topic_verdict verdict;
 };
 
 /* One direction of one link. */

@@ -656,6 +656,26 @@ START_TEST(a_new_carrier_continues_at_the_checkpoint_of_its_exporter)
 }
 END_TEST
 
+/* The first publications make the bridge remember the topic's verdict. Then the policy is replaced, or its rule's time ends. */
+START_TEST(a_remembered_verdict_ends_with_its_policy_and_its_period)
+{
+    open_streams("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept,"
+                 " valid: {until: 2026-11-22T08:19:30Z}}]}}\n");
+    become_carrier();
+    for (uint64_t stamp = 1; stamp <= 3; stamp++) {
+        import("a.x", stamp);
+    }
+    if (_i == 0) {
+        reload("topics: {import: " RULE("b.*") "}\n");
+    } else {
+        rig.now.wall = wall_after(rig.now.wall, 3600 * SEC_NS);
+    }
+    import("a.x", 4);
+    ck_assert_uint_eq(imports(TOPIC_PASSED), 3);
+    ck_assert_uint_eq(imports(TOPIC_DENIED), 1);
+}
+END_TEST
+
 START_TEST(a_publication_in_transit_is_denied)
 {
     open_streams(IMPORTS);
@@ -701,6 +721,7 @@ main(void)
     tcase_add_test(tcase, a_position_from_a_clock_that_was_ahead_stops_no_confirmation);
     tcase_add_test(tcase, a_carrier_does_not_confirm_the_positions_of_another);
     tcase_add_test(tcase, a_full_batch_is_fenced_at_once);
+    tcase_add_loop_test(tcase, a_remembered_verdict_ends_with_its_policy_and_its_period, 0, 2);
     tcase_add_test(tcase, a_term_ends_before_kept_publications_that_nobody_wants_any_more);
     tcase_add_test(tcase, kept_publications_wait_for_fences_and_others_do_not);
     tcase_add_test(tcase, a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait);
