@@ -339,7 +339,8 @@ class SiblingsTest(unittest.TestCase):
                 counting(us, "us.ticks.out") as exported, counting(eu, "news.in") as imported:
             for bridge in (*world.pairs[0], None):
                 for subscriber, sent in (far, exported), (near, imported):
-                    await_that("new publications arrive", lambda subscriber=subscriber, first=len(sent): max(subscriber.payloads(), default=-1) > first)
+                    first = len(sent)
+                    await_that("new publications arrive", lambda subscriber=subscriber, first=first: max(subscriber.payloads(), default=-1) > first)
                 if bridge:
                     self.assertEqual(bridge.stop(), 0)
                     bridge.start()
