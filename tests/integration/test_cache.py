@@ -42,9 +42,9 @@ class CacheTest(unittest.TestCase):
         self.world = CacheWorld(servers=servers, rules=rules, more="leave_time: 0s\n")
         self.addCleanup(self.world.close)
         self.owner, self.caller = self.world.pairs[0]
-        if servers:  # each handshake purges the rules with purge_on
-            await_that("the owner and its server have dialed each other", lambda: all(
-                node["dialed"] and node["inbound"] for node in self.owner.get_json("/v1/status")["cluster"]["nodes"]))
+        # Each handshake purges the rules with purge_on.
+        await_that("the owner and its member have dialed each other", lambda: all(
+            node["dialed"] and node["inbound"] for node in self.owner.get_json("/v1/status")["cluster"]["nodes"]))
 
     def ctl(self, bridge, *arguments):
         result = self.world.ctl("--admin", bridge.admin_url, "--token-file", self.world.token_file, *arguments)
