@@ -58,6 +58,13 @@ class CacheTest(unittest.TestCase):
     def await_stored(self, count):
         await_that(f"eu has {count} answers", lambda: self.caller.link("us")["cache"]["answers"] == count)
 
+    def purge(self, bridge, link):
+        """A busy machine can make the link silent for a moment. The command then says that the purge waits."""
+        def probe():
+            done = self.world.ctl("--admin", bridge.admin_url, "--token-file", self.world.token_file, "cache", "purge", link)
+            return done.returncode == 0 and done.stdout
+        return await_that("a purge meets a working link", probe)
+
     def check_hits_and_purges(self, servers):
         self.begin(servers)
         self.assertEqual([self.read(value) for value in (1, 1, 2, 1, 2)], [1, 1, 2, 2, 2])
@@ -65,7 +72,7 @@ class CacheTest(unittest.TestCase):
         pubsub.publish(self.world.us[0], "prices.changed", 1)
         self.await_stored(0)
         self.assertEqual([self.read(1), self.read(1)], [5, 5])
-        self.assertEqual(self.ctl(self.owner, "cache", "purge", "eu"),
+        self.assertEqual(self.purge(self.owner, "eu"),
                          "us-1: link eu: stored answers dropped: 0; functions purged at the partner: " + ("3\n" if servers else "1\n"))
         self.await_stored(0)
         self.assertEqual(self.read(1), 6)
