@@ -189,6 +189,22 @@ class KeepTest(unittest.TestCase):
         self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(200)))
         self.assertIn("damaged or unreadable at the start: 1", self.near.get("/v1/findings"))
 
+    def test_a_file_that_was_set_aside_is_sent_when_it_has_its_name_again(self):
+        self.begin(servers=False)
+        self.publish(range(20))
+        self.await_backlog(waiting=20)
+        self.assertEqual(self.near.stop(), 0)
+        name = self.files()[0]
+        os.rename(name, name + ".aside-1")
+        self.near.start().await_fact("bridge.ready")
+        await_that("the rule has a new file", lambda: name in self.files())
+        self.assertEqual(self.near.stop(), 0)
+        os.rename(name + ".aside-1", name)
+        self.near.start()
+        subscriber = self.subscribe()
+        subscriber.await_count(20)
+        self.assertEqual([payload[0] for payload in subscriber.payloads()], list(range(20)))
+
     def test_findings_name_a_full_backlog_and_what_a_stop_has_lost(self):
         self.begin(servers=False)
         self.subscribe()
