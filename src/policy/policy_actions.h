@@ -11,7 +11,7 @@
 #include "base/instant.h"
 #include "policy/advertisement.h"
 
-/* What calls of the functions that a rule lets pass may cost. 0: no limit of this kind. */
+/* The limits on calls of a rule's functions. 0: no limit of this kind. */
 struct policy_call_limits {
     uint64_t rate; /* calls in `rate_per_ns`, of all functions of the rule together */
     uint64_t rate_per_ns;

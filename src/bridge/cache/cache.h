@@ -75,7 +75,7 @@ struct bridge_cache {
     struct heap reviews; /* of all scopes, also ended ones */
     struct map shared_calls;
     uint64_t last_number;
-    /* Of purges.c: */
+    /* Only purges.c writes these members: */
     struct map purge_topics;
     struct instant purge_again_at; /* or INSTANT_NEVER */
     bool has_met_server;

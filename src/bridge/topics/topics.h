@@ -45,7 +45,7 @@ struct topic_rule {
     struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
 };
 
-/* What the policy with this number says of a topic during the period, so that its next publication needs no evaluation. */
+/* The cached policy verdict of a topic. It holds for one policy and one period, and saves the evaluation of later publications. */
 struct topic_verdict {
     uint32_t policy_number;
     struct policy_period period; /* empty: the topic has no verdict yet */
@@ -95,7 +95,7 @@ struct checkpoint {
     struct instant changed_at;
 };
 
-/* What a term does with further publications of kept streams. Unless it takes them, it ends when its queue is empty. */
+/* The handling of further kept publications in a term. A term that refuses them ends when its queue is empty. */
 enum kept_intake {
     KEPT_TAKEN = 0,
     KEPT_REFUSED,  /* the next term brings them */

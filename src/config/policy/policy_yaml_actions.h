@@ -14,7 +14,7 @@
 #include "config/yaml/yaml_read.h"
 #include "policy/policy_actions.h"
 
-/* Of calls. */
+/* The action `limits`, as read from YAML. */
 struct policy_yaml_limits {
     const struct yaml_node *yaml;
     struct rate rate;
