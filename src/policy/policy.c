@@ -568,6 +568,20 @@ policy_rule_keep(const struct policy *section, enum policy_direction direction, 
     return policy_rule_actions(section, direction, rule)->keep;
 }
 
+struct span
+policy_rule_origin_header(const struct policy *section, uint32_t rule)
+{
+    return policy_rule_actions(section, POLICY_IMPORT, rule)->origin_header;
+}
+
+bool
+policy_rule_passes_through(const struct policy *section, uint32_t rule)
+{
+    CHECK(rule < section->rules[POLICY_EXPORT].count);
+    const struct policy_rule *compiled = section->rules[POLICY_EXPORT].items[rule];
+    return compiled->transit && compiled->action == POLICY_ACCEPT;
+}
+
 const struct policy_cache *
 policy_rule_cache(const struct policy *policy, enum policy_direction direction, uint32_t rule)
 {

@@ -230,6 +230,19 @@ const struct policy_call_limits *policy_rule_limits(
 struct policy_keep policy_rule_keep(
     const struct policy *section, enum policy_direction direction, uint32_t rule);
 
+/* The header that an import rule has the bridge set to a publication's origin; empty: none. Lives as long as the policy. */
+struct span policy_rule_origin_header(const struct policy *section, uint32_t rule);
+
+/* Whether this export rule accepts and has `transit`. */
+bool policy_rule_passes_through(const struct policy *section, uint32_t rule);
+
+/*
+ * Whether a rule of a section accepts, and its `transit` and its conditions on origin and path hold for this path. The name, the
+ * time and earlier rules are not considered. The path is as in struct policy_item.
+ */
+bool policy_rule_admits_path(const struct policy *section, enum policy_direction direction,
+    uint32_t rule, const struct text_list *path);
+
 /* NULL: the rule has no `cache`. Lives as long as the policy. */
 const struct policy_cache *policy_rule_cache(
     const struct policy *policy, enum policy_direction direction, uint32_t rule);
@@ -294,16 +307,28 @@ enum policy_evaluation {
  * Judge one advertisement. When the function is renamed and no set_function_id is given, the id
  * becomes the new name, so that name and id stay 1:1 in the receiving cluster (cluster-protocol.md 4.2).
  * Tags under ADVERTISEMENT_TAG_RESERVED are dropped on export. `at` is the time that rules must be valid at.
- * A section judges the name alone. A NULL policy denies.
+ * A section evaluates only name, origin and path. A NULL policy denies.
  */
 MUST_CHECK enum policy_evaluation policy_evaluate(const struct policy *policy,
     enum policy_direction direction, const struct advertisement *advertisement, struct wall at,
     struct arena *arena, struct policy_verdict *verdict);
 
+/* A topic or a service, and the federations that it has passed. */
+struct policy_item {
+    struct span name;
+    /* The origin first. It ends with the partner on import, and with the own federation on export. NULL: local, and without an origin. */
+    const struct text_list *path;
+};
+
 /*
  * Judge a topic or service by its section; NULL denies. Only a rename takes memory. The topics `mpreg`, `mpreg.**` and
  * `reply.mpreg-bridge.**` are denied before and after a rename. An accepted service has a name, a dot and a namespace.
  */
+MUST_CHECK enum policy_evaluation policy_evaluate_item(const struct policy *section,
+    enum policy_direction direction, struct policy_item item, struct wall at, struct arena *arena,
+    struct policy_verdict *verdict);
+
+/* The same without a path: no rule matches that requires an origin or a federation on the path. */
 MUST_CHECK enum policy_evaluation policy_evaluate_name(const struct policy *section,
     enum policy_direction direction, struct span name, struct wall at, struct arena *arena,
     struct policy_verdict *verdict);

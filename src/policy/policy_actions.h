@@ -82,7 +82,10 @@ struct policy_cache {
         it->terms.is_allowed, TEXT(cache.purge_on))                                                \
     /* Arguments and results cross the link without compression. */                                \
     ACTION(COMPRESSION, compression, uncompressed, bool, YES, NO, NO, *it, NO_TEXT)                \
-    ACTION(KEEP, keep, keep, struct policy_keep, NO, YES, NO, it->for_ns > 0, NO_TEXT)
+    ACTION(KEEP, keep, keep, struct policy_keep, NO, YES, NO, it->for_ns > 0, NO_TEXT)           \
+    /* Import: the bridge sets this header to the federation that the publication began in. */     \
+    ACTION(ORIGIN_HEADER, origin_header, origin_header, struct span, NO, YES, NO,                  \
+        it->size > 0, TEXT(origin_header))
 /* clang-format on */
 
 #define POLICY_ACTION_CONSTANT(constant_, ...)                     POLICY_ACTION_##constant_,

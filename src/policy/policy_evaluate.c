@@ -213,7 +213,7 @@ rewrite(struct judge *judge, struct advertisement *out)
            rewrite_list(judge, false, &out->resources);
 }
 
-/* A topic or service has nothing but its name. */
+/* A rule can change only the name of a topic or service. */
 static bool
 rewrite_name(struct judge *judge, struct advertisement *out)
 {
@@ -309,12 +309,42 @@ policy_evaluate(const struct policy *policy, enum policy_direction direction,
     return accept(&judge, verdict);
 }
 
+static struct advertisement
+advertisement_of(struct policy_item item)
+{
+    struct advertisement named = { .identity = { .name = item.name } };
+    if (item.path != NULL && item.path->count > 0) {
+        named.path = *item.path;
+        named.origin = item.path->items[0];
+    }
+    return named;
+}
+
+enum policy_evaluation
+policy_evaluate_item(const struct policy *section, enum policy_direction direction,
+    struct policy_item item, struct wall at, struct arena *arena, struct policy_verdict *verdict)
+{
+    const struct advertisement named = advertisement_of(item);
+    return policy_evaluate(section, direction, &named, at, arena, verdict);
+}
+
 enum policy_evaluation
 policy_evaluate_name(const struct policy *section, enum policy_direction direction,
     struct span name, struct wall at, struct arena *arena, struct policy_verdict *verdict)
 {
-    const struct advertisement named = { .identity = { .name = name } };
-    return policy_evaluate(section, direction, &named, at, arena, verdict);
+    return policy_evaluate_item(
+        section, direction, (struct policy_item){ .name = name }, at, arena, verdict);
+}
+
+bool
+policy_rule_admits_path(const struct policy *section, enum policy_direction direction,
+    uint32_t rule, const struct text_list *path)
+{
+    CHECK(rule < section->rules[direction].count);
+    const struct policy_rule *compiled = section->rules[direction].items[rule];
+    const struct advertisement routed = advertisement_of((struct policy_item){ .path = path });
+    return compiled->action == POLICY_ACCEPT && transit_matches(compiled, direction, &routed) &&
+           policy_terms_match(policy_rule_terms(compiled), &routed);
 }
 
 struct wall

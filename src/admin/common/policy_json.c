@@ -120,6 +120,12 @@ describe_cache(const struct decided *by)
                      admin_text_or_null(cache->purge_on));
 }
 
+static json_t *
+describe_origin_header(const struct decided *by)
+{
+    return by->actions->origin_header.size == 0 ? NULL : admin_text(by->actions->origin_header);
+}
+
 /* Add a member for each action, under its key. A function that returns NULL omits the member. */
 static void
 add_actions(json_t *json, const struct decided *by)
@@ -132,6 +138,7 @@ add_actions(json_t *json, const struct decided *by)
         { POLICY_ACTION_COMPRESSION, describe_compression },
         { POLICY_ACTION_LIMITS, describe_limits },
         { POLICY_ACTION_KEEP, describe_keep },
+        { POLICY_ACTION_ORIGIN_HEADER, describe_origin_header },
         { POLICY_ACTION_CACHE, describe_cache },
         { POLICY_ACTION_REPLIES, NULL }, /* it is a member of "advertisement" */
         { POLICY_ACTION_RETRY, NULL },

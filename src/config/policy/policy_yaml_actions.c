@@ -306,6 +306,34 @@ check_keep(const struct written *action)
 
 static const struct action_checks keep_checks = { .check = check_keep };
 
+/* ---- origin_header ---- */
+
+const char *
+policy_yaml_check_origin_header(const char *text)
+{
+    return strcmp(text, "reply_to") == 0
+               ? "is the header that names the topic for replies; choose another name"
+               : policy_yaml_check_label(text);
+}
+
+static struct span
+describe_origin_header(const char *const *name)
+{
+    return span_from_text(*name);
+}
+
+static void
+check_origin_header(const struct written *action)
+{
+    if (action->direction == POLICY_EXPORT && action->rule->action != POLICY_YAML_REJECT) {
+        policy_yaml_report_key(action->loader, action->node,
+            "origin_header is not allowed on export: the subscriber's bridge sets the header",
+            "write it into the partner's import rule");
+    }
+}
+
+static const struct action_checks origin_header_checks = { .check = check_origin_header };
+
 /* ---- All actions ---- */
 
 #define DESCRIBE(constant_, key_, member_, ...) source->member_ = describe_##key_(&rule->key_);

@@ -64,6 +64,9 @@ extern const struct yaml_shape policy_yaml_export_keep_shape;
 extern const struct yaml_shape policy_yaml_import_keep_shape;
 extern const struct yaml_choice policy_yaml_compressions[];
 
+/* A yaml_key.check. */
+const char *policy_yaml_check_origin_header(const char *text);
+
 #define POLICY_YAML_TYPE_MERGE bool
 #define POLICY_YAML_KEY_MERGE(subject_, side_)                                                     \
     YAML_BOOLEAN(struct policy_yaml_rule, merge, "merge", .fallback = "false")
@@ -95,6 +98,11 @@ extern const struct yaml_choice policy_yaml_compressions[];
 #define POLICY_YAML_TYPE_KEEP struct policy_yaml_keep
 #define POLICY_YAML_KEY_KEEP(subject_, side_)                                                      \
     YAML_GROUP(struct policy_yaml_rule, keep, &policy_yaml_##side_##_keep_shape, "keep")
+
+#define POLICY_YAML_TYPE_ORIGIN_HEADER const char *
+#define POLICY_YAML_KEY_ORIGIN_HEADER(subject_, side_)                                             \
+    YAML_TEXT(struct policy_yaml_rule, origin_header, "origin_header",                             \
+        .check = policy_yaml_check_origin_header)
 
 /* An argument of the table: the member of struct policy_yaml_rule. */
 #define POLICY_YAML_ACTION_MEMBER(constant_, key_, ...) POLICY_YAML_TYPE_##constant_ key_;

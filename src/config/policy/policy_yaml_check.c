@@ -159,8 +159,7 @@ rule_is_catch_all(struct policy_yaml_loader *loader, const struct policy_yaml_ru
         (match->yaml != NULL && !policy_yaml_is_mapping(match->yaml))) {
         return false;
     }
-    if ((subject == POLICY_FUNCTIONS && !takes_transit(rule, direction)) ||
-        yaml_find(rule->yaml, "valid") != NULL) {
+    if (!takes_transit(rule, direction) || yaml_find(rule->yaml, "valid") != NULL) {
         return false;
     }
     uint32_t condition_count = match->yaml == NULL ? 0 : match->yaml->count;

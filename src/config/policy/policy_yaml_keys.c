@@ -264,6 +264,7 @@ static const struct yaml_choice actions[] = {
         .names_item = true),                                                                       \
         YAML_GROUP(struct policy_yaml_rule, match, (match_shape_), "match"),                       \
         YAML_GROUP(struct policy_yaml_rule, valid, &valid_shape, "valid")
+#define RULE_TRANSIT         YAML_BOOLEAN(struct policy_yaml_rule, transit, "transit", .fallback = "false")
 #define RULE_SET(set_shape_) YAML_GROUP(struct policy_yaml_rule, set, (set_shape_), "set")
 #define RULE_TAIL                                                                                  \
     YAML_CHOICE(struct policy_yaml_rule, action, actions, "action", .required = true),             \
@@ -284,7 +285,7 @@ static const struct yaml_choice actions[] = {
 
 static const struct yaml_key rule_keys[] = {
     RULE_HEAD(&match_shape),
-    YAML_BOOLEAN(struct policy_yaml_rule, transit, "transit", .fallback = "false"),
+    RULE_TRANSIT,
     RULE_SET(&rewrite_shape),
     POLICY_ACTION_TABLE(FUNCTION_ACTION) RULE_TAIL,
 };
@@ -382,10 +383,12 @@ static const struct yaml_shape included_import_shape =
 
 /* ---- Topics and services ---- */
 
-/* The shapes of `match` and `set`, which have only the name. */
+/* The shapes of `match`, which has the name and the conditions on the route, and of `set`, which has only the name. */
 #define NAME_SHAPES(noun_)                                                                         \
-    static const struct yaml_key noun_##_match_keys[] = { TEXTS(                                   \
-        struct policy_yaml_match, functions, #noun_, .min = 1, .check = check_section_pattern) };  \
+    static const struct yaml_key noun_##_match_keys[] = { TEXTS(struct policy_yaml_match,          \
+                                                              functions, #noun_, .min = 1,         \
+                                                              .check = check_section_pattern),     \
+        MATCH_KEY(ORIGIN, origin, ORIGIN, HAS_ANY, origins) MATCH_GROUP(path, ) };                 \
     static const struct yaml_key noun_##_set_keys[] = { YAML_TEXT(                                 \
         struct policy_yaml_rewrite, function, #noun_, .check = check_section_template) };          \
     static const struct yaml_shape noun_##_match_shape = YAML_SHAPE(                               \
@@ -396,7 +399,7 @@ static const struct yaml_shape included_import_shape =
 /* The shape of one direction of a section. `action_` is an argument of POLICY_ACTION_TABLE. */
 #define SIDE_SHAPE(name_, title_, strays_, noun_, action_)                                         \
     static const struct yaml_key name_##_rule_keys[] = { RULE_HEAD(&noun_##_match_shape),          \
-        RULE_SET(&noun_##_set_shape), POLICY_ACTION_TABLE(action_) RULE_TAIL };                    \
+        RULE_TRANSIT, RULE_SET(&noun_##_set_shape), POLICY_ACTION_TABLE(action_) RULE_TAIL };      \
     static const struct yaml_shape name_##_rule_shape =                                            \
         YAML_SHAPE(struct policy_yaml_rule, name_##_rule_keys, "this rule", .strays = (strays_));  \
     static const struct yaml_key name_##_keys[] = { RULES_KEY(&name_##_rule_shape) };              \
@@ -412,12 +415,10 @@ static const struct yaml_shape included_import_shape =
         YAML_SHAPE(struct policy_yaml_section, name_##_keys, #name_)
 
 static const struct yaml_stray not_of_topics[] = {
-    { "transit", "topics do not pass in transit: link the two federations directly" },
     { "retry", "to deliver publications after an outage, use keep" },
     { NULL, NULL },
 };
 static const struct yaml_stray not_of_services[] = {
-    { "transit", "services do not pass in transit: link the two federations directly" },
     { "limits", "only the record of a service crosses the link, not its traffic" },
     { NULL, NULL },
 };

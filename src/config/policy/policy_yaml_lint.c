@@ -40,8 +40,6 @@ make_views(struct linter *linter)
         if (!policy_rule_view_init(rule, linter->direction, &linter->arena, &linter->views[i])) {
             return false;
         }
-        linter->views[i].takes_transit |=
-            linter->subject != POLICY_FUNCTIONS; /* nothing is in transit there */
     }
     return linter->views != NULL && linter->never != NULL &&
            policy_renames_init(&linter->renames, linter->views, linter->count, &linter->arena);
@@ -96,12 +94,14 @@ static void
 check_transit(struct linter *linter, uint32_t rule)
 {
     const struct policy_rule_view *view = &linter->views[rule];
+    const char *subjects = policy_subject_name(linter->subject);
     if (!view->takes_transit && !linter->never[rule] &&
         asks_for_others(view->source, linter->loaded->federation)) {
         yaml_errors_add(linter->errors, YAML_WARNING, place_of(linter, rule),
-            "this rule can never match: without transit it accepts only functions of the own "
-            "cluster, and its conditions hold only for other federations");
-        yaml_errors_hint(linter->errors, "to accept functions in transit, add transit: true");
+            "this rule can never match: without transit it accepts only %s of the own "
+            "cluster, and its conditions hold only for other federations",
+            subjects);
+        yaml_errors_hint(linter->errors, "to accept %s in transit, add transit: true", subjects);
         linter->never[rule] = true;
     }
 }

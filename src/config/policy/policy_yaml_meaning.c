@@ -29,17 +29,20 @@ policy_yaml_report_in_reject(
 /* One error is reported, even where both the action and the direction speak against the key. */
 static void
 check_transit(struct policy_yaml_loader *loader, const struct policy_yaml_rule *rule,
-    enum policy_direction direction)
+    enum policy_subject subject, enum policy_direction direction)
 {
     const struct yaml_node *transit = yaml_find(rule->yaml, "transit");
     if (transit != NULL && direction == POLICY_IMPORT) {
-        policy_yaml_report_key(loader, transit,
-            "transit is not allowed on import: imported functions are never from the own cluster",
-            "remove it; match.origin and match.path select federations");
+        YAML_FAIL(loader->errors, transit->key,
+            "transit is not allowed on import: imported %s are never from the own cluster",
+            policy_subject_name(subject));
+        yaml_errors_hint(
+            loader->errors, "remove it; match.origin and match.path select federations");
     } else if (transit != NULL && rule->action == POLICY_YAML_REJECT) {
-        policy_yaml_report_in_reject(loader, transit,
-            "transit is not allowed in a rejecting rule, which applies to functions in transit "
-            "anyway");
+        YAML_FAIL(loader->errors, transit->key,
+            "transit is not allowed in a rejecting rule, which applies to %s in transit anyway",
+            policy_subject_name(subject));
+        yaml_errors_hint(loader->errors, "remove 'transit', or write action: accept");
     }
 }
 
@@ -119,7 +122,8 @@ policy_yaml_subject_of(const struct yaml_node *question)
 static bool
 is_key_of(const char *key, enum policy_subject subject)
 {
-    static const char *const common[] = { "at", "except", "as", "action", "rule", "reason" };
+    static const char *const common[] = { "origin", "path", "at", "except", "as", "action", "rule",
+        "reason" };
     if (span_is_one_of(span_from_text(key), common, COUNT_OF(common))) {
         return true;
     }
@@ -178,9 +182,7 @@ policy_yaml_check_meaning(struct policy_yaml_loader *loader, const struct policy
     if (!policy_yaml_is_mapping(rule->yaml)) {
         return;
     }
-    if (subject == POLICY_FUNCTIONS) {
-        check_transit(loader, rule, direction);
-    }
+    check_transit(loader, rule, subject, direction);
     check_set(loader, rule, subject, direction);
     policy_yaml_check_actions(loader, rule, subject, direction);
     check_valid(loader, rule);

@@ -194,6 +194,16 @@ print_merge(const json_t *explanation, const char *key)
 }
 
 static void
+print_origin_header(const json_t *explanation, const char *key)
+{
+    if (ctl_text(explanation, key)[0] != '\0') {
+        (void)printf("  %-12s ", "header");
+        ctl_print_text(ctl_text(explanation, key));
+        (void)puts(" is set to the origin");
+    }
+}
+
+static void
 print_actions(const json_t *explanation)
 {
     static const struct {
@@ -203,6 +213,7 @@ print_actions(const json_t *explanation)
         { POLICY_ACTION_COMPRESSION, print_compression },
         { POLICY_ACTION_LIMITS, print_amounts },
         { POLICY_ACTION_KEEP, print_amounts },
+        { POLICY_ACTION_ORIGIN_HEADER, print_origin_header },
         { POLICY_ACTION_CACHE, print_cache_and_caching },
         { POLICY_ACTION_MERGE, print_merge },
         { POLICY_ACTION_REPLIES, NULL }, /* it is printed with the advertisement */

@@ -24,6 +24,7 @@ static const struct example {
     [POLICY_ACTION_CACHE] = { "{for: 1s, purge_on: changed}", POLICY_EXPORT },
     [POLICY_ACTION_COMPRESSION] = { "off", POLICY_EXPORT },
     [POLICY_ACTION_KEEP] = { "{for: 1h}", POLICY_EXPORT },
+    [POLICY_ACTION_ORIGIN_HEADER] = { "from", POLICY_IMPORT },
 };
 
 static struct mem mem;
@@ -101,10 +102,14 @@ START_TEST(rule_has_this_action_and_no_other_if_its_subject_allows_it)
     }
     const struct policy_actions *actions = policy_rule_actions(
         policy_section(loaded->policy, subject_of(_i)), examples[action_of(_i)].direction, 0);
-    ck_assert_uint_eq(actions->present, UINT32_C(1) << action_of(_i));
+    /* An import rule of topics allows replies by default. */
+    bool has_replies =
+        subject_of(_i) == POLICY_TOPICS && examples[action_of(_i)].direction == POLICY_IMPORT;
+    uint32_t wanted = UINT32_C(1) << action_of(_i) | (uint32_t)has_replies << POLICY_ACTION_REPLIES;
+    ck_assert_uint_eq(actions->present, wanted);
     for (int i = 0; i < POLICY_ACTION_COUNT; i++) {
         const struct policy_action_row *each = &policy_action_rows[i];
-        ck_assert_msg(each->is_set((const uint8_t *)actions + each->offset) == (each == row),
+        ck_assert_msg(each->is_set((const uint8_t *)actions + each->offset) == (wanted >> i & 1),
             "%s with %s", each->key, row->key);
     }
 }

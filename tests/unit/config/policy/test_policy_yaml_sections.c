@@ -124,6 +124,52 @@ START_TEST(a_policy_without_rules_for_them_has_no_sections)
 }
 END_TEST
 
+static const char hub[] = HEAD
+    "topics:\n"
+    "  export:\n"
+    "    rules:\n"
+    "      - {id: own, match: {topic: a}, action: accept}\n"
+    "      - {id: not-x, match: {path: {includes: x}}, action: reject}\n"
+    "      - {id: us, match: {origin: us, path: {max_hops: 2}}, transit: true, action: accept}\n"
+    "  import:\n"
+    "    rules: [{id: in, origin_header: from, action: accept}]\n";
+
+static const struct {
+    const char *path[3];
+    const char *rule;
+    bool is_admitted[3]; /* by each export rule */
+} routes[] = {
+    { { "hub" }, "own", { true, false, false } },
+    { { "us" }, "own", { true, false, true } },
+    { { "us", "hub" }, "us", { false, false, true } },
+    { { "ap", "hub" }, "default", { false, false, false } },
+    { { "us", "ap", "hub" }, "default", { false, false, false } },
+    { { "us", "x" }, "not-x", { false, false, true } },
+};
+
+START_TEST(topic_passes_in_transit_only_by_a_rule_for_its_path)
+{
+    const struct policy *topics = policy_section(load(hub)->loaded->policy, POLICY_TOPICS);
+    struct span items[3];
+    struct text_list path = { .items = items };
+    struct policy_verdict verdict;
+    for (; path.count < 3 && routes[_i].path[path.count] != NULL; path.count++) {
+        items[path.count] = span_from_text(routes[_i].path[path.count]);
+    }
+    ck_assert_int_eq(policy_evaluate_item(topics, POLICY_EXPORT,
+                         (struct policy_item){ SPAN("a"), &path }, AT, &arena, &verdict),
+        POLICY_EVALUATED);
+    ck_assert(span_is(verdict.rule_id, routes[_i].rule));
+    for (uint32_t rule = 0; rule < 3; rule++) {
+        ck_assert_int_eq(policy_rule_admits_path(topics, POLICY_EXPORT, rule, &path),
+            routes[_i].is_admitted[rule]);
+        ck_assert_int_eq(policy_rule_passes_through(topics, rule), rule == 2);
+    }
+    ck_assert(policy_settings(topics)->passes_through);
+    ck_assert(span_is(policy_rule_origin_header(topics, 0), "from"));
+}
+END_TEST
+
 START_TEST(limits_and_periods_are_kept)
 {
     const struct policy *policy = load(sections)->loaded->policy;
@@ -178,6 +224,8 @@ main(void)
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_loop_test(tcase, a_compacted_file_judges_names, 0, (int)COUNT_OF(verdicts));
     tcase_add_test(tcase, a_policy_without_rules_for_them_has_no_sections);
+    tcase_add_loop_test(
+        tcase, topic_passes_in_transit_only_by_a_rule_for_its_path, 0, (int)COUNT_OF(routes));
     tcase_add_test(tcase, limits_and_periods_are_kept);
     tcase_add_loop_test(
         tcase, patterns_widen_to_subscriptions, 0, 2 * (int)COUNT_OF(subscriptions));
