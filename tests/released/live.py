@@ -484,6 +484,20 @@ class Story:
                    lambda: bridge.metric("mpreg_config_reloads_total", result="applied") > applied)
         self.daemons.see("mpreg-bridge, HUP: policies are read again", "true")
 
+    def step_finding_with_alert(self):
+        """Findings came with 0.5.0. A refused reload is one that has an alert at once."""
+        bridge = self.place.us_bridge
+        if self.request(bridge, "GET", "/v1/findings")[0] != 200:
+            return
+        with open(bridge.config_file, encoding="utf-8") as file:
+            self.place.write(bridge.config_file, file.read() + "no_key: 1\n")
+        bridge.popen.send_signal(signal.SIGHUP)
+        for page, path in (("/v1/findings", "findings[].alert"), ("/v1/partners", "findings[].alert"),
+                           ("/v1/siblings?fresh=1", "bridges[].findings[].alert")):
+            await_that(f"{page} has a finding with an alert", lambda page=page, path=path: any(words_at(bridge.get_json(page), path)),
+                       STATE_SECONDS)
+            self.look(bridge, page)
+
     # ---- what is left behind
 
     def metrics(self, member):
