@@ -3,7 +3,7 @@
 import glob
 import shutil
 
-from hosts import HostsCase, printed_commands
+from hosts import HostsCase, absent_node, printed_commands
 
 
 class PeerTransit(HostsCase):
@@ -23,3 +23,11 @@ class PeerTransit(HostsCase):
         self.assertRegex(us.ctl("peer accept eu-to-us.reply --transit sa"), "(?s)imported from sa.*imported from ap")
         self.assertIn("'a b'", us.ctl("peer invite sa --transit 'a b'", 64))
         self.assertEqual(glob.glob(us.path("peers/sa*")), [])
+
+    def test_transit_covers_topics_only_once_they_are_imported(self):
+        us = self.first_bridge("us", seed=absent_node())
+        self.assertNotIn("topics", us.ctl("peer invite eu --transit ap --files-only"))
+        us.ctl("peer invite ap --import-topic 'orders.**' --files-only")
+        printed = us.ctl("peer invite eu --transit ap --keep 6h --replies --files-only")
+        self.assertIn("Exports to eu: all topics imported from ap, with replies, kept for 6h\n", printed)
+        self.assertNotRegex(printed, "services|warning")

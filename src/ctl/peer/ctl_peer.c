@@ -272,7 +272,7 @@ ctl_peer_run(struct ctl *ctl)
     { 0, "import-service", "PATTERN", COMMAND_TEXT, NULL, \
         "service records to take from the partner; repeatable (none)" }, \
     { 0, "transit", "FEDERATION", COMMAND_LINK, NULL, \
-        "also export the functions imported from this federation; repeatable (none)" }, \
+        "also export what is imported from this federation; repeatable (none)" }, \
     { 0, "prefix", "TEXT", COMMAND_TEXT, NULL, \
         "put this before the names of imports, such as eu.; a service gets eu-" }, \
     { 0, "address", "HOST:PORT", COMMAND_TEXT, NULL, \

@@ -120,7 +120,13 @@ bool peering_terms_are_empty(const json_t *terms);
 /* Set peer->terms from peer->record: the options of accept, together with those of invite. */
 void peering_terms_load(struct peering *peer);
 
-/* The patterns of --export, --import-topic and so on, and the text that is put before their names. */
+/*
+ * Let --transit cover topics if this command shares some, or if another partner's terms import some; services likewise. The terms
+ * record the decision, so a policy gains nothing until its command is repeated.
+ */
+void peering_terms_extend_transit(struct peering *peer);
+
+/* The patterns of --export, --import-topic and so on, or with "transit" its origins; and the text that is put before their names. */
 const json_t *peering_terms_patterns(
     const struct peering *peer, enum policy_subject subject, const char *direction);
 struct reason peering_terms_prefix(

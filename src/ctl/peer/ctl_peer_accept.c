@@ -241,6 +241,7 @@ print_blocks(const struct peering *peer, const char *name)
 int
 peering_accept(struct peering *peer)
 {
+    peering_terms_extend_transit(peer);
     struct reason code;
     peer->far = peering_card_read(peer, peer->argument);
     if (peer->far == NULL) {

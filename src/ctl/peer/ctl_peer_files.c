@@ -160,15 +160,29 @@ add_renaming(struct buf *out, enum policy_subject subject, const char *pattern, 
     add_name(out, subject, "      set: {", template.text);
 }
 
+/* The last lines of a rule. */
+static void
+add_actions(struct peering *peer, enum policy_subject subject, const char *direction)
+{
+    struct buf *out = &peer->text;
+    if (peering_terms_allow_replies(peer, subject, direction)) {
+        add_indented(out, subject, "      replies: true\n");
+    }
+    if (peering_terms_keep(peer, subject) != NULL) {
+        add_indented(out, subject, "      keep: {");
+        peering_add_line(out, "for: ", peering_terms_keep(peer, subject), "}\n");
+    }
+    add_indented(out, subject, "      action: accept\n");
+}
+
 static void
 add_rules(struct peering *peer, enum policy_subject subject, const char *direction)
 {
     const struct reason prefix = peering_terms_prefix(peer, subject, direction);
     struct buf *out = &peer->text;
     const json_t *patterns = peering_terms_patterns(peer, subject, direction);
-    const json_t *origins = subject == POLICY_FUNCTIONS && strcmp(direction, "export") == 0
-                                ? json_object_get(peer->terms, "transit")
-                                : NULL;
+    const json_t *origins =
+        strcmp(direction, "export") == 0 ? peering_terms_patterns(peer, subject, "transit") : NULL;
     peering_add_line(out, subject == POLICY_FUNCTIONS ? "\n" : "  ", direction, ":\n");
     add_indented(out, subject,
         json_array_size(patterns) + json_array_size(origins) == 0 ? "  rules: []\n" : "  rules:\n");
@@ -183,21 +197,17 @@ add_rules(struct peering *peer, enum policy_subject subject, const char *directi
         } else {
             add_name(out, subject, "      match: {", pattern == NULL ? "" : pattern);
         }
-        if (peering_terms_allow_replies(peer, subject, direction)) {
-            add_indented(out, subject, "      replies: true\n");
-        }
-        if (peering_terms_keep(peer, subject) != NULL) {
-            add_indented(out, subject, "      keep: {");
-            peering_add_line(out, "for: ", peering_terms_keep(peer, subject), "}\n");
-        }
-        add_indented(out, subject, "      action: accept\n");
+        add_actions(peer, subject, direction);
     }
     for (size_t i = 0; i < json_array_size(origins); i++) {
         const char *origin = json_string_value(json_array_get(origins, i));
-        buf_add_text(out, "    - id: transit-");
+        add_indented(out, subject, "    - id: transit-");
         buf_add_decimal(out, i + 1);
-        peering_add_line(out, "\n      match: {origin: ", origin == NULL ? "" : origin,
-            "}\n      transit: true\n      action: accept\n");
+        buf_add_u8(out, '\n');
+        add_indented(out, subject, "      match: {");
+        peering_add_line(out, "origin: ", origin == NULL ? "" : origin, "}\n");
+        add_indented(out, subject, "      transit: true\n");
+        add_actions(peer, subject, direction);
     }
 }
 
@@ -225,7 +235,8 @@ peering_write_policy(struct peering *peer, const char *name)
     peering_add_line(out, "links: ", name, "\n");
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
         if (peering_terms_patterns(peer, subject, "export") == NULL &&
-            peering_terms_patterns(peer, subject, "import") == NULL) {
+            peering_terms_patterns(peer, subject, "import") == NULL &&
+            peering_terms_patterns(peer, subject, "transit") == NULL) {
             continue;
         }
         if (subject != POLICY_FUNCTIONS) {

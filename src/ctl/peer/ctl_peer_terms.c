@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ctl_peer_terms.c - the terms of a partnership: the options of invite and accept that say what is shared. */
+#include <dirent.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/ascii.h"
@@ -9,7 +11,7 @@
 #include "ctl/peer/ctl_peer.h"
 
 static const char *const list_keys[] = { "export", "import", "transit", "export-topic",
-    "import-topic", "export-service", "import-service" };
+    "import-topic", "export-service", "import-service", "transit-topic", "transit-service" };
 
 bool
 peering_has_text(const json_t *array, const char *text)
@@ -111,19 +113,68 @@ peering_terms_keep(const struct peering *peer, enum policy_subject subject)
                                     : NULL;
 }
 
+/* Whether the recorded terms of a partner or of an open invitation have this option. */
+static bool
+is_recorded(const struct peering *peer, const char *option)
+{
+    struct dirent **entries = NULL;
+    int count = peer->config->peers_dir == NULL
+                    ? 0
+                    : scandir(peer->config->peers_dir, &entries, NULL, alphasort);
+    bool is_found = false;
+    for (int i = 0; i < count; i++) {
+        char *name = entries[i]->d_name;
+        char *suffix = strrchr(name, '.');
+        if (!is_found && suffix != NULL && strcmp(suffix, ".d") == 0) {
+            *suffix = '\0';
+            json_t *pending =
+                json_load_file(peering_path(peer, name, PEERING_PENDING).text, 0, NULL);
+            json_t *record = json_load_file(peering_path(peer, name, PEERING_RECORD).text, 0, NULL);
+            is_found = json_object_get(pending, option) != NULL ||
+                       json_object_get(json_object_get(record, "options"), option) != NULL ||
+                       json_object_get(json_object_get(record, "invited"), option) != NULL;
+            json_decref(record);
+            json_decref(pending);
+        }
+        free(entries[i]);
+    }
+    free(entries);
+    return is_found;
+}
+
+void
+peering_terms_extend_transit(struct peering *peer)
+{
+    const json_t *origins = json_object_get(peer->terms, "transit");
+    for (enum policy_subject subject = POLICY_TOPICS;
+         origins != NULL && subject < POLICY_SUBJECT_COUNT; subject++) {
+        const char *noun = policy_subject_noun(subject);
+        if (peering_terms_patterns(peer, subject, "export") != NULL ||
+            peering_terms_patterns(peer, subject, "import") != NULL ||
+            is_recorded(peer, ctl_path("import-%s", noun).text)) {
+            (void)json_object_set_new(
+                peer->terms, ctl_path("transit-%s", noun).text, json_deep_copy(origins));
+        }
+    }
+}
+
 /* ---- Showing ---- */
 
+/* `term` is export, import or transit. The items of transit are origins, and those of the others are patterns. */
 static void
-add_shared(const struct peering *peer, const char *direction, json_t *shared)
+add_shared(const struct peering *peer, const char *term, json_t *shared)
 {
+    const bool is_transit = strcmp(term, "transit") == 0;
+    const char *direction = is_transit ? "export" : term;
     for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
         const struct reason prefix = peering_terms_prefix(peer, subject, direction);
-        CTL_EACH (item, peering_terms_patterns(peer, subject, direction)) {
-            const char *pattern = json_string_value(item);
+        CTL_EACH (item, peering_terms_patterns(peer, subject, term)) {
+            const char *pattern = is_transit ? "**" : json_string_value(item);
             (void)json_array_append_new(
-                shared, json_pack("{s:s,s:s,s:s,s:s+,s:s*}", "direction", direction, "kind",
+                shared, json_pack("{s:s,s:s,s:s,s:s+,s:s*,s:s*}", "direction", direction, "kind",
                             policy_subject_name(subject), "pattern", pattern, "as", prefix.text,
-                            pattern, "keep", peering_terms_keep(peer, subject)));
+                            pattern, "origin", is_transit ? json_string_value(item) : NULL, "keep",
+                            peering_terms_keep(peer, subject)));
             if (peering_terms_allow_replies(peer, subject, direction)) {
                 (void)json_object_set_new(
                     json_array_get(shared, json_array_size(shared) - 1), "replies", json_true());
@@ -137,11 +188,7 @@ peering_terms_list(const struct peering *peer)
 {
     json_t *shared = json_array();
     add_shared(peer, "export", shared);
-    CTL_EACH (origin, json_object_get(peer->terms, "transit")) {
-        (void)json_array_append_new(
-            shared, json_pack("{s:s,s:s,s:s,s:s,s:s}", "direction", "export", "kind", "functions",
-                        "pattern", "**", "as", "**", "origin", json_string_value(origin)));
-    }
+    add_shared(peer, "transit", shared);
     add_shared(peer, "import", shared);
     return shared;
 }
@@ -155,17 +202,18 @@ print_direction(const json_t *shared, const char *direction, const char *heading
             continue;
         }
         count++;
+        struct reason what;
         if (json_object_get(item, "origin") != NULL) {
-            ctl_print_line(
-                "%s %s: all functions imported from %s", heading, name, ctl_text(item, "origin"));
+            reason_set(
+                &what, "all %s imported from %s", ctl_text(item, "kind"), ctl_text(item, "origin"));
         } else {
-            bool is_renamed = !ctl_is(item, "as", ctl_text(item, "pattern"));
-            ctl_print_line("%s %s: %s %s%s%s%s%s%s", heading, name, ctl_text(item, "kind"),
-                ctl_text(item, "pattern"), is_renamed ? " as " : "",
-                is_renamed ? ctl_text(item, "as") : "",
-                ctl_flag(item, "replies") ? ", with replies" : "",
-                json_object_get(item, "keep") == NULL ? "" : ", kept for ", ctl_text(item, "keep"));
+            reason_set(&what, "%s %s", ctl_text(item, "kind"), ctl_text(item, "pattern"));
         }
+        bool is_renamed = !ctl_is(item, "as", ctl_text(item, "pattern"));
+        ctl_print_line("%s %s: %s%s%s%s%s%s", heading, name, what.text, is_renamed ? " as " : "",
+            is_renamed ? ctl_text(item, "as") : "",
+            ctl_flag(item, "replies") ? ", with replies" : "",
+            json_object_get(item, "keep") == NULL ? "" : ", kept for ", ctl_text(item, "keep"));
     }
     if (count == 0) {
         ctl_print_line("%s %s: nothing", heading, name);
@@ -178,10 +226,6 @@ peering_terms_print(const struct peering *peer, const char *name)
     json_t *shared = peering_terms_list(peer);
     print_direction(shared, "export", "Exports to", name);
     print_direction(shared, "import", "Imports from", name);
-    if (json_array_size(json_object_get(peer->terms, "transit")) > 0) {
-        ctl_print_line(
-            "--transit covers only functions: topics and services do not pass in transit");
-    }
     json_decref(shared);
 }
 
@@ -244,6 +288,7 @@ peering_terms_warn(struct peering *peer)
         warn_of_patterns(peer, subject, "import");
     }
     if (peering_terms_keep(peer, POLICY_TOPICS) != NULL &&
+        json_object_get(peer->terms, "transit") == NULL &&
         peering_terms_patterns(peer, POLICY_TOPICS, "export") == NULL &&
         peering_terms_patterns(peer, POLICY_TOPICS, "import") == NULL) {
         ctl_warn(peer->ctl, "--keep has no effect without --export-topic or --import-topic");

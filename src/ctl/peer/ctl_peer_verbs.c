@@ -123,6 +123,7 @@ make_invitation(struct peering *peer, const char *name, bool is_partner)
 int
 peering_invite(struct peering *peer)
 {
+    peering_terms_extend_transit(peer);
     const char *name = peer->argument;
     bool is_partner = peering_is_partner(peer, name);
     peering_load_partner(peer, name);
