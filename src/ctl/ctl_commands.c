@@ -200,6 +200,10 @@ static const struct command_option explain_options[] = {
         "explain the import of FUNCTION over this link; use its name at the partner" },
     { 't', "topic", "NAME", COMMAND_TEXT, NULL, "explain a topic instead of a function" },
     { 's', "service", "NAME", COMMAND_TEXT, NULL, "explain the service NAME.NAMESPACE instead" },
+    { 0, "origin", "FEDERATION", COMMAND_TEXT, NULL,
+        "where the topic or service began (the exporting federation)" },
+    { 0, "path", "A,B", COMMAND_TEXT, NULL,
+        "the federations that it has passed, the origin first" },
     END,
 };
 

@@ -111,7 +111,7 @@ const struct command ctl_policy_verbs[] = {
             "Shows each rule that was tried, the first condition that failed, the verdict and the "
             "resulting function.\n"
             "function=NAME\tname of the function\n"
-            "topic=NAME\ta topic instead; of the other keys only at= applies\n"
+            "topic=NAME\ta topic instead; only origin=, path= and at= go with it\n"
             "service=NAME\tlikewise, a service: NAME.NAMESPACE\n"
             "function_id=ID\tits id (NAME)\n"
             "version=1.2.3\tits version (1.0.0)\n"

@@ -428,7 +428,8 @@ class LiveSectionsTest(LiveCase):
         def explained(*arguments):
             return self.world.ctl_ok("--admin", self.world.us_bridge.admin_url, "explain", *arguments)
 
-        self.assertEqual(explained("--topic", "a.b", "--export", "eu"), "reject by rule 'default': no rule matches it\n")
+        self.assertEqual(explained("--topic", "a.b", "--export", "eu"),
+                         "topic a.b of us, export over link eu, path [us]\nreject by rule 'default': no rule matches it\n")
         self.tell(0, "apply", self.world.write("sections.yaml", USUAL + SECTIONS))
         self.assertIn("accept by rule 'a'\n  topic        us.b\n", explained("--topic", "a.b", "--export", "eu"))
         self.assertEqual(self.shown()["policies"][0]["rules"], {"export": 4, "import": 3})

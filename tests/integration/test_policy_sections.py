@@ -80,6 +80,9 @@ WARNINGS = (
     (rule("topics", "transit: true"), "this rule accepts everything that no rule"),
     (rule("topics", "match: {topic: a, path: {includes: [x, y]}}"), "to accept topics in transit, add transit: true"),
     (rule("services", "match: {path: {includes: x, excludes: x}}, transit: true"), "match.path contradict each other"),
+    (rules("topics", "{id: a, match: {topic: a, origin: [x, y]}, transit: true, action: accept}", "{id: b, match: {topic: a, origin: x}, transit: true, action: accept}"),
+     "rule 'a' before it matches all that it does"),
+    (rules("topics", "{id: a, match: {topic: 'a.**'}, transit: true, action: accept}", "{id: b, match: {topic: a.b, origin: x}, action: reject}"), "holds nothing back"),
     (rule("topics", "match: {topic: 'a.{t}'}"), "the capture 't' is not used"),
     (rule("topics", "match: {topic: 'a.>'}", "reject"), "the '>' in 'a.>' matches only itself"),
     (rule("topics", "match: {topic: 'a.*'}, set: {topic: b}"), "several topics get one name"),
@@ -155,6 +158,22 @@ class SectionsTest(PolicyCase):
                     self.assertIn(f"by rule '{decides}'", proof["why"])
                     self.assertEqual(self.explained(path, *shlex.split(proof["counterexample"]))["rule"], decides)
 
+    def test_the_tools_follow_origin_and_path(self) -> None:
+        policy = rules("topics", "{id: own, match: {topic: 'a.*'}, action: accept}", "{id: not-x, match: {path: {includes: x}}, action: reject}",
+                       "{id: pass, match: {topic: 'a.*', origin: ap}, transit: true, action: accept}")
+        path = self.write(policy + """tests: [{name: t, export: {topic: a.b, path: [ap, us]}, expect: {rule: pass}}]
+assert:
+  - always: {export: {topic: 'a.*'}}
+  - never: {export: {topic: '**', origin: sa, path: {includes: ap}}}
+  - always: {export: {topic: 'a.*', origin: ap}}
+""")
+        self.ctl(0, "check", path)
+        self.ctl(0, "test", self.write(self.ctl(0, "fmt", path).stdout, "formatted.yaml"))
+        proofs = [json.loads(line) for line in self.ctl(1, "prove", "-o", "json", path).stdout.splitlines()]
+        self.assertEqual([proof["holds"] for proof in proofs], [True, True, False])
+        self.assertEqual(self.explained(path, *shlex.split(proofs[2]["counterexample"]))["rule"], "not-x")
+        self.assertIn("Rule 'own' lacks transit: true", self.ctl(0, "explain", path, "export", "topic=a.b", "path=sa,us").stdout)
+
     def test_explain(self) -> None:
         path = self.write(POLICY)
         answer = self.explained(path, "export", "topic=orders.new")
@@ -162,7 +181,7 @@ class SectionsTest(PolicyCase):
         self.assertEqual([step["failed_on"] for step in answer["trace"]], ["topic", None])
         self.assertIn("accept by rule 'db'\n  service      us-db.shop\n", self.ctl(0, "explain", path, "import", "service=db.shop").stdout)
         for wrong in ("tags=a", "function=a", "service=a.b"):
-            self.assertIn("only at= goes with", self.ctl(64, "explain", path, "export", "topic=a", wrong).stderr)
+            self.assertIn("only origin=, path= and at= go with", self.ctl(64, "explain", path, "export", "topic=a", wrong).stderr)
 
     def test_fmt_keeps_the_verdicts(self) -> None:
         formatted = self.ctl(0, "fmt", self.write(POLICY)).stdout

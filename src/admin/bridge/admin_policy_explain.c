@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_policy_explain.c - why a function of the running bridge passes, or does not: rule by rule. */
+/* admin_policy_explain.c - why a function, topic or service of the running bridge passes, or does not: rule by rule. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/common/policy_json.h"
+#include "core/limits.h"
+#include "policy/pattern.h"
 
 struct question {
     const struct admin_bridge *admin;
     uint32_t link;
     enum policy_direction direction;
     enum policy_subject about;
-    struct span function; /* or the topic or service */
+    struct span function;             /* or the topic or service */
+    struct span path[PATH_COUNT_MAX]; /* of a topic or service, the origin first */
+    uint32_t path_count;
     struct now now;
     const struct policy_yaml *loaded; /* of the link; NULL: it has no policy */
     struct mem mem;
@@ -68,6 +72,9 @@ explain(struct question *question, const struct subject *subject)
         if (caching != NULL) {
             (void)json_object_set_new(json, "caching", caching);
         }
+    } else {
+        (void)json_object_set_new(json, "origin", admin_text(subject->in->origin));
+        (void)json_object_set_new(json, "path", admin_texts(&subject->in->path));
     }
     if (subject->import != NULL) {
         admin_bridge_describe_choice(question->admin, subject->import, json);
@@ -124,6 +131,59 @@ explain_imports(struct question *question)
     }
 }
 
+/* Append a federation to the path. false: answered with 400. */
+static bool
+add_to_path(struct question *question, const struct admin_call *call, struct span federation)
+{
+    const struct text_list passed = { question->path, question->path_count };
+    if (federation.size == 0 || !pattern_is_plain(federation) || passed.count == PATH_COUNT_MAX ||
+        text_list_has(&passed, federation)) {
+        return admin_reply_error(call->response, 400,
+            "a path has each federation once, with commas between, and the origin first; it has at "
+            "most 32");
+    }
+    question->path[question->path_count++] = federation;
+    return true;
+}
+
+/* The path always ends with the federation that exports, so the asker may leave that one out. false: answered with 400. */
+static bool
+read_path(struct question *question, const struct admin_call *call)
+{
+    const struct admin_bridge *admin = question->admin;
+    const struct span last = question->direction == POLICY_EXPORT
+                                 ? admin->federation
+                                 : bridge_session_stats(admin->bridge, question->link).federation;
+    struct span origin = SPAN_NONE;
+    struct span rest = SPAN_NONE;
+    const bool has_origin = admin_query(call, "origin", &origin);
+    const bool has_path = admin_query(call, "path", &rest);
+    if (question->about == POLICY_FUNCTIONS) {
+        return (!has_origin && !has_path) ||
+               admin_reply_error(call->response, 400,
+                   "origin and path go with a topic or service; a function is explained with the "
+                   "paths that it has");
+    }
+    if (!has_path && has_origin && !add_to_path(question, call, origin)) {
+        return false;
+    }
+    for (bool has_more = has_path; has_more;) {
+        const size_t size = span_find(rest, ',');
+        has_more = size < rest.size;
+        if (!add_to_path(question, call, span_part(rest, 0, size))) {
+            return false;
+        }
+        rest = span_after(rest, has_more ? size + 1 : size);
+    }
+    if (has_origin && !span_equal(origin, question->path[0])) {
+        return admin_reply_error(
+            call->response, 400, "the path must begin with the origin; one of them is enough");
+    }
+    return (question->path_count > 0 &&
+               span_equal(question->path[question->path_count - 1], last)) ||
+           add_to_path(question, call, last);
+}
+
 static bool
 read_question(struct question *question, const struct admin_call *call)
 {
@@ -151,7 +211,7 @@ read_question(struct question *question, const struct admin_call *call)
             call->response, 400, "link is missing; add link=NAME; see mpregctl links or /v1/links");
     }
     question->link = admin_bridge_named_session(question->admin, question->link);
-    return true;
+    return read_path(question, call);
 }
 
 void
@@ -176,7 +236,9 @@ admin_policy_serve_explain(void *self, const struct admin_call *call)
     arena_init(&question.arena, &question.mem);
     if (question.about != POLICY_FUNCTIONS) {
         /* Any topic may be published at any time, so the name need not be known. */
-        const struct advertisement named = policy_test_advertisement(question.function);
+        struct advertisement named = policy_test_advertisement(question.function);
+        named.origin = question.path[0];
+        named.path = (struct text_list){ question.path, question.path_count };
         explain(&question, &(struct subject){ .in = &named });
     } else if (question.direction == POLICY_EXPORT) {
         explain_exports(&question);

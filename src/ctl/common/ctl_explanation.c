@@ -227,6 +227,20 @@ print_actions(const json_t *explanation)
     }
 }
 
+/* Name the first rule that a rejected item misses for lack of `transit`. */
+static void
+print_transit_hint(const json_t *explanation)
+{
+    CTL_EACH (step, json_object_get(explanation, "trace")) {
+        if (ctl_is(step, "failed_on", "transit") && ctl_is(explanation, "action", "reject")) {
+            ctl_print_line(
+                "Rule '%s' lacks transit: true, so it accepts nothing from other federations.",
+                ctl_text(step, "rule"));
+            return;
+        }
+    }
+}
+
 void
 ctl_explanation_print(const json_t *explanation)
 {
@@ -245,6 +259,7 @@ ctl_explanation_print(const json_t *explanation)
         (void)printf("  %-12s %" JSON_INTEGER_FORMAT "\n", "weight", json_integer_value(weight));
     }
     print_actions(explanation);
+    print_transit_hint(explanation);
 }
 
 /* ---- The choice among imports ---- */

@@ -196,9 +196,11 @@ complete_question(struct question *question, const struct options *line)
         return options_fault(line, "function=NAME is missing; or give topic= or service=");
     }
     unsigned of_sections = 1u << KEY_TOPIC | 1u << KEY_SERVICE;
+    unsigned of_all = 1u << KEY_AT | 1u << (KEY_ATTRIBUTES + POLICY_ATTRIBUTE_ORIGIN) |
+                      1u << (KEY_ATTRIBUTES + POLICY_ATTRIBUTE_PATH);
     if ((question->given & of_sections) != 0 &&
-        (question->given & ~(1u << KEY_AT)) != 1u << question->subject) {
-        return options_fault(line, "only at= goes with topic= or service=");
+        (question->given & ~of_all) != 1u << question->subject) {
+        return options_fault(line, "only origin=, path= and at= go with topic= or service=");
     }
     if (identity->function_id.size == 0) {
         identity->function_id = identity->name;

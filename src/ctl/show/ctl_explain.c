@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/reason.h"
 #include "ctl/common/ctl_explanation.h"
 #include "ctl/show/ctl_view.h"
 
@@ -51,6 +52,39 @@ print_choice(const json_t *explanation)
     }
 }
 
+/* "topic orders.new of us, export over link eu, path [us, hub]" */
+static void
+print_route(const json_t *answer, const json_t *explanation)
+{
+    const char *noun = json_object_get(answer, "topic") != NULL ? "topic" : "service";
+    struct reason path = { "" };
+    CTL_EACH (federation, json_object_get(explanation, "path")) {
+        reason_add(&path, "%s%s", federation_at == 0 ? "" : ", ",
+            json_is_string(federation) ? json_string_value(federation) : "");
+    }
+    ctl_print_line("%s %s of %s, %s over link %s, path [%s]", noun, ctl_text(answer, noun),
+        ctl_text(explanation, "origin"), ctl_text(answer, "direction"), ctl_text(answer, "link"),
+        path.text);
+}
+
+/* A rule for another origin fails on the default path, which a user may not expect. */
+static void
+print_origin_hint(const json_t *explanation)
+{
+    if (json_array_size(json_object_get(explanation, "path")) != 1 ||
+        ctl_is(explanation, "action", "accept")) {
+        return;
+    }
+    CTL_EACH (step, json_object_get(explanation, "trace")) {
+        if (ctl_is(step, "failed_on", "origin") || ctl_is(step, "failed_on", "path.includes")) {
+            ctl_print_line(
+                "Rule '%s' is for other federations; to ask about one, add --origin FEDERATION.",
+                ctl_text(step, "rule"));
+            return;
+        }
+    }
+}
+
 static void
 print_explanations(const json_t *answer)
 {
@@ -58,8 +92,11 @@ print_explanations(const json_t *answer)
         (void)fputs(explanation_at == 0 ? "" : "\n", stdout);
         if (json_object_get(explanation, "in") != NULL) {
             print_state(answer, explanation);
+        } else if (json_object_get(explanation, "path") != NULL) {
+            print_route(answer, explanation);
         }
         ctl_explanation_print(explanation);
+        print_origin_hint(explanation);
         print_choice(explanation);
     }
     if (ctl_text(answer, "link_closed")[0] != '\0') {
@@ -72,6 +109,9 @@ static int
 take_option(void *owner, const struct options *line)
 {
     struct question *question = owner;
+    if (options_is(line, "origin") || options_is(line, "path")) {
+        return APP_OK;
+    }
     if (!options_is(line, "export") && !options_is(line, "import")) {
         question->key = options_is(line, "topic")     ? "topic"
                         : options_is(line, "service") ? "service"
@@ -97,8 +137,13 @@ ctl_explain(struct ctl *ctl)
         return options_fault(&ctl->line, "%s is missing",
             question.name == NULL ? "FUNCTION" : "--export LINK or --import LINK");
     }
+    const char *origin = ctl_option(ctl, "origin");
+    const char *path = ctl_option(ctl, "path");
+    if ((origin != NULL || path != NULL) && strcmp(question.key, "function") == 0) {
+        return options_fault(&ctl->line, "--origin and --path go with --topic or --service");
+    }
     const char *const arguments[][2] = { { question.key, question.name }, { "link", question.link },
-        { "direction", question.direction } };
+        { "direction", question.direction }, { "origin", origin }, { "path", path } };
     json_t *answer = ctl_get_query(ctl, "/v1/policy/explain", arguments, COUNT_OF(arguments),
         (size_t)8 * 1024, "the name of the function or of the link is too long");
     return ctl_present(ctl, answer, NULL, print_explanations);
