@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * prop_policy_network.c - what is said to pass a chain of policies does, step by step; what passes nothing stops every
- * advertisement of a small world; and hardly any chain is left undecided.
+ * advertisement of a small world; and hardly any chain is left undecided. Where two chains are said not to differ, the second passes all
+ * that the first does.
  */
 #include <stdio.h>
 #include <string.h>
@@ -96,6 +97,55 @@ chain_is_right(struct scene *scene, uint32_t step_count)
     return passage_is_right(scene, &chain, &passage);
 }
 
+static void
+count_difference(void *count, const struct policy_difference *difference)
+{
+    (void)difference;
+    (*(uint32_t *)count)++;
+}
+
+static bool
+comparison_is_right(
+    struct scene *scene, const struct policy_chain *chain, const struct policy_chain *other)
+{
+    uint32_t count = 0;
+    const struct policy_chain_pair pair = { chain, other, count_difference, &count };
+    const enum prove_doubt doubt =
+        policy_network_compare(&scene->network, &pair, &scene->world.mem);
+    bool right = count <= POLICY_DIFFERENCES_MAX;
+    uint32_t index = 0;
+    for (uint32_t i = 0;
+         doubt == PROVE_SURE && count == 0 && right && i < scene->world.name_count * REST_PART;
+         i++) {
+        index = (index + 7) % PROVE_WORLD_SIZE;
+        struct advertisement first = prove_world_at(&scene->world, index, i / REST_PART);
+        struct advertisement second = first;
+        right = !goes_through(scene, chain, AT, &first) || goes_through(scene, other, AT, &second);
+        arena_reset(&scene->world.judging);
+    }
+    if (!right) {
+        printf("a difference between chains of %u and %u steps was missed\n", chain->step_count,
+            other->step_count);
+    }
+    return right;
+}
+
+/* From us to eu, directly and through ap. */
+static bool
+comparisons_are_right(struct scene *scene)
+{
+    const struct policy_chain direct = { .federations = { SPAN("us"), SPAN("eu") },
+        .federation_count = 2,
+        .members = { 0, 1 },
+        .step_count = 2 };
+    const struct policy_chain through = { .federations = { SPAN("us"), SPAN("ap"), SPAN("eu") },
+        .federation_count = 3,
+        .members = { 0, 2, 2, 1 },
+        .step_count = 4 };
+    return comparison_is_right(scene, &direct, &through) &&
+           comparison_is_right(scene, &through, &direct);
+}
+
 static bool
 network_is_right(struct scene *scene)
 {
@@ -117,6 +167,7 @@ network_is_right(struct scene *scene)
     for (uint32_t steps = 1; right && steps <= 5; steps++) {
         right = chain_is_right(scene, steps);
     }
+    right = right && comparisons_are_right(scene);
     for (uint32_t i = 0; i < MEMBERS; i++) {
         policy_unref(policies[i]);
     }

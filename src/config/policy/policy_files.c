@@ -60,6 +60,7 @@ judge_chain(void *host, const struct policy_chain *chain, const struct policy_pa
     }
     *proof = (struct policy_proof){
         .result = PROVE_BROKEN,
+        .subject = chain->subject,
         .in = passage->in,
         .at = passage->at,
         .action = POLICY_ACCEPT,
@@ -76,17 +77,23 @@ policy_files_prove_only(const struct policy_files *files, const struct policy_ya
     const struct policy_assertion *assertion, struct arena *arena, struct policy_proof *proof)
 {
     struct only only = { .assertion = assertion, .arena = arena, .proof = proof };
-    struct policy_tour tour = {
-        .network = &files->network, .arena = arena, .visit = judge_chain, .host = &only
-    };
-    for (uint32_t i = 0; i < files->network.member_count; i++) {
-        if (files->loaded[i] == loaded) {
-            tour.first_member = i;
-            bool whole = policy_network_tour(&tour, loaded->federation);
-            if (!whole && proof->result == PROVE_HOLDS) {
-                *proof = (struct policy_proof){ .result = PROVE_UNDECIDED,
-                    .doubt = PROVE_TOO_MANY_STEPS };
-            }
+    uint32_t member = 0;
+    while (member < files->network.member_count && files->loaded[member] != loaded) {
+        member++;
+    }
+    for (enum policy_subject subject = 0;
+         member < files->network.member_count && subject < POLICY_SUBJECT_COUNT; subject++) {
+        struct policy_tour tour = { .network = &files->network,
+            .subject = subject,
+            .arena = arena,
+            .first_member = member,
+            .visit = judge_chain,
+            .host = &only };
+        bool whole = policy_section(loaded->policy, subject) == NULL ||
+                     policy_network_tour(&tour, loaded->federation);
+        if (!whole && proof->result == PROVE_HOLDS) {
+            *proof =
+                (struct policy_proof){ .result = PROVE_UNDECIDED, .doubt = PROVE_TOO_MANY_STEPS };
         }
     }
 }
@@ -97,12 +104,14 @@ static void
 report_passing_on(const struct policy_files *files, const struct policy_chain *chain,
     const struct policy_passage *passage, struct yaml_errors *errors)
 {
-    const struct policy_yaml *ours = files->loaded[chain->members[0]];
-    const struct policy_yaml *theirs = files->loaded[chain->members[2]];
+    const struct policy_source *ours =
+        policy_source_section(&files->loaded[chain->members[0]]->source, chain->subject);
+    const struct policy_source *theirs =
+        policy_source_section(&files->loaded[chain->members[2]]->source, chain->subject);
     struct yaml_place place =
-        policy_yaml_rule_place(&ours->source.rules[POLICY_EXPORT][passage->rules[0]]);
+        policy_yaml_rule_place(&ours->rules[POLICY_EXPORT][passage->rules[0]]);
     struct yaml_place there =
-        policy_yaml_rule_place(&theirs->source.rules[POLICY_EXPORT][passage->rules[2]]);
+        policy_yaml_rule_place(&theirs->rules[POLICY_EXPORT][passage->rules[2]]);
     yaml_errors_add(errors, YAML_WARNING, place,
         "what rule '%.*s' exports to '%.*s' is passed on to '%.*s': '%.*s', for example",
         SPAN_ARGS(passage->rule_ids[0]), SPAN_ARGS(chain->federations[1]),
@@ -127,9 +136,14 @@ lint_chain(const struct policy_files *files, const uint32_t members[3], struct s
         .members = { members[0], members[1], members[2] },
         .step_count = 3,
     };
-    policy_network_prove(&files->network, &chain, arena, &passage);
-    if (passage.passing == POLICY_PASSES) {
-        report_passing_on(files, &chain, &passage, errors);
+    for (; chain.subject < POLICY_SUBJECT_COUNT; chain.subject++) {
+        if (!policy_settings(policy_chain_section(&files->network, &chain, 2))->passes_through) {
+            continue;
+        }
+        policy_network_prove(&files->network, &chain, arena, &passage);
+        if (passage.passing == POLICY_PASSES) {
+            report_passing_on(files, &chain, &passage, errors);
+        }
     }
 }
 

@@ -57,4 +57,8 @@ int ctl_policy_suggest(struct ctl *ctl);
 void ctl_policy_print_network(
     const struct ctl *ctl, const struct policy_files *files, struct arena *arena);
 
+/* Print what follows from the rule that a federation takes an origin's topics over one way. false: the files are refused. */
+MUST_CHECK bool ctl_policy_print_routes(
+    const struct ctl *ctl, const struct policy_files *files, struct arena *arena);
+
 #endif

@@ -20,6 +20,7 @@ struct printing {
     const struct policy_files *files;
     struct arena *arena;
     struct ctl_table table;
+    enum policy_subject subject;
     struct span from;
     bool *reached; /* by member: there was a row for its federation */
 };
@@ -35,7 +36,7 @@ json_of_steps(const struct policy_chain *chain, const struct policy_passage *pas
         (void)json_array_append_new(
             steps, json_pack("{s:o,s:s,s:o,s:o}", "federation", admin_text(where), "direction",
                        i % 2 == 0 ? "export" : "import", "rule", admin_text(passage->rule_ids[i]),
-                       "function", admin_text(passage->names[i])));
+                       policy_subject_noun(chain->subject), admin_text(passage->names[i])));
     }
     return steps;
 }
@@ -52,9 +53,10 @@ print_line(const struct policy_chain *chain, const struct policy_passage *passag
     /* null: it is not known. */
     json_t *known =
         passage->passing == POLICY_PASSES_UNDECIDED ? json_null() : json_boolean(passes);
-    ctl_print_json(json_pack("{s:o,s:o,s:o,s:b,s:o,s:o,s:o,s:s?}", "from",
+    ctl_print_json(json_pack("{s:s*,s:o,s:o,s:o,s:b,s:o,s:o,s:o,s:s?}", "section",
+        chain->subject == POLICY_FUNCTIONS ? NULL : policy_subject_name(chain->subject), "from",
         admin_text(chain->federations[0]), "to", admin_text(chain->federations[last]), "through",
-        through, "loop", is_loop, "passes", known, "function",
+        through, "loop", is_loop, "passes", known, policy_subject_noun(chain->subject),
         passes ? admin_text(passage->in.identity.name) : json_null(), "steps",
         json_of_steps(chain, passage), "why",
         passage->passing == POLICY_PASSES_UNDECIDED ? prove_doubt_text(passage->doubt) : NULL));
@@ -139,7 +141,8 @@ print_unreached(struct printing *printing)
     const struct policy_passage nothing = { .passing = POLICY_PASSES_NOTHING };
     for (uint32_t i = 0; i < network->member_count; i++) {
         struct span to = network->members[i].federation;
-        struct policy_chain chain = { .federations = { printing->from, to },
+        struct policy_chain chain = { .subject = printing->subject,
+            .federations = { printing->from, to },
             .federation_count = 2 };
         if (policy_network_is_first(network, i) && !printing->reached[i] &&
             !span_equal(to, printing->from)) {
@@ -148,24 +151,23 @@ print_unreached(struct printing *printing)
     }
 }
 
-void
-ctl_policy_print_network(
-    const struct ctl *ctl, const struct policy_files *files, struct arena *arena)
+static void
+print_subject(const struct ctl *ctl, const struct policy_files *files, enum policy_subject subject,
+    struct arena *arena)
 {
+    static const char *const example_titles[] = { "EXAMPLE", "EXAMPLE OF A TOPIC",
+        "EXAMPLE OF A SERVICE" };
     const struct policy_network *network = &files->network;
-    struct printing printing = { .ctl = ctl, .files = files, .arena = arena };
+    struct printing printing = { .ctl = ctl, .files = files, .arena = arena, .subject = subject };
     struct policy_tour tour = { .network = network,
+        .subject = subject,
         .arena = arena,
         .first_member = POLICY_ANY_MEMBER,
         .visit = print_way,
         .host = &printing };
-    CTL_TABLE(&printing.table, "FROM", "TO", "THROUGH", "RESULT", "EXAMPLE");
+    CTL_TABLE(&printing.table, "FROM", "TO", "THROUGH", "RESULT", example_titles[subject]);
     bool whole = true;
-    bool has_sections = false;
     for (uint32_t i = 0; i < network->member_count && whole; i++) {
-        const struct policy *policy = network->members[i].policy;
-        has_sections |= policy_section(policy, POLICY_TOPICS) != NULL ||
-                        policy_section(policy, POLICY_SERVICES) != NULL;
         printing.from = network->members[i].federation;
         printing.reached = arena_take(arena, network->member_count * sizeof(bool));
         if (policy_network_is_first(network, i) && printing.reached != NULL) {
@@ -176,13 +178,25 @@ ctl_policy_print_network(
         }
     }
     ctl_table_show_below(&printing.table);
-    if (has_sections && !ctl->json) {
-        (void)puts("These ways are those of functions. Topics and services cross one link only.");
-    }
     if (!whole) {
         (void)fprintf(stderr,
             "%s: these are the first %u chains between federations; name fewer files to see "
             "others\n",
             ctl->program, POLICY_CHAINS_MAX);
+    }
+}
+
+void
+ctl_policy_print_network(
+    const struct ctl *ctl, const struct policy_files *files, struct arena *arena)
+{
+    for (enum policy_subject subject = 0; subject < POLICY_SUBJECT_COUNT; subject++) {
+        bool is_used = subject == POLICY_FUNCTIONS;
+        for (uint32_t i = 0; i < files->network.member_count; i++) {
+            is_used = is_used || policy_section(files->network.members[i].policy, subject) != NULL;
+        }
+        if (is_used) {
+            print_subject(ctl, files, subject, arena);
+        }
     }
 }

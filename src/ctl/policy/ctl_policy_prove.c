@@ -187,12 +187,13 @@ prove(struct ctl *ctl, struct ctl_policy_files *files)
         return ctl_fail(ctl, "the asserts need too much memory");
     }
     tell_proofs(&proving);
+    bool is_sound = proving.counts[PROVE_BROKEN] + proving.counts[PROVE_UNDECIDED] == 0;
     if (files->count > 1) {
         tell_left_out(&proving);
         ctl_policy_print_network(ctl, &proving.together, &files->arena);
+        is_sound = ctl_policy_print_routes(ctl, &proving.together, &files->arena) && is_sound;
     }
-    return proving.counts[PROVE_BROKEN] + proving.counts[PROVE_UNDECIDED] == 0 ? APP_OK
-                                                                               : APP_FAILED;
+    return is_sound ? APP_OK : APP_FAILED;
 }
 
 int

@@ -5,7 +5,7 @@
  *
  * A border is crossed when the export of one side and the import of the other accept. A chain is several borders in a row; each
  * export but the first needs a rule with transit. Names are followed through the renames. As with asserts
- * (policy_prove.h), what passes is shown by a function that does, which the policies have judged; that nothing passes is proved.
+ * (policy_prove.h), what passes is shown by a function, topic or service that does, which the policies have judged; that nothing passes is proved.
  */
 #ifndef POLICY_PROVE_POLICY_NETWORK_H
 #define POLICY_PROVE_POLICY_NETWORK_H
@@ -36,6 +36,7 @@ struct policy_network {
 
 /* From the first federation to the last. Members judge in turn: an export, the import behind it, the next export, ... */
 struct policy_chain {
+    enum policy_subject subject;
     struct span federations[POLICY_NETWORK_HOPS_MAX + 1];
     uint32_t federation_count;
     uint32_t members[POLICY_NETWORK_STEPS_MAX];
@@ -51,7 +52,7 @@ enum policy_passing {
 struct policy_passage {
     enum policy_passing passing;
     enum prove_doubt doubt; /* POLICY_PASSES_UNDECIDED */
-    /* POLICY_PASSES: a function that does, and at each step who accepts it and what it is called behind. */
+    /* POLICY_PASSES: an example that does, and at each step who accepts it and what it is called behind. */
     struct advertisement in;
     struct wall at;
     uint32_t rules[POLICY_NETWORK_STEPS_MAX];
@@ -63,11 +64,62 @@ struct policy_passage {
 void policy_network_prove(const struct policy_network *network, const struct policy_chain *chain,
     struct arena *arena, struct policy_passage *passage);
 
+/* The same, but an example counts only if `is_wanted` holds for the rules that accept it, one for each step. */
+void policy_network_find(const struct policy_network *network, const struct policy_chain *chain,
+    bool (*is_wanted)(const struct policy_network *network, const struct policy_chain *chain,
+        const uint32_t *rules),
+    struct arena *arena, struct policy_passage *passage);
+
+/* A name that passes one chain, and that another chain rejects or delivers under another name. Its texts borrow. */
+struct policy_difference {
+    struct span name; /* at the origin */
+    struct wall at;
+    struct span arrives_as;
+    struct span other_name; /* at the end of the other chain; empty: that chain rejects it */
+    uint32_t step;          /* of the other chain, which rejects it */
+    struct span rule_id;
+};
+
+#define POLICY_DIFFERENCES_MAX 16u
+
+struct policy_chain_pair {
+    const struct policy_chain *chain;
+    const struct policy_chain *other; /* of the same subject and origin */
+    /* Gets one example for each series of rules and patterns in `chain`, and at most POLICY_DIFFERENCES_MAX. */
+    void (*visit)(void *host, const struct policy_difference *difference);
+    void *host;
+};
+
+/* Returns PROVE_SURE, or why differences may have been missed. Memory is taken from `mem` and given back. */
+enum prove_doubt policy_network_compare(
+    const struct policy_network *network, const struct policy_chain_pair *pair, struct mem *mem);
+
+/* The section that evaluates a step of a chain; NULL: the member has none. */
+const struct policy *policy_chain_section(
+    const struct policy_network *network, const struct policy_chain *chain, uint32_t step);
+
+static inline enum policy_direction
+policy_chain_direction(uint32_t step)
+{
+    return step % 2 == 0 ? POLICY_EXPORT : POLICY_IMPORT;
+}
+
+/* The path that a step sees: all federations up to the one that exports. It borrows from the chain. */
+static inline struct text_list
+policy_chain_path(const struct policy_chain *chain, uint32_t step)
+{
+    return (struct text_list){ .items = chain->federations, .count = step / 2 + 1 };
+}
+
+/* Whether the member is a policy of `from` for a link to `to`. */
+bool policy_member_leads(const struct policy_member *member, struct span from, struct span to);
+
 /* Chains that one tour looks at: where everybody passes on everything, ten federations have a hundred thousand. */
 #define POLICY_CHAINS_MAX 10000u
 
 struct policy_tour {
     const struct policy_network *network;
+    enum policy_subject subject;
     struct arena *arena;
     uint32_t chain_count;  /* looked at so far, be it from several federations */
     uint32_t first_member; /* POLICY_ANY_MEMBER: all of the federation */

@@ -17,8 +17,8 @@
 #include "policy/policy_rules.h"
 #include "policy/prove/policy_prove.h"
 
-/* Judgements in a row: two for each border. */
-#define PROVE_STEPS_MAX 10u
+/* Judgements in a row: two for each border, of two chains that are compared. */
+#define PROVE_STEPS_MAX 20u
 
 /*
  * Each value of enum policy_attribute is also a part. Only the attributes that need special code are named here; the others
@@ -117,6 +117,7 @@ struct prove_step {
     enum policy_direction direction;
     struct text_list path; /* that it sees, the origin first; none: that of the example */
     uint32_t target;       /* the rule that should decide; POLICY_NO_RULE: the default */
+    bool restarts;         /* it begins a second chain, so it sees the example as it was at first */
 };
 
 struct prover {

@@ -30,6 +30,9 @@ prove_judge(struct prover *prover, const struct prove_case *proven, struct prove
     for (uint32_t i = 0; i < prover->step_count && goes_on; i++) {
         const struct prove_step *step = &prover->steps[i];
         struct policy_verdict *verdict = &trail->verdicts[i];
+        if (step->restarts) {
+            advertisement = proven->in;
+        }
         if (step->path.count > 0) {
             advertisement.path = step->path;
             advertisement.origin = step->path.items[0];
