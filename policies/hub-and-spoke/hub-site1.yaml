@@ -27,6 +27,16 @@ import:
       action: reject
       reason: "from site1 come only its own functions, and they are called site1.something"
 
+topics:
+  import:
+    rules:
+      - {id: names-of-site1, match: {topic: "site1.**", path: {max_hops: 1}}, action: accept}
+
+services:
+  import:
+    rules:
+      - {id: gateway, match: {service: site1.gateways, path: {max_hops: 1}}, action: accept}
+
 tests:
   - name: a pilot does not go to site1
     export: {function: route.plan, tags: pilot}
@@ -44,8 +54,17 @@ tests:
     import: {function: site2.meter.read, origin: site1}
     expect: {action: reject, rule: other-names}
 
+  - name: a topic of site1 comes in
+    import: {topic: site1.readings.gas, origin: site1}
+    expect: {action: accept, rule: names-of-site1}
+
+  - name: the gateway of site1 comes in
+    import: {service: site1.gateways, origin: site1}
+    expect: {action: accept, rule: gateway}
+
 assert:
   - {name: what comes in is called site1.something, never: {import: {as: {except: "site1.**"}}}}
   - {name: site1 passes nothing on from site2, never: {import: {path: {includes: site2}}}}
   - {name: pilots are not for site1, never: {export: {tags: {all: pilot, none: for-sites}}}}
   - {name: nobody but site1 gets anything, only: site1}
+  - {name: site1 cannot raise an alert of site2, never: {import: {topic: "site2.**"}}}

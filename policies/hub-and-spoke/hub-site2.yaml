@@ -34,6 +34,16 @@ import:
       action: reject
       reason: "from site2 come only its own functions, and they are called site2.something"
 
+topics:
+  import:
+    rules:
+      - {id: names-of-site2, match: {topic: "site2.**", path: {max_hops: 1}}, action: accept}
+
+services:
+  import:
+    rules:
+      - {id: gateway, match: {service: site2.gateways, path: {max_hops: 1}}, action: accept}
+
 tests:
   - name: a pilot goes to site2
     export: {function: route.plan, tags: pilot}
@@ -51,7 +61,16 @@ tests:
     import: {function: site1.meter.read, origin: site2}
     expect: {action: reject, rule: other-names}
 
+  - name: a topic of site2 comes in
+    import: {topic: site2.readings.gas, origin: site2}
+    expect: {action: accept, rule: names-of-site2}
+
+  - name: the gateway of site2 comes in
+    import: {service: site2.gateways, origin: site2}
+    expect: {action: accept, rule: gateway}
+
 assert:
   - {name: what comes in is called site2.something, never: {import: {as: {except: "site2.**"}}}}
   - {name: site2 passes nothing on from site1, never: {import: {path: {includes: site1}}}}
   - {name: nobody but site2 gets anything, only: site2}
+  - {name: site2 cannot raise an alert of site1, never: {import: {topic: "site1.**"}}}

@@ -18,6 +18,26 @@ export:
       action: reject
       reason: "not for the hub: give the function the tag for-hub"
 
+topics:
+  export:
+    rules:
+      - id: alerts
+        match: {topic: "alerts.{rest**}"}
+        set: {topic: "site1.alerts.{rest}"}
+        action: accept
+      - id: readings
+        match: {topic: "readings.{rest**}"}
+        set: {topic: "site1.readings.{rest}"}
+        action: accept
+
+services:
+  export:
+    rules:
+      - id: gateway
+        match: {service: main.gateways}
+        set: {service: site1.gateways}
+        action: accept
+
 tests:
   - name: what is published leaves under the name of the site
     export: {function: meter.read, tags: for-hub}
@@ -27,6 +47,10 @@ tests:
     export: {function: meter.calibrate}
     expect: {action: reject, rule: not-published}
 
+  - {name: an alert leaves, export: {topic: alerts.fire}, expect: {topic: site1.alerts.fire}}
+  - {name: a reading leaves, export: {topic: readings.gas}, expect: {topic: site1.readings.gas}}
+  - {name: the gateway leaves, export: {service: main.gateways}, expect: {service: site1.gateways}}
+
 assert:
   - {name: what leaves is called site1.something, never: {export: {as: {except: "site1.**"}}}}
-  - {name: nobody but the hub gets anything, only: hub}
+  - {name: only the hub and the other site get anything, only: [hub, site2]}

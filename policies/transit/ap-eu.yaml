@@ -35,6 +35,16 @@ import:
       action: reject
       reason: "eu brings its own functions as eu.something, and those of us as us.something"
 
+topics:
+  import:
+    rules:
+      - {id: of-us, match: {topic: "us.**", origin: us}, origin_header: origin, action: accept}
+
+services:
+  import:
+    rules:
+      - {id: of-us, match: {service: "us-**", origin: us}, action: accept}
+
 tests:
   - name: a public function leaves
     export: {function: weather.now, tags: public}
@@ -60,6 +70,14 @@ tests:
     import: {function: us.math.add, path: [us, sa, eu]}
     expect: {action: reject, rule: other-names}
 
+  - name: a price of us comes in through eu
+    import: {topic: us.prices.tea, path: [us, eu]}
+    expect: {action: accept, rule: of-us}
+
+  - name: a record of us comes in through eu
+    import: {service: us-db.prices, path: [us, eu]}
+    expect: {action: accept, rule: of-us}
+
 assert:
   - {name: nothing internal leaves, never: {export: {tags: internal}}}
   - {name: what leaves is called ap.something, never: {export: {as: {except: "ap.**"}}}}
@@ -67,3 +85,4 @@ assert:
     never: {import: {as: {except: ["eu.**", "us.**"]}}}
   - {name: names of us are served by us, never: {import: {function: "us.**", origin: eu}}}
   - {name: nobody but eu gets anything from ap, only: eu}
+  - {name: eu cannot publish in the name of us, never: {import: {topic: "us.**", origin: eu}}}

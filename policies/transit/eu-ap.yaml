@@ -45,6 +45,21 @@ import:
       action: reject
       reason: "from ap come only its own functions, and they are called ap.something"
 
+# The prices of us and the record of their database pass through. Its orders end here.
+topics:
+  export:
+    rules:
+      - id: prices-to-ap
+        match: {topic: "us.prices.**", origin: us}
+        transit: true
+        limits: {rate: 500/s}
+        action: accept
+
+services:
+  export:
+    rules:
+      - {id: db-to-ap, match: {service: "*.prices", origin: us}, transit: true, action: accept}
+
 tests:
   - name: what us lets us pass on keeps its name
     export: {function: us.math.add, tags: [public, worldwide], path: [us, eu]}
@@ -82,6 +97,18 @@ tests:
     import: {function: us.math.add, origin: ap}
     expect: {action: reject, rule: other-names}
 
+  - name: a price of us passes through
+    export: {topic: us.prices.tea, path: [us, eu]}
+    expect: {action: accept, rule: prices-to-ap}
+
+  - name: our own publishers cannot pose as us
+    export: {topic: us.prices.tea, origin: eu}
+    expect: {action: reject}
+
+  - name: the database of us is listed in ap
+    export: {service: us-db.prices, path: [us, eu]}
+    expect: {action: accept, rule: db-to-ap}
+
 assert:
   - {name: nothing internal leaves, never: {export: {tags: internal}}}
   - name: what us did not mark is not passed on
@@ -98,3 +125,5 @@ assert:
     never: {export: {as: {except: ["eu.**", "us.**"]}}}
   - {name: what comes in is called ap.something, never: {import: {as: {except: "ap.**"}}}}
   - {name: nobody but ap gets anything by these rules, only: ap}
+  - {name: no order of us is passed on, never: {export: {topic: "us.orders.**"}}}
+  - {name: every price of us is passed on, always: {export: {topic: "us.prices.**", origin: us}}}

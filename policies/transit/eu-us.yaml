@@ -29,6 +29,16 @@ import:
       action: reject
       reason: "from us come only its own functions, and they are called us.something"
 
+topics:
+  import:
+    rules:
+      - {id: names-of-us, match: {topic: "us.**", path: {max_hops: 1}}, action: accept}
+
+services:
+  import:
+    rules:
+      - {id: names-of-us, match: {service: "us-**", path: {max_hops: 1}}, action: accept}
+
 tests:
   - name: a public function leaves
     export: {function: text.upper, tags: public}
@@ -49,6 +59,9 @@ tests:
   - name: what us has from others does not
     import: {function: us.math.add, path: [sa, us]}
     expect: {action: reject, rule: other-names}
+
+  - {name: an order comes in, import: {topic: us.orders.new, origin: us}, expect: {action: accept}}
+  - {name: a record comes in, import: {service: us-db.prices, origin: us}, expect: {action: accept}}
 
 assert:
   - {name: nothing internal leaves, never: {export: {tags: internal}}}

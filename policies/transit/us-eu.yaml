@@ -24,6 +24,23 @@ import:
     - {id: names-of-eu, match: {function: "eu.**", path: {max_hops: 1}}, action: accept}
     - {id: other-names, match: {function: "**"}, action: reject, reason: eu is no road to others}
 
+topics:
+  export:
+    rules:
+      - id: prices
+        match: {topic: "prices.{rest**}"}
+        set: {topic: "us.prices.{rest}"}
+        action: accept
+      - id: orders
+        match: {topic: "orders.{rest**}"}
+        set: {topic: "us.orders.{rest}"}
+        action: accept
+
+services:
+  export:
+    rules:
+      - {id: db, match: {service: db.prices}, set: {service: us-db.prices}, action: accept}
+
 tests:
   - name: a public function leaves and keeps the tag for others
     export: {function: math.add, tags: [public, worldwide]}
@@ -44,6 +61,10 @@ tests:
   - name: what eu has from others does not
     import: {function: eu.text.upper, path: [ap, eu]}
     expect: {action: reject, rule: other-names}
+
+  - {name: a price leaves, export: {topic: prices.tea}, expect: {topic: us.prices.tea}}
+  - {name: an order leaves, export: {topic: orders.new}, expect: {topic: us.orders.new}}
+  - {name: the database is listed, export: {service: db.prices}, expect: {service: us-db.prices}}
 
 assert:
   - {name: nothing internal leaves, never: {export: {tags: internal}}}

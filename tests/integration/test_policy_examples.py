@@ -42,7 +42,7 @@ MISTAKES = (
     ("hub-and-spoke", "shared/hub.yaml", [idle("of-a-site")], "test",
      "FAILED .* what a site published goes to no site"),
     ("hub-and-spoke", "shared/hub.yaml", [idle("of-a-site"), LETS_SITES_THROUGH], "prove",
-     "broken .* no site sees another"),
+     "broken .* no site calls another"),
     ("hub-and-spoke", "shared/never.yaml", [idle("internal")], "prove", "broken .* nothing internal leaves"),
     ("hub-and-spoke", "shared/site.yaml", [idle("machines")], "prove",
      "broken .* no machine is moved from outside"),
@@ -63,7 +63,10 @@ MISTAKES = (
      "broken .* at no moment is a payment of the platform kept from old"),
     ("transit", "eu-ap.yaml", [(r"tags: {all: .*?}, (origin: us), path: {max_hops: 2}}\n", r"\1}\n")], "prove",
      "broken .* what us did not mark is not passed on"),
-    ("transit", "eu-ap.yaml", [("      transit: true\n", "")], "prove", "broken .* what us marked is passed on"),
+    ("transit", "eu-ap.yaml", [("(?m)^      transit: true\n", "")], "prove", "broken .* what us marked is passed on"),
+    ("transit", "eu-ap.yaml", [("        transit: true\n", "")], "prove", "broken .* every price of us is passed on"),
+    ("hub-and-spoke", "shared/hub.yaml", [(r'"\*\.alerts\.\*\*"', '"**"')], "prove", "broken .* no site gets readings"),
+    ("hub-and-spoke", "site1-hub.yaml", [(r"only: \[hub, site2\]", "only: hub")], "prove", "broken .* topic=alerts.* reaches site2 through hub"),
     ("transit", "eu-us.yaml", [(r'(set: {function: "eu\.{name}"}\n)', r"\1      transit: true\n")], "prove",
      "broken .* nothing of ap goes to us"),
     ("transit", "eu-us.yaml", [("links: us\n", "links: [us, ap]\n")], "prove", "broken .* nobody but us gets anything"),
@@ -73,7 +76,7 @@ MISTAKES = (
     ("events", "depot-shop.yaml", [(r'"shop-{name}', '"{name}')], "prove", "broken .* no service joins a local one"),
 )
 
-# What nothing passes, whatever the policies of all the federations together make of it.
+# What no function passes, whatever the policies of all the federations together make of it.
 CLOSED_WAYS = (
     ("hub-and-spoke", "site1", "hub", "site2"),
     ("hub-and-spoke", "site2", "hub", "site1"),
@@ -100,7 +103,7 @@ class ExampleTest(PolicyCase):
                 self.assertIn('"holds":', self.ctl(0, "prove", "-o", "json", file).stdout)
 
     def way(self, folder, origin, through, to):
-        """Whether anything passes from federation to federation."""
+        """Whether a function passes from federation to federation."""
         ways = [json.loads(line) for line in self.ctl(0, "prove", "-o", "json", *policies_of(folder)).stdout.splitlines()]
         return next(way["passes"] for way in ways if (way.get("from"), way.get("through"), way.get("to")) == (
             origin, [through], to))

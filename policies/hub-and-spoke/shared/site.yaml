@@ -17,6 +17,20 @@ import:
       action: reject
       reason: "from the hub come only its own functions, and they are called hub.something"
 
+topics:
+  import:
+    rules:
+      # Subscribers read the header `site` to learn who raised an alert. No publisher can forge it.
+      - id: alerts
+        match: {topic: "*.alerts.**", path: {max_hops: 2}}
+        origin_header: site
+        action: accept
+
+services:
+  import:
+    rules:
+      - {id: gateways, match: {service: "*.gateways", path: {max_hops: 2}}, action: accept}
+
 tests:
   - name: "machines stay, even when they are tagged for the hub"
     export: {function: machine.stop, tags: for-hub}
@@ -29,6 +43,14 @@ tests:
   - name: "what the hub only passes on does not come in, whatever it is called"
     import: {function: hub.meter.read, path: [site9, hub]}
     expect: {action: reject, rule: other-names}
+
+  - name: an alert of another site comes in
+    import: {topic: site9.alerts.fire, path: [site9, hub]}
+    expect: {action: accept, rule: alerts}
+
+  - name: the gateway of another site comes in
+    import: {service: site9.gateways, path: [site9, hub]}
+    expect: {action: accept, rule: gateways}
 
 assert:
   - {name: no machine is moved from outside, never: {export: {function: "machine.**"}}}
