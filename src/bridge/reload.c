@@ -100,11 +100,14 @@ end(struct bridge *bridge, enum reload_outcome outcome)
 
 /* ---- Comparing topics and services ---- */
 
+/* An empty path: the name has no origin. */
 static void
 compare_name(struct reload *reload, const struct rib_comparer *comparer,
-    struct rib_comparison *counted, struct span name)
+    struct rib_comparison *counted, struct span name, struct text_list path)
 {
-    const struct advertisement named = { .identity.name = name };
+    const struct advertisement named = {
+        .identity.name = name, .origin = path.count > 0 ? path.items[0] : SPAN_NONE, .path = path
+    };
     struct policy_verdict today;
     if (policy_evaluate(comparer->in_use, comparer->direction, &named, comparer->now,
             comparer->scratch, &today) != POLICY_OUT_OF_MEMORY) {
@@ -112,6 +115,35 @@ compare_name(struct reload *reload, const struct rib_comparer *comparer,
             counted, &reload->differences, &today, rib_find_difference(comparer, &named, &today));
     }
     arena_reset(comparer->scratch);
+}
+
+struct service_comparison {
+    struct reload *reload;
+    const struct rib_comparer *comparer;
+    struct rib_comparison *counted;
+};
+
+static void
+compare_service(void *owner, const struct service_entry *entry)
+{
+    const struct service_comparison *comparison = owner;
+    compare_name(
+        comparison->reload, comparison->comparer, comparison->counted, entry->service, entry->path);
+}
+
+static void
+compare_services(struct bridge *bridge, uint32_t link, const struct rib_comparer *comparer,
+    struct rib_comparison *counted)
+{
+    struct service_comparison comparison = { &bridge->reload, comparer, counted };
+    struct service_walk walk = {
+        .session = link_best_session(bridge_link(bridge, link))->id,
+        .direction = comparer->direction,
+        .has_denied_transit = policy_settings(comparer->wanted)->passes_through,
+        .owner = &comparison,
+        .visit = compare_service,
+    };
+    (void)bridge_walk_services(bridge, &walk, UINT32_MAX);
 }
 
 static void
@@ -136,15 +168,12 @@ compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subjec
     arena_init(&scratch, &bridge->mem);
     for (; comparer.direction <= POLICY_IMPORT; comparer.direction++) {
         const struct topic_seen *seen = NULL;
-        const struct service_entry *entry = bridge_link_services(
-            bridge, link_best_session(bridge_link(bridge, link))->id, comparer.direction)
-                                                ->entries;
         while (subject == POLICY_TOPICS &&
                (seen = bridge_next_topic(bridge, link, comparer.direction, seen)) != NULL) {
-            compare_name(reload, &comparer, counted, seen->topic);
+            compare_name(reload, &comparer, counted, seen->topic, (struct text_list){ .count = 0 });
         }
-        for (; subject == POLICY_SERVICES && entry != NULL; entry = entry->next) {
-            compare_name(reload, &comparer, counted, entry->service);
+        if (subject == POLICY_SERVICES) {
+            compare_services(bridge, link, &comparer, counted);
         }
     }
     arena_destroy(&scratch);

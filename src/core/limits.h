@@ -79,6 +79,8 @@
 
 /* The service records of one link and direction. */
 #define SERVICES_MAX 4096u
+/* Their bytes at the receiver, with paths. The sender stops at 1 MiB, before its renames. */
+#define SERVICES_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
 /* The topics of one link and direction that operators are shown. */
 #define TOPICS_RECENT_MAX 128u

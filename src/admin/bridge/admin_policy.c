@@ -250,6 +250,18 @@ admin_policy_serve_differences(void *self, const struct admin_call *call)
 
 /* ---- Rules ---- */
 
+struct service_hits {
+    struct span rule_id;
+    uint64_t count;
+};
+
+static void
+count_service(void *owner, const struct service_entry *entry)
+{
+    struct service_hits *hits = owner;
+    hits->count += span_equal(entry->rule_id, hits->rule_id);
+}
+
 /* A topic rule counts publications since the start. A service rule counts the records that it decides now. */
 static struct rib_rule_use
 use_of(const struct admin_link *link, enum policy_subject subject, enum policy_direction direction,
@@ -261,11 +273,13 @@ use_of(const struct admin_link *link, enum policy_subject subject, enum policy_d
     if (subject == POLICY_FUNCTIONS) {
         use = rib_rule_use(bridge_rib(bridge), link->stats.index, direction, rule);
     } else if (subject == POLICY_SERVICES) {
-        for (const struct service_entry *entry =
-                 bridge_link_services(bridge, link->stats.session_id, direction)->entries;
-             entry != NULL; entry = entry->next) {
-            use.hits += span_equal(entry->rule_id, id);
-        }
+        struct service_hits hits = { .rule_id = id };
+        struct service_walk walk = { .session = link->stats.session_id,
+            .direction = direction,
+            .owner = &hits,
+            .visit = count_service };
+        (void)bridge_walk_services(link->admin->bridge, &walk, UINT32_MAX);
+        use.hits = hits.count;
         use.last_hit.ns = use.hits == 0 ? 0 : link->now.wall.ns;
     } else if (rule < side->rule_count) {
         use.hits = side->rules[rule].use.passed + side->rules[rule].use.dropped;

@@ -289,9 +289,9 @@ static void
 check_services(struct admin_bridge *admin, uint32_t index, struct now now)
 {
     const struct admin_link link = admin_link_read(admin, index, now);
-    const uint64_t *counts =
-        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_IMPORT)->counts;
-    uint64_t held = counts[SERVICE_LOCAL_NAME] + counts[SERVICE_OTHER_PARTNER];
+    const struct service_side imports =
+        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_IMPORT);
+    uint64_t held = imports.counts[SERVICE_LOCAL_NAME] + imports.counts[SERVICE_OTHER_PARTNER];
     json_t *found = admin_link_obstacle(&link);
     struct reason cause;
     struct finding finding = { FINDING_SERVICES_BLOCKED, link.stats.name, .cause = cause.text,

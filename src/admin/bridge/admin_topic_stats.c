@@ -160,8 +160,9 @@ void
 admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link)
 {
     EACH_DIRECTION (direction) {
-        const uint64_t *counts =
-            bridge_link_services(link->admin->bridge, link->stats.session_id, direction)->counts;
+        const struct service_side side =
+            bridge_link_services(link->admin->bridge, link->stats.session_id, direction);
+        const uint64_t *counts = side.counts;
         for (enum service_result i = 0; i < SERVICE_RESULT_COUNT; i++) {
             if (counts[i] > 0 ||
                 (i == SERVICE_PASSED && admin_section_of(link, POLICY_SERVICES) != NULL)) {
@@ -310,9 +311,9 @@ admin_services_describe(const struct admin_link *link)
     json_t *json = json_pack("{s:o}", "obstacle", admin_link_obstacle(link));
     bool has_services = admin_section_of(link, POLICY_SERVICES) != NULL;
     EACH_DIRECTION (direction) {
-        json_t *counts = admin_counts(
-            bridge_link_services(link->admin->bridge, link->stats.session_id, direction)->counts,
-            SERVICE_RESULT_COUNT, service_result_name);
+        const struct service_side side =
+            bridge_link_services(link->admin->bridge, link->stats.session_id, direction);
+        json_t *counts = admin_counts(side.counts, SERVICE_RESULT_COUNT, service_result_name);
         has_services = has_services || json_object_size(counts) > 0;
         (void)json_object_set_new(json, admin_bridge_direction(direction), counts);
     }

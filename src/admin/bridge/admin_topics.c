@@ -110,42 +110,54 @@ admin_topics_serve(void *self, const struct admin_call *call)
 
 /* ---- /v1/services ---- */
 
+struct service_stream {
+    struct admin_link_stream links;
+    struct service_walk walk;
+    struct span link_name; /* during one step */
+};
+
+static void
+add_service(void *owner, const struct service_entry *entry)
+{
+    struct service_stream *services = owner;
+    admin_stream_add(&services->links.stream,
+        json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:I,s:o,s:o,s:s,s:s}", "link",
+            admin_text(services->link_name), "direction",
+            admin_bridge_direction(services->walk.direction), "service", admin_text(entry->service),
+            "as", admin_text_or_null(entry->as), "origin", admin_text(entry->path.items[0]), "path",
+            admin_texts(&entry->path), "protocol", admin_text(entry->protocol), "port",
+            (json_int_t)entry->port, "targets", admin_text(entry->targets), "rule",
+            admin_text(entry->rule_id), "result", service_result_name(entry->result), "reason",
+            service_entry_text(entry)));
+}
+
 static bool
 list_services(void *state)
 {
-    struct admin_link_stream *links = state;
-    const struct admin_bridge *admin = links->stream.admin;
-    uint32_t cursor = links->session_cursor;
+    struct service_stream *services = state;
+    struct service_walk *walk = &services->walk;
+    const struct admin_bridge *admin = services->links.stream.admin;
+    uint32_t cursor = services->links.session_cursor;
     uint32_t id = admin_bridge_each_session(admin, &cursor);
     if (id == SESSION_NONE) {
-        return end_list(links, ITEM_SERVICE);
+        return end_list(&services->links, ITEM_SERVICE);
     }
     const struct bridge_link_stats link = bridge_session_stats(admin->bridge, id);
-    const struct span name = link.name;
-    uint32_t index = 0;
-    EACH_DIRECTION (direction) {
-        const struct service_entry *entry =
-            bridge_link_services(admin->bridge, id, direction)->entries;
-        for (; entry != NULL && index < links->item + SERVICES_A_STEP; entry = entry->next) {
-            if (index++ >= links->item) {
-                admin_stream_add(&links->stream,
-                    json_pack("{s:o,s:s,s:o,s:o,s:o,s:I,s:o,s:o,s:s,s:s}", "link", admin_text(name),
-                        "direction", admin_bridge_direction(direction), "service",
-                        admin_text(entry->service), "as", admin_text_or_null(entry->as), "protocol",
-                        admin_text(entry->protocol), "port", (json_int_t)entry->port, "targets",
-                        admin_text(entry->targets), "rule", admin_text(entry->rule_id), "result",
-                        service_result_name(entry->result), "reason", service_entry_text(entry)));
-            }
-        }
+    services->link_name = link.name;
+    walk->session = id;
+    walk->owner = services;
+    walk->visit = add_service;
+    if (!bridge_walk_services(admin->bridge, walk, SERVICES_A_STEP)) {
+        bool has_imports_left = walk->direction == POLICY_EXPORT;
+        *walk =
+            (struct service_walk){ .direction = has_imports_left ? POLICY_IMPORT : POLICY_EXPORT };
+        services->links.session_cursor = has_imports_left ? services->links.session_cursor : cursor;
     }
-    bool has_more = index == links->item + SERVICES_A_STEP;
-    links->item = has_more ? index : 0;
-    links->session_cursor = has_more ? links->session_cursor : cursor;
     return true;
 }
 
 void
 admin_services_serve(void *self, const struct admin_call *call)
 {
-    admin_stream_list(self, call, sizeof(struct admin_link_stream), list_services, "services");
+    admin_stream_list(self, call, sizeof(struct service_stream), list_services, "services");
 }

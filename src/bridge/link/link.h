@@ -43,7 +43,7 @@ struct link {
     struct instant covers_sibling_until; /* siblings_is_covering() */
     struct link_topics topics;
     struct link_cache cache;
-    struct service_pace service_pace;
+    struct link_services services;
     struct instant failure_logged_until; /* bridge_events.calls_until at its last failed call */
     struct link_health health;           /* only its availability: up while any session is */
 };

@@ -43,6 +43,7 @@ link_block_collect(struct bridge *bridge)
     const uint32_t capacity = COUNT_OF(blocked->items);
     blocked->count = list->list == NULL ? 0 : list->list(list->owner, blocked->items, capacity);
     bridge->has_disabled_link = false;
+    services_review(&bridge->services);
     BRIDGE_EACH_LINK (bridge, link) {
         const struct text_list known = { blocked->items, blocked->count };
         const struct span federation = link_federation(link);

@@ -36,6 +36,7 @@ destroy_shared_state(struct bridge *bridge, struct link *link)
     }
     topics_destroy_link(bridge, link);
     cache_destroy_link(bridge, link);
+    services_destroy_link(bridge, link);
     call_limits_destroy(&link->call_limits);
 }
 
@@ -57,6 +58,7 @@ link_sessions_init(struct bridge *bridge, uint32_t index, const struct bridge_li
     call_limits_init(&link->call_limits, &bridge->mem, bridge->hash_key);
     topics_init_link(bridge, link);
     cache_init_link(bridge, link);
+    services_init_link(bridge, link);
     for (uint32_t number = 1; number < LINK_SESSIONS_MAX && sessions[number] != NULL; number++) {
         link_admin_remove_unused(prepare_session(bridge, link, number));
     }

@@ -96,6 +96,9 @@ enum link_frame_type {
 #define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
 #define LINK_FEATURE_CACHE         UINT64_C(1024) /* advertisement.cache, and PURGE */
 
+/* SERVICES may carry changes, with paths. */
+#define LINK_FEATURE_RECORDS UINT64_C(4096)
+
 /* The bits that a MARK can change. The others stay as HELLO has set them. */
 #define LINK_FEATURES_OF_MARK UINT64_C(255)
 
@@ -437,7 +440,7 @@ struct link_frame {
         struct link_interest interest;
         struct link_publish publish;
         struct link_checkpoint checkpoint;
-        struct span services; /* a JSON array of all records that the sender exports */
+        struct span services; /* JSON: all records that the sender exports, or changes of them */
     };
 };
 

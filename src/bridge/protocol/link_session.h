@@ -430,6 +430,8 @@ bool link_session_has_streams(const struct link_session *session);
 bool link_session_has_keep(const struct link_session *session);
 /* Whether routes may carry the consent to caching, and PURGE may be sent. */
 bool link_session_has_cache(const struct link_session *session);
+/* Whether SERVICES may carry changes of records, and records in transit. */
+bool link_session_has_record_changes(const struct link_session *session);
 
 /*
  * Whether another publication may wait outside the session, where `queued` bytes of its direction wait already. The `opposite` bytes

@@ -131,6 +131,13 @@ link_session_has_cache(const struct link_session *session)
 }
 
 bool
+link_session_has_record_changes(const struct link_session *session)
+{
+    const uint64_t needed = LINK_FEATURE_TOPICS | LINK_FEATURE_RECORDS;
+    return link_flow_has_segments(session) && (session->sender.features & needed) == needed;
+}
+
+bool
 link_session_wants_table(const struct link_session *session)
 {
     return link_session_is_greeted(session) &&

@@ -6,6 +6,7 @@
  * slot left is withdrawn by each session at its next flush, and then freed; its name is free at once, for
  * those who wait for it.
  */
+#include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
 #include "core/wire/function_share.h"
 
@@ -346,9 +347,9 @@ static bool
 is_outside(const struct rib *rib, const struct rib_service *service, uint32_t link)
 {
     const struct advertisement *facts = kept_attributes(&service->facts);
-    return facts->path.count > 1 &&
-           (!policy_settings(rib->links[link].policy)->passes_through || facts->hops_left == 0 ||
-               text_list_has(&facts->path, rib->config.link_federations[link]));
+    return facts->path.count > 1 && (!policy_settings(rib->links[link].policy)->passes_through ||
+                                        !rib_path_may_enter(&facts->path, facts->hops_left,
+                                            rib->config.link_federations[link]));
 }
 
 /* A reject of one service, which holds for all links with that policy. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* rib_import.c - from the links to the cluster: import policy makes candidates for offers (rib_offer.c). */
+#include "bridge/rib/rib_path.h"
 #include "bridge/rib/rib_state.h"
 #include "core/limits.h"
 #include "core/wire/built_in.h"
@@ -76,7 +77,7 @@ is_refused_anyway(
 {
     const struct text_list *path = &in->path;
     struct span far = rib->config.link_federations[link];
-    if (text_list_has(path, rib->config.federation) || in->hops_left == 0 ||
+    if (rib_path_loops(path, in->hops_left, rib->config.federation) ||
         span_equal(in->origin, rib->config.federation)) {
         *reason = PRUNE_LOOP;
         return true;
@@ -87,8 +88,7 @@ is_refused_anyway(
     }
     /* A path that does not start at the origin and end at the far side was not made by a bridge. */
     *reason = PRUNE_INVALID;
-    return path->count == 0 || !span_equal(path->items[0], in->origin) ||
-           !span_equal(path->items[path->count - 1], far);
+    return !rib_path_ends_with(path, far) || !span_equal(path->items[0], in->origin);
 }
 
 /* Longer names, ids or tags came than the link's policy takes. */

@@ -1,28 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * service_import.c - the records of all links become our advertisements.
+ * service_import.c - the chosen copies of one name become our advertisements.
  *
  * Remote providers with one name, protocol and port become one record for each set of attributes, with the targets of those that have the best priority.
  * DNS answers a short name from every namespace, so an import must not have that of a local service.
  *
- * Of the partners that bring one name, it stays with the one for which it is advertised. No choice depends on the order of links.
+ * Of the origins that bring one name, it stays with the one for which it is advertised. No choice depends on the order of links.
  */
-#include "base/order.h"
-#include "bridge/services/service_link.h"
-#include "bridge/services/service_lists.h"
-#include "bridge/services/service_pace.h"
-#include "bridge/services/service_record.h"
-#include "bridge/services/service_siblings.h"
+#include "bridge/services/service_import.h"
 
-/* An advertisement counts against its link's pace once more for each so many bytes. */
-#define CHANGE_SIZE ((size_t)1024)
+#include "base/order.h"
+#include "bridge/services/service_choice.h"
+#include "bridge/services/service_lists.h"
+#include "bridge/services/service_names.h"
+#include "bridge/services/service_pace.h"
+#include "bridge/services/service_siblings.h"
 
 /* The size of a catalog item beyond its record: node, cluster and times. */
 #define ITEM_EXTRA_SIZE (3 * NAME_SIZE_MAX)
-
-/* A record is refreshed three times in its life. So these two keep a link below 100 refreshes a second. */
-#define TTL_STEP_NS      (5 * SEC_NS)
-#define TTL_STEP_RECORDS 128u
 
 struct offer {
     struct service_record record;
@@ -31,40 +26,58 @@ struct offer {
     struct offer *next;
     struct span *merged; /* record.targets of several providers, with `room` places; else NULL */
     uint32_t room;
-    bool is_changed;                    /* in this pass */
-    const struct service_pace *charged; /* last, for that */
+    bool is_changed;            /* in this pass */
+    const struct link *charged; /* last, for that */
 };
 
-/* A federation's claim to a name. */
+/* An origin's claim to the name. */
 struct claim {
-    struct span service;
-    struct span origin;
+    struct span origin;  /* empty: there is none */
     bool is_established; /* a bridge of our cluster advertises the name for it */
     bool merges;
 };
 
-/* A record of a link. Its result is known when all have been added. */
-struct judged {
-    struct service_crossing crossing;
-    enum service_result result;
+/* An origin for which a bridge of our cluster advertises the name. */
+struct established {
     struct span origin;
-    bool holds_name;
-    struct offer *offer;
-    struct judged *next;
+    bool is_at_sibling;
 };
 
+/* A chosen copy. Its result is known when all have been added. */
+struct provider {
+    const struct service_candidate *candidate;
+    struct service_record *record;
+    struct span origin;
+    enum service_result result;
+    enum service_caveat caveat;
+    bool merges;
+    bool holds_name;
+    struct offer *offer;
+};
+
+/* The import of one name. */
 struct import {
     struct bridge *bridge;
     struct arena *arena;
-    struct map local_names; /* of struct claim, without an origin */
-    struct map established; /* of struct claim, by name and origin */
-    struct map holders;     /* the best struct claim to each name */
+    struct service_name *name;
+    struct service_choice choice;
+    struct provider *providers; /* one for each candidate; .candidate NULL: it is not advertised */
+    struct map established;
+    struct claim holder;
     struct map by_key;
     struct offer *offers;
-    struct judged *judged;
-    struct judged **judged_end;
-    size_t accepted_count;
-    bool lacks_memory; /* for a claim */
+};
+
+/* A sighting that lasts for one pass. */
+struct leftover {
+    struct service_sighting sighting;
+    struct leftover *next;
+};
+
+struct leftovers {
+    struct bridge *bridge;
+    struct arena arena;
+    struct leftover *first;
 };
 
 static bool
@@ -78,7 +91,7 @@ static struct span
 compose(struct bridge *bridge, const struct offer *offer)
 {
     struct json_writer writer = json_write_anew(&bridge->out);
-    service_write(&writer, &offer->record, offer->origin);
+    service_write_advertisement(&writer, &offer->record, offer->origin);
     return buf_span(&bridge->out);
 }
 
@@ -129,41 +142,32 @@ drop_repeated_targets(struct bridge *bridge, struct offer *offer)
     return whole;
 }
 
-/* ---- Who holds a name ---- */
+/* ---- Who holds the name ---- */
 
+static struct established *
+find_established(const struct import *import, struct span origin)
+{
+    return map_find(&import->established, hash_bytes(&import->bridge->hash_key, origin), &origin);
+}
+
+/* false: no memory. */
 static bool
-is_same_claim(const void *item, const void *key)
+note_established(struct import *import, const struct service_sighting *sighting)
 {
-    const struct claim *a = item;
-    const struct claim *b = key;
-    return span_equal(a->service, b->service) && span_equal(a->origin, b->origin);
-}
-
-static uint64_t
-hash_claim(const struct import *import, const struct claim *claim)
-{
-    const struct hash_key *secret = &import->bridge->hash_key;
-    return hash_fold(secret, hash_bytes(secret, claim->service), claim->origin);
-}
-
-static void
-insert_claim(struct import *import, struct map *map, uint64_t hash, const struct claim *claim)
-{
-    struct claim *copy = arena_take(import->arena, sizeof(*copy));
-    if (copy != NULL) {
-        *copy = *claim;
+    struct established *known = find_established(import, sighting->origin);
+    if (known == NULL) {
+        known = arena_take(import->arena, sizeof(*known));
+        if (known == NULL) {
+            return false;
+        }
+        known->origin = sighting->origin;
+        uint64_t hash = hash_bytes(&import->bridge->hash_key, known->origin);
+        if (!map_insert(&import->established, hash, known)) {
+            return false;
+        }
     }
-    import->lacks_memory |= copy == NULL || !map_insert(map, hash, copy);
-}
-
-static void
-note_established(struct import *import, const struct service_record *record)
-{
-    const struct claim claim = { .service = record->service, .origin = record->origin };
-    uint64_t hash = hash_claim(import, &claim);
-    if (map_find(&import->established, hash, &claim) == NULL) {
-        insert_claim(import, &import->established, hash, &claim);
-    }
+    known->is_at_sibling |= sighting->kind == SERVICE_SIGHTING_SIBLING;
+    return true;
 }
 
 /* The federation's name decides last, so that siblings agree. */
@@ -177,89 +181,80 @@ is_better_claim(const struct claim *a, const struct claim *b)
 }
 
 static void
-claim_name(struct import *import, struct claim claim)
+claim_name(struct import *import, struct span origin, bool merges)
 {
-    uint64_t hash = hash_bytes(&import->bridge->hash_key, claim.service);
-    struct claim *holder = map_find(&import->holders, hash, &claim.service);
-    claim.is_established =
-        map_find(&import->established, hash_claim(import, &claim), &claim) != NULL;
-    if (holder == NULL) {
-        insert_claim(import, &import->holders, hash, &claim);
-    } else if (is_better_claim(&claim, holder)) {
-        *holder = claim;
+    const struct claim claim = { origin, find_established(import, origin) != NULL, merges };
+    if (import->holder.origin.size == 0 || is_better_claim(&claim, &import->holder)) {
+        import->holder = claim;
     }
 }
 
-/* NULL: no memory. */
-static const struct service_record *
-read_leftover(struct import *import, struct span json)
-{
-    struct json_doc doc;
-    return json_scan(json, NULL, 0, &import->bridge->tape, &doc, NULL) == JSON_OK
-               ? service_read(&doc, 0, import->arena)
-               : NULL;
-}
-
-/* For member_sweep_services(), and keeps all: a name stays with its holder over our restart. */
+/* A name stays with its origin over our restart, and while a sibling advertises it in our place. false: no memory. */
 static bool
-claim_leftover(void *owner, struct span json)
+claim_for_sightings(struct import *import)
 {
-    struct import *import = owner;
-    const struct service_record *record = read_leftover(import, json);
-    if (record != NULL) {
-        note_established(import, record);
-    }
-    if (record != NULL && service_pace_expects_table(import->bridge, record->origin)) {
-        claim_name(import, (struct claim){ .service = record->service, .origin = record->origin });
+    LIST_EACH (const struct service_sighting, sighting, &import->name->sightings, in_name) {
+        if (!note_established(import, sighting)) {
+            return false;
+        }
+        if (sighting->kind == SERVICE_SIGHTING_AWAITED ||
+            (sighting->kind == SERVICE_SIGHTING_SIBLING &&
+                service_siblings_cover_partner(import->bridge, sighting->origin))) {
+            claim_name(import, sighting->origin, false);
+        }
     }
     return true;
 }
 
-/* For member_sweep_services(). */
-static bool
-may_return(void *owner, struct span json)
-{
-    struct import *import = owner;
-    const struct service_record *record = read_leftover(import, json);
-    return record == NULL || service_pace_expects_table(import->bridge, record->origin);
-}
-
-/* As in DNS, the short name is the first label, however the provider has divided the name. */
-static struct span
-short_name(const struct service_record *record)
-{
-    return span_part(record->service, 0, span_find(record->service, '.'));
-}
-
-static void
-note_local(struct import *import, const struct service_record *record)
-{
-    const struct claim claim = { .service = short_name(record) };
-    uint64_t hash = hash_bytes(&import->bridge->hash_key, claim.service);
-    if (record->is_import) {
-        note_established(import, record);
-    } else if (map_find(&import->local_names, hash, &claim.service) == NULL) {
-        insert_claim(import, &import->local_names, hash, &claim);
-    }
-}
-
 /* ---- Offers ---- */
 
-/* The record is accepted by its rule. */
-static enum service_result
-add_claim(struct import *import, const struct judged *judged)
+/* A short lifetime costs every server refreshes, and a long one outlives a killed bridge. */
+static enum service_caveat
+limit_lifetime(struct service_record *record, uint64_t least_ns)
 {
-    const struct service_crossing *crossing = &judged->crossing;
-    const struct span name = short_name(&crossing->out);
-    if (!crossing->merge && map_find(&import->local_names,
-                                hash_bytes(&import->bridge->hash_key, name), &name) != NULL) {
-        return SERVICE_LOCAL_NAME;
+    if (record->ttl_ns > MEMBER_TTL_NS) {
+        record->ttl_ns = 0;
+        return SERVICE_TTL_LOWERED;
     }
-    claim_name(import, (struct claim){ .service = crossing->out.service,
-                           .origin = judged->origin,
-                           .merges = crossing->merge });
-    import->accepted_count++;
-    return SERVICE_PASSED;
+    if (record->ttl_ns > 0 && record->ttl_ns < least_ns) {
+        record->ttl_ns = least_ns < MEMBER_TTL_NS ? least_ns : 0;
+        return SERVICE_TTL_RAISED;
+    }
+    return SERVICE_INTACT;
+}
+
+static bool
+is_left_to_sibling(const struct service_candidate *candidate)
+{
+    return candidate->copy->session->services.table.standing.is_covered;
+}
+
+/* The candidate is chosen. */
+static struct provider
+make_provider(struct import *import, const struct service_candidate *candidate)
+{
+    const struct service_copy *copy = candidate->copy;
+    struct provider provider = {
+        .record = candidate->record,
+        .origin = service_origin(copy->facts),
+        .merges = copy->merges,
+    };
+    if (is_left_to_sibling(candidate)) {
+        const struct established *known = find_established(import, provider.origin);
+        if (known != NULL && known->is_at_sibling) {
+            claim_name(import, provider.origin, false);
+        }
+        return provider;
+    }
+    provider.candidate = candidate;
+    provider.caveat =
+        limit_lifetime(provider.record, copy->session->services.table.standing.ttl_least_ns);
+    if (!copy->merges && import->name->short_name->local_count > 0) {
+        provider.result = SERVICE_LOCAL_NAME;
+    } else {
+        claim_name(import, provider.origin, copy->merges);
+    }
+    return provider;
 }
 
 static struct offer *
@@ -270,10 +265,10 @@ find_offer(struct import *import, const struct item_key *key)
 
 /* Providers come in the order of compare_providers(). */
 static enum service_result
-add_offer(struct import *import, struct judged *judged)
+add_offer(struct import *import, struct provider *provider)
 {
-    const struct service_record *record = &judged->crossing.out;
-    if (!judged->crossing.merge && !judged->holds_name) {
+    struct service_record *record = provider->record;
+    if (!provider->merges && !provider->holds_name) {
         return SERVICE_OTHER_PARTNER;
     }
     struct offer *known = find_offer(import, &record->key);
@@ -281,17 +276,17 @@ add_offer(struct import *import, struct judged *judged)
         return SERVICE_STANDBY;
     }
     if (known != NULL && !service_has_same_attributes(record, &known->record)) {
-        judged->crossing.out.key.variant = service_variant(record);
+        record->key.variant = service_variant(record);
         known = find_offer(import, &record->key);
     }
     if (known != NULL) {
         /* Two variants may have one number. */
         bool joins = service_has_same_attributes(record, &known->record) &&
                      add_targets(import, known, &record->targets);
-        judged->offer = joins ? known : NULL;
-        return judged->offer != NULL ? SERVICE_PASSED : SERVICE_NO_ROOM;
+        provider->offer = joins ? known : NULL;
+        return joins ? SERVICE_PASSED : SERVICE_NO_ROOM;
     }
-    struct offer fresh = { .record = *record, .origin = judged->origin, .next = import->offers };
+    struct offer fresh = { .record = *record, .origin = provider->origin, .next = import->offers };
     fresh.size = compose(import->bridge, &fresh).size + ITEM_EXTRA_SIZE;
     struct offer *offer = arena_take(import->arena, sizeof(*offer));
     /* The origin is one more tag. */
@@ -304,7 +299,7 @@ add_offer(struct import *import, struct judged *judged)
             &import->by_key, item_key_hash(&import->bridge->hash_key, &record->key), offer)) {
         return SERVICE_NO_ROOM;
     }
-    import->offers = judged->offer = offer;
+    import->offers = provider->offer = offer;
     return SERVICE_PASSED;
 }
 
@@ -312,147 +307,86 @@ add_offer(struct import *import, struct judged *judged)
 static int
 compare_providers(const void *first, const void *second)
 {
-    const struct judged *a = first;
-    const struct judged *b = second;
-    if (a->crossing.out.priority != b->crossing.out.priority) {
-        return a->crossing.out.priority < b->crossing.out.priority ? -1 : 1;
+    const struct provider *a = first;
+    const struct provider *b = second;
+    if (a->record->priority != b->record->priority) {
+        return a->record->priority < b->record->priority ? -1 : 1;
     }
     if (a->holds_name != b->holds_name) {
         return a->holds_name ? -1 : 1;
     }
-    if (a->crossing.out.weight != b->crossing.out.weight) {
-        return a->crossing.out.weight > b->crossing.out.weight ? -1 : 1;
+    if (a->record->weight != b->record->weight) {
+        return a->record->weight > b->record->weight ? -1 : 1;
     }
     int order = span_compare(a->origin, b->origin);
-    return order != 0 ? order : span_compare(a->crossing.out.json, b->crossing.out.json);
+    return order != 0 ? order : span_compare(a->record->json, b->record->json);
 }
 
-static void
+/* false: no memory. */
+static bool
 add_offers(struct import *import)
 {
-    const void **sorted = arena_take(import->arena, import->accepted_count * sizeof(*sorted));
+    const struct service_choice *choice = &import->choice;
+    const void **sorted = arena_take(import->arena, choice->count * sizeof(*sorted));
     size_t count = 0;
-    for (struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
-        const struct span *service = &judged->crossing.out.service;
-        const struct claim *holder =
-            map_find(&import->holders, hash_bytes(&import->bridge->hash_key, *service), service);
-        judged->holds_name = holder != NULL && span_equal(holder->origin, judged->origin);
-        if (judged->result == SERVICE_PASSED && sorted != NULL && holder != NULL) {
-            sorted[count++] = judged;
-        } else if (judged->result == SERVICE_PASSED) {
-            judged->result = SERVICE_NO_ROOM;
+    import->providers = arena_take(import->arena, choice->count * sizeof(*import->providers));
+    if (sorted == NULL || import->providers == NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < choice->count && !import->bridge->services.has_left_names; i++) {
+        if (choice->candidates[i].record != NULL) {
+            import->providers[i] = make_provider(import, &choice->candidates[i]);
+        }
+    }
+    for (size_t i = 0; i < choice->count; i++) {
+        struct provider *provider = &import->providers[i];
+        if (provider->candidate != NULL && provider->result == SERVICE_PASSED) {
+            provider->holds_name = span_equal(import->holder.origin, provider->origin);
+            sorted[count++] = provider;
         }
     }
     order_sort(sorted, count, compare_providers);
     for (size_t i = 0; i < count; i++) {
-        struct judged *judged = (struct judged *)(uintptr_t)sorted[i];
-        judged->result = add_offer(import, judged);
+        struct provider *provider = (struct provider *)(uintptr_t)sorted[i];
+        provider->result = add_offer(import, provider);
     }
+    return true;
 }
 
-static bool
-is_short_lived(const struct judged *judged)
-{
-    uint64_t ttl_ns = judged->crossing.out.ttl_ns;
-    return judged->result == SERVICE_PASSED && ttl_ns > 0 && ttl_ns < MEMBER_TTL_NS;
-}
-
-/* Bound the lifetimes of one link's records. A short one costs every server refreshes, and a long one outlives a killed bridge. */
+/* A link pays only for its own new copies, since others may have changed a merged advertisement. */
 static void
-limit_lifetimes(struct judged *first)
+charge(struct bridge *bridge, const struct service_candidate *candidate, struct offer *offer)
 {
-    uint64_t count = 0;
-    for (const struct judged *judged = first; judged != NULL; judged = judged->next) {
-        count += is_short_lived(judged) ? 1 + judged->crossing.out.json.size / CHANGE_SIZE : 0;
-    }
-    uint64_t least_ns = TTL_STEP_NS * (1 + count / TTL_STEP_RECORDS);
-    for (struct judged *judged = first; judged != NULL; judged = judged->next) {
-        struct service_crossing *crossing = &judged->crossing;
-        enum service_caveat caveat = SERVICE_INTACT;
-        if (is_short_lived(judged) && crossing->out.ttl_ns < least_ns) {
-            crossing->out.ttl_ns = least_ns < MEMBER_TTL_NS ? least_ns : 0;
-            caveat = SERVICE_TTL_RAISED;
-        } else if (crossing->out.ttl_ns > MEMBER_TTL_NS) {
-            crossing->out.ttl_ns = 0;
-            caveat = SERVICE_TTL_LOWERED;
-        }
-        crossing->caveat = crossing->caveat == SERVICE_INTACT ? caveat : crossing->caveat;
+    struct link *link = candidate->copy->session->link;
+    if (offer != NULL && offer->is_changed && offer->charged != link) {
+        offer->charged = link;
+        service_pace_charge(
+            bridge, link, 1 + (offer->size - ITEM_EXTRA_SIZE) / SERVICE_CHANGE_SIZE);
+    } else if (candidate->has_changed_route) {
+        service_pace_charge(
+            bridge, link, 1 + candidate->copy->facts->json.size / SERVICE_CHANGE_SIZE);
     }
 }
 
-static void
-import_link(struct import *import, uint32_t session)
-{
-    struct bridge *bridge = import->bridge;
-    struct link_services *services = service_state(bridge, session);
-    struct service_side *side = &services->sides[POLICY_IMPORT];
-    struct json_doc doc;
-    enum json_result scanned =
-        json_scan(buf_span(&services->heard), NULL, 0, &bridge->tape, &doc, NULL);
-    if (scanned != JSON_OK || json_kind_of(&doc, 0) != JSON_KIND_ARRAY) {
-        side->counts[scanned == JSON_NO_MEMORY ? SERVICE_NO_ROOM : SERVICE_INVALID]++;
-        return;
-    }
-    uint32_t count = 0;
-    struct judged **first = import->judged_end;
-    JSON_EACH_ITEM (&doc, 0, item) {
-        const struct service_record *record =
-            ++count > SERVICES_MAX ? NULL : service_read(&doc, item, import->arena);
-        struct judged *judged = record == NULL ? NULL : arena_take(import->arena, sizeof(*judged));
-        if (judged == NULL) {
-            side->counts[SERVICE_NO_ROOM]++;
-            continue;
-        }
-        judged->crossing = (struct service_crossing){
-            .session = session, .direction = POLICY_IMPORT, .record = record
-        };
-        judged->origin = service_federation(bridge, session);
-        judged->result = service_judge(bridge, &judged->crossing, import->arena);
-        judged->result =
-            judged->result == SERVICE_PASSED ? add_claim(import, judged) : judged->result;
-        *import->judged_end = judged;
-        import->judged_end = &judged->next;
-    }
-    limit_lifetimes(*first);
-}
-
-/* A bridge that cannot be reached cannot withdraw a record. So its table counts only while no other one of the link is current. */
-static bool
-is_table_in_effect(const struct session *session)
-{
-    bool is_superseded = false;
-    LINK_EACH_SESSION (session->link, other) {
-        is_superseded = is_superseded || service_table_is_current(other);
-    }
-    return service_table_is_current(session) ||
-           (session->services.heard.size > 0 && !is_superseded);
-}
-
-/* A federation keeps its names while a sibling advertises its records in our place. */
-static void
-claim_for_sibling(struct import *import, const struct service_record *locals, struct span origin)
-{
-    for (const struct service_record *record = locals; record != NULL; record = record->next) {
-        if (record->is_import && span_equal(record->origin, origin)) {
-            claim_name(import, (struct claim){ .service = record->service, .origin = origin });
-        }
-    }
-}
-
-/* A link pays for the changed advertisements that have its records, but only with a new table: others may have changed a merged one. */
 static void
 note_results(const struct import *import)
 {
-    for (const struct judged *judged = import->judged; judged != NULL; judged = judged->next) {
-        struct offer *offer = judged->offer;
-        const struct service_pace *pace = service_pace_of(import->bridge, judged->crossing.session);
-        if (offer != NULL && offer->is_changed && offer->charged != pace &&
-            service_state(import->bridge, judged->crossing.session)->is_table_new) {
-            offer->charged = pace;
-            service_pace_charge(import->bridge, judged->crossing.session,
-                1 + (offer->size - ITEM_EXTRA_SIZE) / CHANGE_SIZE);
+    for (size_t i = 0; i < import->choice.count; i++) {
+        const struct service_candidate *candidate = &import->choice.candidates[i];
+        struct service_copy *copy = candidate->copy;
+        uint8_t result = SERVICE_OTHER_PATH;
+        if (candidate->chosen != NULL) {
+            const struct provider *provider =
+                &import->providers[candidate->chosen - import->choice.candidates];
+            result = provider->candidate == NULL ? SERVICE_HIDDEN : (uint8_t)provider->result;
+            copy->caveat = (uint8_t)(copy->resolves ? provider->caveat : SERVICE_NOT_IN_DNS);
         }
-        service_note(import->bridge, &judged->crossing, judged->result);
+        service_copy_set_result(
+            import->bridge, copy, is_left_to_sibling(candidate) ? SERVICE_HIDDEN : result);
+        if (copy->is_new) {
+            charge(import->bridge, candidate, import->providers[i].offer);
+        }
+        copy->is_new = false;
     }
 }
 
@@ -487,65 +421,121 @@ advertise(struct bridge *bridge, struct offer *offer)
 static void
 withdraw_others(struct import *import)
 {
-    struct member *member = import->bridge->member;
-    struct span url = import->bridge->config.member.url;
-    const struct item *item = items_next_of_node(member_items(member), url, NULL);
-    while (item != NULL) {
-        struct item_key key = item->is.key;
-        item = items_next_of_node(member_items(member), url, item);
-        key.node_id = SPAN_NONE;
-        if (key.kind == ITEM_SERVICE && find_offer(import, &key) == NULL) {
-            (void)member_unadvertise(member, &key);
+    LIST_EACH (const struct service_sighting, sighting, &import->name->sightings, in_name) {
+        if (sighting->kind == SERVICE_SIGHTING_OWN && sighting->item != NULL) {
+            struct item_key key = sighting->item->is.key;
+            key.node_id = SPAN_NONE;
+            if (find_offer(import, &key) == NULL) {
+                (void)member_unadvertise(import->bridge->member, &key);
+            }
         }
     }
 }
 
-bool
-service_import_all(struct bridge *bridge, const struct service_record *locals, struct arena *arena)
+/* false: memory or room ran out, and some advertisements are as they were. */
+static bool
+settle_name(struct bridge *bridge, struct service_name *name, struct arena *arena)
 {
-    struct import import = { .bridge = bridge, .arena = arena };
+    struct import import = { .bridge = bridge, .arena = arena, .name = name };
     uint64_t denied = bridge->mem.denied;
-    import.judged_end = &import.judged;
-    map_init_by_text(&import.local_names, &bridge->mem, offsetof(struct claim, service));
-    map_init_by_text(&import.holders, &bridge->mem, offsetof(struct claim, service));
-    map_init(&import.established, &bridge->mem, is_same_claim);
+    map_init_by_text(&import.established, &bridge->mem, offsetof(struct established, origin));
     map_init(&import.by_key, &bridge->mem, has_key);
-    for (const struct service_record *local = locals; local != NULL; local = local->next) {
-        note_local(&import, local);
-    }
-    member_sweep_services(bridge->member, claim_leftover, &import);
-    /* A bridge that stops for good takes its records back while it is still connected. */
-    bool imports = bridge->stop.phase == STOP_NONE || bridge->stop.grace_ns > 0;
-    BRIDGE_EACH_SESSION (bridge, session) {
-        if (!imports || !is_table_in_effect(session)) {
-            continue;
-        }
-        if (service_siblings_cover(bridge, session)) {
-            claim_for_sibling(&import, locals, link_federation(session->link));
-        } else {
-            import_link(&import, session->id);
-        }
-    }
-    add_offers(&import);
     /* A record that found no memory has not gone. */
-    bool whole = !import.lacks_memory && bridge->mem.denied == denied;
-    if (whole) {
+    bool has_offers = service_choose(bridge, name, arena, &import.choice) &&
+                      claim_for_sightings(&import) && add_offers(&import) &&
+                      bridge->mem.denied == denied;
+    bool whole = has_offers;
+    if (has_offers) {
         withdraw_others(&import);
     }
     for (struct offer *offer = import.offers; offer != NULL && whole; offer = offer->next) {
         whole = (offer->merged == NULL || drop_repeated_targets(bridge, offer)) &&
                 advertise(bridge, offer);
     }
-    note_results(&import);
-    BRIDGE_EACH_SESSION (bridge, session) {
-        service_state(bridge, session->id)->is_table_new &= !whole;
+    if (has_offers) {
+        note_results(&import);
     }
-    if (whole && !service_lists_has_open_page(bridge)) {
-        member_sweep_services(bridge->member, may_return, &import);
-    }
-    map_destroy(&import.local_names);
-    map_destroy(&import.holders);
     map_destroy(&import.established);
     map_destroy(&import.by_key);
+    return whole && bridge->mem.denied == denied;
+}
+
+/* false: some names stay marked. */
+static bool
+settle_marked_names(struct bridge *bridge)
+{
+    struct list *marked = &bridge->services.marked_names;
+    struct list failed;
+    struct arena arena;
+    list_init(&failed);
+    arena_init(&arena, &bridge->mem);
+    while (!list_empty(marked)) {
+        struct service_name *name = LIST_FIRST(struct service_name, marked, in_marked);
+        list_remove(&name->in_marked);
+        if (settle_name(bridge, name, &arena)) {
+            service_names_free_unused(bridge, name);
+        } else {
+            list_move(&failed, &name->in_marked);
+        }
+        arena_reset(&arena);
+    }
+    arena_destroy(&arena);
+    list_move_all(marked, &failed);
+    return list_empty(marked);
+}
+
+/* ---- Leftovers ---- */
+
+/* For member_sweep_services(), and keeps all: each becomes a sighting. */
+static bool
+add_leftover(void *owner, struct span json)
+{
+    struct leftovers *leftovers = owner;
+    struct bridge *bridge = leftovers->bridge;
+    const struct service_record *record = service_parse(bridge, json, &leftovers->arena);
+    struct leftover *leftover = arena_take(&leftovers->arena, sizeof(*leftover));
+    struct service_name *name =
+        record == NULL || leftover == NULL ? NULL : service_names_ensure(bridge, record->service);
+    if (name != NULL) {
+        leftover->sighting = (struct service_sighting){
+            .name = name,
+            .origin = arena_copy(&leftovers->arena, record->origin),
+            .kind = service_pace_awaits_origin(bridge, record->origin) ? SERVICE_SIGHTING_AWAITED
+                                                                       : SERVICE_SIGHTING_LEFTOVER,
+        };
+        list_push(&name->sightings, &leftover->sighting.in_name);
+        service_mark_name(bridge, name);
+        leftover->next = leftovers->first;
+        leftovers->first = leftover;
+    }
+    return true;
+}
+
+/* For member_sweep_services(). */
+static bool
+may_return(void *owner, struct span json)
+{
+    struct leftovers *leftovers = owner;
+    const struct service_record *record = service_parse(leftovers->bridge, json, &leftovers->arena);
+    return record == NULL || service_pace_awaits_origin(leftovers->bridge, record->origin);
+}
+
+bool
+service_import_marked(struct bridge *bridge)
+{
+    struct leftovers leftovers = { .bridge = bridge };
+    uint64_t denied = bridge->mem.denied;
+    arena_init(&leftovers.arena, &bridge->mem);
+    member_sweep_services(bridge->member, add_leftover, &leftovers);
+    bool whole = bridge->mem.denied == denied && settle_marked_names(bridge);
+    /* The next pass settles these names again, with the leftovers that remain. */
+    for (struct leftover *leftover = leftovers.first; leftover != NULL; leftover = leftover->next) {
+        list_remove(&leftover->sighting.in_name);
+        service_mark_name(bridge, leftover->sighting.name);
+    }
+    if (whole && !service_lists_has_open_page(bridge)) {
+        member_sweep_services(bridge->member, may_return, &leftovers);
+    }
+    arena_destroy(&leftovers.arena);
     return whole && bridge->mem.denied == denied;
 }

@@ -5,14 +5,20 @@
 
 #include "bridge/bridge_state.h"
 
-/* Of the session's link: by import.limits.updates if that is slower than our own limit. A new policy begins with a full bucket. */
-struct token_bucket *service_pace_bucket(struct bridge *bridge, uint32_t session);
-/* The session's table has made us send so many advertisements to the cluster. */
-void service_pace_charge(struct bridge *bridge, uint32_t session, uint64_t count);
+/* A record counts against its link's pace once more for each so many bytes. */
+#define SERVICE_CHANGE_SIZE ((size_t)1024)
 
-/* When the wait for this process's first table from the link ends. Any of the partner's bridges may send it. */
-struct instant service_pace_expected_until(const struct bridge *bridge, const struct link *link);
-/* Whether that wait goes on for some link to this federation. */
-bool service_pace_expects_table(const struct bridge *bridge, struct span federation);
+/* By import.limits.updates if that is slower than our own limit. A new policy begins with a full bucket. */
+struct token_bucket *service_pace_bucket(struct bridge *bridge, struct link *link);
+/* The link's records have made us send so many advertisements to the cluster, or changes to other links. */
+void service_pace_charge(struct bridge *bridge, struct link *link, uint64_t count);
+
+/* When the wait for this process's first table of that extent ends. Any of the partner's bridges may send it. */
+struct instant service_pace_awaited_until(
+    const struct bridge *bridge, const struct link *link, enum service_extent extent);
+/* Update link_services.is_awaited of all links, and their count. Returns when that has to be done again. */
+struct instant service_pace_count_awaited(struct bridge *bridge);
+/* Whether a first table may still bring records of this origin: over a link to it, or without such a link through a hub. */
+bool service_pace_awaits_origin(const struct bridge *bridge, struct span origin);
 
 #endif

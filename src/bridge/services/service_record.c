@@ -3,7 +3,7 @@
 #include "bridge/services/service_record.h"
 
 #include "base/minmax.h"
-#include "bridge/services/service_link.h"
+#include "base/pack.h"
 #include "core/json/json_put.h"
 #include "core/json/json_skip.h"
 #include "policy/pattern.h"
@@ -13,6 +13,9 @@
 
 /* A member gives its entries MEMBER_TTL_NS, or up to this in a large table. */
 #define USUAL_TTL_MAX_NS (2 * MEMBER_TTL_NS)
+
+/* For numbers that the next process, and other bridges, must get too. */
+static const struct hash_key fixed = { 0, 0 };
 
 static const struct {
     const char *name;
@@ -28,6 +31,12 @@ static const struct {
         "another provider has a better priority; this one follows when that goes" },
     [SERVICE_INVALID] = { "invalid", "the record is not valid for DNS" },
     [SERVICE_NO_ROOM] = { "no_room", "too many records, or the bridge has reached memory_max" },
+    [SERVICE_OTHER_PATH] = { "other_path",
+        "a better path brings this service from the same origin" },
+    [SERVICE_BLOCKED] = { "blocked",
+        "a federation of its path is blocked, or one of them blocks this federation" },
+    [SERVICE_BAD_PATH] = { "bad_path",
+        "its path has this federation, has no hop left, or does not end with the partner" },
 };
 
 const char *
@@ -161,6 +170,14 @@ service_read(const struct json_doc *doc, uint32_t object, struct arena *arena)
     return record;
 }
 
+struct service_record *
+service_parse(struct bridge *bridge, struct span json, struct arena *arena)
+{
+    struct json_doc doc;
+    bool scanned = json_scan(json, NULL, 0, &bridge->tape, &doc, NULL) == JSON_OK;
+    return scanned ? service_read(&doc, 0, arena) : NULL;
+}
+
 static bool
 is_capital(uint8_t byte)
 {
@@ -190,72 +207,71 @@ lower_case(struct arena *arena, struct span text)
 
 /* The provider's namespace stays if the new name still ends with it. Otherwise the first dot ends the name. */
 static void
-divide_name(struct service_record *out)
+divide_name(struct span service, struct span *name, struct span *namespace)
 {
-    struct span namespace = out->key.namespace;
-    size_t size = out->service.size;
-    bool keeps = namespace.size > 0 && size > namespace.size + 1 &&
-                 out->service.data[size - namespace.size - 1] == '.' &&
-                 span_equal(span_after(out->service, size - namespace.size), namespace);
+    size_t size = service.size;
+    bool keeps = namespace->size > 0 && size > namespace->size + 1 &&
+                 service.data[size - namespace->size - 1] == '.' &&
+                 span_equal(span_after(service, size - namespace->size), *namespace);
     /* A rename that adds labels before the namespace must stay visible in DNS. */
-    bool has_dotted_name = span_find(out->key.name, '.') < out->key.name.size;
-    size_t dot =
-        keeps && has_dotted_name ? size - namespace.size - 1 : span_find(out->service, '.');
-    out->key.name = span_part(out->service, 0, dot);
-    out->key.namespace = span_after(out->service, dot + (dot < size));
+    bool has_dotted_name = span_find(*name, '.') < name->size;
+    size_t dot = keeps && has_dotted_name ? size - namespace->size - 1 : span_find(service, '.');
+    *name = span_part(service, 0, dot);
+    *namespace = span_after(service, dot + (dot < size));
 }
 
-enum service_result
-service_judge(struct bridge *bridge, struct service_crossing *crossing, struct arena *arena)
+void
+service_rename(struct service_record *record, struct span service)
+{
+    record->service = service;
+    divide_name(service, &record->key.name, &record->key.namespace);
+}
+
+struct service_verdict
+service_judge(struct service_rules rules, enum policy_direction direction,
+    const struct service_facts *facts, struct arena *arena)
 {
     struct policy_verdict verdict;
+    const struct policy_item item = { .name = facts->service, .path = &facts->path };
     enum policy_evaluation evaluation =
-        policy_evaluate_name(service_rules(bridge, crossing->session), crossing->direction,
-            crossing->record->service, bridge->now.wall, arena, &verdict);
-    struct service_record *out = &crossing->out;
-    *out = *crossing->record;
-    out->service = verdict.action == POLICY_ACCEPT ? verdict.out.identity.name : SPAN_NONE;
-    crossing->rule_id = verdict.rule_id;
-    crossing->merge = verdict.merge;
+        policy_evaluate_item(rules.section, direction, item, rules.at, arena, &verdict);
+    struct service_verdict out = { .result = SERVICE_NO_ROOM, .rule_id = verdict.rule_id };
     if (verdict.action != POLICY_ACCEPT) {
-        return evaluation == POLICY_OUT_OF_MEMORY ? SERVICE_NO_ROOM : SERVICE_DENIED;
+        out.result = evaluation == POLICY_OUT_OF_MEMORY ? SERVICE_NO_ROOM : SERVICE_DENIED;
+        return out;
     }
+    out.service = verdict.out.identity.name;
     /* DNS finds only lower case. A provider's own capitals stay, or DB.shop would pass a rule that rejects db.shop. */
-    if (has_capitals(out->service) && !has_capitals(crossing->record->service)) {
-        out->service = lower_case(arena, out->service);
-        if (out->service.data == NULL) {
-            return SERVICE_NO_ROOM;
+    bool is_lower = !has_capitals(out.service);
+    if (!is_lower && !has_capitals(facts->service)) {
+        out.service = lower_case(arena, out.service);
+        is_lower = true;
+        if (out.service.data == NULL) {
+            return out;
         }
     }
-    divide_name(out);
-    bool resolves =
-        !has_capitals(out->service) && span_find(out->key.name, '.') == out->key.name.size;
-    crossing->caveat = resolves ? SERVICE_INTACT : SERVICE_NOT_IN_DNS;
-    return out->is_valid && is_valid(out) ? SERVICE_PASSED : SERVICE_INVALID;
-}
-
-static bool
-lists_equal(const struct text_list *a, const struct text_list *b)
-{
-    bool equal = a->count == b->count;
-    for (uint32_t i = 0; i < a->count && equal; i++) {
-        equal = span_equal(a->items[i], b->items[i]);
-    }
-    return equal;
+    out.name = facts->name;
+    out.namespace = facts->namespace;
+    divide_name(out.service, &out.name, &out.namespace);
+    out.merges = verdict.merge;
+    out.resolves = is_lower && span_find(out.name, '.') == out.name.size;
+    bool is_valid_name = span_equal(out.service, facts->service) || is_dns_name(out.service);
+    out.result = facts->is_valid && is_valid_name ? SERVICE_PASSED : SERVICE_INVALID;
+    return out;
 }
 
 bool
 service_has_same_attributes(const struct service_record *a, const struct service_record *b)
 {
     return a->weight == b->weight && a->ttl_ns == b->ttl_ns && span_equal(a->scope, b->scope) &&
-           lists_equal(&a->tags, &b->tags) && lists_equal(&a->capabilities, &b->capabilities) &&
+           text_list_equal(&a->tags, &b->tags) &&
+           text_list_equal(&a->capabilities, &b->capabilities) &&
            span_equal(a->metadata, b->metadata);
 }
 
 uint32_t
 service_variant(const struct service_record *record)
 {
-    static const struct hash_key fixed = { 0, 0 }; /* the next process must get the same number */
     const struct text_list *const lists[] = { &record->tags, &record->capabilities };
     uint64_t hash = hash_fold(&fixed, (uint64_t)record->weight, record->scope);
     hash = hash_fold(&fixed, hash + record->ttl_ns, record->metadata);
@@ -268,15 +284,18 @@ service_variant(const struct service_record *record)
     return 1 + (uint32_t)(hash % ITEM_VARIANT_MAX);
 }
 
-void
-service_write(struct json_writer *writer, const struct service_record *record, struct span origin)
+uint64_t
+service_fold_id(uint64_t seed, struct span part)
 {
-    json_begin_object(writer);
-    if (record->key.variant > 0) {
-        json_put_u64(writer, ITEM_VARIANT_KEY, record->key.variant);
-    }
-    json_put_string(writer, "name", record->key.name);
-    json_put_string(writer, "namespace", record->key.namespace);
+    return hash_fold(&fixed, seed, part) % (SERVICE_ID_LIMIT / 2);
+}
+
+/* ---- Writing ---- */
+
+/* An empty `origin` adds no tag. */
+static void
+put_attributes(struct json_writer *writer, const struct service_record *record, struct span origin)
+{
     json_put_string(writer, "protocol", record->key.protocol);
     json_put_i64(writer, "port", record->key.port);
     message_write_list(writer, "targets", &record->targets);
@@ -293,35 +312,109 @@ service_write(struct json_writer *writer, const struct service_record *record, s
     json_put_raw(writer, "metadata", record->metadata);
     json_put_i64(writer, "priority", record->priority);
     json_put_i64(writer, "weight", record->weight);
-    /* member_advertise() adds the lifetime of an advertisement. */
-    if (origin.size == 0 && record->ttl_ns > 0) {
+}
+
+void
+service_write_advertisement(
+    struct json_writer *writer, const struct service_record *record, struct span origin)
+{
+    json_begin_object(writer);
+    if (record->key.variant > 0) {
+        json_put_u64(writer, ITEM_VARIANT_KEY, record->key.variant);
+    }
+    json_put_string(writer, "name", record->key.name);
+    json_put_string(writer, "namespace", record->key.namespace);
+    put_attributes(writer, record, origin);
+    json_end_object(writer);
+}
+
+void
+service_write_attributes(struct json_writer *writer, const struct service_record *record)
+{
+    json_begin_object(writer);
+    put_attributes(writer, record, SPAN_NONE);
+    if (record->ttl_ns > 0) {
         json_put_seconds(writer, "ttl_seconds", (int64_t)min_u64(record->ttl_ns, INT64_MAX));
     }
     json_end_object(writer);
 }
 
 void
-service_note(
-    struct bridge *bridge, const struct service_crossing *crossing, enum service_result result)
+service_write_export(struct json_writer *writer, const struct service_facts *facts,
+    const struct service_verdict *verdict)
 {
-    struct service_side *side =
-        &service_state(bridge, crossing->session)->sides[crossing->direction];
-    struct arena *arena = &bridge->services.entries;
-    const struct service_record *record = crossing->record;
-    struct service_entry *entry =
-        ++side->counts[result] > SERVICES_MAX ? NULL : arena_take(arena, sizeof(*entry));
-    if (entry != NULL) {
-        *entry = (struct service_entry){
-            .service = arena_copy(arena, record->service),
-            .as = arena_copy(arena, crossing->out.service),
-            .protocol = arena_copy(arena, record->key.protocol),
-            .port = record->key.port,
-            .targets = join(arena, &record->targets, SPAN(" ")),
-            .rule_id = arena_copy(arena, crossing->rule_id),
-            .result = result,
-            .caveat = result == SERVICE_PASSED ? crossing->caveat : SERVICE_INTACT,
-        };
-        *side->end = entry;
-        side->end = &entry->next;
+    json_begin_object(writer);
+    json_put_string(writer, "name", verdict->name);
+    json_put_string(writer, "namespace", verdict->namespace);
+    json_write_part(writer, SPAN(","), false);
+    json_write_part(writer, span_after(facts->json, 1), true);
+}
+
+/* ---- Facts ---- */
+
+bool
+service_facts_describe(
+    struct service_facts *facts, const struct service_record *record, struct arena *arena)
+{
+    facts->service = record->service;
+    facts->name = record->key.name;
+    facts->namespace = record->key.namespace;
+    facts->protocol = record->key.protocol;
+    facts->targets = join(arena, &record->targets, SPAN(" "));
+    facts->json = record->json;
+    facts->port = record->key.port;
+    facts->is_valid = record->is_valid;
+    return facts->targets.data != NULL;
+}
+
+static size_t
+kept_size(const struct service_facts *facts)
+{
+    return sizeof(*facts) + text_list_size(&facts->path) + text_list_size(&facts->avoid) +
+           facts->service.size + facts->name.size + facts->namespace.size + facts->protocol.size +
+           facts->targets.size + facts->json.size;
+}
+
+struct service_facts *
+service_facts_keep(struct mem *mem, const struct service_facts *facts)
+{
+    size_t size = kept_size(facts);
+    struct service_facts *kept = mem_take(mem, size);
+    if (kept == NULL) {
+        return NULL;
     }
+    struct packer packer = pack_into(kept + 1, size - sizeof(*kept));
+    struct span *path = pack_spans(&packer, facts->path.count);
+    struct span *avoid = pack_spans(&packer, facts->avoid.count);
+    *kept = *facts;
+    kept->path = text_list_pack(&packer, path, &facts->path);
+    kept->avoid = text_list_pack(&packer, avoid, &facts->avoid);
+    struct span *const texts[] = { &kept->service, &kept->name, &kept->namespace, &kept->protocol,
+        &kept->targets, &kept->json };
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
+        *texts[i] = pack_text(&packer, *texts[i]);
+    }
+    pack_done(&packer);
+    return kept;
+}
+
+void
+service_facts_free(struct mem *mem, struct service_facts *facts)
+{
+    mem_give(mem, facts, facts == NULL ? 0 : kept_size(facts));
+}
+
+bool
+service_facts_judge_alike(const struct service_facts *a, const struct service_facts *b)
+{
+    return span_equal(a->name, b->name) && span_equal(a->namespace, b->namespace) &&
+           text_list_equal(&a->path, &b->path) && text_list_equal(&a->avoid, &b->avoid) &&
+           a->hops_left == b->hops_left && a->is_valid == b->is_valid;
+}
+
+bool
+service_facts_equal(const struct service_facts *a, const struct service_facts *b)
+{
+    return a->provider == b->provider && a->is_lost == b->is_lost && span_equal(a->json, b->json) &&
+           service_facts_judge_alike(a, b);
 }

@@ -10,7 +10,7 @@
 
 #include "bridge/bridge_state.h"
 
-/* The session has a table, and will hear of its changes. */
+/* The session has all records of its partner's own federation, and will hear of their changes. */
 bool service_table_is_current(const struct session *session);
 
 /*
@@ -20,7 +20,13 @@ bool service_table_is_current(const struct session *session);
  */
 bool service_siblings_cover(struct bridge *bridge, const struct session *session);
 
-/* After the import, advertise and withdraw our own claims. An incomplete import makes none. false: no memory. */
-MUST_CHECK bool service_siblings_advertise(struct bridge *bridge, bool is_imported);
+/* Whether the records of some session with this federation are left to a sibling. */
+bool service_siblings_cover_partner(const struct bridge *bridge, struct span federation);
+
+/* After the import: note whether the link's sessions can stand in for a sibling. */
+void service_siblings_review_link(struct bridge *bridge, struct link *link);
+
+/* After that, advertise and withdraw our own claims if they have changed. An incomplete import makes none. false: no memory. */
+MUST_CHECK bool service_siblings_advertise(struct bridge *bridge);
 
 #endif

@@ -48,7 +48,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
     }
     if ((before == REACHABILITY_WORKING) != (own->state == REACHABILITY_WORKING)) {
         topics_wake(&bridge->topics);
-        services_note_reachability(bridge, session->id);
+        services_note_reachability(bridge, session);
         own->unreachable_at = own->state == REACHABILITY_WORKING
                                   ? INSTANT_NEVER
                                   : instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
@@ -60,7 +60,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
             own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
         }
         rib_mark_unreachable(bridge->rib, session->id, true);
-        services_note_reachability(bridge, session->id);
+        services_note_reachability(bridge, session);
         losses.session = true;
     } else if (instant_reached(own->withdraw_at, bridge->now.mono)) {
         own->withdraw_at = INSTANT_NEVER;

@@ -46,7 +46,7 @@ session_init(struct bridge *bridge, struct session *session, struct link *link, 
     probes_start(bridge, session);
     topics_init_session(bridge, session);
     purges_init_session(bridge, session);
-    services_init_link(bridge, session->id);
+    services_init_session(bridge, session);
 }
 
 void
@@ -55,7 +55,7 @@ session_destroy(struct bridge *bridge, struct session *session)
     work_scheduler_remove(bridge, session);
     topics_destroy_session(bridge, session);
     purges_destroy_session(bridge, session);
-    services_destroy_link(bridge, session->id);
+    services_destroy_session(bridge, session);
     link_session_destroy(&session->protocol);
     reporting_destroy(&session->reporting);
 }
@@ -89,7 +89,7 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
     reporting_resend(&session->reporting);
     reporting_clear(&session->reporting);
     interest_hear(bridge, session, NULL);
-    services_reset_link(bridge, session->id);
+    services_reset_session(bridge, session);
     if (bridge->stopping) {
         link_session_drain(&session->protocol, &bridge->actions);
     }
@@ -123,7 +123,7 @@ on_ended(struct bridge *bridge, struct session *session, enum link_error_code er
     table_receiver_down(bridge, session, error);
     table_sender_end(bridge, session);
     reporting_clear(&session->reporting);
-    services_reset_link(bridge, session->id);
+    services_reset_session(bridge, session);
     topics_wake(&bridge->topics);
     retry_session_ended(bridge, session);
     hold_wake(bridge);
@@ -171,7 +171,7 @@ concerns_one_session(enum link_delivery_kind kind)
 static void
 receive_services(struct bridge *bridge, struct session *session, struct span records)
 {
-    if (!services_hear(bridge, session->id, records)) {
+    if (!services_hear(bridge, session, records)) {
         session_break_off(
             bridge, session, LINK_ERROR_OVERLOADED, SPAN("no memory for the services"));
     }
@@ -358,7 +358,7 @@ session_flush(struct bridge *bridge, struct session *session)
     struct link_session *protocol = &session->protocol;
     protocol->link_count = bridge->session_count;
     protocol->limits_updates = link_update_bucket(bridge, session->link) != NULL;
-    if (!table_sender_flush(bridge, session)) {
+    if (!table_sender_flush(bridge, session) || !services_flush_session(bridge, session)) {
         /* The next session, which comes after a pause, announces everything anew. */
         session_break_off(
             bridge, session, LINK_ERROR_OVERLOADED, SPAN("out of memory while announcing"));
@@ -374,6 +374,7 @@ session_deadline(const struct bridge *bridge, const struct session *session)
     struct instant at = link_session_deadline(&session->protocol);
     at = instant_earlier(at, table_receiver_deadline(bridge, session));
     at = instant_earlier(at, table_sender_deadline(bridge, session));
+    at = instant_earlier(at, services_session_deadline(bridge, session));
     at = instant_earlier(at, reachability_deadline(bridge, session));
     at = instant_earlier(at, reporting_deadline(bridge, session));
     return instant_earlier(at, probes_deadline(bridge, session));

@@ -46,7 +46,7 @@ struct session {
     struct reporting reporting;
     struct session_topics topics;
     struct session_purges purges;
-    struct link_services services;
+    struct session_services services;
     struct session_events events;
     struct session_name name;
     struct probes probes;

@@ -17,7 +17,7 @@
 static uint64_t
 count_of(uint32_t link, enum policy_direction direction, enum service_result result)
 {
-    return bridge_link_services(us(), link, direction)->counts[result];
+    return bridge_link_services(us(), link, direction).counts[result];
 }
 
 static void
@@ -161,14 +161,23 @@ START_TEST(services_mix_only_if_the_rule_merges)
 }
 END_TEST
 
+static void
+note_text(void *text, const struct service_entry *entry)
+{
+    *(const char **)text = service_entry_text(entry);
+}
+
 static const char *
 text_of(uint32_t link, uint32_t position)
 {
-    const struct service_entry *entry = bridge_link_services(us(), link, POLICY_IMPORT)->entries;
-    for (uint32_t i = 0; i < position; i++) {
-        entry = entry->next;
-    }
-    return service_entry_text(entry);
+    const char *text = "";
+    struct service_walk walk = { .session = link,
+        .direction = POLICY_IMPORT,
+        .position = position,
+        .owner = (void *)&text,
+        .visit = note_text };
+    (void)bridge_walk_services(us(), &walk, 1);
+    return text;
 }
 
 START_TEST(name_stays_with_its_holder_whichever_link_is_first)

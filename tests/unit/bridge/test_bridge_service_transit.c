@@ -1,0 +1,484 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_bridge_service_transit.c - service records as changes: paths, the choice among them, blocks, restarts and limits. */
+#include "bridge/stopping.h"
+#include "tests/support/check_failed.h"
+#include "tests/support/topic_world.h"
+
+#define RULES(export_keys)                                                                         \
+    "services:\n"                                                                                  \
+    "  export: {rules: [{id: out, " export_keys "action: accept}]}\n"                              \
+    "  import: {rules: [{id: in, match: {service: '*.shop'}, action: accept}]}\n"
+#define SPOKE RULES("")
+#define HUB   RULES("transit: true, ")
+
+#define RECORD(name, target)                                                                       \
+    "{\"name\":\"" name "\",\"namespace\":\"shop\",\"targets\":[\"" target "\"]}"
+#define WAY(id, path, more)                                                                        \
+    "{\"id\":" #id ",\"provider\":" #id ",\"path\":[" path "]," more ",\"record\":"
+#define CHANGE(id, path, name, target) WAY(id, path, "\"hops_left\":4") RECORD(name, target) "}"
+#define RECORDS(list)                  "{\"records\":[" list "]}"
+
+#define EU    "\"eu\""
+#define AP    "\"ap\""
+#define SA_EU "\"sa\",\"eu\""
+#define SA_AP "\"sa\",\"ap\""
+
+static uint32_t read_count[RIG_CONNS_MAX]; /* frames of each inbox that sent_to() has returned */
+
+static void
+open_with(const char *sections)
+{
+    far_features = LINK_FEATURE_RECORDS;
+    memset(read_count, 0, sizeof(read_count));
+    open_world(sections);
+}
+
+static void
+hear(uint32_t link, const char *changes)
+{
+    rig_far_services(&rig, far[link], span_from_text(changes));
+    pass(300 * MS_NS);
+}
+
+static void
+come_back(uint32_t link, uint64_t features)
+{
+    const char *const names[][2] = { [TO_EU] = { "eu", "eu-1" }, [TO_AP] = { "ap", "ap-1" } };
+    rig_disconnect(&rig, far[link], SPAN("reset"));
+    far[link] =
+        rig_far_join_with(&rig, US, names[link][0], names[link][1], RIG_TOPIC_FEATURES | features);
+    pass(300 * MS_NS);
+}
+
+/* The SERVICES frames since the last call, one after the other. */
+static const char *
+sent_to(uint32_t link)
+{
+    static char text[64 * 1024];
+    const uint32_t conn = far[link];
+    size_t size = 0;
+    for (; read_count[conn] < rig.conns[conn].inbox_count; read_count[conn]++) {
+        struct span bytes = rig.conns[conn].inbox[read_count[conn]];
+        ck_assert_int_eq(link_decode(bytes, &rig.wire.arena, &frame), LINK_OK);
+        if (frame.type == LINK_FRAME_SERVICES && size + frame.services.size < sizeof(text)) {
+            memcpy(&text[size], frame.services.data, frame.services.size);
+            size += frame.services.size;
+        }
+    }
+    text[size] = '\0';
+    return text;
+}
+
+static bool
+has(const char *text, const char *part)
+{
+    return strstr(text, part) != NULL;
+}
+
+/* How many of the records that the bridge advertises contain the text. */
+static uint32_t
+advertised(const char *text)
+{
+    const struct item *item = NULL;
+    uint32_t count = 0;
+    while ((item = items_next_of_node(member_items(us()->member), us()->config.member.url, item)) !=
+           NULL) {
+        count += item->is.key.kind == ITEM_SERVICE &&
+                 memmem(item->is.json.data, item->is.json.size, text, strlen(text)) != NULL;
+    }
+    return count;
+}
+
+static uint64_t
+count_of(uint32_t link, enum policy_direction direction, enum service_result result)
+{
+    return bridge_link_services(us(), link, direction).counts[result];
+}
+
+/* Records of sa with the ids from `first` on. */
+static void
+hear_many(uint32_t first, uint32_t count)
+{
+    struct buf *out = &rig.wire.out;
+    char item[160];
+    buf_reset(out);
+    buf_add_text(out, "{\"records\":[");
+    for (uint32_t id = first; id < first + count; id++) {
+        (void)snprintf(item, sizeof(item),
+            "%s{\"id\":%u,\"provider\":1,\"path\":[" SA_EU "],\"hops_left\":4,"
+            "\"record\":{\"name\":\"s%u.shop\"}}",
+            id > first ? "," : "", id, id);
+        buf_add_text(out, item);
+    }
+    buf_add_text(out, "]}");
+    rig_far_services(&rig, far[TO_EU], rig_keep(&rig, buf_span(out)));
+    pass(300 * MS_NS);
+}
+
+#define ONE(path, more) RECORDS(WAY(1, path, more) RECORD("db", "a") "}")
+#define HOPS            "\"hops_left\":4"
+
+static const struct {
+    const char *name;
+    const char *changes;
+    enum service_result result;
+} imports[] = {
+    { "direct", ONE(EU, HOPS), SERVICE_PASSED },
+    { "in transit", ONE(SA_EU, HOPS), SERVICE_PASSED },
+    { "unknown keys", ONE(SA_EU, HOPS ",\"later\":1"), SERVICE_PASSED },
+    { "our own", ONE("\"us\",\"eu\"", HOPS), SERVICE_BAD_PATH },
+    { "through us", ONE("\"sa\",\"us\",\"eu\"", HOPS), SERVICE_BAD_PATH },
+    { "another sender", ONE(SA_AP, HOPS), SERVICE_BAD_PATH },
+    { "no hop left", ONE(SA_EU, "\"hops_left\":0"), SERVICE_BAD_PATH },
+    { "its origin blocks us", ONE(SA_EU, HOPS ",\"avoid\":[\"us\"]"), SERVICE_BLOCKED },
+    { "empty path", ONE("", HOPS), SERVICE_INVALID },
+    { "empty origin", ONE("\"\",\"eu\"", HOPS), SERVICE_INVALID },
+    { "control character in the origin", ONE("\"s\\n\",\"eu\"", HOPS), SERVICE_INVALID },
+    { "negative hops", ONE(EU, "\"hops_left\":-1"), SERVICE_INVALID },
+    { "too many hops", ONE(EU, "\"hops_left\":256"), SERVICE_INVALID },
+    { "negative id", RECORDS(CHANGE(-1, EU, "db", "a")), SERVICE_INVALID },
+    { "no record", RECORDS(WAY(1, EU, HOPS) "5}"), SERVICE_INVALID },
+    { "no object", RECORDS("5"), SERVICE_INVALID },
+    { "no array", "{\"records\":5}", SERVICE_INVALID },
+    { "block without a name", "{\"blocks\":[\"\"]}", SERVICE_INVALID },
+    { "no JSON", "{", SERVICE_INVALID },
+    { "a whole table", "[" RECORD("db", "a") "]", SERVICE_PASSED },
+};
+
+START_TEST(change_has_its_result)
+{
+    open_with(HUB);
+    hear(TO_EU, imports[_i].changes);
+    bool passes = imports[_i].result == SERVICE_PASSED;
+    ck_assert_msg(count_of(TO_EU, POLICY_IMPORT, imports[_i].result) == 1, "%s", imports[_i].name);
+    ck_assert_uint_eq(advertised("db"), passes);
+    ck_assert(has(sent_to(TO_AP), "\"db\"") == passes);
+    ck_assert(!has(sent_to(TO_EU), "\"db\""));
+    ck_assert(!rig.conns[far[TO_EU]].closing);
+}
+END_TEST
+
+START_TEST(changes_need_the_feature)
+{
+    open_world(HUB);
+    hear(TO_EU, ONE(SA_EU, HOPS));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_INVALID), 1);
+}
+END_TEST
+
+START_TEST(hub_adds_itself_to_the_path_and_the_tag_names_the_origin)
+{
+    open_with(HUB);
+    ck_assert_str_eq(sent_to(TO_AP), "{\"blocks\":[],\"complete\":\"all\"}");
+    hear(TO_EU, ONE(SA_EU, HOPS));
+    ck_assert_uint_eq(advertised("mpreg-bridge:origin=sa"), 1);
+    /* The id is part of the protocol: another process must get the same. */
+    ck_assert_str_eq(sent_to(TO_AP),
+        "{\"records\":[{\"id\":2002264908403325,\"provider\":1,"
+        "\"path\":[\"sa\",\"eu\",\"us\"],\"hops_left\":3,"
+        "\"record\":{\"name\":\"db\",\"namespace\":\"shop\",\"protocol\":\"\",\"port\":0,"
+        "\"targets\":[\"a\"],\"scope\":\"zone\",\"tags\":[],\"capabilities\":[],\"metadata\":{},"
+        "\"priority\":0,\"weight\":0}}]}");
+}
+END_TEST
+
+static const struct {
+    const char *name;
+    const char *policy;
+    const char *changes;
+} kept_back[] = {
+    { "no transit", SPOKE, ONE(SA_EU, HOPS) },
+    { "another origin", RULES("match: {origin: af}, transit: true, "), ONE(SA_EU, HOPS) },
+    { "its last hop", HUB, ONE(SA_EU, "\"hops_left\":1") },
+    { "it has been there", HUB, ONE("\"ap\",\"eu\"", HOPS) },
+    { "its origin blocks the partner", HUB, ONE(SA_EU, HOPS ",\"avoid\":[\"ap\"]") },
+    { "its sender blocks the partner", HUB,
+        "{\"blocks\":[\"ap\"],\"records\":[" CHANGE(1, EU, "db", "a") "]}" },
+};
+
+START_TEST(record_is_imported_but_not_passed_on)
+{
+    open_with(kept_back[_i].policy);
+    hear(TO_EU, kept_back[_i].changes);
+    ck_assert_uint_eq(advertised("db"), 1);
+    ck_assert_msg(!has(sent_to(TO_AP), "db"), "%s", kept_back[_i].name);
+}
+END_TEST
+
+START_TEST(one_change_sends_one_record)
+{
+    open_with(HUB);
+    hear(TO_EU, RECORDS(CHANGE(1, EU, "db", "a") "," CHANGE(2, EU, "web", "a")));
+    (void)sent_to(TO_AP);
+    hear(TO_EU, RECORDS(CHANGE(1, EU, "db", "b") "," CHANGE(2, EU, "web", "a")));
+    const char *sent = sent_to(TO_AP);
+    ck_assert(has(sent, "[\"b\"]") && !has(sent, "web"));
+    hear(TO_EU, "{\"gone\":[1,77,\"x\"]}");
+    ck_assert(has(sent_to(TO_AP), "{\"gone\":["));
+    hear(TO_EU, "{\"withdrawn\":[2]}");
+    ck_assert(has(sent_to(TO_AP), "{\"withdrawn\":["));
+    ck_assert_uint_eq(advertised("shop"), 0);
+}
+END_TEST
+
+START_TEST(reload_sends_only_what_it_changes)
+{
+    open_with(SPOKE);
+    hear(TO_EU, ONE(EU, HOPS));
+    reload(HUB);
+    pass(300 * MS_NS);
+    ck_assert(has(sent_to(TO_AP), "\"db\""));
+    reload(HUB);
+    pass(300 * MS_NS);
+    ck_assert_str_eq(sent_to(TO_AP), "");
+    reload(RULES("match: {service: '{n}.shop'}, set: {service: 'x-{n}.shop'}, transit: true, "));
+    pass(300 * MS_NS);
+    ck_assert(has(sent_to(TO_AP), "\"x-db\""));
+    reload("");
+    pass(300 * MS_NS);
+    ck_assert(has(sent_to(TO_AP), "withdrawn"));
+}
+END_TEST
+
+START_TEST(shortest_path_supplies_all_providers_of_an_origin)
+{
+    open_with(SPOKE);
+    hear(TO_AP, RECORDS(CHANGE(1, "\"eu\",\"ap\"", "db", "a") "," CHANGE(
+                    2, "\"eu\",\"ap\"", "db", "other")));
+    ck_assert_uint_eq(advertised("[\"a\",\"other\"]"), 1);
+    hear(TO_EU, ONE(EU, HOPS));
+    ck_assert_uint_eq(advertised("[\"a\"]"), 1);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, SERVICE_OTHER_PATH), 2);
+}
+END_TEST
+
+START_TEST(names_conflict_by_origin_and_not_by_hub)
+{
+    open_with(HUB);
+    hear(TO_EU, ONE(SA_EU, HOPS));
+    hear(TO_AP, ONE(SA_AP, HOPS));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_OTHER_PATH), 1);
+    hear(TO_EU, RECORDS(CHANGE(2, "\"af\",\"eu\"", "db", "b")));
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_OTHER_PARTNER), 1);
+    ck_assert(advertised("db") == 1 && advertised("origin=sa") == 1);
+    ck_assert_msg(has(sent_to(TO_AP), "\"af\""), "each receiver judges the conflict itself");
+}
+END_TEST
+
+START_TEST(working_path_replaces_a_lost_one_and_its_withdrawal_decides)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_with(SPOKE);
+    hear(TO_EU, RECORDS(CHANGE(1, SA_EU, "db", "old")));
+    hear(TO_AP, RECORDS(CHANGE(1, "\"sa\",\"af\",\"ap\"", "db", "new")));
+    ck_assert_uint_eq(advertised("old"), 1);
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(300 * MS_NS);
+    ck_assert_uint_eq(advertised("new"), 1);
+    hear(TO_AP, _i == 0 ? "{\"gone\":[1]}" : "{\"withdrawn\":[1]}");
+    ck_assert_uint_eq(advertised("old"), _i == 0 ? 0 : 1);
+}
+END_TEST
+
+START_TEST(loss_travels_and_withdraws_nothing)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_with(HUB);
+    hear(TO_EU, ONE(EU, HOPS));
+    (void)sent_to(TO_AP);
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    pass(2 * SEC_NS);
+    const char *sent = sent_to(TO_AP);
+    ck_assert(has(sent, "\"lost\":true") && !has(sent, "withdrawn"));
+    pass(WINDOW_NS);
+    ck_assert(has(sent_to(TO_AP), "withdrawn"));
+}
+END_TEST
+
+START_TEST(copies_of_an_earlier_session_stay_until_their_extent_is_complete)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_with(SPOKE);
+    hear(TO_EU, RECORDS(CHANGE(1, EU, "own", "a") "," CHANGE(2, SA_EU, "far", "a") "," CHANGE(
+                    3, SA_EU, "kept", "a") "," CHANGE(4, EU, "early", "a")));
+    come_back(TO_EU, LINK_FEATURE_RECORDS);
+    hear(TO_EU, "{\"gone\":[4],\"records\":[" CHANGE(3, SA_EU, "kept", "a") "]}");
+    pass(20 * SEC_NS);
+    ck_assert(advertised("shop") == 3 && advertised("early") == 0);
+    hear(TO_EU, "{\"complete\":\"own\"}");
+    ck_assert(advertised("shop") == 2 && advertised("\"own\"") == 0);
+    hear(TO_EU, "{\"complete\":\"all\"}");
+    ck_assert(advertised("shop") == 1 && advertised("kept") == 1);
+}
+END_TEST
+
+/* In row 1 the other link stays incomplete. */
+START_TEST(started_hub_is_complete_when_its_other_links_are)
+{
+    open_with(HUB);
+    us()->config.live.restart_grace_ns = 20 * SEC_NS;
+    hear(TO_EU, "{}");
+    come_back(TO_AP, LINK_FEATURE_RECORDS);
+    const char *sent = sent_to(TO_AP);
+    ck_assert_msg(has(sent, "\"complete\":\"own\"") && !has(sent, "\"all\""), "%s", sent);
+    if (_i == 0) {
+        hear(TO_EU, "{\"complete\":\"all\"}");
+    } else {
+        pass(20 * SEC_NS);
+    }
+    ck_assert(has(sent_to(TO_AP), "\"complete\":\"all\""));
+}
+END_TEST
+
+START_TEST(stopping_hub_withdraws_nothing)
+{
+    open_with(HUB);
+    us()->config.live.restart_grace_ns = WINDOW_NS;
+    hear(TO_EU, ONE(EU, HOPS));
+    (void)sent_to(TO_AP);
+    stopping_begin(us(), false);
+    while (!us()->stopping) {
+        rig_pass(&rig, 100 * MS_NS);
+    }
+    rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
+    rig_pass(&rig, 300 * MS_NS);
+    ck_assert_str_eq(sent_to(TO_AP), "");
+}
+END_TEST
+
+static bool
+blocks_sa(const void *owner, struct span federation)
+{
+    (void)owner;
+    return span_is(federation, "sa");
+}
+
+static uint32_t
+list_sa(const void *owner, struct span *items, uint32_t capacity)
+{
+    (void)owner;
+    ck_assert_uint_gt(capacity, 0);
+    items[0] = SPAN("sa");
+    return 1;
+}
+
+START_TEST(own_block_ends_records_that_passed_it_and_is_sent_to_partners)
+{
+    open_with(HUB);
+    hear(TO_EU, ONE("\"af\",\"sa\",\"eu\"", HOPS));
+    (void)sent_to(TO_AP);
+    bridge_use_block_list(us(), (struct block_list){ .has = blocks_sa, .list = list_sa });
+    bridge_note_blocks(us());
+    pass(100 * MS_NS);
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_BLOCKED), 1);
+    ck_assert_uint_eq(advertised("db"), 0);
+    const char *sent = sent_to(TO_AP);
+    ck_assert(has(sent, "\"blocks\":[\"sa\"]") && has(sent, "withdrawn"));
+}
+END_TEST
+
+START_TEST(partners_block_follows_its_records)
+{
+    open_with(HUB);
+    hear(TO_EU, ONE(SA_EU, HOPS ",\"avoid\":[\"x\"]"));
+    hear(TO_EU, "{\"blocks\":[\"y\",\"x\"]}");
+    ck_assert(has(sent_to(TO_AP), "\"avoid\":[\"x\",\"y\"]"));
+    hear(TO_EU, "{\"blocks\":[\"ap\"]}");
+    ck_assert(has(sent_to(TO_AP), "withdrawn"));
+    hear(TO_EU, "{\"blocks\":[]}");
+    ck_assert(has(sent_to(TO_AP), "\"db\""));
+}
+END_TEST
+
+START_TEST(older_bridge_is_an_origin_and_gets_only_our_own_records)
+{
+    open_with(HUB);
+    come_back(TO_AP, 0);
+    (void)rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(RECORD("own", "a")));
+    hear(TO_EU, ONE(EU, HOPS));
+    hear(TO_AP, "[" RECORD("web", "a") "]");
+    const char *sent = sent_to(TO_AP);
+    ck_assert(has(sent, "[{\"name\":\"own\"") && !has(sent, "db") && !has(sent, "path"));
+    ck_assert(has(sent_to(TO_EU), "\"path\":[\"ap\",\"us\"]"));
+    ck_assert_uint_eq(bridge_link_services(us(), TO_AP, POLICY_EXPORT).withheld, 1);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 1);
+}
+END_TEST
+
+START_TEST(full_link_prefers_own_records_and_fills_room_that_becomes_free)
+{
+    open_with(HUB);
+    hear_many(0, SERVICES_MAX + 1);
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_NO_ROOM), 1);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
+    struct item_key key = rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(RECORD("own", "a")));
+    pass(300 * MS_NS);
+    ck_assert_uint_eq(bridge_link(us(), TO_AP)->services.placements[0][SERVICE_PLACED], 1);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 1);
+    rig_peer_unadvertise(&rig, node, key);
+    pass(300 * MS_NS);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
+}
+END_TEST
+
+START_TEST(confirmed_record_displaces_one_of_an_earlier_session)
+{
+    rig.resume_window_ns = WINDOW_NS;
+    open_with(SPOKE);
+    hear_many(0, SERVICES_MAX);
+    come_back(TO_EU, LINK_FEATURE_RECORDS);
+    hear_many(SERVICES_MAX, 1);
+    ck_assert_uint_eq(advertised("s4096"), 1);
+    ck_assert_uint_eq(advertised("shop"), SERVICES_MAX);
+}
+END_TEST
+
+START_TEST(want_of_memory_ends_with_the_record_passed_on_or_with_a_session)
+{
+    bool was_denied = true;
+    for (size_t room = 0; was_denied; room += room < 2048 ? 64 : 1024) {
+        open_with(HUB);
+        size_t cap = us()->mem.cap;
+        us()->mem.cap = us()->mem.used + room;
+        hear(TO_EU, RECORDS(CHANGE(1, SA_EU, "db", "a") "," CHANGE(2, EU, "web", "a")));
+        was_denied = us()->mem.denied > 0;
+        us()->mem.cap = cap;
+        pass(2 * SEC_NS);
+        const char *sent = sent_to(TO_AP);
+        ck_assert_msg(rig.conns[far[TO_EU]].closing || rig.conns[far[TO_AP]].closing ||
+                          (advertised("shop") == 2 && has(sent, "db") && has(sent, "web")),
+            "room %zu", room);
+        tear_down();
+        set_up();
+    }
+}
+END_TEST
+
+int
+main(void)
+{
+    TCase *tcase = tcase_create("bridge_service_transit");
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 120);
+    tcase_add_loop_test(tcase, change_has_its_result, 0, COUNT_OF(imports));
+    tcase_add_test(tcase, changes_need_the_feature);
+    tcase_add_test(tcase, hub_adds_itself_to_the_path_and_the_tag_names_the_origin);
+    tcase_add_loop_test(tcase, record_is_imported_but_not_passed_on, 0, COUNT_OF(kept_back));
+    tcase_add_test(tcase, one_change_sends_one_record);
+    tcase_add_test(tcase, reload_sends_only_what_it_changes);
+    tcase_add_test(tcase, shortest_path_supplies_all_providers_of_an_origin);
+    tcase_add_test(tcase, names_conflict_by_origin_and_not_by_hub);
+    tcase_add_loop_test(tcase, working_path_replaces_a_lost_one_and_its_withdrawal_decides, 0, 2);
+    tcase_add_test(tcase, loss_travels_and_withdraws_nothing);
+    tcase_add_test(tcase, copies_of_an_earlier_session_stay_until_their_extent_is_complete);
+    tcase_add_loop_test(tcase, started_hub_is_complete_when_its_other_links_are, 0, 2);
+    tcase_add_test(tcase, stopping_hub_withdraws_nothing);
+    tcase_add_test(tcase, own_block_ends_records_that_passed_it_and_is_sent_to_partners);
+    tcase_add_test(tcase, partners_block_follows_its_records);
+    tcase_add_test(tcase, older_bridge_is_an_origin_and_gets_only_our_own_records);
+    tcase_add_test(tcase, full_link_prefers_own_records_and_fills_room_that_becomes_free);
+    tcase_add_test(tcase, confirmed_record_displaces_one_of_an_earlier_session);
+    tcase_add_test(tcase, want_of_memory_ends_with_the_record_passed_on_or_with_a_session);
+    return run_suite("bridge_service_transit", tcase);
+}
