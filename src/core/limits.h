@@ -82,6 +82,10 @@
 /* Their bytes at the receiver, with paths. The sender stops at 1 MiB, before its renames. */
 #define SERVICES_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
+/* The pairs of a source and a topic whose last publication a bridge remembers for a change of way: of one origin, and of all. */
+#define ORIGIN_MARKS_MAX 1024u
+#define BRIDGE_MARKS_MAX 65536u
+
 /* The topics of one link and direction that operators are shown. */
 #define TOPICS_RECENT_MAX 128u
 

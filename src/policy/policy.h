@@ -233,6 +233,10 @@ struct policy_keep policy_rule_keep(
 /* The header that an import rule has the bridge set to a publication's origin; empty: none. Lives as long as the policy. */
 struct span policy_rule_origin_header(const struct policy *section, uint32_t rule);
 
+/* Whether a rule of a section gives another name to what it accepts. */
+bool policy_rule_renames(
+    const struct policy *section, enum policy_direction direction, uint32_t rule);
+
 /* Whether this export rule accepts and has `transit`. */
 bool policy_rule_passes_through(const struct policy *section, uint32_t rule);
 

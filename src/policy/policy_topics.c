@@ -57,6 +57,13 @@ widen(struct span text, const struct policy_patterns *patterns, struct arena *ar
 }
 
 bool
+policy_rule_renames(const struct policy *section, enum policy_direction direction, uint32_t rule)
+{
+    CHECK(rule < section->rules[direction].count);
+    return section->rules[direction].items[rule]->rewrites->function.part_count > 0;
+}
+
+bool
 policy_rule_topics(const struct policy *section, enum policy_direction direction, uint32_t rule,
     enum policy_topic_side side, struct arena *arena, struct text_list *patterns)
 {

@@ -159,6 +159,7 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_SERVICES:
     case LINK_DELIVERS_CHECKPOINT:
     case LINK_DELIVERS_PURGE:
+    case LINK_DELIVERS_WAYS:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -564,6 +565,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_PURGE:
         frame.purge = (struct link_purge){ &purged_route_id, 1 };
+        break;
+    case LINK_FRAME_WAYS:
+        frame.ways = span_part(SPAN("\4\1\0\0\2ap"), 0, next_byte(world) % 8);
         break;
     case LINK_FRAME_CHECKPOINT:
         frame.checkpoint = (struct link_checkpoint){ .epoch = pick, .term = 1 };

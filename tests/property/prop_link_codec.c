@@ -292,6 +292,7 @@ draw_interest(struct world *world, struct link_interest *interest)
     interest->knows_subscribers = prng_chance(&world->prng, 500);
     interest->patterns = draw_list(world, 0, 8, 1);
     interest->consents = consents;
+    interest->passes_on = prng_chance(&world->prng, 500);
     interest->consent_count = (uint32_t)prng_below(&world->prng, COUNT_OF(consents) + 1);
     for (uint32_t i = 0; i < interest->consent_count; i++) {
         consents[i].pattern = draw_text(world, 1);
@@ -310,13 +311,42 @@ draw_position(struct world *world, uint64_t source)
     return position;
 }
 
+static struct span
+draw_origins(struct world *world)
+{
+    static uint8_t bytes[4 * LINK_ORIGIN_SIZE];
+    uint8_t *end = bytes;
+    uint64_t id = 0;
+    for (uint64_t count = prng_below(&world->prng, 5); count > 0; count--) {
+        id += 1 + draw_number(world) / 8;
+        end = buf_store(end, id, sizeof(id));
+        *end++ = prng_chance(&world->prng, 500) ? LINK_ORIGIN_TAKEN : LINK_ORIGIN_STANDBY;
+        *end++ = (uint8_t)prng_below(&world->prng, LINK_DISTANCE_NONE + 1);
+    }
+    return span_from(bytes, (size_t)(end - bytes));
+}
+
+static struct span
+draw_ways(struct world *world)
+{
+    static uint8_t bytes[3 * (3 + 6 * (2 + NAME_SIZE_MAX))];
+    uint8_t *end = bytes;
+    for (uint64_t count = prng_below(&world->prng, 4); count > 0; count--) {
+        struct link_way way = { .hops_left = (uint8_t)draw_number(world) };
+        way.path = draw_list(world, 0, 3, 1);
+        way.avoid = draw_list(world, 0, 3, 1);
+        end = link_way_store(end, &way);
+    }
+    return span_from(bytes, (size_t)(end - bytes));
+}
+
 static void
 draw_checkpoint(struct world *world, struct link_checkpoint *checkpoint)
 {
     static struct link_position positions[8];
     *checkpoint = (struct link_checkpoint){ .positions = positions };
     checkpoint->is_of_exports = prng_chance(&world->prng, 500);
-    checkpoint->origin = draw_text(world, 0);
+    checkpoint->origins = draw_origins(world);
     checkpoint->epoch = 1 + draw_number(world) % LINK_EPOCH_MAX;
     checkpoint->term = draw_number(world) | 1;
     checkpoint->revision = draw_number(world);
@@ -344,6 +374,11 @@ draw_publish(struct world *world, struct link_publish *publish)
         }
         publish->path = draw_list(world, 0, 3, 1);
         publish->hops_left = publish->path.count == 0 ? 0 : (uint8_t)draw_number(world);
+        publish->avoid = draw_list(world, 0, publish->path.count, 1);
+        if (prng_chance(&world->prng, 500)) {
+            publish->birth.source = draw_number(world) | 1;
+            publish->birth.stamp = draw_number(world);
+        }
     }
     publish->token = draw_number(world);
     publish->message_id = draw_text(world, 0);
@@ -382,7 +417,7 @@ draw_error(struct world *world, struct link_error *error)
 static enum link_frame_type
 draw_type(struct world *world)
 {
-    uint64_t type = prng_below(&world->prng, LINK_FRAME_PURGE + 1);
+    uint64_t type = prng_below(&world->prng, LINK_FRAME_WAYS + 1);
     return (enum link_frame_type)type;
 }
 
@@ -441,6 +476,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_CHECKPOINT:
         draw_checkpoint(world, &frame.checkpoint);
+        break;
+    case LINK_FRAME_WAYS:
+        frame.ways = draw_ways(world);
         break;
     case LINK_FRAME_SERVICES:
         frame.services = draw_bytes(world);

@@ -5,7 +5,7 @@
 #ifndef TESTS_SUPPORT_LINK_FRAMES_H
 #define TESTS_SUPPORT_LINK_FRAMES_H
 
-#include "bridge/protocol/link_codec.h"
+#include "bridge/protocol/link_way.h"
 
 static inline void
 link_frames_encode_fixed(struct buf *out, const struct link_frame *frame)
@@ -120,6 +120,9 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_CHECKPOINT:
         link_frames_encode_topics(out, frame);
         break;
+    case LINK_FRAME_WAYS:
+        link_encode_ways(out, frame->ways);
+        break;
     case LINK_FRAME_SERVICES:
         link_encode_services(out, frame->services);
         break;
@@ -197,8 +200,9 @@ link_frames_same_publish(const struct link_publish *a, const struct link_publish
 {
     return memcmp(&a->position, &b->position, sizeof(a->position)) == 0 &&
            link_frames_same_list(&a->path, &b->path) && a->hops_left == b->hops_left &&
-           a->age_ms == b->age_ms && a->term == b->term && a->token == b->token &&
-           a->answers == b->answers && span_equal(a->topic, b->topic) &&
+           link_frames_same_list(&a->avoid, &b->avoid) && a->birth.source == b->birth.source &&
+           a->birth.stamp == b->birth.stamp && a->age_ms == b->age_ms && a->term == b->term &&
+           a->token == b->token && a->answers == b->answers && span_equal(a->topic, b->topic) &&
            span_equal(a->message_id, b->message_id) && span_equal(a->publisher, b->publisher) &&
            a->timestamp.ns == b->timestamp.ns && span_equal(a->headers, b->headers) &&
            span_equal(a->payload, b->payload);
@@ -228,14 +232,14 @@ link_frames_same_interest(const struct link_interest *a, const struct link_inter
     }
     return same && a->term == b->term && a->exports == b->exports && a->imports == b->imports &&
            a->degraded == b->degraded && a->export_fails == b->export_fails &&
-           a->knows_subscribers == b->knows_subscribers &&
+           a->knows_subscribers == b->knows_subscribers && a->passes_on == b->passes_on &&
            text_list_equal(&a->patterns, &b->patterns);
 }
 
 static inline bool
 link_frames_same_checkpoint(const struct link_checkpoint *a, const struct link_checkpoint *b)
 {
-    return a->is_of_exports == b->is_of_exports && span_equal(a->origin, b->origin) &&
+    return a->is_of_exports == b->is_of_exports && span_equal(a->origins, b->origins) &&
            a->epoch == b->epoch && a->term == b->term && a->revision == b->revision &&
            a->state == b->state && a->break_term == b->break_term &&
            a->unclosed_term == b->unclosed_term && a->break_age_ms == b->break_age_ms &&
@@ -317,6 +321,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return link_frames_same_purge(&a->purge, &b->purge);
     case LINK_FRAME_CHECKPOINT:
         return link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
+    case LINK_FRAME_WAYS:
+        return span_equal(a->ways, b->ways);
     case LINK_FRAME_SERVICES:
         return span_equal(a->services, b->services);
     case LINK_FRAME_ACK:

@@ -24,6 +24,7 @@ link_frame_is_numbered(enum link_frame_type type)
     case LINK_FRAME_RECALL:
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_PURGE:
+    case LINK_FRAME_WAYS:
         return true;
     case LINK_FRAME_READY:
     case LINK_FRAME_HELLO:

@@ -255,8 +255,7 @@ append(struct bridge *bridge, struct kept_stream *stream, const struct stream_ar
     }
     publication.digest =
         hash_fold(&open_key, publication.digest, crossing->verdict.out.identity.name);
-    if (!crossing->verdict.replies || publication.reply_to.size > NAME_SIZE_MAX ||
-        policy_is_reserved(POLICY_TOPICS, publication.reply_to)) {
+    if (!crossing->verdict.replies || !replies_are_allowed(&publication)) {
         publication.reply_to = SPAN_NONE;
     }
     return spool_append(&stream->spool, &publication) ? TOPIC_PASSED : TOPIC_NO_MEMORY;

@@ -58,6 +58,7 @@ keep_crossing(const struct kept_stream *stream, const struct spool_record *recor
 {
     struct crossing crossing = empty_crossing(stream);
     crossing.topic = record->publication.topic;
+    crossing.way = record->publication.way;
     crossing.size = publication_size(&record->publication);
     return crossing;
 }

@@ -6,6 +6,7 @@
 #include "bridge/keep/keep_gaps.h"
 #include "bridge/keep/keep_marks.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/provenance.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/stream_sender.h"
 
@@ -188,8 +189,7 @@ check_record(const struct kept_stream *stream, const struct crossing *crossing,
     if (consent == NULL && record->number < stream->doubtful_end) {
         return TOPIC_UNCERTAIN;
     }
-    return stream_sender_is_too_large(crossing->session, crossing->size) ? TOPIC_TOO_LARGE
-                                                                         : TOPIC_PASSED;
+    return TOPIC_PASSED;
 }
 
 /* ---- Sending ---- */
@@ -211,15 +211,11 @@ offer_record(struct bridge *bridge, const struct kept_stream *stream,
         .position = { publication->source, stream->id, publication->digest, publication->stamp },
         .age_ms = age_ns > PUBLICATION_WAIT_MAX_NS ? age_ns / MS_NS : 0,
     };
+    struct link_way_names names;
+    provenance_write(bridge, session, publication, age_ns, &names, &frame);
     if (crossing->verdict.replies && publication->reply_to.size > 0 &&
         age_ns < REQUEST_AGE_MAX_NS) {
-        const struct reply_route route = {
-            .session = session,
-            .request_topic = publication->topic,
-            .reply_topic = publication->reply_to,
-            .node_id = publication->node_id,
-        };
-        frame.token = replies_add(bridge, &route);
+        frame.token = replies_add_export(bridge, session, publication);
         if (frame.token == 0) {
             return false;
         }
@@ -256,6 +252,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     uint64_t age_ns = keep_age_of(bridge, record);
     bool is_old = age_ns > PUBLICATION_WAIT_MAX_NS;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
+    result = result == TOPIC_PASSED ? stream_sender_check(bridge, crossing) : result;
     reader->wanted_since = instant_earlier(reader->wanted_since, bridge->now.mono);
     stream->state = is_old ? KEEP_CATCHING_UP : KEEP_LIVE;
     if (result != TOPIC_PASSED) {

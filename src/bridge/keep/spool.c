@@ -3,7 +3,7 @@
  * spool.c - see spool.h.
  *
  * A block is u64 number, u64 offset, and its records. A record is u32 size, u64 source, digest, stamp and timestamp, and seven
- * texts, each with a u32 size. This is the format on disk, so a change needs a new KEEP_DB_VERSION.
+ * texts, each with a u32 size. A record with a birth ends with u64 source, stamp and age_ms, and its way. This is the format on disk, so a change needs a new KEEP_DB_VERSION.
  */
 #include "bridge/keep/spool.h"
 
@@ -13,6 +13,8 @@
 #define BLOCK_HEAD_SIZE  (2 * sizeof(uint64_t))
 #define TEXT_COUNT       7u
 #define RECORD_HEAD_SIZE ((1 + TEXT_COUNT) * sizeof(uint32_t) + 4 * sizeof(uint64_t))
+
+#define BIRTH_SIZE (3 * sizeof(uint64_t))
 
 /* A block with one record may be larger. */
 #define BLOCK_SIZE ((size_t)64 * 1024)
@@ -123,6 +125,16 @@ decode_record(struct span bytes, struct spool_record *record)
     for (size_t i = 0; i < TEXT_COUNT; i++) {
         *texts[i] = cursor_bytes(&cursor, cursor_u32(&cursor));
     }
+    size_t read_size = bytes.size - cursor.rest.size;
+    publication->birth = (struct link_birth){ .source = 0 };
+    publication->age_ms = 0;
+    publication->way = SPAN_NONE;
+    if (record->size >= read_size + BIRTH_SIZE) {
+        publication->birth.source = cursor_u64(&cursor);
+        publication->birth.stamp = cursor_u64(&cursor);
+        publication->age_ms = cursor_u64(&cursor);
+        publication->way = cursor_bytes(&cursor, record->size - read_size - BIRTH_SIZE);
+    }
     return !cursor.failed && record->size == bytes.size - cursor.rest.size;
 }
 
@@ -130,7 +142,8 @@ static size_t
 record_size(const struct publication *publication)
 {
     const struct span *const texts[TEXT_COUNT] = TEXTS_OF(publication);
-    size_t size = RECORD_HEAD_SIZE;
+    size_t size = RECORD_HEAD_SIZE +
+                  (publication->birth.source != 0 ? BIRTH_SIZE + publication->way.size : 0);
     for (size_t i = 0; i < TEXT_COUNT; i++) {
         size += texts[i]->size;
     }
@@ -160,6 +173,12 @@ add_record(struct spool_block *block, const struct publication *publication, uin
     for (size_t i = 0; i < TEXT_COUNT; i++) {
         buf_add_u32(out, (uint32_t)texts[i]->size);
         buf_add(out, *texts[i]);
+    }
+    if (publication->birth.source != 0) {
+        buf_add_u64(out, publication->birth.source);
+        buf_add_u64(out, publication->birth.stamp);
+        buf_add_u64(out, publication->age_ms);
+        buf_add(out, publication->way);
     }
     block->end.number++;
     block->end.offset += size;

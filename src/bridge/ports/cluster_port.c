@@ -178,6 +178,7 @@ claim_changed(struct bridge *bridge, enum claim_kind kind)
 {
     switch (kind) {
     case CLAIM_CARRIER:
+    case CLAIM_ORIGIN:
         topics_wake(&bridge->topics);
         break;
     case CLAIM_SERVICES:

@@ -154,6 +154,8 @@ link_frame_type_name(enum link_frame_type type)
         return "checkpoint";
     case LINK_FRAME_PURGE:
         return "purge";
+    case LINK_FRAME_WAYS:
+        return "ways";
     }
     return "unknown";
 }

@@ -81,6 +81,7 @@ enum link_frame_type {
     LINK_FRAME_RECALL,
     LINK_FRAME_CHECKPOINT,
     LINK_FRAME_PURGE,
+    LINK_FRAME_WAYS,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
@@ -95,6 +96,8 @@ enum link_frame_type {
 #define LINK_FEATURE_STREAMS       UINT64_C(256) /* CHECKPOINT, and link_publish.position */
 #define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
 #define LINK_FEATURE_CACHE         UINT64_C(1024) /* advertisement.cache, and PURGE */
+#define LINK_FEATURE_TRANSIT                                                                       \
+    UINT64_C(2048) /* WAYS, link_publish.path and link_checkpoint.origins */
 
 /* SERVICES may carry changes, with paths. */
 #define LINK_FEATURE_RECORDS UINT64_C(4096)
@@ -342,6 +345,7 @@ struct link_interest {
     bool
         export_fails; /* the sender loses publications for the receiver, or has none that it wants */
     bool knows_subscribers; /* `patterns` are those of the sender's cluster, also without a term */
+    bool passes_on;         /* the sender's federation exports topics in transit */
     struct text_list patterns;           /* as in subscriptions, in the names that cross the link */
     const struct link_consent *consents; /* within the same limits as `patterns` */
     uint32_t consent_count;
@@ -382,11 +386,11 @@ enum link_term_state {
 
 /* How far the importing cluster has taken one partner's publications. Of two, the higher epoch, term and revision is newer. */
 struct link_checkpoint {
-    bool is_of_exports; /* the sender's federation exports them; else it imports them */
-    struct span origin; /* where they were published; empty: in the exporting federation */
-    uint64_t epoch;     /* from 1 to LINK_EPOCH_MAX; grows with each term */
-    uint64_t term;      /* as in the carrier's INTEREST */
-    uint64_t revision;  /* grows within a term */
+    bool is_of_exports;  /* the sender's federation exports them; else it imports them */
+    struct span origins; /* which it takes over this partner, as in link_way.h */
+    uint64_t epoch;      /* from 1 to LINK_EPOCH_MAX; grows with each term */
+    uint64_t term;       /* as in the carrier's INTEREST */
+    uint64_t revision;   /* grows within a term */
     enum link_term_state state;
     /* The last *break*: a term that could not continue at a closed checkpoint. */
     uint64_t break_term;
@@ -394,6 +398,12 @@ struct link_checkpoint {
     uint32_t break_age_ms;
     const struct link_position *positions; /* sorted by link_position_sorts_before() */
     uint32_t position_count;
+};
+
+/* The source and stamp that a publication got from the first bridge on its way. */
+struct link_birth {
+    uint64_t source;
+    uint64_t stamp;
 };
 
 struct link_publish {
@@ -409,8 +419,11 @@ struct link_publish {
     struct link_position position; /* .source 0: it has none */
     struct text_list
         path; /* federations before the sender's, the origin first; empty: the sender's is the origin */
-    uint8_t hops_left; /* with a path */
-    uint64_t age_ms;   /* since it reached the exporter; 0: at most 30 s */
+    struct text_list avoid; /* federations that it must not reach */
+    uint8_t
+        hops_left; /* links that it may cross, this one included; 0 without a path: the default */
+    struct link_birth birth; /* .source 0: that of `position` */
+    uint64_t age_ms; /* how long it has waited on its way; without `birth`, 0 for up to 30 s */
 };
 
 /* One decoded frame. Spans borrow from the input, lists from the arena. */
@@ -440,6 +453,8 @@ struct link_frame {
         struct link_interest interest;
         struct link_publish publish;
         struct link_checkpoint checkpoint;
+        struct span ways;     /* all that the sender passes on, as in link_way.h */
+        struct span services; /* a JSON array of all records that the sender exports */
         struct span services; /* JSON: all records that the sender exports, or changes of them */
     };
 };
@@ -483,6 +498,7 @@ void link_encode_refresh(struct buf *out, uint64_t number);
 void link_encode_report(struct buf *out, const struct link_report *report);
 void link_encode_interest(struct buf *out, const struct link_interest *interest);
 void link_encode_checkpoint(struct buf *out, const struct link_checkpoint *checkpoint);
+void link_encode_ways(struct buf *out, struct span ways);
 void link_encode_services(struct buf *out, struct span records);
 
 /* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head.

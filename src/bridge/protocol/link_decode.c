@@ -579,6 +579,8 @@ decode_payload(
         return link_decode_publish(payload, arena, &frame->publish);
     case LINK_FRAME_CHECKPOINT:
         return link_decode_checkpoint(payload, arena, &frame->checkpoint);
+    case LINK_FRAME_WAYS:
+        return link_decode_ways(payload, &frame->ways);
     case LINK_FRAME_PURGE:
         return decode_purge(payload, arena, &frame->purge);
     case LINK_FRAME_SERVICES:
@@ -608,7 +610,7 @@ decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct 
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_PURGE) {
+    if (type > LINK_FRAME_WAYS) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_decode_topics.c - the payloads of INTEREST, PUBLISH and CHECKPOINT. */
+/* link_decode_topics.c - the payloads of INTEREST, PUBLISH, CHECKPOINT and WAYS. */
 #include "bridge/protocol/link_field_reader.h"
+#include "bridge/protocol/link_way.h"
 
 static void
 take_consents(struct fields *fields, struct arena *arena, struct link_interest *interest)
@@ -36,7 +37,7 @@ enum link_result
 link_decode_interest(struct span payload, struct arena *arena, struct link_interest *interest)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_CONSENT),
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_INTEREST_PASSES_ON),
         TAG_BIT(LINK_TAG_INTEREST_PATTERN) | TAG_BIT(LINK_TAG_INTEREST_CONSENT));
     interest->term = take_u64(&fields, LINK_TAG_INTEREST_TERM);
     interest->exports = has(&fields, LINK_TAG_INTEREST_EXPORTS);
@@ -44,6 +45,7 @@ link_decode_interest(struct span payload, struct arena *arena, struct link_inter
     interest->degraded = has(&fields, LINK_TAG_INTEREST_DEGRADED);
     interest->export_fails = has(&fields, LINK_TAG_INTEREST_EXPORT_FAILS);
     interest->knows_subscribers = has(&fields, LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS);
+    interest->passes_on = has(&fields, LINK_TAG_INTEREST_PASSES_ON);
     interest->patterns = take_list(
         &fields, LINK_TAG_INTEREST_PATTERN, LINK_TEXT_NOT_EMPTY, LINK_INTEREST_COUNT_MAX, arena);
     if (text_list_text_size(&interest->patterns) > LINK_INTEREST_SIZE_MAX) {
@@ -80,10 +82,20 @@ take_route(struct fields *fields, struct arena *arena, struct link_publish *publ
             fault(fields, LINK_BAD_FIELD);
         }
     }
-    if (has(fields, LINK_TAG_PUBLISH_PATH)) {
+    if (has(fields, LINK_TAG_PUBLISH_PATH) || has(fields, LINK_TAG_PUBLISH_HOPS_LEFT)) {
+        publish->hops_left = (uint8_t)take_number(fields, LINK_TAG_PUBLISH_HOPS_LEFT, 1);
         publish->path =
             take_list(fields, LINK_TAG_PUBLISH_PATH, LINK_TEXT_NOT_EMPTY, PATH_COUNT_MAX, arena);
-        publish->hops_left = (uint8_t)take_number(fields, LINK_TAG_PUBLISH_HOPS_LEFT, 1);
+        publish->avoid = take_list(
+            fields, LINK_TAG_PUBLISH_AVOID, LINK_TEXT_NOT_EMPTY, LINK_CALL_AVOID_MAX, arena);
+    }
+    if (has(fields, LINK_TAG_PUBLISH_BIRTH)) {
+        struct cursor cursor = cursor_over(fields->value[LINK_TAG_PUBLISH_BIRTH]);
+        publish->birth.source = cursor_u64(&cursor);
+        publish->birth.stamp = cursor_u64(&cursor);
+        if (cursor.failed || cursor.rest.size > 0 || publish->birth.source == 0) {
+            fault(fields, LINK_BAD_FIELD);
+        }
     }
 }
 
@@ -94,8 +106,8 @@ link_decode_publish(struct span payload, struct arena *arena, struct link_publis
     uint32_t fields_size = cursor_u32(&cursor);
     uint32_t headers_size = cursor_u32(&cursor);
     struct fields fields;
-    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_AGE),
-        TAG_BIT(LINK_TAG_PUBLISH_PATH));
+    read_fields(&fields, cursor_bytes(&cursor, fields_size), TAGS_TO(LINK_TAG_PUBLISH_BIRTH),
+        TAG_BIT(LINK_TAG_PUBLISH_PATH) | TAG_BIT(LINK_TAG_PUBLISH_AVOID));
     publish->headers = cursor_bytes(&cursor, headers_size);
     publish->payload = cursor.rest;
     publish->answers = optional_u64(&fields, LINK_TAG_PUBLISH_ANSWERS);
@@ -143,9 +155,10 @@ enum link_result
 link_decode_checkpoint(struct span payload, struct arena *arena, struct link_checkpoint *checkpoint)
 {
     struct fields fields;
-    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CHECKPOINT_ORIGIN), 0);
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_CHECKPOINT_ORIGINS), 0);
     checkpoint->is_of_exports = has(&fields, LINK_TAG_CHECKPOINT_OF_EXPORTS);
-    checkpoint->origin = optional_text(&fields, LINK_TAG_CHECKPOINT_ORIGIN, LINK_TEXT_NOT_EMPTY);
+    checkpoint->origins = fields.value[LINK_TAG_CHECKPOINT_ORIGINS];
+    fault(&fields, link_origins_check(checkpoint->origins, LINK_ORIGINS_MAX));
     checkpoint->epoch = take_u64(&fields, LINK_TAG_CHECKPOINT_EPOCH);
     checkpoint->term = take_u64(&fields, LINK_TAG_CHECKPOINT_TERM);
     checkpoint->revision = optional_u64(&fields, LINK_TAG_CHECKPOINT_REVISION);
@@ -160,5 +173,15 @@ link_decode_checkpoint(struct span payload, struct arena *arena, struct link_che
         checkpoint->state = (enum link_term_state)state;
     }
     take_positions(&fields, arena, checkpoint);
+    return fields.result;
+}
+
+enum link_result
+link_decode_ways(struct span payload, struct span *ways)
+{
+    struct fields fields;
+    read_fields(&fields, payload, TAG_BIT(LINK_TAG_WAYS), 0);
+    *ways = take_bytes(&fields, LINK_TAG_WAYS, LINK_WAYS_SIZE_MAX);
+    fault(&fields, link_ways_check(*ways));
     return fields.result;
 }

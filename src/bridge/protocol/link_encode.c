@@ -478,6 +478,7 @@ link_encode_interest(struct buf *out, const struct link_interest *interest)
         buf_add_u64(out, consent->interval_ns);
         buf_add(out, consent->pattern);
     }
+    add_flag(out, LINK_TAG_INTEREST_PASSES_ON, interest->passes_on);
     end_frame(out, start, 0);
 }
 
@@ -509,7 +510,15 @@ link_encode_checkpoint(struct buf *out, const struct link_checkpoint *checkpoint
     add_positions(
         out, LINK_TAG_CHECKPOINT_POSITIONS, checkpoint->positions, checkpoint->position_count);
     add_flag(out, LINK_TAG_CHECKPOINT_OF_EXPORTS, checkpoint->is_of_exports);
-    add_optional_text(out, LINK_TAG_CHECKPOINT_ORIGIN, checkpoint->origin);
+    add_optional_text(out, LINK_TAG_CHECKPOINT_ORIGINS, checkpoint->origins);
+    end_frame(out, start, 0);
+}
+
+void
+link_encode_ways(struct buf *out, struct span ways)
+{
+    size_t start = begin_frame(out, LINK_FRAME_WAYS);
+    add_text(out, LINK_TAG_WAYS, ways);
     end_frame(out, start, 0);
 }
 
@@ -532,11 +541,17 @@ link_encode_publish_head(struct buf *out, const struct link_publish *publish)
     if (publish->position.source != 0) {
         add_positions(out, LINK_TAG_PUBLISH_POSITION, &publish->position, 1);
     }
-    if (publish->path.count > 0) {
-        CHECK(publish->path.count <= PATH_COUNT_MAX);
+    if (publish->path.count > 0 || publish->hops_left > 0) {
+        CHECK(publish->path.count <= PATH_COUNT_MAX && publish->avoid.count <= LINK_CALL_AVOID_MAX);
         add_list(out, LINK_TAG_PUBLISH_PATH, &publish->path);
         add_field(out, LINK_TAG_PUBLISH_HOPS_LEFT, 1);
         buf_add_u8(out, publish->hops_left);
+        add_list(out, LINK_TAG_PUBLISH_AVOID, &publish->avoid);
+    }
+    if (publish->birth.source != 0) {
+        add_field(out, LINK_TAG_PUBLISH_BIRTH, 2 * sizeof(uint64_t));
+        buf_add_u64(out, publish->birth.source);
+        buf_add_u64(out, publish->birth.stamp);
     }
     add_optional_u64(out, LINK_TAG_PUBLISH_AGE, publish->age_ms);
     buf_put_u32(out, start + LINK_FRAME_HEADER_SIZE, (uint32_t)(out->size - fields_at));

@@ -106,6 +106,7 @@ enum link_tag_interest {
     LINK_TAG_INTEREST_EXPORT_FAILS,
     LINK_TAG_INTEREST_KNOWS_SUBSCRIBERS,
     LINK_TAG_INTEREST_CONSENT, /* repeated: two u64 and a pattern */
+    LINK_TAG_INTEREST_PASSES_ON,
 };
 
 enum link_tag_publish {
@@ -120,6 +121,8 @@ enum link_tag_publish {
     LINK_TAG_PUBLISH_PATH, /* repeated */
     LINK_TAG_PUBLISH_HOPS_LEFT,
     LINK_TAG_PUBLISH_AGE,
+    LINK_TAG_PUBLISH_AVOID, /* repeated */
+    LINK_TAG_PUBLISH_BIRTH, /* two u64 */
 };
 
 #define LINK_POSITION_SIZE ((size_t)32)
@@ -134,7 +137,11 @@ enum link_tag_checkpoint {
     LINK_TAG_CHECKPOINT_BREAK_AGE,
     LINK_TAG_CHECKPOINT_POSITIONS, /* LINK_POSITION_SIZE bytes each */
     LINK_TAG_CHECKPOINT_OF_EXPORTS,
-    LINK_TAG_CHECKPOINT_ORIGIN,
+    LINK_TAG_CHECKPOINT_ORIGINS, /* LINK_ORIGIN_SIZE bytes each */
+};
+
+enum {
+    LINK_TAG_WAYS = 1,
 };
 
 enum link_tag_services {

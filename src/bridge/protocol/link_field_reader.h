@@ -220,5 +220,6 @@ MUST_CHECK enum link_result link_decode_publish(
     struct span payload, struct arena *arena, struct link_publish *publish);
 MUST_CHECK enum link_result link_decode_checkpoint(
     struct span payload, struct arena *arena, struct link_checkpoint *checkpoint);
+MUST_CHECK enum link_result link_decode_ways(struct span payload, struct span *ways);
 
 #endif

@@ -118,7 +118,8 @@ add_whole(struct link_session *session, const struct link_outgoing *outgoing)
     link_outgoing_copy(outgoing, frame);
     link_frame_set_sequence(frame, outbox->added);
     session->stats.sequence_sent = outbox->added;
-    if (outgoing->type != LINK_FRAME_PUBLISH && outgoing->type != LINK_FRAME_CHECKPOINT) {
+    if (outgoing->type != LINK_FRAME_PUBLISH && outgoing->type != LINK_FRAME_CHECKPOINT &&
+        outgoing->type != LINK_FRAME_WAYS) {
         session->sender.last_essential = outbox->added;
     }
     return true;

@@ -151,6 +151,7 @@ enum link_delivery_kind {
     LINK_DELIVERS_SERVICES, /* frame */
     LINK_DELIVERS_CHECKPOINT, /* frame */
     LINK_DELIVERS_PURGE,      /* frame */
+    LINK_DELIVERS_WAYS,       /* frame */
     LINK_DELIVERS_DRAIN,      /* the far side said DRAIN: no call starts any more, either way */
     LINK_DELIVERS_CUT,        /* the connection broke, the session is suspended; reason */
     LINK_DELIVERS_MOVING, /* likewise, but another connection takes its place: RESUMED, or CUT, GREETED or DOWN, follows soon */
@@ -428,6 +429,7 @@ bool link_session_has_topics(const struct link_session *session);
 bool link_session_has_streams(const struct link_session *session);
 /* Whether it also carries consents, and publications of streams with `keep`. */
 bool link_session_has_keep(const struct link_session *session);
+bool link_session_has_transit(const struct link_session *session);
 /* Whether routes may carry the consent to caching, and PURGE may be sent. */
 bool link_session_has_cache(const struct link_session *session);
 /* Whether SERVICES may carry changes of records, and records in transit. */

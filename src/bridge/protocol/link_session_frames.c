@@ -367,6 +367,7 @@ deliver_message(const struct link_turn *turn, const struct link_frame *frame)
         [LINK_FRAME_SERVICES] = LINK_DELIVERS_SERVICES,
         [LINK_FRAME_CHECKPOINT] = LINK_DELIVERS_CHECKPOINT,
         [LINK_FRAME_PURGE] = LINK_DELIVERS_PURGE,
+        [LINK_FRAME_WAYS] = LINK_DELIVERS_WAYS,
     };
     deliver(turn, kinds[frame->type], frame);
 }
@@ -478,6 +479,7 @@ receive_negotiated(
                   : type == LINK_FRAME_RECALL     ? link_flow_has_recall(session)
                   : type == LINK_FRAME_CHECKPOINT ? link_session_has_streams(session)
                   : type == LINK_FRAME_PURGE      ? link_session_has_cache(session)
+                  : type == LINK_FRAME_WAYS       ? link_session_has_transit(session)
                   : type >= LINK_FRAME_INTEREST   ? link_session_has_topics(session)
                                                   : link_flow_has_segments(session);
     if (!agreed) {
@@ -535,6 +537,7 @@ receive_greeting_frame(
     case LINK_FRAME_RECALL:
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_PURGE:
+    case LINK_FRAME_WAYS:
         refuse_type(session, turn, frame);
         break;
     }
@@ -579,6 +582,7 @@ receive_greeted_frame(
     case LINK_FRAME_RECALL:
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_PURGE:
+    case LINK_FRAME_WAYS:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

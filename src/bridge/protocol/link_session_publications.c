@@ -27,6 +27,13 @@ link_session_has_keep(const struct link_session *session)
 }
 
 bool
+link_session_has_transit(const struct link_session *session)
+{
+    return link_session_has_streams(session) &&
+           (session->sender.features & LINK_FEATURE_TRANSIT) != 0;
+}
+
+bool
 link_session_has_topic_capacity(
     const struct link_session *session, size_t queued, size_t opposite, size_t size)
 {

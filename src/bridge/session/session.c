@@ -8,6 +8,7 @@
 #include "bridge/calls/retry.h"
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/ways.h"
 
 /*
  * A partner that sends more updates than it may is not read for at most this long, since its pings and calls must get through.
@@ -165,7 +166,8 @@ concerns_one_session(enum link_delivery_kind kind)
            kind == LINK_DELIVERS_CANCEL || kind == LINK_DELIVERS_RECALL ||
            kind == LINK_DELIVERS_TABLE || kind == LINK_DELIVERS_INTEREST ||
            kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES ||
-           kind == LINK_DELIVERS_CHECKPOINT || kind == LINK_DELIVERS_PURGE;
+           kind == LINK_DELIVERS_CHECKPOINT || kind == LINK_DELIVERS_PURGE ||
+           kind == LINK_DELIVERS_WAYS;
 }
 
 static void
@@ -266,6 +268,9 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         break;
     case LINK_DELIVERS_CHECKPOINT:
         checkpoints_receive(bridge, session, &frame->checkpoint);
+        break;
+    case LINK_DELIVERS_WAYS:
+        ways_hear(bridge, session, frame->ways);
         break;
     case LINK_DELIVERS_PUBLISH:
         topic_import(bridge, session, &frame->publish);

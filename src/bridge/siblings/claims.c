@@ -7,6 +7,7 @@
 static const char kind_ids[CLAIM_KIND_COUNT][16] = {
     [CLAIM_CARRIER] = "carrier/",
     [CLAIM_SERVICES] = "services/",
+    [CLAIM_ORIGIN] = "origin/",
 };
 
 static const struct {
@@ -17,6 +18,8 @@ static const struct {
     { CLAIM_DEGRADED, ADVERTISEMENT_TAG_RESERVED "degraded" },
     { CLAIM_CARRIES, ADVERTISEMENT_TAG_RESERVED "carries" },
     { CLAIM_STREAMS, ADVERTISEMENT_TAG_RESERVED "streams" },
+    { CLAIM_INDIRECT, ADVERTISEMENT_TAG_RESERVED "indirect" },
+    { CLAIM_PINS, ADVERTISEMENT_TAG_RESERVED "pins" },
 };
 
 uint64_t
@@ -63,16 +66,24 @@ claims_read_tags(struct bridge *bridge, const struct item *item, struct sibling_
     return true;
 }
 
+/* .name is empty without memory. */
+static struct item_key
+key_of(struct bridge *bridge, enum claim_kind kind, struct span subject)
+{
+    const struct span url = bridge->config.member.url;
+    return (struct item_key){
+        .kind = ITEM_TOPIC,
+        .node_id = url,
+        .name = ARENA_JOIN(&bridge->arena, SPAN(FEED_ID_PREFIX), url, SPAN("/"),
+            span_from_text(kind_ids[kind]), subject),
+    };
+}
+
 bool
 claims_advertise(struct bridge *bridge, enum claim_kind kind, struct span subject, uint32_t flags)
 {
     const struct member_config *own = &bridge->config.member;
-    const struct item_key key = {
-        .kind = ITEM_TOPIC,
-        .node_id = own->url,
-        .name = ARENA_JOIN(&bridge->arena, SPAN(FEED_ID_PREFIX), own->url, SPAN("/"),
-            span_from_text(kind_ids[kind]), subject),
-    };
+    const struct item_key key = key_of(bridge, kind, subject);
     if (key.name.size == 0) {
         return false;
     }
@@ -93,6 +104,16 @@ claims_advertise(struct bridge *bridge, enum claim_kind kind, struct span subjec
         &(struct text_list){ tags, count });
     struct span members = bridge_composed(bridge);
     return members.size > 0 && member_advertise(bridge->member, ITEM_TOPIC, members, 0) == ITEMS_OK;
+}
+
+bool
+claims_withdraw(struct bridge *bridge, enum claim_kind kind, struct span subject)
+{
+    const struct item_key key = key_of(bridge, kind, subject);
+    if (key.name.size > 0) {
+        (void)member_unadvertise(bridge->member, &key);
+    }
+    return key.name.size > 0;
 }
 
 void

@@ -16,14 +16,17 @@ struct bridge;
 enum claim_kind {
     CLAIM_CARRIER = 0, /* the bridge imports its topics (topics/carriers.h) */
     CLAIM_SERVICES,    /* the bridge has a current table of its service records */
+    CLAIM_ORIGIN,      /* its topics can come through a hub (topics/origin_election.h) */
 };
-#define CLAIM_KIND_COUNT (CLAIM_SERVICES + 1)
+#define CLAIM_KIND_COUNT (CLAIM_ORIGIN + 1)
 
 enum claim_flag {
     CLAIM_ABLE = 1u << 0,
     CLAIM_DEGRADED = 1u << 1, /* in place of CLAIM_ABLE, so that a sibling of 0.4.0 does not wait */
     CLAIM_CARRIES = 1u << 2,
-    CLAIM_STREAMS = 1u << 3, /* beside CLAIM_CARRIES: the bridge writes checkpoints */
+    CLAIM_STREAMS = 1u << 3,  /* beside CLAIM_CARRIES: the bridge writes checkpoints */
+    CLAIM_INDIRECT = 1u << 4, /* the bridge has a way through a hub */
+    CLAIM_PINS = 1u << 5,     /* its way has `keep`, so no other one may be taken */
 };
 
 struct sibling_claim {
@@ -45,6 +48,9 @@ MUST_CHECK bool claims_read_tags(
 /* Make or change a claim of this bridge. Nothing is sent if it is unchanged. false: no memory. */
 MUST_CHECK bool claims_advertise(
     struct bridge *bridge, enum claim_kind kind, struct span subject, uint32_t flags);
+
+/* Withdraw a claim of this bridge, if it has one. false: no memory. */
+MUST_CHECK bool claims_withdraw(struct bridge *bridge, enum claim_kind kind, struct span subject);
 
 /* Withdraw each claim of this bridge and kind whose subject is not a key of `kept`, a map by text with the bridge's hash key. */
 void claims_withdraw_others(struct bridge *bridge, enum claim_kind kind, const struct map *kept);

@@ -4,6 +4,8 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/checkpoints.h"
+#include "bridge/topics/origin_election.h"
+#include "bridge/topics/origins.h"
 #include "bridge/topics/stream_receiver.h"
 
 /* A bridge that has become able waits so long, so that siblings which became able with it have heard of each other. */
@@ -47,6 +49,7 @@ free_carrier(struct bridge *bridge, struct carrier *carrier)
     map_remove(&bridge->topics.carriers_by_federation,
         hash_bytes(&bridge->hash_key, carrier->federation), &carrier->federation);
     list_remove(&carrier->in_all);
+    origins_forget_carrier(bridge, carrier);
     stream_receiver_destroy(bridge, &carrier->receiver);
     mem_give(&bridge->mem, carrier, sizeof(*carrier) + carrier->federation.size);
 }
@@ -60,12 +63,19 @@ carriers_destroy(struct bridge *bridge)
     map_destroy(&bridge->topics.carriers_by_federation);
 }
 
+struct carrier *
+carriers_find(const struct bridge *bridge, struct span federation)
+{
+    return map_find(&bridge->topics.carriers_by_federation,
+        hash_bytes(&bridge->hash_key, federation), &federation);
+}
+
 /* An election frees a carrier without links. NULL: no memory. */
 static struct carrier *
 ensure_carrier(struct bridge *bridge, struct span federation)
 {
     uint64_t hash = hash_bytes(&bridge->hash_key, federation);
-    struct carrier *carrier = map_find(&bridge->topics.carriers_by_federation, hash, &federation);
+    struct carrier *carrier = carriers_find(bridge, federation);
     if (carrier != NULL) {
         return carrier;
     }
@@ -74,6 +84,7 @@ ensure_carrier(struct bridge *bridge, struct span federation)
     if (carrier == NULL) {
         return NULL;
     }
+    carrier->id = link_origin_id(federation);
     carrier->able_since = INSTANT_NEVER;
     carrier->vacant_since = INSTANT_NEVER;
     list_push(&bridge->topics.carriers, &carrier->in_all);
@@ -178,6 +189,13 @@ awaits_backlog(const struct bridge *bridge, const struct carrier *carrier)
            !link_session_is_silent(protocol, bridge->now.mono);
 }
 
+bool
+carriers_is_working(const struct bridge *bridge, const struct carrier *carrier)
+{
+    return !stream_receiver_is_closing(&carrier->receiver) &&
+           (can_carry(bridge, carrier->session) || awaits_backlog(bridge, carrier));
+}
+
 /* Whether a carrier whose session is established gives way. */
 static bool
 gives_way(struct bridge *bridge, struct carrier *carrier, const struct survey *survey)
@@ -247,6 +265,7 @@ change_session(struct bridge *bridge, struct carrier *carrier, struct session *s
         LOG_SPAN("federation", carrier->federation),
         LOG_SPAN("link", session_name(begins ? session : carrier->session)));
     carrier->session = session;
+    carrier->must_end = false;
     carrier->handover_at = INSTANT_NEVER;
     carrier->outranked_at = INSTANT_NEVER;
     carrier->was_alone = false;
@@ -264,7 +283,8 @@ is_over(const struct bridge *bridge, const struct carrier *carrier)
     bool is_leaving = receiver->is_tracked && (session->topics.reader.is_closing ||
                                                   bridge->topics.exit_at.ns != INSTANT_NEVER.ns);
     bool is_spent = receiver->intake != KEPT_TAKEN && import_queue_peek(&receiver->queue) == NULL;
-    return !session_is_established(session) || is_renewed || is_leaving || is_spent;
+    return !session_is_established(session) || is_renewed || is_leaving || is_spent ||
+           carrier->must_end;
 }
 
 static struct instant
@@ -296,8 +316,10 @@ review_term(
     if (!stream_receiver_may_end(bridge, carrier)) {
         return receiver->closes_by;
     }
+    bool changes_way = carrier->must_end;
+    origins_release(bridge, carrier);
     stream_receiver_end(bridge, carrier,
-        survey->able.size > 0 || survey->carrier.size > 0 ||
+        changes_way || survey->able.size > 0 || survey->carrier.size > 0 ||
             carrier->able_since.ns != INSTANT_NEVER.ns);
     change_session(bridge, carrier, NULL);
     return INSTANT_NEVER;
@@ -360,7 +382,7 @@ carriers_elect(struct bridge *bridge, bool has_joined)
         }
         /* With several ways, all must notice a common outage at the same time. */
         if (link_session_is_greeted(&session->protocol) &&
-            (carrier->link_count > 1 || session->link->session_count > 1 ||
+            (carrier->link_count > 1 || session->link->session_count > 1 || carrier->is_watched ||
                 is_contested(bridge, carrier))) {
             link_session_watch(&session->protocol, bridge->now.mono);
             work_scheduler_mark_sent(bridge, session);
@@ -395,6 +417,10 @@ bool
 carriers_take(const struct bridge *bridge, const struct session *session, uint64_t term)
 {
     const struct carrier *carrier = session->link->topics.carrier;
+    /* A hub that exits has closed its own streams, so what it took now would stay behind. */
+    bool is_too_late = bridge->topics.exit_at.ns != INSTANT_NEVER.ns && carrier != NULL &&
+                       carrier->receiver.is_tracked;
     return carrier != NULL && carrier->session == session && session->topics.term == term &&
-           !stream_receiver_is_closing(&carrier->receiver) && !was_stalled(bridge, carrier);
+           !is_too_late && !stream_receiver_is_closing(&carrier->receiver) &&
+           !was_stalled(bridge, carrier);
 }

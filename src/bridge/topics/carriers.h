@@ -18,6 +18,12 @@ void carriers_destroy(struct bridge *bridge);
 /* Give the link the carrier of its federation, or none if it imports no topics. false: no memory. */
 MUST_CHECK bool carriers_assign(struct bridge *bridge, struct link *link, bool imports);
 
+/* NULL: no link imports the federation's topics. */
+struct carrier *carriers_find(const struct bridge *bridge, struct span federation);
+
+/* Whether the carrier's term takes publications over a session that works. */
+bool carriers_is_working(const struct bridge *bridge, const struct carrier *carrier);
+
 /* The URL of the sibling that carries, or empty. Borrowed until the next step. */
 struct span carriers_sibling(const struct bridge *bridge, const struct carrier *carrier);
 

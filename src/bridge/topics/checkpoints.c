@@ -51,6 +51,7 @@ ensure_checkpoint(struct bridge *bridge, struct span federation, enum policy_dir
     checkpoint = map_insert_new(&bridge->topics.checkpoints_by_federation[direction],
         hash_bytes(&bridge->hash_key, federation), sizeof(*checkpoint), federation);
     if (checkpoint != NULL) {
+        checkpoint->id = link_origin_id(federation);
         checkpoint->direction = direction;
         list_push(&bridge->topics.checkpoints, &checkpoint->in_all);
     }
@@ -64,6 +65,7 @@ free_checkpoint(struct bridge *bridge, struct checkpoint *checkpoint)
         hash_bytes(&bridge->hash_key, checkpoint->federation), &checkpoint->federation);
     list_remove(&checkpoint->in_all);
     positions_destroy(&checkpoint->positions, &bridge->mem);
+    mem_give_copy(&bridge->mem, checkpoint->is.origins);
     mem_give(&bridge->mem, checkpoint, sizeof(*checkpoint) + checkpoint->federation.size);
 }
 
@@ -104,15 +106,26 @@ bool
 checkpoint_write(struct bridge *bridge, struct checkpoint *checkpoint,
     const struct link_checkpoint *fresh, struct instant break_at)
 {
-    if (!positions_assign(
+    bool has_new_origins = !span_equal(fresh->origins, checkpoint->is.origins);
+    const struct span origins =
+        has_new_origins ? mem_copy(&bridge->mem, fresh->origins) : checkpoint->is.origins;
+    if (origins.size < fresh->origins.size ||
+        !positions_assign(
             &checkpoint->positions, &bridge->mem, fresh->positions, fresh->position_count)) {
+        mem_give_copy(&bridge->mem, has_new_origins ? origins : SPAN_NONE);
         return false;
     }
+    if (has_new_origins) {
+        mem_give_copy(&bridge->mem, checkpoint->is.origins);
+        checkpoint->origins_version = ++bridge->topics.checkpoint_serial;
+    }
     /* Progress within a term spreads with the next review. */
-    if (fresh->term != checkpoint->is.term || fresh->state != checkpoint->is.state) {
+    if (fresh->term != checkpoint->is.term || fresh->state != checkpoint->is.state ||
+        has_new_origins) {
         topics_wake(&bridge->topics);
     }
     checkpoint->is = *fresh;
+    checkpoint->is.origins = origins;
     checkpoint->is.positions = checkpoint->positions.items;
     checkpoint->is_own = true;
     checkpoint->break_at = break_at;
@@ -150,8 +163,7 @@ is_newer(const struct link_checkpoint *a, const struct link_checkpoint *b)
 static bool
 adopt(struct bridge *bridge, struct checkpoint *checkpoint, const struct link_checkpoint *heard)
 {
-    /* No rule passes the publications of a further origin. */
-    if (checkpoint == NULL || heard->origin.size > 0 || is_newer(&checkpoint->is, heard)) {
+    if (checkpoint == NULL || is_newer(&checkpoint->is, heard)) {
         return false;
     }
     struct instant now = bridge->now.mono;
@@ -186,8 +198,7 @@ checkpoints_receive(
     struct checkpoint *checkpoint = session->link->topics.checkpoints[direction];
     if (adopt(bridge, checkpoint, heard)) {
         session->topics.checkpoint_versions[direction] = checkpoint->version;
-    } else if (checkpoint != NULL && heard->origin.size == 0 &&
-               heard->term != checkpoint->is.term) {
+    } else if (checkpoint != NULL && heard->term != checkpoint->is.term) {
         /* A bridge forgets the checkpoint while it has no rule for it. Its next term has to exceed our epoch. */
         session->topics.checkpoint_versions[direction] = 0;
     }
@@ -249,6 +260,7 @@ checkpoints_reshare(struct bridge *bridge)
         checkpoint->shared_version = 0;
     }
     bridge->topics.coverage.is_note_sent = false;
+    bridge->topics.transit.note_digest = 0;
     topics_wake(&bridge->topics);
 }
 

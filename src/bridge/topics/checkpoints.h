@@ -43,7 +43,7 @@ bool checkpoints_send(struct bridge *bridge, struct session *session);
 /* Send the siblings the checkpoints that have changed. */
 void checkpoints_share(struct bridge *bridge);
 
-/* A sibling has come or gone, so the next review sends all, and the note of stream_gaps.c. */
+/* A sibling has come or gone, so the next review sends all, and the notes of stream_gaps.c and transit_siblings.c. */
 void checkpoints_reshare(struct bridge *bridge);
 
 /* A publication that is not to be exported. It counts only if a sibling has sent it with checkpoints_share(). */

@@ -12,8 +12,9 @@ struct queued_import {
 static size_t
 texts_size(const struct link_publish *publish)
 {
-    return publish->topic.size + publish->message_id.size + publish->publisher.size +
-           publish->headers.size + publish->payload.size;
+    return text_list_size(&publish->path) + text_list_size(&publish->avoid) + publish->topic.size +
+           publish->message_id.size + publish->publisher.size + publish->headers.size +
+           publish->payload.size;
 }
 
 /* A copy of the frame whose texts are in `texts`, which has texts_size() bytes. */
@@ -22,6 +23,10 @@ copy_frame(const struct link_publish *publish, void *texts)
 {
     struct link_publish copy = *publish;
     struct packer packer = pack_into(texts, texts_size(publish));
+    struct span *path = pack_spans(&packer, publish->path.count);
+    struct span *avoid = pack_spans(&packer, publish->avoid.count);
+    copy.path = text_list_pack(&packer, path, &publish->path);
+    copy.avoid = text_list_pack(&packer, avoid, &publish->avoid);
     copy.topic = pack_text(&packer, publish->topic);
     copy.message_id = pack_text(&packer, publish->message_id);
     copy.publisher = pack_text(&packer, publish->publisher);
@@ -34,7 +39,6 @@ bool
 import_queue_push(struct import_queue *queue, struct mem *mem, const struct link_publish *publish)
 {
     size_t size = sizeof(struct queued_import) + texts_size(publish);
-    CHECK(publish->path.count == 0);
     struct queued_import *entry = mem_resize(mem, NULL, 0, size);
     if (entry == NULL) {
         return false;

@@ -19,7 +19,7 @@ struct import_queue {
     size_t size; /* bytes of memory */
 };
 
-/* The frame must have no path. false: no memory. */
+/* false: no memory. */
 MUST_CHECK bool import_queue_push(
     struct import_queue *queue, struct mem *mem, const struct link_publish *publish);
 

@@ -3,31 +3,10 @@
 #include "bridge/topics/interest.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/pattern_set.h"
 #include "bridge/topics/stream_receiver.h"
-
-/* Distinct patterns. If they do not fit, the set is `#`: the rules still judge each publication. */
-struct pattern_set {
-    struct span items[LINK_INTEREST_COUNT_MAX];
-    struct text_list list;
-    size_t size;
-    bool is_all;
-};
-
-static void
-add_patterns(struct pattern_set *set, const struct text_list *patterns)
-{
-    set->list.items = set->items;
-    for (uint32_t i = 0; i < patterns->count && !set->is_all; i++) {
-        struct span pattern = patterns->items[i];
-        if (text_list_has(&set->list, pattern)) {
-            continue;
-        }
-        set->size += pattern.size;
-        set->is_all = set->list.count == COUNT_OF(set->items) || set->size > LINK_INTEREST_SIZE_MAX;
-        set->list.count = set->is_all ? 0 : set->list.count;
-        set->items[set->list.count++] = set->is_all ? SPAN("#") : pattern;
-    }
-}
+#include "bridge/topics/transit_demand.h"
+#include "bridge/topics/ways.h"
 
 /* ---- Our subscription ---- */
 
@@ -128,6 +107,15 @@ follow_subscribers(struct bridge *bridge)
     }
 }
 
+/* Whether an export rule can accept publications of our own cluster. */
+static bool
+admits_own(const struct bridge *bridge, const struct link *link, uint32_t rule)
+{
+    return link->topics.policy_number != rib_policy_number(bridge->rib, link->index) ||
+           policy_rule_admits_path(policy_section(link_policy(bridge, link), POLICY_TOPICS),
+               POLICY_EXPORT, rule, &(struct text_list){ &bridge->config.federation, 1 });
+}
+
 bool
 interest_subscribe(struct bridge *bridge)
 {
@@ -140,14 +128,19 @@ interest_subscribe(struct bridge *bridge)
     const struct span replies = span_from_text(reply_pattern);
     BRIDGE_EACH_LINK (bridge, link) {
         const struct topic_side *sides = link->topics.sides;
+        /* A bridge with only transit rules subscribes too, so that its siblings know of it. */
+        bool has_topics = sides[POLICY_IMPORT].accepts || sides[POLICY_EXPORT].passes_through;
         for (uint32_t i = 0; i < sides[POLICY_EXPORT].rule_count; i++) {
-            add_patterns(&set, &sides[POLICY_EXPORT].rules[i].matched);
+            const struct topic_rule *rule = &sides[POLICY_EXPORT].rules[i];
+            if (!rule->passes_through || admits_own(bridge, link, i)) {
+                pattern_set_add(&set, &rule->matched);
+            }
         }
-        add_patterns(&set, &(struct text_list){ &replies, sides[POLICY_IMPORT].accepts ? 1 : 0 });
+        pattern_set_add(&set, &(struct text_list){ &replies, has_topics ? 1 : 0 });
     }
     size_t cursor = 0;
     for (const struct span *topic; (topic = purges_next_topic(bridge, &cursor)) != NULL;) {
-        add_patterns(&set, &(struct text_list){ topic, 1 });
+        pattern_set_add(&set, &(struct text_list){ topic, 1 });
     }
     if (set.list.count == 0 && topics->subscription_digest == 0) {
         return true;
@@ -183,26 +176,24 @@ collect_consents(const struct topic_side *imports, struct link_consent *consents
 }
 
 static void
-collect_wanted(const struct topic_side *imports, struct pattern_set *set)
+collect_wanted(const struct bridge *bridge, const struct link *link, struct pattern_set *set)
 {
+    const struct topic_side *imports = &link->topics.sides[POLICY_IMPORT];
+    bool is_passed_on = transit_demands_partner(bridge, link);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
-        if (imports->rules[i].subscribers > 0) {
-            add_patterns(set, &imports->rules[i].matched);
+        struct topic_rule *rule = &imports->rules[i];
+        if (rule->subscribers > 0 || (is_passed_on && transit_demands_rule(bridge, rule))) {
+            pattern_set_add(set, &rule->matched);
         }
     }
 }
 
 bool
-interest_asks_for(const struct link *link, struct span topic)
+interest_asks_for(const struct bridge *bridge, const struct link *link, struct span topic)
 {
     struct pattern_set set = { .size = 0 };
-    collect_wanted(&link->topics.sides[POLICY_IMPORT], &set);
-    for (uint32_t i = 0; i < set.list.count; i++) {
-        if (pubsub_topic_matches(set.items[i], topic, false)) {
-            return true;
-        }
-    }
-    return false;
+    collect_wanted(bridge, link, &set);
+    return patterns_match(&set.list, topic);
 }
 
 bool
@@ -222,6 +213,8 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
         .imports = imports->accepts,
         .degraded = bridge->health.defers || session->link->topics.yields,
         .export_fails = session->link->topics.export_fails,
+        .passes_on = imports->accepts && transit_is_used(&bridge->topics.transit) &&
+                     link_session_has_transit(&session->protocol),
     };
     if (!link_session_is_greeted(&session->protocol) ||
         !link_session_has_topics(&session->protocol) ||
@@ -237,7 +230,7 @@ interest_tell(struct bridge *bridge, struct session *session, bool has_joined)
     }
     struct pattern_set set = { .size = 0 };
     if (takes || interest.knows_subscribers) {
-        collect_wanted(imports, &set);
+        collect_wanted(bridge, session->link, &set);
     }
     interest.patterns = set.list;
     struct link_consent consents[LINK_INTEREST_COUNT_MAX];
@@ -297,11 +290,18 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     const struct text_list former = topics->heard.patterns;
     if (interest == NULL) {
         topics->told_digest = 0;
+        topics->was_greeted = true;
+        topics->has_transit = link_session_has_transit(&session->protocol);
+        ways_reset(bridge, session);
         memset(topics->checkpoint_versions, 0, sizeof(topics->checkpoint_versions));
     }
     if (interest == NULL || fresh->exports != topics->heard.exports ||
-        fresh->degraded != topics->heard.degraded) {
+        fresh->degraded != topics->heard.degraded || fresh->passes_on != topics->heard.passes_on ||
+        session->link->topics.sides[POLICY_EXPORT].passes_through) {
         topics_wake(&bridge->topics);
+    }
+    if (fresh->passes_on != topics->heard.passes_on) {
+        topics->ways.told_version = 0;
     }
     topics->heard = *fresh;
     topics->heard.consents = NULL;
@@ -323,12 +323,39 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
 bool
 interest_wants(const struct session_topics *topics, struct span topic)
 {
-    const struct text_list *patterns = &topics->heard.patterns;
-    bool wants = false;
-    for (uint32_t i = 0; i < patterns->count && !wants; i++) {
-        wants = pubsub_topic_matches(patterns->items[i], topic, false);
+    return patterns_match(&topics->heard.patterns, topic);
+}
+
+static bool
+is_current(const struct session *session)
+{
+    return session->topics.heard_age == INTEREST_CURRENT && session_is_established(session);
+}
+
+bool
+interest_counts(const struct session *session)
+{
+    bool is_complete = false;
+    LINK_EACH_SESSION (session->link, other) {
+        const struct link_interest *heard = &other->topics.heard;
+        is_complete =
+            is_complete || (is_current(other) && (heard->term != 0 || heard->knows_subscribers));
     }
-    return wants;
+    return is_current(session) || !is_complete;
+}
+
+bool
+interest_is_presumed(const struct bridge *bridge, const struct link *link)
+{
+    LINK_EACH_SESSION (link, session) {
+        if (session->topics.heard_age != INTEREST_UNKNOWN) {
+            return false;
+        }
+    }
+    /* A sibling says what the partner wants of it. If it has restarted too, the origins still have their publications. */
+    return !link->topics.is_new_partner &&
+           (!bridge->topics.has_met_sibling ||
+               instant_between(bridge->started_at, bridge->now.mono) < PUBLICATION_WAIT_MAX_NS);
 }
 
 enum interest
@@ -341,7 +368,7 @@ interest_of_link(const struct bridge *bridge, const struct link *link, struct sp
     LINK_EACH_SESSION (link, session) {
         const struct session_topics *topics = &session->topics;
         bool wants = interest_wants(topics, topic);
-        if (topics->heard_age != INTEREST_CURRENT || !session_is_established(session)) {
+        if (!is_current(session)) {
             has_former = has_former || topics->heard_age != INTEREST_UNKNOWN;
             was_wanted = was_wanted || wants;
         } else if (wants) {

@@ -25,7 +25,7 @@ void interest_notice(struct bridge *bridge, enum item_change change, const struc
 bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined);
 
 /* Whether an INTEREST that was sent now would ask for the topic, which has its name on the link. */
-bool interest_asks_for(const struct link *link, struct span topic);
+bool interest_asks_for(const struct bridge *bridge, const struct link *link, struct span topic);
 
 /* The partner's INTEREST. With NULL a new session has begun, in which neither side has sent one. */
 void interest_hear(
@@ -33,6 +33,12 @@ void interest_hear(
 
 /* Whether the partner has asked for the topic over this session. */
 bool interest_wants(const struct session_topics *topics, struct span topic);
+
+/* Whether the session's last patterns still say what the partner wants. */
+bool interest_counts(const struct session *session);
+
+/* Whether the partner has not been heard since our start, and is taken to want everything. */
+bool interest_is_presumed(const struct bridge *bridge, const struct link *link);
 
 enum interest {
     INTEREST_UNWANTED = 0,

@@ -3,7 +3,6 @@
 #include "bridge/topics/replies.h"
 
 #include "base/ascii.h"
-#include "core/json/json_put.h"
 
 #define TOKEN_DIGITS 16u
 
@@ -29,7 +28,8 @@ replies_init(struct bridge *bridge)
 static size_t
 text_size(const struct reply_route *route)
 {
-    return route->request_topic.size + route->reply_topic.size + route->node_id.size;
+    return route->way.size + route->request_topic.size + route->reply_topic.size +
+           route->node_id.size;
 }
 
 static void
@@ -73,6 +73,7 @@ replies_add(struct bridge *bridge, const struct reply_route *route)
     uint64_t serial = ++bridge->topics.reply_serial;
     struct packer packer = pack_into(kept + 1, text_size(route));
     *kept = *route;
+    kept->way = pack_text(&packer, route->way);
     kept->request_topic = pack_text(&packer, route->request_topic);
     kept->reply_topic = pack_text(&packer, route->reply_topic);
     kept->node_id = pack_text(&packer, route->node_id);
@@ -87,6 +88,27 @@ replies_add(struct bridge *bridge, const struct reply_route *route)
         return 0;
     }
     return kept->token;
+}
+
+bool
+replies_are_allowed(const struct publication *publication)
+{
+    const struct span topic = publication->reply_to;
+    return topic.size > 0 && topic.size <= NAME_SIZE_MAX &&
+           (publication->way.size > 0 || !policy_is_reserved(POLICY_TOPICS, topic));
+}
+
+uint64_t
+replies_add_export(
+    struct bridge *bridge, struct session *session, const struct publication *request)
+{
+    return replies_add(bridge, &(struct reply_route){
+                                   .session = session,
+                                   .request_topic = request->topic,
+                                   .way = request->way,
+                                   .reply_topic = request->reply_to,
+                                   .node_id = request->node_id,
+                               });
 }
 
 struct span
@@ -119,39 +141,4 @@ replies_take(struct reply_route *route, struct instant now)
     bool is_open = route->replies_left > 0 && !instant_reached(route->expires_at, now);
     route->replies_left -= is_open;
     return is_open;
-}
-
-enum topic_result
-replies_rewrite(
-    struct bridge *bridge, struct span *headers, struct span reply_to, struct span *former)
-{
-    struct json_doc doc;
-    *former = SPAN_NONE;
-    if (reply_to.size == 0 && span_equal(*headers, SPAN("{}"))) {
-        return TOPIC_PASSED;
-    }
-    if (headers->size > PUBLICATION_HEADERS_MAX) {
-        return TOPIC_TOO_LARGE;
-    }
-    enum json_result scanned = json_scan(*headers, NULL, 0, &bridge->tape, &doc, NULL);
-    if (scanned != JSON_OK || json_kind_of(&doc, 0) != JSON_KIND_OBJECT) {
-        return scanned == JSON_NO_MEMORY ? TOPIC_NO_MEMORY : TOPIC_INVALID;
-    }
-    struct json_writer writer = json_write_anew(&bridge->out);
-    json_begin_object(&writer);
-    JSON_EACH_MEMBER (&doc, 0, key, value) {
-        if (!json_text_is(&doc, key, SPAN("reply_to"))) {
-            json_write_raw(&writer, json_raw(&doc, key));
-            json_write_part(&writer, SPAN(":"), false);
-            json_write_raw(&writer, json_raw(&doc, value));
-        } else if (json_kind_of(&doc, value) == JSON_KIND_STRING) {
-            *former = json_read_text(&doc, value, &bridge->arena);
-        }
-    }
-    if (reply_to.size > 0) {
-        json_put_string(&writer, "reply_to", reply_to);
-    }
-    json_end_object(&writer);
-    *headers = bridge_composed(bridge);
-    return headers->size > 0 ? TOPIC_PASSED : TOPIC_NO_MEMORY;
 }

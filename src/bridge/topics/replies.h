@@ -16,9 +16,11 @@
 struct reply_route {
     struct session *session;
     struct span request_topic; /* as our rules judged it */
+    struct span way;           /* of the request, as in provenance.h */
     uint64_t far_token;        /* of a request that we imported; else 0, and: */
     struct span reply_topic;
-    struct span node_id; /* of the requester */
+    struct span
+        node_id; /* of the requester; in transit, of the bridge that has taken the request */
     /* Set by replies_add(): */
     uint64_t token;
     uint32_t replies_left;
@@ -30,6 +32,13 @@ void replies_init(struct bridge *bridge);
 
 /* Keep a copy of the route, and return its token. 0: no memory. A full session forgets its oldest route. */
 uint64_t replies_add(struct bridge *bridge, const struct reply_route *route);
+
+/* Whether the publication has a reply topic that a partner may answer. In transit it holds the token of a bridge of our cluster. */
+bool replies_are_allowed(const struct publication *publication);
+
+/* replies_add() for a request that the session exports. */
+uint64_t replies_add_export(
+    struct bridge *bridge, struct session *session, const struct publication *request);
 
 /* The topic on which responders answer the request with this token. It lives for the step; empty: no memory. */
 struct span replies_topic(struct bridge *bridge, uint64_t token);
@@ -45,11 +54,7 @@ bool replies_take(struct reply_route *route, struct instant now);
 /* Forget the session's routes that have expired by then. */
 void replies_expire(struct bridge *bridge, struct session *session, struct instant now);
 
-/*
- * Replace the member `reply_to` of a JSON object by `reply_to`, or remove it if that is empty. *former is its text, if it had
- * one. Both results live for the step. TOPIC_PASSED, _INVALID, _TOO_LARGE or _NO_MEMORY.
- */
-enum topic_result replies_rewrite(
-    struct bridge *bridge, struct span *headers, struct span reply_to, struct span *former);
+/* The header with a request's reply topic. */
+#define REPLY_TO_HEADER "reply_to"
 
 #endif

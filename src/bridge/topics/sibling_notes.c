@@ -4,20 +4,30 @@
 
 #include "base/ascii.h"
 
+struct span
+sibling_notes_encode(struct bridge *bridge)
+{
+    const struct span bytes = buf_span(&bridge->out);
+    size_t size = 2 * bytes.size + 2;
+    char *text = bridge->out.overflowed ? NULL : arena_take_raw(&bridge->arena, size);
+    if (text == NULL) {
+        return SPAN_NONE;
+    }
+    text[0] = text[size - 1] = '"';
+    for (size_t i = 0; i < bytes.size; i++) {
+        ascii_write_hex(&text[1 + 2 * i], bytes.data[i], 2);
+    }
+    return span_from(text, size);
+}
+
 /* The whole message, which lives for the step. Empty: no memory. */
 static struct span
 compose(struct bridge *bridge, struct span topic, struct span subject)
 {
     const struct member_config *own = &bridge->config.member;
-    const struct span bytes = buf_span(&bridge->out);
-    size_t size = 2 * bytes.size + 2;
-    char *payload = bridge->out.overflowed ? NULL : arena_take_raw(&bridge->arena, size);
-    if (payload == NULL) {
+    const struct span payload = sibling_notes_encode(bridge);
+    if (payload.size == 0) {
         return SPAN_NONE;
-    }
-    payload[0] = payload[size - 1] = '"';
-    for (size_t i = 0; i < bytes.size; i++) {
-        ascii_write_hex(&payload[1 + 2 * i], bytes.data[i], 2);
     }
     const struct fabric_publication publication = {
         .headers = {
@@ -38,7 +48,7 @@ compose(struct bridge *bridge, struct span topic, struct span subject)
     buf_reset(&bridge->out);
     fabric_publication_encode_head(&bridge->out, &publication);
     pubsub_message_encode_head(&bridge->out, &publication.published);
-    buf_add(&bridge->out, span_from(payload, size));
+    buf_add(&bridge->out, payload);
     pubsub_message_encode_tail(&bridge->out, &publication.published);
     fabric_publication_encode_tail(&bridge->out, &publication);
     return bridge_composed(bridge);

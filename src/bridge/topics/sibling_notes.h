@@ -10,6 +10,9 @@
 
 #include "bridge/bridge_state.h"
 
+/* The content of bridge->out as a JSON string, which lives for the step. Empty: no memory. */
+struct span sibling_notes_encode(struct bridge *bridge);
+
 /* Send the content of bridge->out, which is then overwritten. false: a connected sibling has not got it. */
 bool sibling_notes_send(struct bridge *bridge, struct span topic, struct span subject);
 

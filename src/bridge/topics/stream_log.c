@@ -13,9 +13,9 @@
 struct publication *
 publication_copy(struct mem *mem, const struct publication *original)
 {
-    size_t text_size = original->topic.size + original->node_id.size + original->reply_to.size +
-                       original->message_id.size + original->publisher.size +
-                       publication_size(original);
+    size_t text_size = original->way.size + original->topic.size + original->node_id.size +
+                       original->reply_to.size + original->message_id.size +
+                       original->publisher.size + publication_size(original);
     struct publication *copy = mem_resize(mem, NULL, 0, sizeof(*copy) + text_size); /* not zeroed */
     if (copy == NULL) {
         return NULL;
@@ -24,6 +24,7 @@ publication_copy(struct mem *mem, const struct publication *original)
     *copy = *original;
     copy->references = 1;
     copy->text_size = text_size;
+    copy->way = pack_text(&packer, original->way);
     copy->topic = pack_text(&packer, original->topic);
     copy->node_id = pack_text(&packer, original->node_id);
     copy->reply_to = pack_text(&packer, original->reply_to);

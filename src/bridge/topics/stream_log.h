@@ -15,7 +15,7 @@
 #include "bridge/topics/topic_results.h"
 #include "core/limits.h"
 
-/* A publication of our cluster. The logs of all links share one copy, whose texts follow the struct. */
+/* A publication of our cluster, or one in transit. The logs of all links share one copy, whose texts follow the struct. */
 struct publication {
     uint32_t references;
     size_t text_size;
@@ -24,8 +24,12 @@ struct publication {
     uint64_t stamp;  /* grows with each publication of this process */
     struct instant arrived_at;
     struct wall timestamp;
-    struct span topic; /* in our cluster */
-    struct span node_id;
+    struct link_birth birth; /* .source 0: it is `source` and `stamp` */
+    uint64_t age_ms;         /* at its arrival; with `birth` */
+    uint64_t origin_id;      /* link_origin_id(); 0: our own federation */
+    struct span way;         /* as in provenance.h */
+    struct span topic;       /* in our cluster */
+    struct span node_id;     /* that has brought it: a server, a node, a sibling or this bridge */
     struct span reply_to;
     struct span message_id;
     struct span publisher;

@@ -32,6 +32,7 @@ checkpoint_of(const struct session *session)
 void
 stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *receiver)
 {
+    mem_give_copy(&bridge->mem, receiver->origins);
     positions_destroy(&receiver->taken, &bridge->mem);
     positions_destroy(&receiver->fenced, &bridge->mem);
     import_queue_clear(&receiver->queue, &bridge->mem);
@@ -49,9 +50,23 @@ write_checkpoint(struct bridge *bridge, struct stream_receiver *receiver,
     }
     receiver->written_at = bridge->now.mono;
     receiver->own.revision++;
+    receiver->own.origins = receiver->origins;
     receiver->own.positions = positions->items;
     receiver->own.position_count = positions->count;
     return checkpoint_write(bridge, checkpoint, &receiver->own, receiver->break_at);
+}
+
+bool
+stream_receiver_set_origins(
+    struct bridge *bridge, struct stream_receiver *receiver, struct span origins)
+{
+    const struct span copy = mem_copy(&bridge->mem, origins);
+    if (copy.size < origins.size) {
+        return false;
+    }
+    mem_give_copy(&bridge->mem, receiver->origins);
+    receiver->origins = copy;
+    return true;
 }
 
 bool
@@ -60,6 +75,7 @@ stream_receiver_begin(
 {
     const struct checkpoint *last = checkpoint_of(session);
     import_queue_clear(&receiver->queue, &bridge->mem);
+    mem_give_copy(&bridge->mem, receiver->origins);
     *receiver = (struct stream_receiver){
         .is_tracked = link_session_has_streams(&session->protocol),
         .generation = session_generation(session),
@@ -78,7 +94,8 @@ stream_receiver_begin(
     receiver->break_at = is_exact ? last->break_at : bridge->now.mono;
     session->topics.term = receiver->own.term;
     const struct positions *start = &last->positions;
-    return positions_assign(&receiver->taken, &bridge->mem, start->items, start->count) &&
+    return stream_receiver_set_origins(bridge, receiver, last->is.origins) &&
+           positions_assign(&receiver->taken, &bridge->mem, start->items, start->count) &&
            positions_assign(&receiver->fenced, &bridge->mem, start->items, start->count) &&
            write_checkpoint(bridge, receiver, session, &receiver->fenced);
 }
@@ -185,6 +202,18 @@ stream_receiver_poll(struct bridge *bridge, struct carrier *carrier)
     }
 }
 
+/* While a fence is open, only our own checkpoint has the positions that our servers have confirmed. */
+static void
+write_again(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    const struct checkpoint *checkpoint = checkpoint_of(carrier->session);
+    if (checkpoint->is.term == receiver->own.term || !receiver->is_fencing) {
+        (void)write_checkpoint(bridge, receiver, carrier->session,
+            receiver->is_fencing ? &checkpoint->positions : &receiver->fenced);
+    }
+}
+
 void
 stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
 {
@@ -202,12 +231,19 @@ stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
     }
     finish_fence(bridge, carrier);
     bool is_own = checkpoint->is.term == receiver->own.term;
-    /* While a fence is open, only our own checkpoint has the positions that our servers have confirmed. */
-    if ((is_own || !receiver->is_fencing) &&
-        instant_between(receiver->written_at, bridge->now.mono) >=
-            (is_own ? CHECKPOINT_REFRESH_NS : OVERWRITE_PAUSE_NS)) {
-        (void)write_checkpoint(bridge, receiver, carrier->session,
-            receiver->is_fencing ? &checkpoint->positions : &receiver->fenced);
+    if (instant_between(receiver->written_at, bridge->now.mono) >=
+        (is_own ? CHECKPOINT_REFRESH_NS : OVERWRITE_PAUSE_NS)) {
+        write_again(bridge, carrier);
+    }
+}
+
+void
+stream_receiver_rewrite(struct bridge *bridge, struct carrier *carrier)
+{
+    /* The checkpoint of another carrier is overwritten by the next review. */
+    if (carrier->receiver.is_tracked &&
+        checkpoint_of(carrier->session)->is.term == carrier->receiver.own.term) {
+        write_again(bridge, carrier);
     }
 }
 

@@ -19,6 +19,10 @@ void stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *rece
 MUST_CHECK bool stream_receiver_begin(
     struct bridge *bridge, struct stream_receiver *receiver, struct session *session);
 
+/* Replace the origins that the term's next checkpoint lists. false: no memory. */
+MUST_CHECK bool stream_receiver_set_origins(
+    struct bridge *bridge, struct stream_receiver *receiver, struct span origins);
+
 /* false: a kept publication has to wait for a fence, or a KILL could double too many. */
 bool stream_receiver_may_take_kept(const struct stream_receiver *receiver);
 
@@ -39,6 +43,9 @@ void stream_receiver_poll(struct bridge *bridge, struct carrier *carrier);
 
 /* Once a second: confirm what is below the size of a batch, and keep the checkpoint the newest. */
 void stream_receiver_review(struct bridge *bridge, struct carrier *carrier);
+
+/* Write the checkpoint with the present origins. */
+void stream_receiver_rewrite(struct bridge *bridge, struct carrier *carrier);
 
 /* Take no further publications. The term can end by `deadline`. */
 void stream_receiver_close(struct bridge *bridge, struct carrier *carrier, struct instant deadline);

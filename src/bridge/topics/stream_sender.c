@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/provenance.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/streams.h"
 
@@ -36,6 +37,21 @@ bool
 stream_sender_is_too_large(const struct session *session, size_t size)
 {
     return size + HEAD_SIZE_MAX > link_session_frame_size_max(&session->protocol);
+}
+
+enum topic_result
+stream_sender_check(const struct bridge *bridge, const struct crossing *crossing)
+{
+    const struct session *session = crossing->session;
+    if (crossing->way.size > 0 &&
+        (!link_session_has_transit(&session->protocol) ||
+            !provenance_allows_stored(bridge, session->link, POLICY_EXPORT, crossing->way))) {
+        return link_session_has_transit(&session->protocol) ? TOPIC_DENIED : TOPIC_LINK_DOWN;
+    }
+    /* The names of the way take a little more space in the frame, and our blocks follow them. */
+    size_t names_size = 3 * crossing->way.size + bridge->blocked.count * (NAME_SIZE_MAX + 8);
+    return stream_sender_is_too_large(session, crossing->size + names_size) ? TOPIC_TOO_LARGE
+                                                                            : TOPIC_PASSED;
 }
 
 /* ---- Choosing an entry ---- */
@@ -95,14 +111,6 @@ choose_entry(const struct bridge *bridge, const struct session *session, bool *i
 
 /* ---- Sending an entry ---- */
 
-/* A reply must not reach a reserved topic either. */
-static bool
-may_reply_to(struct span topic)
-{
-    return topic.size > 0 && topic.size <= NAME_SIZE_MAX &&
-           !policy_is_reserved(POLICY_TOPICS, topic);
-}
-
 /* Set crossing->verdict by the present policy. TOPIC_PASSED: the entry may leave. */
 static enum topic_result
 check_entry(struct bridge *bridge, const struct stream_entry *entry, struct crossing *crossing)
@@ -120,10 +128,7 @@ check_entry(struct bridge *bridge, const struct stream_entry *entry, struct cros
     if (!interest_wants(&session->topics, crossing->verdict.out.identity.name)) {
         return TOPIC_NO_INTEREST;
     }
-    if (entry->skip != TOPIC_PASSED) {
-        return entry->skip;
-    }
-    return stream_sender_is_too_large(session, crossing->size) ? TOPIC_TOO_LARGE : TOPIC_PASSED;
+    return entry->skip != TOPIC_PASSED ? entry->skip : stream_sender_check(bridge, crossing);
 }
 
 /* false: no memory. */
@@ -150,14 +155,11 @@ offer_entry(struct bridge *bridge, const struct crossing *crossing,
             .stamp = publication->stamp,
         };
     }
-    if (crossing->verdict.replies && may_reply_to(publication->reply_to)) {
-        const struct reply_route route = {
-            .session = session,
-            .request_topic = publication->topic,
-            .reply_topic = publication->reply_to,
-            .node_id = publication->node_id,
-        };
-        frame.token = replies_add(bridge, &route);
+    struct link_way_names names;
+    provenance_write(bridge, session, publication,
+        instant_between(publication->arrived_at, bridge->now.mono), &names, &frame);
+    if (crossing->verdict.replies && replies_are_allowed(publication)) {
+        frame.token = replies_add_export(bridge, session, publication);
         if (frame.token == 0) {
             return false;
         }

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_TOPICS_STREAM_SENDER_H
 #define BRIDGE_TOPICS_STREAM_SENDER_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/topics/topic_rules.h"
 
 /* Follow the session's term, and send what the lane takes. */
 void stream_sender_run(struct bridge *bridge, struct session *session);
@@ -27,5 +27,8 @@ bool stream_sender_is_flushed(const struct session *session);
 
 /* Whether the frame of a publication of this size is too large for the session. */
 bool stream_sender_is_too_large(const struct session *session, size_t size);
+
+/* TOPIC_PASSED: the session can carry the publication, and no block has come between. */
+enum topic_result stream_sender_check(const struct bridge *bridge, const struct crossing *crossing);
 
 #endif

@@ -5,7 +5,10 @@
 #include "base/minmax.h"
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/provenance.h"
+#include "bridge/topics/standby.h"
 #include "bridge/topics/stream_gaps.h"
+#include "bridge/topics/transit_siblings.h"
 #include "core/member/topics/barrier.h"
 
 /* A barrier costs each server a call, and the partner decides when a term begins. */
@@ -30,9 +33,8 @@ streams_init(struct bridge *bridge, struct link *link)
     stream_log_init(&link->topics.streams.log, &bridge->mem);
 }
 
-/* By its operator or by a block. */
-static bool
-is_disabled(const struct link *link)
+bool
+streams_is_disabled(const struct link *link)
 {
     bool disabled = true;
     LINK_EACH_SESSION (link, session) {
@@ -78,7 +80,8 @@ static bool
 has_moved(struct bridge *bridge, const struct link *link, const struct stream_entry *entry)
 {
     struct span rule_id;
-    (void)topic_find_rule(bridge, link, POLICY_EXPORT, entry->publication->topic, &rule_id);
+    const struct crossing crossing = streams_crossing_of(link->sessions[0], entry->publication);
+    (void)topic_find_rule(bridge, &crossing, &rule_id);
     return stream_id_of(rule_id) != entry->stream->id;
 }
 
@@ -159,16 +162,25 @@ book_result(struct link *link, struct stream *stream, enum topic_result result)
 }
 
 struct crossing
-streams_crossing(struct session *session, const struct stream_entry *entry)
+streams_crossing_of(struct session *session, const struct publication *publication)
 {
     return (struct crossing){
         .session = session,
         .direction = POLICY_EXPORT,
-        .topic = entry->publication->topic,
-        .size = publication_size(entry->publication),
-        .is_request = entry->publication->reply_to.size > 0,
-        .verdict = { .rule = entry->stream->rule, .replies = entry->takes_replies },
+        .topic = publication->topic,
+        .way = publication->way,
+        .size = publication_size(publication),
+        .is_request = publication->reply_to.size > 0,
     };
+}
+
+struct crossing
+streams_crossing(struct session *session, const struct stream_entry *entry)
+{
+    struct crossing crossing = streams_crossing_of(session, entry->publication);
+    crossing.verdict.rule = entry->stream->rule;
+    crossing.verdict.replies = entry->takes_replies;
+    return crossing;
 }
 
 void
@@ -246,6 +258,23 @@ streams_identify(struct bridge *bridge, struct publication *publication, struct 
     publication->digest =
         hash_fold(&open_key, digest, span_part(payload, 0, min_u64(payload.size, DIGESTED_SIZE)));
     publication->source = hash_fold(&open_key, topics->source_seed, publication->node_id) | 1;
+    streams_stamp(bridge, publication);
+}
+
+void
+streams_identify_transit(struct bridge *bridge, struct publication *publication)
+{
+    publication->origin_id = link_origin_id(provenance_origin(publication->way));
+    publication->source = (publication->origin_id ^ bridge->topics.source_seed) | 1;
+    publication->digest = hash_fold(
+        &open_key, publication->birth.source ^ publication->birth.stamp, publication->message_id);
+    streams_stamp(bridge, publication);
+}
+
+void
+streams_stamp(struct bridge *bridge, struct publication *publication)
+{
+    struct bridge_topics *topics = &bridge->topics;
     topics->stamp = max_u64(topics->stamp + 1, wall_between((struct wall){ 0 }, bridge->now.wall));
     publication->stamp = topics->stamp;
     publication->arrived_at = bridge->now.mono;
@@ -345,7 +374,7 @@ streams_accept(
     if (stream != NULL) {
         streams_follow_policy(bridge, link);
         book_arrival(link, stream);
-        result = is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
+        result = streams_is_disabled(link) ? TOPIC_LINK_DOWN : arrival->prepared;
         result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
         result = result == TOPIC_PASSED ? append(bridge, arrival, crossing, stream) : result;
         if (result == TOPIC_PASSED) {
@@ -380,7 +409,8 @@ set_barrier(struct bridge *bridge, struct link *link, enum topic_result skip)
         streams->barrier_skip = skip;
     }
     if (streams->barrier == 0 || age_ns >= BARRIER_PAUSE_NS) {
-        streams->barrier = barrier_set(bridge->member);
+        streams->barrier =
+            barrier_set(bridge->member, link->topics.sides[POLICY_EXPORT].passes_through);
         streams->barrier_at = bridge->now.mono;
     }
 }
@@ -472,8 +502,13 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
         bridge->topics.due = instant_earlier(bridge->topics.due, streams->search_at);
         return false;
     }
-    if (!bridge->topics.knows_cluster || !stream_log_locate(&streams->log, &checkpoint->positions,
-                                             streams_is_only_exporter(bridge, link), &visited)) {
+    if (!bridge->topics.knows_cluster) {
+        return false;
+    }
+    /* A sibling may have sent what this link still holds, so that enters the log before the positions are searched. */
+    size_t moved = standby_release(bridge, link);
+    if (!stream_log_locate(&streams->log, &checkpoint->positions,
+            streams_is_only_exporter(bridge, link), &visited)) {
         return false;
     }
     streams->checkpoint_version = checkpoint->version;
@@ -489,7 +524,8 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
     if (checkpoint->is.state == LINK_TERM_CLOSED && other_readers(link, checkpoint->is.term) == 0) {
         forget_sending(link);
     }
-    pause_searching(bridge, streams, visited);
+    standby_take_back(bridge, link);
+    pause_searching(bridge, streams, visited + moved);
     return true;
 }
 
@@ -556,7 +592,7 @@ void
 streams_review(struct bridge *bridge, struct link *link)
 {
     uint32_t readers = streams_active_readers(link);
-    bool drops_all = is_disabled(link);
+    bool drops_all = streams_is_disabled(link);
     LINK_EACH_SESSION (link, session) {
         if ((readers >> session_id_number(session->id) & 1) != 0 &&
             !link_session_has_streams(&session->protocol)) {
@@ -564,6 +600,7 @@ streams_review(struct bridge *bridge, struct link *link)
         }
     }
     (void)streams_follow_checkpoint(bridge, link, false);
+    standby_expire(bridge, link, bridge->now.mono);
     LIST_EACH (struct stream_entry, entry, &link->topics.streams.log.entries, in_log) {
         uint64_t age_ns = instant_between(entry->publication->arrived_at, bridge->now.mono);
         if (age_ns < PUBLICATION_WAIT_MAX_NS && !drops_all) {
@@ -578,9 +615,14 @@ streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling
 {
     struct link_streams *streams = &link->topics.streams;
     const struct stream_books before = streams->books;
+    bool is_relayed = transit_siblings_serve(bridge, link);
     (void)streams_follow_checkpoint(bridge, link, true);
+    if (!is_relayed) {
+        standby_expire(bridge, link, INSTANT_NEVER);
+    }
     LIST_EACH (struct stream_entry, entry, &streams->log.entries, in_log) {
-        if (instant_reached(sibling_since, entry->publication->arrived_at)) {
+        if (instant_reached(sibling_since, entry->publication->arrived_at) &&
+            (entry->publication->origin_id == 0 || is_relayed)) {
             streams_settle(bridge, streams_counting_session(link), entry, TOPIC_NOT_CARRIER);
         } else {
             drop(bridge, link, entry, TOPIC_LINK_DOWN, 0);

@@ -38,6 +38,15 @@ struct stream_arrival {
 void streams_identify(
     struct bridge *bridge, struct publication *publication, struct span correlation_id);
 
+/* The same for one in transit, which has its way and birth. Its source is its origin, whose order every sibling sees. */
+void streams_identify_transit(struct bridge *bridge, struct publication *publication);
+
+/* The publication arrives now. */
+void streams_stamp(struct bridge *bridge, struct publication *publication);
+
+/* Whether an operator or a block has closed the link. */
+bool streams_is_disabled(const struct link *link);
+
 /* The policy accepts the publication. Log it if the partner may want it, or count why not. true: it is in the log. */
 bool streams_accept(
     struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing);
@@ -53,6 +62,9 @@ struct session *streams_counting_session(const struct link *link);
 
 /* Whether publications that the node has sent before the last barrier may still arrive. */
 bool streams_awaits_node(const struct bridge *bridge, const struct link *link, struct span node_id);
+
+/* The crossing of a publication, before it is judged. */
+struct crossing streams_crossing_of(struct session *session, const struct publication *publication);
 
 /* The crossing of an entry, for topic_count(). */
 struct crossing streams_crossing(struct session *session, const struct stream_entry *entry);

@@ -4,6 +4,7 @@
 
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/streams.h"
+#include "bridge/topics/transit_siblings.h"
 
 void
 topic_drops_count_export(
@@ -30,6 +31,10 @@ topic_drops_count_imports(const struct feed_account *account, struct span label,
         [FEED_DROP_UNCONFIRMED] = TOPIC_UNCERTAIN,
     };
     struct bridge *bridge = account->context;
+    /* The sibling knows whether it has needed them, and counts them then. */
+    if (span_equal(label, RELAY_LABEL)) {
+        return;
+    }
     bool is_kept = span_starts_with(label, KEPT_LABEL_PREFIX);
     const struct span topic = is_kept ? span_after(label, KEPT_LABEL_PREFIX.size) : label;
     struct span rule_id;
@@ -47,8 +52,7 @@ topic_drops_count_imports(const struct feed_account *account, struct span label,
     if (repeats && is_kept) {
         return;
     }
-    crossing.verdict.rule =
-        topic_find_rule(bridge, crossing.session->link, POLICY_IMPORT, topic, &rule_id);
+    crossing.verdict.rule = topic_find_rule(bridge, &crossing, &rule_id);
     for (uint64_t i = 0; i < count; i++) {
         topic_count(bridge, &crossing, results[reason]);
     }

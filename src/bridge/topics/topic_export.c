@@ -1,82 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* topic_export.c - a publication of our cluster enters the log of each link whose policy accepts it. A reply goes straight to its session. */
+/* topic_export.c - what members publish to the bridge: publications and replies of our cluster, and the notes and relays of siblings. */
 #include "bridge/topics/checkpoints.h"
-#include "bridge/topics/replies.h"
+#include "bridge/topics/origin_marks.h"
+#include "bridge/topics/provenance.h"
 #include "bridge/topics/stream_gaps.h"
-#include "bridge/topics/stream_sender.h"
-#include "bridge/topics/streams.h"
+#include "bridge/topics/topic_headers.h"
+#include "bridge/topics/topic_route.h"
+#include "bridge/topics/transit_siblings.h"
 #include "core/member/topics/publication_hold.h"
-
-static void
-export_to_link(struct bridge *bridge, struct stream_arrival *arrival, struct link *link,
-    struct crossing *crossing, bool is_purge)
-{
-    crossing->session = link->sessions[0];
-    enum topic_result result = topic_judge(bridge, crossing);
-    /* A topic of `purge_on` needs no rule, so the lack of one is no drop. */
-    if (is_purge && result == TOPIC_DENIED && crossing->verdict.rule == POLICY_NO_RULE) {
-        return;
-    }
-    if (result != TOPIC_PASSED) {
-        topic_count(bridge, crossing, result);
-    } else if (!keep_accept(bridge, arrival, crossing) &&
-               streams_accept(bridge, arrival, crossing)) {
-        LINK_EACH_SESSION (link, session) {
-            stream_sender_run(bridge, session);
-        }
-    }
-}
-
-static enum topic_result
-send_reply(struct bridge *bridge, const struct crossing *reply, const struct link_publish *frame)
-{
-    struct session *session = reply->session;
-    struct link_session *protocol = &session->protocol;
-    if (!session_is_established(session) || !link_session_has_topics(protocol)) {
-        return TOPIC_LINK_DOWN;
-    }
-    if (stream_sender_is_too_large(session, reply->size)) {
-        return TOPIC_TOO_LARGE;
-    }
-    if (!link_session_has_topic_capacity(protocol,
-            link_session_topic_queue_size(protocol, STREAMS_REPLY_QUEUE),
-            session->topics.feed.queued_size, reply->size)) {
-        return TOPIC_QUEUE_FULL;
-    }
-    const struct link_topic_class topic_class = { STREAMS_REPLY_QUEUE,
-        instant_after(bridge->now.mono, PUBLICATION_WAIT_MAX_NS) };
-    bool sent = link_session_offer_publication(
-        protocol, frame, topic_class, bridge->now.mono, &bridge->actions);
-    link_session_send_offered(protocol, bridge->now.mono, &bridge->actions);
-    work_scheduler_mark_sent(bridge, session);
-    return sent ? TOPIC_PASSED : TOPIC_NO_MEMORY;
-}
-
-/* A responder of our cluster answers a request that we imported. */
-static void
-export_reply(struct bridge *bridge, const struct stream_arrival *arrival, struct crossing *reply,
-    uint64_t token)
-{
-    struct reply_route *route = replies_find(bridge, token);
-    if (route == NULL || route->far_token == 0) {
-        bridge->topics.unknown_replies++;
-        return;
-    }
-    const struct link_publish frame = {
-        .answers = route->far_token,
-        .message_id = arrival->borrowed.message_id,
-        .publisher = arrival->borrowed.publisher,
-        .timestamp = arrival->borrowed.timestamp,
-        .headers = arrival->borrowed.headers,
-        .payload = arrival->borrowed.payload,
-    };
-    reply->session = route->session;
-    enum topic_result result =
-        replies_take(route, bridge->now.mono) ? arrival->prepared : TOPIC_LATE_REPLY;
-    result =
-        result == TOPIC_PASSED ? topic_judge_reply(bridge, reply, route->request_topic) : result;
-    topic_count(bridge, reply, result == TOPIC_PASSED ? send_reply(bridge, reply, &frame) : result);
-}
 
 /*
  * Each server with a subscriber relays a copy, but only one copy comes straight from the publisher's server, and in the
@@ -92,6 +23,28 @@ is_original(const struct bridge *bridge, const struct fabric_headers *headers, s
                bridge->config.member.cluster_id);
 }
 
+static void
+receive_from_sibling(
+    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+{
+    struct link_publish frame;
+    if (!transit_siblings_read_relay(bridge, message, from_url, &frame)) {
+        checkpoints_receive_shared(bridge, message, from_url);
+        stream_gaps_receive_note(bridge, message, from_url);
+        keep_receive_note(bridge, message, from_url);
+        transit_siblings_receive_note(bridge, message, from_url);
+        origin_marks_receive_shared(bridge, message, from_url);
+    } else if (frame.answers != 0) {
+        topic_route_reply(bridge, &frame, TOPIC_PASSED);
+    } else {
+        const struct span way = provenance_store(
+            bridge, &(struct link_way){ frame.path, frame.avoid, frame.hops_left });
+        if (way.size > 0) {
+            (void)topic_route_transit(bridge, &frame, way, from_url);
+        }
+    }
+}
+
 void
 topic_export(void *owner, const struct fabric_publication *publication, struct span from_url)
 {
@@ -99,11 +52,10 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     const struct pubsub_publish *message = &publication->published;
     work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
-        checkpoints_receive_shared(bridge, message, from_url);
-        stream_gaps_receive_note(bridge, message, from_url);
-        keep_receive_note(bridge, message, from_url);
+        receive_from_sibling(bridge, message, from_url);
         return;
     }
+    /* A topic of `purge_on` needs no rule. */
     bool is_purge = purges_note_publication(bridge, message->topic);
     struct stream_arrival arrival = {
         .borrowed = {
@@ -117,28 +69,25 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
         },
     };
     struct publication *borrowed = &arrival.borrowed;
-    arrival.prepared = replies_rewrite(bridge, &borrowed->headers, SPAN_NONE, &borrowed->reply_to);
+    arrival.prepared = topic_headers_replace(
+        bridge, &borrowed->headers, SPAN(REPLY_TO_HEADER), SPAN_NONE, &borrowed->reply_to);
     /* The handover had no space for it, and it must not overtake those that wait there. */
     if (bridge->stopping && publication_hold_defers(bridge->member, from_url)) {
         arrival.prepared = TOPIC_QUEUE_FULL;
     }
-    struct crossing crossing = {
-        .direction = POLICY_EXPORT,
-        .is_request = borrowed->reply_to.size > 0,
-        .size = publication_size(borrowed),
-    };
     uint64_t token = replies_token(bridge, message->topic);
     if (token != 0) {
-        export_reply(bridge, &arrival, &crossing, token);
+        const struct link_publish reply = {
+            .answers = token,
+            .message_id = message->message_id,
+            .publisher = message->publisher,
+            .timestamp = message->timestamp,
+            .headers = borrowed->headers,
+            .payload = message->payload,
+        };
+        topic_route_reply(bridge, &reply, arrival.prepared);
         return;
     }
-    crossing.topic = message->topic;
     streams_identify(bridge, borrowed, publication->headers.correlation_id);
-    for (uint32_t i = 0; i < bridge->topics.exporting_count; i++) {
-        export_to_link(bridge, &arrival, bridge_link(bridge, bridge->topics.exporting[i]),
-            &crossing, is_purge);
-    }
-    if (arrival.copy != NULL) {
-        publication_release(&bridge->mem, arrival.copy);
-    }
+    (void)topic_route(bridge, &arrival, is_purge);
 }

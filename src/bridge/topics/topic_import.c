@@ -1,20 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * topic_import.c - a publication from a link goes once to each node with a subscriber.
+ * topic_import.c - a publication from a link goes once to each node with a subscriber, and at a hub on to the other links.
  *
  * A server closes the connection on a message that it cannot read. So the message is composed anew from checked parts.
  */
+#include "base/minmax.h"
 #include "base/utf8.h"
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/interest.h"
-#include "bridge/topics/replies.h"
+#include "bridge/topics/origin_election.h"
+#include "bridge/topics/origins.h"
+#include "bridge/topics/provenance.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/topic_drops.h"
-#include "bridge/topics/topic_rules.h"
+#include "bridge/topics/topic_headers.h"
+#include "bridge/topics/topic_route.h"
+#include "bridge/topics/transit_demand.h"
+#include "bridge/topics/transit_siblings.h"
 #include "core/json/json_skip.h"
 
 /* Servers keep a message for an hour from its timestamp, so one that is further ahead becomes the present. */
 #define TIMESTAMP_AHEAD_MAX_NS (60 * SEC_NS)
+
+/* A publication may wait 30 s at its origin, and as long at hubs. An older one needs the consent of `keep`. */
+#define TRANSIT_AGE_MAX_NS (2 * PUBLICATION_WAIT_MAX_NS)
 
 /* The values of a message's envelope, besides those of its payload and headers. */
 #define ENVELOPE_TOKENS 128u
@@ -121,6 +130,21 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
 
+/* Set the header that the import rule names. */
+static enum topic_result
+add_origin(struct bridge *bridge, const struct crossing *crossing, struct span *headers)
+{
+    const struct link *link = crossing->session->link;
+    const struct span name = policy_rule_origin_header(
+        policy_section(link_policy(bridge, link), POLICY_TOPICS), crossing->verdict.rule);
+    struct span ignored;
+    return name.size == 0 ? TOPIC_PASSED
+                          : topic_headers_replace(bridge, headers, name,
+                                crossing->way.size > 0 ? provenance_origin(crossing->way)
+                                                       : link_federation(link),
+                                &ignored);
+}
+
 /* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */
 static enum topic_result
 deliver(struct bridge *bridge, const struct crossing *crossing, const struct link_publish *publish,
@@ -149,8 +173,11 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
         .account = &session->topics.feed,
     };
     struct span ignored;
-    enum topic_result result =
-        replies_rewrite(bridge, &publication.message.headers, reply_to, &ignored);
+    enum topic_result result = topic_headers_replace(
+        bridge, &publication.message.headers, SPAN(REPLY_TO_HEADER), reply_to, &ignored);
+    result = result == TOPIC_PASSED && publish->answers == 0
+                 ? add_origin(bridge, crossing, &publication.message.headers)
+                 : result;
     uint32_t count = result == TOPIC_PASSED ? receivers->count : 0;
     for (uint32_t i = 0; i < count; i++) {
         enum member_call_result sent =
@@ -165,7 +192,97 @@ static bool
 is_too_old(const struct crossing *crossing, const struct link_publish *publish)
 {
     const struct topic_side *side = &crossing->session->link->topics.sides[POLICY_IMPORT];
-    return publish->age_ms > side->rules[crossing->verdict.rule].keep.for_ns / MS_NS;
+    uint64_t live_ns = publish->birth.source != 0 ? TRANSIT_AGE_MAX_NS : 0;
+    return publish->age_ms >
+           max_u64(side->rules[crossing->verdict.rule].keep.for_ns, live_ns) / MS_NS;
+}
+
+/* The frame's way, with the partner at its end. */
+static struct link_way
+way_of(
+    const struct session *session, const struct link_publish *publish, struct link_way_names *names)
+{
+    return provenance_extend(session->link,
+        &(struct link_way){ publish->path, publish->avoid, publish->hops_left }, names);
+}
+
+/* topic_judge() with the frame's way. */
+static enum topic_result
+judge_frame(struct bridge *bridge, const struct link_publish *publish, struct crossing *crossing)
+{
+    if (publish->path.count == 0) {
+        return topic_judge(bridge, crossing);
+    }
+    struct link_way_names names;
+    const struct link_way way = way_of(crossing->session, publish, &names);
+    crossing->way = provenance_store(bridge, &way);
+    crossing->verdict.rule = POLICY_NO_RULE;
+    if (way.path.count >= PATH_COUNT_MAX ||
+        !link_session_has_transit(&crossing->session->protocol)) {
+        return TOPIC_DENIED;
+    }
+    return crossing->way.size == 0 ? TOPIC_NO_MEMORY : topic_judge(bridge, crossing);
+}
+
+/* An exporter before 0.6.0 gives no position. Its publications are then born here, and each publisher is a source. */
+static struct link_birth
+birth_of(const struct bridge *bridge, const struct link_publish *publish)
+{
+    if (publish->birth.source != 0) {
+        return publish->birth;
+    }
+    return publish->position.source != 0
+               ? (struct link_birth){ publish->position.source, publish->position.stamp }
+               : (struct link_birth){ link_origin_id(publish->publisher),
+                     wall_between((struct wall){ 0 }, bridge->now.wall) };
+}
+
+/* Give the publication to our other links and to our siblings. `publish` has our token. TOPIC_NO_INTEREST: none of them wants it. */
+static enum topic_result
+pass_on(struct bridge *bridge, const struct crossing *crossing, const struct link_publish *publish,
+    struct origin *origin)
+{
+    struct link_way_names names;
+    struct span ignored;
+    const struct link_way way = way_of(crossing->session, publish, &names);
+    const struct span stored =
+        crossing->way.size > 0 ? crossing->way : provenance_store(bridge, &way);
+    struct link_publish frame = *publish;
+    frame.path = way.path;
+    frame.hops_left = way.hops_left;
+    enum topic_result result = stored.size == 0 ? TOPIC_NO_MEMORY
+                                                : topic_headers_replace(bridge, &frame.headers,
+                                                      SPAN(REPLY_TO_HEADER), SPAN_NONE, &ignored);
+    if (result != TOPIC_PASSED) {
+        return result;
+    }
+    result = transit_siblings_relay(bridge, crossing->session, origin, &frame);
+    bool is_taken = topic_route_transit(bridge, &frame, stored, bridge->config.member.url);
+    return is_taken && result == TOPIC_NO_INTEREST ? TOPIC_PASSED : result;
+}
+
+/* The publication has passed all checks. `origin` is NULL unless it is wanted beyond the hub. */
+static enum topic_result
+distribute(struct bridge *bridge, const struct crossing *crossing, struct link_publish *publish,
+    const struct receivers *receivers, struct origin *origin)
+{
+    const struct reply_route route = { .session = crossing->session,
+        .request_topic = crossing->topic,
+        .way = crossing->way,
+        .far_token = publish->token };
+    bool is_request = publish->token != 0 && crossing->verdict.replies;
+    publish->token = is_request ? replies_add(bridge, &route) : 0;
+    const struct span reply_to =
+        publish->token == 0 ? SPAN_NONE : replies_topic(bridge, publish->token);
+    if (is_request && reply_to.size == 0) {
+        return TOPIC_NO_MEMORY;
+    }
+    enum topic_result beyond =
+        origin == NULL ? TOPIC_NO_INTEREST : pass_on(bridge, crossing, publish, origin);
+    enum topic_result here = receivers->count == 0
+                                 ? TOPIC_NO_INTEREST
+                                 : deliver(bridge, crossing, publish, receivers, reply_to);
+    return here >= TOPIC_FIRST_LOSS || beyond == TOPIC_NO_INTEREST ? here : beyond;
 }
 
 static enum topic_result
@@ -173,33 +290,51 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
 {
     struct receivers receivers = { .count = 0 };
     struct carrier *carrier = crossing->session->link->topics.carrier;
+    struct origin *origin = NULL;
     enum topic_result taken = TOPIC_NOT_CARRIER;
     /* Its position counts whatever becomes of it, so that no later term brings it again. */
     if (carriers_take(bridge, crossing->session, publish->term)) {
         taken = stream_receiver_take(bridge, carrier, publish) ? TOPIC_PASSED : TOPIC_NO_MEMORY;
     }
-    enum topic_result result = topic_judge(bridge, crossing);
-    /* An import rule accepts only the partner's own publications. */
-    result = result == TOPIC_PASSED && publish->path.count > 0 ? TOPIC_DENIED : result;
-    if (result == TOPIC_PASSED) {
-        publish->topic = crossing->verdict.out.identity.name;
-        result =
-            taken == TOPIC_PASSED ? add_subscribers(bridge, &receivers, publish->topic) : taken;
+    enum topic_result result = judge_frame(bridge, publish, crossing);
+    if (result != TOPIC_PASSED || taken != TOPIC_PASSED) {
+        return result != TOPIC_PASSED ? result : taken;
     }
-    result = result == TOPIC_PASSED && is_too_old(crossing, publish) ? TOPIC_EXPIRED : result;
+    bool is_expired = is_too_old(crossing, publish);
+    publish->topic = crossing->verdict.out.identity.name;
+    publish->birth = birth_of(bridge, publish);
+    result = origins_admit(bridge, carrier, publish, &origin);
+    if (result != TOPIC_PASSED) {
+        return result;
+    }
+    origin = transit_demands(bridge, origin, publish->topic) ? origin : NULL;
+    result = add_subscribers(bridge, &receivers, publish->topic);
+    result = result == TOPIC_NO_INTEREST && origin != NULL ? TOPIC_PASSED : result;
+    result = result == TOPIC_PASSED && is_expired ? TOPIC_EXPIRED : result;
     result = result == TOPIC_PASSED ? topic_admit(bridge, crossing) : result;
     result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
-    struct span reply_to = SPAN_NONE;
-    if (result == TOPIC_PASSED && publish->token != 0 && crossing->verdict.replies) {
-        const struct reply_route route = { .session = crossing->session,
-            .request_topic = crossing->topic,
-            .far_token = publish->token };
-        uint64_t token = replies_add(bridge, &route);
-        reply_to = token == 0 ? SPAN_NONE : replies_topic(bridge, token);
-        result = reply_to.size == 0 ? TOPIC_NO_MEMORY : result;
-    }
-    return result == TOPIC_PASSED ? deliver(bridge, crossing, publish, &receivers, reply_to)
+    return result == TOPIC_PASSED ? distribute(bridge, crossing, publish, &receivers, origin)
                                   : result;
+}
+
+/* The request was in transit, so the reply goes to the bridge of our cluster that has imported it. */
+static enum topic_result
+return_reply(struct bridge *bridge, struct session *session, const struct reply_route *route,
+    struct link_publish *reply)
+{
+    struct span ignored;
+    enum topic_result result =
+        topic_headers_replace(bridge, &reply->headers, SPAN(REPLY_TO_HEADER), SPAN_NONE, &ignored);
+    reply->answers = replies_token(bridge, route->reply_topic);
+    reply->token = 0;
+    if (result != TOPIC_PASSED || reply->answers == 0) {
+        return result != TOPIC_PASSED ? result : TOPIC_LATE_REPLY;
+    }
+    if (!span_equal(route->node_id, bridge->config.member.url)) {
+        return transit_siblings_return(bridge, session, route->node_id, reply);
+    }
+    topic_route_reply(bridge, reply, TOPIC_PASSED);
+    return TOPIC_PASSED;
 }
 
 /* The requester's subscription may be so new that only its own node knows it. */
@@ -213,7 +348,12 @@ import_reply(struct bridge *bridge, struct link_publish *publish, const struct c
     }
     struct receivers receivers = { .count = 0 };
     publish->topic = route->reply_topic;
-    enum topic_result result = topic_judge_reply(bridge, crossing, route->request_topic);
+    enum topic_result result = topic_judge_reply(bridge, crossing, route);
+    if (route->way.size > 0) {
+        result = result == TOPIC_PASSED ? check_message(bridge, publish) : result;
+        return result == TOPIC_PASSED ? return_reply(bridge, crossing->session, route, publish)
+                                      : result;
+    }
     if (result == TOPIC_PASSED) {
         result = add_receiver(bridge, &receivers, route->node_id)
                      ? add_subscribers(bridge, &receivers, publish->topic)
@@ -268,13 +408,13 @@ admit_kept(struct bridge *bridge, struct carrier *carrier, const struct link_pub
     if (!stream_receiver_may_take_kept(&carrier->receiver)) {
         return false;
     }
-    enum topic_result result = topic_judge(bridge, &crossing);
+    enum topic_result result = judge_frame(bridge, publish, &crossing);
     if (result != TOPIC_PASSED) {
         return result == TOPIC_DENIED;
     }
     const struct subscription *match =
         subscriptions_match(&bridge->topics.subscribers.table, crossing.verdict.out.identity.name);
-    if (match == NULL && !interest_asks_for(carrier->session->link, publish->topic)) {
+    if (match == NULL && !interest_asks_for(bridge, carrier->session->link, publish->topic)) {
         import_queue_clear(&carrier->receiver.queue, &bridge->mem);
         stream_receiver_refuse_kept(&carrier->receiver);
         return false;
@@ -314,8 +454,7 @@ static bool
 defer_kept(struct bridge *bridge, struct session *session, const struct link_publish *publish)
 {
     if (!link_position_is_kept(&publish->position) || publish->answers != 0 ||
-        publish->topic.size == 0 || publish->path.count > 0 ||
-        !carriers_take(bridge, session, publish->term)) {
+        publish->topic.size == 0 || !carriers_take(bridge, session, publish->term)) {
         return false;
     }
     struct carrier *carrier = session->link->topics.carrier;

@@ -2,6 +2,8 @@
 /* topic_rules.c - see topic_rules.h. */
 #include "bridge/topics/topic_rules.h"
 
+#include "bridge/topics/provenance.h"
+
 #define WARN_PAUSE_NS (10 * SEC_NS)
 
 static const struct {
@@ -76,7 +78,7 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
     uint32_t count = section == NULL ? 0 : policy_rule_count(section, direction);
     struct topic_rule *rules = count == 0 ? NULL : arena_take(arena, count * sizeof(*rules));
     bool whole = count == 0 || rules != NULL;
-    side->accepts = false;
+    side->accepts = side->keeps = side->passes_through = false;
     for (uint32_t i = 0; whole && i < count; i++) {
         struct topic_rule *rule = &rules[i];
         rule->id = arena_copy(arena, policy_rule_id(section, direction, i));
@@ -87,7 +89,11 @@ load_side(struct topic_side *side, const struct policy *section, enum policy_dir
                     section, direction, i, POLICY_TOPICS_RESULTING, arena, &rule->resulting);
         rule->keep = policy_rule_keep(section, direction, i);
         rule->use = former_use(side, i, rule->id);
+        rule->passes_through = direction == POLICY_EXPORT && policy_rule_passes_through(section, i);
+        rule->renames = policy_rule_renames(section, direction, i);
         side->accepts = side->accepts || rule->matched.count > 0;
+        side->keeps = side->keeps || rule->keep.for_ns > 0;
+        side->passes_through = side->passes_through || rule->passes_through;
     }
     side->rules = rules;
     side->rule_count = whole ? count : 0;
@@ -148,10 +154,21 @@ recall_verdict(struct bridge *bridge, const struct topic_verdict *known, struct 
     return crossing->verdict.out.identity.name.size > 0;
 }
 
-static void
-remember_verdict(
-    struct bridge *bridge, struct topic_verdict *known, const struct crossing *crossing)
+/* false: no memory. */
+static bool
+set_way(struct bridge *bridge, struct topic_seen *seen, struct span way)
 {
+    if (!span_equal(seen->way, way)) {
+        mem_give_copy(&bridge->mem, seen->way);
+        seen->way = mem_copy(&bridge->mem, way);
+    }
+    return seen->way.size == way.size;
+}
+
+static void
+remember_verdict(struct bridge *bridge, struct topic_seen *seen, const struct crossing *crossing)
+{
+    struct topic_verdict *known = &seen->verdict;
     const struct link *link = crossing->session->link;
     const struct policy_verdict *verdict = &crossing->verdict;
     bool renames = verdict->action == POLICY_ACCEPT &&
@@ -165,42 +182,59 @@ remember_verdict(
         .name = renames ? mem_copy(&bridge->mem, verdict->out.identity.name) : SPAN_NONE,
         .replies = verdict->replies,
     };
-    if (!renames || known->name.size > 0) {
+    if (set_way(bridge, seen, crossing->way) && (!renames || known->name.size > 0)) {
         known->period = policy_period(link_policy(bridge, link), bridge->now.wall);
     }
+}
+
+static enum policy_evaluation
+evaluate(const struct bridge *bridge, const struct crossing *crossing, struct arena *arena,
+    struct policy_verdict *verdict)
+{
+    const struct link *link = crossing->session->link;
+    struct link_way_names names;
+    const struct link_way way =
+        provenance_read(bridge, link, crossing->direction, crossing->way, &names);
+    return policy_evaluate_item(section_of(bridge, link), crossing->direction,
+        (struct policy_item){ crossing->topic, &way.path }, bridge->now.wall, arena, verdict);
 }
 
 enum topic_result
 topic_judge(struct bridge *bridge, struct crossing *crossing)
 {
     const struct link *link = crossing->session->link;
+    if (crossing->way.size > 0 &&
+        !provenance_allows_stored(bridge, link, crossing->direction, crossing->way)) {
+        crossing->verdict =
+            (struct policy_verdict){ .action = POLICY_REJECT, .rule = POLICY_NO_RULE };
+        return TOPIC_DENIED;
+    }
     struct topic_seen *seen =
         find_seen(bridge, &link->topics.sides[crossing->direction], crossing->topic);
-    if (seen != NULL && recall_verdict(bridge, &seen->verdict, crossing)) {
+    if (seen != NULL && span_equal(seen->way, crossing->way) &&
+        recall_verdict(bridge, &seen->verdict, crossing)) {
         return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
     }
-    enum policy_evaluation evaluation = policy_evaluate_name(section_of(bridge, link),
-        crossing->direction, crossing->topic, bridge->now.wall, &bridge->arena, &crossing->verdict);
+    enum policy_evaluation evaluation =
+        evaluate(bridge, crossing, &bridge->arena, &crossing->verdict);
     if (evaluation == POLICY_OUT_OF_MEMORY ||
         link->topics.policy_number != rib_policy_number(bridge->rib, link->index)) {
         crossing->verdict.rule = POLICY_NO_RULE;
         return TOPIC_NO_MEMORY;
     }
     if (seen != NULL) {
-        remember_verdict(bridge, &seen->verdict, crossing);
+        remember_verdict(bridge, seen, crossing);
     }
     return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
 }
 
 uint32_t
-topic_find_rule(struct bridge *bridge, const struct link *link, enum policy_direction direction,
-    struct span topic, struct span *rule_id)
+topic_find_rule(struct bridge *bridge, const struct crossing *crossing, struct span *rule_id)
 {
     struct policy_verdict verdict;
     struct arena scratch;
     arena_init(&scratch, &bridge->mem);
-    bool is_found = policy_evaluate_name(section_of(bridge, link), direction, topic,
-                        bridge->now.wall, &scratch, &verdict) == POLICY_EVALUATED;
+    bool is_found = evaluate(bridge, crossing, &scratch, &verdict) == POLICY_EVALUATED;
     arena_destroy(&scratch);
     *rule_id = is_found ? verdict.rule_id : SPAN_NONE;
     return is_found ? verdict.rule : POLICY_NO_RULE;
@@ -223,12 +257,14 @@ topic_admit(struct bridge *bridge, const struct crossing *crossing)
 }
 
 enum topic_result
-topic_judge_reply(struct bridge *bridge, const struct crossing *reply, struct span request_topic)
+topic_judge_reply(
+    struct bridge *bridge, const struct crossing *reply, const struct reply_route *route)
 {
     struct crossing request = {
         .session = reply->session,
         .direction = reply->direction == POLICY_EXPORT ? POLICY_IMPORT : POLICY_EXPORT,
-        .topic = request_topic,
+        .topic = route->request_topic,
+        .way = route->way,
     };
     enum topic_result result = topic_judge(bridge, &request);
     if (result != TOPIC_PASSED || !request.verdict.replies) {
@@ -255,6 +291,7 @@ forget_seen(struct bridge *bridge, struct topic_side *side, struct topic_seen *s
     map_remove(&side->seen, hash_bytes(&bridge->hash_key, seen->topic), &seen->topic);
     list_remove(&seen->in_recent);
     mem_give_copy(&bridge->mem, seen->verdict.name);
+    mem_give_copy(&bridge->mem, seen->way);
     mem_give(&bridge->mem, seen, sizeof(*seen) + seen->topic.size);
 }
 
@@ -316,6 +353,9 @@ topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_r
         add_use(&side->rules[crossing->verdict.rule].use, crossing, result);
     }
     struct topic_seen *seen = touch_seen(bridge, side, crossing->topic);
+    if (seen != NULL && seen->verdict.period.until.ns == 0 && !crossing->was_queued) {
+        (void)set_way(bridge, seen, crossing->way);
+    }
     if (seen != NULL) {
         add_use(&seen->use, crossing, result);
         seen->result = result;

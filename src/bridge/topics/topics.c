@@ -5,12 +5,19 @@
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/origin_election.h"
+#include "bridge/topics/origin_offers.h"
+#include "bridge/topics/origins.h"
 #include "bridge/topics/replies.h"
+#include "bridge/topics/standby.h"
 #include "bridge/topics/stream_gaps.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/stream_sender.h"
 #include "bridge/topics/streams.h"
 #include "bridge/topics/topic_drops.h"
+#include "bridge/topics/transit_demand.h"
+#include "bridge/topics/transit_siblings.h"
+#include "bridge/topics/ways.h"
 #include "core/member/topics/barrier.h"
 #include "core/member/topics/publication_hold.h"
 
@@ -35,6 +42,10 @@ topics_init_bridge(struct bridge *bridge)
     bridge->topics.exit_at = INSTANT_NEVER;
     bridge->topics.source_seed =
         hash_bytes(&(struct hash_key){ .k0 = 0 }, bridge->config.member.cluster_id);
+    list_init(&bridge->topics.transit.siblings);
+    arena_init(&bridge->topics.transit.demand_memory, &bridge->mem);
+    bridge->topics.transit.ways_version = 1;
+    origins_init(bridge);
     carriers_init(bridge);
     checkpoints_init(bridge);
     replies_init(bridge);
@@ -45,6 +56,9 @@ void
 topics_destroy_bridge(struct bridge *bridge)
 {
     subscribers_destroy(&bridge->topics.subscribers);
+    transit_siblings_destroy(bridge);
+    arena_destroy(&bridge->topics.transit.demand_memory);
+    origins_destroy(bridge);
     carriers_destroy(bridge);
     checkpoints_destroy(bridge);
     keep_destroy_bridge(bridge);
@@ -61,6 +75,7 @@ topics_init_link(struct bridge *bridge, struct link *link)
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
     topics->policy_number = UINT32_MAX;
     streams_init(bridge, link);
+    list_init(&topics->standby.entries);
     list_init(&topics->kept);
     list_init(&topics->former_kept);
 }
@@ -81,6 +96,7 @@ topics_destroy_link(struct bridge *bridge, struct link *link)
                     checkpoints_assign(bridge, link, POLICY_IMPORT, false);
     CHECK(assigned);
     keep_detach_link(bridge, link);
+    standby_destroy(bridge, link);
     stream_log_destroy(&topics->streams.log);
     call_limits_destroy(&topics->limits);
     topic_side_destroy(bridge, &topics->sides[POLICY_EXPORT]);
@@ -118,6 +134,7 @@ topics_destroy_session(struct bridge *bridge, struct session *session)
 {
     replies_expire(bridge, session, INSTANT_NEVER);
     arena_destroy(&session->topics.heard_memory);
+    ways_reset(bridge, session);
 }
 
 void
@@ -135,8 +152,12 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
 static bool
 follow_policies(struct bridge *bridge)
 {
+    struct bridge_transit *transit = &bridge->topics.transit;
     bool whole = true;
     bridge->topics.exporting_count = 0;
+    transit->has_rules = false;
+    transit->has_new_ways = true;
+    transit->demand_at.ns = 0;
     BRIDGE_EACH_LINK (bridge, link) {
         const struct link_topics *topics = &link->topics;
         if (topics->policy_number != rib_policy_number(bridge->rib, link->index)) {
@@ -152,6 +173,7 @@ follow_policies(struct bridge *bridge)
         whole = checkpoints_assign(bridge, link, POLICY_EXPORT, exports) && whole;
         if (exports) {
             bridge->topics.exporting[bridge->topics.exporting_count++] = link->index;
+            transit->has_rules = transit->has_rules || topics->sides[POLICY_EXPORT].passes_through;
         }
     }
     whole = keep_follow_policies(bridge) && whole;
@@ -180,7 +202,22 @@ review_session(struct bridge *bridge, struct session *session)
         work_scheduler_request_full_pass(&bridge->scheduler);
     }
     /* An exporter needs the checkpoint of a term before the INTEREST that names it. */
-    return checkpoints_send(bridge, session) && interest_tell(bridge, session, has_joined(bridge));
+    return checkpoints_send(bridge, session) && ways_tell(bridge, session) &&
+           interest_tell(bridge, session, has_joined(bridge));
+}
+
+/* After the carriers are elected. Returns when a timer ends. */
+static struct instant
+review_transit(struct bridge *bridge)
+{
+    transit_siblings_expire(bridge);
+    origin_offers_gather(bridge);
+    transit_demand_review(bridge);
+    struct instant due = origins_elect(bridge);
+    origin_offers_list(bridge);
+    ways_review(bridge);
+    transit_siblings_share(bridge);
+    return due;
 }
 
 /* Wakes the election once the claims of siblings have had time to arrive. */
@@ -227,6 +264,7 @@ topics_step(struct bridge *bridge)
         return;
     }
     struct instant due = carriers_elect(bridge, has_joined(bridge) && topics->knows_cluster);
+    due = instant_earlier(due, review_transit(bridge));
     bool is_done = topics->knows_cluster || !has_joined(bridge);
     BRIDGE_EACH_LINK (bridge, link) {
         streams_review(bridge, link);

@@ -3,7 +3,8 @@
  * topics.h - publications across links (docs/concepts/topics.md): the state, and what the engine and operators ask of it.
  *
  *   topics.c        the order of work, and what a new policy changes
- *   topic_export.c  from our cluster to the links       topic_import.c  from a link to our cluster
+ *   topic_export.c  from our cluster or a sibling       topic_import.c  from a link, to our cluster
+ *   topic_route.c   from any of them to the links
  *   carriers.c      which bridge of our cluster takes a partner's publications, over which link
  *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
  *   replies.c       the way back of publish_with_reply
@@ -17,6 +18,8 @@
  *   stream_sender.c    a session that reads the log          positions.c   a set of positions
  *   stream_receiver.c  the carrier's term and its fences     checkpoints.c the newest checkpoint, and how it spreads
  *   import_queue.c     kept publications that wait for a fence
+ *
+ * transit.h lists the files of publications through hubs.
  */
 #ifndef BRIDGE_TOPICS_TOPICS_H
 #define BRIDGE_TOPICS_TOPICS_H
@@ -25,6 +28,7 @@
 #include "bridge/keep/keep.h"
 #include "bridge/topics/import_queue.h"
 #include "bridge/topics/stream_log.h"
+#include "bridge/topics/transit.h"
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
 
@@ -43,6 +47,10 @@ struct topic_rule {
     struct stream *stream;      /* of an export rule; NULL until its first publication */
     struct policy_keep keep;
     struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
+    bool passes_through;      /* of an export rule with `transit` */
+    bool renames;
+    bool is_demanded; /* of an import rule: its topics are wanted beyond the hub, as of: */
+    uint64_t demand_version;
 };
 
 /* The cached policy verdict of a topic. It holds for one policy and one period, and saves the evaluation of later publications. */
@@ -64,14 +72,17 @@ struct topic_seen {
     bool lost_reply_to; /* the last publication asked for replies, which its rule does not allow */
     enum topic_result result; /* of the last publication, at: */
     struct instant at;
-    struct topic_verdict verdict;
+    struct span way; /* owned, as in provenance.h: of the last publication that was judged */
+    struct topic_verdict verdict; /* for that way */
 };
 
 /* One direction of one link. */
 struct topic_side {
     struct topic_rule *rules;
     uint32_t rule_count;
-    bool accepts; /* some rule does */
+    bool accepts; /* some rule does; likewise: */
+    bool keeps;
+    bool passes_through;
     struct map seen;
     struct list recent; /* the newest is last */
 };
@@ -83,10 +94,12 @@ struct session;
 struct checkpoint {
     struct list in_all;
     struct span federation; /* behind the struct */
+    uint64_t id;            /* link_origin_id() of that */
     enum policy_direction direction;
     uint32_t link_count;
-    uint64_t version;        /* changes with `is`; 0: no checkpoint is known */
-    uint64_t shared_version; /* that the siblings have */
+    uint64_t origins_version; /* changes with is.origins, which it owns */
+    uint64_t version;         /* changes with `is`; 0: no checkpoint is known */
+    uint64_t shared_version;  /* that the siblings have */
     struct instant shared_at;
     bool is_own; /* this bridge has written it */
     struct link_checkpoint is;
@@ -106,6 +119,7 @@ enum kept_intake {
 struct stream_receiver {
     bool is_tracked;            /* the exporter sends positions */
     uint32_t generation;        /* session_generation() at its beginning */
+    struct span origins;        /* owned: for its next checkpoint */
     struct link_checkpoint own; /* as it was last written, at: */
     struct instant written_at;
     struct instant break_at;
@@ -184,6 +198,15 @@ struct carrier {
     struct session *session;       /* that carries; NULL: this bridge does not */
     struct checkpoint *checkpoint; /* that of its links; valid while it has any */
     struct stream_receiver receiver;
+    /* For the election of origins: */
+    uint64_t id;                 /* link_origin_id() of the federation */
+    struct origin_offer *offers; /* during a review; sorted by id */
+    uint32_t offer_count;
+    uint32_t origin_count; /* that it has brought into the table */
+    bool keeps; /* an import rule has `keep`; one that admits the partner's own publications: */
+    bool keeps_own;
+    bool is_watched; /* a silent link has to be noticed soon */
+    bool must_end;   /* an origin changes its way */
     /* Private to carriers.c. */
     struct instant vacant_since; /* INSTANT_NEVER: some bridge carries */
     uint32_t link_count;         /* of ours that import topics from the federation */
@@ -202,6 +225,7 @@ struct link_topics {
     struct carrier *carrier;           /* NULL: the link imports no topics */
     struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
     struct link_streams streams;
+    struct standby standby;
     struct list kept;        /* of struct kept_stream */
     struct list former_kept; /* likewise: those that are removed, and stay for their books */
     bool has_new_interest;   /* the kept streams have not followed its consents yet */
@@ -230,6 +254,9 @@ struct session_topics {
     struct link_interest heard;        /* the last; it stays when the session ends */
     enum interest_age heard_age;
     struct arena heard_memory;
+    bool was_greeted; /* some session has begun; the last one with LINK_FEATURE_TRANSIT: */
+    bool has_transit;
+    struct session_ways ways;
     bool lacks_consents;             /* there was no memory for those of `heard` */
     uint64_t told_digest;            /* of our last INTEREST in this session; 0: none */
     uint64_t term;                   /* see link_interest.term */
@@ -261,6 +288,7 @@ struct bridge_topics {
     uint64_t stamp;                          /* of the newest publication */
     struct wall joined_at;                   /* when this process joined its cluster */
     struct coverage coverage;
+    struct bridge_transit transit;
     struct instant exit_at; /* of topics_prepare_exit(); INSTANT_NEVER: not yet */
     uint64_t exit_barrier;  /* nodes hold their publications after it; 0: none */
     struct map replies;

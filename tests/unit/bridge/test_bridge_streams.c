@@ -308,14 +308,13 @@ START_TEST(waiting_publications_that_never_leave_are_counted)
 }
 END_TEST
 
-START_TEST(an_older_checkpoint_and_one_of_another_origin_confirm_nothing)
+START_TEST(an_older_checkpoint_confirms_nothing)
 {
     open_streams(EXPORTS);
     told.epoch = 7;
     begin_term(5, true);
     publish("1");
-    told.epoch -= _i == 0;
-    told.origin = _i == 0 ? SPAN_NONE : SPAN("af");
+    told.epoch--;
     confirm(position_at(TO_EU, '1'), LINK_TERM_OPEN);
     expect_books(0, 1, TOPIC_UNCERTAIN, 0);
     pass(31 * SEC_NS);
@@ -710,7 +709,7 @@ main(void)
     tcase_add_loop_test(tcase, a_missing_position_holds_its_source_until_the_echo, 0, 2);
     tcase_add_loop_test(
         tcase, waiting_publications_that_never_leave_are_counted, 0, COUNT_OF(ends));
-    tcase_add_loop_test(tcase, an_older_checkpoint_and_one_of_another_origin_confirm_nothing, 0, 2);
+    tcase_add_test(tcase, an_older_checkpoint_confirms_nothing);
     tcase_add_loop_test(tcase, only_a_sibling_can_share_a_checkpoint, 0, 2);
     tcase_add_test(tcase, a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation);
     tcase_add_test(tcase, a_new_process_reports_a_gap_since_the_last_delivery);

@@ -25,12 +25,12 @@ barrier_include(struct member *member, struct roster_node *node, uint64_t number
 }
 
 uint64_t
-barrier_set(struct member *member)
+barrier_set(struct member *member, bool asks_bridges)
 {
     uint64_t number = echo_mark(member);
     LIST_EACH (struct roster_node, node, &member->roster.nodes, link) {
         if (member_connection(member, node).v != 0 &&
-            !member_is_bridge(member, peer_text_span(&node->url))) {
+            (asks_bridges || !member_is_bridge(member, peer_text_span(&node->url)))) {
             barrier_include(member, node, number);
         }
     }

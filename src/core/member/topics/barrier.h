@@ -12,8 +12,8 @@
 /* An echo that has no answer by then counts as lost. */
 #define BARRIER_WAIT_NS SEC_NS
 
-/* Returns the barrier's number, which is not 0. */
-uint64_t barrier_set(struct member *member);
+/* Returns the barrier's number, which is not 0. Bridges are asked only with `asks_bridges`: those of a hub relay publications. */
+uint64_t barrier_set(struct member *member, bool asks_bridges);
 /* Whether the node was connected for this barrier or a later one, and has answered neither. */
 bool barrier_is_pending(const struct member *member, uint64_t number, struct span node_id);
 /* Whether no connected node is pending. */

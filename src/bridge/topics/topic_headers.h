@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* topic_headers.h - the headers that a bridge sets in a publication. */
+#ifndef BRIDGE_TOPICS_TOPIC_HEADERS_H
+#define BRIDGE_TOPICS_TOPIC_HEADERS_H
+
+#include "bridge/bridge_state.h"
+
+/*
+ * Replace each member `name` of a JSON object by one with this text, or remove them if that is empty. *former is the old text, if
+ * there was one. Both results live for the step. TOPIC_PASSED, _INVALID, _TOO_LARGE or _NO_MEMORY.
+ */
+enum topic_result topic_headers_replace(struct bridge *bridge, struct span *headers,
+    struct span name, struct span text, struct span *former);
+
+#endif
