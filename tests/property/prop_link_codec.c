@@ -374,9 +374,11 @@ draw_publish(struct world *world, struct link_publish *publish)
         }
         publish->path = draw_list(world, 0, 3, 1);
         publish->hops_left = publish->path.count == 0 ? 0 : (uint8_t)draw_number(world);
-        publish->avoid = draw_list(world, 0, publish->path.count, 1);
+        if (publish->path.count > 0) {
+            publish->avoid = draw_list(world, 0, 3, 1);
+        }
         if (prng_chance(&world->prng, 500)) {
-            publish->birth.source = draw_number(world) | 1;
+            publish->birth.key = draw_number(world) | 1;
             publish->birth.stamp = draw_number(world);
         }
     }

@@ -200,7 +200,7 @@ link_frames_same_publish(const struct link_publish *a, const struct link_publish
 {
     return memcmp(&a->position, &b->position, sizeof(a->position)) == 0 &&
            link_frames_same_list(&a->path, &b->path) && a->hops_left == b->hops_left &&
-           link_frames_same_list(&a->avoid, &b->avoid) && a->birth.source == b->birth.source &&
+           link_frames_same_list(&a->avoid, &b->avoid) && a->birth.key == b->birth.key &&
            a->birth.stamp == b->birth.stamp && a->age_ms == b->age_ms && a->term == b->term &&
            a->token == b->token && a->answers == b->answers && span_equal(a->topic, b->topic) &&
            span_equal(a->message_id, b->message_id) && span_equal(a->publisher, b->publisher) &&

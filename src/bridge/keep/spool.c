@@ -3,7 +3,7 @@
  * spool.c - see spool.h.
  *
  * A block is u64 number, u64 offset, and its records. A record is u32 size, u64 source, digest, stamp and timestamp, and seven
- * texts, each with a u32 size. A record with a birth ends with u64 source, stamp and age_ms, and its way. This is the format on disk, so a change needs a new KEEP_DB_VERSION.
+ * texts, each with a u32 size. A record with a birth ends with u64 key, stamp and age_ms, and its way. This is the format on disk, so a change needs a new KEEP_DB_VERSION.
  */
 #include "bridge/keep/spool.h"
 
@@ -126,11 +126,11 @@ decode_record(struct span bytes, struct spool_record *record)
         *texts[i] = cursor_bytes(&cursor, cursor_u32(&cursor));
     }
     size_t read_size = bytes.size - cursor.rest.size;
-    publication->birth = (struct link_birth){ .source = 0 };
+    publication->birth = (struct link_birth){ .key = 0 };
     publication->age_ms = 0;
     publication->way = SPAN_NONE;
     if (record->size >= read_size + BIRTH_SIZE) {
-        publication->birth.source = cursor_u64(&cursor);
+        publication->birth.key = cursor_u64(&cursor);
         publication->birth.stamp = cursor_u64(&cursor);
         publication->age_ms = cursor_u64(&cursor);
         publication->way = cursor_bytes(&cursor, record->size - read_size - BIRTH_SIZE);
@@ -142,8 +142,8 @@ static size_t
 record_size(const struct publication *publication)
 {
     const struct span *const texts[TEXT_COUNT] = TEXTS_OF(publication);
-    size_t size = RECORD_HEAD_SIZE +
-                  (publication->birth.source != 0 ? BIRTH_SIZE + publication->way.size : 0);
+    size_t size =
+        RECORD_HEAD_SIZE + (publication->birth.stamp != 0 ? BIRTH_SIZE + publication->way.size : 0);
     for (size_t i = 0; i < TEXT_COUNT; i++) {
         size += texts[i]->size;
     }
@@ -174,8 +174,8 @@ add_record(struct spool_block *block, const struct publication *publication, uin
         buf_add_u32(out, (uint32_t)texts[i]->size);
         buf_add(out, *texts[i]);
     }
-    if (publication->birth.source != 0) {
-        buf_add_u64(out, publication->birth.source);
+    if (publication->birth.stamp != 0) {
+        buf_add_u64(out, publication->birth.key);
         buf_add_u64(out, publication->birth.stamp);
         buf_add_u64(out, publication->age_ms);
         buf_add(out, publication->way);

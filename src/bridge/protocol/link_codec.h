@@ -400,10 +400,10 @@ struct link_checkpoint {
     uint32_t position_count;
 };
 
-/* The source and stamp that a publication got from the first bridge on its way. */
+/* What the first bridge on its way says of a publication. It is the same on each way. */
 struct link_birth {
-    uint64_t source;
-    uint64_t stamp;
+    uint64_t key;   /* a hash of its source and its topic there; 0: unknown */
+    uint64_t stamp; /* 0: that of the frame's position, since the sender is that bridge */
 };
 
 struct link_publish {
@@ -422,8 +422,8 @@ struct link_publish {
     struct text_list avoid; /* federations that it must not reach */
     uint8_t
         hops_left; /* links that it may cross, this one included; 0 without a path: the default */
-    struct link_birth birth; /* .source 0: that of `position` */
-    uint64_t age_ms; /* how long it has waited on its way; without `birth`, 0 for up to 30 s */
+    struct link_birth birth;
+    uint64_t age_ms; /* how long it has waited on its way; without birth.stamp, 0 for up to 30 s */
 };
 
 /* One decoded frame. Spans borrow from the input, lists from the arena. */

@@ -91,9 +91,9 @@ take_route(struct fields *fields, struct arena *arena, struct link_publish *publ
     }
     if (has(fields, LINK_TAG_PUBLISH_BIRTH)) {
         struct cursor cursor = cursor_over(fields->value[LINK_TAG_PUBLISH_BIRTH]);
-        publish->birth.source = cursor_u64(&cursor);
+        publish->birth.key = cursor_u64(&cursor);
         publish->birth.stamp = cursor_u64(&cursor);
-        if (cursor.failed || cursor.rest.size > 0 || publish->birth.source == 0) {
+        if (cursor.failed || cursor.rest.size > 0 || publish->birth.key == 0) {
             fault(fields, LINK_BAD_FIELD);
         }
     }

@@ -548,9 +548,9 @@ link_encode_publish_head(struct buf *out, const struct link_publish *publish)
         buf_add_u8(out, publish->hops_left);
         add_list(out, LINK_TAG_PUBLISH_AVOID, &publish->avoid);
     }
-    if (publish->birth.source != 0) {
+    if (publish->birth.key != 0) {
         add_field(out, LINK_TAG_PUBLISH_BIRTH, 2 * sizeof(uint64_t));
-        buf_add_u64(out, publish->birth.source);
+        buf_add_u64(out, publish->birth.key);
         buf_add_u64(out, publish->birth.stamp);
     }
     add_optional_u64(out, LINK_TAG_PUBLISH_AGE, publish->age_ms);

@@ -22,7 +22,7 @@ struct instant origins_elect(struct bridge *bridge);
 void origins_release(struct bridge *bridge, struct carrier *carrier);
 
 /*
- * The carrier has taken a publication that the policy accepts. It has its birth, and its topic in our cluster. TOPIC_PASSED: it is
+ * The carrier has taken a publication that the policy accepts. It has its birth. TOPIC_PASSED: it is
  * of the chosen way, and new. *found is its origin, or NULL if the table lacks that.
  */
 enum topic_result origins_admit(struct bridge *bridge, struct carrier *carrier,

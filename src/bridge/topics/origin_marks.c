@@ -112,8 +112,7 @@ origin_marks_expire(struct bridge *bridge, struct origin *origin, struct instant
 static uint64_t
 key_of(const struct origin *origin, const struct link_publish *publish)
 {
-    const uint64_t ids[] = { origin->id, publish->birth.source };
-    return hash_fold(&open_key, hash_bytes(&open_key, span_from(ids, sizeof(ids))), publish->topic);
+    return hash_fold(&open_key, publish->birth.key, origin->federation);
 }
 
 static uint64_t

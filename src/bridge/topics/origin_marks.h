@@ -15,7 +15,7 @@ void origin_marks_init_bridge(struct bridge *bridge);
 void origin_marks_expire(struct bridge *bridge, struct origin *origin, struct instant now);
 
 /*
- * The holder has received a publication, which has its birth and its topic in our cluster. TOPIC_PASSED: it is new, and is the mark
+ * The holder has received a publication, which has its birth. TOPIC_PASSED: it is new, and is the mark
  * from now on. TOPIC_NOT_CARRIER: another way has brought it. TOPIC_UNCERTAIN: another way may have.
  */
 enum topic_result origin_marks_admit(

@@ -120,6 +120,17 @@ provenance_for_session(const struct bridge *bridge, const struct session *sessio
     return way;
 }
 
+struct link_birth
+provenance_birth(const struct publication *publication)
+{
+    static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
+    return publication->birth.stamp != 0
+               ? publication->birth
+               : (struct link_birth){
+                     .key = hash_fold(&open_key, publication->source, publication->topic) | 1
+                 };
+}
+
 void
 provenance_write(const struct bridge *bridge, const struct session *session,
     const struct publication *publication, uint64_t waited_ns, struct link_way_names *names,
@@ -129,8 +140,10 @@ provenance_write(const struct bridge *bridge, const struct session *session,
     frame->path = way.path;
     frame->avoid = way.avoid;
     frame->hops_left = way.hops_left;
-    if (publication->birth.source != 0 && link_session_has_transit(&session->protocol)) {
-        frame->birth = publication->birth;
+    if (link_session_has_transit(&session->protocol)) {
+        frame->birth = provenance_birth(publication);
+    }
+    if (frame->birth.stamp != 0) {
         frame->age_ms = publication->age_ms + waited_ns / MS_NS;
     }
 }

@@ -36,6 +36,9 @@ bool provenance_allows_stored(const struct bridge *bridge, const struct link *li
 struct link_way provenance_for_session(const struct bridge *bridge, const struct session *session,
     struct span stored, struct link_way_names *names);
 
+/* The birth that a frame has for the publication. */
+struct link_birth provenance_birth(const struct publication *publication);
+
 /* Give an outgoing frame the way, birth and age of its publication, which has waited here for `waited_ns`. */
 void provenance_write(const struct bridge *bridge, const struct session *session,
     const struct publication *publication, uint64_t waited_ns, struct link_way_names *names,

@@ -3,6 +3,7 @@
 #include "bridge/topics/standby.h"
 
 #include "bridge/topics/interest.h"
+#include "bridge/topics/provenance.h"
 
 struct standby_entry {
     struct list in_standby;
@@ -96,9 +97,8 @@ hand_over(
     const struct publication *held = entry->publication;
     struct stream_arrival arrival = { .borrowed = *held, .prepared = cause };
     struct crossing crossing = streams_crossing_of(link->sessions[0], held);
-    if (held->birth.source == 0) {
-        arrival.borrowed.birth = (struct link_birth){ held->source, held->stamp };
-    }
+    arrival.borrowed.birth = provenance_birth(held);
+    arrival.borrowed.birth.stamp = held->birth.stamp != 0 ? held->birth.stamp : held->stamp;
     arrival.borrowed.age_ms += instant_between(held->arrived_at, bridge->now.mono) / MS_NS;
     streams_stamp(bridge, &arrival.borrowed);
     enum topic_result result = topic_judge(bridge, &crossing);

@@ -24,7 +24,7 @@ struct publication {
     uint64_t stamp;  /* grows with each publication of this process */
     struct instant arrived_at;
     struct wall timestamp;
-    struct link_birth birth; /* .source 0: it is `source` and `stamp` */
+    struct link_birth birth; /* .stamp 0: it is local, and has not been held */
     uint64_t age_ms;         /* at its arrival; with `birth` */
     uint64_t origin_id;      /* link_origin_id(); 0: our own federation */
     struct span way;         /* as in provenance.h */

@@ -267,7 +267,7 @@ streams_identify_transit(struct bridge *bridge, struct publication *publication)
     publication->origin_id = link_origin_id(provenance_origin(publication->way));
     publication->source = (publication->origin_id ^ bridge->topics.source_seed) | 1;
     publication->digest = hash_fold(
-        &open_key, publication->birth.source ^ publication->birth.stamp, publication->message_id);
+        &open_key, publication->birth.key ^ publication->birth.stamp, publication->message_id);
     streams_stamp(bridge, publication);
 }
 

@@ -192,7 +192,7 @@ static bool
 is_too_old(const struct crossing *crossing, const struct link_publish *publish)
 {
     const struct topic_side *side = &crossing->session->link->topics.sides[POLICY_IMPORT];
-    uint64_t live_ns = publish->birth.source != 0 ? TRANSIT_AGE_MAX_NS : 0;
+    uint64_t live_ns = publish->birth.stamp != 0 ? TRANSIT_AGE_MAX_NS : 0;
     return publish->age_ms >
            max_u64(side->rules[crossing->verdict.rule].keep.for_ns, live_ns) / MS_NS;
 }
@@ -224,17 +224,20 @@ judge_frame(struct bridge *bridge, const struct link_publish *publish, struct cr
     return crossing->way.size == 0 ? TOPIC_NO_MEMORY : topic_judge(bridge, crossing);
 }
 
-/* An exporter before 0.6.0 gives no position. Its publications are then born here, and each publisher is a source. */
+/* An exporter before 0.6.0 says nothing of it. Its publications are then born here, and each publisher is a source. */
 static struct link_birth
 birth_of(const struct bridge *bridge, const struct link_publish *publish)
 {
-    if (publish->birth.source != 0) {
-        return publish->birth;
+    static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
+    struct link_birth birth = publish->birth;
+    if (birth.key == 0) {
+        birth.key =
+            hash_fold(&open_key, hash_bytes(&open_key, publish->publisher), publish->topic) | 1;
     }
-    return publish->position.source != 0
-               ? (struct link_birth){ publish->position.source, publish->position.stamp }
-               : (struct link_birth){ link_origin_id(publish->publisher),
-                     wall_between((struct wall){ 0 }, bridge->now.wall) };
+    birth.stamp = birth.stamp != 0 ? birth.stamp : publish->position.stamp;
+    birth.stamp =
+        birth.stamp != 0 ? birth.stamp : wall_between((struct wall){ 0 }, bridge->now.wall) | 1;
+    return birth;
 }
 
 /* Give the publication to our other links and to our siblings. `publish` has our token. TOPIC_NO_INTEREST: none of them wants it. */
@@ -301,8 +304,8 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
         return result != TOPIC_PASSED ? result : taken;
     }
     bool is_expired = is_too_old(crossing, publish);
-    publish->topic = crossing->verdict.out.identity.name;
     publish->birth = birth_of(bridge, publish);
+    publish->topic = crossing->verdict.out.identity.name;
     result = origins_admit(bridge, carrier, publish, &origin);
     if (result != TOPIC_PASSED) {
         return result;

@@ -333,5 +333,5 @@ transit_siblings_read_relay(struct bridge *bridge, const struct pubsub_publish *
     if (frame->answers == 0 && frame->path.count > 0) {
         follow_serial(bridge, frame, from_url);
     }
-    return frame->answers != 0 || (frame->path.count > 0 && frame->birth.source != 0);
+    return frame->answers != 0 || (frame->path.count > 0 && frame->birth.stamp != 0);
 }
