@@ -96,8 +96,9 @@ enum link_frame_type {
 #define LINK_FEATURE_STREAMS       UINT64_C(256) /* CHECKPOINT, and link_publish.position */
 #define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
 #define LINK_FEATURE_CACHE         UINT64_C(1024) /* advertisement.cache, and PURGE */
-#define LINK_FEATURE_TRANSIT                                                                       \
-    UINT64_C(2048) /* WAYS, link_publish.path and link_checkpoint.origins */
+
+/* WAYS, link_publish.path and link_checkpoint.origins. */
+#define LINK_FEATURE_TRANSIT UINT64_C(2048)
 
 /* SERVICES may carry changes, with paths. */
 #define LINK_FEATURE_RECORDS UINT64_C(4096)
@@ -454,7 +455,6 @@ struct link_frame {
         struct link_publish publish;
         struct link_checkpoint checkpoint;
         struct span ways;     /* all that the sender passes on, as in link_way.h */
-        struct span services; /* a JSON array of all records that the sender exports */
         struct span services; /* JSON: all records that the sender exports, or changes of them */
     };
 };
