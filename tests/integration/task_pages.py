@@ -22,6 +22,9 @@ AFTER_A_TUTORIAL = (
 ELSEWHERE = {
     ("tasks/backup.md", "Move to another host"): "tests/integration/test_backup.py",
     ("tasks/certificates.md", "Replace the authority"): "tests/integration/test_years.py",
+    ("tasks/hub.md", "Add a second hub"): "tests/integration/test_hub_page.py",
+    ("tasks/hub.md", "Check it"): "tests/integration/test_hub_page.py",
+    ("tasks/hub.md", "Connect the sites"): "tests/integration/test_hub_page.py",
     ("tasks/installation.md", "Containers"): "tests/kube/containers.py",
     ("tasks/kubernetes.md", "Check"): "tests/kube/federations.py",
     ("tasks/kubernetes.md", "Install"): "tests/kube/federations.py",
