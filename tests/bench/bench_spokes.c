@@ -7,7 +7,14 @@
  *       answers calls with their arguments, and pings as often as the hub does.
  *   bench_spokes PORT FOLDER COUNT FUNCTION DEPTH ARGUMENT_SIZE
  *       Each also keeps DEPTH calls of the hub's FUNCTION open: any reply, also a refusal, is followed by a new call.
+ *   bench_spokes PORT FOLDER COUNT GROUP_SIZE SOURCE
+ *       Each also exports 10 records and 10 topics, named after its group (script/bench spokes). It wants those of its own group if
+ *       SOURCE is `own`, those of the first group with `first`, and none with `none`. A line of JSON says when all have arrived. After
+ *       SIGUSR1, f0 changes one record CHANGES times, and another line says what has arrived since.
  */
+#include <signal.h>
+
+#include "base/minmax.h"
 #include "bridge/protocol/link_codec.h"
 #include "host/link/link_piece.h"
 #include "tests/bench/ends.h"
@@ -15,11 +22,33 @@
 
 #define ACK_EVERY 64u
 
+#define EXPORT_COUNT    10u
+#define CHANGES         20u
+#define CHANGE_PAUSE_NS (250 * MS_NS)
+
+/* Those of today's bridges, without compression. */
+#define FEATURES                                                                                   \
+    (LINK_FEATURE_SEGMENTS | LINK_FEATURE_TOPICS | LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP |      \
+        LINK_FEATURE_TRANSIT | LINK_FEATURE_RECORDS)
+
 struct spoke {
     struct link_table table;
     uint64_t received;
     uint64_t route_id; /* of the function that it calls */
     uint64_t calls;
+    uint64_t greeted_ns;
+    bool sends_changes; /* the hub has LINK_FEATURE_RECORDS */
+    uint32_t record_count;
+    struct buf message; /* the segments so far */
+};
+
+/* What all spokes have received together. */
+struct arrivals {
+    uint64_t records;
+    uint64_t frames; /* SERVICES */
+    uint64_t bytes;  /* of those */
+    uint64_t topic_bytes;
+    uint64_t topic_frame_ns; /* of the last frame about topics */
 };
 
 static struct spoke spokes[ENDS_MAX];
@@ -27,6 +56,207 @@ static struct arena arena;
 static const char *called; /* or NULL */
 static int depth;
 static struct buf arguments;
+
+static struct {
+    uint32_t spoke_count;
+    uint32_t group_size; /* 0: spokes export no records and topics */
+    const char *source;
+    uint32_t complete_count;
+    uint64_t first_link_ns;
+    uint64_t last_link_ns;
+    uint64_t last_record_ns;
+    struct arrivals arrivals;
+    struct buf json;
+} sharing;
+
+static volatile sig_atomic_t is_asked_to_change;
+
+/* ---- Records and topics ---- */
+
+static uint32_t
+source_group(uint32_t index)
+{
+    return strcmp(sharing.source, "own") == 0 ? index / sharing.group_size : 0;
+}
+
+static uint32_t
+expected_records(uint32_t index)
+{
+    bool is_source = index / sharing.group_size == source_group(index);
+    return strcmp(sharing.source, "none") == 0 ? 0
+                                               : EXPORT_COUNT * (sharing.group_size - is_source);
+}
+
+/* The first record has this weight. A change, with a weight above 0, leaves the others out if the hub allows that. */
+static void
+send_records(struct end *end, uint32_t weight)
+{
+    const bool sends_changes = spokes[end->index].sends_changes;
+    struct buf *json = &sharing.json;
+    char text[256];
+    buf_reset(json);
+    buf_add_text(json, sends_changes ? "{\"records\":[" : "[");
+    for (uint32_t i = 0; i < (sends_changes && weight > 0 ? 1 : EXPORT_COUNT); i++) {
+        buf_add_text(json, i > 0 ? "," : "");
+        snprintf(text, sizeof(text),
+            "{\"id\":%u,\"provider\":%u,\"path\":[\"f%u\"],\"hops_left\":5,\"record\":", i, i,
+            end->index);
+        buf_add_text(json, sends_changes ? text : "");
+        snprintf(text, sizeof(text),
+            "{\"name\":\"f%u-s%u\",\"namespace\":\"g%u\",\"protocol\":\"tcp\",\"port\":5432,"
+            "\"targets\":[\"192.0.2.7\"],\"scope\":\"zone\",\"tags\":[],\"capabilities\":[],"
+            "\"metadata\":{},\"priority\":0,\"weight\":%u}",
+            end->index, i, end->index / sharing.group_size, i == 0 ? weight : 0);
+        buf_add_text(json, text);
+        buf_add_text(json, sends_changes ? "}" : "");
+    }
+    buf_add_text(json, sends_changes ? "],\"complete\":\"all\"}" : "]");
+    link_encode_services(&end->out, buf_span(json));
+}
+
+/* It subscribes to the topics of one other spoke. */
+static void
+send_interest(struct end *end)
+{
+    char texts[EXPORT_COUNT][48];
+    struct span patterns[EXPORT_COUNT];
+    uint32_t group = source_group(end->index);
+    uint32_t source = group * sharing.group_size + (end->index + 1) % sharing.group_size;
+    for (uint32_t i = 0; i < EXPORT_COUNT; i++) {
+        snprintf(texts[i], sizeof(texts[i]), "g%u.f%u.t%u", group, source, i);
+        patterns[i] = span_from_text(texts[i]);
+    }
+    const struct link_interest interest = { .term = 1,
+        .exports = true,
+        .imports = true,
+        .knows_subscribers = true,
+        .patterns = { patterns, EXPORT_COUNT } };
+    link_encode_interest(&end->out, &interest);
+}
+
+static void
+begin_sharing(struct end *end, const struct link_hello *hello)
+{
+    struct spoke *spoke = &spokes[end->index];
+    spoke->greeted_ns = ends.now_ns;
+    spoke->sends_changes = (hello->features & LINK_FEATURE_RECORDS) != 0;
+    buf_init(&spoke->message, &ends.mem, SIZE_MAX);
+    send_records(end, 0);
+    send_interest(end);
+    sharing.complete_count += expected_records(end->index) == 0;
+    sharing.first_link_ns = sharing.first_link_ns == 0 ? ends.now_ns : sharing.first_link_ns;
+    sharing.last_link_ns = sharing.last_record_ns = ends.now_ns;
+}
+
+/* The records are only counted, so that the spokes cost less than the hub. */
+static void
+count_records(struct end *end, struct span json)
+{
+    struct spoke *spoke = &spokes[end->index];
+    const struct span key = SPAN("\"provider\":");
+    sharing.arrivals.frames++;
+    sharing.arrivals.bytes += json.size;
+    for (const uint8_t *at; (at = memmem(json.data, json.size, key.data, key.size)) != NULL;) {
+        json = span_after(json, (size_t)(at - json.data) + key.size);
+        sharing.arrivals.records++;
+        sharing.complete_count += ++spoke->record_count == expected_records(end->index);
+        sharing.last_record_ns = ends.now_ns;
+    }
+}
+
+static void
+take_message(struct end *end, const struct link_frame *frame, size_t size)
+{
+    if (frame->type == LINK_FRAME_SERVICES) {
+        count_records(end, frame->services);
+    } else if (frame->type >= LINK_FRAME_INTEREST) {
+        sharing.arrivals.topic_bytes += size;
+        sharing.arrivals.topic_frame_ns = ends.now_ns;
+    }
+}
+
+/* All messages of this benchmark have one lane. */
+static void
+take_segment(struct end *end, const struct link_segment *segment)
+{
+    struct buf *message = &spokes[end->index].message;
+    struct link_frame frame;
+    buf_add(message, segment->data);
+    if (message->size == segment->message_size) {
+        if (link_decode_joined(buf_span(message), &arena, &frame) != LINK_OK) {
+            die("the hub sent a message that cannot be read");
+        }
+        take_message(end, &frame, message->size);
+        buf_reset(message);
+    }
+}
+
+static void
+echo(struct end *end, struct link_mark mark)
+{
+    uint8_t frame[LINK_MARK_SIZE];
+    mark.is_echo = true;
+    mark.echoed_ns = mark.clock_ns;
+    mark.clock_ns = ends.now_ns - spokes[end->index].greeted_ns;
+    mark.received = spokes[end->index].received;
+    mark.features = (uint8_t)(FEATURES & LINK_FEATURES_OF_MARK);
+    link_encode_mark(frame, &mark);
+    buf_add(&end->out, span_from(frame, sizeof(frame)));
+}
+
+static void
+pause_for(uint64_t duration_ns)
+{
+    for (uint64_t end_ns = ends.now_ns + duration_ns; ends.now_ns < end_ns;) {
+        ends_turn(10);
+    }
+}
+
+static void
+report(void)
+{
+    const struct arrivals *arrivals = &sharing.arrivals;
+    printf("{\"links_seconds\": %.2f, \"records_seconds\": %.2f, \"topics_seconds\": %.2f, "
+           "\"records\": %" PRIu64 ", \"frames\": %" PRIu64 ", \"bytes\": %" PRIu64
+           ", \"topic_bytes\": %" PRIu64 ", \"changes\": %u}\n",
+        (double)(sharing.last_link_ns - sharing.first_link_ns) / SEC_NS,
+        (double)(sharing.last_record_ns - sharing.last_link_ns) / SEC_NS,
+        (double)(int64_t)(arrivals->topic_frame_ns - sharing.last_link_ns) / SEC_NS,
+        arrivals->records, arrivals->frames, arrivals->bytes, arrivals->topic_bytes, CHANGES);
+    (void)fflush(stdout);
+    sharing.arrivals = (struct arrivals){ .records = 0 };
+}
+
+static void
+ask_to_change(int number)
+{
+    (void)number;
+    is_asked_to_change = 1;
+}
+
+/* Topics have converged when the hub has sent nothing about them for 2 s. */
+static void
+measure_sharing(void)
+{
+    (void)signal(SIGUSR1, ask_to_change);
+    while (
+        sharing.complete_count < sharing.spoke_count ||
+        ends.now_ns < max_u64(sharing.arrivals.topic_frame_ns, sharing.last_link_ns) + 2 * SEC_NS) {
+        ends_turn(100);
+    }
+    report();
+    while (is_asked_to_change == 0) {
+        ends_turn(10);
+    }
+    for (uint32_t weight = 1; weight <= CHANGES; weight++) {
+        send_records(&ends.list[0], weight);
+        end_flush(&ends.list[0]);
+        pause_for(CHANGE_PAUSE_NS);
+    }
+    report();
+}
+
+/* ---- Sessions and calls ---- */
 
 static void
 greet(struct end *end, uint64_t keepalive_ns)
@@ -38,6 +268,7 @@ greet(struct end *end, uint64_t keepalive_ns)
     const struct link_hello hello = {
         .version_min = LINK_VERSION,
         .version_max = LINK_VERSION,
+        .features = sharing.group_size > 0 ? FEATURES : 0,
         .federation = span_from_text(names[0]),
         .bridge = span_from_text(names[1]),
         .session = ends.now_ns,
@@ -103,7 +334,7 @@ begin_calls(struct end *end, const struct link_announce *announce)
 }
 
 static void
-take_frame(struct end *end, const struct link_frame *frame)
+take_frame(struct end *end, const struct link_frame *frame, size_t size)
 {
     struct spoke *spoke = &spokes[end->index];
     if (link_frame_is_numbered(frame->type) && ++spoke->received % ACK_EVERY == 0) {
@@ -120,6 +351,13 @@ take_frame(struct end *end, const struct link_frame *frame)
         begin_calls(end, &frame->announce);
     } else if (frame->type == LINK_FRAME_HELLO) {
         greet(end, frame->hello.keepalive_ns);
+        if (sharing.group_size > 0) {
+            begin_sharing(end, &frame->hello);
+        }
+    } else if (frame->type == LINK_FRAME_SEGMENT) {
+        take_segment(end, &frame->segment);
+    } else if (frame->type == LINK_FRAME_MARK && !frame->mark.is_echo) {
+        echo(end, frame->mark);
     } else if (frame->type == LINK_FRAME_PING) {
         const struct link_ping ping = {
             .number = frame->ping.number, .has_table = true, .table = spoke->table
@@ -128,6 +366,8 @@ take_frame(struct end *end, const struct link_frame *frame)
         link_encode_ping(&end->out, &ping);
     } else if (frame->type == LINK_FRAME_ERROR) {
         fprintf(stderr, "the hub says: %.*s\n", SPAN_ARGS(frame->error.text));
+    } else {
+        take_message(end, frame, size);
     }
 }
 
@@ -143,7 +383,7 @@ take(struct end *end, uint8_t *data, size_t size)
     if (piece.type == LINK_FRAME_READY) {
         buf_add(&end->out, piece.whole);
     } else if (link_decode(piece.whole, &arena, &frame) == LINK_OK) {
-        take_frame(end, &frame);
+        take_frame(end, &frame, piece.whole.size);
     } else {
         die("the hub sent a frame that cannot be read");
     }
@@ -170,12 +410,18 @@ dial(SSL_CTX *context, int port, const char *folder)
 int
 main(int argc, char **argv)
 {
-    if (argc != 4 && argc != 7) {
-        die("usage: PORT FOLDER COUNT [FUNCTION DEPTH ARGUMENT_SIZE]");
+    if (argc != 4 && argc != 6 && argc != 7) {
+        die("usage: PORT FOLDER COUNT [FUNCTION DEPTH ARGUMENT_SIZE | GROUP_SIZE SOURCE]");
     }
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     ends_open(take);
     arena_init(&arena, &ends.mem);
+    if (argc == 6) {
+        sharing.spoke_count = (uint32_t)strtol(argv[3], NULL, 10);
+        sharing.group_size = (uint32_t)strtol(argv[4], NULL, 10);
+        sharing.source = argv[5];
+        buf_init(&sharing.json, &ends.mem, SIZE_MAX);
+    }
     if (argc == 7) {
         called = argv[4];
         depth = (int)strtol(argv[5], NULL, 10);
@@ -189,6 +435,9 @@ main(int argc, char **argv)
     for (int i = 0; i < (int)strtol(argv[3], NULL, 10); i++) {
         dial(context, (int)strtol(argv[1], NULL, 10), argv[2]);
         ends_turn(0);
+    }
+    if (sharing.group_size > 0) {
+        measure_sharing();
     }
     for (;;) {
         ends_turn(-1);
