@@ -140,7 +140,7 @@ class OnePairTest(Tools):
             pubsub.register_service(node, name, namespace)
         await_that("the records have arrived", lambda: self.far.link("us")["services"]["import"] == {"passed": 1, "local_name": 1})
         text = self.ctl(self.far, "services")
-        self.assertRegex(text, r"us +import +db\.shop +us-db\.shop +tcp +5432 +192\.0\.2\.7 +shop +passed")
+        self.assertRegex(text, r"us +import +db\.shop +us-db\.shop +us +us +tcp +5432 +192\.0\.2\.7 +shop +passed")
         self.assertRegex(text, r"cache\.shop .* plain +a local service has the same short name")
         self.assertEqual([one["service"] for one in self.ask(self.far, "services", "-S", "us-d")["services"]], ["db.shop"])
         self.assertIn("warning link us: service records held back for a name conflict: 1", self.findings(self.far))

@@ -14,6 +14,7 @@ import yaml
 from case import SharedTest
 from record import Items, compare
 from servers import REFERENCE, Server, ServerFederations
+from service_world import ServiceWorld
 from test_resume import CutFederations
 from test_siblings import Siblings, check_ledger_is_the_sum
 from topic_world import RULES, StoringWorld, TopicWorld, count, counting, topics
@@ -305,6 +306,15 @@ class MixedSiblings(Siblings):
         use_released_programs(self, ("us-2",))
 
 
+class ReleasedSpoke(ServiceWorld):
+    def __init__(self):
+        super().__init__([("old", "hub"), ("new", "hub")], hubs=["hub"])
+
+    def _describe(self):
+        super()._describe()
+        use_released_programs(self, ("old-1",))
+
+
 class SiblingsTest(unittest.TestCase):
     def begin(self, make_world):
         if not released_has_topics():
@@ -329,6 +339,21 @@ class SiblingsTest(unittest.TestCase):
                     self.assertEqual([payload for payload in subscriber.payloads() if payload != "first"], list(range(CALLS)))
             for bridge in world.carrying_pair():
                 self.assertEqual(bridge.stop(), 0)
+
+    def test_a_released_spoke_is_an_origin_of_records_and_gets_none_in_transit(self):
+        if released_is_before(0, 5) or not released_is_before(0, 6):
+            self.skipTest("0.5.0 stands for the releases without records in transit")
+        world = self.begin(ReleasedSpoke)
+        for federation in ("old", "new"):
+            pubsub.register_service(world.members[federation], f"of-{federation}", "shop")
+        world.await_listed("new", "of-old", "old")
+        await_that("doctor says why", lambda: "link old: service records in transit are not sent, since the partner's bridge is older than 0.6.0: 1"
+                   in world.ctl("--admin", world.bridges["hub"].admin_url, "doctor", "--config", world.bridges["hub"].config_file).stdout)
+        pubsub.register_service(world.members["hub"], "of-hub", "shop")
+        world.await_listed("old", "of-hub", "hub")
+        self.assertEqual(world.listed("old", "of-new"), set())
+        pubsub.unregister_service(world.members["old"], "of-old", "shop")
+        world.await_unlisted("new", "of-old")
 
     def test_rules_with_keep_deliver_live_and_in_order_through_restarts_of_both_versions(self):
         if released_is_before(0, 5) or not released_is_before(0, 6):

@@ -291,6 +291,8 @@ check_services(struct admin_bridge *admin, uint32_t index, struct now now)
     const struct admin_link link = admin_link_read(admin, index, now);
     const struct service_side imports =
         bridge_link_services(admin->bridge, link.stats.session_id, POLICY_IMPORT);
+    const struct service_side exports =
+        bridge_link_services(admin->bridge, link.stats.session_id, POLICY_EXPORT);
     uint64_t held = imports.counts[SERVICE_LOCAL_NAME] + imports.counts[SERVICE_OTHER_PARTNER];
     json_t *found = admin_link_obstacle(&link);
     struct reason cause;
@@ -305,6 +307,19 @@ check_services(struct admin_bridge *admin, uint32_t index, struct now now)
     if (finding.remedy[0] != '\0') {
         reason_set(&cause, "link %.*s: no service record passes: %s", SPAN_ARGS(link.stats.name),
             admin_get_text(found, "reason"));
+        findings_report(admin, &finding);
+    } else if (exports.withheld > 0) {
+        finding.remedy = "ask the partner to upgrade its bridge";
+        reason_set(&cause,
+            "link %.*s: service records in transit are not sent, since the partner's bridge is "
+            "older than 0.6.0: %" PRIu64,
+            SPAN_ARGS(link.stats.name), exports.withheld);
+        findings_report(admin, &finding);
+    }
+    if (exports.counts[SERVICE_NO_ROOM] > 0) {
+        finding.remedy = "narrow the export rules: a link carries at most 4,096 records and 1 MiB";
+        reason_set(&cause, "link %.*s: service records that the link has no room for: %" PRIu64,
+            SPAN_ARGS(link.stats.name), exports.counts[SERVICE_NO_ROOM]);
         findings_report(admin, &finding);
     }
     json_decref(found);

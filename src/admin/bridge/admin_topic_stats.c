@@ -316,6 +316,9 @@ admin_services_describe(const struct admin_link *link)
         json_t *counts = admin_counts(side.counts, SERVICE_RESULT_COUNT, service_result_name);
         has_services = has_services || json_object_size(counts) > 0;
         (void)json_object_set_new(json, admin_bridge_direction(direction), counts);
+        if (direction == POLICY_EXPORT) {
+            (void)json_object_set_new(json, "withheld", admin_u64(side.withheld));
+        }
     }
     const struct policy *rules = admin_section_of(link, POLICY_SERVICES);
     (void)json_object_set_new(json, "has_rules",

@@ -2,6 +2,8 @@
 /* admin_topics.c - /v1/topics and /v1/services. */
 #include "admin/bridge/admin_topics.h"
 
+#include "base/minmax.h"
+
 /* Records in one step of /v1/services. */
 #define SERVICES_A_STEP 128u
 
@@ -113,6 +115,9 @@ admin_topics_serve(void *self, const struct admin_call *call)
 struct service_stream {
     struct admin_link_stream links;
     struct service_walk walk;
+    uint32_t link;         /* of the query */
+    uint64_t limit;        /* for each session and direction */
+    uint64_t listed;       /* of the present one */
     struct span link_name; /* during one step */
 };
 
@@ -120,6 +125,7 @@ static void
 add_service(void *owner, const struct service_entry *entry)
 {
     struct service_stream *services = owner;
+    services->listed++;
     admin_stream_add(&services->links.stream,
         json_pack("{s:o,s:s,s:o,s:o,s:o,s:o,s:o,s:I,s:o,s:o,s:s,s:s}", "link",
             admin_text(services->link_name), "direction",
@@ -147,7 +153,11 @@ list_services(void *state)
     walk->session = id;
     walk->owner = services;
     walk->visit = add_service;
-    if (!bridge_walk_services(admin->bridge, walk, SERVICES_A_STEP)) {
+    uint64_t left =
+        admin_bridge_includes(services->link, id) ? services->limit - services->listed : 0;
+    if (left == 0 ||
+        !bridge_walk_services(admin->bridge, walk, (uint32_t)min_u64(left, SERVICES_A_STEP))) {
+        services->listed = 0;
         bool has_imports_left = walk->direction == POLICY_EXPORT;
         *walk =
             (struct service_walk){ .direction = has_imports_left ? POLICY_IMPORT : POLICY_EXPORT };
@@ -159,5 +169,17 @@ list_services(void *state)
 void
 admin_services_serve(void *self, const struct admin_call *call)
 {
-    admin_stream_list(self, call, sizeof(struct service_stream), list_services, "services");
+    uint32_t link = ADMIN_ANY_LINK;
+    uint64_t limit = UINT32_MAX;
+    if (!admin_bridge_query_link(self, call, &link) ||
+        !admin_query_number(call, "limit", UINT32_MAX, &limit)) {
+        return;
+    }
+    struct service_stream *services =
+        admin_stream_create(self, call, sizeof(*services), list_services);
+    if (services != NULL) {
+        services->link = link;
+        services->limit = limit;
+        admin_stream_begin_list(&services->links.stream, json_object(), "services");
+    }
 }

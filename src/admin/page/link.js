@@ -10,6 +10,9 @@ import { history } from "./past.js";
 /** Empty: what fits the time that is known. */
 let range = "";
 
+/** Service records of each direction. */
+const RECORDS_SHOWN = 50;
+
 /** The path under which a sibling's routes are served; empty for this bridge. @param {string} sibling */
 async function prefixOf(sibling) {
   if (sibling === "") {
@@ -22,12 +25,13 @@ async function prefixOf(sibling) {
 /** @param {string[]} names @param {any} status */
 export async function load([name = "", sibling = ""], status) {
   const prefix = await prefixOf(sibling);
-  const [links, past, agreement, events, findings] = await Promise.all([
+  const [links, past, agreement, events, findings, records] = await Promise.all([
     get(`${prefix}/v1/links`, { view: "partners" }), history(range, name, prefix), get(`${prefix}/v1/links/${encodeURIComponent(name)}/agreement`),
     get(`${prefix}/v1/events`, { link: name, limit: 20, fold: 1 }), openFindings(),
+    sibling ? { services: [] } : get("/v1/services", { link: name, limit: RECORDS_SHOWN }),
   ]);
   const link = links.links.find((/** @type {any} */ one) => one.name === name.split("~")[0]);
-  return { link, past, agreement, events: events.events, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
+  return { link, past, agreement, events: events.events, records: records.services, status, sibling, findings: findings.filter((one) => one.link === link?.name) };
 }
 
 /** @param {string} verb @param {any} link @param {import("./main.js").Page} page */
@@ -134,6 +138,15 @@ function topicsAndServices({ topics, services }) {
   return (topics || services) && table("Topics and services", ["Direction", "Topics", "Passed", "Lost", "Service records"], rows, "");
 }
 
+/** The sessions of a link have the same records, which are shown once. @param {any[]} records */
+function serviceRecords(records) {
+  const cells = records.map((one) => [one.service, one.direction, one.as ?? "–", one.origin, one.path.join(" → "), one.targets, one.reason]);
+  const rows = [...new Map(cells.map((one) => [one.join("\n"), one]))].map(([key, one]) => row(key, one));
+  const isCut = ["export", "import"].some((direction) => records.filter((one) => one.direction === direction).length >= RECORDS_SHOWN);
+  return rows.length > 0 && [table("Service records", ["Service", "Direction", "As", "Origin", "Path", "Targets", "Result"], rows, ""),
+    isCut && h("p", { class: "hint" }, `These are the first ${RECORDS_SHOWN} of each direction. mpregctl services lists all.`)];
+}
+
 /** @param {any} link */
 function backlogs({ topics }) {
   const rows = (topics?.streams?.backlogs ?? []).map((/** @type {any} */ one) => row(one.rule, [h("code", {}, one.rule), [one.state, one.reason && h("small", {}, one.reason)],
@@ -142,7 +155,7 @@ function backlogs({ topics }) {
 }
 
 /** @param {any} data @param {import("./main.js").Page} page */
-export function draw({ link, past, agreement, events, findings, status, sibling }, page) {
+export function draw({ link, past, agreement, events, findings, records, status, sibling }, page) {
   if (link === undefined) {
     return [h("p", {}, "There is no such link.")];
   }
@@ -162,6 +175,7 @@ export function draw({ link, past, agreement, events, findings, status, sibling 
     findings.length > 0 && banner(findings),
     backlogs(link),
     topicsAndServices(link),
+    serviceRecords(records),
     h("h3", {}, "Connection"),
     facts(link),
     h("h3", {}, "Agreement"),

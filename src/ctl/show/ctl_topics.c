@@ -195,7 +195,7 @@ static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 
     { "RULE", "rule", 0 }, { "PASSED", "passed", 1 }, { "DROPPED", "dropped", 2 }, { "AGO", "seconds_ago", 3 },
     { "LAST RESULT", "reason", 0 }, { 0 } };
 static const struct ctl_column service_columns[] = { PLACE, { "SERVICE", "service", 0 }, { "AS", "as", 1 },
-    { "PROTOCOL", "protocol", 4 }, { "PORT", "port", 2 }, { "TARGETS", "targets", 3 }, { "RULE", "rule", 0 },
+    { "ORIGIN", "origin", 2 }, { "PATH", "path", 3 }, { "PROTOCOL", "protocol", 4 }, { "PORT", "port", 2 }, { "TARGETS", "targets", 3 }, { "RULE", "rule", 0 },
     { "RESULT", "reason", 0 }, { 0 } };
 /* clang-format on */
 
