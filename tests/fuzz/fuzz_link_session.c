@@ -160,6 +160,7 @@ check_delivery(struct world *world)
     case LINK_DELIVERS_CHECKPOINT:
     case LINK_DELIVERS_PURGE:
     case LINK_DELIVERS_WAYS:
+    case LINK_DELIVERS_SAMPLE:
         world->delivered++;
         CHECK(world->greeted);
         break;
@@ -565,6 +566,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_PURGE:
         frame.purge = (struct link_purge){ &purged_route_id, 1 };
+        break;
+    case LINK_FRAME_SAMPLE:
+        frame.sample = (struct link_sample){ .topic = far_path[0] };
         break;
     case LINK_FRAME_WAYS:
         frame.ways = span_part(SPAN("\4\1\0\0\2ap"), 0, next_byte(world) % 8);

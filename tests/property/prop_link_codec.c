@@ -341,6 +341,15 @@ draw_ways(struct world *world)
 }
 
 static void
+draw_sample(struct world *world, struct link_sample *sample)
+{
+    sample->topic = draw_text(world, 1);
+    sample->path = draw_list(world, 0, 3, 1);
+    sample->birth.key = draw_number(world);
+    sample->birth.stamp = draw_number(world);
+}
+
+static void
 draw_checkpoint(struct world *world, struct link_checkpoint *checkpoint)
 {
     static struct link_position positions[8];
@@ -419,7 +428,7 @@ draw_error(struct world *world, struct link_error *error)
 static enum link_frame_type
 draw_type(struct world *world)
 {
-    uint64_t type = prng_below(&world->prng, LINK_FRAME_WAYS + 1);
+    uint64_t type = prng_below(&world->prng, LINK_FRAME_SAMPLE + 1);
     return (enum link_frame_type)type;
 }
 
@@ -478,6 +487,9 @@ draw_frame(struct world *world)
         break;
     case LINK_FRAME_CHECKPOINT:
         draw_checkpoint(world, &frame.checkpoint);
+        break;
+    case LINK_FRAME_SAMPLE:
+        draw_sample(world, &frame.sample);
         break;
     case LINK_FRAME_WAYS:
         frame.ways = draw_ways(world);

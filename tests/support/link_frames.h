@@ -120,6 +120,9 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_CHECKPOINT:
         link_frames_encode_topics(out, frame);
         break;
+    case LINK_FRAME_SAMPLE:
+        link_encode_sample(out, &frame->sample);
+        break;
     case LINK_FRAME_WAYS:
         link_encode_ways(out, frame->ways);
         break;
@@ -265,6 +268,13 @@ link_frames_same_report(const struct link_report *a, const struct link_report *b
 }
 
 static inline bool
+link_frames_same_sample(const struct link_sample *a, const struct link_sample *b)
+{
+    return span_equal(a->topic, b->topic) && link_frames_same_list(&a->path, &b->path) &&
+           a->birth.key == b->birth.key && a->birth.stamp == b->birth.stamp;
+}
+
+static inline bool
 link_frames_same_purge(const struct link_purge *a, const struct link_purge *b)
 {
     return a->route_count == b->route_count &&
@@ -321,6 +331,8 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
         return link_frames_same_purge(&a->purge, &b->purge);
     case LINK_FRAME_CHECKPOINT:
         return link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
+    case LINK_FRAME_SAMPLE:
+        return link_frames_same_sample(&a->sample, &b->sample);
     case LINK_FRAME_WAYS:
         return span_equal(a->ways, b->ways);
     case LINK_FRAME_SERVICES:

@@ -334,6 +334,7 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     }
     check_partner(admin, link);
     check_gap(admin, link);
+    admin_topics_check_transit(admin, link);
     admin_backlogs_check_link(admin, link);
     EACH_DIRECTION (direction) {
         const struct topic_side *side = &admin_topics_of(link)->sides[direction];
@@ -353,6 +354,7 @@ admin_topics_notice(struct admin_bridge *admin, struct now now)
 {
     admin_backlogs_check_store(admin, now);
     check_stored_losses(admin, now);
+    admin_topics_check_origins(admin, now);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true

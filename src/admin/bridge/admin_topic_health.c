@@ -108,7 +108,8 @@ import_obstacle(const struct link_topics *topics, const struct session_topics *s
             "(feed.interrupted)");
     }
     for (uint32_t i = 0; i < topics->sides[POLICY_IMPORT].rule_count; i++) {
-        if (topics->sides[POLICY_IMPORT].rules[i].subscribers > 0) {
+        const struct topic_rule *rule = &topics->sides[POLICY_IMPORT].rules[i];
+        if (rule->subscribers > 0 || (topics->is_passed_on && rule->is_demanded)) {
             return json_null();
         }
     }

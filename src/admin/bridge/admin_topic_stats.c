@@ -297,10 +297,11 @@ admin_topics_describe(const struct admin_link *link)
     bool is_here = carrier != NULL && carrier->session != NULL;
     struct span url = is_here ? member_config_of(bridge_member(link->admin->bridge))->url
                               : bridge_carrying_sibling(link->admin->bridge, link->stats.index);
-    return json_pack("{s:b,s:o,s:{s:b,s:b,s:b,s:b,s:b,s:o},s:o,s:o,s:o}", "carrying",
-        admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner", "supports",
-        link->stats.has_topics, "confirms", link->stats.has_streams, "exports", heard->exports,
-        "imports", heard->imports, "carrying", heard->term != 0, "wants",
+    return json_pack("{s:b,s:o,s:b,s:o,s:{s:b,s:b,s:b,s:b,s:b,s:o},s:o,s:o,s:o}", "transit",
+        topics->sides[POLICY_EXPORT].passes_through, "held", admin_u64(topics->standby.count),
+        "carrying", admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner",
+        "supports", link->stats.has_topics, "confirms", link->stats.has_streams, "exports",
+        heard->exports, "imports", heard->imports, "carrying", heard->term != 0, "wants",
         admin_texts(&heard->patterns), "export", describe_side(link, POLICY_EXPORT), "import",
         describe_side(link, POLICY_IMPORT), "streams", describe_streams(link));
 }
@@ -322,7 +323,7 @@ admin_services_describe(const struct admin_link *link)
     }
     const struct policy *rules = admin_section_of(link, POLICY_SERVICES);
     (void)json_object_set_new(json, "has_rules",
-        json_pack("{s:b,s:b}", "export",
+        json_pack("{s:b,s:b,s:b}", "transit", policy_settings(rules)->passes_through, "export",
             rules != NULL && policy_rule_count(rules, POLICY_EXPORT) > 0, "import",
             rules != NULL && policy_rule_count(rules, POLICY_IMPORT) > 0));
     if (!has_services) {

@@ -3,6 +3,7 @@
 #include "admin/bridge/admin_topics.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/way_views.h"
 
 /* Records in one step of /v1/services. */
 #define SERVICES_A_STEP 128u
@@ -49,12 +50,17 @@ describe_recent(const struct admin_link *link, enum policy_direction direction, 
     while ((seen = bridge_next_topic(link->admin->bridge, link->stats.index, direction, seen)) !=
            NULL) {
         struct policy_verdict verdict;
-        bool accepts = policy_evaluate_name(admin_section_of(link, POLICY_TOPICS), direction,
-                           seen->topic, link->now.wall, &arena, &verdict) == POLICY_EVALUATED &&
+        struct link_way_names names;
+        const struct text_list path =
+            bridge_topic_path(link->admin->bridge, link->stats.index, direction, seen, &names);
+        bool accepts = policy_evaluate_item(admin_section_of(link, POLICY_TOPICS), direction,
+                           (struct policy_item){ seen->topic, &path }, link->now.wall, &arena,
+                           &verdict) == POLICY_EVALUATED &&
                        verdict.action == POLICY_ACCEPT;
         (void)json_array_append_new(list,
             with_use(
-                json_pack("{s:o,s:o,s:o,s:s,s:o,s:o}", "topic", admin_text(seen->topic), "as",
+                json_pack("{s:o,s:o,s:o,s:o,s:o,s:s,s:o,s:o}", "topic", admin_text(seen->topic),
+                    "origin", admin_text(path.items[0]), "path", admin_texts(&path), "as",
                     admin_text_or_null(accepts ? verdict.out.identity.name : SPAN_NONE), "rule",
                     admin_text(verdict.rule_id), "result", topic_result_name(seen->result),
                     "reason",
@@ -100,6 +106,8 @@ list_topics(void *state)
             json_pack("{s:o,s:o}", "rules", describe_rules(&link, direction), "topics",
                 describe_recent(&link, direction, &links->stream.mem)));
     }
+    (void)json_object_set_new(
+        json_object_get(json, "import"), "ways", admin_topics_describe_ways(&link));
     admin_stream_add(&links->stream, json);
     return true;
 }

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/keep/keep_books.h"
+#include "bridge/topics/provenance.h"
 
 /* All links are compared in one step. */
 #define EXAMINED_MAX 1000u
@@ -21,12 +22,16 @@ find_keep(const struct policy *section, struct span rule_id)
 }
 
 static bool
-would_leave(const struct bridge *bridge, const struct policy *section,
+would_leave(const struct bridge *bridge, const struct link *link, const struct policy *section,
     const struct spool_record *record, struct arena *scratch)
 {
     struct policy_verdict verdict;
+    struct link_way_names names;
+    const struct link_way way =
+        provenance_read(bridge, link, POLICY_EXPORT, record->publication.way, &names);
     arena_reset(scratch);
-    return policy_evaluate_name(section, POLICY_EXPORT, record->publication.topic, bridge->now.wall,
+    return policy_evaluate_item(section, POLICY_EXPORT,
+               (struct policy_item){ record->publication.topic, &way.path }, bridge->now.wall,
                scratch, &verdict) == POLICY_EVALUATED &&
            verdict.action == POLICY_ACCEPT &&
            keep_age_of(bridge, record) <=
@@ -51,8 +56,8 @@ examine(struct bridge *bridge, const struct kept_stream *stream, const struct po
     arena_init(&scratch, &bridge->mem);
     while (preview.examined < EXAMINED_MAX && spool_peek(&stream->spool, &cursor, &record)) {
         preview.examined++;
-        preview.discarded += !would_leave(bridge, wanted, &record, &scratch) &&
-                             would_leave(bridge, in_use, &record, &scratch);
+        preview.discarded += !would_leave(bridge, stream->link, wanted, &record, &scratch) &&
+                             would_leave(bridge, stream->link, in_use, &record, &scratch);
         spool_pass(&cursor, &record);
     }
     arena_destroy(&scratch);

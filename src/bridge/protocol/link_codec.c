@@ -156,6 +156,8 @@ link_frame_type_name(enum link_frame_type type)
         return "purge";
     case LINK_FRAME_WAYS:
         return "ways";
+    case LINK_FRAME_SAMPLE:
+        return "sample";
     }
     return "unknown";
 }

@@ -82,6 +82,7 @@ enum link_frame_type {
     LINK_FRAME_CHECKPOINT,
     LINK_FRAME_PURGE,
     LINK_FRAME_WAYS,
+    LINK_FRAME_SAMPLE,
 };
 
 /* What the sender of a HELLO or MARK accepts. */
@@ -97,7 +98,7 @@ enum link_frame_type {
 #define LINK_FEATURE_KEEP          UINT64_C(512) /* link_interest.consents, and link_publish.age_ms */
 #define LINK_FEATURE_CACHE         UINT64_C(1024) /* advertisement.cache, and PURGE */
 
-/* WAYS, link_publish.path and link_checkpoint.origins. */
+/* WAYS, SAMPLE, link_publish.path and link_checkpoint.origins. */
 #define LINK_FEATURE_TRANSIT UINT64_C(2048)
 
 /* SERVICES may carry changes, with paths. */
@@ -427,6 +428,13 @@ struct link_publish {
     uint64_t age_ms; /* how long it has waited on its way; without birth.stamp, 0 for up to 30 s */
 };
 
+/* A publication that the sender has held on standby, without its content. */
+struct link_sample {
+    struct span topic;
+    struct text_list path; /* as in struct link_publish */
+    struct link_birth birth;
+};
+
 /* One decoded frame. Spans borrow from the input, lists from the arena. */
 struct link_frame {
     enum link_frame_type type;
@@ -454,6 +462,7 @@ struct link_frame {
         struct link_interest interest;
         struct link_publish publish;
         struct link_checkpoint checkpoint;
+        struct link_sample sample;
         struct span ways;     /* all that the sender passes on, as in link_way.h */
         struct span services; /* JSON: all records that the sender exports, or changes of them */
     };
@@ -499,6 +508,7 @@ void link_encode_report(struct buf *out, const struct link_report *report);
 void link_encode_interest(struct buf *out, const struct link_interest *interest);
 void link_encode_checkpoint(struct buf *out, const struct link_checkpoint *checkpoint);
 void link_encode_ways(struct buf *out, struct span ways);
+void link_encode_sample(struct buf *out, const struct link_sample *sample);
 void link_encode_services(struct buf *out, struct span records);
 
 /* The head only: the frame is head, args, kwargs; and head, body. Their sizes are in the head.

@@ -581,6 +581,8 @@ decode_payload(
         return link_decode_checkpoint(payload, arena, &frame->checkpoint);
     case LINK_FRAME_WAYS:
         return link_decode_ways(payload, &frame->ways);
+    case LINK_FRAME_SAMPLE:
+        return link_decode_sample(payload, arena, &frame->sample);
     case LINK_FRAME_PURGE:
         return decode_purge(payload, arena, &frame->purge);
     case LINK_FRAME_SERVICES:
@@ -610,7 +612,7 @@ decode_frame(struct span bytes, uint32_t batch_max, struct arena *arena, struct 
     if (result != LINK_OK) {
         return result;
     }
-    if (type > LINK_FRAME_WAYS) {
+    if (type > LINK_FRAME_SAMPLE) {
         return LINK_UNKNOWN_TYPE;
     }
     if (flags != 0 || zero != 0) {

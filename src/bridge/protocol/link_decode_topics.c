@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* link_decode_topics.c - the payloads of INTEREST, PUBLISH, CHECKPOINT and WAYS. */
+/* link_decode_topics.c - the payloads of INTEREST, PUBLISH, CHECKPOINT, WAYS and SAMPLE. */
 #include "bridge/protocol/link_field_reader.h"
 #include "bridge/protocol/link_way.h"
 
@@ -183,5 +183,18 @@ link_decode_ways(struct span payload, struct span *ways)
     read_fields(&fields, payload, TAG_BIT(LINK_TAG_WAYS), 0);
     *ways = take_bytes(&fields, LINK_TAG_WAYS, LINK_WAYS_SIZE_MAX);
     fault(&fields, link_ways_check(*ways));
+    return fields.result;
+}
+
+enum link_result
+link_decode_sample(struct span payload, struct arena *arena, struct link_sample *sample)
+{
+    struct fields fields;
+    read_fields(&fields, payload, TAGS_TO(LINK_TAG_SAMPLE_STAMP), TAG_BIT(LINK_TAG_SAMPLE_PATH));
+    sample->topic = take_name(&fields, LINK_TAG_SAMPLE_TOPIC);
+    sample->path =
+        take_list(&fields, LINK_TAG_SAMPLE_PATH, LINK_TEXT_NOT_EMPTY, PATH_COUNT_MAX, arena);
+    sample->birth.key = take_u64(&fields, LINK_TAG_SAMPLE_KEY);
+    sample->birth.stamp = take_u64(&fields, LINK_TAG_SAMPLE_STAMP);
     return fields.result;
 }

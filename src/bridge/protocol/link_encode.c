@@ -523,6 +523,18 @@ link_encode_ways(struct buf *out, struct span ways)
 }
 
 void
+link_encode_sample(struct buf *out, const struct link_sample *sample)
+{
+    CHECK(sample->path.count <= PATH_COUNT_MAX);
+    size_t start = begin_frame(out, LINK_FRAME_SAMPLE);
+    add_text(out, LINK_TAG_SAMPLE_TOPIC, sample->topic);
+    add_list(out, LINK_TAG_SAMPLE_PATH, &sample->path);
+    add_u64(out, LINK_TAG_SAMPLE_KEY, sample->birth.key);
+    add_u64(out, LINK_TAG_SAMPLE_STAMP, sample->birth.stamp);
+    end_frame(out, start, 0);
+}
+
+void
 link_encode_publish_head(struct buf *out, const struct link_publish *publish)
 {
     size_t start = begin_frame(out, LINK_FRAME_PUBLISH);

@@ -144,6 +144,13 @@ enum {
     LINK_TAG_WAYS = 1,
 };
 
+enum {
+    LINK_TAG_SAMPLE_TOPIC = 1,
+    LINK_TAG_SAMPLE_PATH, /* repeated */
+    LINK_TAG_SAMPLE_KEY,
+    LINK_TAG_SAMPLE_STAMP,
+};
+
 enum link_tag_services {
     LINK_TAG_SERVICES_RECORDS = 1,
 };

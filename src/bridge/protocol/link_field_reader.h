@@ -221,5 +221,7 @@ MUST_CHECK enum link_result link_decode_publish(
 MUST_CHECK enum link_result link_decode_checkpoint(
     struct span payload, struct arena *arena, struct link_checkpoint *checkpoint);
 MUST_CHECK enum link_result link_decode_ways(struct span payload, struct span *ways);
+MUST_CHECK enum link_result link_decode_sample(
+    struct span payload, struct arena *arena, struct link_sample *sample);
 
 #endif

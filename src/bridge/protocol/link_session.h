@@ -152,6 +152,7 @@ enum link_delivery_kind {
     LINK_DELIVERS_CHECKPOINT, /* frame */
     LINK_DELIVERS_PURGE,      /* frame */
     LINK_DELIVERS_WAYS,       /* frame */
+    LINK_DELIVERS_SAMPLE,     /* frame */
     LINK_DELIVERS_DRAIN,      /* the far side said DRAIN: no call starts any more, either way */
     LINK_DELIVERS_CUT,        /* the connection broke, the session is suspended; reason */
     LINK_DELIVERS_MOVING, /* likewise, but another connection takes its place: RESUMED, or CUT, GREETED or DOWN, follows soon */

@@ -368,6 +368,7 @@ deliver_message(const struct link_turn *turn, const struct link_frame *frame)
         [LINK_FRAME_CHECKPOINT] = LINK_DELIVERS_CHECKPOINT,
         [LINK_FRAME_PURGE] = LINK_DELIVERS_PURGE,
         [LINK_FRAME_WAYS] = LINK_DELIVERS_WAYS,
+        [LINK_FRAME_SAMPLE] = LINK_DELIVERS_SAMPLE,
     };
     deliver(turn, kinds[frame->type], frame);
 }
@@ -479,7 +480,7 @@ receive_negotiated(
                   : type == LINK_FRAME_RECALL     ? link_flow_has_recall(session)
                   : type == LINK_FRAME_CHECKPOINT ? link_session_has_streams(session)
                   : type == LINK_FRAME_PURGE      ? link_session_has_cache(session)
-                  : type == LINK_FRAME_WAYS       ? link_session_has_transit(session)
+                  : type >= LINK_FRAME_WAYS       ? link_session_has_transit(session)
                   : type >= LINK_FRAME_INTEREST   ? link_session_has_topics(session)
                                                   : link_flow_has_segments(session);
     if (!agreed) {
@@ -538,6 +539,7 @@ receive_greeting_frame(
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_PURGE:
     case LINK_FRAME_WAYS:
+    case LINK_FRAME_SAMPLE:
         refuse_type(session, turn, frame);
         break;
     }
@@ -583,6 +585,7 @@ receive_greeted_frame(
     case LINK_FRAME_CHECKPOINT:
     case LINK_FRAME_PURGE:
     case LINK_FRAME_WAYS:
+    case LINK_FRAME_SAMPLE:
         receive_negotiated(session, turn, frame);
         break;
     case LINK_FRAME_REFRESH:

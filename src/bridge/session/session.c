@@ -8,6 +8,7 @@
 #include "bridge/calls/retry.h"
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/origin_samples.h"
 #include "bridge/topics/ways.h"
 
 /*
@@ -167,7 +168,7 @@ concerns_one_session(enum link_delivery_kind kind)
            kind == LINK_DELIVERS_TABLE || kind == LINK_DELIVERS_INTEREST ||
            kind == LINK_DELIVERS_PUBLISH || kind == LINK_DELIVERS_SERVICES ||
            kind == LINK_DELIVERS_CHECKPOINT || kind == LINK_DELIVERS_PURGE ||
-           kind == LINK_DELIVERS_WAYS;
+           kind == LINK_DELIVERS_WAYS || kind == LINK_DELIVERS_SAMPLE;
 }
 
 static void
@@ -271,6 +272,9 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         break;
     case LINK_DELIVERS_WAYS:
         ways_hear(bridge, session, frame->ways);
+        break;
+    case LINK_DELIVERS_SAMPLE:
+        origin_samples_receive(bridge, session, &frame->sample);
         break;
     case LINK_DELIVERS_PUBLISH:
         topic_import(bridge, session, &frame->publish);

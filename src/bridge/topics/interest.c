@@ -176,20 +176,21 @@ collect_consents(const struct topic_side *imports, struct link_consent *consents
 }
 
 static void
-collect_wanted(const struct bridge *bridge, const struct link *link, struct pattern_set *set)
+collect_wanted(const struct bridge *bridge, struct link *link, struct pattern_set *set)
 {
     const struct topic_side *imports = &link->topics.sides[POLICY_IMPORT];
-    bool is_passed_on = transit_demands_partner(bridge, link);
+    link->topics.is_passed_on = transit_demands_partner(bridge, link);
     for (uint32_t i = 0; i < imports->rule_count; i++) {
         struct topic_rule *rule = &imports->rules[i];
-        if (rule->subscribers > 0 || (is_passed_on && transit_demands_rule(bridge, rule))) {
+        if (rule->subscribers > 0 ||
+            (link->topics.is_passed_on && transit_demands_rule(bridge, rule))) {
             pattern_set_add(set, &rule->matched);
         }
     }
 }
 
 bool
-interest_asks_for(const struct bridge *bridge, const struct link *link, struct span topic)
+interest_asks_for(const struct bridge *bridge, struct link *link, struct span topic)
 {
     struct pattern_set set = { .size = 0 };
     collect_wanted(bridge, link, &set);

@@ -25,7 +25,7 @@ void interest_notice(struct bridge *bridge, enum item_change change, const struc
 bool interest_tell(struct bridge *bridge, struct session *session, bool has_joined);
 
 /* Whether an INTEREST that was sent now would ask for the topic, which has its name on the link. */
-bool interest_asks_for(const struct bridge *bridge, const struct link *link, struct span topic);
+bool interest_asks_for(const struct bridge *bridge, struct link *link, struct span topic);
 
 /* The partner's INTEREST. With NULL a new session has begun, in which neither side has sent one. */
 void interest_hear(

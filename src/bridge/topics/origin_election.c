@@ -5,6 +5,7 @@
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/origin_marks.h"
 #include "bridge/topics/origin_offers.h"
+#include "bridge/topics/origin_samples.h"
 #include "bridge/topics/origins.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/ways.h"
@@ -174,6 +175,7 @@ take(struct bridge *bridge, struct origin *origin, struct carrier *carrier,
     struct link_origin listed)
 {
     origin->holder = carrier;
+    origin->taken_at = bridge->now.mono;
     origin->is_leaving = false;
     origin->was_given_up = false;
     origin->is_doubtful = listed.use == LINK_ORIGIN_STANDBY;
@@ -348,6 +350,7 @@ origins_elect(struct bridge *bridge)
         if (held != NULL && origin_is_passed_on(bridge, origin)) {
             origin->holder->is_watched = true;
         }
+        origin_samples_expire(bridge, origin, bridge->now.mono);
         origin_marks_expire(bridge, origin, bridge->now.mono);
     }
     return due;

@@ -110,9 +110,18 @@ origin_marks_expire(struct bridge *bridge, struct origin *origin, struct instant
 
 /* The origin is in the key, since all origins share one map. */
 static uint64_t
-key_of(const struct origin *origin, const struct link_publish *publish)
+key_of(const struct origin *origin, struct link_birth birth)
 {
-    return hash_fold(&open_key, publish->birth.key, origin->federation);
+    return hash_fold(&open_key, birth.key, origin->federation);
+}
+
+bool
+origin_marks_cover(
+    const struct bridge *bridge, const struct origin *origin, struct link_birth birth)
+{
+    return find_mark(bridge, key_of(origin, birth)) != NULL ||
+           (origin->marks.floor_stamp != 0 &&
+               birth.stamp - min_u64(birth.stamp, STAMP_MARGIN_NS) <= origin->marks.floor_stamp);
 }
 
 static uint64_t
@@ -164,7 +173,7 @@ origin_marks_admit(struct bridge *bridge, struct origin *origin, const struct li
 {
     struct origin_marks *marks = &origin->marks;
     const struct origin_mark fresh = {
-        .key = key_of(origin, publish),
+        .key = key_of(origin, publish->birth),
         .stamp = publish->birth.stamp,
         .digest = digest_of(publish),
         .partner = origin->holder->id,

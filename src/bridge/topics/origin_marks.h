@@ -21,6 +21,10 @@ void origin_marks_expire(struct bridge *bridge, struct origin *origin, struct in
 enum topic_result origin_marks_admit(
     struct bridge *bridge, struct origin *origin, const struct link_publish *publish);
 
+/* Whether a publication of the same source and topic has arrived lately, or may have. */
+bool origin_marks_cover(
+    const struct bridge *bridge, const struct origin *origin, struct link_birth birth);
+
 /* Tell the siblings the marks, and whether the way was given up. */
 void origin_marks_share(struct bridge *bridge, const struct origin *origin);
 

@@ -3,6 +3,7 @@
 #include "bridge/topics/origins.h"
 
 #include "bridge/topics/origin_marks.h"
+#include "bridge/topics/origin_samples.h"
 
 void
 origins_init(struct bridge *bridge)
@@ -48,6 +49,7 @@ create_origin(struct bridge *bridge, struct span federation, uint64_t id)
     origin->distance = ORIGIN_DISTANCE_UNKNOWN;
     origin->marks.known_since = bridge->started_at;
     list_init(&origin->marks.all);
+    list_init(&origin->missing);
     if (!map_insert(&transit->origins_by_id, hash_number(&bridge->hash_key, id), origin)) {
         mem_give(&bridge->mem, origin, sizeof(*origin) + federation.size);
         return NULL;
@@ -84,6 +86,7 @@ origins_free(struct bridge *bridge, struct origin *origin)
     if (origin->sponsor != NULL) {
         origin->sponsor->origin_count--;
     }
+    origin_samples_expire(bridge, origin, INSTANT_NEVER);
     origin_marks_expire(bridge, origin, INSTANT_NEVER);
     mem_give_copy(&bridge->mem, origin->way);
     map_remove(&bridge->topics.transit.origins_by_id, hash_number(&bridge->hash_key, origin->id),

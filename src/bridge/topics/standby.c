@@ -3,6 +3,7 @@
 #include "bridge/topics/standby.h"
 
 #include "bridge/topics/interest.h"
+#include "bridge/topics/origin_samples.h"
 #include "bridge/topics/provenance.h"
 
 struct standby_entry {
@@ -230,8 +231,11 @@ standby_expire(struct bridge *bridge, struct link *link, struct instant now)
         if (age_ns < (is_watched ? STANDBY_NS : PUBLICATION_WAIT_MAX_NS)) {
             break;
         }
-        if (age_ns >= PUBLICATION_WAIT_MAX_NS ||
-            choice_of(bridge, link, entry->publication) > CHOICE_OPEN) {
+        enum choice choice = choice_of(bridge, link, entry->publication);
+        if (choice == CHOICE_STANDBY && age_ns < PUBLICATION_WAIT_MAX_NS) {
+            origin_samples_send(bridge, link, entry->publication);
+        }
+        if (age_ns >= PUBLICATION_WAIT_MAX_NS || choice > CHOICE_OPEN) {
             drop(bridge, link, entry, TOPIC_LINK_DOWN);
         }
     }

@@ -2,6 +2,7 @@
 /* topic_export.c - what members publish to the bridge: publications and replies of our cluster, and the notes and relays of siblings. */
 #include "bridge/topics/checkpoints.h"
 #include "bridge/topics/origin_marks.h"
+#include "bridge/topics/origin_samples.h"
 #include "bridge/topics/provenance.h"
 #include "bridge/topics/stream_gaps.h"
 #include "bridge/topics/topic_headers.h"
@@ -34,6 +35,7 @@ receive_from_sibling(
         keep_receive_note(bridge, message, from_url);
         transit_siblings_receive_note(bridge, message, from_url);
         origin_marks_receive_shared(bridge, message, from_url);
+        origin_samples_receive_shared(bridge, message, from_url);
     } else if (frame.answers != 0) {
         topic_route_reply(bridge, &frame, TOPIC_PASSED);
     } else {

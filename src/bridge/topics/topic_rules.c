@@ -121,9 +121,9 @@ topic_rules_load(struct bridge *bridge, struct link *link)
 
 /* ---- Judging ---- */
 
-/* NULL: the topic is not among the recent ones. Publications often come in runs of one topic, so the newest is tried first. */
-static struct topic_seen *
-find_seen(const struct bridge *bridge, const struct topic_side *side, struct span topic)
+/* Publications often come in runs of one topic, so the newest is tried first. */
+struct topic_seen *
+topic_find_seen(const struct bridge *bridge, const struct topic_side *side, struct span topic)
 {
     if (list_empty(&side->recent)) {
         return NULL;
@@ -210,7 +210,7 @@ topic_judge(struct bridge *bridge, struct crossing *crossing)
         return TOPIC_DENIED;
     }
     struct topic_seen *seen =
-        find_seen(bridge, &link->topics.sides[crossing->direction], crossing->topic);
+        topic_find_seen(bridge, &link->topics.sides[crossing->direction], crossing->topic);
     if (seen != NULL && span_equal(seen->way, crossing->way) &&
         recall_verdict(bridge, &seen->verdict, crossing)) {
         return crossing->verdict.action == POLICY_ACCEPT ? TOPIC_PASSED : TOPIC_DENIED;
@@ -308,7 +308,7 @@ topic_side_destroy(struct bridge *bridge, struct topic_side *side)
 static struct topic_seen *
 touch_seen(struct bridge *bridge, struct topic_side *side, struct span topic)
 {
-    struct topic_seen *seen = find_seen(bridge, side, topic);
+    struct topic_seen *seen = topic_find_seen(bridge, side, topic);
     if (seen != NULL) {
         list_remove(&seen->in_recent);
     } else {

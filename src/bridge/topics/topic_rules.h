@@ -23,6 +23,10 @@ MUST_CHECK bool topic_rules_load(struct bridge *bridge, struct link *link);
 void topic_side_init(struct bridge *bridge, struct topic_side *side);
 void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
 
+/* NULL: the topic is not among the recent ones. */
+struct topic_seen *topic_find_seen(
+    const struct bridge *bridge, const struct topic_side *side, struct span topic);
+
 /* Set the action, rule, rule_id, replies and resulting name of crossing->verdict. TOPIC_PASSED: the policy accepts it, and its way is allowed. */
 enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
 

@@ -72,6 +72,7 @@ struct topic_seen {
     bool lost_reply_to; /* the last publication asked for replies, which its rule does not allow */
     enum topic_result result; /* of the last publication, at: */
     struct instant at;
+    struct instant sample_at; /* no SAMPLE names it sooner */
     struct span way; /* owned, as in provenance.h: of the last publication that was judged */
     struct topic_verdict verdict; /* for that way */
 };
@@ -226,8 +227,10 @@ struct link_topics {
     struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
     struct link_streams streams;
     struct standby standby;
-    struct list kept;        /* of struct kept_stream */
+    struct sample_pace sample_paces[2]; /* by enum policy_direction */
+    struct list kept;                   /* of struct kept_stream */
     struct list former_kept; /* likewise: those that are removed, and stay for their books */
+    bool is_passed_on;       /* transit_demands_partner(), as of our last INTEREST */
     bool has_new_interest;   /* the kept streams have not followed its consents yet */
     bool yields;             /* a kept stream asks the partner to change to a sibling */
     struct instant warn_at;

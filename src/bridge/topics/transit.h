@@ -6,9 +6,10 @@
  *
  * The importer takes each origin over one way:
  *
- *   origins.c          the table, and whether a publication is of the chosen way
+ *   origins.c          the table
  *   origin_offers.c    the ways that a carrier's partner offers, and the list in its checkpoint
  *   origin_election.c  which way and which sibling        origin_marks.c  what the former way has brought
+ *   origin_samples.c   the topics that only another way has   way_views.c  the ways, for operators
  *
  * The exporter and the hub:
  *
@@ -70,6 +71,21 @@ struct origin_marks {
     struct instant known_since; /* the marks say nothing of publications that are older */
 };
 
+/* A topic that a way on standby has, and the chosen one has not brought. */
+struct missing_topic {
+    struct list in_origin;
+    struct span topic; /* in our cluster; behind the struct, and so is: */
+    struct span partner;
+    struct link_birth birth;
+    struct instant sampled_at;
+};
+
+/* The samples of one link and direction in this second. */
+struct sample_pace {
+    struct instant renewed_at;
+    uint64_t count;
+};
+
 /* A federation whose publications can come over a hub, or that this bridge passes on. */
 struct origin {
     struct list in_all;
@@ -80,16 +96,19 @@ struct origin {
     struct instant indirect_at; /* when it last had a way through a hub; .ns 0: never */
     struct origin_marks marks;
     struct origin_gap gap;
+    struct list missing; /* the oldest first */
+    uint32_t missing_count;
     /* origin_election.c */
     struct origin_offer *offers; /* during a review */
     struct carrier *holder;      /* whose term takes it; NULL: this bridge does not */
-    struct carrier *pinned_to;   /* `keep` allows only this partner; NULL: any */
-    bool is_leaving;             /* the holder's term ends, and another way follows */
-    bool is_doubtful;            /* the holder's way has been on standby */
-    bool has_failed_over;        /* the former way has failed */
-    bool is_held_by_sibling;     /* at the last review */
-    struct instant released_at;  /* when a holder here or a sibling's last handed it over; with: */
-    bool was_given_up;           /* it did so for another way */
+    struct instant taken_at;
+    struct carrier *pinned_to;  /* `keep` allows only this partner; NULL: any */
+    bool is_leaving;            /* the holder's term ends, and another way follows */
+    bool is_doubtful;           /* the holder's way has been on standby */
+    bool has_failed_over;       /* the former way has failed */
+    bool is_held_by_sibling;    /* at the last review */
+    struct instant released_at; /* when a holder here or a sibling's last handed it over; with: */
+    bool was_given_up;          /* it did so for another way */
     struct instant troubled_since;  /* INSTANT_NEVER: some bridge takes it over a working way */
     struct instant outranked_since; /* INSTANT_NEVER: no better way works */
     uint32_t claim;                 /* our flags, with ORIGIN_CLAIMED; 0: we have no claim */

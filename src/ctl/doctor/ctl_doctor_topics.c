@@ -6,9 +6,11 @@ void
 doctor_look_at_topics(struct doctor *doctor)
 {
     doctor_begin(doctor, "topics");
-    if (ctl_topics_look_like_transit(doctor->links, true) ||
-        ctl_topics_look_like_transit(doctor->links, false)) {
-        doctor_find(doctor, DOCTOR_OK, NULL, "%s", CTL_NO_TRANSIT_TEXT);
+    for (int of_topics = 1; of_topics >= 0; of_topics--) {
+        if (ctl_topics_lack_transit(doctor->links, of_topics != 0)) {
+            doctor_find(doctor, DOCTOR_OK, NULL, "%s: %s", of_topics != 0 ? "topics" : "services",
+                CTL_NO_TRANSIT_TEXT);
+        }
     }
     CTL_EACH (link, doctor->links) {
         if (ctl_flag(link, "topics.carrying")) {

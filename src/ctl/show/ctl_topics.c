@@ -75,10 +75,15 @@ is_shown(const json_t *links, size_t index, size_t direction)
 }
 
 bool
-ctl_topics_look_like_transit(const json_t *links, bool of_topics)
+ctl_topics_lack_transit(const json_t *links, bool of_topics)
 {
     const char *imports = of_topics ? "topics.import.accepts" : "services.has_rules.import";
     const char *exports = of_topics ? "topics.export.accepts" : "services.has_rules.export";
+    CTL_EACH (link, links) {
+        if (ctl_flag(link, of_topics ? "topics.transit" : "services.has_rules.transit")) {
+            return false;
+        }
+    }
     CTL_EACH (source, links) {
         CTL_EACH (target, ctl_flag(source, imports) ? links : NULL) {
             if (ctl_flag(target, exports) &&
@@ -134,6 +139,39 @@ far_name(const struct question *question, const json_t *listed, const char *link
     return question->name;
 }
 
+/* The path of a listed import with this name at the partner or here, as /v1/policy/explain takes it for the link. NULL: there is none. */
+static json_t *
+path_of(const struct question *question, const json_t *listed, const json_t *link, size_t direction)
+{
+    json_t *imports = json_array();
+    json_t *text = NULL;
+    CTL_EACH (item, ctl_at(listed, "services")) {
+        (void)json_array_append_new(
+            imports, ctl_is(item, "direction", "import") ? json_deep_copy(item) : NULL);
+    }
+    CTL_EACH (each, ctl_at(listed, "links")) {
+        (void)json_array_extend(imports, ctl_at(each, "import.topics"));
+    }
+    CTL_EACH (item, imports) {
+        const json_t *path = ctl_at(item, "path");
+        size_t count = json_array_size(path);
+        const char *last = count == 0 ? NULL : json_string_value(json_array_get(path, count - 1));
+        bool is_of_link = last != NULL && ctl_is(link, "federation", last);
+        if (text != NULL || is_of_link != (direction == 1) ||
+            (direction == 0 && !ctl_is(item, "as", question->name))) {
+            continue;
+        }
+        for (size_t i = 0; i + direction < count; i++) {
+            json_t *longer = json_sprintf("%s%s%s", i == 0 ? "" : json_string_value(text),
+                i == 0 ? "" : ",", json_string_value(json_array_get(path, i)));
+            json_decref(text);
+            text = longer;
+        }
+    }
+    json_decref(imports);
+    return text;
+}
+
 /* NULL: reported. */
 static json_t *
 ask_verdicts(const struct ctl *ctl, const struct question *question, const json_t *links,
@@ -144,16 +182,19 @@ ask_verdicts(const struct ctl *ctl, const struct question *question, const json_
     own.bridges = NULL;
     for (size_t i = 0; i < 2 * json_array_size(links); i++) {
         const json_t *link = json_array_get(links, i / 2);
-        const char *const arguments[][2] = {
-            { question->noun,
-                i % 2 == 0 ? question->name : far_name(question, listed, ctl_text(link, "name")) },
-            { "link", ctl_text(link, "name") }, { "direction", directions[i % 2] }
-        };
         if (!is_shown(links, i / 2, i % 2)) {
             continue;
         }
+        json_t *path = path_of(question, listed, link, i % 2);
+        const char *const arguments[][2] = {
+            { question->noun,
+                i % 2 == 0 ? question->name : far_name(question, listed, ctl_text(link, "name")) },
+            { "link", ctl_text(link, "name") }, { "direction", directions[i % 2] },
+            { "path", json_string_value(path) }
+        };
         json_t *answer = ctl_get_query(
             &own, "/v1/policy/explain", arguments, COUNT_OF(arguments), 4096, "NAME is too long");
+        json_decref(path);
         const json_t *explanation = json_array_get(ctl_at(answer, "explanations"), 0);
         if (answer == NULL) {
             json_decref(verdicts);
@@ -191,7 +232,9 @@ static const struct ctl_column loss_columns[] = { PLACE, { "LOST", "count", 0 },
 static const struct ctl_column rule_columns[] = { PLACE, { "RULE", "rule", 0 }, { "ACTION", "action", 2 },
     { "PATTERNS", "patterns", 0 }, { "SUBSCRIBERS", "subscribers", 0 }, { "PASSED", "passed", 0 },
     { "BYTES", "bytes", 3 }, { "DROPPED", "dropped", 1 }, { 0 } };
-static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 }, { "AS", "as", 4 },
+static const struct ctl_column way_columns[] = { { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "ORIGIN", "origin", 0 },
+    { "PATH", "path", 1 }, { "WAY", "reason", 0 }, { 0 } };
+static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 }, { "ORIGIN", "far_origin", 1 }, { "AS", "as", 4 },
     { "RULE", "rule", 0 }, { "PASSED", "passed", 1 }, { "DROPPED", "dropped", 2 }, { "AGO", "seconds_ago", 3 },
     { "LAST RESULT", "reason", 0 }, { 0 } };
 static const struct ctl_column service_columns[] = { PLACE, { "SERVICE", "service", 0 }, { "AS", "as", 1 },
@@ -214,6 +257,9 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
                 i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",
                 i % 2 == 1 ? ctl_at(link, "carrier") : NULL);
             (void)json_object_update(row, json_array_get(items, item_at));
+            if (json_array_size(ctl_at(item, "path")) > 1) {
+                (void)json_object_set(row, "far_origin", ctl_at(item, "origin"));
+            }
             (void)json_array_append_new(rows, row);
         }
         json_decref(items);
@@ -300,6 +346,7 @@ print_topics(const json_t *answer)
     print_sides(links, "losses", loss_columns, true);
     print_streams(links);
     print_backlogs(links);
+    print_sides(links, "ways", way_columns, true);
     print_sides(links, "rules", rule_columns, true);
     print_sides(links, "topics", topic_columns, true);
     print_note(answer);
@@ -374,14 +421,14 @@ show(struct ctl *ctl, void *owner)
     json_t *all = ctl_get(ctl, "/v1/links", NULL);
     json_t *links = ctl_at(all, "links");
     int code = APP_FAILED;
-    bool is_hub = ctl_topics_look_like_transit(links, of_topics);
+    bool lacks_transit = ctl_topics_lack_transit(links, of_topics);
     select_link(links, "name", question->link);
     if (all != NULL && question->link != NULL && json_array_size(links) == 0) {
         (void)ctl_fail(
             ctl, "there is no link %s; see mpregctl links", value_quote(question->link).text);
     } else if (all != NULL) {
         json_t *answer = ask(ctl, question, links, of_topics);
-        if (is_hub) {
+        if (lacks_transit) {
             (void)json_object_set_new(answer, "note", json_string(CTL_NO_TRANSIT_TEXT));
         }
         code = ctl_present(ctl, answer, of_topics ? "links" : "services",

@@ -62,9 +62,9 @@ int ctl_watch(struct ctl *ctl, ctl_view show, void *owner, uint64_t times);
 /* ctl_topics.c */
 
 #define CTL_NO_TRANSIT_TEXT                                                                        \
-    "topics and services do not pass in transit: export rules apply only to this cluster's own"
+    "imports do not pass in transit: no export rule has transit: true (docs/tasks/hub.md)"
 
-/* Whether, among the `links` of /v1/links, one federation's topics or services are imported and another's link exports some. */
-bool ctl_topics_look_like_transit(const json_t *links, bool of_topics);
+/* Whether, among the `links` of /v1/links, one federation's topics or services are imported and another's link exports some, but none in transit. */
+bool ctl_topics_lack_transit(const json_t *links, bool of_topics);
 
 #endif

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* admin_topic_ways.c - publications through hubs: the ways of a link, and the findings about origins. */
+#include "admin/bridge/admin_topics.h"
+#include "bridge/topics/way_views.h"
+
+/* Of the missing topics of an origin. */
+#define NAMED_MAX 4u
+
+/* ---- /v1/topics ---- */
+
+static struct reason
+explain_way(const struct way_view *view)
+{
+    struct reason text = { "" };
+    const char *by =
+        span_find(view->chosen, '/') < view->chosen.size ? "by the sibling" : "through";
+    switch (view->state) {
+    case WAY_TAKEN:
+        reason_set(&text, "taken%s", view->is_wanted ? "" : "; no subscriber wants it now");
+        break;
+    case WAY_STANDBY:
+        reason_set(&text, "on standby: the origin is taken %s %.*s", by, SPAN_ARGS(view->chosen));
+        break;
+    case WAY_OPEN:
+        reason_set(&text, "no way is chosen yet");
+        break;
+    case WAY_REFUSED:
+        reason_set(
+            &text, "refused: no import rule admits this path, or it passes a blocked partner");
+        break;
+    case WAY_BARRED:
+        reason_set(&text, "not used: keep allows only one way, since a backlog would come twice");
+        if (view->chosen.size > 0) {
+            reason_add(&text, "; that is %s %.*s", by, SPAN_ARGS(view->chosen));
+        }
+        break;
+    }
+    return text;
+}
+
+json_t *
+admin_topics_describe_ways(const struct admin_link *link)
+{
+    json_t *list = json_array();
+    struct way_view view;
+    for (uint32_t cursor = 0;
+         bridge_next_way(link->admin->bridge, link->stats.session_id, &cursor, &view);) {
+        (void)json_array_append_new(
+            list, json_pack("{s:o,s:o,s:s,s:o}", "origin", admin_text(view.path.items[0]), "path",
+                      admin_texts(&view.path), "state", way_state_name(view.state), "reason",
+                      admin_string(explain_way(&view).text)));
+    }
+    return list;
+}
+
+/* ---- Findings ---- */
+
+static void
+check_missing(struct admin_bridge *admin, const struct origin *origin)
+{
+    struct reason cause;
+    uint32_t count = 0;
+    if (origin->missing_count == 0 || origin->holder == NULL) {
+        return;
+    }
+    reason_set(&cause, "the topics of %.*s come through %.*s, which does not pass",
+        SPAN_ARGS(origin->federation), SPAN_ARGS(origin->holder->federation));
+    LIST_EACH (const struct missing_topic, missing, &origin->missing, in_origin) {
+        if (count++ < NAMED_MAX) {
+            reason_add(&cause, "%s %s (%.*s has it)", count == 1 ? "" : ",",
+                reason_escape(missing->topic).text, SPAN_ARGS(missing->partner));
+        }
+    }
+    reason_add(&cause, "%s", count > NAMED_MAX ? ", and others" : "");
+    findings_report(
+        admin, &(struct finding){ FINDING_WAYS_DIFFER, origin->federation, .cause = cause.text });
+}
+
+static void
+check_gap(struct admin_bridge *admin, const struct origin *origin, struct now now)
+{
+    const struct origin_gap *gap = &origin->gap;
+    if (gap->from.ns == 0 || instant_between(gap->noticed_at, now.mono) >= ADMIN_TOPICS_LOSS_NS) {
+        return;
+    }
+    json_t *times =
+        json_pack("{s:o,s:o}", "from", admin_time(gap->from), "until", admin_time(gap->until));
+    struct reason cause;
+    reason_set(&cause,
+        "the way of %.*s has failed, and the next one does not reach back to it; publications "
+        "between %s and %s may be missing",
+        SPAN_ARGS(origin->federation), admin_get_text(times, "from"),
+        admin_get_text(times, "until"));
+    findings_report(admin,
+        &(struct finding){ .kind = FINDING_PUBLICATIONS_LOST,
+            .subject = origin->federation,
+            .cause = cause.text,
+            .remedy = "have them published again; mpregctl topics on the hubs shows their losses",
+            .party = PARTY_PATH,
+            .alert_message = cause.text,
+            .has_ended = true });
+    json_decref(times);
+}
+
+void
+admin_topics_check_origins(struct admin_bridge *admin, struct now now)
+{
+    LIST_EACH (const struct origin, origin, bridge_origins(admin->bridge), in_all) {
+        check_missing(admin, origin);
+        check_gap(admin, origin, now);
+    }
+}
+
+void
+admin_topics_check_transit(struct admin_bridge *admin, const struct admin_link *link)
+{
+    const struct session_topics *session = admin_session_topics(link, POLICY_EXPORT);
+    struct reason cause;
+    if (link->is_up && link->stats.has_topics && !session->has_transit &&
+        admin_topics_of(link)->sides[POLICY_EXPORT].passes_through) {
+        reason_set(&cause,
+            "link %.*s: no topic passes in transit: the partner's bridge is older than 0.6.0",
+            SPAN_ARGS(link->stats.name));
+        findings_report(
+            admin, &(struct finding){ FINDING_TOPICS_BLOCKED, link->stats.name, .cause = cause.text,
+                       .remedy = "ask the partner to upgrade; it can be an origin meanwhile",
+                       .link = link->stats.name });
+    }
+}
