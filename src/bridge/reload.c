@@ -4,6 +4,7 @@
 
 #include "bridge/bridge_state.h"
 #include "bridge/keep/keep_preview.h"
+#include "bridge/topics/way_views.h"
 
 /* Going back needs a little memory; where there is none, it is tried again so much later. */
 #define RETRY_NS (1 * SEC_NS)
@@ -170,7 +171,9 @@ compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subjec
         const struct topic_seen *seen = NULL;
         while (subject == POLICY_TOPICS &&
                (seen = bridge_next_topic(bridge, link, comparer.direction, seen)) != NULL) {
-            compare_name(reload, &comparer, counted, seen->topic, (struct text_list){ .count = 0 });
+            struct link_way_names names;
+            compare_name(reload, &comparer, counted, seen->topic,
+                bridge_topic_path(bridge, link, comparer.direction, seen, &names));
         }
         if (subject == POLICY_SERVICES) {
             compare_services(bridge, link, &comparer, counted);

@@ -241,8 +241,8 @@ bool policy_rule_renames(
 bool policy_rule_passes_through(const struct policy *section, uint32_t rule);
 
 /*
- * Whether a rule of a section accepts, and its `transit` and its conditions on origin and path hold for this path. The name, the
- * time and earlier rules are not considered. The path is as in struct policy_item.
+ * Whether a rule of a section accepts, and its `transit` and its conditions on origin and path hold for this path. Of the earlier
+ * rules, only one counts that rejects all names on this path. The path is as in struct policy_item.
  */
 bool policy_rule_admits_path(const struct policy *section, enum policy_direction direction,
     uint32_t rule, const struct text_list *path);

@@ -336,6 +336,18 @@ policy_evaluate_name(const struct policy *section, enum policy_direction directi
         section, direction, (struct policy_item){ .name = name }, at, arena, verdict);
 }
 
+/* Whether the rule rejects every name that has this origin and path, at all times. */
+static bool
+rejects_path(const struct policy_rule *rule, const struct advertisement *routed)
+{
+    const struct policy_patterns *names = &rule->functions;
+    return rule->action == POLICY_REJECT && rule->more != NULL &&
+           (names->count == 0 || span_is(names->items[0].text, "**")) &&
+           rule->more->valid_from.ns <= 0 &&
+           rule->more->valid_until.ns == POLICY_VALID_FOR_EVER.ns &&
+           policy_terms_match(&rule->more->terms, routed);
+}
+
 bool
 policy_rule_admits_path(const struct policy *section, enum policy_direction direction,
     uint32_t rule, const struct text_list *path)
@@ -343,8 +355,13 @@ policy_rule_admits_path(const struct policy *section, enum policy_direction dire
     CHECK(rule < section->rules[direction].count);
     const struct policy_rule *compiled = section->rules[direction].items[rule];
     const struct advertisement routed = advertisement_of((struct policy_item){ .path = path });
-    return compiled->action == POLICY_ACCEPT && transit_matches(compiled, direction, &routed) &&
-           policy_terms_match(policy_rule_terms(compiled), &routed);
+    bool admits = compiled->action == POLICY_ACCEPT &&
+                  transit_matches(compiled, direction, &routed) &&
+                  policy_terms_match(policy_rule_terms(compiled), &routed);
+    for (uint32_t i = 0; i < rule && admits; i++) {
+        admits = !rejects_path(section->rules[direction].items[i], &routed);
+    }
+    return admits;
 }
 
 struct wall

@@ -1,21 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
-"""On a hub, the tools say that topics and services do not pass in transit."""
+"""On a hub without a transit rule, the tools say that topics and services do not pass in transit."""
 import unittest
 
 from world import World, await_that, free_port
 
 SECTION = "{%s: {rules: [{id: all, action: accept}]}}"
+TRANSIT = "{%s: {rules: [{id: all, action: accept, transit: true}]}}"
 
 
 class HubNotesTest(unittest.TestCase):
-    def notes(self, directions):
+    def notes(self, directions, exports=SECTION):
         """Whether topics, services and doctor mention transit, if the link to each federation has rules of that direction."""
         world = self.world = World()
         self.addCleanup(world.close)
         world.make_authority()
         world.make_certificate("hub", "hub-1")
-        policies = [world.write(f"{far}.policy", f"policy: {far}\nlinks: {far}\ntopics: {SECTION % way}\nservices: {SECTION % way}\n")
-                    for far, way in directions.items()]
+        sections = {far: (exports if way == "export" else SECTION) % way for far, way in directions.items()}
+        policies = [world.write(f"{far}.policy", f"policy: {far}\nlinks: {far}\ntopics: {section}\nservices: {section}\n")
+                    for far, section in sections.items()]
         hub = world.bridge("hub-1", "hub", free_port(), [], [f"{{name: {far}, federation: {far}, accept: true}}" for far in directions],
                            link_port=free_port(), policies=policies)
         hub.start()
@@ -25,6 +27,9 @@ class HubNotesTest(unittest.TestCase):
 
     def test_a_bridge_that_imports_from_one_partner_and_exports_to_another_says_so(self):
         self.assertEqual(self.notes({"us": "import", "eu": "export"}), [True] * 3)
+
+    def test_one_with_a_transit_rule_does_not(self):
+        self.assertEqual(self.notes({"us": "import", "eu": "export"}, TRANSIT), [False] * 3)
 
     def test_a_bridge_that_only_imports_does_not(self):
         self.assertEqual(self.notes({"us": "import", "eu": "import"}), [False] * 3)

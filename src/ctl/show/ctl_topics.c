@@ -234,9 +234,11 @@ static const struct ctl_column rule_columns[] = { PLACE, { "RULE", "rule", 0 }, 
     { "BYTES", "bytes", 3 }, { "DROPPED", "dropped", 1 }, { 0 } };
 static const struct ctl_column way_columns[] = { { "BRIDGE", "bridge", 0 }, { "LINK", "link", 0 }, { "ORIGIN", "origin", 0 },
     { "PATH", "path", 1 }, { "WAY", "reason", 0 }, { 0 } };
-static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 }, { "ORIGIN", "far_origin", 1 }, { "AS", "as", 4 },
-    { "RULE", "rule", 0 }, { "PASSED", "passed", 1 }, { "DROPPED", "dropped", 2 }, { "AGO", "seconds_ago", 3 },
-    { "LAST RESULT", "reason", 0 }, { 0 } };
+#define TOPIC_USE { "AS", "as", 4 }, \
+    { "RULE", "rule", 0 }, { "PASSED", "passed", 1 }, { "DROPPED", "dropped", 2 }, { "AGO", "seconds_ago", 3 }, \
+    { "LAST RESULT", "reason", 0 }
+static const struct ctl_column topic_columns[] = { PLACE, { "TOPIC", "topic", 0 }, TOPIC_USE, { 0 } };
+static const struct ctl_column transit_columns[] = { PLACE, { "TOPIC", "topic", 0 }, { "ORIGIN", "origin", 1 }, TOPIC_USE, { 0 } };
 static const struct ctl_column service_columns[] = { PLACE, { "SERVICE", "service", 0 }, { "AS", "as", 1 },
     { "ORIGIN", "origin", 2 }, { "PATH", "path", 3 }, { "PROTOCOL", "protocol", 4 }, { "PORT", "port", 2 }, { "TARGETS", "targets", 3 }, { "RULE", "rule", 0 },
     { "RESULT", "reason", 0 }, { 0 } };
@@ -257,9 +259,6 @@ print_sides(const json_t *links, const char *list, const struct ctl_column *colu
                 i % 2 == 0 ? ctl_at(link, "partner.wants") : NULL, "carrier",
                 i % 2 == 1 ? ctl_at(link, "carrier") : NULL);
             (void)json_object_update(row, json_array_get(items, item_at));
-            if (json_array_size(ctl_at(item, "path")) > 1) {
-                (void)json_object_set(row, "far_origin", ctl_at(item, "origin"));
-            }
             (void)json_array_append_new(rows, row);
         }
         json_decref(items);
@@ -330,6 +329,20 @@ print_note(const json_t *answer)
     }
 }
 
+/* Whether a recent topic has passed a hub. */
+static bool
+has_transit(const json_t *links)
+{
+    for (size_t i = 0; i < 2 * json_array_size(links); i++) {
+        CTL_EACH (item, ctl_at(ctl_at(json_array_get(links, i / 2), directions[i % 2]), "topics")) {
+            if (json_array_size(ctl_at(item, "path")) > 1) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void
 print_topics(const json_t *answer)
 {
@@ -348,7 +361,7 @@ print_topics(const json_t *answer)
     print_backlogs(links);
     print_sides(links, "ways", way_columns, true);
     print_sides(links, "rules", rule_columns, true);
-    print_sides(links, "topics", topic_columns, true);
+    print_sides(links, "topics", has_transit(links) ? transit_columns : topic_columns, true);
     print_note(answer);
     ctl_print_skipped(answer);
 }
