@@ -343,7 +343,7 @@ rejects_path(const struct policy_rule *rule, const struct advertisement *routed)
     const struct policy_patterns *names = &rule->functions;
     return rule->action == POLICY_REJECT && rule->more != NULL &&
            (names->count == 0 || span_is(names->items[0].text, "**")) &&
-           rule->more->valid_from.ns <= 0 &&
+           rule->more->valid_from.ns == POLICY_VALID_FROM_EVER.ns &&
            rule->more->valid_until.ns == POLICY_VALID_FOR_EVER.ns &&
            policy_terms_match(&rule->more->terms, routed);
 }

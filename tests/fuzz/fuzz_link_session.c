@@ -516,6 +516,15 @@ draw_announce(struct world *world)
 }
 
 static struct link_frame
+draw_transit(struct world *world, enum link_frame_type type)
+{
+    return type == LINK_FRAME_SAMPLE
+               ? (struct link_frame){ .type = type, .sample.topic = far_path[0] }
+               : (struct link_frame){ .type = type,
+                     .ways = span_part(SPAN("\4\1\0\0\2ap"), 0, next_byte(world) % 8) };
+}
+
+static struct link_frame
 draw_frame(struct world *world)
 {
     uint8_t pick = next_byte(world);
@@ -567,12 +576,9 @@ draw_frame(struct world *world)
     case LINK_FRAME_PURGE:
         frame.purge = (struct link_purge){ &purged_route_id, 1 };
         break;
-    case LINK_FRAME_SAMPLE:
-        frame.sample = (struct link_sample){ .topic = far_path[0] };
-        break;
     case LINK_FRAME_WAYS:
-        frame.ways = span_part(SPAN("\4\1\0\0\2ap"), 0, next_byte(world) % 8);
-        break;
+    case LINK_FRAME_SAMPLE:
+        return draw_transit(world, frame.type);
     case LINK_FRAME_CHECKPOINT:
         frame.checkpoint = (struct link_checkpoint){ .epoch = pick, .term = 1 };
         break;

@@ -439,6 +439,22 @@ draw_end_of_sync(struct world *world, struct link_frame *frame)
     frame->end_of_sync.refresh = draw_number(world);
 }
 
+static void
+draw_topics(struct world *world, struct link_frame *frame)
+{
+    if (frame->type == LINK_FRAME_INTEREST) {
+        draw_interest(world, &frame->interest);
+    } else if (frame->type == LINK_FRAME_PUBLISH) {
+        draw_publish(world, &frame->publish);
+    } else if (frame->type == LINK_FRAME_WAYS) {
+        frame->ways = draw_ways(world);
+    } else if (frame->type == LINK_FRAME_SAMPLE) {
+        draw_sample(world, &frame->sample);
+    } else {
+        draw_checkpoint(world, &frame->checkpoint);
+    }
+}
+
 static struct link_frame
 draw_frame(struct world *world)
 {
@@ -477,22 +493,14 @@ draw_frame(struct world *world)
         frame.cancel = draw_number(world);
         break;
     case LINK_FRAME_INTEREST:
-        draw_interest(world, &frame.interest);
-        break;
     case LINK_FRAME_PUBLISH:
-        draw_publish(world, &frame.publish);
+    case LINK_FRAME_CHECKPOINT:
+    case LINK_FRAME_WAYS:
+    case LINK_FRAME_SAMPLE:
+        draw_topics(world, &frame);
         break;
     case LINK_FRAME_PURGE:
         draw_purge(world, &frame.purge);
-        break;
-    case LINK_FRAME_CHECKPOINT:
-        draw_checkpoint(world, &frame.checkpoint);
-        break;
-    case LINK_FRAME_SAMPLE:
-        draw_sample(world, &frame.sample);
-        break;
-    case LINK_FRAME_WAYS:
-        frame.ways = draw_ways(world);
         break;
     case LINK_FRAME_SERVICES:
         frame.services = draw_bytes(world);

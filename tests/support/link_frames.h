@@ -55,6 +55,10 @@ link_frames_encode_topics(struct buf *out, const struct link_frame *frame)
         link_encode_interest(out, &frame->interest);
     } else if (frame->type == LINK_FRAME_PUBLISH) {
         link_frames_encode_publish(out, &frame->publish);
+    } else if (frame->type == LINK_FRAME_WAYS) {
+        link_encode_ways(out, frame->ways);
+    } else if (frame->type == LINK_FRAME_SAMPLE) {
+        link_encode_sample(out, &frame->sample);
     } else {
         link_encode_checkpoint(out, &frame->checkpoint);
     }
@@ -118,13 +122,9 @@ link_frames_encode(struct buf *out, const struct link_frame *frame)
     case LINK_FRAME_INTEREST:
     case LINK_FRAME_PUBLISH:
     case LINK_FRAME_CHECKPOINT:
-        link_frames_encode_topics(out, frame);
-        break;
-    case LINK_FRAME_SAMPLE:
-        link_encode_sample(out, &frame->sample);
-        break;
     case LINK_FRAME_WAYS:
-        link_encode_ways(out, frame->ways);
+    case LINK_FRAME_SAMPLE:
+        link_frames_encode_topics(out, frame);
         break;
     case LINK_FRAME_SERVICES:
         link_encode_services(out, frame->services);
@@ -282,6 +282,17 @@ link_frames_same_purge(const struct link_purge *a, const struct link_purge *b)
 }
 
 static inline bool
+link_frames_same_topics(const struct link_frame *a, const struct link_frame *b)
+{
+    return a->type == LINK_FRAME_INTEREST  ? link_frames_same_interest(&a->interest, &b->interest)
+           : a->type == LINK_FRAME_PUBLISH ? link_frames_same_publish(&a->publish, &b->publish)
+           : a->type == LINK_FRAME_WAYS    ? span_equal(a->ways, b->ways)
+           : a->type == LINK_FRAME_SAMPLE
+               ? link_frames_same_sample(&a->sample, &b->sample)
+               : link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
+}
+
+static inline bool
 link_frames_same(const struct link_frame *a, const struct link_frame *b)
 {
     if (a->type != b->type) {
@@ -324,17 +335,13 @@ link_frames_same(const struct link_frame *a, const struct link_frame *b)
     case LINK_FRAME_RECALL:
         return a->recall == b->recall;
     case LINK_FRAME_INTEREST:
-        return link_frames_same_interest(&a->interest, &b->interest);
     case LINK_FRAME_PUBLISH:
-        return link_frames_same_publish(&a->publish, &b->publish);
+    case LINK_FRAME_CHECKPOINT:
+    case LINK_FRAME_WAYS:
+    case LINK_FRAME_SAMPLE:
+        return link_frames_same_topics(a, b);
     case LINK_FRAME_PURGE:
         return link_frames_same_purge(&a->purge, &b->purge);
-    case LINK_FRAME_CHECKPOINT:
-        return link_frames_same_checkpoint(&a->checkpoint, &b->checkpoint);
-    case LINK_FRAME_SAMPLE:
-        return link_frames_same_sample(&a->sample, &b->sample);
-    case LINK_FRAME_WAYS:
-        return span_equal(a->ways, b->ways);
     case LINK_FRAME_SERVICES:
         return span_equal(a->services, b->services);
     case LINK_FRAME_ACK:

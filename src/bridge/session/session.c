@@ -6,10 +6,7 @@
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
-#include "bridge/topics/checkpoints.h"
 #include "bridge/topics/interest.h"
-#include "bridge/topics/origin_samples.h"
-#include "bridge/topics/ways.h"
 
 /*
  * A partner that sends more updates than it may is not read for at most this long, since its pings and calls must get through.
@@ -265,19 +262,11 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
         retry_take_reply(bridge, session, &frame->reply);
         break;
     case LINK_DELIVERS_INTEREST:
-        interest_hear(bridge, session, &frame->interest);
-        break;
     case LINK_DELIVERS_CHECKPOINT:
-        checkpoints_receive(bridge, session, &frame->checkpoint);
-        break;
     case LINK_DELIVERS_WAYS:
-        ways_hear(bridge, session, frame->ways);
-        break;
     case LINK_DELIVERS_SAMPLE:
-        origin_samples_receive(bridge, session, &frame->sample);
-        break;
     case LINK_DELIVERS_PUBLISH:
-        topic_import(bridge, session, &frame->publish);
+        topics_receive(bridge, session, frame);
         break;
     case LINK_DELIVERS_SERVICES:
         receive_services(bridge, session, frame->services);

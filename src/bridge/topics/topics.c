@@ -7,6 +7,7 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/origin_election.h"
 #include "bridge/topics/origin_offers.h"
+#include "bridge/topics/origin_samples.h"
 #include "bridge/topics/origins.h"
 #include "bridge/topics/replies.h"
 #include "bridge/topics/standby.h"
@@ -145,6 +146,22 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
         interest_notice(bridge, change, item);
     } else if (!span_equal(item->is.key.node_id, bridge->config.member.url)) {
         bridge->topics.has_met_sibling = true;
+    }
+}
+
+void
+topics_receive(struct bridge *bridge, struct session *session, const struct link_frame *frame)
+{
+    if (frame->type == LINK_FRAME_PUBLISH) {
+        topic_import(bridge, session, &frame->publish);
+    } else if (frame->type == LINK_FRAME_CHECKPOINT) {
+        checkpoints_receive(bridge, session, &frame->checkpoint);
+    } else if (frame->type == LINK_FRAME_INTEREST) {
+        interest_hear(bridge, session, &frame->interest);
+    } else if (frame->type == LINK_FRAME_WAYS) {
+        ways_hear(bridge, session, frame->ways);
+    } else {
+        origin_samples_receive(bridge, session, &frame->sample);
     }
 }
 
