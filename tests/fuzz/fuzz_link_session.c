@@ -483,6 +483,9 @@ draw_mark(struct world *world)
 static enum link_frame_type
 type_of_pick(uint8_t pick)
 {
+    if (pick == 250 || pick == 251) {
+        return pick == 250 ? LINK_FRAME_WAYS : LINK_FRAME_SAMPLE;
+    }
     return (enum link_frame_type)(pick >= 252 ? LINK_FRAME_INTEREST + (pick == 255 ? 3 : pick % 3)
                                               : pick % LINK_FRAME_INTEREST);
 }

@@ -266,7 +266,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
     case LINK_DELIVERS_WAYS:
     case LINK_DELIVERS_SAMPLE:
     case LINK_DELIVERS_PUBLISH:
-        topics_receive(bridge, session, frame);
+        topics_take_frame(bridge, session, frame);
         break;
     case LINK_DELIVERS_SERVICES:
         receive_services(bridge, session, frame->services);

@@ -150,7 +150,7 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
 }
 
 void
-topics_receive(struct bridge *bridge, struct session *session, const struct link_frame *frame)
+topics_take_frame(struct bridge *bridge, struct session *session, const struct link_frame *frame)
 {
     if (frame->type == LINK_FRAME_PUBLISH) {
         topic_import(bridge, session, &frame->publish);

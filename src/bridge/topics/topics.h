@@ -342,7 +342,8 @@ void topics_destroy_session(struct bridge *bridge, struct session *session);
 void topics_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
 
 /* An INTEREST, CHECKPOINT, WAYS, SAMPLE or PUBLISH of the partner. */
-void topics_receive(struct bridge *bridge, struct session *session, const struct link_frame *frame);
+void topics_take_frame(
+    struct bridge *bridge, struct session *session, const struct link_frame *frame);
 
 /* Once a step, after policies and links have changed. */
 void topics_step(struct bridge *bridge);
