@@ -322,6 +322,7 @@ draw_origins(struct world *world)
         end = buf_store(end, id, sizeof(id));
         *end++ = prng_chance(&world->prng, 500) ? LINK_ORIGIN_TAKEN : LINK_ORIGIN_STANDBY;
         *end++ = (uint8_t)prng_below(&world->prng, LINK_DISTANCE_NONE + 1);
+        end = buf_store(end, draw_number(world), sizeof(uint64_t));
     }
     return span_from(bytes, (size_t)(end - bytes));
 }

@@ -168,23 +168,25 @@ static void
 check_gap(struct admin_bridge *admin, const struct admin_link *link)
 {
     const struct stream_gap *gap = &admin_topics_of(link)->streams.gap;
-    if (gap->from.ns == 0 || gap->was_cut_off ||
+    if (gap->from.ns == 0 || gap->cause == GAP_CUT_OFF ||
         instant_between(gap->noticed_at, link->now.mono) >= ADMIN_TOPICS_LOSS_NS) {
         return;
     }
     json_t *times =
         json_pack("{s:o,s:o}", "from", admin_time(gap->from), "until", admin_time(gap->until));
     struct reason cause;
-    reason_set(&cause,
-        "link %.*s: no exporting bridge was connected, so publications between %s and %s may be "
-        "missing",
-        SPAN_ARGS(link->stats.name), admin_get_text(times, "from"), admin_get_text(times, "until"));
+    reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
+        SPAN_ARGS(link->stats.name), stream_gap_text(gap->cause), admin_get_text(times, "from"),
+        admin_get_text(times, "until"));
     const struct finding finding = {
         .kind = FINDING_PUBLICATIONS_LOST,
         .subject = link->stats.name,
         .link = link->stats.name,
         .cause = cause.text,
-        .remedy = "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
+        .remedy =
+            gap->cause == GAP_NEW_WAY
+                ? "have them published again; the former way was slow, or passes other topics"
+                : "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
         .alert_delay_s = CLUSTER_CHECK_S,
         .alert_message = cause.text,
         .has_ended = true,
@@ -354,7 +356,7 @@ admin_topics_notice(struct admin_bridge *admin, struct now now)
 {
     admin_backlogs_check_store(admin, now);
     check_stored_losses(admin, now);
-    admin_topics_check_origins(admin, now);
+    admin_topics_check_origins(admin);
     for (uint32_t i = 0; admin_bridge_seek_link(admin, &i); i++) {
         struct admin_link link = {
             .admin = admin, .stats = { .index = i, .session_id = i }, .is_sum = true

@@ -259,9 +259,10 @@ describe_streams(const struct admin_link *link)
     json_t *json = describe_books(&tally);
     (void)json_object_set_new(json, "backlogs", describe_backlogs(link));
     (void)json_object_set_new(json, "gap",
-        streams->gap.from.ns == 0 ? json_null()
-                                  : json_pack("{s:o,s:o}", "from", admin_time(streams->gap.from),
-                                        "until", admin_time(streams->gap.until)));
+        streams->gap.from.ns == 0
+            ? json_null()
+            : json_pack("{s:s,s:o,s:o}", "reason", stream_gap_text(streams->gap.cause), "from",
+                  admin_time(streams->gap.from), "until", admin_time(streams->gap.until)));
     return json;
 }
 

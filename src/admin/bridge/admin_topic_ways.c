@@ -76,38 +76,11 @@ check_missing(struct admin_bridge *admin, const struct origin *origin)
         admin, &(struct finding){ FINDING_WAYS_DIFFER, origin->federation, .cause = cause.text });
 }
 
-static void
-check_gap(struct admin_bridge *admin, const struct origin *origin, struct now now)
-{
-    const struct origin_gap *gap = &origin->gap;
-    if (gap->from.ns == 0 || instant_between(gap->noticed_at, now.mono) >= ADMIN_TOPICS_LOSS_NS) {
-        return;
-    }
-    json_t *times =
-        json_pack("{s:o,s:o}", "from", admin_time(gap->from), "until", admin_time(gap->until));
-    struct reason cause;
-    reason_set(&cause,
-        "the way of %.*s has failed, and the next one does not reach back to it; publications "
-        "between %s and %s may be missing",
-        SPAN_ARGS(origin->federation), admin_get_text(times, "from"),
-        admin_get_text(times, "until"));
-    findings_report(admin,
-        &(struct finding){ .kind = FINDING_PUBLICATIONS_LOST,
-            .subject = origin->federation,
-            .cause = cause.text,
-            .remedy = "have them published again; mpregctl topics on the hubs shows their losses",
-            .party = PARTY_PATH,
-            .alert_message = cause.text,
-            .has_ended = true });
-    json_decref(times);
-}
-
 void
-admin_topics_check_origins(struct admin_bridge *admin, struct now now)
+admin_topics_check_origins(struct admin_bridge *admin)
 {
     LIST_EACH (const struct origin, origin, bridge_origins(admin->bridge), in_all) {
         check_missing(admin, origin);
-        check_gap(admin, origin, now);
     }
 }
 

@@ -91,7 +91,7 @@ uint64_t admin_topics_rule_age(
 json_t *admin_topics_describe_ways(const struct admin_link *link);
 
 /* Report the findings about origins, and about the transit rules of one link. */
-void admin_topics_check_origins(struct admin_bridge *admin, struct now now);
+void admin_topics_check_origins(struct admin_bridge *admin);
 void admin_topics_check_transit(struct admin_bridge *admin, const struct admin_link *link);
 
 /* admin_topic_findings.c */

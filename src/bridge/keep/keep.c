@@ -248,8 +248,9 @@ append(struct bridge *bridge, struct kept_stream *stream, const struct stream_ar
     const struct crossing *crossing)
 {
     struct publication publication = arrival->borrowed;
-    enum topic_result result =
-        arrival->prepared == TOPIC_PASSED ? topic_admit(bridge, crossing) : arrival->prepared;
+    enum topic_result result = arrival->prepared == TOPIC_PASSED && !arrival->is_admitted
+                                   ? topic_admit(bridge, crossing)
+                                   : arrival->prepared;
     if (result != TOPIC_PASSED) {
         return result;
     }

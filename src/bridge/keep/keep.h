@@ -210,6 +210,9 @@ MUST_CHECK bool keep_follow_policies(struct bridge *bridge);
 bool keep_accept(
     struct bridge *bridge, const struct stream_arrival *arrival, const struct crossing *crossing);
 
+/* A sibling's relays are missing after this stamp, so the link's backlogs of transit rules have a gap. */
+void keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since);
+
 /* Once a step, after topics_step(). */
 void keep_step(struct bridge *bridge);
 struct instant keep_deadline(const struct bridge *bridge);

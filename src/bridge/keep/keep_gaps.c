@@ -48,7 +48,7 @@ report(struct bridge *bridge, const struct kept_stream *stream, struct keep_gap 
     if (!gap->is_reported) {
         gap->is_reported = true;
         stream_gaps_report(bridge, stream->link, (struct wall){ (int64_t)gap->from },
-            (struct wall){ (int64_t)gap->until });
+            (struct wall){ (int64_t)gap->until }, GAP_NO_EXPORTER);
     }
 }
 
@@ -73,6 +73,26 @@ sibling_has_older(const struct kept_stream *stream, uint64_t stamp)
     return stream->sibling.oldest_stamp != 0 && stream->sibling.oldest_stamp < stamp;
 }
 
+static bool
+is_of_transit(const struct kept_stream *stream)
+{
+    return stream->rule != POLICY_NO_RULE &&
+           stream->link->topics.sides[POLICY_EXPORT].rules[stream->rule].passes_through;
+}
+
+void
+keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since)
+{
+    LINK_EACH_KEPT (link, stream) {
+        if (stream->consent_ns > 0 && is_of_transit(stream)) {
+            stream->last_gap =
+                (struct keep_gap){ .from = since, .until = max_u64(keep_now(bridge), since + 1) };
+            keep_gaps_add(stream, stream->last_gap);
+            keep_save_within(bridge, stream, SEC_NS);
+        }
+    }
+}
+
 /* The process has joined its cluster. */
 static void
 end_start_gap(struct bridge *bridge, struct kept_stream *stream)
@@ -85,7 +105,9 @@ end_start_gap(struct bridge *bridge, struct kept_stream *stream)
     }
     gap->until = max_u64(keep_now(bridge) - min_u64(keep_now(bridge), known_ns), gap->from + 1);
     stream->last_gap = *gap;
-    if (stream->was_closed && publication_hold_has_resumed(bridge->member)) {
+    /* The cluster has held its own publications, but a sibling has not held its relays. */
+    bool has_missed_relays = bridge->topics.coverage.had_sibling_at_start && is_of_transit(stream);
+    if (stream->was_closed && publication_hold_has_resumed(bridge->member) && !has_missed_relays) {
         stream->last_gap = (struct keep_gap){ .until = 0 };
         stream->gap_count--;
     }

@@ -6,9 +6,6 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/streams.h"
 
-/* The clocks of siblings, and the arrivals of one publication at each of them, may differ by this much. */
-#define STAMP_MARGIN_NS SEC_NS
-
 /* A sibling that has sent publications this much newer than a record will not send that record. */
 #define PASSED_OVER_NS (60 * SEC_NS)
 

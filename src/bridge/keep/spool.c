@@ -3,7 +3,7 @@
  * spool.c - see spool.h.
  *
  * A block is u64 number, u64 offset, and its records. A record is u32 size, u64 source, digest, stamp and timestamp, and seven
- * texts, each with a u32 size. A record with a birth ends with u64 key, stamp and age_ms, and its way. This is the format on disk, so a change needs a new KEEP_DB_VERSION.
+ * texts, each with a u32 size. A record with a birth ends with u64 key, stamp and age_ms, and its way. This is the format on disk, so a change after a release needs a new KEEP_DB_VERSION.
  */
 #include "bridge/keep/spool.h"
 

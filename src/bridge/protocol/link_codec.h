@@ -50,7 +50,7 @@
 #define LINK_SERVICES_SIZE_MAX ((size_t)1024 * 1024)
 
 /* The positions of one CHECKPOINT, and its highest epoch. */
-#define LINK_POSITIONS_MAX 1024u
+#define LINK_POSITIONS_MAX 4096u
 #define LINK_EPOCH_MAX     (UINT64_C(1) << 62)
 
 /* What a compressed block expands to, unless its message ends sooner. */

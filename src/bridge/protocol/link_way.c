@@ -120,6 +120,7 @@ link_origins_at(struct span origins, uint32_t index)
     uint8_t use = cursor_u8(&cursor);
     origin.use = use <= LINK_ORIGIN_STANDBY ? (enum link_origin_use)use : LINK_ORIGIN_UNLISTED;
     origin.distance = cursor_u8(&cursor);
+    origin.stamp = cursor_u64(&cursor);
     return origin;
 }
 
@@ -146,6 +147,7 @@ link_origin_encode(struct buf *out, struct link_origin origin)
     buf_add_u64(out, origin.id);
     buf_add_u8(out, (uint8_t)origin.use);
     buf_add_u8(out, origin.distance);
+    buf_add_u64(out, origin.stamp);
 }
 
 enum link_result

@@ -56,10 +56,12 @@ struct link_origin {
     uint64_t id; /* link_origin_id() */
     enum link_origin_use use;
     uint8_t distance; /* links from the importer to its nearest subscriber */
+    uint64_t
+        stamp; /* the birth of the last publication that a former way has brought; 0: unknown */
 };
 
-/* u64 id, u8 use and u8 distance. A list is in ascending order of the ids. */
-#define LINK_ORIGIN_SIZE ((size_t)10)
+/* u64 id, u8 use, u8 distance and u64 stamp. A list is in ascending order of the ids. */
+#define LINK_ORIGIN_SIZE ((size_t)18)
 
 /* The same number on every bridge; never 0. */
 uint64_t link_origin_id(struct span federation);

@@ -417,7 +417,7 @@ bool
 carriers_take(const struct bridge *bridge, const struct session *session, uint64_t term)
 {
     const struct carrier *carrier = session->link->topics.carrier;
-    /* A hub that exits has closed its own streams, so what it took now would stay behind. */
+    /* The term ends with the next review. At a hub, what it took until then could no longer leave. */
     bool is_too_late = bridge->topics.exit_at.ns != INSTANT_NEVER.ns && carrier != NULL &&
                        carrier->receiver.is_tracked;
     return carrier != NULL && carrier->session == session && session->topics.term == term &&

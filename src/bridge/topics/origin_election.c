@@ -2,6 +2,7 @@
 /* origin_election.c - see origin_election.h. */
 #include "bridge/topics/origin_election.h"
 
+#include "base/minmax.h"
 #include "bridge/topics/carriers.h"
 #include "bridge/topics/origin_marks.h"
 #include "bridge/topics/origin_offers.h"
@@ -140,11 +141,27 @@ best_rival(const struct origin *origin)
     return best;
 }
 
+/* A hub that announces one of our own partners must not displace that partner's link, or pin itself. */
+static void
+prefer_direct(const struct bridge *bridge, struct origin *origin, const struct carrier *direct)
+{
+    const struct origin_offer *own = offer_of(origin, direct);
+    if (direct != NULL ? own != NULL && own->is_refused
+                       : !siblings_have_claim(bridge, CLAIM_CARRIER, origin->federation)) {
+        return;
+    }
+    for (struct origin_offer *offer = origin->offers; offer != NULL; offer = offer->next) {
+        offer->rank = offer == own ? offer->rank : OFFER_INDIRECT;
+    }
+    origin->pinned_to = origin->pinned_to == direct ? origin->pinned_to : NULL;
+}
+
 /* A backlog that returns after another way has carried could only be dropped. So `keep` refuses the other ways. */
 static void
 follow_pin(const struct bridge *bridge, struct origin *origin, const struct survey *survey)
 {
     struct carrier *direct = carriers_find(bridge, origin->federation);
+    prefer_direct(bridge, origin, direct);
     const struct origin_offer *pinned = offer_of(origin, origin->pinned_to);
     const struct origin_offer *held = offer_of(origin, origin->holder);
     if (origin->pinned_to != NULL &&
@@ -180,19 +197,26 @@ take(struct bridge *bridge, struct origin *origin, struct carrier *carrier,
     origin->was_given_up = false;
     origin->is_doubtful = listed.use == LINK_ORIGIN_STANDBY;
     origin->outranked_since = INSTANT_NEVER;
-    if (origin_is_indirect(bridge, origin)) {
+    if (origin->last_holder != carrier->id) {
         LOG_INFO(bridge->log, "topics.way", LOG_SPAN("origin", origin->federation),
             LOG_SPAN("link", session_name(carrier->session)));
     }
+    origin->last_holder = carrier->id;
 }
 
 static void
-leave(struct bridge *bridge, struct origin *origin, bool has_failed)
+leave(struct bridge *bridge, struct origin *origin)
 {
     origin->is_leaving = true;
-    origin->has_failed_over = has_failed;
     origin->holder->must_end = true;
     topics_wake(&bridge->topics);
+}
+
+/* Since when the origin has lacked a working holder beside a way that works. After an outage of all ways, the former one is about to return too. */
+static struct instant
+contested_since(const struct origin *origin)
+{
+    return (struct instant){ max_u64(origin->troubled_since.ns, origin->rival_since.ns) };
 }
 
 /* Returns when a timer ends. */
@@ -203,25 +227,25 @@ review_holder(struct bridge *bridge, struct origin *origin, const struct survey 
     const struct origin_offer *held = offer_of(origin, origin->holder);
     const struct origin_offer *rival = best_rival(origin);
     if (held == NULL || origin->is_leaving) {
+        origin->holder->must_end = origin->holder->must_end || origin->is_leaving;
         return INSTANT_NEVER;
     }
-    bool has_rival = rival != NULL || survey->able.size > 0;
     bool is_outranked = (rival != NULL && rival->rank < held->rank) ||
                         (held->rank == OFFER_INDIRECT && survey->preferred.size > 0);
-    origin->holder->is_watched = origin->holder->is_watched || has_rival;
+    origin->holder->is_watched =
+        origin->holder->is_watched || origin->rival_since.ns != INSTANT_NEVER.ns;
     origin->troubled_since =
         held->works ? INSTANT_NEVER : instant_earlier(origin->troubled_since, now);
     origin->outranked_since =
         is_outranked ? instant_earlier(origin->outranked_since, now) : INSTANT_NEVER;
-    struct instant fails_at =
-        has_rival ? instant_after(origin->troubled_since, GRACE_NS) : INSTANT_NEVER;
+    struct instant fails_at = instant_after(contested_since(origin), GRACE_NS);
     struct instant yields_at = instant_after(origin->outranked_since, SETTLE_NS);
     struct instant due =
         origin->pinned_to == origin->holder ? INSTANT_NEVER : instant_earlier(fails_at, yields_at);
     bool is_doubled = is_below_us(bridge, survey->holder) || survey->has_plain_holder;
     bool is_barred = held->is_refused && (origin->pinned_to != NULL || survey->pins);
     if (is_doubled || is_barred || instant_reached(due, now)) {
-        leave(bridge, origin, instant_reached(fails_at, now));
+        leave(bridge, origin);
         return INSTANT_NEVER;
     }
     return due;
@@ -246,16 +270,16 @@ takes_at(const struct bridge *bridge, const struct origin *origin, const struct 
     struct instant now = bridge->now.mono;
     bool was_released = instant_between(origin->released_at, now) < GRACE_NS;
     struct instant kept_by = instant_after(bridge->started_at, PUBLICATION_WAIT_MAX_NS);
-    bool is_new = offer->listed.use == LINK_ORIGIN_UNLISTED && origin->marks.newest_partner == 0 &&
-                  carriers_find(bridge, origin->federation) == NULL;
+    bool is_new = offer->listed.use == LINK_ORIGIN_UNLISTED && origin->last_holder == 0 &&
+                  origin->marks.count == 0 && carriers_find(bridge, origin->federation) == NULL;
     if (origin->was_given_up && was_released) {
         return now;
     }
     if (is_new) {
         return instant_after(
-            origin->troubled_since, bridge->topics.has_met_sibling ? START_DELAY_NS : 0);
+            contested_since(origin), bridge->topics.has_met_sibling ? START_DELAY_NS : 0);
     }
-    struct instant at = instant_after(origin->troubled_since, GRACE_NS);
+    struct instant at = instant_after(contested_since(origin), GRACE_NS);
     return offer->listed.use == LINK_ORIGIN_STANDBY && at.ns < kept_by.ns && awaits_kept_way(bridge)
                ? kept_by
                : at;
@@ -293,6 +317,7 @@ follow_sibling(const struct bridge *bridge, struct origin *origin, bool holds)
     if (origin->is_held_by_sibling && !holds &&
         instant_between(origin->released_at, bridge->now.mono) >= GRACE_NS) {
         origin->marks.known_since = bridge->now.mono;
+        origin->marks.newest_stamp = 0;
     }
     origin->is_held_by_sibling = holds;
     if (holds && origin->holder == NULL) {
@@ -308,6 +333,11 @@ elect(struct bridge *bridge, struct origin *origin)
     struct instant due = INSTANT_NEVER;
     follow_sibling(bridge, origin, survey.holder.size > 0);
     follow_pin(bridge, origin, &survey);
+    /* The claim of a sibling that holds the origin is of that way. */
+    bool has_rival =
+        best_rival(origin) != NULL || (survey.able.size > 0 && survey.holder.size == 0);
+    origin->rival_since =
+        has_rival ? instant_earlier(origin->rival_since, bridge->now.mono) : INSTANT_NEVER;
     if (origin->holder != NULL) {
         due = review_holder(bridge, origin, &survey);
     } else if (survey.holder.size == 0) {
@@ -316,7 +346,8 @@ elect(struct bridge *bridge, struct origin *origin)
     if (origin->pinned_to != NULL && origin->pinned_to->id != origin->id) {
         origin->needed_at = origin->indirect_at = bridge->now.mono;
     }
-    advertise(bridge, origin, claim_of(origin));
+    /* A spoke without siblings spares its cluster a claim for each origin. */
+    advertise(bridge, origin, bridge->topics.has_met_sibling ? claim_of(origin) : 0);
     return due;
 }
 
@@ -350,6 +381,9 @@ origins_elect(struct bridge *bridge)
         if (held != NULL && origin_is_passed_on(bridge, origin)) {
             origin->holder->is_watched = true;
         }
+        if (origin->holder != NULL) {
+            origin_marks_count_doubted(bridge, origin, bridge->now.mono);
+        }
         origin_samples_expire(bridge, origin, bridge->now.mono);
         origin_marks_expire(bridge, origin, bridge->now.mono);
     }
@@ -363,12 +397,12 @@ origins_release(struct bridge *bridge, struct carrier *carrier)
         if (origin->holder != carrier) {
             continue;
         }
+        origin_marks_count_doubted(bridge, origin, INSTANT_NEVER);
         origin->holder = NULL;
         origin->released_at = bridge->now.mono;
         /* Without memory the origin stays listed as taken, and the next term holds it again. */
         origin->was_given_up = origin->is_leaving && origin_offers_set_use(bridge, carrier,
                                                          origin->id, LINK_ORIGIN_STANDBY);
-        origin->has_failed_over = !origin->is_leaving || origin->has_failed_over;
         if (origin->claim != 0 && bridge->topics.has_met_sibling) {
             origin_marks_share(bridge, origin);
         }
@@ -409,7 +443,7 @@ origins_admit(struct bridge *bridge, struct carrier *carrier, const struct link_
         return is_direct ? TOPIC_PASSED : TOPIC_NO_MEMORY;
     }
     if (!is_direct) {
-        origin->indirect_at = bridge->now.mono;
+        origins_note_indirect(bridge, origin);
     }
     if (origin->holder == NULL) {
         take_for_arrival(bridge, carrier, origin, is_kept);

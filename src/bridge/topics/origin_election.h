@@ -7,8 +7,9 @@
  *  1. A term holds the origins that its checkpoint lists as taken, unless another holder has them.
  *  2. A holder gives up a way that has not worked for 2 s if another one works, and a way through a hub after a better one has worked
  *     for 5 s. Its term ends for that, so the last fence keeps the order.
- *  3. A vacant origin goes to the best working way: one with `keep`, the direct one, the shortest, the one of the lowest URL.
- *  4. A way with `keep` is never given up, and no other one is taken.
+ *  3. A vacant origin goes to the best working way: the direct link, one with `keep`, the shortest. Of siblings whose ways pass hubs,
+ *     the lowest URL begins.
+ *  4. A way with `keep` is never given up, and no other one is taken. That holds for a hub only if the origin has no direct link.
  */
 #ifndef BRIDGE_TOPICS_ORIGIN_ELECTION_H
 #define BRIDGE_TOPICS_ORIGIN_ELECTION_H

@@ -6,13 +6,13 @@
 #include "base/minmax.h"
 #include "bridge/topics/origins.h"
 #include "bridge/topics/sibling_notes.h"
-#include "bridge/topics/standby.h"
+#include "bridge/topics/topic_rules.h"
 
 /* The subject of the note is the origin. */
 #define SHARED_TOPIC "mpreg.bridge.marks"
 
-/* Two ways may begin at two siblings of the origin, whose stamps of one publication differ by up to this much. */
-#define STAMP_MARGIN_NS SEC_NS
+/* The digest of a mark follows the publications before it within this time, if the new way has it. */
+#define DOUBT_NS (3 * SEC_NS)
 
 #define DIGESTED_SIZE ((size_t)128)
 
@@ -23,6 +23,7 @@ struct origin_mark {
     uint64_t digest;
     uint64_t partner; /* the id of the carrier's federation */
     struct instant written_at;
+    uint64_t doubted_count; /* its part of origin_marks.doubted_count */
 };
 
 static const struct hash_key open_key = { .k0 = 0, .k1 = 0 };
@@ -134,24 +135,6 @@ digest_of(const struct link_publish *publish)
         &open_key, digest, span_part(payload, 0, min_u64(payload.size, DIGESTED_SIZE)));
 }
 
-/* A way that has been on standby begins before the end of the failed one. Otherwise nobody can say what lay between. */
-static void
-check_overlap(struct bridge *bridge, struct origin *origin, uint64_t first_stamp)
-{
-    const struct origin_marks *marks = &origin->marks;
-    if (!origin->has_failed_over || marks->newest_stamp == 0 ||
-        first_stamp <= marks->newest_stamp ||
-        instant_between(marks->newest_at, bridge->now.mono) >= STANDBY_NS - STAMP_MARGIN_NS) {
-        return;
-    }
-    origin->gap = (struct origin_gap){ { (int64_t)min_u64(marks->newest_stamp, INT64_MAX) },
-        { (int64_t)min_u64(first_stamp, INT64_MAX) }, bridge->now.mono };
-    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(origin->holder->session->link)),
-        LOG_SPAN("origin", origin->federation), LOG_U64("from_ms", marks->newest_stamp / MS_NS),
-        LOG_U64("until_ms", first_stamp / MS_NS),
-        LOG_TEXT("reason", "the new way does not reach back to the failed one"));
-}
-
 /* No mark has the publication's source and topic. */
 static enum topic_result
 judge_unmarked(const struct bridge *bridge, const struct origin *origin,
@@ -182,17 +165,23 @@ origin_marks_admit(struct bridge *bridge, struct origin *origin, const struct li
     struct origin_mark *mark = find_mark(bridge, fresh.key);
     bool is_foreign = mark != NULL && mark->partner != fresh.partner;
     bool is_mark = is_foreign && mark->digest == fresh.digest;
-    enum topic_result result = TOPIC_PASSED;
-    if (marks->newest_partner != fresh.partner && !is_mark) {
-        check_overlap(bridge, origin, fresh.stamp);
+    if (is_foreign && !is_mark &&
+        (fresh.stamp <= mark->stamp || fresh.stamp - mark->stamp <= STAMP_MARGIN_NS)) {
+        /* Two siblings of the origin may have stamped the two copies, so one that seems a little newer may be older. */
+        if (fresh.stamp > mark->stamp) {
+            mark->doubted_count++;
+            marks->doubted_count++;
+            marks->doubted_at = bridge->now.mono;
+        }
+        return TOPIC_NOT_CARRIER;
     }
-    marks->newest_partner = fresh.partner;
-    if (mark == NULL) {
-        result = judge_unmarked(bridge, origin, &fresh, publish->age_ms);
-    } else if (is_mark || (is_foreign && fresh.stamp <= mark->stamp)) {
-        result = TOPIC_NOT_CARRIER;
-    } else if (is_foreign && fresh.stamp - mark->stamp <= STAMP_MARGIN_NS) {
-        result = TOPIC_UNCERTAIN;
+    /* A mark from before a sibling's KILL says nothing of what that sibling has delivered. */
+    enum topic_result result = is_mark ? TOPIC_NOT_CARRIER
+                               : mark != NULL && mark->written_at.ns > marks->known_since.ns
+                                   ? TOPIC_PASSED
+                                   : judge_unmarked(bridge, origin, &fresh, publish->age_ms);
+    if (is_mark) {
+        marks->doubted_count -= min_u64(marks->doubted_count, mark->doubted_count);
     }
     if (result == TOPIC_PASSED || is_mark) {
         write_mark(bridge, origin, mark, &fresh);
@@ -200,6 +189,20 @@ origin_marks_admit(struct bridge *bridge, struct origin *origin, const struct li
         marks->newest_at = bridge->now.mono;
     }
     return result;
+}
+
+void
+origin_marks_count_doubted(struct bridge *bridge, struct origin *origin, struct instant now)
+{
+    struct origin_marks *marks = &origin->marks;
+    if (marks->doubted_count == 0 || instant_between(marks->doubted_at, now) < DOUBT_NS) {
+        return;
+    }
+    const struct crossing crossing = { .session = origin->holder->session,
+        .direction = POLICY_IMPORT,
+        .verdict.rule = POLICY_NO_RULE };
+    topic_count_many(bridge, &crossing, TOPIC_UNCERTAIN, marks->doubted_count);
+    marks->doubted_count = 0;
 }
 
 /* ---- Between siblings ---- */
@@ -218,11 +221,9 @@ origin_marks_share(struct bridge *bridge, const struct origin *origin)
     struct buf *out = &bridge->out;
     buf_reset(out);
     buf_add_u8(out, origin->was_given_up);
-    buf_add_u8(out, origin->has_failed_over);
     buf_add_u64(out, marks->floor_stamp);
     buf_add_u64(out, marks->floor_partner);
     buf_add_u64(out, marks->newest_stamp);
-    buf_add_u64(out, marks->newest_partner);
     buf_add_u64(out, instant_between(marks->newest_at, bridge->now.mono));
     buf_add_u64(out, instant_between(marks->known_since, bridge->now.mono));
     LIST_EACH (const struct origin_mark, mark, &marks->all, in_origin) {
@@ -264,11 +265,9 @@ origin_marks_receive_shared(
         cursor_over(sibling_notes_read(bridge, SPAN(SHARED_TOPIC), message, from_url));
     struct origin_marks heard = { .count = 0 };
     bool was_given_up = cursor_u8(&cursor) != 0;
-    bool has_failed_over = cursor_u8(&cursor) != 0;
     heard.floor_stamp = cursor_u64(&cursor);
     heard.floor_partner = cursor_u64(&cursor);
     heard.newest_stamp = cursor_u64(&cursor);
-    heard.newest_partner = cursor_u64(&cursor);
     heard.newest_at = read_age(bridge, &cursor);
     heard.known_since = read_age(bridge, &cursor);
     struct origin *origin =
@@ -285,7 +284,6 @@ origin_marks_receive_shared(
     origin->marks.known_since = heard.known_since;
     origin->released_at = bridge->now.mono;
     origin->was_given_up = was_given_up;
-    origin->has_failed_over = has_failed_over;
     read_marks(bridge, origin, &cursor, keeps_own);
     topics_wake(&bridge->topics);
 }

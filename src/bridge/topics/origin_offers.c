@@ -76,7 +76,7 @@ add_offer(struct bridge *bridge, struct carrier *carrier, struct link_origin lis
         offer->next = offer->origin->offers;
         offer->origin->offers = offer;
         if (is_indirect && (!is_direct || !origin_is_indirect(bridge, offer->origin))) {
-            offer->origin->indirect_at = bridge->now.mono;
+            origins_note_indirect(bridge, offer->origin);
         }
     }
 }
@@ -143,7 +143,7 @@ add_claimed_origins(struct bridge *bridge)
                     ? origins_ensure(bridge, claim->subject, NULL)
                     : NULL;
             if (origin != NULL) {
-                origin->indirect_at = bridge->now.mono;
+                origins_note_indirect(bridge, origin);
             }
         }
     }
@@ -224,8 +224,11 @@ list_carrier(struct bridge *bridge, struct carrier *carrier)
     buf_reset(&bridge->out);
     for (uint32_t i = 0; i < carrier->offer_count; i++) {
         const struct origin_offer *offer = &carrier->offers[i];
-        const struct link_origin entry = { offer->listed.id, use_of(bridge, offer),
-            distance_of(bridge, offer) };
+        struct link_origin entry = { offer->listed.id, use_of(bridge, offer),
+            distance_of(bridge, offer), offer->listed.stamp };
+        if (entry.use != offer->listed.use) {
+            entry.stamp = entry.use == LINK_ORIGIN_TAKEN ? offer->origin->marks.newest_stamp : 0;
+        }
         if (excess > 0 && offer->length == 0) {
             excess--;
         } else if (entry.use != LINK_ORIGIN_UNLISTED &&
@@ -261,6 +264,7 @@ origin_offers_set_use(
     }
     const struct span rest =
         span_after(list, (before + (entry.use != LINK_ORIGIN_UNLISTED)) * LINK_ORIGIN_SIZE);
+    entry.stamp = entry.use == use ? entry.stamp : 0;
     entry.use = use;
     buf_reset(&bridge->out);
     buf_add(&bridge->out, span_part(list, 0, before * LINK_ORIGIN_SIZE));

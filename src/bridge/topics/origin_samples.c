@@ -7,7 +7,7 @@
 #include "bridge/topics/origins.h"
 #include "bridge/topics/provenance.h"
 #include "bridge/topics/sibling_notes.h"
-#include "bridge/topics/standby.h"
+#include "bridge/topics/streams.h"
 #include "bridge/topics/transit_demand.h"
 
 /* The subject of the note is the origin. It has the birth, and the partner behind its u16 size; the rest is the topic. */
@@ -87,7 +87,7 @@ check_sample(struct bridge *bridge, struct origin *origin, struct link_birth bir
 {
     /* The marks may not reach back to the sample. */
     if (origin->holder == NULL || origin->troubled_since.ns != INSTANT_NEVER.ns ||
-        instant_between(origin->taken_at, bridge->now.mono) < 2 * STANDBY_NS ||
+        instant_between(origin->taken_at, bridge->now.mono) < PUBLICATION_WAIT_MAX_NS ||
         origin_marks_cover(bridge, origin, birth)) {
         return;
     }

@@ -2,7 +2,7 @@
 /*
  * origin_samples.h - which topics only a way on standby has.
  *
- * An exporter names a topic now and then that it has held for STANDBY_NS. If the holder of the origin has no mark of it by then,
+ * An exporter names a topic now and then that it has held for 30 s. If the holder of the origin has no mark of it by then,
  * the chosen way does not pass it.
  */
 #ifndef BRIDGE_TOPICS_ORIGIN_SAMPLES_H

@@ -2,6 +2,7 @@
 /* origins.c - see origins.h. */
 #include "bridge/topics/origins.h"
 
+#include "bridge/topics/carriers.h"
 #include "bridge/topics/origin_marks.h"
 #include "bridge/topics/origin_samples.h"
 
@@ -44,6 +45,7 @@ create_origin(struct bridge *bridge, struct span federation, uint64_t id)
     origin->id = id;
     origin->federation = pack_text(&packer, federation);
     origin->troubled_since = INSTANT_NEVER;
+    origin->rival_since = INSTANT_NEVER;
     origin->outranked_since = INSTANT_NEVER;
     origin->own_distance = LINK_DISTANCE_NONE;
     origin->distance = ORIGIN_DISTANCE_UNKNOWN;
@@ -78,6 +80,21 @@ origins_ensure(struct bridge *bridge, struct span federation, struct carrier *sp
         origin->needed_at = bridge->now.mono;
     }
     return origin;
+}
+
+void
+origins_note_indirect(struct bridge *bridge, struct origin *origin)
+{
+    struct carrier *direct =
+        origin_is_indirect(bridge, origin) ? NULL : carriers_find(bridge, origin->federation);
+    /* The direct link has delivered without an election, and without marks. */
+    if (direct != NULL && direct->session != NULL &&
+        link_origins_find(direct->receiver.origins, origin->id).use != LINK_ORIGIN_STANDBY) {
+        origin->holder = direct;
+        origin->last_holder = direct->id;
+        origin->taken_at = origin->marks.known_since = bridge->now.mono;
+    }
+    origin->indirect_at = bridge->now.mono;
 }
 
 void

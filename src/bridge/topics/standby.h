@@ -9,16 +9,14 @@
 
 #include "bridge/topics/streams.h"
 
-/* While the partner is connected, a standby keeps only this much. It covers a change of way, and all of it crosses the link then. */
-#define STANDBY_NS (10 * SEC_NS)
-
+void standby_init(struct bridge *bridge, struct link *link);
 void standby_destroy(struct bridge *bridge, struct link *link);
 
 /* The policy accepts the publication: give it to the link's backlog, log or standby. true: one of them has it. */
 bool standby_accept(
     struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing);
 
-/* A new checkpoint, before its positions are searched: log what is held for the origins that it takes. Returns the number of entries that this and the next function look at. */
+/* A new checkpoint, before its positions are searched: log what is held for the origins that it takes. Returns the number of entries that following the checkpoint may visit, as a measure of its cost. */
 size_t standby_release(struct bridge *bridge, struct link *link);
 
 /* After its positions have been applied: hold what the log still has of the origins that it does not take. */

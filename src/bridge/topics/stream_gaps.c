@@ -20,14 +20,23 @@
 /* A process that has run for this long has reported its gap, so a sibling that starts later does not report it again. */
 #define SETTLED_NS (300 * SEC_NS)
 
-void
-stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from, struct wall until)
+const char *
+stream_gap_text(enum gap_cause cause)
 {
-    link->topics.streams.gap = (struct stream_gap){ from, until, bridge->now.mono, false };
+    return cause == GAP_NEW_WAY
+               ? "the partner has changed to this way after its standby had run out"
+               : "no exporting bridge was connected";
+}
+
+void
+stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from, struct wall until,
+    enum gap_cause cause)
+{
+    link->topics.streams.gap = (struct stream_gap){ from, until, bridge->now.mono, cause };
     LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
         LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
         LOG_U64("until_ms", (uint64_t)until.ns / MS_NS),
-        LOG_TEXT("reason", "no exporting bridge was connected to the cluster"));
+        LOG_TEXT("reason", stream_gap_text(cause)));
 }
 
 /* ---- Between two processes ---- */
@@ -72,7 +81,7 @@ judge_start(struct bridge *bridge, struct link *link)
     link->topics.streams.resumed_stamp = 0;
     if (from < covered_since(bridge)) {
         stream_gaps_report(bridge, link, (struct wall){ (int64_t)from },
-            (struct wall){ (int64_t)covered_since(bridge) });
+            (struct wall){ (int64_t)covered_since(bridge) }, GAP_NO_EXPORTER);
     }
 }
 
@@ -117,8 +126,7 @@ follow_cut(struct bridge *bridge)
     BRIDGE_EACH_LINK (bridge, link) {
         if (link->topics.sides[POLICY_EXPORT].accepts &&
             !streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)) {
-            stream_gaps_report(bridge, link, coverage->cut_from, bridge->now.wall);
-            link->topics.streams.gap.was_cut_off = true;
+            stream_gaps_report(bridge, link, coverage->cut_from, bridge->now.wall, GAP_CUT_OFF);
         }
     }
     coverage->cut_from.ns = 0;

@@ -6,8 +6,8 @@
 #include "bridge/bridge_state.h"
 
 /* No exporting bridge has logged what was published between these times. */
-void stream_gaps_report(
-    struct bridge *bridge, struct link *link, struct wall from, struct wall until);
+void stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from,
+    struct wall until, enum gap_cause cause);
 
 /* Whether the members have had the time to say that they have held publications for this process. */
 bool stream_gaps_knows_handover(const struct bridge *bridge);

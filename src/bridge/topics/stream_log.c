@@ -5,9 +5,6 @@
 #include "base/minmax.h"
 #include "base/pack.h"
 
-/* The clocks of siblings, and the arrivals of one publication at each of them, may differ by this much. */
-#define STAMP_MARGIN_NS SEC_NS
-
 /* ---- Publications ---- */
 
 struct publication *
@@ -23,6 +20,7 @@ publication_copy(struct mem *mem, const struct publication *original)
     struct packer packer = pack_into(copy + 1, text_size);
     *copy = *original;
     copy->references = 1;
+    copy->lender = NULL;
     copy->text_size = text_size;
     copy->way = pack_text(&packer, original->way);
     copy->topic = pack_text(&packer, original->topic);
@@ -35,11 +33,28 @@ publication_copy(struct mem *mem, const struct publication *original)
     return copy;
 }
 
+struct publication *
+publication_borrow(struct mem *mem, const struct publication *original, struct publication *lender)
+{
+    struct publication *copy = mem_take(mem, sizeof(*copy));
+    if (copy != NULL) {
+        *copy = *original;
+        copy->references = 1;
+        copy->text_size = lender->text_size;
+        copy->lender = lender->lender != NULL ? lender->lender : lender;
+        copy->lender->references++;
+    }
+    return copy;
+}
+
 void
 publication_release(struct mem *mem, struct publication *publication)
 {
-    if (--publication->references == 0) {
-        mem_give(mem, publication, sizeof(*publication) + publication->text_size);
+    while (publication != NULL && --publication->references == 0) {
+        struct publication *lender = publication->lender;
+        mem_give(
+            mem, publication, sizeof(*publication) + (lender == NULL ? publication->text_size : 0));
+        publication = lender;
     }
 }
 

@@ -15,13 +15,17 @@
 #include "bridge/topics/topic_results.h"
 #include "core/limits.h"
 
+/* The clocks of siblings, and the arrivals of one publication at each of them, may differ by this much. */
+#define STAMP_MARGIN_NS SEC_NS
+
 /* A publication of our cluster, or one in transit. The logs of all links share one copy, whose texts follow the struct. */
 struct publication {
     uint32_t references;
     size_t text_size;
-    uint64_t source; /* as in struct link_position */
-    uint64_t digest; /* of its content, without the topic */
-    uint64_t stamp;  /* grows with each publication of this process */
+    struct publication *lender; /* has the texts instead, if it is not NULL */
+    uint64_t source;            /* as in struct link_position */
+    uint64_t digest;            /* of its content, without the topic */
+    uint64_t stamp;             /* grows with each publication of this process */
     struct instant arrived_at;
     struct wall timestamp;
     struct link_birth birth; /* .stamp 0: it is local, and has not been held */
@@ -85,6 +89,9 @@ struct stream_log {
 /* A copy with one reference. NULL: no memory. */
 MUST_CHECK struct publication *publication_copy(
     struct mem *mem, const struct publication *original);
+/* The same, with the texts of `lender`, which must be those of `original`. */
+MUST_CHECK struct publication *publication_borrow(
+    struct mem *mem, const struct publication *original, struct publication *lender);
 void publication_release(struct mem *mem, struct publication *publication);
 
 static inline size_t

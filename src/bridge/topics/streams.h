@@ -32,6 +32,7 @@ struct stream_arrival {
     struct publication borrowed;
     struct publication *copy;   /* made for the first log; the caller releases it */
     enum topic_result prepared; /* not TOPIC_PASSED: why no link can carry it */
+    bool is_admitted;           /* the rule's limits were applied when the link began to hold it */
 };
 
 /* Give a new publication its source, digest and stamp. */

@@ -31,8 +31,14 @@ topic_drops_count_imports(const struct feed_account *account, struct span label,
         [FEED_DROP_UNCONFIRMED] = TOPIC_UNCERTAIN,
     };
     struct bridge *bridge = account->context;
-    /* The sibling knows whether it has needed them, and counts them then. */
+    /* Our own logs have what a sibling with the same links has missed. If it goes on, it counts what it has needed. */
     if (span_equal(label, RELAY_LABEL)) {
+        const struct crossing relay = { .session = bridge_session(bridge, account->link),
+            .direction = POLICY_IMPORT,
+            .verdict.rule = POLICY_NO_RULE };
+        if (transit_siblings_are_divided(bridge)) {
+            topic_count_many(bridge, &relay, results[reason], count);
+        }
         return;
     }
     bool is_kept = span_starts_with(label, KEPT_LABEL_PREFIX);

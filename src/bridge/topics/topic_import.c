@@ -130,19 +130,28 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
 
-/* Set the header that the import rule names. */
+/* Set the header that the import rule names. A reply has no known origin, so it loses the headers of all rules. */
 static enum topic_result
-add_origin(struct bridge *bridge, const struct crossing *crossing, struct span *headers)
+set_origin(
+    struct bridge *bridge, const struct crossing *crossing, bool is_reply, struct span *headers)
 {
     const struct link *link = crossing->session->link;
-    const struct span name = policy_rule_origin_header(
-        policy_section(link_policy(bridge, link), POLICY_TOPICS), crossing->verdict.rule);
-    struct span ignored;
-    return name.size == 0 ? TOPIC_PASSED
-                          : topic_headers_replace(bridge, headers, name,
-                                crossing->way.size > 0 ? provenance_origin(crossing->way)
-                                                       : link_federation(link),
-                                &ignored);
+    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
+    uint32_t end =
+        is_reply ? link->topics.sides[POLICY_IMPORT].rule_count : crossing->verdict.rule + 1;
+    enum topic_result result = TOPIC_PASSED;
+    for (uint32_t i = is_reply ? 0 : crossing->verdict.rule; i < end && result == TOPIC_PASSED;
+         i++) {
+        const struct span name = policy_rule_origin_header(section, i);
+        struct span ignored;
+        if (name.size > 0) {
+            const struct span origin =
+                crossing->way.size > 0 ? provenance_origin(crossing->way) : link_federation(link);
+            result = topic_headers_replace(
+                bridge, headers, name, is_reply ? SPAN_NONE : origin, &ignored);
+        }
+    }
+    return result;
 }
 
 /* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */
@@ -175,8 +184,8 @@ deliver(struct bridge *bridge, const struct crossing *crossing, const struct lin
     struct span ignored;
     enum topic_result result = topic_headers_replace(
         bridge, &publication.message.headers, SPAN(REPLY_TO_HEADER), reply_to, &ignored);
-    result = result == TOPIC_PASSED && publish->answers == 0
-                 ? add_origin(bridge, crossing, &publication.message.headers)
+    result = result == TOPIC_PASSED
+                 ? set_origin(bridge, crossing, publish->answers != 0, &publication.message.headers)
                  : result;
     uint32_t count = result == TOPIC_PASSED ? receivers->count : 0;
     for (uint32_t i = 0; i < count; i++) {

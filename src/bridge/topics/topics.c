@@ -76,7 +76,7 @@ topics_init_link(struct bridge *bridge, struct link *link)
     call_limits_init(&topics->limits, &bridge->mem, bridge->hash_key);
     topics->policy_number = UINT32_MAX;
     streams_init(bridge, link);
-    list_init(&topics->standby.entries);
+    standby_init(bridge, link);
     list_init(&topics->kept);
     list_init(&topics->former_kept);
 }
@@ -145,6 +145,9 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
     if (!subscribers_is_of_bridge(item, &what)) {
         interest_notice(bridge, change, item);
     } else if (!span_equal(item->is.key.node_id, bridge->config.member.url)) {
+        if (!bridge->topics.has_met_sibling) {
+            topics_wake(&bridge->topics);
+        }
         bridge->topics.has_met_sibling = true;
     }
 }

@@ -49,8 +49,8 @@ struct topic_rule {
     struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
     bool passes_through;      /* of an export rule with `transit` */
     bool renames;
-    bool is_demanded; /* of an import rule: its topics are wanted beyond the hub, as of: */
-    uint64_t demand_version;
+    bool is_demanded;        /* of an import rule: its topics are wanted beyond the hub */
+    uint64_t demand_version; /* for which `is_demanded` holds */
 };
 
 /* The cached policy verdict of a topic. It holds for one policy and one period, and saves the evaluation of later publications. */
@@ -81,9 +81,9 @@ struct topic_seen {
 struct topic_side {
     struct topic_rule *rules;
     uint32_t rule_count;
-    bool accepts; /* some rule does; likewise: */
-    bool keeps;
-    bool passes_through;
+    bool accepts;        /* some rule does */
+    bool keeps;          /* some rule has `keep` */
+    bool passes_through; /* some rule has `transit` */
     struct map seen;
     struct list recent; /* the newest is last */
 };
@@ -149,12 +149,18 @@ struct stream_reader {
     struct instant closes_by;
 };
 
-/* A time in which no exporting bridge may have been connected to the cluster. */
+enum gap_cause {
+    GAP_NO_EXPORTER = 0,
+    GAP_CUT_OFF, /* the bridge ran, but no member answered it */
+    GAP_NEW_WAY, /* the link's standby did not reach back to the partner's former way */
+};
+
+/* A time in which the partner may have missed publications that are in no books. */
 struct stream_gap {
     struct wall from; /* the last publication that the partner got; .ns 0: there was no gap */
     struct wall until;
     struct instant noticed_at;
-    bool was_cut_off; /* the bridge ran, but no member answered it */
+    enum gap_cause cause;
 };
 
 /* What tells a gap (stream_gaps.h). */
@@ -204,10 +210,10 @@ struct carrier {
     struct origin_offer *offers; /* during a review; sorted by id */
     uint32_t offer_count;
     uint32_t origin_count; /* that it has brought into the table */
-    bool keeps; /* an import rule has `keep`; one that admits the partner's own publications: */
-    bool keeps_own;
-    bool is_watched; /* a silent link has to be noticed soon */
-    bool must_end;   /* an origin changes its way */
+    bool keeps;            /* an import rule has `keep` */
+    bool keeps_own;        /* such a rule admits the partner's own publications */
+    bool is_watched;       /* a silent link has to be noticed soon */
+    bool must_end;         /* an origin changes its way */
     /* Private to carriers.c. */
     struct instant vacant_since; /* INSTANT_NEVER: some bridge carries */
     uint32_t link_count;         /* of ours that import topics from the federation */
@@ -257,8 +263,8 @@ struct session_topics {
     struct link_interest heard;        /* the last; it stays when the session ends */
     enum interest_age heard_age;
     struct arena heard_memory;
-    bool was_greeted; /* some session has begun; the last one with LINK_FEATURE_TRANSIT: */
-    bool has_transit;
+    bool was_greeted; /* some session has begun */
+    bool has_transit; /* the last one had LINK_FEATURE_TRANSIT */
     struct session_ways ways;
     bool lacks_consents;             /* there was no memory for those of `heard` */
     uint64_t told_digest;            /* of our last INTEREST in this session; 0: none */
@@ -328,6 +334,9 @@ const struct topic_seen *bridge_next_topic(const struct bridge *bridge, uint32_t
 /* "rate_limited", and the same for people. */
 const char *topic_result_name(uint32_t result);
 const char *topic_result_text(enum topic_result result);
+
+/* "no exporting bridge was connected" */
+const char *stream_gap_text(enum gap_cause cause);
 
 /* ---- For the engine ---- */
 

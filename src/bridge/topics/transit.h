@@ -52,30 +52,25 @@ struct origin_offer {
     bool works;
 };
 
-/* A time in which publications of an origin may have been lost between two ways. */
-struct origin_gap {
-    struct wall from; /* .ns 0: there was none */
-    struct wall until;
-    struct instant noticed_at;
-};
-
-/* Only origin_marks.c writes it. */
+/* Only origin_marks.c writes it, but for `known_since`. */
 struct origin_marks {
     struct list all; /* the oldest first */
     uint32_t count;
-    uint64_t floor_stamp; /* the highest of the marks that had no room, of: */
-    uint64_t floor_partner;
-    uint64_t newest_stamp; /* of the last publication, which came from and at: */
-    uint64_t newest_partner;
+    uint64_t floor_stamp;   /* the highest of the marks that had no room */
+    uint64_t floor_partner; /* that has brought those */
+    uint64_t newest_stamp;  /* of the last publication; 0: unknown */
     struct instant newest_at;
     struct instant known_since; /* the marks say nothing of publications that are older */
+    uint64_t
+        doubted_count; /* dropped publications that are copies only if their mark's digest follows */
+    struct instant doubted_at; /* of the last of them */
 };
 
 /* A topic that a way on standby has, and the chosen one has not brought. */
 struct missing_topic {
     struct list in_origin;
-    struct span topic; /* in our cluster; behind the struct, and so is: */
-    struct span partner;
+    struct span topic;   /* in our cluster; behind the struct */
+    struct span partner; /* behind the struct */
     struct link_birth birth;
     struct instant sampled_at;
 };
@@ -95,32 +90,33 @@ struct origin {
     struct instant needed_at;
     struct instant indirect_at; /* when it last had a way through a hub; .ns 0: never */
     struct origin_marks marks;
-    struct origin_gap gap;
     struct list missing; /* the oldest first */
     uint32_t missing_count;
-    /* origin_election.c */
+    /* The election (origin_election.c) */
     struct origin_offer *offers; /* during a review */
     struct carrier *holder;      /* whose term takes it; NULL: this bridge does not */
+    uint64_t last_holder;        /* the id of the last one; 0: there was none */
     struct instant taken_at;
     struct carrier *pinned_to;  /* `keep` allows only this partner; NULL: any */
     bool is_leaving;            /* the holder's term ends, and another way follows */
     bool is_doubtful;           /* the holder's way has been on standby */
-    bool has_failed_over;       /* the former way has failed */
     bool is_held_by_sibling;    /* at the last review */
-    struct instant released_at; /* when a holder here or a sibling's last handed it over; with: */
-    bool was_given_up;          /* it did so for another way */
+    struct instant released_at; /* when a holder, here or at a sibling, has last ended its term */
+    bool was_given_up;          /* that holder has left the origin to another way */
     struct instant troubled_since;  /* INSTANT_NEVER: some bridge takes it over a working way */
+    struct instant rival_since;     /* INSTANT_NEVER: no way works but the holder's */
     struct instant outranked_since; /* INSTANT_NEVER: no better way works */
     uint32_t claim;                 /* our flags, with ORIGIN_CLAIMED; 0: we have no claim */
-    /* The hub's part: */
+    /* At a hub */
     struct span way; /* owned: what we announce; empty: nothing */
     bool has_way;    /* during a review: this bridge or a sibling has one */
     bool has_own_way;
-    uint8_t own_distance; /* to the nearest subscriber beyond our links, and: */
-    uint8_t distance;     /* beyond those of all siblings */
+    uint8_t own_distance; /* to the nearest subscriber beyond our links */
+    uint8_t distance;     /* to the nearest one beyond the links of any sibling */
     uint64_t relay_serial;
-    uint64_t heard_serial; /* of the last relay, which came from: */
-    uint64_t heard_instance;
+    uint64_t heard_serial;   /* of the last relay that has arrived */
+    uint64_t heard_instance; /* of the process that has sent it */
+    uint64_t heard_stamp;    /* bridge_topics.stamp at that time */
 };
 
 /* A way of the partner's last WAYS. */
@@ -142,6 +138,7 @@ struct standby {
     struct list entries; /* the oldest of each origin first */
     size_t size;
     uint32_t count;
+    struct map floors;        /* for each origin, the newest publication that is no longer held */
     uint64_t origins_version; /* of the checkpoint that it has followed */
 };
 
@@ -156,8 +153,8 @@ struct transit_sibling {
     struct span wanted;   /* as in link_checkpoint.origins, in any order */
     struct span partners; /* the u64 ids of those that it has transit rules for */
     struct span ways;
-    bool is_compared; /* with our links, since the last review; then: */
-    bool has_other_partner;
+    bool is_compared;       /* `has_other_partner` is from after the last review */
+    bool has_other_partner; /* one that no link of ours has */
 };
 
 struct bridge_transit {

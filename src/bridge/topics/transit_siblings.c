@@ -3,6 +3,7 @@
 #include "bridge/topics/transit_siblings.h"
 
 #include "base/cursor.h"
+#include "base/minmax.h"
 #include "bridge/topics/origins.h"
 #include "bridge/topics/sibling_notes.h"
 #include "bridge/topics/streams.h"
@@ -103,6 +104,17 @@ has_other_partner(const struct bridge *bridge, struct transit_sibling *sibling)
     return sibling->has_other_partner;
 }
 
+bool
+transit_siblings_are_divided(struct bridge *bridge)
+{
+    LIST_EACH (struct transit_sibling, sibling, &bridge->topics.transit.siblings, in_all) {
+        if (has_other_partner(bridge, sibling)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- Notes ---- */
 
 /* The part has begun at `start`, with room for its size. The next one begins at the result. */
@@ -132,8 +144,9 @@ compose_note(struct bridge *bridge)
     start = next_part(out, start);
     BRIDGE_EACH_ORIGIN (bridge, origin) {
         if (transit->has_rules && origin->own_distance != LINK_DISTANCE_NONE) {
-            link_origin_encode(
-                out, (struct link_origin){ origin->id, LINK_ORIGIN_TAKEN, origin->own_distance });
+            link_origin_encode(out,
+                (struct link_origin){
+                    .id = origin->id, .use = LINK_ORIGIN_TAKEN, .distance = origin->own_distance });
         }
     }
     start = next_part(out, start);
@@ -280,14 +293,18 @@ transit_siblings_return(struct bridge *bridge, struct session *session, struct s
     return send_relay(bridge, url, &relay) ? TOPIC_PASSED : TOPIC_NODE_DOWN;
 }
 
-/* Only a bridge that serves a partner at the time loses anything by a missing relay. */
+/* A partner that a sibling serves loses nothing by a missing relay, but for a backlog that this bridge sends later. */
 static void
 count_missed(struct bridge *bridge, const struct origin *origin, uint64_t count)
 {
     BRIDGE_EACH_LINK (bridge, link) {
         const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-        if (checkpoint != NULL && streams_active_readers(link) != 0 &&
-            link_origins_find(checkpoint->is.origins, origin->id).use == LINK_ORIGIN_TAKEN) {
+        if (checkpoint == NULL ||
+            link_origins_find(checkpoint->is.origins, origin->id).use != LINK_ORIGIN_TAKEN) {
+            continue;
+        }
+        keep_note_missed_relays(bridge, link, origin->heard_stamp);
+        if (!streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)) {
             const struct crossing crossing = { .session = streams_counting_session(link),
                 .direction = POLICY_EXPORT,
                 .verdict.rule = POLICY_NO_RULE };
@@ -309,6 +326,8 @@ follow_serial(struct bridge *bridge, const struct link_publish *frame, struct sp
     }
     origin->heard_instance = instance;
     origin->heard_serial = frame->term;
+    origin->heard_stamp =
+        max_u64(bridge->topics.stamp + 1, wall_between((struct wall){ 0 }, bridge->now.wall));
 }
 
 bool

@@ -27,6 +27,9 @@ bool transit_sibling_is_running(const struct bridge *bridge, const struct transi
 /* Whether a running sibling has transit rules for the link's partner. */
 bool transit_siblings_serve(const struct bridge *bridge, const struct link *link);
 
+/* Whether a sibling has transit rules for a partner that no link of ours has. */
+bool transit_siblings_are_divided(struct bridge *bridge);
+
 /* A publication that is not to be exported. It counts only if it is a sibling's note. */
 void transit_siblings_receive_note(
     struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);

@@ -9,6 +9,9 @@
 /* A new version waits this long for each pair of an origin and a link, so a large hub spends little of its time announcing. */
 #define PAUSE_PER_WAY_NS 1000u
 
+/* The review of a WAYS waits this long for each way, since each can change a claim in our cluster. */
+#define PAUSE_PER_HEARD_NS UINT64_C(250000)
+
 /* ---- Hearing ---- */
 
 static void
@@ -38,8 +41,10 @@ ways_hear(struct bridge *bridge, struct session *session, struct span ways)
     for (struct span rest = ways; link_way_next(&rest, &names, &way);) {
         count++;
     }
+    bridge->topics.due =
+        instant_earlier(bridge->topics.due, instant_after(bridge->topics.reviewed_at,
+                                                (count + known->heard_count) * PAUSE_PER_HEARD_NS));
     forget_heard(bridge, known);
-    topics_wake(&bridge->topics);
     size_t size = count * sizeof(*known->heard) + ways.size;
     known->heard = count == 0 ? NULL : mem_take(&bridge->mem, size);
     if (known->heard == NULL) {
@@ -123,7 +128,8 @@ ways_review(struct bridge *bridge)
         if (!origin->has_way) {
             set_way(bridge, origin, SPAN_NONE);
         }
-        if (origin->claim == 0 && instant_between(origin->needed_at, now) >= ORIGIN_MEMORY_NS) {
+        if (origin->claim == 0 && !origin_is_indirect(bridge, origin) &&
+            instant_between(origin->needed_at, now) >= ORIGIN_MEMORY_NS) {
             origins_free(bridge, origin);
         }
     }

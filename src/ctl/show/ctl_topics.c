@@ -296,10 +296,9 @@ print_streams(const json_t *links)
     json_decref(rows);
     CTL_EACH (link, links) {
         if (is_shown(links, link_at, 0) && json_is_object(ctl_at(link, "streams.gap"))) {
-            ctl_print_line("%s: no exporting bridge was connected; publications between %s and %s "
-                           "may be missing",
-                ctl_text(link, "name"), ctl_text(link, "streams.gap.from"),
-                ctl_text(link, "streams.gap.until"));
+            ctl_print_line("%s: %s; publications between %s and %s may be missing",
+                ctl_text(link, "name"), ctl_text(link, "streams.gap.reason"),
+                ctl_text(link, "streams.gap.from"), ctl_text(link, "streams.gap.until"));
         }
     }
 }

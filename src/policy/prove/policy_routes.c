@@ -96,6 +96,13 @@ list_routes(struct routes *routes, struct span origin)
 
 /* ---- keep ---- */
 
+/* A direct link comes before a hub with `keep`, so that no partner can displace another. */
+static bool
+is_direct(const struct policy_chain *route)
+{
+    return route->federation_count == 2;
+}
+
 static bool
 is_pinned(const struct policy_network *network, const struct policy_chain *route)
 {
@@ -186,7 +193,7 @@ check_against(const struct policy_route_check *check, const struct policy_chain 
     const struct policy_chain *route)
 {
     if (is_pinned(check->network, first) && !span_equal(partner_of(first), partner_of(route))) {
-        const bool is_conflict = is_pinned(check->network, route);
+        const bool is_conflict = !is_direct(first) && is_pinned(check->network, route);
         check->visit(check->host,
             &(const struct policy_route_finding){
                 .issue = is_conflict ? POLICY_ROUTE_KEEP_CONFLICT : POLICY_ROUTE_PINNED,
@@ -211,8 +218,8 @@ check_destination(const struct routes *routes, struct span destination)
     for (uint32_t i = 0; i < routes->count; i++) {
         const struct policy_chain *route = &routes->items[i];
         if (span_equal(destination_of(route), destination) &&
-            (first == NULL ||
-                (!is_pinned(check->network, first) && is_pinned(check->network, route)))) {
+            (first == NULL || (!is_direct(first) && !is_pinned(check->network, first) &&
+                                  is_pinned(check->network, route)))) {
             first = route;
         }
     }

@@ -446,7 +446,7 @@ START_TEST(a_bridge_that_was_cut_off_reports_a_gap)
     us()->health.is_cut_off = false;
     pass(2 * SEC_NS);
     const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
-    ck_assert(gap->was_cut_off && gap->from.ns == last.ns && gap->until.ns > last.ns);
+    ck_assert(gap->cause == GAP_CUT_OFF && gap->from.ns == last.ns && gap->until.ns > last.ns);
 }
 END_TEST
 
