@@ -75,7 +75,8 @@ work_scheduler_is_full_pass(const struct bridge *bridge, const struct event *eve
     const struct work_scheduler *scheduler = &bridge->scheduler;
     bool is_local = scheduler->has_call || event->kind == EVENT_TICK ||
                     (event->port == PORT_LINK &&
-                        (event->kind == EVENT_MESSAGE || event->kind == EVENT_DRAINED));
+                        (event->kind == EVENT_MESSAGE || event->kind == EVENT_DRAINED ||
+                            event->kind == EVENT_CONGESTED));
     return scheduler->needs_full_pass || scheduler->has_change || scheduler->is_unordered ||
            !is_local || scheduler->rib_changes != rib_changes(bridge->rib) ||
            rib_has_work(bridge->rib) || bridge->stopping || bridge->reconfigured;

@@ -24,6 +24,9 @@
 
 /* Each review expires replies and watches the links. A missed one shows a stall of this process. */
 #define REVIEW_NS SEC_NS
+/* The least time between two reviews, for each so many links. */
+#define REVIEW_PAUSE_NS    (10 * MS_NS)
+#define REVIEW_PAUSE_LINKS 64u
 /* For what found no memory, or no room on a link. */
 #define RETRY_NS (100 * MS_NS)
 /* A bridge that has joined waits at most so long to meet its siblings. */
@@ -275,6 +278,14 @@ topics_step(struct bridge *bridge)
         watch_joining(bridge);
     }
     if (!topics->policies_changed && !instant_reached(topics->due, now)) {
+        return;
+    }
+    /* A review visits all links, so a hub at which many of them change would do nothing else. */
+    struct instant paused_until = instant_after(
+        topics->reviewed_at, bridge->config.link_count / REVIEW_PAUSE_LINKS * REVIEW_PAUSE_NS);
+    if (!topics->policies_changed && bridge->stop.phase == STOP_NONE &&
+        !instant_reached(paused_until, now)) {
+        topics->due = paused_until;
         return;
     }
     topics->policies_changed =
