@@ -79,7 +79,7 @@
 
 /* The service records of one link and direction. */
 #define SERVICES_MAX 4096u
-/* Their bytes at the receiver, with paths. The sender stops at 1 MiB, before its renames. */
+/* Their bytes at the receiver. A bridge sends 1 MiB with paths, and its renames add at most as much, so only a faulty one reaches this. */
 #define SERVICES_SIZE_MAX ((size_t)4 * 1024 * 1024)
 
 /* The pairs of a source and a topic whose last publication a bridge remembers for a change of way: of one origin, and of all. */

@@ -2,6 +2,7 @@
 /* service_choice.c - see service_choice.h. */
 #include "bridge/services/service_choice.h"
 
+#include "base/minmax.h"
 #include "base/order.h"
 #include "bridge/rib/rib_decide.h"
 #include "bridge/services/service_export.h"
@@ -165,7 +166,7 @@ pass_on(struct bridge *bridge, struct service_candidate *candidate, struct arena
         .provider = copy->facts->provider,
         .path = text_list_append(arena, &copy->facts->path, bridge->config.federation),
         .avoid = collect_avoided(copy, arena),
-        .hops_left = copy->facts->hops_left - 1,
+        .hops_left = (uint32_t)min_u64(copy->facts->hops_left, ADVERTISEMENT_HOPS_DEFAULT) - 1,
         .is_lost = service_copy_is_lost(copy),
     };
     if (facts.path.items == NULL || facts.avoid.items == NULL) {
@@ -180,6 +181,7 @@ pass_on(struct bridge *bridge, struct service_candidate *candidate, struct arena
     enum service_offer offer = service_export_offer(
         bridge, route_id_of(copy->name, &facts), candidate->record, &facts, arena, &route);
     if (route != NULL) {
+        route->source_link = (uint16_t)copy->session->link->index;
         list_move(kept, &route->in_name);
     }
     candidate->has_changed_route = offer == SERVICE_OFFER_CHANGED;
@@ -207,7 +209,7 @@ update_routes(struct bridge *bridge, struct service_name *name, struct arena *ar
     return whole;
 }
 
-/* The routes of these providers will be withdrawn as gone, also if a longer path still has them for a moment. */
+/* A route that has just ended is withdrawn as gone. So is one that has just changed to a longer path, which has it for a moment. */
 static void
 free_gone_copies(struct bridge *bridge, const struct service_name *name)
 {
@@ -216,7 +218,7 @@ free_gone_copies(struct bridge *bridge, const struct service_name *name)
             continue;
         }
         struct service_route *route = service_export_find(bridge, route_id_of(name, copy->facts));
-        if (route != NULL) {
+        if (route != NULL && !list_empty(&route->in_queue)) {
             route->is_gone = true;
         }
         service_copy_free(bridge, copy);

@@ -14,22 +14,24 @@ static struct service_side
 count_exports(const struct bridge *bridge, const struct session *session)
 {
     const struct link_services *link = &session->link->services;
-    const uint32_t *own = link->placements[0];
+    const uint32_t *own = link->placements[SERVICE_TIER_OWN];
     uint64_t omitted_count = min_u64(session->services.sender.omitted_count, own[SERVICE_PLACED]);
     struct service_side side = { .withheld = 0 };
     if (!session_is_in_use(session) || link->rules.section == NULL) {
         return side;
     }
-    for (size_t kind = 0; kind < (gets_transit(session) ? 2u : 1u); kind++) {
-        side.counts[SERVICE_PASSED] += link->placements[kind][SERVICE_PLACED];
-        side.counts[SERVICE_NO_ROOM] += link->placements[kind][SERVICE_PLACED_NO_ROOM];
-        side.counts[SERVICE_INVALID] += link->placements[kind][SERVICE_PLACED_INVALID];
+    for (size_t tier = 0; tier < (gets_transit(session) ? SERVICE_TIER_COUNT : 1); tier++) {
+        side.counts[SERVICE_PASSED] += link->placements[tier][SERVICE_PLACED];
+        side.counts[SERVICE_NO_ROOM] += link->placements[tier][SERVICE_PLACED_NO_ROOM];
+        side.counts[SERVICE_INVALID] += link->placements[tier][SERVICE_PLACED_INVALID];
     }
     side.counts[SERVICE_PASSED] -= omitted_count;
     side.counts[SERVICE_NO_ROOM] += omitted_count;
     side.counts[SERVICE_DENIED] = bridge->services.routes.own_count - own[SERVICE_PLACED] -
                                   own[SERVICE_PLACED_NO_ROOM] - own[SERVICE_PLACED_INVALID];
-    side.withheld = gets_transit(session) ? 0 : link->placements[1][SERVICE_PLACED];
+    side.withheld = gets_transit(session)
+                        ? 0
+                        : service_count_placements(link, SERVICE_TIER_SHARE, SERVICE_PLACED);
     return side;
 }
 

@@ -11,6 +11,13 @@
 /* The JSON of a record beyond its attributes, name and namespace. */
 #define RECORD_EXTRA_SIZE (sizeof("\"name\":\"\",\"namespace\":\"\",,") - 1)
 
+/*
+ * Each partner's share of routes in transit, which a full link prefers: so many records, of which each counts once more for each so
+ * many bytes. One partner can thus not keep the records of the others from a link.
+ */
+#define SHARE_RECORDS     64u
+#define SHARE_RECORD_SIZE 512u
+
 /* The low bit of each placement in a word. */
 #define LOW_BITS UINT64_C(0x5555555555555555)
 
@@ -39,8 +46,9 @@ service_export_init(struct bridge *bridge)
 {
     struct service_routes *routes = &bridge->services.routes;
     map_init_by_number(&routes->by_id, &bridge->mem, offsetof(struct service_route, id));
-    list_init(&routes->kinds[0]);
-    list_init(&routes->kinds[1]);
+    for (size_t tier = 0; tier < SERVICE_TIER_COUNT; tier++) {
+        list_init(&routes->tiers[tier]);
+    }
     list_init(&routes->queue);
     list_init(&routes->refills);
 }
@@ -59,7 +67,7 @@ free_route(struct bridge *bridge, struct service_route *route)
     routes->slots[route->slot] = NULL;
     routes->first_free = (uint32_t)min_u64(routes->first_free, route->slot);
     routes->own_count -= !route->is_in_transit;
-    list_remove(&route->in_kind);
+    list_remove(&route->in_tier);
     list_remove(&route->in_name);
     list_remove(&route->in_queue);
     service_facts_free(&bridge->mem, route->facts);
@@ -128,7 +136,8 @@ add_route(struct bridge *bridge, uint64_t id, bool is_in_transit)
     route->is_in_transit = is_in_transit;
     routes->slots[route->slot] = route;
     routes->own_count += !is_in_transit;
-    list_push(&routes->kinds[is_in_transit], &route->in_kind);
+    route->tier = is_in_transit ? SERVICE_TIER_SURPLUS : SERVICE_TIER_OWN;
+    list_push(&routes->tiers[route->tier], &route->in_tier);
     list_init(&route->in_name);
     list_init(&route->in_queue);
     return route;
@@ -152,8 +161,11 @@ is_same_provider(const struct service_facts *a, const struct service_facts *b)
 static size_t
 size_on_link(const struct service_facts *facts)
 {
-    return RECORD_EXTRA_SIZE + facts->service.size + facts->json.size +
-           text_list_text_size(&facts->avoid);
+    /* A whole table of our own records has no paths. */
+    size_t way_size = facts->path.count == 1
+                          ? 0
+                          : text_list_text_size(&facts->path) + text_list_text_size(&facts->avoid);
+    return RECORD_EXTRA_SIZE + facts->service.size + facts->json.size + way_size;
 }
 
 enum service_offer
@@ -209,16 +221,14 @@ service_export_end(struct bridge *bridge, struct service_route *route)
 static bool
 has_room(const struct link_services *link)
 {
-    return link->placements[0][SERVICE_PLACED] + link->placements[1][SERVICE_PLACED] <
-               SERVICES_MAX &&
+    return service_count_placements(link, SERVICE_TIER_OWN, SERVICE_PLACED) < SERVICES_MAX &&
            link->placed_size + RECORD_SIZE_MAX <= LINK_SERVICES_SIZE_MAX;
 }
 
 static void
 want_refill(struct bridge *bridge, struct link_services *link)
 {
-    bool has_waiting = link->placements[0][SERVICE_PLACED_NO_ROOM] > 0 ||
-                       link->placements[1][SERVICE_PLACED_NO_ROOM] > 0;
+    bool has_waiting = service_count_placements(link, SERVICE_TIER_OWN, SERVICE_PLACED_NO_ROOM) > 0;
     if (has_waiting && list_empty(&link->in_refills) && has_room(link)) {
         list_push(&bridge->services.routes.refills, &link->in_refills);
     }
@@ -229,7 +239,7 @@ static void
 store_placement(struct link *link, struct service_route *route, enum service_placement placement)
 {
     enum service_placement before = service_placement_of(route, link->index);
-    uint32_t *counts = link->services.placements[route->is_in_transit];
+    uint32_t *counts = link->services.placements[route->tier];
     route->placements[link->index / SERVICE_PLACEMENTS_A_WORD] ^=
         (uint64_t)(before ^ placement) << 2 * (link->index % SERVICE_PLACEMENTS_A_WORD);
     counts[before] -= before != SERVICE_UNPLACED;
@@ -255,16 +265,20 @@ set_placement(struct bridge *bridge, struct link *link, struct service_route *ro
     want_refill(bridge, &link->services);
 }
 
-/* Our own records come before those in transit. */
+/* Displace routes of higher tiers than this one, the highest first, until the link has room. */
 static void
-make_room_for_own(struct bridge *bridge, struct link *link)
+make_room(struct bridge *bridge, struct link *link, size_t tier)
 {
-    LIST_EACH (struct service_route, route, &bridge->services.routes.kinds[1], in_kind) {
-        if (has_room(&link->services) || link->services.placements[1][SERVICE_PLACED] == 0) {
-            return;
-        }
-        if (service_placement_of(route, link->index) == SERVICE_PLACED) {
-            set_placement(bridge, link, route, SERVICE_PLACED_NO_ROOM);
+    const struct service_routes *routes = &bridge->services.routes;
+    struct link_services *own = &link->services;
+    for (size_t victim = SERVICE_TIER_SURPLUS; victim > tier; victim--) {
+        while (!has_room(own) && own->placements[victim][SERVICE_PLACED] > 0) {
+            own->victim_slot = (own->victim_slot + routes->slot_count - 1) % routes->slot_count;
+            struct service_route *route = routes->slots[own->victim_slot];
+            if (route != NULL && route->tier == victim &&
+                service_placement_of(route, link->index) == SERVICE_PLACED) {
+                set_placement(bridge, link, route, SERVICE_PLACED_NO_ROOM);
+            }
         }
     }
 }
@@ -299,9 +313,7 @@ place(struct bridge *bridge, struct link *link, struct service_route *route,
     }
     enum service_placement placement = shared->placement;
     if (placement == SERVICE_PLACED && service_placement_of(route, link->index) != SERVICE_PLACED) {
-        if (!route->is_in_transit) {
-            make_room_for_own(bridge, link);
-        }
+        make_room(bridge, link, route->tier);
         placement = has_room(&link->services) ? SERVICE_PLACED : SERVICE_PLACED_NO_ROOM;
     }
     set_placement(bridge, link, route, placement);
@@ -332,11 +344,38 @@ update_placement(struct bridge *bridge, struct link *link, struct service_route 
     }
 }
 
+/* Count the route in transit against its partner's share, if it fits. Returns its new tier. */
+static enum service_tier
+take_share(struct bridge *bridge, struct service_route *route)
+{
+    /* The link may have been replaced by another one, which began with 0. */
+    uint32_t *used = &bridge_link(bridge, route->share_link)->services.share_used;
+    *used -= (uint32_t)min_u64(*used, route->share_used);
+    used = &bridge_link(bridge, route->source_link)->services.share_used;
+    uint32_t cost = (uint32_t)(1 + size_on_link(route->facts) / SHARE_RECORD_SIZE);
+    route->share_link = route->source_link;
+    route->share_used = !route->has_ended && *used + cost <= SHARE_RECORDS ? cost : 0;
+    *used += route->share_used;
+    return route->share_used > 0 ? SERVICE_TIER_SHARE : SERVICE_TIER_SURPLUS;
+}
+
+/* The route is about to get this tier. */
+static void
+move_count(struct link *link, const struct service_route *route, enum service_tier tier)
+{
+    enum service_placement placement = service_placement_of(route, link->index);
+    if (placement != SERVICE_UNPLACED) {
+        link->services.placements[route->tier][placement]--;
+        link->services.placements[tier][placement]++;
+    }
+}
+
 /* Returns the number of links that it has visited. */
 static uint32_t
 place_queued(struct bridge *bridge, struct service_route *route, struct arena *arena)
 {
     size_t size = size_on_link(route->facts);
+    enum service_tier tier = route->is_in_transit ? take_share(bridge, route) : SERVICE_TIER_OWN;
     uint32_t visits = 0;
     list_remove(&route->in_queue);
     for (uint32_t i = 0; i < word_count(bridge); i++) {
@@ -344,6 +383,7 @@ place_queued(struct bridge *bridge, struct service_route *route, struct arena *a
         for (; bits != 0; bits &= bits - 1, visits++) {
             uint32_t link = i * SERVICE_PLACEMENTS_A_WORD + (uint32_t)__builtin_ctzll(bits) / 2;
             update_placement(bridge, bridge_link(bridge, link), route, size);
+            move_count(bridge_link(bridge, link), route, tier);
         }
     }
     if (route->has_ended) {
@@ -351,6 +391,11 @@ place_queued(struct bridge *bridge, struct service_route *route, struct arena *a
         return visits;
     }
     route->placed_size = (uint32_t)size;
+    if (tier != route->tier) {
+        route->needs_judging |= tier < route->tier;
+        route->tier = (uint8_t)tier;
+        list_move(&bridge->services.routes.tiers[tier], &route->in_tier);
+    }
     if (route->needs_judging) {
         struct shared_verdict shared = { .rules.section = NULL };
         route->needs_judging = false;
@@ -362,18 +407,18 @@ place_queued(struct bridge *bridge, struct service_route *route, struct arena *a
     return visits;
 }
 
-/* Place the routes that wait for room: our own first, and the newest first, which a search finds soonest. Returns the routes visited. */
+/* Place the routes that wait for room: by tier, and the newest first, which a search finds soonest. Returns the routes visited. */
 static uint32_t
 refill(struct bridge *bridge, struct link *link, struct arena *arena)
 {
     struct service_routes *routes = &bridge->services.routes;
     uint32_t visits = 0;
-    for (size_t kind = 0; kind < COUNT_OF(routes->kinds); kind++) {
-        const uint32_t *waiting = &link->services.placements[kind][SERVICE_PLACED_NO_ROOM];
-        for (struct list *at = routes->kinds[kind].prev;
-             at != &routes->kinds[kind] && *waiting > 0 && has_room(&link->services);
+    for (size_t tier = 0; tier < COUNT_OF(routes->tiers); tier++) {
+        const uint32_t *waiting = &link->services.placements[tier][SERVICE_PLACED_NO_ROOM];
+        for (struct list *at = routes->tiers[tier].prev;
+             at != &routes->tiers[tier] && *waiting > 0 && has_room(&link->services);
              at = at->prev, visits++) {
-            struct service_route *route = CONTAINER_OF(at, struct service_route, in_kind);
+            struct service_route *route = CONTAINER_OF(at, struct service_route, in_tier);
             if (service_placement_of(route, link->index) == SERVICE_PLACED_NO_ROOM) {
                 place_alone(bridge, link, route, arena);
             }
@@ -420,9 +465,9 @@ service_export_deadline(const struct bridge *bridge)
 /* ---- Links ---- */
 
 static bool
-has_placements(const struct link *link, bool is_in_transit)
+has_placements(const struct link *link, size_t tier)
 {
-    const uint32_t *counts = link->services.placements[is_in_transit];
+    const uint32_t *counts = link->services.placements[tier];
     return counts[SERVICE_PLACED] > 0 || counts[SERVICE_PLACED_NO_ROOM] > 0 ||
            counts[SERVICE_PLACED_INVALID] > 0;
 }
@@ -442,12 +487,14 @@ uint32_t
 service_export_review_link(struct bridge *bridge, struct link *link, struct service_rules before)
 {
     struct service_routes *routes = &bridge->services.routes;
-    size_t kind_count = link->services.passes_through || has_placements(link, true) ? 2 : 1;
+    bool has_transit = link->services.passes_through || has_placements(link, SERVICE_TIER_SHARE) ||
+                       has_placements(link, SERVICE_TIER_SURPLUS);
+    size_t tier_count = has_transit ? SERVICE_TIER_COUNT : 1;
     uint32_t visits = 0;
     struct arena arena;
     arena_init(&arena, &bridge->mem);
-    for (size_t kind = 0; kind < kind_count; kind++) {
-        LIST_EACH (struct service_route, route, &routes->kinds[kind], in_kind) {
+    for (size_t tier = 0; tier < tier_count; tier++) {
+        LIST_EACH (struct service_route, route, &routes->tiers[tier], in_tier) {
             bool was_placed = service_placement_of(route, link->index) == SERVICE_PLACED;
             /* A route that has never left the queue has no size yet. */
             if (route->placed_size > 0) {
@@ -468,9 +515,9 @@ void
 service_export_forget_link(struct bridge *bridge, struct link *link)
 {
     struct service_routes *routes = &bridge->services.routes;
-    for (size_t kind = 0; kind < COUNT_OF(routes->kinds); kind++) {
-        LIST_EACH (struct service_route, route, &routes->kinds[kind], in_kind) {
-            if (!has_placements(link, route->is_in_transit)) {
+    for (size_t tier = 0; tier < COUNT_OF(routes->tiers); tier++) {
+        LIST_EACH (struct service_route, route, &routes->tiers[tier], in_tier) {
+            if (!has_placements(link, tier)) {
                 break;
             }
             store_placement(link, route, SERVICE_UNPLACED);

@@ -78,6 +78,13 @@ struct leftovers {
     struct bridge *bridge;
     struct arena arena;
     struct leftover *first;
+    struct map origins; /* of struct awaited */
+};
+
+/* The answer of service_pace_awaits_origin(), which visits all links. */
+struct awaited {
+    struct span origin;
+    bool is_awaited;
 };
 
 static bool
@@ -486,6 +493,25 @@ settle_marked_names(struct bridge *bridge)
 
 /* ---- Leftovers ---- */
 
+static bool
+is_awaited(struct leftovers *leftovers, struct span origin)
+{
+    uint64_t hash = hash_bytes(&leftovers->bridge->hash_key, origin);
+    struct awaited *known = map_find(&leftovers->origins, hash, &origin);
+    if (known != NULL) {
+        return known->is_awaited;
+    }
+    const struct awaited answer = { arena_copy(&leftovers->arena, origin),
+        service_pace_awaits_origin(leftovers->bridge, origin) };
+    known = answer.origin.data == NULL ? NULL : arena_take(&leftovers->arena, sizeof(*known));
+    if (known == NULL) {
+        return true;
+    }
+    *known = answer;
+    /* Without memory, the leftover stays for the next pass. */
+    return !map_insert(&leftovers->origins, hash, known) || answer.is_awaited;
+}
+
 /* For member_sweep_services(), and keeps all: each becomes a sighting. */
 static bool
 add_leftover(void *owner, struct span json)
@@ -500,8 +526,8 @@ add_leftover(void *owner, struct span json)
         leftover->sighting = (struct service_sighting){
             .name = name,
             .origin = arena_copy(&leftovers->arena, record->origin),
-            .kind = service_pace_awaits_origin(bridge, record->origin) ? SERVICE_SIGHTING_AWAITED
-                                                                       : SERVICE_SIGHTING_LEFTOVER,
+            .kind = is_awaited(leftovers, record->origin) ? SERVICE_SIGHTING_AWAITED
+                                                          : SERVICE_SIGHTING_LEFTOVER,
         };
         list_push(&name->sightings, &leftover->sighting.in_name);
         service_mark_name(bridge, name);
@@ -517,7 +543,7 @@ may_return(void *owner, struct span json)
 {
     struct leftovers *leftovers = owner;
     const struct service_record *record = service_parse(leftovers->bridge, json, &leftovers->arena);
-    return record == NULL || service_pace_awaits_origin(leftovers->bridge, record->origin);
+    return record == NULL || is_awaited(leftovers, record->origin);
 }
 
 bool
@@ -526,6 +552,7 @@ service_import_marked(struct bridge *bridge)
     struct leftovers leftovers = { .bridge = bridge };
     uint64_t denied = bridge->mem.denied;
     arena_init(&leftovers.arena, &bridge->mem);
+    map_init_by_text(&leftovers.origins, &bridge->mem, offsetof(struct awaited, origin));
     member_sweep_services(bridge->member, add_leftover, &leftovers);
     bool whole = bridge->mem.denied == denied && settle_marked_names(bridge);
     /* The next pass settles these names again, with the leftovers that remain. */
@@ -536,6 +563,7 @@ service_import_marked(struct bridge *bridge)
     if (whole && !service_lists_has_open_page(bridge)) {
         member_sweep_services(bridge->member, may_return, &leftovers);
     }
+    map_destroy(&leftovers.origins);
     arena_destroy(&leftovers.arena);
     return whole && bridge->mem.denied == denied;
 }

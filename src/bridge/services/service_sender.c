@@ -145,7 +145,7 @@ service_sender_reset(struct bridge *bridge, struct session *session)
         service_sender_wake(bridge, session);
     }
     uint32_t placed_count =
-        link->services.placements[0][SERVICE_PLACED] + link->services.placements[1][SERVICE_PLACED];
+        service_count_placements(&link->services, SERVICE_TIER_OWN, SERVICE_PLACED);
     for (uint32_t slot = 0; sender->takes_changes && placed_count > 0; slot++) {
         const struct service_route *route = routes->slots[slot];
         if (route != NULL && service_placement_of(route, link->index) == SERVICE_PLACED) {
@@ -186,7 +186,8 @@ write_table(struct bridge *bridge, const struct link *link, struct buf *table, s
     struct json_writer writer = json_write_into(table);
     uint32_t omitted_count = 0;
     json_begin_array(&writer);
-    LIST_EACH (const struct service_route, route, &bridge->services.routes.kinds[0], in_kind) {
+    LIST_EACH (const struct service_route, route, &bridge->services.routes.tiers[SERVICE_TIER_OWN],
+        in_tier) {
         if (service_placement_of(route, link->index) != SERVICE_PLACED) {
             continue;
         }

@@ -70,11 +70,15 @@ struct service_sighting {
 struct service_route {
     uint64_t id;
     struct service_facts *facts; /* as they are sent, but before the export rule's rename */
-    struct list in_kind;
+    struct list in_tier;
     struct list in_name; /* of a route in transit */
     struct list in_queue;
     uint32_t slot;
     uint32_t placed_size; /* what it counts in link_services.placed_size */
+    uint32_t share_used;  /* what it counts in link_services.share_used of: */
+    uint16_t share_link;
+    uint16_t source_link; /* that has brought a route in transit */
+    uint8_t tier;         /* enum service_tier */
     bool is_in_transit;
     bool has_ended; /* it is freed when it leaves the queue */
     bool is_gone;   /* some way has reported that its provider has gone */
@@ -89,6 +93,18 @@ service_placement_of(const struct service_route *route, uint32_t link)
 {
     uint64_t word = route->placements[link / SERVICE_PLACEMENTS_A_WORD];
     return (enum service_placement)(word >> 2 * (link % SERVICE_PLACEMENTS_A_WORD) & 3);
+}
+
+/* How many routes of this tier and the higher ones have the placement on the link. */
+static inline uint32_t
+service_count_placements(
+    const struct link_services *link, enum service_tier first, enum service_placement placement)
+{
+    uint32_t count = 0;
+    for (size_t tier = first; tier < SERVICE_TIER_COUNT; tier++) {
+        count += link->placements[tier][placement];
+    }
+    return count;
 }
 
 /* Whether the link's rules are asked about the route. Otherwise no rule can send it there. */

@@ -44,9 +44,9 @@ find_copy(const struct bridge *bridge, const struct service_copies *copies, uint
 static size_t
 size_of(const struct service_facts *facts)
 {
-    return facts == NULL
-               ? 0
-               : facts->json.size + text_list_size(&facts->path) + text_list_size(&facts->avoid);
+    return facts == NULL ? 0
+                         : facts->json.size + text_list_text_size(&facts->path) +
+                               text_list_text_size(&facts->avoid);
 }
 
 static bool
@@ -220,12 +220,21 @@ replace_facts(struct bridge *bridge, struct service_copy *copy, struct service_f
 }
 
 static void
+free_names(struct bridge *bridge, struct text_list *names)
+{
+    mem_give(&bridge->mem, (void *)(uintptr_t)names->items, text_list_size(names));
+    *names = (struct text_list){ .count = 0 };
+}
+
+static void
 end_all(struct bridge *bridge, struct service_table *table)
 {
     LIST_EACH (struct service_copy, copy, &table->copies.in_order, in_table) {
         end_copy(bridge, copy, false);
     }
     clear_waiting(bridge, table);
+    free_names(bridge, &table->blocks);
+    free_names(bridge, &table->waiting_blocks);
     table->extent = SERVICE_EXTENT_NONE;
     table->unread_count = 0;
     table->dropped_count = 0;
@@ -243,19 +252,11 @@ service_table_init(struct bridge *bridge, struct session *session)
     buf_init(&table->waiting_array, &bridge->mem, LINK_SERVICES_SIZE_MAX);
 }
 
-static void
-free_blocks(struct bridge *bridge, struct service_table *table)
-{
-    mem_give(&bridge->mem, (void *)(uintptr_t)table->blocks.items, text_list_size(&table->blocks));
-    table->blocks = (struct text_list){ .count = 0 };
-}
-
 void
 service_table_destroy(struct bridge *bridge, struct session *session)
 {
     struct service_table *table = table_of(session);
     end_all(bridge, table);
-    free_blocks(bridge, table);
     map_destroy(&table->copies.by_id);
     map_destroy(&table->waiting.by_id);
     buf_destroy(&table->waiting_array);
@@ -278,7 +279,8 @@ static bool
 has_waiting(const struct service_table *table)
 {
     return table->has_waiting_array || !list_empty(&table->waiting.in_order) ||
-           table->waiting_extent != SERVICE_EXTENT_NONE;
+           table->waiting_extent != SERVICE_EXTENT_NONE ||
+           table->blocks.count > table->waiting_blocks.count;
 }
 
 bool
@@ -297,25 +299,58 @@ refresh_weight_of(const struct service_record *record)
     return is_short_lived ? (uint32_t)(1 + record->json.size / SERVICE_CHANGE_SIZE) : 0;
 }
 
+/* Replace an owned list. `names` may borrow from it. false: no memory. */
+static bool
+keep_names(struct bridge *bridge, struct text_list *kept, const struct text_list *names)
+{
+    struct text_list copy = { .count = 0 };
+    if (names->count > 0) {
+        size_t size = text_list_size(names);
+        void *room = mem_take(&bridge->mem, size);
+        if (room == NULL) {
+            return false;
+        }
+        struct packer packer = pack_into(room, size);
+        copy = text_list_pack(&packer, pack_spans(&packer, names->count), names);
+    }
+    free_names(bridge, kept);
+    *kept = copy;
+    return true;
+}
+
 /* false: no memory. */
 static bool
 set_blocks(struct bridge *bridge, struct service_table *table, const struct text_list *blocks)
 {
-    if (text_list_equal(&table->blocks, blocks)) {
+    if (text_list_same(&table->blocks, blocks)) {
         return true;
     }
-    size_t size = text_list_size(blocks);
-    void *room = size == 0 ? NULL : mem_take(&bridge->mem, size);
-    if (size > 0 && room == NULL) {
-        return false;
-    }
-    free_blocks(bridge, table);
     table->blocks_version++;
-    if (room != NULL) {
-        struct packer packer = pack_into(room, size);
-        table->blocks = text_list_pack(&packer, pack_spans(&packer, blocks->count), blocks);
+    return keep_names(bridge, &table->blocks, blocks);
+}
+
+/* Append the names that `all` lacks, up to the count that stands for an incomplete list. */
+static void
+add_names(struct text_list *all, struct span *items, const struct text_list *names)
+{
+    for (uint32_t i = 0; i < names->count && all->count <= LINK_CALL_AVOID_MAX; i++) {
+        if (!text_list_has(all, names->items[i])) {
+            items[all->count++] = names->items[i];
+        }
     }
-    return true;
+}
+
+/* A new block holds at once. The end of one waits for the pace, or a partner could make a hub send all its records again and again. */
+static bool
+receive_blocks(struct bridge *bridge, struct service_table *table, const struct text_list *blocks)
+{
+    struct span items[2][LINK_CALL_AVOID_MAX + 1];
+    struct text_list named = { .items = items[0] };
+    struct text_list all = { .items = items[1] };
+    add_names(&named, items[0], blocks);
+    add_names(&all, items[1], &table->blocks);
+    add_names(&all, items[1], blocks);
+    return set_blocks(bridge, table, &all) && keep_names(bridge, &table->waiting_blocks, &named);
 }
 
 /* A withdrawal waits only for a copy that is in effect, so those are bounded too. */
@@ -378,7 +413,7 @@ receive_changes(
     uint64_t denied = bridge->mem.denied;
     if (json_scan(json, NULL, 0, &bridge->tape, &doc, NULL) != JSON_OK ||
         !service_changes_read(&reader, &changes) ||
-        (changes.has_blocks && !set_blocks(bridge, table, &changes.blocks))) {
+        (changes.has_blocks && !receive_blocks(bridge, table, &changes.blocks))) {
         table->unread_count++;
         return;
     }
@@ -585,7 +620,8 @@ apply_waiting(struct bridge *bridge, struct session *session, struct arena *aren
 {
     struct service_table *table = table_of(session);
     if ((table->has_waiting_array && !apply_array(bridge, session, arena)) ||
-        !apply_changes(bridge, session, arena)) {
+        !apply_changes(bridge, session, arena) ||
+        !set_blocks(bridge, table, &table->waiting_blocks)) {
         return false;
     }
     if (table->waiting_extent > table->extent) {
@@ -664,8 +700,10 @@ service_table_review_standing(struct bridge *bridge, struct session *session)
     if (standings_equal(&before, &table->standing)) {
         return false;
     }
-    LIST_EACH (const struct service_copy, copy, &table->copies.in_order, in_table) {
+    LIST_EACH (struct service_copy, copy, &table->copies.in_order, in_table) {
         if (copy->name != NULL) {
+            /* Other blocks change each route that the link has brought, so it pays for them. */
+            copy->is_new |= before.blocks != table->standing.blocks;
             service_mark_name(bridge, copy->name);
         }
     }

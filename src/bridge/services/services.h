@@ -124,13 +124,15 @@ struct service_table {
     bool has_waiting_array;
     bool needs_judging;
     bool can_cover; /* for the claim of service_siblings.h */
-    bool has_heard; /* a SERVICES, in this process */
+    bool has_heard; /* this process has received a SERVICES on the session */
     enum service_extent waiting_extent;
     enum service_extent extent;      /* in this session */
     enum service_extent best_extent; /* in this process */
     uint32_t epoch;                  /* counts greetings */
     uint32_t blocks_version;
     struct text_list blocks; /* the federations that the remote bridge blocks; owned */
+    struct text_list
+        waiting_blocks; /* its last list. `blocks` has these at once, but loses a name only when the pace allows */
     uint64_t refresh_weight; /* the sum over the accepted copies */
     struct service_standing standing;
     struct instant silent_at;   /* without a frame by then, the partner has no records for us */
@@ -173,6 +175,14 @@ enum service_placement {
 };
 #define SERVICE_PLACEMENT_COUNT (SERVICE_PLACED_INVALID + 1)
 
+/* On a full link, a route takes the room of one with a higher tier. */
+enum service_tier {
+    SERVICE_TIER_OWN = 0,
+    SERVICE_TIER_SHARE,   /* in transit, and within the share of the partner that has brought it */
+    SERVICE_TIER_SURPLUS, /* in transit, and beyond that share */
+};
+#define SERVICE_TIER_COUNT (SERVICE_TIER_SURPLUS + 1)
+
 /* How fast a link may change what we advertise. */
 struct service_pace {
     struct token_bucket changes;
@@ -190,10 +200,12 @@ struct link_services {
     struct service_rules rules;
     struct policy_period period;
     bool passes_through;
-    bool is_awaited; /* service_pace_awaited_until() of SERVICE_EXTENT_ALL is not over */
+    bool is_awaited; /* after our start, its first complete table may still come */
     struct service_pace pace;
-    uint32_t placements[2][SERVICE_PLACEMENT_COUNT]; /* [1]: of routes in transit */
+    uint32_t placements[SERVICE_TIER_COUNT][SERVICE_PLACEMENT_COUNT];
     size_t placed_size;
+    uint32_t share_used;  /* by the routes that this link has brought */
+    uint32_t victim_slot; /* where the search for a route to displace goes on */
     struct list in_marked;
     struct list in_reviews;
     struct list in_refills;
@@ -207,9 +219,9 @@ struct service_routes {
     uint32_t slot_count;
     uint32_t first_free; /* no earlier slot is free */
     uint32_t own_count;
-    struct list kinds[2]; /* [1]: in transit */
-    struct list queue;    /* routes whose placements are out of date */
-    struct list refills;  /* links that may have room for a route that found none */
+    struct list tiers[SERVICE_TIER_COUNT];
+    struct list queue;   /* routes whose placements are out of date */
+    struct list refills; /* links that may have room for a route that found none */
     struct instant refill_at;
 };
 

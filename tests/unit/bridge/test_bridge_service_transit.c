@@ -413,12 +413,111 @@ START_TEST(full_link_prefers_own_records_and_fills_room_that_becomes_free)
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
     struct item_key key = rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(RECORD("own", "a")));
     pass(300 * MS_NS);
-    ck_assert_uint_eq(bridge_link(us(), TO_AP)->services.placements[0][SERVICE_PLACED], 1);
+    ck_assert_uint_eq(
+        bridge_link(us(), TO_AP)->services.placements[SERVICE_TIER_OWN][SERVICE_PLACED], 1);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 1);
     rig_peer_unadvertise(&rig, node, key);
     pass(300 * MS_NS);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
+}
+END_TEST
+
+/* A hub with a further link, which is down. Returns its index. */
+static uint32_t
+open_with_third_link(void)
+{
+    struct policy *policy = load_policy(HUB);
+    const struct rig_link links[] = { { "eu", NULL, policy }, { "ap", NULL, policy },
+        { "af", NULL, policy } };
+    rig.fragment_size = LINK_FRAGMENT_SIZE;
+    rig_add_bridge(&rig, "us", links, COUNT_OF(links));
+    rig_start(&rig);
+    node = rig_peer_join(&rig, US, "ws://us-node:1");
+    far[TO_EU] =
+        rig_far_join_with(&rig, US, "eu", "eu-1", RIG_TOPIC_FEATURES | LINK_FEATURE_RECORDS);
+    far[TO_AP] =
+        rig_far_join_with(&rig, US, "ap", "ap-1", RIG_TOPIC_FEATURES | LINK_FEATURE_RECORDS);
+    pass(SEC_NS);
+    return COUNT_OF(links) - 1;
+}
+
+static void
+note_result_of_db(void *result, const struct service_entry *entry)
+{
+    if (span_is(entry->service, "db.shop")) {
+        *(enum service_result *)result = entry->result;
+    }
+}
+
+START_TEST(partner_that_fills_a_link_keeps_no_other_from_it)
+{
+    enum service_result result = SERVICE_DENIED;
+    struct service_walk walk = {
+        .session = open_with_third_link(), .owner = &result, .visit = note_result_of_db
+    };
+    hear_many(0, SERVICES_MAX);
+    hear(TO_AP, ONE(AP, HOPS));
+    ck_assert(!bridge_walk_services(us(), &walk, UINT32_MAX));
+    ck_assert_int_eq(result, SERVICE_PASSED);
+    ck_assert_uint_eq(count_of(walk.session, POLICY_EXPORT, SERVICE_NO_ROOM), 1);
+    hear(TO_AP, "{\"gone\":[1]}");
+    ck_assert_uint_eq(count_of(walk.session, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
+}
+END_TEST
+
+/* Otherwise the receiver would drop records that the hub takes for sent. */
+START_TEST(long_paths_count_against_the_room_of_a_link)
+{
+    static char origin[NAME_SIZE_MAX - 32];
+    char item[2 * NAME_SIZE_MAX];
+    memset(origin, 'x', sizeof(origin) - 1);
+    open_with(HUB);
+    for (uint32_t id = 0; id < 2000; id++) {
+        (void)snprintf(item, sizeof(item),
+            "{\"records\":[{\"id\":%u,\"provider\":1,\"path\":[\"%s\",\"eu\"],\"hops_left\":255,"
+            "\"record\":{\"name\":\"s%u.shop\"}}]}",
+            id, origin, id);
+        rig_far_services(&rig, far[TO_EU], span_from_text(item));
+    }
+    pass(300 * MS_NS);
+    ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 2000);
+    ck_assert_uint_gt(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
+}
+END_TEST
+
+START_TEST(partner_cannot_give_a_record_more_hops)
+{
+    open_with(HUB);
+    hear(TO_EU, ONE(EU, "\"hops_left\":255"));
+    ck_assert(has(sent_to(TO_AP), "\"hops_left\":4,"));
+}
+END_TEST
+
+START_TEST(block_holds_at_once_and_its_end_waits_for_the_pace)
+{
+    open_with("import: {limits: {updates: {rate: 1/s, burst: 1}}, rules: []}\n" HUB);
+    hear_many(0, 32);
+    hear(TO_EU, "{\"blocks\":[\"ap\"]}");
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 0);
+    hear(TO_EU, "{\"blocks\":[]}");
+    pass(2 * SEC_NS);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 0);
+    pass(3 * SEC_NS);
+    ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 32);
+}
+END_TEST
+
+START_TEST(report_of_an_unused_path_does_not_make_a_later_withdrawal_final)
+{
+    open_with(HUB);
+    hear(TO_EU, RECORDS(CHANGE(1, EU, "db", "a")));
+    hear(TO_EU, RECORDS("{\"id\":2,\"provider\":1,\"path\":[" EU "]," HOPS
+                        ",\"record\":" RECORD("db", "a") "}"));
+    hear(TO_EU, "{\"gone\":[2]}");
+    hear(TO_EU, "{\"withdrawn\":[1]}");
+    const char *sent = sent_to(TO_AP);
+    ck_assert(has(sent, "withdrawn") && !has(sent, "gone"));
 }
 END_TEST
 
@@ -478,6 +577,11 @@ main(void)
     tcase_add_test(tcase, partners_block_follows_its_records);
     tcase_add_test(tcase, older_bridge_is_an_origin_and_gets_only_our_own_records);
     tcase_add_test(tcase, full_link_prefers_own_records_and_fills_room_that_becomes_free);
+    tcase_add_test(tcase, partner_that_fills_a_link_keeps_no_other_from_it);
+    tcase_add_test(tcase, long_paths_count_against_the_room_of_a_link);
+    tcase_add_test(tcase, partner_cannot_give_a_record_more_hops);
+    tcase_add_test(tcase, block_holds_at_once_and_its_end_waits_for_the_pace);
+    tcase_add_test(tcase, report_of_an_unused_path_does_not_make_a_later_withdrawal_final);
     tcase_add_test(tcase, confirmed_record_displaces_one_of_an_earlier_session);
     tcase_add_test(tcase, want_of_memory_ends_with_the_record_passed_on_or_with_a_session);
     return run_suite("bridge_service_transit", tcase);
