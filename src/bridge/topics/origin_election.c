@@ -312,12 +312,11 @@ fill_vacancy(struct bridge *bridge, struct origin *origin, const struct survey *
 
 /* A sibling that has gone without its marks may have delivered anything until now. */
 static void
-follow_sibling(const struct bridge *bridge, struct origin *origin, bool holds)
+follow_sibling(struct bridge *bridge, struct origin *origin, bool holds)
 {
     if (origin->is_held_by_sibling && !holds &&
         instant_between(origin->released_at, bridge->now.mono) >= GRACE_NS) {
-        origin->marks.known_since = bridge->now.mono;
-        origin->marks.newest_stamp = 0;
+        origin_marks_restart(bridge, origin);
     }
     origin->is_held_by_sibling = holds;
     if (holds && origin->holder == NULL) {

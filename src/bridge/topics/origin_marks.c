@@ -107,6 +107,15 @@ origin_marks_expire(struct bridge *bridge, struct origin *origin, struct instant
     }
 }
 
+void
+origin_marks_restart(struct bridge *bridge, struct origin *origin)
+{
+    origin_marks_expire(bridge, origin, INSTANT_NEVER);
+    origin->marks.newest_stamp = 0;
+    /* A publication's age lacks its time on the wire. */
+    origin->marks.known_since = instant_after(bridge->now.mono, STAMP_MARGIN_NS);
+}
+
 /* ---- Arrivals ---- */
 
 /* The origin is in the key, since all origins share one map. */
@@ -151,6 +160,16 @@ judge_unmarked(const struct bridge *bridge, const struct origin *origin,
                : TOPIC_PASSED;
 }
 
+/* A reload that gives a topic another rule can reorder what a way has held. The mark's digest then comes too early. */
+static bool
+is_overtaken(const struct bridge *bridge, const struct origin *origin,
+    const struct origin_mark *mark, const struct link_publish *publish)
+{
+    return origin->is_doubtful && !link_position_is_kept(&publish->position) &&
+           publish->birth.stamp < mark->stamp - min_u64(mark->stamp, STAMP_MARGIN_NS) &&
+           publish->age_ms > instant_between(origin->taken_at, bridge->now.mono) / MS_NS;
+}
+
 enum topic_result
 origin_marks_admit(struct bridge *bridge, struct origin *origin, const struct link_publish *publish)
 {
@@ -175,11 +194,11 @@ origin_marks_admit(struct bridge *bridge, struct origin *origin, const struct li
         }
         return TOPIC_NOT_CARRIER;
     }
-    /* A mark from before a sibling's KILL says nothing of what that sibling has delivered. */
     enum topic_result result = is_mark ? TOPIC_NOT_CARRIER
-                               : mark != NULL && mark->written_at.ns > marks->known_since.ns
-                                   ? TOPIC_PASSED
-                                   : judge_unmarked(bridge, origin, &fresh, publish->age_ms);
+                               : mark == NULL
+                                   ? judge_unmarked(bridge, origin, &fresh, publish->age_ms)
+                               : is_overtaken(bridge, origin, mark, publish) ? TOPIC_UNCERTAIN
+                                                                             : TOPIC_PASSED;
     if (is_mark) {
         marks->doubted_count -= min_u64(marks->doubted_count, mark->doubted_count);
     }

@@ -14,6 +14,9 @@ void origin_marks_init_bridge(struct bridge *bridge);
 /* Forget the marks that were written ORIGIN_MEMORY_NS before `now`. */
 void origin_marks_expire(struct bridge *bridge, struct origin *origin, struct instant now);
 
+/* Publications may have been delivered until now without a mark here. */
+void origin_marks_restart(struct bridge *bridge, struct origin *origin);
+
 /*
  * The holder has received a publication, which has its birth. TOPIC_PASSED: it is new, and is the mark
  * from now on. TOPIC_NOT_CARRIER: another way has brought it. TOPIC_UNCERTAIN: another way may have.

@@ -92,7 +92,8 @@ origins_note_indirect(struct bridge *bridge, struct origin *origin)
         link_origins_find(direct->receiver.origins, origin->id).use != LINK_ORIGIN_STANDBY) {
         origin->holder = direct;
         origin->last_holder = direct->id;
-        origin->taken_at = origin->marks.known_since = bridge->now.mono;
+        origin->taken_at = bridge->now.mono;
+        origin_marks_restart(bridge, origin);
     }
     origin->indirect_at = bridge->now.mono;
 }
