@@ -496,10 +496,11 @@ free_feed(struct member *member, struct feed *feed, struct actions *actions)
         actions_close(actions, feed->conn, CLOSE_NORMAL, SPAN("not needed any more"));
     }
     lose_queue(member, feed);
-    /* A node that stops reads our confirmation of its notice, and so all that was before. */
+    /* A node that stops reads our confirmation of its notice, and so all that was before. A sibling gets relays after that. */
     const struct roster_node *node =
         actions == NULL ? NULL : roster_find(&member->roster, peer_text_span(&feed->peer->url));
-    if (actions != NULL && (node == NULL || node->stop.state == STOP_RUNNING)) {
+    if (actions != NULL && (node == NULL || node->stop.state == STOP_RUNNING ||
+                               member_is_bridge(member, peer_text_span(&feed->peer->url)))) {
         report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
     }
     forget_unconfirmed(member, feed);
