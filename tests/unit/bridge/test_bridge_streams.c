@@ -675,7 +675,7 @@ START_TEST(a_remembered_verdict_ends_with_its_policy_and_its_period)
 }
 END_TEST
 
-START_TEST(a_publication_in_transit_is_denied)
+START_TEST(a_publication_in_transit_needs_the_feature)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -727,7 +727,7 @@ main(void)
     tcase_add_loop_test(
         tcase, a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2);
     tcase_add_loop_test(tcase, a_new_carrier_continues_at_the_checkpoint_of_its_exporter, 0, 3);
-    tcase_add_test(tcase, a_publication_in_transit_is_denied);
+    tcase_add_test(tcase, a_publication_in_transit_needs_the_feature);
     tcase_add_test(tcase, a_bridge_without_topic_rules_says_that_it_wants_nothing);
     return run_suite("bridge_streams", tcase);
 }
