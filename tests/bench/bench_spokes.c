@@ -48,7 +48,7 @@ struct arrivals {
     uint64_t frames; /* SERVICES */
     uint64_t bytes;  /* of those */
     uint64_t topic_bytes;
-    uint64_t topic_frame_ns; /* of the last frame about topics */
+    uint64_t topic_frame_ns; /* of the last INTEREST or WAYS */
 };
 
 static struct spoke spokes[ENDS_MAX];
@@ -169,7 +169,7 @@ take_message(struct end *end, const struct link_frame *frame, size_t size)
 {
     if (frame->type == LINK_FRAME_SERVICES) {
         count_records(end, frame->services);
-    } else if (frame->type >= LINK_FRAME_INTEREST) {
+    } else if (frame->type == LINK_FRAME_INTEREST || frame->type == LINK_FRAME_WAYS) {
         sharing.arrivals.topic_bytes += size;
         sharing.arrivals.topic_frame_ns = ends.now_ns;
     }
@@ -218,11 +218,12 @@ report(void)
     const struct arrivals *arrivals = &sharing.arrivals;
     printf("{\"links_seconds\": %.2f, \"records_seconds\": %.2f, \"topics_seconds\": %.2f, "
            "\"records\": %" PRIu64 ", \"frames\": %" PRIu64 ", \"bytes\": %" PRIu64
-           ", \"topic_bytes\": %" PRIu64 ", \"changes\": %u}\n",
+           ", \"topic_bytes\": %" PRIu64 ", \"changes\": %u, \"incomplete\": %u}\n",
         (double)(sharing.last_link_ns - sharing.first_link_ns) / SEC_NS,
         (double)(sharing.last_record_ns - sharing.last_link_ns) / SEC_NS,
         (double)(int64_t)(arrivals->topic_frame_ns - sharing.last_link_ns) / SEC_NS,
-        arrivals->records, arrivals->frames, arrivals->bytes, arrivals->topic_bytes, CHANGES);
+        arrivals->records, arrivals->frames, arrivals->bytes, arrivals->topic_bytes, CHANGES,
+        sharing.spoke_count - sharing.complete_count);
     (void)fflush(stdout);
     sharing.arrivals = (struct arrivals){ .records = 0 };
 }
@@ -234,14 +235,20 @@ ask_to_change(int number)
     is_asked_to_change = 1;
 }
 
-/* Topics have converged when the hub has sent nothing about them for 2 s. */
+/* Topics have converged when the hub has sent nothing about them for 2 s. The wait ends 20 s after the last link in any case. */
+static bool
+is_converging(void)
+{
+    uint64_t last_ns = max_u64(sharing.arrivals.topic_frame_ns, sharing.last_link_ns);
+    return ends.now_ns < sharing.last_link_ns + 20 * SEC_NS &&
+           (sharing.complete_count < sharing.spoke_count || ends.now_ns < last_ns + 2 * SEC_NS);
+}
+
 static void
 measure_sharing(void)
 {
     (void)signal(SIGUSR1, ask_to_change);
-    while (
-        sharing.complete_count < sharing.spoke_count ||
-        ends.now_ns < max_u64(sharing.arrivals.topic_frame_ns, sharing.last_link_ns) + 2 * SEC_NS) {
+    while (is_converging()) {
         ends_turn(100);
     }
     report();

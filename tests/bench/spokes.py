@@ -47,6 +47,8 @@ def connect(rig, programs, size, source, **settings):
                  policies=[write_policy(rig, source, *group) for group in enumerate(groups)], **settings)
     spokes = rig.start(1, ENDS / "bench_spokes", hub.link_port, rig.folder, SPOKES, size, source)
     report = read_report(spokes)
+    if report["incomplete"]:
+        sys.exit(f"bench: {report['incomplete']} spokes lack records 20 s after the last link")
     return hub, spokes, report
 
 
