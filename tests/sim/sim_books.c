@@ -191,3 +191,30 @@ sim_books_expect_no_loss(const struct sim_books_episode *episode, struct sim_pub
         fail(pubsub, "a loss is reported", &books, pubsub->count - episode->first, 0);
     }
 }
+
+void
+sim_books_compare_all(
+    const struct sim_books_episode *episode, struct sim_pubsub *pubsub, bool may_lose)
+{
+    static struct sim_books now;
+    struct sim_link_books added = { .accepted = 0 };
+    uint64_t missing = 0;
+    read_books(&now, pubsub);
+    for (uint32_t i = 0; i < pubsub->world->host_count * SIM_LINKS_MAX; i++) {
+        const struct sim_link_books *a =
+            &episode->before.links[i / SIM_LINKS_MAX][i % SIM_LINKS_MAX];
+        const struct sim_link_books *b = &now.links[i / SIM_LINKS_MAX][i % SIM_LINKS_MAX];
+        added.missed[POLICY_EXPORT] += b->missed[POLICY_EXPORT] - a->missed[POLICY_EXPORT];
+        added.missed[POLICY_IMPORT] += b->missed[POLICY_IMPORT] - a->missed[POLICY_IMPORT];
+        added.gaps += b->gaps - a->gaps;
+    }
+    for (uint32_t i = episode->first; i < pubsub->count; i++) {
+        missing += sim_pubsub_is_lost(pubsub, &pubsub->publications[i]);
+    }
+    uint64_t missed = added.missed[POLICY_EXPORT] + added.missed[POLICY_IMPORT];
+    if (added.gaps == 0 && missing > missed) {
+        fail(pubsub, "a loss is not counted", &added, pubsub->count - episode->first, missing);
+    } else if (!may_lose && missed + added.gaps > 0) {
+        fail(pubsub, "a loss is reported", &added, pubsub->count - episode->first, missing);
+    }
+}

@@ -46,6 +46,10 @@ void sim_books_begin(struct sim_books_episode *episode, const struct sim_pubsub 
 void sim_books_compare(
     const struct sim_books_episode *episode, struct sim_pubsub *pubsub, bool has_gap);
 
+/* The same through hubs: some bridge of the world counts each loss, or reports a gap. Without `may_lose`, none does. */
+void sim_books_compare_all(
+    const struct sim_books_episode *episode, struct sim_pubsub *pubsub, bool may_lose);
+
 /* No loss is reported. */
 void sim_books_expect_no_loss(const struct sim_books_episode *episode, struct sim_pubsub *pubsub);
 

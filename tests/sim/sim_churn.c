@@ -2,6 +2,7 @@
 /*
  * sim_churn.c - the scenario "churn": publications and services in a generated world in which many things break at once, and
  * subscribers and policies change. The checks of sim_pubsub.h hold throughout. When the faults are over, everything arrives.
+ * The scenario "transit" does the same in the worlds with hubs, where blocks come and go too.
  */
 #include <string.h>
 
@@ -114,10 +115,20 @@ reload_policy(struct sim_pubsub *pubsub)
 {
     struct sim_host *host = sim_pubsub_draw_bridge(pubsub, draw_federation(pubsub));
     uint32_t far = host->link_far[draw(pubsub, host->bridge_config.link_count)];
-    const struct sim_topic_rules rules =
-        sim_topic_rules_draw(&pubsub->topology.prng, host->federation, far);
+    struct sim_topic_rules rules = sim_pubsub_draw_rules(pubsub, host->federation, far);
+    rules.transit ^= pubsub->has_hubs && draw(pubsub, 4) == 0;
     if (pubsub->uses[host->index][far].count + 1 < SIM_TOPIC_USES_MAX) {
         (void)sim_pubsub_reload(pubsub, host, &rules);
+    }
+}
+
+static void
+toggle_block(struct sim_pubsub *pubsub)
+{
+    uint32_t own = draw_federation(pubsub);
+    uint32_t other = draw_federation(pubsub);
+    if (own != other && !sim_pubsub_are_linked(pubsub, own, other)) {
+        sim_pubsub_block(pubsub, own, other, pubsub->blocked[own].since[other] == 0);
     }
 }
 
@@ -180,6 +191,7 @@ static void
 heal(struct sim_pubsub *pubsub)
 {
     struct sim_world *world = pubsub->world;
+    uint32_t far_count = pubsub->has_hubs ? SIM_PUBSUB_FEDERATIONS : SIM_PUBSUB_WITHOUT_HUBS;
     while (!all_run(pubsub) && !world->failed) {
         plan_restarts(pubsub);
         sim_pubsub_wait(pubsub, SEC_NS);
@@ -190,8 +202,7 @@ heal(struct sim_pubsub *pubsub)
         for (uint32_t link = 0; link < host->bridge_config.link_count; link++) {
             command(pubsub, host, link, LINK_VERB_ENABLE);
         }
-        for (uint32_t far = 0; host->is_bridge && i != first && far < SIM_PUBSUB_FEDERATIONS;
-             far++) {
+        for (uint32_t far = 0; host->is_bridge && i != first && far < far_count; far++) {
             const struct sim_topic_uses *uses = &pubsub->uses[first][far];
             if (uses->count > 0 &&
                 !sim_pubsub_reload(pubsub, host, &uses->rules[uses->count - 1])) {
@@ -204,21 +215,22 @@ heal(struct sim_pubsub *pubsub)
     sim_pubsub_wait(pubsub, SETTLE_NS);
 }
 
-void
-sim_churn_run(struct sim_scenario *scenario)
+static void
+run(struct sim_pubsub *pubsub)
 {
     static void (*const changes[])(struct sim_pubsub *) = { reset_stream, reset_stream, cut_path,
         cut_path, freeze_host, kill_host, stop_bridge, operate_link, reload_policy, change_client,
-        change_client };
-    struct sim_pubsub *pubsub = sim_pubsub_create(scenario, false);
+        change_client, toggle_block };
+    struct sim_scenario *scenario = pubsub->scenario;
+    size_t change_count = COUNT_OF(changes) - !pubsub->has_hubs;
     uint32_t permille[COUNT_OF(changes)];
-    for (size_t i = 0; i < COUNT_OF(changes); i++) {
+    for (size_t i = 0; i < change_count; i++) {
         permille[i] = draw(pubsub, 2) == 0 ? 0 : draw(pubsub, 30);
     }
     sim_scenario_phase(scenario, "faults");
     subscribe_everywhere(pubsub);
     for (uint32_t turn = 0; turn < TURNS && !scenario->world.failed; turn++) {
-        for (size_t i = 0; i < COUNT_OF(changes); i++) {
+        for (size_t i = 0; i < change_count; i++) {
             if (draw(pubsub, 1000) < permille[i]) {
                 changes[i](pubsub);
             }
@@ -239,4 +251,17 @@ sim_churn_run(struct sim_scenario *scenario)
     sim_pubsub_wait(pubsub, 2 * SEC_NS);
     sim_pubsub_check_delivered(pubsub, first);
     sim_pubsub_check_services(pubsub, 0);
+}
+
+void
+sim_churn_run(struct sim_scenario *scenario)
+{
+    run(sim_pubsub_create(scenario, false));
+}
+
+/* With drawn policies on each border, few topics would pass two of them. */
+void
+sim_transit_run(struct sim_scenario *scenario)
+{
+    run(sim_pubsub_create_hubs(scenario, scenario->world.seed % 3 != 0));
 }

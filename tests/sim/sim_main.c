@@ -56,6 +56,8 @@ static const struct sim_scenario_kind scenarios[] = {
     { "streams", sim_streams_run },
     { "keep", sim_keep_run },
     { "cache", sim_cache_run },
+    { "hubs", sim_hubs_run },
+    { "transit", sim_transit_run },
     { "guards", sim_guards_run },
 };
 

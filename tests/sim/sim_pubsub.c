@@ -7,9 +7,10 @@
 
 #include "base/minmax.h"
 #include "tests/sim/sim_disk.h"
+#include "tests/sim/sim_routes.h"
 #include "tests/sim/sim_server.h"
 
-#define RULES_SIZE 2048u
+#define RULES_SIZE 4096u
 #define LOOK_NS    (50 * MS_NS)
 #define BALANCE_NS (500 * MS_NS)
 
@@ -63,15 +64,91 @@ sim_pubsub_reload(
     return true;
 }
 
+const struct sim_topic_rules *
+sim_pubsub_rules(const struct sim_pubsub *pubsub, uint32_t own, uint32_t far)
+{
+    const struct sim_topic_uses *uses =
+        &pubsub->uses[pubsub->world->federations[own].bridges[0]][far];
+    return uses->count == 0 ? NULL : &uses->rules[uses->count - 1];
+}
+
+/* A federation sets the origin header on all its links or on none, so that its subscribers can rely on it. */
+static bool
+sets_origin(const struct sim_pubsub *pubsub, uint32_t federation)
+{
+    return pubsub->has_hubs && (pubsub->world->seed + federation) % 3 != 0;
+}
+
+struct sim_topic_rules
+sim_pubsub_draw_rules(struct sim_pubsub *pubsub, uint32_t own, uint32_t far)
+{
+    struct prng *prng = &pubsub->topology.prng;
+    struct sim_topic_rules rules = sim_topic_rules_draw(prng, own, far);
+    if (pubsub->has_hubs) {
+        sim_topic_rules_draw_filters(&rules, prng, pubsub->world->federation_count);
+        rules.transit = pubsub->topology.borders[own][far].transit;
+        rules.sets_origin = sets_origin(pubsub, own);
+    }
+    return rules;
+}
+
+static uint32_t
+list_blocked(const void *owner, struct span *names, uint32_t capacity)
+{
+    const struct sim_blocked *blocked = owner;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < SIM_PUBSUB_FEDERATIONS && count < capacity; i++) {
+        if (blocked->since[i] != 0) {
+            names[count++] = span_from_text(sim_federation_names[i]);
+        }
+    }
+    return count;
+}
+
+static bool
+is_blocked(const void *owner, struct span name)
+{
+    struct span names[SIM_PUBSUB_FEDERATIONS];
+    const struct text_list list = { names, list_blocked(owner, names, COUNT_OF(names)) };
+    return text_list_has(&list, name);
+}
+
+void
+sim_pubsub_block(struct sim_pubsub *pubsub, uint32_t own, uint32_t other, bool blocks)
+{
+    struct sim_world *world = pubsub->world;
+    pubsub->blocked[own].since[other] = blocks ? world->now_ns : 0;
+    if (world->trace) {
+        printf("%.3f s: %s %s %s\n", (double)world->now_ns / 1e9, sim_federation_names[own],
+            blocks ? "blocks" : "unblocks", sim_federation_names[other]);
+    }
+    for (uint32_t i = 0; i < world->federations[own].bridge_count; i++) {
+        struct sim_host *host = &world->hosts[world->federations[own].bridges[i]];
+        if (host->alive) {
+            bridge_note_blocks(host->bridge);
+            sim_world_wake(world, host);
+        }
+    }
+}
+
 static void
 draw_border(struct sim_pubsub *pubsub, uint32_t own, uint32_t far, bool open)
 {
     const struct sim_federation *federation = &pubsub->world->federations[own];
-    struct sim_topic_rules rules = sim_topic_rules_draw(&pubsub->topology.prng, own, far);
+    struct sim_topic_rules rules = sim_pubsub_draw_rules(pubsub, own, far);
     rules.keeps = pubsub->world->has_disks;
     if (open) {
         rules.modes[POLICY_IMPORT] = SIM_TOPICS_OPEN;
         rules.modes[POLICY_EXPORT] += rules.modes[POLICY_EXPORT] == SIM_TOPICS_NONE;
+    }
+    /* A hub may get orders.new with a prefix. Replies and records must pass several borders in a row. */
+    if (open && pubsub->has_hubs) {
+        if (rules.modes[POLICY_EXPORT] == SIM_TOPICS_ORDERS) {
+            rules.modes[POLICY_EXPORT] = SIM_TOPICS_OPEN;
+        }
+        for (uint32_t direction = 0; direction < 2 && pubsub->world->seed % 4 != 0; direction++) {
+            rules.replies[direction] = rules.services[direction] = true;
+        }
     }
     for (uint32_t i = 0; i < federation->bridge_count; i++) {
         (void)sim_pubsub_reload(pubsub, &pubsub->world->hosts[federation->bridges[i]], &rules);
@@ -84,8 +161,8 @@ on_end(void *owner, const struct sim_host *host)
     sim_books_note_end(owner, host);
 }
 
-struct sim_pubsub *
-sim_pubsub_create(struct sim_scenario *scenario, bool open)
+static struct sim_pubsub *
+create(struct sim_scenario *scenario, bool open, bool has_hubs)
 {
     struct sim_pubsub *pubsub = calloc(1, sizeof(*pubsub));
     CHECK(pubsub != NULL);
@@ -97,7 +174,12 @@ sim_pubsub_create(struct sim_scenario *scenario, bool open)
     world->on_end_owner = pubsub;
     arena_init(&pubsub->arena, &world->mem);
     buf_init(&pubsub->text, &world->mem, SIZE_MAX);
-    sim_topology_generate(&pubsub->topology, scenario, SIM_PUBSUB_FEDERATIONS);
+    pubsub->has_hubs = has_hubs;
+    if (has_hubs) {
+        sim_topology_generate_hubs(&pubsub->topology, scenario, world->has_disks);
+    } else {
+        sim_topology_generate(&pubsub->topology, scenario, SIM_PUBSUB_WITHOUT_HUBS);
+    }
     /* A cluster's own connections are faster than a link, unless a fault holds them up. */
     world->faults.delay_max_ns = MS_NS;
     world->path.delay_ns = max_u64(world->path.delay_ns, 4 * MS_NS);
@@ -105,6 +187,10 @@ sim_pubsub_create(struct sim_scenario *scenario, bool open)
         struct sim_host *host = &world->hosts[i];
         buf_init(&pubsub->listings[i], &world->mem, SIZE_MAX);
         host->is_server |= !host->is_bridge && sim_topology_draw(&pubsub->topology, 4) == 0;
+        if (has_hubs) {
+            host->block_list =
+                (struct block_list){ &pubsub->blocked[host->federation], is_blocked, list_blocked };
+        }
     }
     if (world->trace) {
         sim_topology_print(&pubsub->topology, stdout);
@@ -118,6 +204,18 @@ sim_pubsub_create(struct sim_scenario *scenario, bool open)
     }
     sim_scenario_start(scenario, NULL);
     return pubsub;
+}
+
+struct sim_pubsub *
+sim_pubsub_create(struct sim_scenario *scenario, bool open)
+{
+    return create(scenario, open, false);
+}
+
+struct sim_pubsub *
+sim_pubsub_create_hubs(struct sim_scenario *scenario, bool open)
+{
+    return create(scenario, open, true);
 }
 
 void
@@ -250,7 +348,9 @@ publisher_of(struct sim_pubsub *pubsub, struct sim_host *node)
 {
     struct sim_stream **stream = &pubsub->publishers[node->index];
     char pattern[SIM_TEXT_MAX];
-    if (*stream == NULL) {
+    if (*stream == NULL && pubsub->publishers_ignore_replies) {
+        *stream = sim_world_connect(pubsub->world, PUBLISHER(node->index), node);
+    } else if (*stream == NULL) {
         snprintf(pattern, sizeof(pattern), "reply.h%u.*", node->index);
         *stream = connect_client(pubsub, node, PUBLISHER(node->index), pattern, NULL);
     }
@@ -275,13 +375,15 @@ publish_on(
     made->from = stream->ends[1].host;
     made->at = pubsub->world->now_ns;
     made->asks = asks;
+    made->is_large = size > 0;
     snprintf(made->topic, sizeof(made->topic), "%s", topic);
     sim_pubsub_reply_topic(made, reply_to);
     snprintf(text, sizeof(text),
         "{\"role\":\"pubsub-publish\",\"u\":\"p\",\"message\":{\"topic\":\"%s\",\"timestamp\":1,"
-        "\"message_id\":\"m%u\",\"publisher\":\"c\",\"headers\":{\"%s\":\"%s\"},"
+        "\"message_id\":\"m%u\",\"publisher\":\"c\",\"headers\":{%s\"%s\":\"%s\"},"
         "\"payload\":" SIM_PAYLOAD_HEAD "%u,\"data\":\"",
-        topic, made->id, asks ? "reply_to" : "note", asks ? reply_to : "", made->id);
+        topic, made->id, pubsub->has_hubs ? "\"" SIM_ORIGIN_HEADER "\":\"forged\"," : "",
+        asks ? "reply_to" : "note", asks ? reply_to : "", made->id);
     buf_reset(&pubsub->text);
     buf_add_text(&pubsub->text, text);
     struct prng prng = { .state = made->id };
@@ -352,6 +454,23 @@ read_text(struct span bytes, const char *key, char out[SIM_TEXT_MAX])
         rest.data == NULL ? "" : (const char *)rest.data);
 }
 
+static void
+check_origin_header(struct sim_pubsub *pubsub, const struct sim_publication *publication,
+    const struct sim_host *node, struct span bytes)
+{
+    static const char key[] = "\"" SIM_ORIGIN_HEADER "\":\"";
+    uint32_t origin = pubsub->world->hosts[publication->from].federation;
+    char named[SIM_TEXT_MAX];
+    read_text(bytes, key, named);
+    if (sets_origin(pubsub, node->federation) && publication->answers == NULL &&
+        (strcmp(named, sim_federation_names[origin]) != 0 ||
+            sim_text_after(sim_text_after(bytes, key), key).data != NULL)) {
+        sim_scenario_fail(pubsub->scenario, NULL,
+            "%s gets publication %u of %s with the origin '%s', or with two", node->name,
+            publication->id, sim_federation_names[origin], named);
+    }
+}
+
 void
 sim_pubsub_message(struct sim_pubsub *pubsub, uint32_t client, struct span bytes)
 {
@@ -372,6 +491,7 @@ sim_pubsub_message(struct sim_pubsub *pubsub, uint32_t client, struct span bytes
     read_text(bytes, "\"topic\":\"", topic);
     read_text(bytes, "\"reply_to\":\"", reply_to);
     sim_pubsub_judge(pubsub, publication, node, topic, reply_to);
+    check_origin_header(pubsub, publication, &hosts[node], bytes);
     if (client == PUBLISHER(node)) {
         if (publication->answers != NULL) {
             pubsub->publications[publication->answers->id].replied |= SIM_BIT(publication->from);
@@ -399,40 +519,39 @@ sim_pubsub_closed(struct sim_pubsub *pubsub, uint32_t client)
 
 /* Services. */
 
-static bool
-service_passes(
-    const struct sim_pubsub *pubsub, uint32_t own, uint32_t far, enum policy_direction direction)
-{
-    const struct sim_topic_uses *uses =
-        &pubsub->uses[pubsub->world->federations[own].bridges[0]][far];
-    return uses->count > 0 && uses->rules[uses->count - 1].services[direction];
-}
-
 static void
 check_listing(struct sim_pubsub *pubsub, const struct sim_host *node,
     const struct sim_host *provider, uint64_t cut_off)
 {
     struct span listing = buf_span(&pubsub->listings[node->index]);
     uint32_t far = provider->federation;
+    bool is_cut_off = (cut_off & (SIM_BIT(far) | SIM_BIT(node->federation))) != 0;
+    enum sim_demand demand =
+        is_cut_off ? SIM_FORBIDDEN : sim_routes_of_records(pubsub, far, node->federation);
     for (uint32_t i = 0; i < SIM_SERVICE_NAMES; i++) {
         char text[3 * SIM_TEXT_MAX];
-        bool is_due = pubsub->provides[provider->index][i] && i + 1 < SIM_SERVICE_NAMES &&
-                      (cut_off & (SIM_BIT(far) | SIM_BIT(node->federation))) == 0 &&
-                      service_passes(pubsub, far, node->federation, POLICY_EXPORT) &&
-                      service_passes(pubsub, node->federation, far, POLICY_IMPORT);
-        bool is_listed = false;
-        /* The name stands before the targets. A record in transit would have a longer name, and count too. */
+        bool is_offered = pubsub->provides[provider->index][i] && i + 1 < SIM_SERVICE_NAMES;
+        bool is_due = is_offered && demand == SIM_REQUIRED;
+        uint32_t copies = 0;
+        /* The name stands before the targets. A record under a wrong name counts too. */
         snprintf(text, sizeof(text), "%s\",\"namespace\"", sim_service_names[i]);
         for (struct span rest = sim_text_after(listing, text); rest.data != NULL;
              rest = sim_text_after(rest, text)) {
             struct span targets = sim_text_after(rest, "\"targets\":[");
             targets = span_part(targets, 0, span_find(targets, ']'));
-            is_listed = is_listed || sim_text_after(targets, provider->name).data != NULL;
+            copies += sim_text_after(targets, provider->name).data != NULL;
         }
         snprintf(text, sizeof(text), "\"%s-%s\"", sim_federation_names[far], sim_service_names[i]);
-        if (is_listed != is_due || (is_due && sim_text_after(listing, text).data == NULL)) {
+        uint32_t copies_max = is_offered && demand != SIM_FORBIDDEN
+                                  ? pubsub->world->federations[node->federation].bridge_count
+                                  : 0;
+        bool is_missing = is_due && (copies == 0 || sim_text_after(listing, text).data == NULL);
+        if (is_missing || (copies > copies_max && (copies_max == 0 || pubsub->has_hubs))) {
             sim_scenario_fail(pubsub->scenario, NULL, "%s %s the service %s of %s", node->name,
-                is_due ? "lacks" : "lists", sim_service_names[i], provider->name);
+                is_missing        ? "lacks"
+                : copies_max == 0 ? "lists"
+                                  : "repeats",
+                sim_service_names[i], provider->name);
         }
     }
 }

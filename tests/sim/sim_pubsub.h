@@ -5,8 +5,9 @@
  * Each node has one publisher and at most one subscriber, which answers the requests of other federations.
  * sim_pubsub_judge.c checks at all times:
  *
- *   - Nothing crosses a link or reaches a subscriber that the policy of either side denies, or under another name.
- *   - Nothing returns to its federation or passes in transit. A reply reaches only the topic of its request.
+ *   - Nothing crosses a link or reaches a subscriber that a policy or a block on its route denies, or under another name.
+ *   - Nothing returns to a federation that it has passed. A reply retraces its request, and reaches only that one's topic.
+ *   - The path of a PUBLISH is true, and so is the header that an import rule sets to the origin.
  *   - A PUBLISH matches an INTEREST of its term, and an INTEREST has only the patterns of import rules.
  *   - A subscriber gets a far publication once, and in its publisher's order within an export rule, except as enum sim_excuse says.
  */
@@ -17,11 +18,12 @@
 #include "tests/sim/sim_topic_policy.h"
 #include "tests/sim/sim_topology.h"
 
-#define SIM_PUBSUB_FEDERATIONS 3u
-#define SIM_PUBSUB_HOSTS       (SIM_PUBSUB_FEDERATIONS * (3 + SIM_BRIDGES_MAX))
-#define SIM_PUBLICATIONS_MAX   32768u
-#define SIM_TOPIC_USES_MAX     16u
-#define SIM_INTERESTS_MAX      4096u
+#define SIM_PUBSUB_FEDERATIONS  SIM_ROUTE_MAX
+#define SIM_PUBSUB_WITHOUT_HUBS 3u /* federations at most */
+#define SIM_PUBSUB_HOSTS        (SIM_PUBSUB_FEDERATIONS * (3 + SIM_BRIDGES_MAX))
+#define SIM_PUBLICATIONS_MAX    32768u
+#define SIM_TOPIC_USES_MAX      16u
+#define SIM_INTERESTS_MAX       32768u
 
 #define SIM_SERVICE_NAMES 3u /* the last one is denied */
 extern const char *const sim_service_names[SIM_SERVICE_NAMES];
@@ -39,6 +41,10 @@ enum sim_excuse {
     SIM_EXCUSE_NEW_CONNECTION,
     /* Both: the cluster kept the publication for a restarting exporter, while a sibling with other export rules served. */
     SIM_EXCUSE_RULES_DIFFER,
+    /* Order, between two topics: a new route has brought what the former one had denied or lost. */
+    SIM_EXCUSE_NEW_ROUTE,
+    /* Both: the route changed, and the importing bridge restarted too, so it did not know what the former route had brought. */
+    SIM_EXCUSE_ROUTE_FORGOTTEN,
 };
 
 /* A publication as a bridge has sent it to one node. */
@@ -53,11 +59,14 @@ struct sim_publication {
     uint32_t from; /* host */
     char topic[SIM_TEXT_MAX];
     uint64_t at;
-    bool asks;                              /* it has reply_to */
-    const struct sim_publication *answers;  /* or NULL */
-    bool crossed;                           /* some link, in one piece */
-    uint64_t received;                      /* a bit for the subscriber of each host */
-    uint64_t replied;                       /* likewise: its reply has reached the publisher */
+    bool asks;                             /* it has reply_to */
+    const struct sim_publication *answers; /* or NULL */
+    bool is_large;                         /* it may cross in segments, which are not read */
+    bool crossed;                          /* some link, in one piece */
+    uint8_t senders
+        [SIM_PUBSUB_FEDERATIONS]; /* likewise, to each federation: a bit for each that has sent it */
+    uint64_t received;            /* a bit for the subscriber of each host */
+    uint64_t replied;             /* likewise: its reply has reached the publisher */
     uint64_t connections[SIM_PUBSUB_HOSTS]; /* on which its node sent it to each host; 0: none */
     struct sim_feeding feedings[SIM_PUBSUB_HOSTS][2]; /* the first and the last */
 };
@@ -84,11 +93,22 @@ struct sim_interest {
     char pattern[16];
 };
 
+/* The federations that one federation blocks. */
+struct sim_blocked {
+    uint64_t since[SIM_PUBSUB_FEDERATIONS]; /* 0: not this one */
+};
+
 struct sim_pubsub {
     struct sim_scenario *scenario;
     struct sim_world *world;
     struct sim_topology topology;
     struct sim_topic_uses uses[SIM_PUBSUB_HOSTS][SIM_PUBSUB_FEDERATIONS];
+    bool has_hubs;
+    bool publishers_ignore_replies; /* new ones have no subscription */
+    struct sim_blocked blocked[SIM_PUBSUB_FEDERATIONS];
+    bool is_severed[SIM_PUBSUB_FEDERATIONS][SIM_PUBSUB_FEDERATIONS]; /* by the scenario, for long */
+    struct sim_topic_route last_routes[SIM_PUBSUB_FEDERATIONS]
+                                      [SIM_PUBSUB_FEDERATIONS]; /* by origin and receiver */
     struct sim_stream *publishers[SIM_PUBSUB_HOSTS];
     struct sim_subscriber subscribers[SIM_PUBSUB_HOSTS];
     bool provides[SIM_PUBSUB_HOSTS][SIM_SERVICE_NAMES];
@@ -110,6 +130,8 @@ struct sim_pubsub {
 
 /* Generate the scenario's world with drawn policies, and start it. With `open`, orders.new passes each border. */
 struct sim_pubsub *sim_pubsub_create(struct sim_scenario *scenario, bool open);
+/* The same with hubs, where orders.new passes each border that admits its route. A world with disks is a tree. */
+struct sim_pubsub *sim_pubsub_create_hubs(struct sim_scenario *scenario, bool open);
 /* NULL is allowed. */
 void sim_pubsub_free(struct sim_pubsub *pubsub);
 
@@ -119,6 +141,14 @@ void sim_pubsub_wait(struct sim_pubsub *pubsub, uint64_t duration_ns);
 struct sim_host *sim_pubsub_draw_node(struct sim_pubsub *pubsub, uint32_t federation);
 struct sim_host *sim_pubsub_draw_bridge(struct sim_pubsub *pubsub, uint32_t federation);
 bool sim_pubsub_are_linked(const struct sim_pubsub *pubsub, uint32_t own, uint32_t far);
+
+/* Rules of the kind that this world has. */
+struct sim_topic_rules sim_pubsub_draw_rules(struct sim_pubsub *pubsub, uint32_t own, uint32_t far);
+/* Those that the first bridge of `own` has now; NULL: the two are not linked. */
+const struct sim_topic_rules *sim_pubsub_rules(
+    const struct sim_pubsub *pubsub, uint32_t own, uint32_t far);
+/* All bridges of `own` begin or end a block of `other`, which is no partner of theirs. */
+void sim_pubsub_block(struct sim_pubsub *pubsub, uint32_t own, uint32_t other, bool blocks);
 
 /* Give the bridge these rules for rules->far. false: it cannot take them now. */
 bool sim_pubsub_reload(

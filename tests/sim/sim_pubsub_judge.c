@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "bridge/topics/topics.h"
-#include "tests/sim/sim_pubsub.h"
+#include "tests/sim/sim_routes.h"
 #include "tests/sim/sim_server_items.h"
 
 /* Hosts that were apart have heard of each other again after this. */
@@ -12,6 +12,9 @@
 
 /* A frame may wait so long for a link, and be sent again after that. */
 #define QUEUED_NS (60 * SEC_NS)
+
+/* Ordered pairs of federations. */
+#define BORDER_COUNT (SIM_PUBSUB_FEDERATIONS * SIM_PUBSUB_FEDERATIONS)
 
 struct sim_publication *
 sim_pubsub_find(struct sim_pubsub *pubsub, struct span bytes)
@@ -42,58 +45,18 @@ federation_of(const struct sim_pubsub *pubsub, uint32_t host)
     return pubsub->world->hosts[host].federation;
 }
 
-/* Policies. */
-
-/* The rules of a federation's bridges for another one. */
-struct rule_set {
-    const struct sim_topic_rules *items[SIM_BRIDGES_MAX * SIM_TOPIC_USES_MAX];
-    uint32_t count;
-};
-
 static void
-add_rules(struct rule_set *set, const struct sim_topic_uses *uses, uint64_t since)
+trace_step(const struct sim_pubsub *pubsub, const struct sim_publication *publication,
+    uint32_t from, uint32_t to)
 {
-    for (uint32_t i = 0; i < uses->count; i++) {
-        if (uses->until[i] >= since) {
-            set->items[set->count++] = &uses->rules[i];
-        }
+    const struct sim_world *world = pubsub->world;
+    if (world->trace && pubsub->has_hubs) {
+        printf("      %.3f publication %u: %s > %s\n", (double)world->now_ns / 1e9, publication->id,
+            world->hosts[from].name, world->hosts[to].name);
     }
 }
 
-/* Those that may have decided at `since` or later. */
-static struct rule_set
-rules_of(const struct sim_pubsub *pubsub, uint32_t own, uint32_t far, uint64_t since)
-{
-    const struct sim_federation *federation = &pubsub->world->federations[own];
-    struct rule_set set = { .count = 0 };
-    for (uint32_t i = 0; i < federation->bridge_count; i++) {
-        add_rules(&set, &pubsub->uses[federation->bridges[i]][far], since);
-    }
-    return set;
-}
-
-/* Whether rules of both sides since the publication let it arrive as `topic`, and with `replies` let it be answered. */
-static bool
-may_arrive(const struct sim_pubsub *pubsub, const struct sim_publication *publication,
-    uint32_t federation, const char *topic, bool replies)
-{
-    uint32_t origin = federation_of(pubsub, publication->from);
-    const struct rule_set exports = rules_of(pubsub, origin, federation, publication->at);
-    const struct rule_set imports = rules_of(pubsub, federation, origin, publication->at);
-    char crossing[SIM_TEXT_MAX];
-    char arriving[SIM_TEXT_MAX];
-    for (uint32_t i = 0; i < exports.count * imports.count; i++) {
-        const struct sim_topic_rules *export = exports.items[i / imports.count];
-        const struct sim_topic_rules *import = imports.items[i % imports.count];
-        if (sim_topic_rules_pass(export, POLICY_EXPORT, publication->topic, crossing) &&
-            sim_topic_rules_pass(import, POLICY_IMPORT, crossing, arriving) &&
-            strcmp(arriving, topic) == 0 &&
-            (!replies || (export->replies[POLICY_EXPORT] && import->replies[POLICY_IMPORT]))) {
-            return true;
-        }
-    }
-    return false;
-}
+/* Policies. */
 
 void
 sim_pubsub_judge(struct sim_pubsub *pubsub, const struct sim_publication *publication,
@@ -107,10 +70,11 @@ sim_pubsub_judge(struct sim_pubsub *pubsub, const struct sim_publication *public
             strcmp(topic, wanted) != 0) {
             fail(pubsub, publication, node, "gets a reply to a request of somebody else");
         }
-    } else if (!may_arrive(pubsub, publication, federation, topic, false)) {
-        fail(pubsub, publication, node, "gets what a policy denies");
+    } else if (!sim_routes_may_arrive(pubsub, publication, federation, topic, false)) {
+        fail(pubsub, publication, node, "gets what a policy or a block denies");
     } else if (reply_to[0] != '\0' &&
-               !(publication->asks && may_arrive(pubsub, publication, federation, topic, true) &&
+               !(publication->asks &&
+                   sim_routes_may_arrive(pubsub, publication, federation, topic, true) &&
                    span_starts_with(span_from_text(reply_to), SPAN("reply.mpreg-bridge.")))) {
         fail(pubsub, publication, node, "gets a reply_to that a policy denies");
     }
@@ -124,21 +88,107 @@ were_apart(const struct sim_pubsub *pubsub, uint32_t a, uint32_t b, uint64_t sin
     return pubsub->apart_at[a][b] + REUNION_NS >= since;
 }
 
+/* Whether the publication has come through a hub, or may have. */
+static bool
+has_passed_hub(
+    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
+{
+    uint64_t senders = publication->senders[federation_of(pubsub, node)];
+    return pubsub->has_hubs && senders != SIM_BIT(federation_of(pubsub, publication->from));
+}
+
+/* Whether the publication has crossed this border, or may have. */
+static bool
+may_have_crossed(const struct sim_publication *publication, uint32_t from, uint32_t to)
+{
+    return publication->is_large || (publication->senders[to] & SIM_BIT(from)) != 0;
+}
+
+/* Whether the export rules of the border may have had a part in bringing the publication to the node. */
+static bool
+may_have_exported(const struct sim_pubsub *pubsub, const struct sim_publication *publication,
+    uint32_t border, uint32_t node)
+{
+    uint32_t from = border / SIM_PUBSUB_FEDERATIONS;
+    uint32_t to = border % SIM_PUBSUB_FEDERATIONS;
+    return (from == federation_of(pubsub, publication->from) &&
+               to == federation_of(pubsub, node)) ||
+           (pubsub->has_hubs && may_have_crossed(publication, from, to));
+}
+
+static struct sim_rule_set
+rules_of_border(const struct sim_pubsub *pubsub, uint32_t border, uint64_t since)
+{
+    return sim_rule_set_of(
+        pubsub, border / SIM_PUBSUB_FEDERATIONS, border % SIM_PUBSUB_FEDERATIONS, since);
+}
+
 /* Whether export rules since the publication have differed in the topics that they pass, or in their names on the link. */
 static bool
 have_rules_differed(
     const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
 {
-    const struct rule_set exports = rules_of(pubsub, federation_of(pubsub, publication->from),
-        federation_of(pubsub, node), publication->at);
     bool differ = false;
-    for (uint32_t i = 1; i < exports.count; i++) {
-        const struct sim_topic_rules *a = exports.items[0];
-        const struct sim_topic_rules *b = exports.items[i];
-        differ = differ || a->modes[POLICY_EXPORT] != b->modes[POLICY_EXPORT] ||
-                 a->hides != b->hides || a->unwraps != b->unwraps;
+    for (uint32_t border = 0; border < BORDER_COUNT; border++) {
+        const struct sim_rule_set exports = rules_of_border(pubsub, border, publication->at);
+        for (uint32_t i = 1;
+             i < exports.count && may_have_exported(pubsub, publication, border, node); i++) {
+            const struct sim_topic_rules *a = exports.items[0];
+            const struct sim_topic_rules *b = exports.items[i];
+            differ = differ || a->modes[POLICY_EXPORT] != b->modes[POLICY_EXPORT] ||
+                     a->hides != b->hides || a->unwraps != b->unwraps;
+        }
     }
     return differ;
+}
+
+/* Whether two siblings of a hub that the publication has entered were apart since it was made. */
+static bool
+was_hub_divided(
+    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
+{
+    bool was_divided = false;
+    for (uint32_t hub = 0; hub < pubsub->world->federation_count; hub++) {
+        const struct sim_federation *own = &pubsub->world->federations[hub];
+        bool has_entered = hub != federation_of(pubsub, node) &&
+                           hub != federation_of(pubsub, publication->from) &&
+                           (publication->is_large || publication->senders[hub] != 0);
+        for (uint32_t i = 0; has_entered && i < own->bridge_count * own->bridge_count; i++) {
+            uint32_t a = own->bridges[i / own->bridge_count];
+            uint32_t b = own->bridges[i % own->bridge_count];
+            was_divided = was_divided || (a != b && were_apart(pubsub, a, b, publication->at));
+        }
+    }
+    return was_divided;
+}
+
+/* Whether some federation has got the two from more than one partner. */
+static bool
+have_routes_differed(const struct sim_publication *a, const struct sim_publication *b)
+{
+    bool differ = a->is_large || b->is_large;
+    for (uint32_t to = 0; to < SIM_PUBSUB_FEDERATIONS; to++) {
+        uint32_t senders = a->senders[to] | b->senders[to];
+        differ = differ || (senders & (senders - 1)) != 0;
+    }
+    return differ;
+}
+
+/* Whether a bridge that has got the publication on a second route may have been started since the first. */
+static bool
+has_importer_restarted(
+    const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
+{
+    bool has_restarted = false;
+    for (uint32_t i = 0; i < pubsub->world->host_count; i++) {
+        uint32_t federation = federation_of(pubsub, i);
+        uint32_t senders = publication->senders[federation];
+        bool may_import =
+            federation != federation_of(pubsub, node) || i == publication->feedings[node][1].bridge;
+        has_restarted |= may_import && (publication->is_large || (senders & (senders - 1)) != 0) &&
+                         pubsub->down_at[i] >= publication->at;
+    }
+    return has_restarted;
 }
 
 /* `late` has arrived after `early`, which may be the same publication. */
@@ -160,16 +210,29 @@ find_excuse(const struct sim_pubsub *pubsub, const struct sim_publication *early
                      early->connections[exporter] != 0 &&
                      late->connections[exporter] != early->connections[exporter];
     }
+    if (pubsub->has_hubs && strcmp(early->topic, late->topic) != 0 &&
+        have_routes_differed(early, late)) {
+        return SIM_EXCUSE_NEW_ROUTE;
+    }
+    if (pubsub->has_hubs && has_importer_restarted(pubsub, late, node)) {
+        return SIM_EXCUSE_ROUTE_FORGOTTEN;
+    }
+    /* The term that has ended may be that of a hub. */
+    bool is_in_transit = has_passed_hub(pubsub, late, node);
+    if (is_in_transit && was_hub_divided(pubsub, late, node)) {
+        return SIM_EXCUSE_SIBLINGS_APART;
+    }
     for (uint32_t i = 0; i < 4; i++) {
         const struct sim_feeding *a = &early->feedings[node][i / 2];
         const struct sim_feeding *b = &late->feedings[node][i % 2];
+        bool has_changed = a->term != b->term || is_in_transit;
         if (a->bridge != b->bridge && were_apart(pubsub, a->bridge, b->bridge, late->at)) {
             return SIM_EXCUSE_SIBLINGS_APART;
         }
-        if (a->term != b->term && exporter_lags && origin->bridge_count > 1) {
+        if (has_changed && exporter_lags && origin->bridge_count > 1) {
             return SIM_EXCUSE_EXPORTER_LAGS;
         }
-        if (a->term != b->term && has_restarted && origin->bridge_count > 1 &&
+        if (has_changed && has_restarted && origin->bridge_count > 1 &&
             have_rules_differed(pubsub, late, node)) {
             return SIM_EXCUSE_RULES_DIFFER;
         }
@@ -189,11 +252,13 @@ static bool
 has_two_rules(
     const struct sim_pubsub *pubsub, const struct sim_publication *publication, uint32_t node)
 {
-    const struct rule_set exports = rules_of(pubsub, federation_of(pubsub, publication->from),
-        federation_of(pubsub, node), publication->at);
     bool unwraps = false;
-    for (uint32_t i = 0; i < exports.count; i++) {
-        unwraps = unwraps || exports.items[i]->unwraps;
+    for (uint32_t border = 0; border < BORDER_COUNT; border++) {
+        const struct sim_rule_set exports = rules_of_border(pubsub, border, publication->at);
+        for (uint32_t i = 0;
+             i < exports.count && may_have_exported(pubsub, publication, border, node); i++) {
+            unwraps = unwraps || exports.items[i]->unwraps;
+        }
     }
     return unwraps;
 }
@@ -227,6 +292,14 @@ sim_pubsub_judge_order(
     const char *what = is_repeated ? "gets a duplicate" : "gets publications out of order";
     enum sim_excuse excuse =
         find_excuse(pubsub, is_repeated ? publication : last, publication, node);
+    /* That excuse must not hide a later publication of the same topic. */
+    for (uint32_t i = publication->id + 1; excuse == SIM_EXCUSE_NEW_ROUTE && i < last->id; i++) {
+        const struct sim_publication *later = &pubsub->publications[i];
+        if (later->from == publication->from && (later->received & SIM_BIT(node)) != 0 &&
+            strcmp(later->topic, publication->topic) == 0) {
+            excuse = find_excuse(pubsub, later, publication, node);
+        }
+    }
     if (excuse == SIM_EXCUSE_NONE) {
         fail(pubsub, publication, node, what);
     } else if (pubsub->world->trace) {
@@ -249,8 +322,8 @@ judge_interest(
     struct sim_pubsub *pubsub, uint32_t from, uint32_t to, const struct link_interest *interest)
 {
     uint64_t now_ns = pubsub->world->now_ns;
-    struct rule_set set = { .count = 0 };
-    add_rules(&set, &pubsub->uses[from][federation_of(pubsub, to)],
+    struct sim_rule_set set = { .count = 0 };
+    sim_rule_set_add(&set, &pubsub->uses[from][federation_of(pubsub, to)],
         now_ns > QUEUED_NS ? now_ns - QUEUED_NS : 0);
     for (uint32_t i = 0; i < interest->patterns.count; i++) {
         struct span pattern = interest->patterns.items[i];
@@ -282,30 +355,71 @@ was_asked_for(
     return false;
 }
 
+/* The frame's path and its sender. false: that is not the route which the publication has taken. */
+static bool
+read_route(const struct sim_pubsub *pubsub, const struct sim_publication *publication,
+    const struct link_publish *frame, uint32_t sender, struct sim_topic_route *route)
+{
+    *route = (struct sim_topic_route){ .count = 0 };
+    for (uint32_t i = 0; i <= frame->path.count; i++) {
+        uint32_t next = i == frame->path.count ? sender : 0;
+        while (i < frame->path.count && next < SIM_ROUTE_MAX &&
+               !span_is(frame->path.items[i], sim_federation_names[next])) {
+            next++;
+        }
+        if (next == SIM_ROUTE_MAX || sim_route_has(route, next) ||
+            (i > 0 && !may_have_crossed(publication, route->items[i - 1], next))) {
+            return false;
+        }
+        route->items[route->count++] = next;
+    }
+    return route->items[0] == federation_of(pubsub, publication->from);
+}
+
+static void
+judge_reply(
+    struct sim_pubsub *pubsub, const struct sim_publication *reply, uint32_t from, uint32_t to)
+{
+    const struct sim_publication *request = reply->answers;
+    uint32_t sender = federation_of(pubsub, from);
+    uint32_t receiver = federation_of(pubsub, to);
+    bool is_direct = sender == federation_of(pubsub, reply->from) &&
+                     receiver == federation_of(pubsub, request->from);
+    if (pubsub->has_hubs ? !may_have_crossed(request, receiver, sender) : !is_direct) {
+        fail(pubsub, reply, from, "sends a reply where its request has not come from");
+    }
+}
+
 static void
 judge_publish(
     struct sim_pubsub *pubsub, uint32_t from, uint32_t to, const struct link_publish *frame)
 {
     struct sim_publication *publication = sim_pubsub_find(pubsub, frame->payload);
-    struct rule_set set = { .count = 0 };
-    char crossing[SIM_TEXT_MAX];
-    bool is_allowed =
-        publication->answers != NULL && frame->answers != 0 &&
-        federation_of(pubsub, publication->answers->from) == federation_of(pubsub, to);
+    uint32_t receiver = federation_of(pubsub, to);
+    struct sim_crossing crossing = {
+        .sender = from,
+        .receiver = receiver,
+        .topic = frame->topic,
+        .asks = frame->token != 0,
+    };
+    trace_step(pubsub, publication, from, to);
     publication->crossed = true;
-    add_rules(&set, &pubsub->uses[from][federation_of(pubsub, to)], publication->at);
-    for (uint32_t i = 0; i < set.count; i++) {
-        is_allowed |=
-            sim_topic_rules_pass(set.items[i], POLICY_EXPORT, publication->topic, crossing) &&
-            span_is(frame->topic, crossing) &&
-            (frame->token == 0 || set.items[i]->replies[POLICY_EXPORT]);
-    }
-    if (federation_of(pubsub, publication->from) != federation_of(pubsub, from)) {
-        fail(pubsub, publication, from, "exports what its cluster has imported");
-    } else if (!is_allowed || sim_text_after(frame->headers, "reply").data != NULL) {
-        fail(pubsub, publication, from, "exports what its policy denies");
-    } else if (frame->answers == 0 && !was_asked_for(pubsub, from, to, frame)) {
+    publication->senders[receiver] |= (uint8_t)SIM_BIT(federation_of(pubsub, from));
+    if (sim_text_after(frame->headers, "reply").data != NULL) {
+        fail(pubsub, publication, from, "exports a reply topic");
+    } else if (publication->answers != NULL && frame->answers != 0) {
+        judge_reply(pubsub, publication, from, to);
+    } else if (!read_route(
+                   pubsub, publication, frame, federation_of(pubsub, from), &crossing.route)) {
+        fail(pubsub, publication, from, "exports with a false path");
+    } else if (sim_route_has(&crossing.route, receiver)) {
+        fail(pubsub, publication, from, "sends a publication back to where it has been");
+    } else if (!sim_routes_may_cross(pubsub, publication, &crossing)) {
+        fail(pubsub, publication, from, "exports what a policy or a block denies");
+    } else if (!was_asked_for(pubsub, from, to, frame)) {
         fail(pubsub, publication, from, "exports without interest");
+    } else {
+        pubsub->last_routes[crossing.route.items[0]][receiver] = crossing.route;
     }
 }
 
@@ -334,7 +448,7 @@ judge_frame(struct sim_pubsub *pubsub, uint32_t from, uint32_t to, struct span b
 
 /* Only the excuses rely on what the engine says here. */
 static uint64_t
-term_of(const struct sim_host *bridge, uint32_t far)
+term_of(const struct sim_pubsub *pubsub, const struct sim_host *bridge, uint32_t far)
 {
     uint64_t term = 1 + bridge->index + (bridge->life << 8);
     for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
@@ -343,7 +457,7 @@ term_of(const struct sim_host *bridge, uint32_t far)
             changes += (bridge_session_topics(bridge->bridge, id)->term & UINT32_MAX) +
                        bridge_session_stats(bridge->bridge, id).session->sessions;
         }
-        term += bridge->link_far[link] == far ? changes << 16 : 0;
+        term += bridge->link_far[link] == far || pubsub->has_hubs ? changes << 16 : 0;
     }
     return term;
 }
@@ -373,9 +487,10 @@ sim_pubsub_sent(
     } else if (origin == sender->federation) {
         fail(pubsub, publication, sender->index, "brings a publication back to its cluster");
     } else {
+        trace_step(pubsub, publication, sender->index, receiver->index);
         struct sim_feeding *feedings = publication->feedings[receiver->index];
-        feedings[1] =
-            (struct sim_feeding){ sender->index, term_of(sender, origin), stream->opened_at };
+        feedings[1] = (struct sim_feeding){ sender->index, term_of(pubsub, sender, origin),
+            stream->opened_at };
         feedings[0] = feedings[0].term == 0 ? feedings[1] : feedings[0];
     }
 }
@@ -386,23 +501,14 @@ sim_pubsub_sent(
 static uint32_t
 find_loser(const struct sim_pubsub *pubsub, const struct sim_publication *publication)
 {
-    uint32_t origin = federation_of(pubsub, publication->from);
+    struct sim_routes routes;
+    sim_routes_find(pubsub, federation_of(pubsub, publication->from), &routes);
     for (uint32_t i = 0; i < pubsub->world->host_count; i++) {
-        const struct sim_subscriber *subscriber = &pubsub->subscribers[i];
-        const struct rule_set exports =
-            rules_of(pubsub, origin, federation_of(pubsub, i), UINT64_MAX);
-        const struct rule_set imports =
-            rules_of(pubsub, federation_of(pubsub, i), origin, UINT64_MAX);
-        char crossing[SIM_TEXT_MAX];
-        char arriving[SIM_TEXT_MAX];
-        if (subscriber->pattern == NULL || exports.count == 0 ||
-            !sim_topic_rules_pass(exports.items[0], POLICY_EXPORT, publication->topic, crossing) ||
-            !sim_topic_rules_pass(imports.items[0], POLICY_IMPORT, crossing, arriving) ||
-            !sim_pattern_matches(span_from_text(subscriber->pattern), span_from_text(arriving))) {
+        bool is_answered = publication->asks;
+        if (pubsub->subscribers[i].pattern == NULL ||
+            !sim_routes_must_bring(pubsub, &routes, publication->topic, i, &is_answered)) {
             continue;
         }
-        bool is_answered = publication->asks && exports.items[0]->replies[POLICY_EXPORT] &&
-                           imports.items[0]->replies[POLICY_IMPORT];
         if (((is_answered ? publication->replied : publication->received) & SIM_BIT(i)) == 0) {
             return i;
         }

@@ -23,19 +23,78 @@ sim_topic_rules_draw(struct prng *prng, uint32_t own, uint32_t far)
     return rules;
 }
 
+void
+sim_topic_rules_draw_filters(
+    struct sim_topic_rules *rules, struct prng *prng, uint32_t federation_count)
+{
+    rules->has_hubs = true;
+    rules->filter_rejects = prng_chance(prng, 500);
+    for (uint32_t direction = 0; direction < 2; direction++) {
+        uint64_t filter = prng_chance(prng, 200) ? prng_below(prng, SIM_FILTER_COUNT) : 0;
+        uint64_t other = rules->own + 1 + prng_below(prng, federation_count - 1);
+        rules->filters[direction] = (enum sim_route_filter)filter;
+        rules->filtered[direction] = (uint32_t)(other % federation_count);
+    }
+}
+
 /* For the engine. */
+
+/* The keys that all accepting rules of one direction share. */
+struct shared_keys {
+    char match[SIM_TEXT_MAX];
+    const char *action;
+};
 
 /* A rule that accepts PREFIX + `match`, and renames it to `new_prefix` + {t} if that is not NULL. */
 static void
-write_accept(
-    FILE *file, const char *prefix, const char *match, const char *new_prefix, const char *keys)
+write_accept(FILE *file, const struct shared_keys *shared, const char *prefix, const char *match,
+    const char *new_prefix, const char *keys)
 {
-    fprintf(file, "      - {id: r%ld, match: {topic: '%s%s'}, %s, action: accept", ftell(file),
-        prefix, match, keys);
+    fprintf(file, "      - {id: r%ld, match: {topic: '%s%s'%s}, %s%s, action: accept", ftell(file),
+        prefix, match, shared->match, keys, shared->action);
     if (new_prefix != NULL) {
         fprintf(file, ", set: {topic: '%s{t}'}", new_prefix);
     }
     fputs("}\n", file);
+}
+
+static void
+write_rejected_origin(
+    FILE *file, const struct sim_topic_rules *rules, enum policy_direction direction)
+{
+    if (rules->filters[direction] == SIM_FILTER_ORIGIN) {
+        fprintf(file, "      - {id: filter, match: {origin: %s}, action: reject}\n",
+            sim_federation_names[rules->filtered[direction]]);
+    }
+}
+
+/* Writes the filter as a rejecting rule, or returns it as a condition. */
+static struct shared_keys
+write_filter(FILE *file, const struct sim_topic_rules *rules, enum policy_direction direction)
+{
+    struct shared_keys shared = { .action = "" };
+    const char *const *names = sim_federation_names;
+    uint32_t filtered = rules->filtered[direction];
+    enum sim_route_filter filter = rules->filters[direction];
+    if (direction == POLICY_EXPORT ? rules->transit : rules->sets_origin) {
+        shared.action =
+            direction == POLICY_EXPORT ? ", transit: true" : ", origin_header: " SIM_ORIGIN_HEADER;
+    }
+    if (filter == SIM_FILTER_HOPS) {
+        snprintf(shared.match, sizeof(shared.match), ", path: {max_hops: 2}");
+    } else if (filter == SIM_FILTER_PATH && rules->filter_rejects) {
+        fprintf(file, "      - {id: filter, match: {path: {includes: [%s]}}, action: reject}\n",
+            names[filtered]);
+    } else if (filter == SIM_FILTER_PATH) {
+        snprintf(shared.match, sizeof(shared.match), ", path: {excludes: [%s]}", names[filtered]);
+    } else if (filter == SIM_FILTER_ORIGIN && !rules->filter_rejects) {
+        snprintf(shared.match, sizeof(shared.match), ", origin: [%s, %s, %s, %s]",
+            names[(filtered + 1) % SIM_ROUTE_MAX], names[(filtered + 2) % SIM_ROUTE_MAX],
+            names[(filtered + 3) % SIM_ROUTE_MAX], names[(filtered + 4) % SIM_ROUTE_MAX]);
+    } else {
+        write_rejected_origin(file, rules, direction);
+    }
+    return shared;
 }
 
 static void
@@ -57,18 +116,42 @@ write_topics(FILE *file, const struct sim_topic_rules *rules, enum policy_direct
         return;
     }
     fprintf(file, "  %s:\n    rules:\n", exports ? "export" : "import");
+    const struct shared_keys shared = write_filter(file, rules, direction);
     if (exports ? rules->hides : rules->rejects_logs) {
         fprintf(file, "      - {id: denied, match: {topic: %s}, action: reject}\n",
             exports ? "'orders.secret.**'" : "['logs.*', '*.logs.*']");
     }
     if (exports ? rules->unwraps : rules->strips) {
-        write_accept(file, exports ? "wrap." : prefix, "{t**}", "", exports ? replies : keys);
+        write_accept(
+            file, &shared, exports ? "wrap." : prefix, "{t**}", "", exports ? replies : keys);
     }
     if (rules->modes[direction] != SIM_TOPICS_PREFIXED) {
-        write_accept(
-            file, rules->modes[direction] == SIM_TOPICS_OPEN ? "" : "orders.", "**", NULL, keys);
+        write_accept(file, &shared, rules->modes[direction] == SIM_TOPICS_OPEN ? "" : "orders.",
+            "**", NULL, keys);
     } else {
-        write_accept(file, exports ? "" : prefix, "{t**}", exports ? prefix : NULL, keys);
+        write_accept(file, &shared, exports ? "" : prefix, "{t**}", exports ? prefix : NULL, keys);
+    }
+}
+
+static void
+write_services(FILE *file, const struct sim_topic_rules *rules)
+{
+    fputs(rules->services[0] || rules->services[1] ? "services:\n" : "", file);
+    if (rules->services[POLICY_EXPORT]) {
+        fputs("  export:\n    rules:\n", file);
+        write_rejected_origin(file, rules, POLICY_EXPORT);
+        fprintf(file,
+            "      - {id: vault, match: {service: 'vault.*'}, action: reject}\n"
+            "      - {id: shop, match: {service: '{n}.shop'}, set: {service: '%s-{n}.shop'},"
+            " action: accept}\n%s",
+            sim_federation_names[rules->own],
+            rules->transit ? "      - {id: through, transit: true, action: accept}\n" : "");
+    }
+    if (rules->services[POLICY_IMPORT]) {
+        fputs("  import:\n    rules:\n", file);
+        write_rejected_origin(file, rules, POLICY_IMPORT);
+        fprintf(file, "      - {id: shop, match: {service: '%s%s*.shop'}, action: accept}\n",
+            rules->has_hubs ? "" : sim_federation_names[rules->far], rules->has_hubs ? "" : "-");
     }
 }
 
@@ -85,25 +168,45 @@ sim_topic_rules_write(const struct sim_topic_rules *rules, char *out, size_t siz
         write_topics(file, rules, POLICY_EXPORT);
         write_topics(file, rules, POLICY_IMPORT);
     }
-    fputs(rules->services[0] || rules->services[1] ? "services:\n" : "", file);
-    if (rules->services[POLICY_EXPORT]) {
-        fprintf(file,
-            "  export:\n    rules:\n"
-            "      - {id: vault, match: {service: 'vault.*'}, action: reject}\n"
-            "      - {id: shop, match: {service: '{n}.shop'}, set: {service: '%s-{n}.shop'},"
-            " action: accept}\n",
-            sim_federation_names[rules->own]);
-    }
-    if (rules->services[POLICY_IMPORT]) {
-        fprintf(file,
-            "  import: {rules: [{id: shop, match: {service: '%s-*.shop'}, action: accept}]}\n",
-            sim_federation_names[rules->far]);
-    }
+    write_services(file, rules);
     CHECK(ftell(file) < (long)size - 1);
     fclose(file);
 }
 
 /* The model. */
+
+bool
+sim_route_has(const struct sim_topic_route *route, uint32_t federation)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < route->count; i++) {
+        found = found || route->items[i] == federation;
+    }
+    return found;
+}
+
+bool
+sim_topic_rules_admit(const struct sim_topic_rules *rules, enum policy_direction direction,
+    const struct sim_topic_route *route)
+{
+    enum sim_route_filter filter = rules->filters[direction];
+    uint32_t filtered = rules->filtered[direction];
+    return rules->modes[direction] != SIM_TOPICS_NONE &&
+           (direction == POLICY_IMPORT || route->count == 1 || rules->transit) &&
+           !(filter == SIM_FILTER_ORIGIN && route->items[0] == filtered) &&
+           !(filter == SIM_FILTER_PATH && sim_route_has(route, filtered)) &&
+           !(filter == SIM_FILTER_HOPS && route->count > 2);
+}
+
+bool
+sim_topic_rules_admit_records(
+    const struct sim_topic_rules *rules, enum policy_direction direction, uint32_t origin)
+{
+    return rules->services[direction] &&
+           (direction == POLICY_IMPORT || origin == rules->own || rules->transit) &&
+           !(rules->filters[direction] == SIM_FILTER_ORIGIN &&
+               origin == rules->filtered[direction]);
+}
 
 /* What follows the first segment, if that is `segment`; else NULL. */
 static const char *

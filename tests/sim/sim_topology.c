@@ -138,7 +138,74 @@ add_mesh(struct sim_topology *topology)
     }
 }
 
+/* In half of the worlds, the spokes pass everything on too. */
+static void
+add_hub_shape(struct sim_topology *topology, bool is_tree)
+{
+    static const char *const shapes[] = { "chain", "hub", "ring", "hub and direct link", "diamond",
+        "two hubs", "two linked hubs" };
+    uint32_t choice = sim_topology_draw(topology, is_tree ? 2 : COUNT_OF(shapes));
+    uint32_t count = choice == 4  ? 4
+                     : choice > 4 ? 4 + sim_topology_draw(topology, 2)
+                                  : 3 + sim_topology_draw(topology, 3);
+    topology->world->federation_count = count;
+    topology->shape = shapes[choice];
+    topology->is_ring = choice == 2;
+    if (choice == 0 || choice == 2) {
+        for (uint32_t i = 0; i + 1 < count + topology->is_ring; i++) {
+            add_border(topology, i, (i + 1) % count);
+        }
+        return;
+    }
+    add_hubs(topology, choice < 4 ? 1 : 2);
+    if (choice == 3 || choice == 6) {
+        add_border(topology, choice == 3, 1 + (choice == 3));
+    }
+    bool spokes_pass = one_in(topology, 2);
+    for (uint32_t own = 0; own < count && spokes_pass; own++) {
+        for (uint32_t far = 0; far < count; far++) {
+            topology->borders[own][far].transit = true;
+        }
+    }
+}
+
+/* Give each bridge of the federation the links of other partners, if it has enough of them. */
+static void
+divide_links(struct sim_topology *topology, uint32_t own)
+{
+    uint32_t bridge_count = topology->world->federations[own].bridge_count;
+    uint32_t partner_count = 0;
+    for (uint32_t far = 0; far < topology->world->federation_count; far++) {
+        partner_count += topology->borders[own][far].style != SIM_STYLE_NONE;
+    }
+    for (uint32_t far = 0, turn = 0;
+         far < topology->world->federation_count && partner_count >= bridge_count; far++) {
+        if (topology->borders[own][far].style != SIM_STYLE_NONE) {
+            topology->borders[own][far].unlinked = ~SIM_BIT(turn++ % bridge_count);
+        }
+    }
+}
+
 /* Links. */
+
+/* The bridges of one federation that have links to another. */
+struct linked_bridges {
+    struct sim_host *items[SIM_BRIDGES_MAX];
+    uint32_t count;
+};
+
+static struct linked_bridges
+bridges_at(const struct sim_topology *topology, uint32_t own, uint32_t far)
+{
+    struct linked_bridges bridges = { .count = 0 };
+    for (uint32_t i = 0; i < topology->world->federations[own].bridge_count; i++) {
+        if ((topology->borders[own][far].unlinked & SIM_BIT(i)) == 0) {
+            bridges.items[bridges.count++] = bridge_of(topology, own, i);
+        }
+    }
+    CHECK(bridges.count > 0);
+    return bridges;
+}
 
 static void
 write_rules(
@@ -194,16 +261,17 @@ add_link(struct sim_topology *topology, struct sim_host *bridge, const struct si
 static void
 add_open_link(struct sim_topology *topology, struct sim_host *bridge, uint32_t far)
 {
-    uint32_t count = topology->world->federations[far].bridge_count;
-    struct link_session_config *session = add_link(topology, bridge, bridge_of(topology, far, 0));
+    const struct linked_bridges ends = bridges_at(topology, far, bridge->federation);
+    uint32_t count = ends.count;
+    struct link_session_config *session = add_link(topology, bridge, ends.items[0]);
     struct span *addresses = new_addresses(topology, session, session->address_count * count);
     session->name = span_from_text(topology->link_names[far]);
     session->bridge = SPAN_NONE;
     for (uint32_t i = 0; i < count; i++) {
-        topology->linked[bridge->index] |= SIM_BIT(bridge_of(topology, far, i)->index);
+        topology->linked[bridge->index] |= SIM_BIT(ends.items[i]->index);
     }
     for (uint32_t i = 0; i < session->address_count; i++) {
-        addresses[i] = span_from_text(bridge_of(topology, far, i)->link_address);
+        addresses[i] = span_from_text(ends.items[i]->link_address);
     }
 }
 
@@ -212,9 +280,13 @@ add_links(struct sim_topology *topology, uint32_t own, uint32_t number, uint32_t
 {
     const struct sim_border *border = &topology->borders[own][far];
     struct sim_host *bridge = bridge_of(topology, own, number);
-    uint32_t far_count = topology->world->federations[far].bridge_count;
-    uint32_t pairs = (uint32_t)min_u64(far_count, topology->world->federations[own].bridge_count);
+    const struct linked_bridges ends = bridges_at(topology, far, own);
+    uint32_t far_count = ends.count;
+    uint32_t pairs = (uint32_t)min_u64(far_count, bridges_at(topology, own, far).count);
     uint32_t first = bridge->bridge_config.link_count;
+    if ((border->unlinked & SIM_BIT(number)) != 0) {
+        return;
+    }
     if (border->style == SIM_STYLE_ADDRESSES && border->dials) {
         add_open_link(topology, bridge, far);
     } else if (border->style == SIM_STYLE_GROUP) {
@@ -223,7 +295,7 @@ add_links(struct sim_topology *topology, uint32_t own, uint32_t number, uint32_t
     } else if (border->style != SIM_STYLE_NONE) {
         for (uint32_t i = 0; i < far_count; i++) {
             if (border->style != SIM_STYLE_PAIRS || i % pairs == number % pairs) {
-                add_link(topology, bridge, bridge_of(topology, far, i));
+                add_link(topology, bridge, ends.items[i]);
             }
         }
     }
@@ -247,11 +319,14 @@ begin_world(struct sim_topology *topology, struct sim_scenario *scenario)
 }
 
 static void
-add_hosts_and_links(struct sim_topology *topology)
+add_hosts_and_links(struct sim_topology *topology, bool may_divide)
 {
     const struct sim_world *world = topology->world;
     for (uint32_t i = 0; i < world->federation_count; i++) {
         add_federation(topology, i);
+        if (may_divide && one_in(topology, 3)) {
+            divide_links(topology, i);
+        }
     }
     for (uint32_t own = 0; own < world->federation_count; own++) {
         for (uint32_t number = 0; number < world->federations[own].bridge_count; number++) {
@@ -268,7 +343,7 @@ sim_topology_generate(
 {
     begin_world(topology, scenario);
     add_shape(topology, federations_max);
-    add_hosts_and_links(topology);
+    add_hosts_and_links(topology, false);
 }
 
 void
@@ -276,7 +351,16 @@ sim_topology_generate_mesh(struct sim_topology *topology, struct sim_scenario *s
 {
     begin_world(topology, scenario);
     add_mesh(topology);
-    add_hosts_and_links(topology);
+    add_hosts_and_links(topology, false);
+}
+
+void
+sim_topology_generate_hubs(
+    struct sim_topology *topology, struct sim_scenario *scenario, bool is_tree)
+{
+    begin_world(topology, scenario);
+    add_hub_shape(topology, is_tree);
+    add_hosts_and_links(topology, true);
 }
 
 bool
@@ -307,8 +391,9 @@ sim_topology_print(const struct sim_topology *topology, FILE *out)
             const struct sim_border *border = &topology->borders[own][far];
             if (border->style != SIM_STYLE_NONE) {
                 fprintf(out,
-                    "      to %s: %s, %s, exports%s at cost %u, imports with preference %u\n",
+                    "      to %s: %s%s, %s, exports%s at cost %u, imports with preference %u\n",
                     sim_federation_names[far], styles[border->style],
+                    border->unlinked != 0 ? " of one bridge" : "",
                     border->dials ? "dials" : "accepts", border->transit ? " with transit" : "",
                     border->cost, border->preference);
             }

@@ -37,7 +37,8 @@ enum sim_style {
 struct sim_border {
     enum sim_style style;
     bool dials;
-    bool transit; /* it exports what it has imported */
+    bool transit;      /* it exports what it has imported */
+    uint64_t unlinked; /* a bit for the number of each own bridge that has no link there */
     uint32_t cost;
     uint32_t preference;
 };
@@ -63,6 +64,12 @@ void sim_topology_generate(
     struct sim_topology *topology, struct sim_scenario *scenario, uint32_t federations_max);
 /* The same with four to six federations and extra borders, so that hubs have several routes to most origins. */
 void sim_topology_generate_mesh(struct sim_topology *topology, struct sim_scenario *scenario);
+/*
+ * The same with three to five federations, of which some are hubs. Siblings may have different links. With `is_tree`, one route
+ * joins any two federations.
+ */
+void sim_topology_generate_hubs(
+    struct sim_topology *topology, struct sim_scenario *scenario, bool is_tree);
 void sim_topology_print(const struct sim_topology *topology, FILE *out);
 
 /* Below `count`. */
