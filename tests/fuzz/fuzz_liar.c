@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * fuzz_liar.c - one partner of a hub sends well-formed frames with false contents: paths, origins, ids, sequence numbers and
- * times. Between them sessions end and resume, policies and links change, and honest partners call and publish.
+ * fuzz_liar.c - one partner of a hub sends well-formed frames with false contents: paths, origins, ways, positions, ids, sequence
+ * numbers and times. Between them sessions end and resume, policies and links change, and honest partners call and publish.
  *
  * The oracle (liar_world.h): no CHECK fails, nothing that is denied crosses, honest partners are served, each of their calls gets
  * one reply, the hub stops in time, and all memory comes back.
@@ -10,10 +10,9 @@
  * and always 0, choose the truth, so that a session lasts long enough for several lies. The engine is driven only by events and
  * by the functions of bridge.h. With LIAR_TRACE=1 in the environment, the hub's log and each frame are printed.
  */
-#include "base/cursor.h"
 #include "base/minmax.h"
 #include "tests/support/check_failed.h"
-#include "tests/support/liar_world.h"
+#include "tests/support/liar_transit.h"
 
 #define STEP_SIZE  ((size_t)32)
 #define STEP_KINDS 32u
@@ -24,13 +23,8 @@
 #define TIME_TOTAL_NS   (100 * SEC_NS)
 #define SPARE_CONNS     8u
 
-#define PICK(array_) ((array_)[choose(COUNT_OF(array_))])
-
 /* A partner may delay a stop by the time for open calls and by one transfer. */
 #define STOP_TIME_MAX_NS (30 * SEC_NS)
-
-static struct cursor input;
-static struct partner *const liar = &world.partners[LIAR];
 
 static struct {
     bool ignores_calls;
@@ -46,88 +40,12 @@ static struct {
 
 static const char *const functions[] = { "shared.f", "eu.f", "us.f", "zz.f", "zz.g", "zz.secret",
     "eu.secret", "us.secret", "ap.f" };
-static const char *const federations[] = { "zz", "eu", "ap", "us", "yy" };
 static const struct text_list tag_sets[] = {
     LIST(T("honest"), T(FUNCTION_TAG_IDEMPOTENT)),
     { .count = 0 },
     LIST(T(FUNCTION_TAG_IDEMPOTENT)),
     LIST(T(ADVERTISEMENT_TAG_ORIGIN "us"), T(FUNCTION_TAG_FALLBACK)),
 };
-
-/* Parameters. */
-
-static uint32_t
-choose(size_t count)
-{
-    return (uint32_t)(cursor_u8(&input) % count);
-}
-
-/* true for one byte value in `odds`, and never for 0. */
-static bool
-one_in(uint32_t odds)
-{
-    return choose(odds) == odds - 1;
-}
-
-/* The truth, or with one chance in `odds` a neighbour of it, a boundary of some type, or any number. */
-static uint64_t
-distort(uint64_t truth, uint32_t odds)
-{
-    const uint64_t lies[] = { 0, 1, truth - 1, truth + 1, truth + 1000, INT32_MAX, UINT32_MAX,
-        LINK_CLOCK_MAX, INT64_MAX, (uint64_t)INT64_MAX + 1, UINT64_MAX - 1, UINT64_MAX };
-    if (!one_in(odds)) {
-        return truth;
-    }
-    return one_in(8) ? cursor_u64(&input) : PICK(lies);
-}
-
-static struct wall
-draw_clock(void)
-{
-    return (struct wall){ (int64_t)distort((uint64_t)rig.now.wall.ns, 2) };
-}
-
-static uint64_t
-draw_sequence(void)
-{
-    return max_u64(distort(liar->sent + 1, 32), 1);
-}
-
-/* The true path of the liar's own calls and routes is the first. */
-static struct text_list
-draw_path(void)
-{
-    static const uint32_t counts[] = { 1, 1, 1, 2, 2, 3, PATH_COUNT_MAX - 1, PATH_COUNT_MAX };
-    uint32_t count = PICK(counts);
-    struct span *items = arena_take(&rig.wire.arena, count * sizeof(*items));
-    CHECK(items != NULL);
-    for (uint32_t i = 0; i < count; i++) {
-        items[i] = i + 3 < count ? SPAN("xx") : span_from_text(PICK(federations));
-    }
-    items[count - 1] = count > 1 && !one_in(4) ? SPAN("zz") : items[count - 1];
-    return (struct text_list){ items, count };
-}
-
-/* Arguments or a payload as liar_world.h describes them. */
-static struct span
-draw_array(const char *sender)
-{
-    static const size_t sizes[] = { 24, 24, 3000, 20000 };
-    size_t size = PICK(sizes);
-    char *text = arena_take_raw(&rig.wire.arena, size);
-    CHECK(text != NULL);
-    int start = snprintf(text, size, "[\"%s\",\"%s", sender, one_in(2) ? "slow" : "");
-    memset(&text[start], 'x', size - (size_t)start);
-    text[size - 2] = '"';
-    text[size - 1] = ']';
-    return span_from(text, size);
-}
-
-static struct span
-draw_liar_array(void)
-{
-    return draw_array(world.is_closed ? "denied" : "zz");
-}
 
 /* How often to repeat a message. */
 static uint32_t
@@ -197,8 +115,7 @@ send_table(void)
     }
     partner_send(
         liar, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .sequence = liar->sent + 1 });
-    if ((liar->own_hello.features &
-            ~(LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_CACHE)) == PARTNER_FEATURES) {
+    if ((liar->own_hello.features & ~(HUB_FEATURES | LINK_FEATURE_CACHE)) == PARTNER_FEATURES) {
         partner_send(
             liar, &(struct link_frame){ .type = LINK_FRAME_INTEREST, .interest = interest });
     }
@@ -214,6 +131,22 @@ ensure_session(void)
             send_table();
         }
         world_settle();
+    }
+}
+
+/* The same for a session in which the liar may act as a hub. */
+static void
+ensure_hub_session(void)
+{
+    bool is_hub = (liar->own_hello.features & HUB_FEATURES) == HUB_FEATURES;
+    if (!(partner_is_connected(liar) && is_hub) && may_connect()) {
+        struct link_hello hello = partner_connect(liar, false);
+        hello.features |= HUB_FEATURES;
+        if (partner_greet(liar, &hello)) {
+            send_table();
+            world_send_ways(liar, "yy");
+        }
+        world_pass(200 * MS_NS);
     }
 }
 
@@ -237,6 +170,7 @@ reconnect(void)
     hello.features |= hello.keepalive_ns % 2 == 0 ? LINK_FEATURE_STREAMS : 0;
     hello.features |= hello.keepalive_ns % 4 == 0 ? LINK_FEATURE_KEEP : 0;
     hello.features |= hello.keepalive_ns % 8 == 0 ? LINK_FEATURE_CACHE : 0;
+    hello.features |= hello.keepalive_ns % 16 == 0 ? HUB_FEATURES : 0;
     hello.federation = one_in(32) ? SPAN("eu") : hello.federation;
     if (partner_greet(liar, &hello) && !one_in(4)) {
         send_table();
@@ -490,6 +424,7 @@ send_checkpoint(uint64_t term)
     checkpoint->break_term = distort(1, 4);
     checkpoint->unclosed_term = distort(1, 4);
     checkpoint->break_age_ms = (uint32_t)distort(0, 4);
+    checkpoint->origins = draw_origins();
     partner_send(liar, &frame);
 }
 
@@ -513,6 +448,7 @@ interest(void)
         frame.interest.consents = &consent;
         frame.interest.consent_count = 1;
     }
+    frame.interest.passes_on = one_in(2);
     partner_send(liar, &frame);
 }
 
@@ -561,6 +497,15 @@ services(void)
     send_message(&(struct link_frame){ .type = LINK_FRAME_SERVICES, .services = array }, 0);
 }
 
+static void
+lie_as_hub(void)
+{
+    static void (*const lies[])(
+        void) = { publish_in_transit, announce_ways, publish_in_transit, send_records, interest };
+    ensure_hub_session();
+    PICK(lies)();
+}
+
 /* Honest traffic, which the lies may meet. */
 
 static void
@@ -598,6 +543,15 @@ publish_from_node(void)
     message->payload = draw_array("us");
     for (uint32_t count = draw_burst(); count > 0; count--) {
         rig_peer_publish(&rig, world.node, publication);
+    }
+}
+
+static void
+publish_from_partner(void)
+{
+    struct partner *partner = &world.partners[choose(LIAR)];
+    for (uint32_t count = draw_burst(); count > 0; count--) {
+        honest_publish(partner);
     }
 }
 
@@ -738,9 +692,9 @@ static const struct {
     { stop_hub, false },
     { pass_time, false },
     { announce, true },
-    { announce, true },
-    { call, true },
-    { call, true },
+    { lie_as_hub, false },
+    { publish_from_partner, false },
+    { lie_as_hub, false },
     { reply, true },
     { control_frame, true },
 };

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "tests/sim/sim_border_topics.h"
+#include "tests/sim/sim_border_transit.h"
 #include "tests/sim/sim_pipe.h"
 
 #define EPISODES  4u
@@ -458,6 +459,8 @@ sim_border_run(struct sim_scenario *scenario)
     sim_scenario_settle(scenario);
     if (!has_flood && !border.world->failed) {
         sim_border_topics_run(&border.partner, border.hub_node);
+        sim_border_transit_run(
+            &border.partner, border.hub_node, border.neighbour, border.neighbour_node);
     }
     const struct link_session_stats *session = bridge_link_stats(border.hub->bridge, 0).session;
     if (session->sessions != 1 || session->flaps != 0) {

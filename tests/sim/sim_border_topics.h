@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * sim_border_topics.h - the last episode of the scenario "border": the hub gets rules for topics and services.
+ * sim_border_topics.h - an episode of the scenario "border": the hub gets rules for topics and services.
  *
  * The faulty partner asks for everything, and sends what it likes. It gets nothing denied, brings nothing denied into the
  * cluster, makes nobody publish on a topic of its choice, and closes no connection of the cluster.

@@ -9,6 +9,9 @@
  *   ap        ap.f, shared.f (from eu)        nothing
  *   zz        zz.*, shared.f
  *
+ * The hub passes the topics of eu on to ap and zz, and the topics and records of zz on to ap. eu lacks the features for transit.
+ * zz may name zz, yy and ap as the origin of its own topics and records, which all begin with "zz".
+ *
  * A name that ends in "secret" never crosses the liar's link, as a function, topic or service. The arguments of a call and the
  * payload of a publication are a JSON array that begins with the sender's name, or with "denied" if no policy lets them pass.
  */
@@ -17,11 +20,21 @@
 
 #include <stdlib.h>
 
+#include "bridge/protocol/link_way.h"
 #include "tests/support/link_partner.h"
 
 #define HELD_MAX         32u
 #define HONEST_CALLS_MAX 256u
 #define CALL_TIME_NS     (3 * SEC_NS)
+
+#define HUB_FEATURES                                                                               \
+    (LINK_FEATURE_STREAMS | LINK_FEATURE_KEEP | LINK_FEATURE_TRANSIT | LINK_FEATURE_RECORDS)
+
+/* Of the publications of ap. The liar knows it. */
+#define AP_SOURCE UINT64_C(7)
+
+/* The direct link carries again within this time after its return. */
+#define RETURN_NS (5 * SEC_NS)
 
 enum { EU, AP, LIAR, PARTNER_COUNT };
 
@@ -59,6 +72,9 @@ struct world {
     struct span node_reply_topic;       /* of the newest request that the node got */
     uint32_t news_at_node;              /* publications of eu */
     uint32_t news_at_eu;
+    uint32_t ap_news_at_node;
+    uint32_t eu_news_at_ap;
+    uint64_t news_count; /* that honest partners have published */
 };
 
 static struct rig rig;
@@ -104,15 +120,17 @@ world_make_honest_policy(struct mem *mem)
     const struct policy_rule_source imports[] = { RULE_ALL };
     const struct policy_rule_source topic_exports[] = {
         ACCEPT("us", .functions = LIST(T("us.**"), T("private.**")), .replies = true),
+        ACCEPT("through", .functions = LIST(T("eu.**"), T("zz.**")), .transit = true),
     };
     const struct policy_rule_source topic_imports[] = {
-        ACCEPT("eu", .functions = LIST(T("eu.**")), .replies = true),
+        ACCEPT("own", .functions = LIST(T("eu.**"), T("ap.**")), .replies = true),
     };
+    const struct policy_rule_source service_exports[] = { ACCEPT("all", .transit = true) };
     const struct policy_source topics = {
         .name = T("honest"), .subject = POLICY_TOPICS, RULES(topic_exports, topic_imports)
     };
     const struct policy_source services = {
-        .name = T("honest"), .subject = POLICY_SERVICES, RULES(imports, imports)
+        .name = T("honest"), .subject = POLICY_SERVICES, RULES(service_exports, imports)
     };
     const struct policy_source source = {
         .name = T("honest"), .sections = { NULL, &topics, &services }, RULES(exports, imports)
@@ -149,17 +167,25 @@ world_make_liar_policy(struct mem *mem, bool is_limited)
         ACCEPT("bulk", .functions = LIST(T("us.bulk")), .limits = limits),
         ACCEPT("us", .functions = LIST(T("us.**")), .replies = true,
             .keep = { .for_ns = POLICY_KEEP_FOR_MIN_NS, .size = UINT64_C(1) << 20 }),
+        ACCEPT("through", .functions = LIST(T("eu.**"), T("ap.**")), .transit = true,
+            .path_excludes = LIST(T("ap"))),
     };
-    const struct policy_rule_source name_imports[] = {
+    const struct text_list origins = LIST(T("zz"), T("yy"), T("ap"));
+    const struct policy_rule_source topic_imports[] = {
         SECRET_RULE,
-        ACCEPT("own", .functions = LIST(T("zz.**")), .replies = true),
+        ACCEPT("own", .functions = LIST(T("zz.**")), .origins = origins, .replies = true,
+            .origin_header = T("x-origin")),
+    };
+    const struct policy_rule_source service_imports[] = {
+        SECRET_RULE,
+        ACCEPT("own", .functions = LIST(T("zz.**")), .origins = origins),
     };
     const struct policy_rule_source service_exports[] = { SECRET_RULE, RULE_ALL };
     const struct policy_source topics = {
-        .name = T("liar"), .subject = POLICY_TOPICS, RULES(topic_exports, name_imports)
+        .name = T("liar"), .subject = POLICY_TOPICS, RULES(topic_exports, topic_imports)
     };
     const struct policy_source services = {
-        .name = T("liar"), .subject = POLICY_SERVICES, RULES(service_exports, name_imports)
+        .name = T("liar"), .subject = POLICY_SERVICES, RULES(service_exports, service_imports)
     };
     const struct policy_source source = { .name = T("liar"),
         .sections = { NULL, &topics, &services },
@@ -219,6 +245,45 @@ check_announcement(const struct partner *partner, const struct advertisement *ro
     check_function(route->identity.name, text_list_has(&route->path, SPAN("zz")));
 }
 
+/* What has passed the hub, on a path that ends before it. */
+static inline void
+check_transit(const struct partner *partner, struct text_list path, const struct text_list *avoid)
+{
+    struct span receiver = span_from_text(partner->federation);
+    CHECK((partner->own_hello.features & LINK_FEATURE_TRANSIT) != 0);
+    CHECK(!text_list_has(&path, receiver) && !text_list_has(avoid, receiver));
+    CHECK(!text_list_has(&path, SPAN("us")) && !text_list_has(&path, SPAN("ap")));
+    CHECK(path.count > 0);
+    CHECK(!span_is(path.items[0], "eu") || path.count == 1);
+}
+
+static inline void
+check_ways(const struct partner *partner, struct span ways)
+{
+    struct link_way_names names;
+    struct link_way way;
+    while (link_way_next(&ways, &names, &way)) {
+        if (way.path.count > 0) {
+            check_transit(partner, way.path, &way.avoid);
+        }
+    }
+}
+
+static inline void
+check_export(const struct partner *partner, const struct link_publish *publish)
+{
+    const struct text_list *path = &publish->path;
+    bool is_of_liar = is_from_liar(publish->payload);
+    if (is_of_liar || path->count > 0) {
+        check_transit(partner, *path, &publish->avoid);
+        CHECK(span_is(path->items[path->count - 1], is_of_liar ? "zz" : "eu"));
+        CHECK(span_starts_with(publish->topic, is_of_liar ? SPAN("zz.") : SPAN("eu.")));
+        CHECK(!contains(publish->topic, "secret") && !contains(publish->headers, "chosen"));
+    } else if (partner == &world.partners[LIAR] && publish->answers == 0) {
+        CHECK(span_starts_with(publish->topic, SPAN("us.")) && !contains(publish->topic, "secret"));
+    }
+}
+
 static inline void
 check_frame(const struct partner *partner, const struct link_frame *frame)
 {
@@ -230,12 +295,12 @@ check_frame(const struct partner *partner, const struct link_frame *frame)
     } else if (frame->type == LINK_FRAME_CALL && is_from_liar(frame->call.args)) {
         CHECK(partner == &world.partners[EU]); /* ap is denied, and no call returns to its sender */
     } else if (frame->type == LINK_FRAME_PUBLISH) {
-        CHECK(!is_from_liar(frame->publish.payload));
-        CHECK(!to_liar || frame->publish.answers != 0 ||
-              (span_starts_with(frame->publish.topic, SPAN("us.")) &&
-                  !contains(frame->publish.topic, "secret")));
+        check_export(partner, &frame->publish);
+    } else if (frame->type == LINK_FRAME_WAYS) {
+        check_ways(partner, frame->ways);
     } else if (frame->type == LINK_FRAME_SERVICES) {
-        CHECK(!contains(frame->services, "zz"));
+        CHECK(partner == &world.partners[AP] || !contains(frame->services, "liar.example"));
+        CHECK(!contains(frame->services, "hidden.example"));
         CHECK(!to_liar || !contains(frame->services, "secret"));
     }
 }
@@ -255,8 +320,10 @@ check_gossip(const struct delta *delta)
         const struct catalog_item *item = &delta->items[i];
         if (item->key.kind == ITEM_SERVICE && contains(item->json, "liar.example")) {
             CHECK(span_is(item->key.name, "zz") && !contains(item->key.namespace, "secret"));
-            CHECK(contains(item->json, "origin=zz") && !contains(item->json, "origin=eu"));
+            CHECK(contains(item->json, "origin=") && !contains(item->json, "origin=eu") &&
+                  !contains(item->json, "origin=us"));
         }
+        CHECK(!contains(item->json, "hidden.example"));
     }
 }
 
@@ -267,7 +334,11 @@ check_publication(const struct pubsub_publish *message)
     if (is_from_liar(message->payload)) {
         CHECK(span_starts_with(message->topic, SPAN("zz.")) || span_is(message->topic, "reply.us"));
         CHECK(!contains(message->topic, "secret"));
-        CHECK(!contains(message->headers, "chosen"));
+        CHECK(!contains(message->headers, "chosen") && !contains(message->headers, "forged"));
+        CHECK(span_is(message->topic, "reply.us") ||
+              contains(message->headers, "\"x-origin\":\"zz\"") ||
+              contains(message->headers, "\"x-origin\":\"yy\"") ||
+              contains(message->headers, "\"x-origin\":\"ap\""));
     }
 }
 
@@ -330,9 +401,64 @@ honest_receive(struct partner *partner, const struct link_frame *frame)
         call->reply = frame->reply;
     } else if (frame->type == LINK_FRAME_PUBLISH) {
         world.news_at_eu += partner == &world.partners[EU];
+        world.eu_news_at_ap += span_is(frame->publish.topic, "eu.news");
     } else if (frame->type == LINK_FRAME_ERROR) {
         CHECK(world.is_stopping); /* the liar cannot end another link's session */
     }
+}
+
+/* The origins of a CHECKPOINT. `ids` may have any order, and repetitions. */
+static inline struct span
+world_encode_origins(const uint64_t *ids, size_t count, enum link_origin_use use, uint8_t distance)
+{
+    buf_reset(&rig.wire.out);
+    for (uint64_t last = 0, next = 0; next != UINT64_MAX; last = next) {
+        next = UINT64_MAX;
+        for (size_t i = 0; i < count; i++) {
+            next = ids[i] > last && ids[i] < next ? ids[i] : next;
+        }
+        if (next != UINT64_MAX) {
+            link_origin_encode(&rig.wire.out, (struct link_origin){ next, use, distance });
+        }
+    }
+    return rig_keep(&rig, buf_span(&rig.wire.out));
+}
+
+/* The partner passes one origin on, or none if that is empty, and takes all that the hub has. */
+static inline void
+world_send_ways(struct partner *partner, const char *origin)
+{
+    const struct span name = span_from_text(origin);
+    const struct link_way way = { .path = { &name, name.size > 0 }, .hops_left = 4 };
+    const uint64_t ids[] = { link_origin_id(SPAN("us")), link_origin_id(SPAN("eu")),
+        link_origin_id(SPAN("zz")), link_origin_id(SPAN("yy")) };
+    struct link_frame frame = { .type = LINK_FRAME_CHECKPOINT };
+    frame.checkpoint = (struct link_checkpoint){ .epoch = partner->sessions,
+        .term = 1,
+        .origins = world_encode_origins(ids, COUNT_OF(ids), LINK_ORIGIN_TAKEN, 0) };
+    partner_send(partner, &frame);
+    buf_reset(&rig.wire.out);
+    if (way.path.count > 0) {
+        link_way_encode(&rig.wire.out, &way);
+    }
+    partner_send(partner, &(struct link_frame){ .type = LINK_FRAME_WAYS,
+                              .ways = rig_keep(&rig, buf_span(&rig.wire.out)) });
+}
+
+static inline void
+honest_publish(struct partner *partner)
+{
+    bool is_ap = partner == &world.partners[AP];
+    uint64_t number = ++world.news_count;
+    struct link_frame frame = { .type = LINK_FRAME_PUBLISH,
+        .publish = {
+            .term = partner->term, .message_id = T("m"), .headers = T("{}"), .payload = T("1") } };
+    frame.publish.topic = is_ap ? SPAN("ap.news") : SPAN("eu.news");
+    if (is_ap) {
+        frame.publish.position = (struct link_position){ AP_SOURCE, LINK_ALL_STREAMS, number,
+            (uint64_t)rig.now.wall.ns + number };
+    }
+    partner_send(partner, &frame);
 }
 
 /* Connect if necessary. */
@@ -347,7 +473,8 @@ honest_connect(struct partner *partner, bool resumes)
         return;
     }
     world.has_reconnected = true;
-    const struct link_hello hello = partner_connect(partner, resumes);
+    struct link_hello hello = partner_connect(partner, resumes);
+    hello.features |= link == AP ? HUB_FEATURES : 0;
     if (!partner_greet(partner, &hello)) {
         return;
     }
@@ -368,6 +495,9 @@ honest_connect(struct partner *partner, bool resumes)
     partner_send(
         partner, &(struct link_frame){ .type = LINK_FRAME_SERVICES,
                      .services = T("[{\"name\":\"eu\",\"namespace\":\"db\",\"port\":1}]") });
+    if (link == AP) {
+        world_send_ways(partner, "");
+    }
 }
 
 static inline const struct honest_call *
@@ -410,6 +540,7 @@ node_receive_publication(const struct pubsub_publish *message)
         memmem(message->headers.data, message->headers.size, prefix, strlen(prefix));
     check_publication(message);
     world.news_at_node += span_is(message->topic, "eu.news");
+    world.ap_news_at_node += span_is(message->topic, "ap.news");
     if (topic != NULL) {
         const uint8_t *quote = memchr(topic, '"', (size_t)(end - topic));
         world.node_reply_topic = span_from(topic, (size_t)(quote - topic));
@@ -479,6 +610,22 @@ world_pass(uint64_t duration_ns)
 
 /* The oracle: honest partners are served. */
 
+/* No way, position or birth that the liar has named keeps the publications of ap from the node, or those of eu from ap. */
+static inline void
+world_check_transit(void)
+{
+    const struct instant end = instant_after(rig.now.mono, RETURN_NS);
+    world.ap_news_at_node = world.eu_news_at_ap = 0;
+    for (bool is_first = true; world.ap_news_at_node == 0 || world.eu_news_at_ap == 0;
+         is_first = false) {
+        CHECK(!instant_reached(end, rig.now.mono));
+        world_pass(is_first ? 0 : 500 * MS_NS);
+        honest_publish(&world.partners[AP]);
+        honest_publish(&world.partners[EU]);
+        world_settle();
+    }
+}
+
 /* Calls in each direction and in transit succeed, and publications cross both ways. */
 static inline void
 world_check_service(void)
@@ -491,12 +638,7 @@ world_check_service(void)
     world.news_at_eu = world.news_at_node = 0;
     const struct honest_call *local = honest_call(eu, "us.f", SPAN("[\"eu\"]"));
     const struct honest_call *transit = honest_call(&world.partners[AP], "eu.f", SPAN("[\"ap\"]"));
-    partner_send(eu, &(struct link_frame){ .type = LINK_FRAME_PUBLISH,
-                         .publish = { .term = eu->term,
-                             .topic = T("eu.news"),
-                             .message_id = T("m"),
-                             .headers = T("{}"),
-                             .payload = T("1") } });
+    honest_publish(eu);
     rig_peer_publish(
         &rig, world.node, (struct fabric_publication){ .published.topic = T("private.news") });
     world_settle();
@@ -506,6 +648,7 @@ world_check_service(void)
     CHECK(transit->replies == 1 && span_is(transit->reply.body, "\"partner\""));
     CHECK(span_equal(world.node_answer.request_id, request_id) && world.node_answer.success);
     CHECK(world.news_at_node == 1 && world.news_at_eu >= 1);
+    world_check_transit();
 }
 
 /* Whether a call of an honest partner still awaits its reply. */
