@@ -1,0 +1,211 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Topics and records through hubs, between MPREG servers: real ones if REFERENCE is set."""
+import contextlib
+import unittest
+
+import pubsub
+from case import SharedTest
+from hub_world import RULES, HubWorld, without_probes
+from topic_world import count, counting
+from world import await_that
+
+COUNT = 200
+
+KEEPING = """\
+topics:
+  export: {rules: [{id: orders, match: {topic: "**"}, transit: true, keep: {for: 1h}, action: accept}]}
+  import: {rules: [{id: orders, match: {topic: "us.**"}, keep: {for: 1h, rate: 100000/s}, action: accept}]}
+"""
+
+
+def await_newer(subscriber, sent):
+    """Until a publication arrives that is made from now on."""
+    first = len(sent)
+    await_that("new publications arrive", lambda: max(without_probes(subscriber), default=-1) > first)
+
+
+class HubTest(SharedTest):
+    def restart(self, name):
+        bridge = self.world.bridges[name]
+        self.addCleanup(self.revive, bridge)
+        self.assertEqual(bridge.stop(), 0)
+        bridge.start()
+        self.world.await_whole()
+
+    def assert_all_arrived(self, subscriber, sent):
+        subscriber.await_payload(sent[-1])
+        arrived = without_probes(subscriber)
+        self.assertEqual((sorted(set(sent) - set(arrived)), len(arrived)), ([], len(sent)))
+        self.assertTrue(arrived == sent, "the order differs")
+
+
+class ChainTest(HubTest):
+    """us - hb - eu - ap. Each of the two bridges of hb has one of its links."""
+
+    @classmethod
+    def make_world(cls):
+        return HubWorld([("us-1", "hb-1"), ("eu-1", "hb-2"), ("ap-1", "eu-1")])
+
+    def test_one_ordered_copy_passes_two_hubs_in_each_direction(self):
+        for origin, far in ("us", "ap"), ("ap", "us"):
+            with self.subTest(origin=origin), self.world.subscribed(far, origin, "orders.new") as subscriber:
+                pubsub.flood(self.world.members[origin], "orders.new", range(COUNT))
+                self.assert_all_arrived(subscriber, list(range(COUNT)))
+
+    def test_the_origin_header_replaces_that_of_the_publisher(self):
+        with self.world.subscribed("ap", "us", "orders.signed") as subscriber:
+            pubsub.publish(self.world.members["us"], "orders.signed", 1, {"x-origin": "eu", "note": "stays"})
+            self.assertEqual(subscriber.await_payload(1)[-1]["headers"], {"x-origin": "us", "note": "stays"})
+
+    def test_a_reply_returns_through_both_hubs_and_no_hub_sees_it(self):
+        us = self.world.members["us"]
+        with pubsub.Responder(self.world.members["ap"], "us.orders.ask", answer=lambda _: "answer") as responder, \
+                pubsub.Subscriber(self.world.members["hb"], "reply.#", "us.orders.ask") as bystander:
+            self.world.await_passage("us", "orders.ask", responder, bystander)
+            self.assertEqual(pubsub.publish_with_reply(us, "orders.ask", "question")["payload"], "answer")
+            self.world.await_passage("us", "orders.ask", bystander)
+            self.assertEqual(without_probes(bystander), ["question"])
+
+    def test_restarts_of_the_bridges_of_both_hubs_lose_nothing(self):
+        """hb-2 is left out: its sibling counts what it cannot relay to it as lost."""
+        with self.world.subscribed("ap", "us", "orders.steady") as subscriber:
+            with counting(self.world.members["us"], "orders.steady") as sent:
+                for name in "hb-1", "eu-1":
+                    await_newer(subscriber, sent)
+                    self.restart(name)
+                await_newer(subscriber, sent)
+            self.assert_all_arrived(subscriber, sent)
+
+    def reload(self, name, rules):
+        self.world.write_policy(name, rules)
+        self.world.operate(name, "policy", "reload", "--force")
+
+    def test_a_reload_ends_the_transit_and_another_one_begins_it(self):
+        with self.world.subscribed("ap", "us", "orders.loaded") as far, self.world.subscribed("eu", "us", "orders.loaded") as near, \
+                self.world.subscribed("ap", "eu", "orders.marker") as marker:
+            self.addCleanup(self.reload, "eu-1", RULES)
+            self.reload("eu-1", RULES.replace("transit: true, ", ""))
+            pubsub.publish(self.world.members["us"], "orders.loaded", "stopped")
+            near.await_payload("stopped")
+            self.world.await_passage("eu", "orders.marker", marker)
+            self.assertEqual(without_probes(far), [])
+            self.reload("eu-1", RULES)
+            self.world.await_passage("us", "orders.loaded", far)
+
+
+class RingTest(HubTest):
+    NAMES = "us", "eu", "ap", "af"
+
+    @classmethod
+    def make_world(cls):
+        return HubWorld([(f"{own}-1", f"{far}-1") for own, far in zip(cls.NAMES, cls.NAMES[1:] + cls.NAMES[:1])])
+
+    def subscribe_all(self, stack, topic):
+        subscribers = {name: stack.enter_context(pubsub.Subscriber(self.world.members[name], f"*.{topic}")) for name in self.NAMES}
+        for origin in self.NAMES:
+            self.world.await_passage(origin, topic, *(subscribers[name] for name in self.NAMES if name != origin))
+        return subscribers
+
+    def test_each_federation_gets_one_copy_from_each_other_one_and_none_of_its_own(self):
+        with contextlib.ExitStack() as stack:
+            subscribers = self.subscribe_all(stack, "orders.round")
+            for origin in self.NAMES:
+                pubsub.flood(self.world.members[origin], "orders.round", range(COUNT))
+            for origin in self.NAMES:
+                self.world.await_passage(origin, "orders.round", *(subscribers[name] for name in self.NAMES if name != origin))
+            for name, subscriber in subscribers.items():
+                for origin in self.NAMES:
+                    topic, wanted = f"{origin}.orders.round", [] if origin == name else list(range(COUNT))
+                    subscriber.await_that(f"all of {origin}", lambda subscriber=subscriber, topic=topic, wanted=wanted:
+                                          len(without_probes(subscriber, topic)) >= len(wanted))
+                    self.assertEqual(without_probes(subscriber, topic), wanted, f"from {origin} at {name}")
+
+    def test_a_block_holds_the_other_way_round_the_ring(self):
+        with contextlib.ExitStack() as stack:
+            subscribers = self.subscribe_all(stack, "orders.blocked")
+            self.addCleanup(self.world.await_whole)
+            self.addCleanup(self.world.operate, "us-1", "link", "enable", "eu", "--all")
+            self.world.operate("us-1", "link", "disable", "eu", "--all", "--force")
+            for origin, other in ("us", "eu"), ("eu", "us"):
+                self.world.await_passage(origin, "orders.blocked", subscribers["ap"], subscribers["af"])
+                pubsub.publish(self.world.members[origin], "orders.blocked", origin)
+                for name in "ap", "af":
+                    subscribers[name].await_payload(origin)
+                    self.world.await_passage(name, "orders.blocked", subscribers[other])
+                self.assertNotIn(origin, subscribers[other].payloads())
+
+
+class TwoHubsTest(HubTest):
+    HUBS = "ha-1", "hb-1"
+
+    @classmethod
+    def make_world(cls):
+        return HubWorld([(spoke, hub) for spoke in ("us-1", "eu-1") for hub in cls.HUBS])
+
+    def carrying_hub(self):
+        """While us publishes."""
+        def passed():
+            return [count(self.world.bridges[name], "export", "passed") for name in self.HUBS]
+
+        def probe():
+            before = passed()
+            after = await_that("a hub passes publications on", lambda: sum(now := passed()) > sum(before) + 20 and now)
+            busy = [name for name, now, then in zip(self.HUBS, after, before) if now > then]
+            return len(busy) == 1 and busy[0]
+        return await_that("one hub carries", probe)
+
+    def test_a_hub_that_stops_loses_nothing(self):
+        with self.world.subscribed("eu", "us", "orders.stopped") as subscriber:
+            with counting(self.world.members["us"], "orders.stopped") as sent:
+                hub = self.world.bridges[self.carrying_hub()]
+                self.addCleanup(self.revive, hub)
+                self.assertEqual(hub.stop(), 0)
+                await_newer(subscriber, sent)
+                self.revive(hub)
+                await_newer(subscriber, sent)
+            self.assert_all_arrived(subscriber, sent)
+
+    def test_the_other_hub_carries_after_a_kill_and_doubles_nothing(self):
+        with self.world.subscribed("eu", "us", "orders.killed") as subscriber, \
+                counting(self.world.members["us"], "orders.killed") as sent:
+            hub = self.world.bridges[self.carrying_hub()]
+            self.kill(hub)
+            await_newer(subscriber, sent)
+            self.revive(hub)
+            await_newer(subscriber, sent)
+            payloads = without_probes(subscriber)
+        self.assertEqual(payloads, sorted(set(payloads)))
+
+    def test_a_record_arrives_once_and_stays_without_either_hub(self):
+        def tags():
+            return [record["tags"] for record in pubsub.list_services(self.world.members["eu"], name="db")]
+        pubsub.register_service(self.world.members["us"], "db", "shop")
+        for name in self.HUBS:
+            await_that("the record arrives", lambda: tags() == [["mpreg-bridge:origin=us"]])
+            self.restart(name)
+        self.assertEqual(tags(), [["mpreg-bridge:origin=us"]])
+        pubsub.unregister_service(self.world.members["us"], "db", "shop")
+        await_that("the record ends", lambda: not tags())
+
+
+class KeepingHubTest(unittest.TestCase):
+    def test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart(self):
+        self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], rules=KEEPING)
+        self.addCleanup(world.close)
+        us, hub, eu = (world.bridges[name] for name in ("us-1", "hb-1", "eu-1"))
+
+        def waiting(bridge, partner):
+            link = next(link for link in bridge.get_json("/v1/topics")["links"] if link["name"] == partner)
+            return sum(backlog["waiting"] for backlog in link["streams"]["backlogs"])
+
+        with pubsub.Subscriber(world.members["eu"], "us.orders.new") as subscriber:
+            await_that("a publication arrives", lambda: pubsub.publish(world.members["us"], "us.orders.new", "probe") and subscriber.payloads())
+            await_that("nothing waits", lambda: waiting(us, "hb") + waiting(hub, "eu") == 0)
+            self.assertEqual(eu.stop(), 0)
+            pubsub.flood(world.members["us"], "us.orders.new", range(COUNT))
+            await_that("the hub has the backlog", lambda: (waiting(us, "hb"), waiting(hub, "eu")) == (0, COUNT))
+            self.assertEqual((us.stop(), hub.stop()), (0, 0))
+            hub.start()
+            eu.start()
+            subscriber.await_payload(COUNT - 1)
+            self.assertEqual(without_probes(subscriber), list(range(COUNT)))
