@@ -25,8 +25,9 @@ static struct {
 } delivered;
 
 static void
-note_delivery(uint64_t number)
+note_delivery(const struct end *end, uint64_t number)
 {
+    (void)end;
     if (number < delivered.count) {
         delivered.repeated++;
         return;

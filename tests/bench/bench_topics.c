@@ -7,6 +7,8 @@
  *   bench_topics nodes:OWN_PORT US_BRIDGE_PORT EU_BRIDGE_PORT PATTERN WINDOW WARM_SECONDS SECONDS
  *       Both ends are nodes, named by OWN_PORT and the next one, so that only the bridges are measured.
  *
+ * SUBSCRIBER_PORT may be a list with commas: each port gets a subscriber, and the slowest one decides what counts as delivered.
+ *
  * It publishes on bench.topic, and keeps WINDOW messages undelivered. So both ends are in one process. A publication has
  * 931 bytes, or carries one line of RECORDS_FILE. The namespaces are files for setns().
  *
@@ -27,6 +29,12 @@ static struct {
     uint64_t failed;
 } flow = { .first = UINT64_MAX };
 
+static struct {
+    uint32_t count;
+    uint64_t expected[ENDS_MAX]; /* the next number, by the index of an end */
+    uint32_t slowest_count;      /* of those that expect flow.expected */
+} subscribers;
+
 static void
 publish(void)
 {
@@ -42,20 +50,40 @@ fill_window(void)
     }
 }
 
+/* The slowest subscribers have gone on. */
 static void
-note_delivery(uint64_t number)
+advance(void)
 {
-    if (number < flow.expected || number >= flow.sent) {
+    uint64_t least = UINT64_MAX;
+    for (uint32_t i = SUBSCRIBER; i < SUBSCRIBER + subscribers.count; i++) {
+        subscribers.slowest_count = subscribers.expected[i] < least ? 0 : subscribers.slowest_count;
+        least = subscribers.expected[i] < least ? subscribers.expected[i] : least;
+        subscribers.slowest_count += subscribers.expected[i] == least;
+    }
+    if (least > flow.first) {
+        flow.delivered++;
+        flow.bytes += bodies[(least - 1) % body_count].size;
+    }
+    flow.expected = least;
+    fill_window();
+}
+
+static void
+note_delivery(const struct end *end, uint64_t number)
+{
+    uint64_t *expected = &subscribers.expected[end->index];
+    bool was_slowest = *expected == flow.expected;
+    if (number < *expected || number >= flow.sent) {
         flow.failed++;
         return;
     }
     if (number >= flow.first) {
-        flow.lost += number - (flow.expected > flow.first ? flow.expected : flow.first);
-        flow.delivered++;
-        flow.bytes += bodies[number % body_count].size;
+        flow.lost += number - (*expected > flow.first ? *expected : flow.first);
     }
-    flow.expected = number + 1;
-    fill_window();
+    *expected = number + 1;
+    if (was_slowest && --subscribers.slowest_count == 0) {
+        advance();
+    }
 }
 
 /* Publications are dropped until the subscription has reached the publisher's side, so it probes until one arrives. */
@@ -122,7 +150,10 @@ main(int argc, char **argv)
     }
     open_clients(argv[1], argc > 8 ? argv[8] : NULL);
     (void)join(PUBLISHER, (int)number_of(argv[2]), is_wide ? argv[9] : NULL);
-    subscribe(join(SUBSCRIBER, (int)number_of(argv[3]), is_wide ? argv[10] : NULL), argv[4]);
+    for (const char *port; (port = strsep(&argv[3], ",")) != NULL; subscribers.count++) {
+        subscribe(join(SUBSCRIBER, (int)number_of(port), is_wide ? argv[10] : NULL), argv[4]);
+    }
+    subscribers.slowest_count = subscribers.count;
     probe();
     return measure((uint64_t)number_of(argv[5]), number_of(argv[6]), number_of(argv[7]));
 }

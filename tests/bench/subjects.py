@@ -22,7 +22,7 @@ class Bridge:
     """`links` maps a far federation to the port to dial, or to None. `settings` are further keys of bridge.yaml."""
 
     def __init__(self, rig, programs, core, federation, links, link_host="127.0.0.1", far_host="127.0.0.1", link=None,
-                 prefix=None, cache=None, **settings):
+                 prefix=None, cache=None, cluster_id=None, **settings):
         self.actions = {"action": "accept", **({"cache": cache} if cache else {})}
         self.prefix, self.exported_tags = prefix or federation, ["public"]
         self.rig, self.federation, self.links = rig, federation, list(links)
@@ -31,7 +31,7 @@ class Bridge:
         rig.certificate(federation)
         config = rig.write(f"{self.port}.yaml", {
             "bridge": {"name": f"{federation}-1", "federation": federation},
-            "cluster": {"cluster_id": federation, "listen": f"ws://127.0.0.1:{self.port}", "seeds": []},
+            "cluster": {"cluster_id": cluster_id or federation, "listen": f"ws://127.0.0.1:{self.port}", "seeds": []},
             "tls": {"cert_file": f"{federation}-1.pem", "key_file": f"{federation}-1.key", "ca_file": "ca/ca.pem"},
             "link_listen": f"{link_host}:{self.link_port}",
             "links": [{"name": far, "federation": far, **(link or {}),

@@ -34,9 +34,9 @@ enum {
 
 static const uint8_t mask[4] = { 0x37, 0xfa, 0x21, 0x3d };
 static enum protocol protocol;
-static int own_port;       /* 0: the ends are clients */
-static enum role roles[2]; /* by the index of an end */
-static bool upgraded[2];
+static int own_port;              /* 0: the ends are clients */
+static enum role roles[ENDS_MAX]; /* by the index of an end */
+static bool upgraded[ENDS_MAX];
 static char head[512];        /* of an MPREG publication, up to the number in its id */
 static char tail[512] = "}}"; /* after its payload */
 static struct span bodies[BODIES_MAX];
@@ -45,7 +45,7 @@ static uint64_t acknowledged[2]; /* publications and subscriptions, by enum role
 static uint64_t refused;
 
 /* The program defines it. The number is UINT64_MAX if the message has none. */
-static void note_delivery(uint64_t number);
+static void note_delivery(const struct end *end, uint64_t number);
 
 /* ---- Publishing ---- */
 
@@ -141,14 +141,14 @@ find(struct span message, struct span text)
 }
 
 static void
-take_delivery(struct span message)
+take_delivery(const struct end *end, struct span message)
 {
     const uint8_t *key = find(message, SPAN(NUMBER_KEY));
     if (key == NULL && find(message, SPAN("\"kind\":\"rpc-request\"")) != NULL) {
         return; /* a bridge checks its members; a run ends before the answers are missed */
     }
     note_delivery(
-        key == NULL ? UINT64_MAX : strtoull((const char *)&key[strlen(NUMBER_KEY)], NULL, 10));
+        end, key == NULL ? UINT64_MAX : strtoull((const char *)&key[strlen(NUMBER_KEY)], NULL, 10));
 }
 
 static void
@@ -179,7 +179,7 @@ take_mpreg(struct end *end, uint8_t *data, size_t size)
         put_frame(end, WS_FRAME_PONG, &message, 1);
     } else if (span_starts_with(message, SPAN("{\"role\":\"pubsub-notification\"")) ||
                span_starts_with(message, SPAN("{\"role\":\"fabric-message\""))) {
-        take_delivery(message);
+        take_delivery(end, message);
     } else if (own_port == 0) {
         take_answer(end, message, SPAN("\"success\":true"));
     }
@@ -210,7 +210,7 @@ take_nats(struct end *end, uint8_t *data, size_t size)
     if (roles[end->index] == PUBLISHER) {
         take_answer(end, payload, SPAN("{\"stream\""));
     } else {
-        take_delivery(payload);
+        take_delivery(end, payload);
     }
     return whole;
 }
@@ -233,7 +233,7 @@ take_mqtt(struct end *end, uint8_t *data, size_t size)
     if (data[0] >> 4 == MQTT_PUBLISH >> 4) {
         put_mqtt_head(end, MQTT_PUBACK, 2);
         buf_add(&end->out, span_part(rest, 2 + rest.data[0] * (size_t)256 + rest.data[1], 2));
-        take_delivery(rest);
+        take_delivery(end, rest);
     }
     acknowledged[roles[end->index]] += data[0] == MQTT_PUBACK || data[0] == MQTT_SUBACK;
     return head_size + rest_size;
@@ -336,7 +336,7 @@ subscribe(struct end *end, const char *pattern)
             "\"node_id\":\"ws://"
             "127.0.0.1:%d\",\"cluster_id\":\"eu\",\"ttl_seconds\":120.0}]},\"ttl\":0,\"max_hops\":"
             "0}}",
-            getpid(), own_port + SUBSCRIBER, pattern, own_port + SUBSCRIBER);
+            getpid(), own_port + (int)end->index, pattern, own_port + (int)end->index);
         put_text(end, text);
     } else {
         snprintf(text, sizeof(text),

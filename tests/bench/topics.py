@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Delivered publications a second: on loopback, and with records over a wide-area path. A lost one ends the benchmark."""
+"""Delivered publications a second: on loopback, through a hub, and with records over a wide-area path. A lost one ends the benchmark."""
 import contextlib
 import os
 import re
@@ -16,16 +16,18 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "integration"))
 import pubsub
 import wan
 from rig import BUILD, ENDS, Rig, cpu_seconds, median, print_table, ratio, run
-from subjects import Bridge, NatsPair
+from subjects import Bridge, NatsPair, nats_tls
 from topic_world import TopicWorld
 from wan_subjects import ADDRESSES, FAR, NEAR, Network, nats
 from wan_worker import all_records
 
 LOOPBACK = "931-byte publications on loopback"
+HUB = "931-byte publications through a hub"
 WIDE = "16 kB records over path A"
 SERVERS = "CPU time of MPREG servers"
 SERVER_RATE = 500
-WINDOWS = {LOOPBACK: [1, 64, 1024], WIDE: [1024]}
+WINDOWS = {LOOPBACK: [1, 64, 1024], HUB: [1024], WIDE: [1024]}
+SPOKE_COUNTS = [1, 10, 100]
 WIDE_WARM_SECONDS, WIDE_SECONDS = 4, 12
 
 
@@ -33,7 +35,7 @@ class Way(NamedTuple):
     """From the publisher to the subscriber."""
     protocol: str
     publisher_port: int
-    subscriber_port: int
+    subscriber_port: int | str  # or several, with commas
     pattern: str
     watched: dict[str, Any]
 
@@ -95,13 +97,14 @@ def leaf_pair(rig: Rig, network: Network | None, server: str) -> Way:
     return Way("nats", pair.port, pair.far_port, "bench.topic", {side: pair.watched[side] for side in ("near", "far")})
 
 
-def subjects(rig: Rig, more: dict[str, Callable[..., Way]]) -> dict[str, Callable[..., Way]]:
-    chosen = {**{name: partial(bridges, programs=programs) for name, programs in rig.versions("bridge").items()}, **more}
+def subjects(rig: Rig, more: dict[str, Callable[..., Way]], own: Callable[..., Way] = bridges,
+             peer: Callable[..., Way] = leaf_pair) -> dict[str, Callable[..., Way]]:
+    chosen = {**{name: partial(own, programs=programs) for name, programs in rig.versions("bridge").items()}, **more}
     installed = shutil.which("nats-server", path=os.environ["PATH"] + ":/usr/sbin")
     if not rig.options.nats and not installed:
         print("bench: NATS is left out; install the package nats-server, or use --nats", file=sys.stderr)
     for server in rig.options.nats or ([installed] if installed else []):
-        chosen["NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]] = partial(leaf_pair, server=os.path.abspath(server))
+        chosen["NATS " + re.findall(r"\d+\.\d+", run(server, "--version"))[0]] = partial(peer, server=os.path.abspath(server))
     return {name: start for name, start in chosen.items() if re.search(rig.options.subjects, name)}
 
 
@@ -117,6 +120,53 @@ def loopback(rig: Rig) -> None:
                  for name, own in rounds.items()]
     print_table(f"{LOOPBACK}; {rig.method()}; CPU in µs a publication, user + system",
                 ["window", "", "delivered/s", "ratio", "clients", *processes[1:]], rows)
+
+
+class TransitBridge(Bridge):
+    def write_policy(self, more_of_import: dict[str, Any]) -> Path:
+        rule = {"id": "bench", "match": {"topic": "bench.**"}, "action": "accept"}
+        exports = {"export": {"rules": [{**rule, "transit": self.federation == "hub"}]}} if self.federation in ("us", "hub") else {}
+        imports = {"import": {"rules": [rule]}} if self.federation != "us" else {}
+        return self.rig.write(f"{self.port}-policy.yaml", {"policy": "bench", "links": self.links, "topics": {**exports, **imports}})
+
+
+def hub_of_bridges(rig: Rig, spoke_count: int, programs: Path) -> Way:
+    """The benchmark's ends are the nodes, so a site is one process, as a leaf node is. All subscribers name the cluster eu."""
+    names = [f"f{i}" for i in range(spoke_count)]
+    hub = TransitBridge(rig, programs, None, "hub", dict.fromkeys(["us", *names]), link_handshakes={"burst": 2000})
+    near = TransitBridge(rig, programs, None, "us", {"hub": hub.link_port})
+    spokes = [TransitBridge(rig, programs, None, name, {"hub": hub.link_port}, cluster_id="eu") for name in names]
+    rig.wait_for("all links", lambda: all(link["state"] == "up" for link in hub.page("/v1/links")["links"]))
+    return Way(f"nodes:{rig.ports(1 + spoke_count)}", near.port, ",".join(str(spoke.port) for spoke in spokes), "bench.topic",
+               {"origin": near.process, "hub": hub.process, "one spoke": spokes[0].process})
+
+
+def hub_of_leaves(rig: Rig, spoke_count: int, server: str) -> Way:
+    """Each site has a leaf node, with mTLS to the hub."""
+    tls, leaf_port, ports = nats_tls(rig, "127.0.0.1"), rig.ports(), [rig.ports() for _ in range(1 + spoke_count)]
+    config = rig.write("hub.conf", f'listen: "127.0.0.1:{rig.ports()}"\n'
+                                   f'leafnodes {{ listen: "127.0.0.1:{leaf_port}", tls {{ {tls}, verify: true }} }}\n')
+    hub = rig.start(None, server, "-c", config, listens=leaf_port)
+    remote = f'leafnodes {{ remotes: [{{ url: "tls://127.0.0.1:{leaf_port}", tls {{ {tls} }} }}] }}\n'
+    leaves = [rig.start(None, server, "-c", rig.write(f"{port}.conf", f'listen: "127.0.0.1:{port}"\n{remote}'), listens=port) for port in ports]
+    return Way("nats", ports[0], ",".join(map(str, ports[1:])), "bench.topic", {"origin": leaves[0], "hub": hub, "one spoke": leaves[1]})
+
+
+def through_hub(rig: Rig) -> None:
+    processes, rows = ["caller", "origin", "hub", "one spoke"], []
+    for spoke_count in rig.options.spokes or SPOKE_COUNTS:
+        with Rig(rig.options) as own:
+            ways = {name: start(own, spoke_count) for name, start in subjects(own, {}, hub_of_bridges, hub_of_leaves).items()}
+            yardstick = next((name for name in ways if name.startswith("NATS")), None)
+            for window in rig.options.window or WINDOWS[HUB]:
+                rounds = own.alternate(ways, lambda way, own=own, window=window: own.measure(
+                    None, way.command(window, 0, rig.options.seconds), way.watched))
+                rows += [[spoke_count, window, name, f"{median(figures, 'rate'):,.0f}",
+                          f"{ratio(figures, rounds[yardstick]):.2f}" if yardstick else "",
+                          *(f"{median(figures, it + ' user'):.2f} + {median(figures, it + ' system'):.2f}" for it in processes)]
+                         for name, figures in rounds.items()]
+    print_table(f"{HUB}; {rig.method()}; CPU in µs a publication, user + system",
+                ["spokes", "window", "", "delivered/s to each", "ratio", "clients", *processes[1:]], rows)
 
 
 def record_lines(size: int) -> str:
@@ -187,7 +237,7 @@ def server_time(rig: Rig) -> None:
 
 
 def show(rig: Rig) -> None:
-    for title, benchmark in ((LOOPBACK, loopback), (WIDE, wide), (SERVERS, server_time)):
+    for title, benchmark in ((LOOPBACK, loopback), (HUB, through_hub), (WIDE, wide), (SERVERS, server_time)):
         if re.search(rig.options.rows, title):
             with Rig(rig.options) as own:
                 benchmark(own)
