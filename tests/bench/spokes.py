@@ -68,7 +68,7 @@ def converge(rig, *subject):
 
 
 def change(rig, *subject):
-    """Pings are rare here, and the hub's CPU time at rest is subtracted."""
+    """Pings are rare here, and the hub's CPU time at rest is subtracted. That time varies, by about 25 ms for each change."""
     hub, spokes, _ = connect(rig, *subject, keepalive="60s")
     marks = [(time.monotonic(), cpu_ms(hub.process))]
     time.sleep(5)  # the time at rest that is measured
@@ -78,7 +78,7 @@ def change(rig, *subject):
     marks.append((time.monotonic(), cpu_ms(hub.process)))
     (rest_seconds, rest_ms), (seconds, used_ms) = ((b[0] - a[0], b[1] - a[1]) for a, b in itertools.pairwise(marks))
     end(spokes, hub.process)
-    return {"cpu": (used_ms - rest_ms * seconds / rest_seconds) / report["changes"],
+    return {"cpu": max(0, used_ms - rest_ms * seconds / rest_seconds) / report["changes"],
             **{key: report[key] / report["changes"] for key in ("records", "bytes")}}
 
 
