@@ -82,7 +82,8 @@ class Rig:
 
     def ports(self, count=1):
         """The first of so many free ones in a row."""
-        while any(is_bound(self.next_port + i) for i in range(count)):
+        bound = {int(port, 16) for port in re.findall(r"\d: \w+:(\w{4}) ", Path("/proc/net/tcp").read_text())}
+        while not bound.isdisjoint(range(self.next_port, self.next_port + count)):
             self.next_port += count
         self.next_port += count
         return self.next_port - count

@@ -28,6 +28,7 @@ SERVERS = "CPU time of MPREG servers"
 SERVER_RATE = 500
 WINDOWS = {LOOPBACK: [1, 64, 1024], HUB: [1024], WIDE: [1024]}
 SPOKE_COUNTS = [1, 10, 100]
+HUB_WARM_SECONDS = 2  # new links begin with small windows
 WIDE_WARM_SECONDS, WIDE_SECONDS = 4, 12
 
 
@@ -160,7 +161,7 @@ def through_hub(rig: Rig) -> None:
             yardstick = next((name for name in ways if name.startswith("NATS")), None)
             for window in rig.options.window or WINDOWS[HUB]:
                 rounds = own.alternate(ways, lambda way, own=own, window=window: own.measure(
-                    None, way.command(window, 0, rig.options.seconds), way.watched))
+                    None, way.command(window, HUB_WARM_SECONDS, rig.options.seconds), way.watched))
                 rows += [[spoke_count, window, name, f"{median(figures, 'rate'):,.0f}",
                           f"{ratio(figures, rounds[yardstick]):.2f}" if yardstick else "",
                           *(f"{median(figures, it + ' user'):.2f} + {median(figures, it + ' system'):.2f}" for it in processes)]
