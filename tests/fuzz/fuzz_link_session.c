@@ -519,12 +519,21 @@ draw_announce(struct world *world)
 }
 
 static struct link_frame
-draw_transit(struct world *world, enum link_frame_type type)
+draw_topics(struct world *world, enum link_frame_type type, uint8_t pick)
 {
-    return type == LINK_FRAME_SAMPLE
-               ? (struct link_frame){ .type = type, .sample.topic = far_path[0] }
-               : (struct link_frame){ .type = type,
-                     .ways = span_part(SPAN("\4\1\0\0\2ap"), 0, next_byte(world) % 8) };
+    struct link_frame frame = { .type = type };
+    if (type == LINK_FRAME_INTEREST) {
+        frame.interest = (struct link_interest){ .term = pick, .patterns = { far_path, 1 } };
+    } else if (type == LINK_FRAME_PUBLISH) {
+        /* Without a topic it cannot be read. */
+        frame.publish =
+            (struct link_publish){ .topic = span_part(far_path[0], 0, next_byte(world) % 3) };
+    } else if (type == LINK_FRAME_SAMPLE) {
+        frame.sample = (struct link_sample){ .topic = far_path[0] };
+    } else {
+        frame.ways = span_part(SPAN("\4\1\0\0\2ap"), 0, next_byte(world) % 8);
+    }
+    return frame;
 }
 
 static struct link_frame
@@ -568,20 +577,14 @@ draw_frame(struct world *world)
     case LINK_FRAME_RECALL: /* the same field of the union */
         frame.cancel = next_byte(world) % 4;
         break;
-    case LINK_FRAME_INTEREST:
-        frame.interest = (struct link_interest){ .term = pick, .patterns = { far_path, 1 } };
-        break;
-    case LINK_FRAME_PUBLISH:
-        /* Without a topic it cannot be read. */
-        frame.publish =
-            (struct link_publish){ .topic = span_part(far_path[0], 0, next_byte(world) % 3) };
-        break;
     case LINK_FRAME_PURGE:
         frame.purge = (struct link_purge){ &purged_route_id, 1 };
         break;
+    case LINK_FRAME_INTEREST:
+    case LINK_FRAME_PUBLISH:
     case LINK_FRAME_WAYS:
     case LINK_FRAME_SAMPLE:
-        return draw_transit(world, frame.type);
+        return draw_topics(world, frame.type, pick);
     case LINK_FRAME_CHECKPOINT:
         frame.checkpoint = (struct link_checkpoint){ .epoch = pick, .term = 1 };
         break;

@@ -4,6 +4,8 @@
 
 #include "admin/bridge/admin_topics.h"
 
+#include "bridge/topics/way_views.h"
+
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)
 
@@ -100,7 +102,7 @@ export_obstacle(const struct link_topics *topics, const struct session_topics *s
 
 /* Likewise. */
 static json_t *
-import_obstacle(const struct link_topics *topics, const struct session_topics *session)
+import_obstacle(const struct link_topics *topics, const struct session_topics *session, bool is_hub)
 {
     if (session->feed.queued_size > STALLED_SIZE) {
         return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
@@ -113,7 +115,11 @@ import_obstacle(const struct link_topics *topics, const struct session_topics *s
             return json_null();
         }
     }
-    return obstacle("no_interest", "our cluster has no subscriber", NULL);
+    return obstacle("no_interest",
+        is_hub ? "neither our cluster nor a partner asks for these topics: there is no subscriber, "
+                 "or a block or a rule on the path excludes them"
+               : "our cluster has no subscriber",
+        NULL);
 }
 
 json_t *
@@ -152,7 +158,8 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
         return obstacle("no_carrier", "no bridge carries the partner's topics",
             "mpregctl status --all shows whether the bridges have joined the cluster");
     }
-    return is_export ? export_obstacle(topics, session) : import_obstacle(topics, session);
+    return is_export ? export_obstacle(topics, session)
+                     : import_obstacle(topics, session, bridge_passes_topics(link->admin->bridge));
 }
 
 /* ---- When counters grew ---- */

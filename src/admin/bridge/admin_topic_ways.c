@@ -25,8 +25,13 @@ explain_way(const struct way_view *view)
         reason_set(&text, "no way is chosen yet");
         break;
     case WAY_REFUSED:
-        reason_set(
-            &text, "refused: no import rule admits this path, or it passes a blocked partner");
+        reason_set(&text, "refused: no import rule admits this path");
+        break;
+    case WAY_BLOCKED:
+        reason_set(&text, "refused: the path has a blocked federation");
+        break;
+    case WAY_DOWN:
+        reason_set(&text, "down: its link does not work");
         break;
     case WAY_BARRED:
         reason_set(&text, "not used: keep allows only one way, since a backlog would come twice");

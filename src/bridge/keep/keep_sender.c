@@ -8,7 +8,7 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/provenance.h"
 #include "bridge/topics/replies.h"
-#include "bridge/topics/stream_sender.h"
+#include "bridge/topics/streams.h"
 
 /* Above the size after which the carrier confirms. One publication may be larger. */
 #define UNCONFIRMED_SIZE_MAX ((size_t)4 * 1024 * 1024)
@@ -252,7 +252,7 @@ send_wanted(struct bridge *bridge, struct kept_stream *stream, const struct cros
     uint64_t age_ns = keep_age_of(bridge, record);
     bool is_old = age_ns > PUBLICATION_WAIT_MAX_NS;
     enum topic_result result = check_record(stream, crossing, record, consent, age_ns);
-    result = result == TOPIC_PASSED ? stream_sender_check(bridge, crossing) : result;
+    result = result == TOPIC_PASSED ? streams_check_session(bridge, crossing) : result;
     reader->wanted_since = instant_earlier(reader->wanted_since, bridge->now.mono);
     stream->state = is_old ? KEEP_CATCHING_UP : KEEP_LIVE;
     if (result != TOPIC_PASSED) {

@@ -7,6 +7,7 @@
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
 #include "bridge/topics/interest.h"
+#include "bridge/topics/ways.h"
 
 /*
  * A partner that sends more updates than it may is not read for at most this long, since its pings and calls must get through.
@@ -88,6 +89,7 @@ on_greeted(struct bridge *bridge, struct session *session, const struct link_hel
     reporting_resend(&session->reporting);
     reporting_clear(&session->reporting);
     interest_hear(bridge, session, NULL);
+    ways_reset(bridge, session);
     services_reset_session(bridge, session);
     if (bridge->stopping) {
         link_session_drain(&session->protocol, &bridge->actions);
@@ -215,6 +217,15 @@ on_synced(struct bridge *bridge, struct session *session, const struct link_fram
 }
 
 static void
+on_topics(struct bridge *bridge, struct session *session, const struct link_frame *frame)
+{
+    if (!topics_take_frame(bridge, session, frame)) {
+        /* The next session brings the ways again. */
+        session_break_off(bridge, session, LINK_ERROR_OVERLOADED, SPAN("out of memory for ways"));
+    }
+}
+
+static void
 dispatch(struct bridge *bridge, struct session *session, const struct link_delivery *delivery)
 {
     const struct link_frame *frame = &delivery->frame;
@@ -266,7 +277,7 @@ dispatch(struct bridge *bridge, struct session *session, const struct link_deliv
     case LINK_DELIVERS_WAYS:
     case LINK_DELIVERS_SAMPLE:
     case LINK_DELIVERS_PUBLISH:
-        topics_take_frame(bridge, session, frame);
+        on_topics(bridge, session, frame);
         break;
     case LINK_DELIVERS_SERVICES:
         receive_services(bridge, session, frame->services);

@@ -63,13 +63,6 @@ carriers_destroy(struct bridge *bridge)
     map_destroy(&bridge->topics.carriers_by_federation);
 }
 
-struct carrier *
-carriers_find(const struct bridge *bridge, struct span federation)
-{
-    return map_find(&bridge->topics.carriers_by_federation,
-        hash_bytes(&bridge->hash_key, federation), &federation);
-}
-
 /* An election frees a carrier without links. NULL: no memory. */
 static struct carrier *
 ensure_carrier(struct bridge *bridge, struct span federation)
@@ -187,13 +180,6 @@ awaits_backlog(const struct bridge *bridge, const struct carrier *carrier)
     return carrier->receiver.is_tracked && link_session_is_greeted(protocol) &&
            protocol->far_drains && !protocol->drains && bridge->stop.phase <= STOP_MARKING &&
            !link_session_is_silent(protocol, bridge->now.mono);
-}
-
-bool
-carriers_is_working(const struct bridge *bridge, const struct carrier *carrier)
-{
-    return !stream_receiver_is_closing(&carrier->receiver) &&
-           (can_carry(bridge, carrier->session) || awaits_backlog(bridge, carrier));
 }
 
 /* Whether a carrier whose session is established gives way. */
@@ -406,6 +392,9 @@ carriers_elect(struct bridge *bridge, bool has_joined)
             change_session(bridge, carrier, NULL);
         }
         carrier->candidate = NULL;
+        carrier->is_working =
+            carrier->session != NULL && !stream_receiver_is_closing(&carrier->receiver) &&
+            (can_carry(bridge, carrier->session) || awaits_backlog(bridge, carrier));
     }
     if (bridge->topics.carriers_by_federation.count < count_before) {
         claims_withdraw_others(bridge, CLAIM_CARRIER, &bridge->topics.carriers_by_federation);

@@ -18,12 +18,6 @@ void carriers_destroy(struct bridge *bridge);
 /* Give the link the carrier of its federation, or none if it imports no topics. false: no memory. */
 MUST_CHECK bool carriers_assign(struct bridge *bridge, struct link *link, bool imports);
 
-/* NULL: no link imports the federation's topics. */
-struct carrier *carriers_find(const struct bridge *bridge, struct span federation);
-
-/* Whether the carrier's term takes publications over a session that works. */
-bool carriers_is_working(const struct bridge *bridge, const struct carrier *carrier);
-
 /* The URL of the sibling that carries, or empty. Borrowed until the next step. */
 struct span carriers_sibling(const struct bridge *bridge, const struct carrier *carrier);
 
@@ -32,5 +26,13 @@ struct instant carriers_elect(struct bridge *bridge, bool has_joined);
 
 /* Whether a publication with this term, on this session, is ours to deliver. */
 bool carriers_take(const struct bridge *bridge, const struct session *session, uint64_t term);
+
+/* NULL: no link imports the federation's topics. */
+static inline struct carrier *
+carriers_find(const struct bridge *bridge, struct span federation)
+{
+    return map_find(&bridge->topics.carriers_by_federation,
+        hash_bytes(&bridge->hash_key, federation), &federation);
+}
 
 #endif

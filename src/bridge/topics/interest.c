@@ -6,7 +6,6 @@
 #include "bridge/topics/pattern_set.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/transit_demand.h"
-#include "bridge/topics/ways.h"
 
 /* ---- Our subscription ---- */
 
@@ -293,7 +292,6 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
         topics->told_digest = 0;
         topics->was_greeted = true;
         topics->has_transit = link_session_has_transit(&session->protocol);
-        ways_reset(bridge, session);
         memset(topics->checkpoint_versions, 0, sizeof(topics->checkpoint_versions));
     }
     if (interest == NULL || fresh->exports != topics->heard.exports ||
@@ -327,38 +325,6 @@ interest_wants(const struct session_topics *topics, struct span topic)
     return patterns_match(&topics->heard.patterns, topic);
 }
 
-static bool
-is_current(const struct session *session)
-{
-    return session->topics.heard_age == INTEREST_CURRENT && session_is_established(session);
-}
-
-bool
-interest_counts(const struct session *session)
-{
-    bool is_complete = false;
-    LINK_EACH_SESSION (session->link, other) {
-        const struct link_interest *heard = &other->topics.heard;
-        is_complete =
-            is_complete || (is_current(other) && (heard->term != 0 || heard->knows_subscribers));
-    }
-    return is_current(session) || !is_complete;
-}
-
-bool
-interest_is_presumed(const struct bridge *bridge, const struct link *link)
-{
-    LINK_EACH_SESSION (link, session) {
-        if (session->topics.heard_age != INTEREST_UNKNOWN) {
-            return false;
-        }
-    }
-    /* A sibling says what the partner wants of it. If it has restarted too, the origins still have their publications. */
-    return !link->topics.is_new_partner &&
-           (!bridge->topics.has_met_sibling ||
-               instant_between(bridge->started_at, bridge->now.mono) < PUBLICATION_WAIT_MAX_NS);
-}
-
 enum interest
 interest_of_link(const struct bridge *bridge, const struct link *link, struct span topic)
 {
@@ -369,7 +335,7 @@ interest_of_link(const struct bridge *bridge, const struct link *link, struct sp
     LINK_EACH_SESSION (link, session) {
         const struct session_topics *topics = &session->topics;
         bool wants = interest_wants(topics, topic);
-        if (!is_current(session)) {
+        if (!interest_is_current(session)) {
             has_former = has_former || topics->heard_age != INTEREST_UNKNOWN;
             was_wanted = was_wanted || wants;
         } else if (wants) {

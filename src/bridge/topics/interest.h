@@ -34,12 +34,6 @@ void interest_hear(
 /* Whether the partner has asked for the topic over this session. */
 bool interest_wants(const struct session_topics *topics, struct span topic);
 
-/* Whether the session's last patterns still say what the partner wants. */
-bool interest_counts(const struct session *session);
-
-/* Whether the partner has not been heard since our start, and is taken to want everything. */
-bool interest_is_presumed(const struct bridge *bridge, const struct link *link);
-
 enum interest {
     INTEREST_UNWANTED = 0,
     INTEREST_POSSIBLE, /* no bridge of the partner is connected to say so, but one may be connected to a sibling */
@@ -49,5 +43,12 @@ enum interest {
 /* Whether the partner wants the topic, whichever of its bridges carries. */
 enum interest interest_of_link(
     const struct bridge *bridge, const struct link *link, struct span topic);
+
+/* Whether the session is established, and its patterns are those of its last INTEREST. */
+static inline bool
+interest_is_current(const struct session *session)
+{
+    return session->topics.heard_age == INTEREST_CURRENT && session_is_established(session);
+}
 
 #endif

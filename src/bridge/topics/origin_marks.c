@@ -129,9 +129,9 @@ bool
 origin_marks_cover(
     const struct bridge *bridge, const struct origin *origin, struct link_birth birth)
 {
-    return find_mark(bridge, key_of(origin, birth)) != NULL ||
-           (origin->marks.floor_stamp != 0 &&
-               birth.stamp - min_u64(birth.stamp, STAMP_MARGIN_NS) <= origin->marks.floor_stamp);
+    const struct origin_mark *mark = find_mark(bridge, key_of(origin, birth));
+    return birth.stamp - min_u64(birth.stamp, STAMP_MARGIN_NS) <
+           (mark != NULL ? mark->stamp : origin->marks.floor_stamp);
 }
 
 static uint64_t

@@ -27,7 +27,7 @@ enum topic_result origin_marks_admit(
 /* Count as uncertain what was dropped as a copy some time before `now`, without proof. The origin has a holder with a session. */
 void origin_marks_count_doubted(struct bridge *bridge, struct origin *origin, struct instant now);
 
-/* Whether a publication of the same source and topic has arrived lately, or may have. */
+/* Whether this publication or a later one of its source and topic has arrived, or may have. */
 bool origin_marks_cover(
     const struct bridge *bridge, const struct origin *origin, struct link_birth birth);
 

@@ -3,7 +3,6 @@
 #include "bridge/topics/origin_offers.h"
 
 #include "base/minmax.h"
-#include "bridge/topics/carriers.h"
 #include "bridge/topics/origins.h"
 #include "bridge/topics/provenance.h"
 #include "bridge/topics/stream_receiver.h"
@@ -64,7 +63,7 @@ add_offer(struct bridge *bridge, struct carrier *carrier, struct link_origin lis
                                                heard == NULL ? SPAN_NONE : heard->way);
     offer->carrier = carrier;
     offer->listed = listed;
-    offer->works = offer->length > 0 && !offer->is_refused && carriers_is_working(bridge, carrier);
+    offer->works = offer->length > 0 && !offer->is_refused && carrier->is_working;
     /* A partner that is on standby for its own origin has had a rival, which may be gone. */
     bool is_indirect = is_direct ? listed.use == LINK_ORIGIN_STANDBY && !offer->is_refused
                                  : heard != NULL && !offer->is_refused;

@@ -7,59 +7,13 @@
 #include "bridge/topics/origins.h"
 #include "bridge/topics/provenance.h"
 #include "bridge/topics/sibling_notes.h"
-#include "bridge/topics/streams.h"
+#include "bridge/topics/topic_rules.h"
 #include "bridge/topics/transit_demand.h"
 
 /* The subject of the note is the origin. It has the birth, and the partner behind its u16 size; the rest is the topic. */
 #define SHARED_TOPIC "mpreg.bridge.sample"
 
-/* A link sends and takes no more samples than this in a second. */
-#define SAMPLES_A_SECOND 8u
-
-/* A topic is named again after this time. */
-#define TOPIC_PAUSE_NS (60 * SEC_NS)
-
 #define MISSING_MAX 8u
-
-static bool
-take_turn(const struct bridge *bridge, struct sample_pace *pace)
-{
-    if (instant_reached(pace->renewed_at, bridge->now.mono)) {
-        *pace = (struct sample_pace){ .renewed_at = instant_after(bridge->now.mono, SEC_NS) };
-    }
-    return pace->count++ < SAMPLES_A_SECOND;
-}
-
-/* ---- The exporter ---- */
-
-void
-origin_samples_send(struct bridge *bridge, struct link *link, const struct publication *held)
-{
-    struct session *session = streams_counting_session(link);
-    struct topic_seen *seen =
-        topic_find_seen(bridge, &link->topics.sides[POLICY_EXPORT], held->topic);
-    if (streams_active_readers(link) == 0 || !link_session_has_transit(&session->protocol) ||
-        (seen != NULL && !instant_reached(seen->sample_at, bridge->now.mono)) ||
-        !take_turn(bridge, &link->topics.sample_paces[POLICY_EXPORT])) {
-        return;
-    }
-    struct crossing crossing = streams_crossing_of(session, held);
-    if (topic_judge(bridge, &crossing) != TOPIC_PASSED) {
-        return;
-    }
-    struct link_way_names names;
-    const struct link_way way = provenance_for_session(bridge, session, held->way, &names);
-    struct link_sample sample = { crossing.verdict.out.identity.name, way.path,
-        provenance_birth(held) };
-    sample.birth.stamp = sample.birth.stamp != 0 ? sample.birth.stamp : held->stamp;
-    buf_reset(&bridge->out);
-    link_encode_sample(&bridge->out, &sample);
-    if (bridge_send_table(bridge, session) && seen != NULL) {
-        seen->sample_at = instant_after(bridge->now.mono, TOPIC_PAUSE_NS);
-    }
-}
-
-/* ---- The importer ---- */
 
 static void
 free_missing(struct bridge *bridge, struct origin *origin, struct missing_topic *missing)
@@ -119,7 +73,8 @@ origin_samples_receive(
     const struct span partner = link_federation(session->link);
     struct origin *origin = origins_find(
         bridge, link_origin_id(sample->path.count > 0 ? sample->path.items[0] : partner));
-    if (origin == NULL || !take_turn(bridge, &session->link->topics.sample_paces[POLICY_IMPORT])) {
+    if (origin == NULL ||
+        !origin_samples_take_turn(bridge, &session->link->topics.sample_paces[POLICY_IMPORT])) {
         return;
     }
     struct link_way_names names;

@@ -2,7 +2,7 @@
 /*
  * origin_samples.h - which topics only a way on standby has.
  *
- * An exporter names a topic now and then that it has held for 30 s. If the holder of the origin has no mark of it by then,
+ * An exporter names a topic now and then that it has held for 30 s. If the holder of the origin has not got it by then,
  * the chosen way does not pass it.
  */
 #ifndef BRIDGE_TOPICS_ORIGIN_SAMPLES_H
@@ -10,11 +10,10 @@
 
 #include "bridge/bridge_state.h"
 
+#define SAMPLES_A_SECOND 8u
+
 /* A topic is reported as missing for this long after its last sample. */
 #define ORIGIN_MISSING_NS (300 * SEC_NS)
-
-/* The link drops a publication that it has held on standby. */
-void origin_samples_send(struct bridge *bridge, struct link *link, const struct publication *held);
 
 /* The partner's SAMPLE. */
 void origin_samples_receive(
@@ -26,5 +25,15 @@ void origin_samples_receive_shared(
 
 /* Forget the missing topics that have arrived, or whose last sample was ORIGIN_MISSING_NS before `now`. */
 void origin_samples_expire(struct bridge *bridge, struct origin *origin, struct instant now);
+
+/* Whether a link may send or take one more sample in this second. */
+static inline bool
+origin_samples_take_turn(const struct bridge *bridge, struct sample_pace *pace)
+{
+    if (instant_reached(pace->renewed_at, bridge->now.mono)) {
+        *pace = (struct sample_pace){ .renewed_at = instant_after(bridge->now.mono, SEC_NS) };
+    }
+    return pace->count++ < SAMPLES_A_SECOND;
+}
 
 #endif

@@ -26,12 +26,6 @@ origins_destroy(struct bridge *bridge)
     map_destroy(&bridge->topics.transit.marks);
 }
 
-struct origin *
-origins_find(const struct bridge *bridge, uint64_t id)
-{
-    return map_find(&bridge->topics.transit.origins_by_id, hash_number(&bridge->hash_key, id), &id);
-}
-
 /* NULL: no memory. */
 static struct origin *
 create_origin(struct bridge *bridge, struct span federation, uint64_t id)
@@ -49,7 +43,7 @@ create_origin(struct bridge *bridge, struct span federation, uint64_t id)
     origin->outranked_since = INSTANT_NEVER;
     origin->own_distance = LINK_DISTANCE_NONE;
     origin->distance = ORIGIN_DISTANCE_UNKNOWN;
-    origin->marks.known_since = bridge->started_at;
+    origin->marks.known_since = instant_after(bridge->started_at, STAMP_MARGIN_NS);
     list_init(&origin->marks.all);
     list_init(&origin->missing);
     if (!map_insert(&transit->origins_by_id, hash_number(&bridge->hash_key, id), origin)) {
@@ -88,12 +82,14 @@ origins_note_indirect(struct bridge *bridge, struct origin *origin)
     struct carrier *direct =
         origin_is_indirect(bridge, origin) ? NULL : carriers_find(bridge, origin->federation);
     /* The direct link has delivered without an election, and without marks. */
+    if (direct != NULL) {
+        origin_marks_restart(bridge, origin);
+    }
     if (direct != NULL && direct->session != NULL &&
         link_origins_find(direct->receiver.origins, origin->id).use != LINK_ORIGIN_STANDBY) {
         origin->holder = direct;
         origin->last_holder = direct->id;
         origin->taken_at = bridge->now.mono;
-        origin_marks_restart(bridge, origin);
     }
     origin->indirect_at = bridge->now.mono;
 }

@@ -14,8 +14,6 @@
 void origins_init(struct bridge *bridge);
 void origins_destroy(struct bridge *bridge);
 
-struct origin *origins_find(const struct bridge *bridge, uint64_t id);
-
 /* The origin, which is needed now. `sponsor` may be NULL. NULL: no memory, or the sponsor's partner has brought too many. */
 struct origin *origins_ensure(
     struct bridge *bridge, struct span federation, struct carrier *sponsor);
@@ -43,6 +41,12 @@ origin_is_passed_on(const struct bridge *bridge, const struct origin *origin)
 {
     return origin != NULL && origin->distance != LINK_DISTANCE_NONE &&
            transit_is_used(&bridge->topics.transit);
+}
+
+static inline struct origin *
+origins_find(const struct bridge *bridge, uint64_t id)
+{
+    return map_find(&bridge->topics.transit.origins_by_id, hash_number(&bridge->hash_key, id), &id);
 }
 
 #endif

@@ -147,3 +147,22 @@ provenance_write(const struct bridge *bridge, const struct session *session,
         frame->age_ms = publication->age_ms + waited_ns / MS_NS;
     }
 }
+
+bool
+provenance_may_export(const struct bridge *bridge, const struct link *link, struct span stored)
+{
+    const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
+    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
+    struct link_way_names names;
+    const struct link_way way = provenance_read(bridge, link, POLICY_EXPORT, stored, &names);
+    if (link->topics.policy_number != rib_policy_number(bridge->rib, link->index) ||
+        !provenance_allows(bridge, link, POLICY_EXPORT, &way)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        if (policy_rule_admits_path(section, POLICY_EXPORT, i, &way.path)) {
+            return true;
+        }
+    }
+    return false;
+}

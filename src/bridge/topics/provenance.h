@@ -44,4 +44,8 @@ void provenance_write(const struct bridge *bridge, const struct session *session
     const struct publication *publication, uint64_t waited_ns, struct link_way_names *names,
     struct link_publish *frame);
 
+/* Whether a transit rule of the link may pass publications with this stored way. */
+bool provenance_may_export(
+    const struct bridge *bridge, const struct link *link, struct span stored);
+
 #endif

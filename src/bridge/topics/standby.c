@@ -12,6 +12,9 @@
 /* A new way repeats this much before the former way's last publication, since another rule's may have been overtaken there. */
 #define OVERLAP_NS (10 * SEC_NS)
 
+/* A SAMPLE names a topic again after this time. */
+#define SAMPLE_PAUSE_NS (10 * SEC_NS)
+
 struct standby_entry {
     struct list in_standby;
     struct publication *publication;
@@ -327,6 +330,36 @@ standby_take_back(struct bridge *bridge, struct link *link)
     }
 }
 
+/* ---- Time ---- */
+
+/* The link drops a publication that it has held on standby (origin_samples.h). */
+static void
+send_sample(struct bridge *bridge, struct link *link, const struct publication *held)
+{
+    struct session *session = streams_counting_session(link);
+    struct topic_seen *seen =
+        topic_find_seen(bridge, &link->topics.sides[POLICY_EXPORT], held->topic);
+    if (streams_active_readers(link) == 0 || !link_session_has_transit(&session->protocol) ||
+        (seen != NULL && !instant_reached(seen->sample_at, bridge->now.mono)) ||
+        !origin_samples_take_turn(bridge, &link->topics.sample_paces[POLICY_EXPORT])) {
+        return;
+    }
+    struct crossing crossing = streams_crossing_of(session, held);
+    if (topic_judge(bridge, &crossing) != TOPIC_PASSED) {
+        return;
+    }
+    struct link_way_names names;
+    const struct link_way way = provenance_for_session(bridge, session, held->way, &names);
+    struct link_sample sample = { crossing.verdict.out.identity.name, way.path,
+        provenance_birth(held) };
+    sample.birth.stamp = birth_stamp_of(held);
+    buf_reset(&bridge->out);
+    link_encode_sample(&bridge->out, &sample);
+    if (bridge_send_table(bridge, session) && seen != NULL) {
+        seen->sample_at = instant_after(bridge->now.mono, SAMPLE_PAUSE_NS);
+    }
+}
+
 void
 standby_expire(struct bridge *bridge, struct link *link, struct instant now)
 {
@@ -339,7 +372,7 @@ standby_expire(struct bridge *bridge, struct link *link, struct instant now)
             break;
         }
         if (!drops_all && choice_of(bridge, link, entry->publication) == CHOICE_STANDBY) {
-            origin_samples_send(bridge, link, entry->publication);
+            send_sample(bridge, link, entry->publication);
         }
         drop(bridge, link, entry, TOPIC_LINK_DOWN);
     }

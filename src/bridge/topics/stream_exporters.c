@@ -30,3 +30,21 @@ streams_is_served_elsewhere(const struct bridge *bridge, const struct link *link
            instant_between(checkpoint->changed_at, bridge->now.mono) < age_ns &&
            streams_active_readers(link) == 0 && !streams_is_only_exporter(bridge, link);
 }
+
+bool
+streams_is_disabled(const struct link *link)
+{
+    bool disabled = true;
+    LINK_EACH_SESSION (link, session) {
+        disabled = disabled &&
+                   (session->admin == LINK_ADMIN_DISABLED || session->admin == LINK_ADMIN_REMOVED);
+    }
+    return disabled;
+}
+
+struct session *
+streams_counting_session(const struct link *link)
+{
+    uint32_t readers = link->topics.streams.log.readers;
+    return link->sessions[readers == 0 ? 0 : __builtin_ctz(readers)];
+}

@@ -18,4 +18,10 @@ bool streams_is_only_exporter(const struct bridge *bridge, const struct link *li
 bool streams_is_served_elsewhere(
     const struct bridge *bridge, const struct link *link, uint64_t age_ns);
 
+/* Whether an operator or a block has closed the link. */
+bool streams_is_disabled(const struct link *link);
+
+/* Results count for the session that reads the log, or else for the link's first one. */
+struct session *streams_counting_session(const struct link *link);
+
 #endif

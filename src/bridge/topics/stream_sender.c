@@ -6,10 +6,7 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/provenance.h"
 #include "bridge/topics/replies.h"
-#include "bridge/topics/streams.h"
-
-/* More than the head of any PUBLISH. */
-#define HEAD_SIZE_MAX (4 * NAME_SIZE_MAX)
+#include "bridge/topics/stream_terms.h"
 
 /* The lane gives a publication up only after a review has removed it from the log, and counted it. */
 #define LANE_WAIT_NS (PUBLICATION_WAIT_MAX_NS + 2 * SEC_NS)
@@ -31,27 +28,6 @@ static uint64_t
 busy_queues(const struct session *session)
 {
     return link_session_topic_queues(&session->protocol) & ~(UINT64_C(1) << STREAMS_REPLY_QUEUE);
-}
-
-bool
-stream_sender_is_too_large(const struct session *session, size_t size)
-{
-    return size + HEAD_SIZE_MAX > link_session_frame_size_max(&session->protocol);
-}
-
-enum topic_result
-stream_sender_check(const struct bridge *bridge, const struct crossing *crossing)
-{
-    const struct session *session = crossing->session;
-    if (crossing->way.size > 0 &&
-        (!link_session_has_transit(&session->protocol) ||
-            !provenance_allows_stored(bridge, session->link, POLICY_EXPORT, crossing->way))) {
-        return link_session_has_transit(&session->protocol) ? TOPIC_DENIED : TOPIC_LINK_DOWN;
-    }
-    /* The names of the way take a little more space in the frame, and our blocks follow them. */
-    size_t names_size = 3 * crossing->way.size + bridge->blocked.count * (NAME_SIZE_MAX + 8);
-    return stream_sender_is_too_large(session, crossing->size + names_size) ? TOPIC_TOO_LARGE
-                                                                            : TOPIC_PASSED;
 }
 
 /* ---- Choosing an entry ---- */
@@ -128,7 +104,7 @@ check_entry(struct bridge *bridge, const struct stream_entry *entry, struct cros
     if (!interest_wants(&session->topics, crossing->verdict.out.identity.name)) {
         return TOPIC_NO_INTEREST;
     }
-    return entry->skip != TOPIC_PASSED ? entry->skip : stream_sender_check(bridge, crossing);
+    return entry->skip != TOPIC_PASSED ? entry->skip : streams_check_session(bridge, crossing);
 }
 
 /* false: no memory. */

@@ -25,10 +25,4 @@ void stream_sender_close(struct bridge *bridge, struct session *session, struct 
 /* After stream_sender_close(): whether all of that is sent, and confirmed by a partner that confirms. */
 bool stream_sender_is_flushed(const struct session *session);
 
-/* Whether the frame of a publication of this size is too large for the session. */
-bool stream_sender_is_too_large(const struct session *session, size_t size);
-
-/* TOPIC_PASSED: the session can carry the publication, and no block has come between. */
-enum topic_result stream_sender_check(const struct bridge *bridge, const struct crossing *crossing);
-
 #endif

@@ -10,6 +10,9 @@
 #include "bridge/topics/stream_exporters.h"
 #include "bridge/topics/topic_rules.h"
 
+/* A node whose position is missing holds up its stream for at most this long. */
+#define LAG_WAIT_NS (5 * SEC_NS)
+
 /* The queue of the link's lane that replies have. Streams have the others. */
 #define STREAMS_REPLY_QUEUE 0u
 
@@ -45,21 +48,9 @@ void streams_identify_transit(struct bridge *bridge, struct publication *publica
 /* The publication arrives now. */
 void streams_stamp(struct bridge *bridge, struct publication *publication);
 
-/* Whether an operator or a block has closed the link. */
-bool streams_is_disabled(const struct link *link);
-
 /* The policy accepts the publication. Log it if the partner may want it, or count why not. true: it is in the log. */
 bool streams_accept(
     struct bridge *bridge, struct stream_arrival *arrival, const struct crossing *crossing);
-
-/* Remove what the link's checkpoint has confirmed. A large log is searched less often, unless `is_urgent`. false: that has to wait. */
-bool streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urgent);
-
-/* Prepare the log for the term that the session's INTEREST names. false: it cannot be served yet. */
-MUST_CHECK bool streams_begin_term(struct bridge *bridge, struct session *session);
-
-/* Results count for the session that reads the log, or else for the link's first one. */
-struct session *streams_counting_session(const struct link *link);
 
 /* Whether publications that the node has sent before the last barrier may still arrive. */
 bool streams_awaits_node(const struct bridge *bridge, const struct link *link, struct span node_id);
@@ -78,10 +69,18 @@ void streams_confirm(
 void streams_settle(struct bridge *bridge, struct session *session, struct stream_entry *entry,
     enum topic_result result);
 
-/* Once a second: follow the checkpoint, and drop what is too old or blocked. */
-void streams_review(struct bridge *bridge, struct link *link);
+/* The readers that serve another term. Only siblings that both carry have two terms at once. */
+uint32_t streams_other_readers(const struct link *link, uint64_t term);
 
-/* The bridge exits: count all entries. A sibling has those that arrived at or after `sibling_since`. */
-void streams_abandon(struct bridge *bridge, struct link *link, struct instant sibling_since);
+/* Drop an entry without a confirmation. It is lost for `cause`, unless a sibling that served within `age_ns` accounts for it. */
+void streams_drop(struct bridge *bridge, struct link *link, struct stream_entry *entry,
+    enum topic_result cause, uint64_t age_ns);
+
+/* Whether the frame of a publication of this size is too large for the session. */
+bool streams_is_too_large(const struct session *session, size_t size);
+
+/* TOPIC_PASSED: the session can carry the publication, and no block has come between. */
+enum topic_result streams_check_session(
+    const struct bridge *bridge, const struct crossing *crossing);
 
 #endif

@@ -39,3 +39,53 @@ topic_headers_replace(struct bridge *bridge, struct span *headers, struct span n
     *headers = bridge_composed(bridge);
     return headers->size > 0 ? TOPIC_PASSED : TOPIC_NO_MEMORY;
 }
+
+void
+topic_headers_destroy(struct bridge *bridge)
+{
+    struct bridge_transit *transit = &bridge->topics.transit;
+    while (transit->origin_header_count > 0) {
+        mem_give_copy(&bridge->mem, transit->origin_headers[--transit->origin_header_count]);
+    }
+}
+
+bool
+topic_headers_follow_policies(struct bridge *bridge)
+{
+    struct bridge_transit *transit = &bridge->topics.transit;
+    topic_headers_destroy(bridge);
+    BRIDGE_EACH_LINK (bridge, link) {
+        const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
+        uint32_t rule_count = section == NULL || link_is_removed(link)
+                                  ? 0
+                                  : policy_rule_count(section, POLICY_IMPORT);
+        for (uint32_t i = 0; i < rule_count && transit->origin_header_count < ORIGIN_HEADERS_MAX;
+             i++) {
+            const struct span name = policy_rule_origin_header(section, i);
+            if (name.size == 0 || text_list_has(&(struct text_list){ transit->origin_headers,
+                                                    transit->origin_header_count },
+                                      name)) {
+                continue;
+            }
+            const struct span copy = mem_copy(&bridge->mem, name);
+            if (copy.size == 0) {
+                return false;
+            }
+            transit->origin_headers[transit->origin_header_count++] = copy;
+        }
+    }
+    return true;
+}
+
+enum topic_result
+topic_headers_set_origins(struct bridge *bridge, struct span *headers, struct span origin)
+{
+    const struct bridge_transit *transit = &bridge->topics.transit;
+    enum topic_result result = TOPIC_PASSED;
+    struct span ignored;
+    for (uint32_t i = 0; i < transit->origin_header_count && result == TOPIC_PASSED; i++) {
+        result =
+            topic_headers_replace(bridge, headers, transit->origin_headers[i], origin, &ignored);
+    }
+    return result;
+}

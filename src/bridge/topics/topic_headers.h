@@ -12,4 +12,12 @@
 enum topic_result topic_headers_replace(struct bridge *bridge, struct span *headers,
     struct span name, struct span text, struct span *former);
 
+/* Collect the origin_header of all import rules. false: no memory. */
+MUST_CHECK bool topic_headers_follow_policies(struct bridge *bridge);
+void topic_headers_destroy(struct bridge *bridge);
+
+/* Set each of those headers to `origin`, or remove them if that is empty. The result is as above. */
+enum topic_result topic_headers_set_origins(
+    struct bridge *bridge, struct span *headers, struct span origin);
+
 #endif

@@ -130,28 +130,33 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
     return publication->may_queue ? feeds_send(bridge->member, node_id, publication) : result;
 }
 
-/* Set the header that the import rule names. A reply has no known origin, so it loses the headers of all rules. */
+/*
+ * Set the header that the import rule names. If it names none, an origin that can change its way gets those of all other
+ * rules, so that a second way cannot bring a forged one. A reply has no known origin, and loses them.
+ */
 static enum topic_result
 set_origin(
     struct bridge *bridge, const struct crossing *crossing, bool is_reply, struct span *headers)
 {
     const struct link *link = crossing->session->link;
-    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
-    uint32_t end =
-        is_reply ? link->topics.sides[POLICY_IMPORT].rule_count : crossing->verdict.rule + 1;
-    enum topic_result result = TOPIC_PASSED;
-    for (uint32_t i = is_reply ? 0 : crossing->verdict.rule; i < end && result == TOPIC_PASSED;
-         i++) {
-        const struct span name = policy_rule_origin_header(section, i);
-        struct span ignored;
-        if (name.size > 0) {
-            const struct span origin =
-                crossing->way.size > 0 ? provenance_origin(crossing->way) : link_federation(link);
-            result = topic_headers_replace(
-                bridge, headers, name, is_reply ? SPAN_NONE : origin, &ignored);
-        }
+    if (is_reply) {
+        return topic_headers_set_origins(bridge, headers, SPAN_NONE);
     }
-    return result;
+    const struct span name = policy_rule_origin_header(
+        policy_section(link_policy(bridge, link), POLICY_TOPICS), crossing->verdict.rule);
+    if (name.size == 0 && bridge->topics.transit.origin_header_count == 0) {
+        return TOPIC_PASSED;
+    }
+    const struct span federation =
+        crossing->way.size > 0 ? provenance_origin(crossing->way) : link_federation(link);
+    const struct origin *origin = origins_find(bridge, link_origin_id(federation));
+    struct span ignored;
+    if (name.size > 0) {
+        return topic_headers_replace(bridge, headers, name, federation, &ignored);
+    }
+    return origin != NULL && origin_is_indirect(bridge, origin)
+               ? topic_headers_set_origins(bridge, headers, federation)
+               : TOPIC_PASSED;
 }
 
 /* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */

@@ -82,7 +82,7 @@ send_reply(struct bridge *bridge, const struct crossing *reply, const struct lin
     if (!session_is_established(session) || !link_session_has_topics(protocol)) {
         return TOPIC_LINK_DOWN;
     }
-    if (stream_sender_is_too_large(session, reply->size)) {
+    if (streams_is_too_large(session, reply->size)) {
         return TOPIC_TOO_LARGE;
     }
     if (!link_session_has_topic_capacity(protocol,

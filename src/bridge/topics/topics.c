@@ -14,8 +14,9 @@
 #include "bridge/topics/stream_gaps.h"
 #include "bridge/topics/stream_receiver.h"
 #include "bridge/topics/stream_sender.h"
-#include "bridge/topics/streams.h"
+#include "bridge/topics/stream_terms.h"
 #include "bridge/topics/topic_drops.h"
+#include "bridge/topics/topic_headers.h"
 #include "bridge/topics/transit_demand.h"
 #include "bridge/topics/transit_siblings.h"
 #include "bridge/topics/ways.h"
@@ -60,6 +61,7 @@ void
 topics_destroy_bridge(struct bridge *bridge)
 {
     subscribers_destroy(&bridge->topics.subscribers);
+    topic_headers_destroy(bridge);
     transit_siblings_destroy(bridge);
     arena_destroy(&bridge->topics.transit.demand_memory);
     origins_destroy(bridge);
@@ -155,7 +157,7 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
     }
 }
 
-void
+bool
 topics_take_frame(struct bridge *bridge, struct session *session, const struct link_frame *frame)
 {
     if (frame->type == LINK_FRAME_PUBLISH) {
@@ -165,10 +167,11 @@ topics_take_frame(struct bridge *bridge, struct session *session, const struct l
     } else if (frame->type == LINK_FRAME_INTEREST) {
         interest_hear(bridge, session, &frame->interest);
     } else if (frame->type == LINK_FRAME_WAYS) {
-        ways_hear(bridge, session, frame->ways);
+        return ways_hear(bridge, session, frame->ways);
     } else {
         origin_samples_receive(bridge, session, &frame->sample);
     }
+    return true;
 }
 
 /* false: no memory. */
@@ -200,6 +203,7 @@ follow_policies(struct bridge *bridge)
         }
     }
     whole = keep_follow_policies(bridge) && whole;
+    whole = topic_headers_follow_policies(bridge) && whole;
     whole = purges_follow_policies(bridge) && whole;
     return interest_subscribe(bridge) && whole;
 }

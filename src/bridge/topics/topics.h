@@ -15,6 +15,7 @@
  * Streams (docs/internals/streams.md):
  *
  *   streams.c          what enters and leaves a link's log   stream_log.c  the log
+ *   stream_terms.c     following checkpoints and terms
  *   stream_sender.c    a session that reads the log          positions.c   a set of positions
  *   stream_receiver.c  the carrier's term and its fences     checkpoints.c the newest checkpoint, and how it spreads
  *   import_queue.c     kept publications that wait for a fence
@@ -212,6 +213,7 @@ struct carrier {
     uint32_t origin_count; /* that it has brought into the table */
     bool keeps;            /* an import rule has `keep` */
     bool keeps_own;        /* such a rule admits the partner's own publications */
+    bool is_working;       /* its term takes publications over a session that works */
     bool is_watched;       /* a silent link has to be noticed soon */
     bool must_end;         /* an origin changes its way */
     /* Private to carriers.c. */
@@ -350,8 +352,8 @@ void topics_destroy_session(struct bridge *bridge, struct session *session);
 /* An ITEM_TOPIC of the cluster's catalog has changed. */
 void topics_notice_item(struct bridge *bridge, enum item_change change, const struct item *item);
 
-/* An INTEREST, CHECKPOINT, WAYS, SAMPLE or PUBLISH of the partner. */
-void topics_take_frame(
+/* An INTEREST, CHECKPOINT, WAYS, SAMPLE or PUBLISH of the partner. false: no memory for a WAYS. */
+MUST_CHECK bool topics_take_frame(
     struct bridge *bridge, struct session *session, const struct link_frame *frame);
 
 /* Once a step, after policies and links have changed. */

@@ -31,6 +31,9 @@ struct origin;
 /* In origin.distance: the demand has not been reviewed since the origin came. */
 #define ORIGIN_DISTANCE_UNKNOWN UINT8_MAX
 
+/* Further names are set only by their own rules. */
+#define ORIGIN_HEADERS_MAX 16u
+
 /* A lower rank is preferred. */
 enum offer_rank {
     OFFER_KEPT = 0, /* an import rule with `keep` admits it */
@@ -163,6 +166,8 @@ struct bridge_transit {
     struct map origins_by_id;
     struct map marks;
     struct list siblings;
+    struct span origin_headers[ORIGIN_HEADERS_MAX]; /* owned: the names that import rules give */
+    uint32_t origin_header_count;
     bool has_rules; /* some link exports topics in transit */
     /* transit_demand.c: what is wanted beyond our links and those of siblings, by the names in our cluster. */
     struct arena demand_memory;

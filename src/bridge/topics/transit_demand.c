@@ -7,8 +7,8 @@
 #include "bridge/topics/interest.h"
 #include "bridge/topics/origins.h"
 #include "bridge/topics/pattern_set.h"
-#include "bridge/topics/streams.h"
-#include "bridge/topics/ways.h"
+#include "bridge/topics/provenance.h"
+#include "bridge/topics/stream_exporters.h"
 
 /* A review waits this long for each origin and pattern that the last one has looked at. */
 #define PAUSE_PER_ITEM_NS 500u
@@ -33,6 +33,34 @@ transit_reaches_link(const struct link *link)
 }
 
 /* ---- One link ---- */
+
+/* Whether the session's last patterns still say what the partner wants. */
+static bool
+patterns_count(const struct session *session)
+{
+    bool is_complete = false;
+    LINK_EACH_SESSION (session->link, other) {
+        const struct link_interest *heard = &other->topics.heard;
+        is_complete = is_complete || (interest_is_current(other) &&
+                                         (heard->term != 0 || heard->knows_subscribers));
+    }
+    return interest_is_current(session) || !is_complete;
+}
+
+/* Whether the partner has not been heard since our start, and is taken to want everything. */
+static bool
+is_interest_presumed(const struct bridge *bridge, const struct link *link)
+{
+    LINK_EACH_SESSION (link, session) {
+        if (session->topics.heard_age != INTEREST_UNKNOWN) {
+            return false;
+        }
+    }
+    /* A sibling says what the partner wants of it. If it has restarted too, the origins still have their publications. */
+    return !link->topics.is_new_partner &&
+           (!bridge->topics.has_met_sibling ||
+               instant_between(bridge->started_at, bridge->now.mono) < PUBLICATION_WAIT_MAX_NS);
+}
 
 /* No rename is inverted. Without one, the partner's pattern is the closer bound if the rule's patterns cover it. */
 static bool
@@ -60,7 +88,7 @@ add_origins(struct bridge *bridge, struct survey *survey, const struct link *lin
         struct origin *origin = origins_find(bridge, listed.id);
         /* The partner's list keeps an origin whose present way we do not announce to it. */
         if (origin != NULL && listed.distance + 1 < origin->own_distance &&
-            (origin->way.size == 0 || ways_may_export(bridge, link, origin->way))) {
+            (origin->way.size == 0 || provenance_may_export(bridge, link, origin->way))) {
             origin->own_distance = listed.distance + 1;
         }
     }
@@ -71,7 +99,7 @@ add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
 {
     const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-    bool is_presumed = interest_is_presumed(bridge, link);
+    bool is_presumed = is_interest_presumed(bridge, link);
     bool takes_any = false;
     bool is_wanted = false;
     for (uint32_t i = 0; i < side->rule_count; i++) {
@@ -83,7 +111,7 @@ add_link(struct bridge *bridge, struct survey *survey, const struct link *link)
             continue;
         }
         LINK_EACH_SESSION (link, session) {
-            is_wanted = (rule->passes_through && interest_counts(session) &&
+            is_wanted = (rule->passes_through && patterns_count(session) &&
                             add_wanted(survey, rule, &session->topics.heard.patterns)) ||
                         is_wanted;
         }
@@ -218,11 +246,4 @@ transit_demands_rule(const struct bridge *bridge, struct topic_rule *rule)
         }
     }
     return rule->is_demanded;
-}
-
-bool
-transit_demands(const struct bridge *bridge, const struct origin *origin, struct span topic)
-{
-    return origin_is_passed_on(bridge, origin) &&
-           patterns_match(&bridge->topics.transit.demand, topic);
 }

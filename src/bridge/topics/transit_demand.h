@@ -3,7 +3,8 @@
 #ifndef BRIDGE_TOPICS_TRANSIT_DEMAND_H
 #define BRIDGE_TOPICS_TRANSIT_DEMAND_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/topics/origins.h"
+#include "bridge/topics/pattern_set.h"
 
 /* Set bridge_transit.demand, and the distances of all origins. */
 void transit_demand_review(struct bridge *bridge);
@@ -18,6 +19,11 @@ bool transit_demands_partner(const struct bridge *bridge, const struct link *lin
 bool transit_demands_rule(const struct bridge *bridge, struct topic_rule *rule);
 
 /* Whether a publication is wanted beyond the hub. `origin` may be NULL, and the topic has its name in our cluster. */
-bool transit_demands(const struct bridge *bridge, const struct origin *origin, struct span topic);
+static inline bool
+transit_demands(const struct bridge *bridge, const struct origin *origin, struct span topic)
+{
+    return origin_is_passed_on(bridge, origin) &&
+           patterns_match(&bridge->topics.transit.demand, topic);
+}
 
 #endif

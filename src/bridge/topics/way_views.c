@@ -23,7 +23,11 @@ describe(const struct bridge *bridge, const struct carrier *carrier, struct span
     view->is_wanted = offer.has_listener || origin_is_passed_on(bridge, origin);
     view->chosen = SPAN_NONE;
     if (offer.is_refused || origin == NULL) {
-        view->state = WAY_REFUSED;
+        view->state = link_block_covers_path(bridge, &view->path) ? WAY_BLOCKED : WAY_REFUSED;
+        return;
+    }
+    if (!carrier->is_working) {
+        view->state = WAY_DOWN;
         return;
     }
     const struct carrier *chosen = origin->holder != NULL ? origin->holder : origin->pinned_to;
@@ -72,7 +76,9 @@ way_state_name(enum way_state state)
         [WAY_TAKEN] = "taken",
         [WAY_STANDBY] = "standby",
         [WAY_OPEN] = "open",
+        [WAY_DOWN] = "down",
         [WAY_REFUSED] = "refused",
+        [WAY_BLOCKED] = "blocked",
         [WAY_BARRED] = "barred",
     };
     return names[state];
@@ -89,4 +95,10 @@ const struct list *
 bridge_origins(const struct bridge *bridge)
 {
     return &bridge->topics.transit.origins;
+}
+
+bool
+bridge_passes_topics(const struct bridge *bridge)
+{
+    return transit_is_used(&bridge->topics.transit);
 }

@@ -9,7 +9,9 @@ enum way_state {
     WAY_TAKEN = 0,
     WAY_STANDBY,
     WAY_OPEN,    /* no way is chosen yet */
-    WAY_REFUSED, /* by the import rules, or by a block */
+    WAY_DOWN,    /* its link does not work */
+    WAY_REFUSED, /* by the import rules */
+    WAY_BLOCKED, /* its path has a blocked federation */
     WAY_BARRED,  /* `keep` pins another way */
 };
 
@@ -38,5 +40,8 @@ struct text_list bridge_topic_path(const struct bridge *bridge, uint32_t link,
 
 /* Of struct origin. */
 const struct list *bridge_origins(const struct bridge *bridge);
+
+/* Whether this bridge or a sibling exports topics in transit. */
+bool bridge_passes_topics(const struct bridge *bridge);
 
 #endif

@@ -30,7 +30,7 @@ ways_reset(struct bridge *bridge, struct session *session)
     session->topics.ways = (struct session_ways){ .heard = NULL };
 }
 
-void
+bool
 ways_hear(struct bridge *bridge, struct session *session, struct span ways)
 {
     struct session_ways *known = &session->topics.ways;
@@ -48,12 +48,7 @@ ways_hear(struct bridge *bridge, struct session *session, struct span ways)
     size_t size = count * sizeof(*known->heard) + ways.size;
     known->heard = count == 0 ? NULL : mem_take(&bridge->mem, size);
     if (known->heard == NULL) {
-        /* The next session brings the ways again. */
-        if (count > 0) {
-            session_break_off(
-                bridge, session, LINK_ERROR_OVERLOADED, SPAN("out of memory for ways"));
-        }
-        return;
+        return count == 0;
     }
     struct packer packer = pack_into(known->heard + count, ways.size);
     struct span rest = pack_text(&packer, ways);
@@ -67,6 +62,7 @@ ways_hear(struct bridge *bridge, struct session *session, struct span ways)
         }
     }
     known->heard_size = size;
+    return true;
 }
 
 /* ---- Our ways ---- */
@@ -149,25 +145,6 @@ ways_review(struct bridge *bridge)
 
 /* ---- Telling ---- */
 
-bool
-ways_may_export(const struct bridge *bridge, const struct link *link, struct span stored)
-{
-    const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
-    const struct policy *section = policy_section(link_policy(bridge, link), POLICY_TOPICS);
-    struct link_way_names names;
-    const struct link_way way = provenance_read(bridge, link, POLICY_EXPORT, stored, &names);
-    if (link->topics.policy_number != rib_policy_number(bridge->rib, link->index) ||
-        !provenance_allows(bridge, link, POLICY_EXPORT, &way)) {
-        return false;
-    }
-    for (uint32_t i = 0; i < side->rule_count; i++) {
-        if (policy_rule_admits_path(section, POLICY_EXPORT, i, &way.path)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A way beyond the limits of the frame is left out. So is our own, unless it has limits. */
 static void
 add_way(struct bridge *bridge, const struct session *session, struct span stored, uint32_t *count)
@@ -197,7 +174,7 @@ compose_ways(struct bridge *bridge, const struct session *session)
             add_way(bridge, session, SPAN_NONE, &count);
             lacks_own = false;
         }
-        if (origin->way.size > 0 && ways_may_export(bridge, session->link, origin->way)) {
+        if (origin->way.size > 0 && provenance_may_export(bridge, session->link, origin->way)) {
             add_way(bridge, session, origin->way, &count);
         }
     }

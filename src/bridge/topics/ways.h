@@ -5,8 +5,8 @@
 
 #include "bridge/bridge_state.h"
 
-/* The partner's WAYS, which link_ways_check() has passed. A way that is out of order is ignored. */
-void ways_hear(struct bridge *bridge, struct session *session, struct span ways);
+/* The partner's WAYS, which link_ways_check() has passed. A way that is out of order is ignored. false: no memory. */
+MUST_CHECK bool ways_hear(struct bridge *bridge, struct session *session, struct span ways);
 
 /* A new session has begun, or the session is destroyed. */
 void ways_reset(struct bridge *bridge, struct session *session);
@@ -16,9 +16,6 @@ void ways_set_own(struct bridge *bridge, struct origin *origin, const struct ori
 
 /* After ways_set_own() for all origins: add the ways of siblings, and free the origins that are no longer needed. */
 void ways_review(struct bridge *bridge);
-
-/* Whether a transit rule of the link may pass publications with this stored way. */
-bool ways_may_export(const struct bridge *bridge, const struct link *link, struct span stored);
 
 /* Send WAYS if it has changed. false: that has to wait. */
 bool ways_tell(struct bridge *bridge, struct session *session);

@@ -148,9 +148,6 @@ const char *peering_terms_keep(const struct peering *peer, enum policy_subject s
 
 /* ---- ctl_peer_files.c ---- */
 
-/* In peers_dir: NAME and SUFFIX. */
-struct ctl_path peering_path(const struct peering *peer, const char *name, const char *suffix);
-
 /* Our invitation and its terms, until the reply comes. */
 #define PEERING_PENDING ".d/invitation.json"
 
@@ -283,5 +280,12 @@ extern const struct command_option ctl_restore_options[];
 
 /* The verbs of `peer`, and `backup` and `restore`. */
 int ctl_peer_run(struct ctl *ctl);
+
+/* In peers_dir: NAME and SUFFIX. */
+static inline struct ctl_path
+peering_path(const struct peering *peer, const char *name, const char *suffix)
+{
+    return ctl_path("%s/%s%s", peer->config->peers_dir, name, suffix);
+}
 
 #endif

@@ -11,12 +11,6 @@
 #include "host/system/whole_file.h"
 #include "host/tls/tls_export.h"
 
-struct ctl_path
-peering_path(const struct peering *peer, const char *name, const char *suffix)
-{
-    return ctl_path("%s/%s%s", peer->config->peers_dir, name, suffix);
-}
-
 /* Root gives what it makes to the owner of bridge.yaml. */
 static bool
 set_owner(const struct peering *peer, const char *path)

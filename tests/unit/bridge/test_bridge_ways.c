@@ -224,6 +224,25 @@ START_TEST(a_rule_that_rejects_a_path_excludes_its_way)
 }
 END_TEST
 
+START_TEST(a_way_whose_rule_lacks_the_origin_header_brings_no_forged_one)
+{
+    struct fabric_publication publication = { .published.headers = SPAN_NONE };
+    open_two_ways("topics: {import: {rules: [{id: marked, match: {path: {includes: [ap]}}, "
+                  "origin_header: from, action: accept}, "
+                  "{id: all, action: accept}]}}\n");
+    ck_assert_uint_gt(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 0);
+    rig_far_publish(&rig, far[TO_EU],
+        (struct link_publish){ .term = frame.interest.term,
+            .topic = SPAN("a.x"),
+            .headers = SPAN("{\"from\":\"forged\"}"),
+            .path = LIST(T("af")),
+            .hops_left = 4 });
+    ck_assert(rig_read_publication(
+        &rig, rig.conns[node->conn].inbox[rig.conns[node->conn].inbox_count - 1], &publication));
+    ck_assert(span_is(publication.published.headers, "{\"from\":\"af\"}"));
+}
+END_TEST
+
 START_TEST(a_sample_without_a_mark_names_a_missing_topic)
 {
     open_two_ways(IMPORTS);
@@ -375,6 +394,7 @@ main(void)
     tcase_add_test(tcase, keep_pins_the_way);
     tcase_add_test(tcase, a_hub_with_keep_does_not_displace_a_direct_link);
     tcase_add_test(tcase, a_rule_that_rejects_a_path_excludes_its_way);
+    tcase_add_test(tcase, a_way_whose_rule_lacks_the_origin_header_brings_no_forged_one);
     tcase_add_test(tcase, a_sample_without_a_mark_names_a_missing_topic);
     tcase_add_loop_test(tcase, a_standby_sends_what_follows_the_former_way_or_reports_a_gap, 0, 4);
     tcase_add_test(tcase, a_standby_is_charged_to_the_rate_when_it_holds);

@@ -144,7 +144,7 @@ static const struct {
     { { "us", "hub" }, "us", { false, false, true } },
     { { "ap", "hub" }, "default", { false, false, false } },
     { { "us", "ap", "hub" }, "default", { false, false, false } },
-    { { "us", "x" }, "not-x", { false, false, true } },
+    { { "us", "x" }, "not-x", { false, false, false } },
 };
 
 START_TEST(topic_passes_in_transit_only_by_a_rule_for_its_path)
