@@ -52,6 +52,13 @@ class ChainTest(HubTest):
                 pubsub.flood(self.world.members[origin], "orders.new", range(COUNT))
                 self.assert_all_arrived(subscriber, list(range(COUNT)))
 
+    def test_the_fences_behind_relays_are_no_calls(self):
+        with self.world.subscribed("ap", "us", "orders.fenced") as subscriber:
+            pubsub.publish(self.world.members["us"], "orders.fenced", 1)
+            subscriber.await_payload(1)
+        await_that("the hub has confirmed all", lambda: not self.world.bridges["us-1"].metric("mpreg_stream_waiting"))
+        self.assertEqual(self.world.bridges["hb-2"].get_json("/v1/events?kind=call&function=echos")["events"], [])
+
     def test_the_origin_header_replaces_that_of_the_publisher(self):
         with self.world.subscribed("ap", "us", "orders.signed") as subscriber:
             pubsub.publish(self.world.members["us"], "orders.signed", 1, {"x-origin": "eu", "note": "stays"})

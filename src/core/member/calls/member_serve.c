@@ -376,12 +376,29 @@ member_extend(struct member *member, const struct member_back *back, struct inst
     return true;
 }
 
+/* A sibling's fence or barrier behind its relays is no call, and a bridge has no built-in that would answer it. false: it is none. */
+static bool
+answer_sibling_echo(
+    struct member *member, const struct peer *peer, const struct fabric_request *request)
+{
+    bool is_echo = peer->extended &&
+                   echo_is_of_publications(request->command, request->request_id) &&
+                   text_list_has(&member->config.capabilities, SPAN(MEMBER_CAPABILITY_BRIDGE));
+    struct member_back *back = is_echo ? back_create(member, peer, request) : NULL;
+    if (back != NULL) {
+        member_answer(member, back, true, SPAN("[]"));
+    }
+    return back != NULL;
+}
+
 void
 member_fabric(struct member *member, struct peer *peer, const struct fabric *fabric)
 {
     switch (fabric->kind) {
     case FABRIC_REQUEST:
-        take_request(member, peer, &fabric->request);
+        if (!answer_sibling_echo(member, peer, &fabric->request)) {
+            take_request(member, peer, &fabric->request);
+        }
         break;
     case FABRIC_RESPONSE:
         member_take_response(member, peer, &fabric->response);

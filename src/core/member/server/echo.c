@@ -41,6 +41,14 @@ echo_ask(struct member *member, struct conn_id conn, enum echo_purpose purpose)
 }
 
 bool
+echo_is_of_publications(struct span command, struct span request_id)
+{
+    return span_is(command, "echos") &&
+           (span_starts_with(request_id, span_from_text(id_prefixes[ECHO_FENCE])) ||
+               span_starts_with(request_id, span_from_text(id_prefixes[ECHO_BARRIER])));
+}
+
+bool
 echo_receive(
     struct member *member, struct span node_id, struct span request_id, enum echo_purpose *purpose)
 {

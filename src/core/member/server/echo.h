@@ -39,6 +39,9 @@ uint64_t echo_mark(struct member *member);
 MUST_CHECK bool echo_receive(
     struct member *member, struct span node_id, struct span request_id, enum echo_purpose *purpose);
 
+/* Whether a request with this command and id is a fence or a barrier. */
+bool echo_is_of_publications(struct span command, struct span request_id);
+
 static inline bool
 echo_is_open(const struct echo_track *track)
 {
