@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/minmax.h"
+#include "bridge/services/services.h"
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_routes.h"
 #include "tests/sim/sim_server.h"
@@ -556,6 +557,49 @@ check_listing(struct sim_pubsub *pubsub, const struct sim_host *node,
     }
 }
 
+/* The lengths of the paths on which one bridge gets the records of one origin. */
+struct record_paths {
+    const char *origin;
+    uint32_t longest_taken;
+    uint32_t shortest_spare;
+};
+
+static void
+note_record_path(void *owner, const struct service_entry *entry)
+{
+    struct record_paths *paths = owner;
+    if (entry->path.count == 0 || !span_is(entry->path.items[0], paths->origin)) {
+        return;
+    }
+    if (entry->result == SERVICE_PASSED) {
+        paths->longest_taken = (uint32_t)max_u64(paths->longest_taken, entry->path.count);
+    } else if (entry->result == SERVICE_OTHER_PATH) {
+        paths->shortest_spare = (uint32_t)min_u64(paths->shortest_spare, entry->path.count);
+    }
+}
+
+/* All records of an origin have the same routes, so none may be taken on a longer path than another has to spare. */
+static void
+check_record_paths(struct sim_pubsub *pubsub, const struct sim_host *bridge, uint32_t origin)
+{
+    struct record_paths paths = { sim_federation_names[origin], 0, UINT32_MAX };
+    for (uint32_t link = 0; link < bridge->bridge_config.link_count; link++) {
+        for (uint32_t id = link; id != SESSION_NONE; id = bridge_next_session(bridge->bridge, id)) {
+            struct service_walk walk = { .session = id,
+                .direction = POLICY_IMPORT,
+                .owner = &paths,
+                .visit = note_record_path };
+            for (bool has_more = true; has_more;) {
+                has_more = bridge_walk_services(bridge->bridge, &walk, 64);
+            }
+        }
+    }
+    if (paths.longest_taken > paths.shortest_spare) {
+        sim_scenario_fail(pubsub->scenario, NULL,
+            "%s does not take the records of %s on the shortest path", bridge->name, paths.origin);
+    }
+}
+
 void
 sim_pubsub_check_services(struct sim_pubsub *pubsub, uint64_t cut_off)
 {
@@ -567,6 +611,12 @@ sim_pubsub_check_services(struct sim_pubsub *pubsub, uint64_t cut_off)
         }
     }
     sim_pubsub_wait(pubsub, 10 * MS_NS);
+    for (uint32_t i = 0; pubsub->has_hubs && i < world->host_count; i++) {
+        for (uint32_t origin = 0;
+             world->hosts[i].bridge != NULL && origin < world->federation_count; origin++) {
+            check_record_paths(pubsub, &world->hosts[i], origin);
+        }
+    }
     for (uint32_t i = 0; i < world->host_count; i++) {
         for (uint32_t k = 0;
              k < world->host_count && !world->hosts[i].is_bridge && world->hosts[i].alive; k++) {

@@ -172,7 +172,7 @@ void sim_pubsub_provide(
 bool sim_pubsub_is_lost(const struct sim_pubsub *pubsub, const struct sim_publication *publication);
 /* No publication from number `first` on is lost. */
 void sim_pubsub_check_delivered(struct sim_pubsub *pubsub, uint32_t first);
-/* Each node lists just the far services that the policies pass. Those of the federations in the mask `cut_off` are gone. */
+/* Each node lists just the far services that the policies pass, and bridges take the shortest paths. Those of the federations in the mask `cut_off` are gone. */
 void sim_pubsub_check_services(struct sim_pubsub *pubsub, uint64_t cut_off);
 
 /* For sim_scenario.c. */
