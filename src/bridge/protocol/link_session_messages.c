@@ -6,6 +6,8 @@
 
 /* Further table updates wait in the RIB, where a later change replaces an earlier one. */
 #define TABLE_BACKLOG_MAX ((size_t)64 * 1024)
+/* The same for all sessions together, since a hub has updates for all of them at once. Each gets an equal part. */
+#define TABLE_BACKLOGS_MAX ((size_t)4 * 1024 * 1024)
 
 /* So much reaches the far side while the connection closes. */
 #define CLOSING_SIZE_MAX ((size_t)32 * 1024)
@@ -140,8 +142,9 @@ link_session_has_record_changes(const struct link_session *session)
 bool
 link_session_wants_table(const struct link_session *session)
 {
-    return link_session_is_greeted(session) &&
-           session->sender.queue.lanes[LINK_LANE_TABLE].backlog < TABLE_BACKLOG_MAX;
+    size_t backlog = session->sender.queue.lanes[LINK_LANE_TABLE].backlog;
+    return link_session_is_greeted(session) && backlog < TABLE_BACKLOG_MAX &&
+           backlog * session->link_count < TABLE_BACKLOGS_MAX;
 }
 
 uint32_t
