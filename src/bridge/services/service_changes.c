@@ -25,6 +25,8 @@ bool
 service_changes_read(const struct message_reader *reader, struct service_changes *changes)
 {
     struct span complete = SPAN_NONE;
+    bool passes_on = false;
+    bool has_role = false;
     *changes = (struct service_changes){ .extent = SERVICE_EXTENT_NONE };
     const struct field fields[] = {
         { FIELD_ARRAY(withdrawal_keys[0], &changes->withdrawals[0], UINT32_MAX) },
@@ -33,12 +35,16 @@ service_changes_read(const struct message_reader *reader, struct service_changes
         { FIELD_TEXTS("blocks", &changes->blocks, LINK_CALL_AVOID_MAX + 1),
             FIELD_SEEN(&changes->has_blocks) },
         { FIELD_TEXT("complete", &complete) },
+        { FIELD_FLAG("passes_on", &passes_on), FIELD_SEEN(&has_role) },
     };
     if (message_read(reader, 0, "changes", fields, COUNT_OF(fields)) != MESSAGE_OK) {
         return false;
     }
     if (span_is(complete, "all") || span_is(complete, "own")) {
         changes->extent = span_is(complete, "all") ? SERVICE_EXTENT_ALL : SERVICE_EXTENT_OWN;
+    }
+    if (has_role) {
+        changes->role = passes_on ? SERVICE_ROLE_HUB : SERVICE_ROLE_SPOKE;
     }
     return are_federations(&changes->blocks);
 }
@@ -89,6 +95,12 @@ service_changes_read_id(const struct json_doc *doc, uint32_t token, uint64_t *id
 /* ---- Writing ---- */
 
 void
+service_changes_put_role(struct json_writer *writer, enum service_role role)
+{
+    json_put_bool(writer, "passes_on", role == SERVICE_ROLE_HUB);
+}
+
+void
 service_changes_put_blocks(struct json_writer *writer, const struct text_list *blocks)
 {
     message_write_list(writer, "blocks", blocks);
@@ -112,15 +124,15 @@ service_changes_begin_records(struct json_writer *writer)
 
 void
 service_changes_write_record(struct json_writer *writer, const struct service_route *route,
-    const struct service_verdict *verdict)
+    const struct service_verdict *verdict, bool hides_avoid)
 {
     const struct service_facts *facts = route->facts;
     json_begin_object(writer);
     json_put_u64(writer, "id", route->id);
     json_put_u64(writer, "provider", facts->provider);
     message_write_list(writer, "path", &facts->path);
-    json_put_u64(writer, "hops_left", facts->hops_left);
-    if (facts->avoid.count > 0) {
+    json_put_u64(writer, "hops_left", hides_avoid ? 1 : facts->hops_left);
+    if (facts->avoid.count > 0 && !hides_avoid) {
         message_write_list(writer, "avoid", &facts->avoid);
     }
     if (facts->is_lost) {

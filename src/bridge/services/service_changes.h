@@ -10,6 +10,7 @@ struct service_changes {
     uint32_t records;        /* the token of an array, or 0 */
     struct text_list blocks;
     bool has_blocks;
+    enum service_role role; /* SERVICE_ROLE_UNKNOWN: the object does not say */
     enum service_extent extent;
 };
 
@@ -28,13 +29,15 @@ MUST_CHECK bool service_changes_read_record(
 MUST_CHECK bool service_changes_read_id(const struct json_doc *doc, uint32_t token, uint64_t *id);
 
 /* Each writes members of the object. */
+void service_changes_put_role(struct json_writer *writer, enum service_role role);
 void service_changes_put_blocks(struct json_writer *writer, const struct text_list *blocks);
 /* `ids` have commas between them. Nothing is written without one. */
 void service_changes_put_withdrawals(struct json_writer *writer, bool is_gone, struct span ids);
 /* service_changes_write_record() adds items, and json_end_array() ends them. */
 void service_changes_begin_records(struct json_writer *writer);
+/* With `hides_avoid`, the record names no blocked federation, and has no hop beyond the receiver. */
 void service_changes_write_record(struct json_writer *writer, const struct service_route *route,
-    const struct service_verdict *verdict);
+    const struct service_verdict *verdict, bool hides_avoid);
 void service_changes_put_extent(struct json_writer *writer, enum service_extent extent);
 
 #endif

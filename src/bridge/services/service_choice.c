@@ -172,9 +172,10 @@ pass_on(struct bridge *bridge, struct service_candidate *candidate, struct arena
     if (facts.path.items == NULL || facts.avoid.items == NULL) {
         return false;
     }
-    /* A longer list of blocks may be incomplete, so no partner is known to be allowed. */
+    /* With a longer list of blocks, which may be incomplete, or a hidden one, no partner is known to be allowed. */
     if (facts.hops_left == 0 || facts.path.count > PATH_COUNT_MAX ||
-        facts.avoid.count > LINK_CALL_AVOID_MAX) {
+        facts.avoid.count > LINK_CALL_AVOID_MAX ||
+        text_list_has(&facts.avoid, SPAN(SERVICE_BLOCKS_HIDDEN))) {
         return true;
     }
     struct service_route *route = NULL;

@@ -128,11 +128,24 @@ service_sender_withdraw(struct bridge *bridge, struct link *link, const struct s
     }
 }
 
+static void
+mark_all_placed(struct bridge *bridge, struct session *session)
+{
+    const struct link *link = session->link;
+    uint32_t placed_count =
+        service_count_placements(&link->services, SERVICE_TIER_OWN, SERVICE_PLACED);
+    for (uint32_t slot = 0; placed_count > 0; slot++) {
+        const struct service_route *route = bridge->services.routes.slots[slot];
+        if (route != NULL && service_placement_of(route, link->index) == SERVICE_PLACED) {
+            mark_unsent(bridge, &session->services.sender, slot);
+            placed_count--;
+        }
+    }
+}
+
 void
 service_sender_reset(struct bridge *bridge, struct session *session)
 {
-    const struct service_routes *routes = &bridge->services.routes;
-    const struct link *link = session->link;
     struct service_sender *sender = &session->services.sender;
     service_sender_destroy(bridge, session);
     service_sender_init(bridge, session);
@@ -141,17 +154,11 @@ service_sender_reset(struct bridge *bridge, struct session *session)
     }
     sender->is_open = true;
     sender->takes_changes = link_session_has_record_changes(&session->protocol);
-    if (link->services.rules.section != NULL) {
+    if (session->link->services.rules.section != NULL) {
         service_sender_wake(bridge, session);
     }
-    uint32_t placed_count =
-        service_count_placements(&link->services, SERVICE_TIER_OWN, SERVICE_PLACED);
-    for (uint32_t slot = 0; sender->takes_changes && placed_count > 0; slot++) {
-        const struct service_route *route = routes->slots[slot];
-        if (route != NULL && service_placement_of(route, link->index) == SERVICE_PLACED) {
-            mark_unsent(bridge, sender, slot);
-            placed_count--;
-        }
+    if (sender->takes_changes) {
+        mark_all_placed(bridge, session);
     }
 }
 
@@ -222,6 +229,28 @@ send_table(struct bridge *bridge, struct session *session, struct buf *table, st
     }
 }
 
+/*
+ * NULL: no route can be sent now. One that blocks restrict waits until the partner has said whether it is a hub. Otherwise a hub would
+ * withdraw it from its spokes for a moment in each new session.
+ */
+static const struct service_route *
+next_unsent(const struct bridge *bridge, struct session *session)
+{
+    struct service_sender *sender = &session->services.sender;
+    if (sender->unsent_count == 0) {
+        return NULL;
+    }
+    while (sender->marks[sender->first_unsent].unsent == 0) {
+        sender->first_unsent++;
+    }
+    uint32_t bit = (uint32_t)__builtin_ctzll(sender->marks[sender->first_unsent].unsent);
+    const struct service_route *route =
+        bridge->services.routes.slots[sender->first_unsent * SERVICE_MARKED_SLOTS + bit];
+    bool waits = session->services.table.role == SERVICE_ROLE_UNKNOWN &&
+                 bridge->blocked.count + route->facts->avoid.count > 0;
+    return waits ? NULL : route;
+}
+
 static void
 write_unsent(
     struct bridge *bridge, struct session *session, struct json_writer *writer, struct arena *arena)
@@ -229,21 +258,18 @@ write_unsent(
     struct service_sender *sender = &session->services.sender;
     service_changes_begin_records(writer);
     size_t size_max = writer->buf->size + BATCH_SIZE;
-    while (sender->unsent_count > 0 && writer->buf->size < size_max) {
+    const struct service_route *route;
+    while (writer->buf->size < size_max && (route = next_unsent(bridge, session)) != NULL) {
         struct service_marks *marks = &sender->marks[sender->first_unsent];
-        if (marks->unsent == 0) {
-            sender->first_unsent++;
-            continue;
-        }
-        uint32_t bit = (uint32_t)__builtin_ctzll(marks->unsent);
-        const struct service_route *route =
-            bridge->services.routes.slots[sender->first_unsent * SERVICE_MARKED_SLOTS + bit];
         const struct service_verdict verdict = judge_again(session->link, route, arena);
         marks->unsent &= marks->unsent - 1;
         sender->unsent_count--;
         if (verdict.result == SERVICE_PASSED) {
-            service_changes_write_record(writer, route, &verdict);
-            marks->sent |= UINT64_C(1) << bit;
+            bool hides_avoid =
+                route->facts->avoid.count > 0 && session->services.table.role != SERVICE_ROLE_HUB;
+            service_changes_write_record(writer, route, &verdict, hides_avoid);
+            sender->has_withheld |= hides_avoid;
+            marks->sent |= UINT64_C(1) << route->slot % SERVICE_MARKED_SLOTS;
         }
     }
     json_end_array(writer);
@@ -260,32 +286,65 @@ known_extent(const struct bridge *bridge, const struct link_services *link)
     return waits ? SERVICE_EXTENT_OWN : SERVICE_EXTENT_ALL;
 }
 
+static void
+write_role(const struct bridge *bridge, struct session *session, struct json_writer *writer)
+{
+    const struct policy *rules = session->link->services.rules.section;
+    bool is_hub = bridge->services.transit_link_count > 0 && rules != NULL &&
+                  policy_rule_count(rules, POLICY_IMPORT) > 0;
+    enum service_role role = is_hub ? SERVICE_ROLE_HUB : SERVICE_ROLE_SPOKE;
+    if (role != session->services.sender.role) {
+        service_changes_put_role(writer, role);
+        session->services.sender.role = role;
+    }
+}
+
+/* A partner that is no hub learns only that it must pass nothing on. That takes one frame, however many records it has. */
+static void
+write_blocks(const struct bridge *bridge, struct session *session, struct json_writer *writer)
+{
+    const struct span hidden = SPAN(SERVICE_BLOCKS_HIDDEN);
+    enum service_role role = session->services.table.role;
+    struct text_list blocks = { bridge->blocked.items, bridge->blocked.count };
+    if (blocks.count > 0 && role == SERVICE_ROLE_UNKNOWN) {
+        return;
+    }
+    if (blocks.count > 0 && role == SERVICE_ROLE_SPOKE) {
+        blocks = (struct text_list){ &hidden, 1 };
+    }
+    uint64_t digest = text_list_hash_set(&bridge->hash_key, &blocks) | 1;
+    if (digest != session->services.sender.digest) {
+        service_changes_put_blocks(writer, &blocks);
+        session->services.sender.digest = digest;
+    }
+}
+
 /* false: no memory. */
 static bool
 send_changes(struct bridge *bridge, struct session *session, struct buf *out, struct arena *arena)
 {
     struct service_sender *sender = &session->services.sender;
-    const struct text_list blocks = { bridge->blocked.items, bridge->blocked.count };
-    uint64_t digest = text_list_hash_set(&bridge->hash_key, &blocks) | 1;
     uint64_t denied = bridge->mem.denied;
     struct json_writer writer = json_write_into(out);
     json_begin_object(&writer);
-    if (digest != sender->digest) {
-        service_changes_put_blocks(&writer, &blocks);
-        sender->digest = digest;
+    write_role(bridge, session, &writer);
+    write_blocks(bridge, session, &writer);
+    if (sender->has_withheld && session->services.table.role == SERVICE_ROLE_HUB) {
+        sender->has_withheld = false;
+        mark_all_placed(bridge, session);
     }
     for (size_t i = 0; i < COUNT_OF(sender->withdrawals); i++) {
         service_changes_put_withdrawals(&writer, i == 1, buf_span(&sender->withdrawals[i]));
         buf_destroy(&sender->withdrawals[i]);
         buf_init(&sender->withdrawals[i], &bridge->mem, LINK_SERVICES_SIZE_MAX);
     }
-    if (sender->unsent_count > 0) {
+    if (next_unsent(bridge, session) != NULL) {
         write_unsent(bridge, session, &writer, arena);
     }
     enum service_extent extent = known_extent(bridge, &session->link->services);
-    if (sender->unsent_count > 0) {
+    if (next_unsent(bridge, session) != NULL) {
         sender->due.ns = 0;
-    } else if (extent > sender->extent) {
+    } else if (sender->unsent_count == 0 && extent > sender->extent) {
         service_changes_put_extent(&writer, extent);
         sender->extent = extent;
     }
@@ -306,7 +365,8 @@ services_flush_session(struct bridge *bridge, struct session *session)
     sender->due = INSTANT_NEVER;
     /* A link without rules sends no frame, unless it has records to take back. */
     if (sender->has_failed || !link_session_has_topics(&session->protocol) ||
-        (session->link->services.rules.section == NULL && sender->digest == 0)) {
+        (session->link->services.rules.section == NULL && sender->digest == 0 &&
+            sender->role == SERVICE_ROLE_UNKNOWN)) {
         return !sender->has_failed;
     }
     struct buf out;

@@ -12,6 +12,9 @@
 /* What found no memory is tried again after this time. */
 #define SERVICE_RETRY_NS SEC_NS
 
+/* In a list of blocks, in place of names that the receiver is not told: it must pass none of the sender's records on. */
+#define SERVICE_BLOCKS_HIDDEN "*"
+
 /* One record as one session has brought it. */
 struct service_copy {
     uint64_t id;

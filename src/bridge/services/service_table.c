@@ -270,6 +270,7 @@ service_table_begin(struct bridge *bridge, struct session *session)
     struct service_table *table = table_of(session);
     clear_waiting(bridge, table);
     table->epoch++;
+    table->role = SERVICE_ROLE_UNKNOWN;
     table->extent = SERVICE_EXTENT_NONE;
     table->unread_count = 0;
     table->dropped_count = 0;
@@ -417,6 +418,7 @@ receive_changes(
         table->unread_count++;
         return;
     }
+    table->role = changes.role == SERVICE_ROLE_UNKNOWN ? table->role : changes.role;
     for (size_t kind = 0; kind < COUNT_OF(changes.withdrawals); kind++) {
         if (changes.withdrawals[kind] == 0) {
             continue;
@@ -444,6 +446,7 @@ service_table_receive(struct bridge *bridge, struct session *session, struct spa
 {
     struct service_table *table = table_of(session);
     uint64_t denied = bridge->mem.denied;
+    table->role = table->role == SERVICE_ROLE_UNKNOWN ? SERVICE_ROLE_SPOKE : table->role;
     if (link_session_has_record_changes(&session->protocol) &&
         span_starts_with(records, SPAN("{"))) {
         struct arena arena;

@@ -139,7 +139,12 @@ services_hear(struct bridge *bridge, struct session *session, struct span record
     want_pass_for(bridge, session->link, bridge->now.mono);
     LOG_INFO(bridge->log, "services.received", LOG_SPAN("link", session_name(session)),
         LOG_U64("bytes", records.size));
-    return service_table_receive(bridge, session, records);
+    enum service_role role = table->role;
+    bool whole = service_table_receive(bridge, session, records);
+    if (table->role != role && session->services.sender.takes_changes) {
+        service_sender_wake(bridge, session);
+    }
+    return whole;
 }
 
 void
@@ -224,6 +229,10 @@ review_link(struct bridge *bridge, struct link *link)
     services->transit_link_count += own->passes_through;
     if (passed_through != (services->transit_link_count > 0)) {
         service_names_mark_all(bridge);
+        /* Our role has changed on the other links too. */
+        BRIDGE_EACH_SESSION (bridge, session) {
+            service_sender_wake(bridge, session);
+        }
     }
     uint32_t visits = service_export_review_link(bridge, link, before);
     policy_unref(old_policy);

@@ -98,6 +98,13 @@ enum service_extent {
     SERVICE_EXTENT_ALL, /* also those in transit */
 };
 
+/* What a bridge says that it does with its partner's records. Only a hub learns the names of blocked federations. */
+enum service_role {
+    SERVICE_ROLE_UNKNOWN = 0, /* the session has carried no SERVICES of that bridge yet */
+    SERVICE_ROLE_SPOKE,
+    SERVICE_ROLE_HUB, /* it may pass them on */
+};
+
 /* Copies by their id. The one that was confirmed last is the last in the list. */
 struct service_copies {
     struct map by_id;
@@ -125,6 +132,7 @@ struct service_table {
     bool needs_judging;
     bool can_cover; /* for the claim of service_siblings.h */
     bool has_heard; /* this process has received a SERVICES on the session */
+    enum service_role role;
     enum service_extent waiting_extent;
     enum service_extent extent;      /* in this session */
     enum service_extent best_extent; /* in this process */
@@ -147,12 +155,14 @@ struct service_marks;
 /* What one remote bridge has been sent. */
 struct service_sender {
     struct instant due;
-    bool is_open;       /* the session is established */
-    bool takes_changes; /* LINK_FEATURE_RECORDS; else each frame is a whole table */
-    bool is_waiting;    /* for bridge_services.readiness to change */
-    bool has_failed;    /* a change was lost for lack of memory, so the session must end */
+    bool is_open;           /* the session is established */
+    bool takes_changes;     /* LINK_FEATURE_RECORDS; else each frame is a whole table */
+    bool is_waiting;        /* for bridge_services.readiness to change */
+    bool has_failed;        /* a change was lost for lack of memory, so the session must end */
+    bool has_withheld;      /* a record was sent without its `avoid`, and for one hop only */
+    enum service_role role; /* ours, as it was sent last */
     enum service_extent extent;
-    uint64_t digest; /* of the last whole table, or of the last blocks; 0: nothing was sent */
+    uint64_t digest;        /* of the last whole table, or of the last blocks; 0: none was sent */
     uint32_t omitted_count; /* records that the last whole table had no room for */
     uint32_t unsent_count;
     uint32_t first_unsent; /* no earlier item of `marks` has an unsent route */

@@ -18,6 +18,8 @@
 #define CHANGE(id, path, name, target) WAY(id, path, "\"hops_left\":4") RECORD(name, target) "}"
 #define RECORDS(list)                  "{\"records\":[" list "]}"
 
+#define PASSES_ON "{\"passes_on\":true}"
+
 #define EU    "\"eu\""
 #define AP    "\"ap\""
 #define SA_EU "\"sa\",\"eu\""
@@ -141,6 +143,7 @@ static const struct {
     { "no object", RECORDS("5"), SERVICE_INVALID },
     { "no array", "{\"records\":5}", SERVICE_INVALID },
     { "block without a name", "{\"blocks\":[\"\"]}", SERVICE_INVALID },
+    { "role that is no flag", "{\"passes_on\":[]}", SERVICE_INVALID },
     { "no JSON", "{", SERVICE_INVALID },
     { "a whole table", "[" RECORD("db", "a") "]", SERVICE_PASSED },
 };
@@ -169,7 +172,7 @@ END_TEST
 START_TEST(hub_adds_itself_to_the_path_and_the_tag_names_the_origin)
 {
     open_with(HUB);
-    ck_assert_str_eq(sent_to(TO_AP), "{\"blocks\":[],\"complete\":\"all\"}");
+    ck_assert_str_eq(sent_to(TO_AP), "{\"passes_on\":true,\"blocks\":[],\"complete\":\"all\"}");
     hear(TO_EU, ONE(SA_EU, HOPS));
     ck_assert_uint_eq(advertised("mpreg-bridge:origin=sa"), 1);
     /* The id is part of the protocol: another process must get the same. */
@@ -192,6 +195,8 @@ static const struct {
     { "its last hop", HUB, ONE(SA_EU, "\"hops_left\":1") },
     { "it has been there", HUB, ONE("\"ap\",\"eu\"", HOPS) },
     { "its origin blocks the partner", HUB, ONE(SA_EU, HOPS ",\"avoid\":[\"ap\"]") },
+    { "its sender hides whom it blocks", HUB,
+        "{\"blocks\":[\"*\"],\"records\":[" CHANGE(1, EU, "db", "a") "]}" },
     { "its sender blocks the partner", HUB,
         "{\"blocks\":[\"ap\"],\"records\":[" CHANGE(1, EU, "db", "a") "]}" },
 };
@@ -362,14 +367,21 @@ list_sa(const void *owner, struct span *items, uint32_t capacity)
     return 1;
 }
 
-START_TEST(own_block_ends_records_that_passed_it_and_is_sent_to_partners)
+static void
+block_sa(void)
 {
-    open_with(HUB);
-    hear(TO_EU, ONE("\"af\",\"sa\",\"eu\"", HOPS));
-    (void)sent_to(TO_AP);
     bridge_use_block_list(us(), (struct block_list){ .has = blocks_sa, .list = list_sa });
     bridge_note_blocks(us());
     pass(100 * MS_NS);
+}
+
+START_TEST(own_block_ends_records_that_passed_it_and_is_sent_to_hubs)
+{
+    open_with(HUB);
+    hear(TO_AP, PASSES_ON);
+    hear(TO_EU, ONE("\"af\",\"sa\",\"eu\"", HOPS));
+    (void)sent_to(TO_AP);
+    block_sa();
     ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_BLOCKED), 1);
     ck_assert_uint_eq(advertised("db"), 0);
     const char *sent = sent_to(TO_AP);
@@ -377,9 +389,70 @@ START_TEST(own_block_ends_records_that_passed_it_and_is_sent_to_partners)
 }
 END_TEST
 
+START_TEST(only_a_hub_learns_whom_we_block)
+{
+    open_with(SPOKE);
+    hear(TO_AP, "{}");
+    (void)rig_peer_advertise(&rig, node, ITEM_SERVICE, SPAN(RECORD("own", "a")));
+    pass(300 * MS_NS);
+    ck_assert(has(sent_to(TO_AP), "\"own\""));
+    block_sa();
+    ck_assert_str_eq(sent_to(TO_AP), "{\"blocks\":[\"*\"]}");
+    hear(TO_AP, PASSES_ON);
+    ck_assert_str_eq(sent_to(TO_AP), "{\"blocks\":[\"sa\"]}");
+    hear(TO_AP, "{\"passes_on\":false}");
+    ck_assert_str_eq(sent_to(TO_AP), "{\"blocks\":[\"*\"]}");
+}
+END_TEST
+
+START_TEST(only_a_hub_learns_whom_the_path_blocks)
+{
+    open_with(HUB);
+    hear(TO_AP, "{}");
+    hear(TO_EU, ONE(SA_EU, HOPS ",\"avoid\":[\"x\"]"));
+    const char *sent = sent_to(TO_AP);
+    ck_assert(has(sent, "\"hops_left\":1,") && !has(sent, "avoid"));
+    hear(TO_AP, PASSES_ON);
+    ck_assert(has(sent_to(TO_AP), "\"hops_left\":3,\"avoid\":[\"x\"]"));
+}
+END_TEST
+
+/* The block is ours in row 0, and the origin's in row 1. */
+START_TEST(record_under_a_block_waits_for_the_role_in_each_session)
+{
+    open_with(HUB);
+    hear(TO_AP, PASSES_ON);
+    hear(TO_EU, _i == 0 ? ONE(EU, HOPS) : ONE(EU, HOPS ",\"avoid\":[\"sa\"]"));
+    if (_i == 0) {
+        block_sa();
+    }
+    come_back(TO_AP, LINK_FEATURE_RECORDS);
+    const char *sent = sent_to(TO_AP);
+    ck_assert_msg(has(sent, "passes_on") && !has(sent, "db") && !has(sent, "complete"), "%s", sent);
+    ck_assert(!has(sent, "\"sa\"") && !has(sent, "*"));
+    hear(TO_AP, PASSES_ON);
+    sent = sent_to(TO_AP);
+    ck_assert(has(sent, "[\"sa\"]") && has(sent, "\"hops_left\":3,") && has(sent, "complete"));
+}
+END_TEST
+
+START_TEST(partner_hears_when_we_begin_and_cease_to_pass_records_on)
+{
+    open_with(SPOKE);
+    ck_assert(has(sent_to(TO_AP), "\"passes_on\":false"));
+    reload(HUB);
+    pass(300 * MS_NS);
+    ck_assert_str_eq(sent_to(TO_AP), PASSES_ON);
+    reload(SPOKE);
+    pass(300 * MS_NS);
+    ck_assert_str_eq(sent_to(TO_AP), "{\"passes_on\":false}");
+}
+END_TEST
+
 START_TEST(partners_block_follows_its_records)
 {
     open_with(HUB);
+    hear(TO_AP, PASSES_ON);
     hear(TO_EU, ONE(SA_EU, HOPS ",\"avoid\":[\"x\"]"));
     hear(TO_EU, "{\"blocks\":[\"y\",\"x\"]}");
     ck_assert(has(sent_to(TO_AP), "\"avoid\":[\"x\",\"y\"]"));
@@ -573,7 +646,11 @@ main(void)
     tcase_add_test(tcase, copies_of_an_earlier_session_stay_until_their_extent_is_complete);
     tcase_add_loop_test(tcase, started_hub_is_complete_when_its_other_links_are, 0, 2);
     tcase_add_test(tcase, stopping_hub_withdraws_nothing);
-    tcase_add_test(tcase, own_block_ends_records_that_passed_it_and_is_sent_to_partners);
+    tcase_add_test(tcase, own_block_ends_records_that_passed_it_and_is_sent_to_hubs);
+    tcase_add_test(tcase, only_a_hub_learns_whom_we_block);
+    tcase_add_test(tcase, only_a_hub_learns_whom_the_path_blocks);
+    tcase_add_loop_test(tcase, record_under_a_block_waits_for_the_role_in_each_session, 0, 2);
+    tcase_add_test(tcase, partner_hears_when_we_begin_and_cease_to_pass_records_on);
     tcase_add_test(tcase, partners_block_follows_its_records);
     tcase_add_test(tcase, older_bridge_is_an_origin_and_gets_only_our_own_records);
     tcase_add_test(tcase, full_link_prefers_own_records_and_fills_room_that_becomes_free);
