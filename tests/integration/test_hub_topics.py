@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Topics and records through hubs, between MPREG servers: real ones if REFERENCE is set."""
 import contextlib
+import signal
 import unittest
 
 import pubsub
@@ -196,6 +197,20 @@ class TwoHubsTest(HubTest):
 
 
 class KeepingHubTest(unittest.TestCase):
+    def test_a_stalled_sibling_of_the_hub_holds_up_no_kept_publications(self):
+        self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1"), ("ap-1", "hb-2")], rules=KEEPING)
+        self.addCleanup(world.close)
+        hub, sibling = world.bridges["hb-1"], world.bridges["hb-2"]
+        with pubsub.Subscriber(world.members["eu"], "us.orders.new") as subscriber, \
+                pubsub.Subscriber(world.members["ap"], "us.orders.new") as relayed:
+            await_that("a publication arrives", lambda: pubsub.publish(world.members["us"], "us.orders.new", "probe")
+                       and subscriber.payloads() and relayed.payloads())
+            sibling.popen.send_signal(signal.SIGSTOP)
+            self.addCleanup(sibling.popen.send_signal, signal.SIGCONT)
+            pubsub.flood(world.members["us"], "us.orders.new", range(COUNT))
+            subscriber.await_payload(COUNT - 1)
+            self.assertEqual(hub.facts("peer.down", peer=sibling.url), [])
+
     def test_a_hub_keeps_publications_for_a_spoke_that_is_away_through_its_own_restart(self):
         self.world = world = HubWorld([("us-1", "hb-1"), ("eu-1", "hb-1")], rules=KEEPING)
         self.addCleanup(world.close)

@@ -60,6 +60,10 @@ transit_siblings_expire(struct bridge *bridge)
     LIST_EACH (struct transit_sibling, sibling, &bridge->topics.transit.siblings, in_all) {
         uint64_t instance = instance_of(bridge, sibling->url);
         sibling->is_compared = false;
+        /* The connection of a stalled sibling lasts 40 s, and its fence would hold up every stream for as long. */
+        if (!transit_sibling_is_running(bridge, sibling)) {
+            feeds_abandon(bridge->member, sibling->url);
+        }
         if (instance == 0 ? siblings_state_of(bridge, sibling->url) == SIBLING_DOWN
                           : instance != sibling->instance) {
             free_sibling(bridge, sibling);
@@ -71,7 +75,7 @@ bool
 transit_sibling_is_running(const struct bridge *bridge, const struct transit_sibling *sibling)
 {
     enum sibling_state state = siblings_state_of(bridge, sibling->url);
-    return state != SIBLING_SILENT && state != SIBLING_RESTARTING &&
+    return state != SIBLING_SILENT && state != SIBLING_RESTARTING && state != SIBLING_DOWN &&
            feeds_can_reach(bridge->member, sibling->url);
 }
 

@@ -111,6 +111,7 @@ link_conn_touch(struct link_conn *conn)
 {
     if (list_empty(&conn->dirty)) {
         list_push(&conn->host->dirty, &conn->dirty);
+        conn->host->touch_count++;
     }
 }
 

@@ -74,6 +74,7 @@ struct link_host {
     struct list listeners;
     struct list conns;
     struct list dirty;
+    uint64_t touch_count;   /* of connections that have entered that list */
     struct list waiting;    /* connections of which something that has arrived is left over */
     struct list patient;    /* and it is a frame that can wait: link_config.patient_frames */
     uint64_t patience_ns;   /* of yield_may_begin() */

@@ -5,6 +5,7 @@
  * What has arrived and is left over stays where it is: ciphertext in `later`, and whole
  * frames in `in`. Nothing more is read meanwhile, so that the peer feels it.
  */
+#include "base/minmax.h"
 #include "host/link/link_conn.h"
 
 #define IDLE_MS 100u
@@ -15,6 +16,14 @@
 #define CONTENDED_MS        5u
 #define CONTENDED_READ_SIZE ((size_t)8 * 1024)
 #define CONTENDED_TURN_NS   (40 * US_NS)
+
+/*
+ * The end of a turn writes to each connection that has output. A frame that goes to many of them makes the turn longer, by this much
+ * for each. Otherwise a hub would write each publication to each spoke on its own.
+ */
+#define FAN_OUT_MIN     8u
+#define FAN_OUT_MAX     200u
+#define FAN_OUT_TURN_NS (100 * US_NS)
 
 static void
 open_up(struct link_conn *conn)
@@ -118,7 +127,13 @@ static void
 deliver(struct link_conn *conn)
 {
     struct span rest = buf_span(&conn->in);
+    uint64_t touch_count = conn->host->touch_count;
     while (goes_on(conn) && deliver_one(conn, &rest)) {
+        uint64_t fan_out = conn->host->touch_count - touch_count;
+        touch_count = conn->host->touch_count;
+        if (fan_out >= FAN_OUT_MIN && !conn->at_leisure) {
+            yield_extend(conn->yield, min_u64(fan_out, FAN_OUT_MAX) * FAN_OUT_TURN_NS);
+        }
         conn->waits = conn->waits || yield_is_due(conn->yield);
     }
     buf_drop(&conn->in, conn->in.size - rest.size);

@@ -43,6 +43,16 @@ yield_may_begin(const struct yield *yield, uint64_t *begun_ns)
     return true;
 }
 
+void
+yield_extend(struct yield *yield, uint64_t duration_ns)
+{
+    if (!yield->is_extended) {
+        yield->is_extended = true;
+        yield->latest_ns += duration_ns;
+        yield->look_ns = yield->latest_ns;
+    }
+}
+
 bool
 yield_is_due(struct yield *yield)
 {

@@ -29,6 +29,7 @@ struct yield {
     const struct uv_loop_s *loop; /* NULL: only time counts */
     uint64_t look_ns;             /* no socket is asked before */
     uint64_t latest_ns;
+    bool is_extended;
 };
 
 /* Work begins that makes room for whatever comes. */
@@ -42,6 +43,9 @@ struct yield yield_after(uint64_t duration_ns);
  * not begun for YIELD_LATEST_NS, so that it gets somewhere in any case. *begun_ns is its owner's, 0 at first.
  */
 bool yield_may_begin(const struct yield *yield, uint64_t *begun_ns);
+
+/* Give the work this much longer, whatever comes. Only the first call counts. */
+void yield_extend(struct yield *yield, uint64_t duration_ns);
 
 /* After a piece of it. Once it is due it stays so. */
 bool yield_is_due(struct yield *yield);

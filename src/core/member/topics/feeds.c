@@ -426,19 +426,34 @@ feeds_displace(
     return true;
 }
 
+static void
+clear(struct member *member, struct feed *feed, bool reports_unconfirmed)
+{
+    lose_queue(member, feed);
+    if (reports_unconfirmed) {
+        report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
+    }
+    forget_unconfirmed(member, feed);
+    follow_fence(member, feed);
+}
+
 void
 feeds_drop(struct member *member, struct feed_account *account, bool reports_unconfirmed)
 {
     LIST_EACH (struct feed, feed, &member->feeds, in_member) {
-        if (feed->account != account) {
-            continue;
+        if (feed->account == account) {
+            clear(member, feed, reports_unconfirmed);
         }
-        lose_queue(member, feed);
-        if (reports_unconfirmed) {
-            report_unconfirmed(feed, FEED_DROP_UNCONFIRMED);
+    }
+}
+
+void
+feeds_abandon(struct member *member, struct span node_id)
+{
+    LIST_EACH (struct feed, feed, &member->feeds, in_member) {
+        if (span_equal(peer_text_span(&feed->peer->url), node_id)) {
+            clear(member, feed, true);
         }
-        forget_unconfirmed(member, feed);
-        follow_fence(member, feed);
     }
 }
 

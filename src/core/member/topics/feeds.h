@@ -62,6 +62,9 @@ bool feeds_displace(
  */
 void feeds_drop(struct member *member, struct feed_account *account, bool reports_unconfirmed);
 
+/* Drop what waits for this node and what it has not confirmed, in all accounts, so that no fence waits for it. */
+void feeds_abandon(struct member *member, struct span node_id);
+
 /* Put a fence behind all publications of the account so far. */
 void feeds_fence(struct member *member, struct feed_account *account);
 
