@@ -6,7 +6,7 @@
 
 #define CHUNK_SIZE ((size_t)64 * 1024)
 /* With its headers, the smallest block of an arena. Larger frames get a chunk each. */
-#define FIRST_CHUNK_SIZE (ARENA_BLOCK_SIZE - 256)
+#define SMALL_CHUNK_SIZE (ARENA_BLOCK_SIZE - 256)
 
 struct chunk {
     struct list in_chunks;
@@ -63,7 +63,9 @@ chunk_for(struct link_outbox *outbox, size_t size)
     if (last != NULL && size <= last->room - last->used) {
         return last;
     }
-    size_t room = size > FIRST_CHUNK_SIZE ? size : last == NULL ? FIRST_CHUNK_SIZE : CHUNK_SIZE;
+    /* A large chunk would stay mostly empty on a link with little in flight, and a hub has many of those. */
+    size_t room = outbox->size < CHUNK_SIZE / 2 ? SMALL_CHUNK_SIZE : CHUNK_SIZE;
+    room = size > SMALL_CHUNK_SIZE ? size : room;
     struct arena arena;
     arena_init(&arena, outbox->mem);
     struct chunk *chunk = arena_take_raw(&arena, sizeof(*chunk) + room);

@@ -101,6 +101,17 @@ START_TEST(frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it)
 }
 END_TEST
 
+START_TEST(little_in_flight_takes_little_memory)
+{
+    add(4096);
+    for (int i = 0; i < 40; i++) {
+        add(4096);
+        link_outbox_acknowledge(&outbox, outbox.added - 1);
+        ck_assert_uint_lt(mem.used, 3 * ARENA_BLOCK_SIZE);
+    }
+}
+END_TEST
+
 START_TEST(without_memory_a_frame_gets_no_number)
 {
     mem.cap = 0;
@@ -174,6 +185,7 @@ main(void)
     tcase_add_test(tcase, frames_are_kept_until_they_are_acknowledged);
     tcase_add_test(tcase, oldest_frames_stay_however_many_follow);
     tcase_add_test(tcase, frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it);
+    tcase_add_test(tcase, little_in_flight_takes_little_memory);
     tcase_add_test(tcase, without_memory_a_frame_gets_no_number);
     tcase_add_test(tcase, only_frames_that_were_taken_are_in_flight);
     tcase_add_test(tcase, reset_starts_from_one);
