@@ -429,6 +429,17 @@ take_for_arrival(
     }
 }
 
+void
+origins_note_denied(struct bridge *bridge, const struct carrier *carrier,
+    const struct link_publish *publish, uint64_t stamp)
+{
+    struct origin *origin = origins_find(
+        bridge, publish->path.count == 0 ? carrier->id : link_origin_id(publish->path.items[0]));
+    if (origin != NULL && origin->holder == carrier) {
+        origin->marks.newest_stamp = stamp;
+    }
+}
+
 enum topic_result
 origins_admit(struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish,
     struct origin **found)

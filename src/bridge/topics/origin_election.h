@@ -29,6 +29,10 @@ void origins_release(struct bridge *bridge, struct carrier *carrier);
 enum topic_result origins_admit(struct bridge *bridge, struct carrier *carrier,
     const struct link_publish *publish, struct origin **found);
 
+/* The policy denies a publication with this birth stamp. The way has still come so far, which spares the next one a false gap. */
+void origins_note_denied(struct bridge *bridge, const struct carrier *carrier,
+    const struct link_publish *publish, uint64_t stamp);
+
 /* The URL of the sibling that holds the origin, or empty. Borrowed until the next step. */
 struct span origins_sibling(const struct bridge *bridge, const struct origin *origin);
 

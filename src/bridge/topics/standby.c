@@ -23,7 +23,8 @@ struct standby_entry {
 
 struct standby_floor {
     uint64_t origin_id;
-    uint64_t stamp; /* of a birth */
+    uint64_t stamp;  /* of a birth */
+    uint64_t needed; /* a former way that ended before this stamp has not brought all */
 };
 
 /* What the partner's checkpoint says of an origin. */
@@ -82,19 +83,24 @@ has_followed(const struct link *link)
 
 /* The link no longer has this publication of an origin on standby. Without memory, a gap goes unreported. */
 static void
-raise_floor(struct bridge *bridge, struct standby *standby, const struct publication *publication)
+raise_floor(struct bridge *bridge, struct standby *standby, const struct publication *publication,
+    bool has_expired)
 {
+    /* The last publication of a quiet origin expires too, and another sibling there may have stamped the former way's copy. */
+    uint64_t stamp = birth_stamp_of(publication);
+    uint64_t needed = stamp - min_u64(stamp, has_expired ? STAMP_MARGIN_NS : 0);
     uint64_t id = origin_of(bridge, publication);
     uint64_t hash = hash_number(&bridge->hash_key, id);
     struct standby_floor *floor = map_find(&standby->floors, hash, &id);
     if (floor != NULL) {
-        floor->stamp = max_u64(floor->stamp, birth_stamp_of(publication));
+        floor->stamp = max_u64(floor->stamp, stamp);
+        floor->needed = max_u64(floor->needed, needed);
         return;
     }
     floor =
         standby->floors.count < LINK_ORIGINS_MAX ? mem_take(&bridge->mem, sizeof(*floor)) : NULL;
     if (floor != NULL) {
-        *floor = (struct standby_floor){ id, birth_stamp_of(publication) };
+        *floor = (struct standby_floor){ id, stamp, needed };
         if (!map_insert(&standby->floors, hash, floor)) {
             mem_give(&bridge->mem, floor, sizeof(*floor));
         }
@@ -113,7 +119,7 @@ review_floors(struct bridge *bridge, struct link *link)
             continue;
         }
         if (listed.use == LINK_ORIGIN_TAKEN && listed.stamp != 0 && floor->stamp <= INT64_MAX &&
-            floor->stamp - min_u64(floor->stamp, STAMP_MARGIN_NS) > listed.stamp) {
+            floor->needed > listed.stamp) {
             stream_gaps_report(bridge, link, (struct wall){ (int64_t)listed.stamp },
                 (struct wall){ (int64_t)floor->stamp }, GAP_NEW_WAY);
         }
@@ -212,7 +218,7 @@ drop(struct bridge *bridge, struct link *link, struct standby_entry *entry, enum
         return;
     }
     if (choice == CHOICE_STANDBY) {
-        raise_floor(bridge, &link->topics.standby, entry->publication);
+        raise_floor(bridge, &link->topics.standby, entry->publication, cause != TOPIC_QUEUE_FULL);
     }
     discard(bridge, &link->topics.standby, entry);
 }
@@ -275,7 +281,7 @@ standby_accept(
         topic_count(bridge, crossing, TOPIC_NOT_CARRIER);
     }
     if (result != TOPIC_PASSED && choice == CHOICE_STANDBY) {
-        raise_floor(bridge, &link->topics.standby, &arrival->borrowed);
+        raise_floor(bridge, &link->topics.standby, &arrival->borrowed, false);
     } else if (result != TOPIC_PASSED) {
         (void)streams_accept(bridge,
             &(struct stream_arrival){ .borrowed = arrival->borrowed, .prepared = result },

@@ -131,7 +131,7 @@ send_to_node(struct bridge *bridge, struct session *session, struct span node_id
 }
 
 /*
- * Set the header that the import rule names. If it names none, an origin that can change its way gets those of all other
+ * Set the header that the import rule names. An origin that can change its way also gets those of all other
  * rules, so that a second way cannot bring a forged one. A reply has no known origin, and loses them.
  */
 static enum topic_result
@@ -151,12 +151,12 @@ set_origin(
         crossing->way.size > 0 ? provenance_origin(crossing->way) : link_federation(link);
     const struct origin *origin = origins_find(bridge, link_origin_id(federation));
     struct span ignored;
-    if (name.size > 0) {
-        return topic_headers_replace(bridge, headers, name, federation, &ignored);
-    }
-    return origin != NULL && origin_is_indirect(bridge, origin)
+    enum topic_result result =
+        name.size == 0 ? TOPIC_PASSED
+                       : topic_headers_replace(bridge, headers, name, federation, &ignored);
+    return result == TOPIC_PASSED && origin != NULL && origin_is_indirect(bridge, origin)
                ? topic_headers_set_origins(bridge, headers, federation)
-               : TOPIC_PASSED;
+               : result;
 }
 
 /* `publish` has its topic in our cluster. If some receivers miss it, the result is that of the last of them. */
@@ -314,6 +314,9 @@ import_publication(struct bridge *bridge, struct link_publish *publish, struct c
         taken = stream_receiver_take(bridge, carrier, publish) ? TOPIC_PASSED : TOPIC_NO_MEMORY;
     }
     enum topic_result result = judge_frame(bridge, publish, crossing);
+    if (result == TOPIC_DENIED && taken == TOPIC_PASSED) {
+        origins_note_denied(bridge, carrier, publish, birth_of(bridge, publish).stamp);
+    }
     if (result != TOPIC_PASSED || taken != TOPIC_PASSED) {
         return result != TOPIC_PASSED ? result : taken;
     }

@@ -55,7 +55,7 @@ struct origin_offer {
     bool works;
 };
 
-/* Only origin_marks.c writes it, but for `known_since`. */
+/* What the ways of one origin have brought (origin_marks.h). */
 struct origin_marks {
     struct list all; /* the oldest first */
     uint32_t count;

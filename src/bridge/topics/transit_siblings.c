@@ -54,9 +54,26 @@ has_transit_link(const struct bridge *bridge, uint64_t partner)
     return false;
 }
 
+/* Siblings send no relays to a stalled bridge, and no later relay may come to show that. */
+static void
+note_own_stall(struct bridge *bridge)
+{
+    uint64_t pause_ns = instant_between(bridge->topics.reviewed_at, bridge->now.mono);
+    if (pause_ns <= LIVENESS_STALL_NS || list_empty(&bridge->topics.transit.siblings)) {
+        return;
+    }
+    uint64_t now = wall_between((struct wall){ 0 }, bridge->now.wall);
+    BRIDGE_EACH_LINK (bridge, link) {
+        keep_note_missed_relays(bridge, link, now - min_u64(now, pause_ns));
+    }
+}
+
 void
 transit_siblings_expire(struct bridge *bridge)
 {
+    if (bridge->topics.reviewed_at.ns != 0) {
+        note_own_stall(bridge);
+    }
     LIST_EACH (struct transit_sibling, sibling, &bridge->topics.transit.siblings, in_all) {
         uint64_t instance = instance_of(bridge, sibling->url);
         sibling->is_compared = false;
@@ -303,8 +320,9 @@ count_missed(struct bridge *bridge, const struct origin *origin, uint64_t count)
 {
     BRIDGE_EACH_LINK (bridge, link) {
         const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
-        if (checkpoint == NULL ||
-            link_origins_find(checkpoint->is.origins, origin->id).use != LINK_ORIGIN_TAKEN) {
+        const struct link_origin listed =
+            link_origins_find(checkpoint == NULL ? SPAN_NONE : checkpoint->is.origins, origin->id);
+        if (listed.use != LINK_ORIGIN_TAKEN || listed.distance == LINK_DISTANCE_NONE) {
             continue;
         }
         keep_note_missed_relays(bridge, link, origin->heard_stamp);

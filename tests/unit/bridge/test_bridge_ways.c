@@ -347,6 +347,17 @@ START_TEST(a_standby_is_charged_to_the_rate_when_it_holds)
 }
 END_TEST
 
+START_TEST(what_a_standby_could_not_hold_is_a_gap)
+{
+    open_ways("topics: {export: " RULE(", limits: {rate: 1/s, burst: 1}") "}\n");
+    tell_use(TO_EU, "us", LINK_ORIGIN_STANDBY, 0);
+    uint64_t former_end = publish("1");
+    (void)publish("2");
+    tell_use(TO_EU, "us", LINK_ORIGIN_TAKEN, former_end);
+    ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, (int64_t)former_end);
+}
+END_TEST
+
 START_TEST(a_hub_passes_on_only_what_its_way_allows)
 {
     static const struct span af = T("af");
@@ -398,6 +409,7 @@ main(void)
     tcase_add_test(tcase, a_sample_without_a_mark_names_a_missing_topic);
     tcase_add_loop_test(tcase, a_standby_sends_what_follows_the_former_way_or_reports_a_gap, 0, 4);
     tcase_add_test(tcase, a_standby_is_charged_to_the_rate_when_it_holds);
+    tcase_add_test(tcase, what_a_standby_could_not_hold_is_a_gap);
     tcase_add_loop_test(tcase, a_hub_passes_on_only_what_its_way_allows, 0, 5);
     return run_suite("bridge_ways", tcase);
 }
