@@ -20,6 +20,9 @@
 /* Two carriers overwrite each other's checkpoint no more often. */
 #define OVERWRITE_PAUSE_NS SEC_NS
 
+/* Another term's closed checkpoint is overwritten sooner, since a successor would continue there and repeat what we have fed. */
+#define CLOSED_OVERWRITE_PAUSE_NS (20 * MS_NS)
+
 /* No log has a publication that is so much older than the newest. */
 #define POSITION_AGE_MAX_NS (4 * PUBLICATION_WAIT_MAX_NS)
 
@@ -214,6 +217,16 @@ write_again(struct bridge *bridge, struct carrier *carrier)
     }
 }
 
+static uint64_t
+rewrite_pause_ns(const struct stream_receiver *receiver, const struct checkpoint *checkpoint)
+{
+    if (checkpoint->is.term == receiver->own.term) {
+        return CHECKPOINT_REFRESH_NS;
+    }
+    return checkpoint->is.state == LINK_TERM_CLOSED ? CLOSED_OVERWRITE_PAUSE_NS
+                                                    : OVERWRITE_PAUSE_NS;
+}
+
 void
 stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
 {
@@ -230,10 +243,12 @@ stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
         begin_fence(bridge, carrier);
     }
     finish_fence(bridge, carrier);
-    bool is_own = checkpoint->is.term == receiver->own.term;
-    if (instant_between(receiver->written_at, bridge->now.mono) >=
-        (is_own ? CHECKPOINT_REFRESH_NS : OVERWRITE_PAUSE_NS)) {
+    const struct instant due =
+        instant_after(receiver->written_at, rewrite_pause_ns(receiver, checkpoint));
+    if (instant_reached(due, bridge->now.mono)) {
         write_again(bridge, carrier);
+    } else if (checkpoint->is.state == LINK_TERM_CLOSED) {
+        bridge->topics.due = instant_earlier(bridge->topics.due, due);
     }
 }
 
