@@ -105,8 +105,11 @@ end_start_gap(struct bridge *bridge, struct kept_stream *stream)
     }
     gap->until = max_u64(keep_now(bridge) - min_u64(keep_now(bridge), known_ns), gap->from + 1);
     stream->last_gap = *gap;
+    /* A bridge that has joined through a node can meet its sibling a moment later. */
+    bool has_sibling = bridge->topics.coverage.had_sibling_at_start ||
+                       siblings_any_in_state(bridge, SIBLING_ALIVE);
     /* The cluster has held its own publications, but a sibling has not held its relays. */
-    bool has_missed_relays = bridge->topics.coverage.had_sibling_at_start && is_of_transit(stream);
+    bool has_missed_relays = has_sibling && is_of_transit(stream);
     if (stream->was_closed && publication_hold_has_resumed(bridge->member) && !has_missed_relays) {
         stream->last_gap = (struct keep_gap){ .until = 0 };
         stream->gap_count--;
