@@ -418,7 +418,8 @@ world_encode_origins(const uint64_t *ids, size_t count, enum link_origin_use use
             next = ids[i] > last && ids[i] < next ? ids[i] : next;
         }
         if (next != UINT64_MAX) {
-            link_origin_encode(&rig.wire.out, (struct link_origin){ next, use, distance });
+            link_origin_encode(&rig.wire.out,
+                (struct link_origin){ .id = next, .use = use, .distance = distance });
         }
     }
     return rig_keep(&rig, buf_span(&rig.wire.out));
