@@ -57,8 +57,8 @@ class PeerMistakes(SetupCase):
                                     "--import 'math.*' --import-service '*.shop' --prefix us.")
         self.assertIn("Exports to us: nothing\nImports from us: functions math.* as us.math.*\nImports from us: services *.shop as us-*.shop\n", guest)
         self.assertIn("Exports to eu: functions math.*\nExports to eu: topics news.**\nExports to eu: all functions imported from ap\n"
-                      "Imports from eu: nothing\n", host)
-        self.assertEqual(["do not pass in transit" in text for text in (guest, host)], [False, True])
+                      "Exports to eu: all topics imported from ap\nImports from eu: nothing\n", host)
+        self.assertNotIn("do not pass in transit", guest + host)
         self.assertEqual(eu.json("peer accept ../invitation --files-only")["shared"][0],
                          {"direction": "import", "kind": "functions", "pattern": "math.*", "as": "us.math.*"})
         eu.append("peers/us.d/policy.yaml", "# edited\n")
