@@ -3,7 +3,7 @@
 #include "admin/bridge/admin_topics.h"
 #include "bridge/topics/way_views.h"
 
-/* Of the missing topics of an origin. */
+/* The most missing topics that are named for one origin. */
 #define NAMED_MAX 4u
 
 /* ---- /v1/topics ---- */

@@ -402,7 +402,7 @@ struct link_checkpoint {
     uint32_t position_count;
 };
 
-/* What the first bridge on its way says of a publication. It is the same on each way. */
+/* The identity that the origin's bridge gives a publication. No hub changes it. */
 struct link_birth {
     uint64_t key;   /* a hash of its source and its topic there; 0: unknown */
     uint64_t stamp; /* 0: that of the frame's position, since the sender is that bridge */

@@ -51,7 +51,7 @@ enum link_origin_use {
 /* No subscriber is within reach. A greater distance is impossible, so interest that runs in a circle ends here. */
 #define LINK_DISTANCE_NONE 8u
 
-/* What an importing federation does with one origin on one link. */
+/* A checkpoint's entry for one origin: whether the importer takes it over this link. */
 struct link_origin {
     uint64_t id; /* link_origin_id() */
     enum link_origin_use use;

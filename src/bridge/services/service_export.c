@@ -117,7 +117,7 @@ find_free_slot(struct bridge *bridge)
     return true;
 }
 
-/* It has no facts yet. NULL: no memory. */
+/* The new route has no record yet. NULL: no memory. */
 static struct service_route *
 add_route(struct bridge *bridge, uint64_t id, bool is_in_transit)
 {
@@ -424,7 +424,7 @@ refill(struct bridge *bridge, struct link *link, struct arena *arena)
             }
         }
     }
-    /* What still waits although there is room has found no memory. */
+    /* A record that still waits although the link has room could not be allocated. */
     list_remove(&link->services.in_refills);
     want_refill(bridge, &link->services);
     if (!list_empty(&link->services.in_refills)) {

@@ -22,7 +22,7 @@ void service_names_remove_local(struct bridge *bridge, struct service_short_name
 
 /* Keep the counts of its session. `result` may be SERVICE_HIDDEN. */
 void service_copy_set_result(struct bridge *bridge, struct service_copy *copy, uint8_t result);
-/* It is in no table. */
+/* The copy must not be in a table. */
 void service_copy_free(struct bridge *bridge, struct service_copy *copy);
 
 #endif

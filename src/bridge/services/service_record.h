@@ -43,7 +43,7 @@ struct service_facts {
     bool is_valid;
 };
 
-/* What a rule makes of a record. The texts borrow from the facts, the policy and the arena. */
+/* The policy's result for a record. The texts borrow from the facts, the policy and the arena. */
 struct service_verdict {
     enum service_result result; /* SERVICE_PASSED: the record is valid, and the rule accepts it */
     struct span service;        /* empty if it is denied */

@@ -9,7 +9,7 @@
 /* In service_copy.result: the copy is not in effect, and neither counted nor listed. */
 #define SERVICE_HIDDEN ((uint8_t)SERVICE_RESULT_COUNT)
 
-/* What found no memory is tried again after this time. */
+/* Work that failed for lack of memory is retried after this time. */
 #define SERVICE_RETRY_NS SEC_NS
 
 /* In a list of blocks, in place of names that the receiver is not told: it must pass none of the sender's records on. */

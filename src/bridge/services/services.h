@@ -98,7 +98,7 @@ enum service_extent {
     SERVICE_EXTENT_ALL, /* also those in transit */
 };
 
-/* What a bridge says that it does with its partner's records. Only a hub learns the names of blocked federations. */
+/* Whether a bridge passes its partner's records on. Only a hub learns the names of blocked federations. */
 enum service_role {
     SERVICE_ROLE_UNKNOWN = 0, /* the session has carried no SERVICES of that bridge yet */
     SERVICE_ROLE_SPOKE,
@@ -113,7 +113,7 @@ struct service_copies {
     size_t size;
 };
 
-/* What the choice and the import know of a session. A change marks the names of all its copies. */
+/* The state of a session that path selection uses. A change marks the names of all its copies. */
 struct service_standing {
     bool is_working;
     bool is_superseded;    /* another session of the link has a current table */
@@ -123,7 +123,7 @@ struct service_standing {
     uint64_t ttl_least_ns; /* of its short-lived records */
 };
 
-/* What one remote bridge has sent. */
+/* The records received from one remote bridge. */
 struct service_table {
     struct service_copies copies;  /* in effect */
     struct service_copies waiting; /* changes, until the pace allows them */
@@ -152,7 +152,7 @@ struct service_table {
 
 struct service_marks;
 
-/* What one remote bridge has been sent. */
+/* The state of sending records to one remote bridge. */
 struct service_sender {
     struct instant due;
     bool is_open;           /* the session is established */
