@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "bridge/unclaimed.h"
+#include "bridge/control/unclaimed.h"
 #include "host/loop/memory_trim.h"
 
 /* A container ends with its first process: us, or a small init that has started us. systemd, too, is process 1. */

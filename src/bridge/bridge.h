@@ -16,18 +16,18 @@
 #ifndef BRIDGE_BRIDGE_H
 #define BRIDGE_BRIDGE_H
 
-#include "bridge/bridge_events.h"
 #include "bridge/cache/cache.h"
 #include "bridge/cache/purges.h"
-#include "bridge/calls/call_limits.h"
 #include "bridge/calls/traces.h"
+#include "bridge/control/reconfigure.h"
+#include "bridge/control/reload.h"
 #include "bridge/protocol/link_session.h"
 #include "bridge/protocol/probe.h"
-#include "bridge/reconfigure.h"
-#include "bridge/reload.h"
 #include "bridge/rib/damping.h"
 #include "bridge/rib/rib.h"
 #include "bridge/services/services.h"
+#include "bridge/state/bridge_events.h"
+#include "bridge/state/call_limits.h"
 #include "bridge/topics/topics.h"
 #include "core/member/member.h"
 #include "policy/policy.h"

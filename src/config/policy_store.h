@@ -3,7 +3,7 @@
  * policy_store.h - the policies of a running bridge over time: the versions that were in use, the one that is, and
  * the one that is on its way.
  *
- *     IDLE --reload, send--> LOADING --nothing speaks against it--> the engine's states (bridge/reload.h) --> IDLE
+ *     IDLE --reload, send--> LOADING --nothing speaks against it--> the engine's states (bridge/control/reload.h) --> IDLE
  *                               |
  *                               +-- errors, failing tests, broken asserts: IDLE, POLICY_STORE_INVALID
  *

@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "base/cursor.h"
-#include "bridge/bridge_state.h"
-#include "bridge/topics/replies.h"
+#include "bridge/state/bridge_state.h"
+#include "bridge/topics/rules/replies.h"
 #include "tests/support/bridge_topics.h"
 #include "tests/support/check_failed.h"
 

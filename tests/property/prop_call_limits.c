@@ -4,7 +4,7 @@
  * as a plain model says, which counts the calls one by one; and in the end nothing is under way.
  */
 #include "base/prng.h"
-#include "bridge/calls/call_limits.h"
+#include "bridge/state/call_limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/property.h"
 #include "tests/support/rib_rig.h"

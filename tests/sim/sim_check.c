@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/sim/sim_judge.h"
 #include "tests/sim/sim_oracle.h"
 

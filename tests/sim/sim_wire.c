@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "bridge/calls/call_error.h"
+#include "bridge/state/call_error.h"
 
 /* Offsets from the frame's first byte. */
 #define HEAD_SIZE       8

@@ -3,7 +3,7 @@
 #ifndef TESTS_SUPPORT_ALERTS_WORLD_H
 #define TESTS_SUPPORT_ALERTS_WORLD_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/admin_world.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };

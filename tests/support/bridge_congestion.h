@@ -3,7 +3,7 @@
 #ifndef TESTS_SUPPORT_BRIDGE_CONGESTION_H
 #define TESTS_SUPPORT_BRIDGE_CONGESTION_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
 /* The calls that fill the share are answered, and their replies and counts are forgotten. Returns the number of calls. */

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "bridge/bridge.h"
-#include "bridge/keep/keep.h"
+#include "bridge/topics/keep/keep.h"
 #include "tests/support/link_frames.h"
 #include "tests/support/rib_rig.h"
 #include "tests/support/wire_codec.h"

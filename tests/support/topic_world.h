@@ -9,7 +9,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "config/policy/policy_yaml.h"
 #include "tests/support/bridge_topics.h"
 #include "tests/support/link_numbered.h"

@@ -6,7 +6,7 @@
 
 #include "admin/bridge/admin_topics.h"
 #include "base/minmax.h"
-#include "bridge/keep/keep_preview.h"
+#include "bridge/topics/keep/keep_preview.h"
 
 /* A backlog that has used this much of its size or time is reported. */
 #define FILLING_PERCENT 75u

@@ -4,7 +4,7 @@
 
 #include "admin/bridge/admin_topics.h"
 
-#include "bridge/topics/way_views.h"
+#include "bridge/topics/origins/way_views.h"
 
 /* More than waits while a connection to a server is being opened. */
 #define STALLED_SIZE ((size_t)1024 * 1024)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_topic_ways.c - publications through hubs: the ways of a link, and the findings about origins. */
 #include "admin/bridge/admin_topics.h"
-#include "bridge/topics/way_views.h"
+#include "bridge/topics/origins/way_views.h"
 
 /* The most missing topics that are named for one origin. */
 #define NAMED_MAX 4u

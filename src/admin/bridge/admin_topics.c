@@ -3,7 +3,7 @@
 #include "admin/bridge/admin_topics.h"
 
 #include "base/minmax.h"
-#include "bridge/topics/way_views.h"
+#include "bridge/topics/origins/way_views.h"
 
 /* Records in one step of /v1/services. */
 #define SERVICES_A_STEP 128u

@@ -13,7 +13,7 @@
 #include "base/hash.h"
 #include "base/list.h"
 #include "base/map.h"
-#include "bridge/bridge_events.h"
+#include "bridge/state/bridge_events.h"
 #include "core/json/json_scan.h"
 
 /* Items without a usage row. Beyond these limits the oldest is freed. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* backlog_store.h - runs the engine's store tasks (bridge/keep/keep.h) on the files in state_dir, beside the loop. */
+/* backlog_store.h - runs the engine's store tasks (bridge/topics/keep/keep.h) on the files in state_dir, beside the loop. */
 #ifndef ADMIN_STATE_BACKLOG_STORE_H
 #define ADMIN_STATE_BACKLOG_STORE_H
 

@@ -3,7 +3,7 @@
 #include "bridge/cache/cache.h"
 
 #include "base/minmax.h"
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* Answers and scopes that one step frees. */
 #define FREED_MAX 1024u

@@ -13,8 +13,8 @@
 
 #include "base/heap.h"
 #include "bridge/cache/answer_store.h"
-#include "bridge/cache/cache_use.h"
 #include "bridge/rib/rib.h"
+#include "bridge/state/cache_use.h"
 
 struct bridge;
 struct call;

@@ -3,7 +3,7 @@
 #include "bridge/cache/purges.h"
 
 #include "base/minmax.h"
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* A path can be dead for this long before its session ends. */
 #define UNNOTICED_NS (120 * SEC_NS)

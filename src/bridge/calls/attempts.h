@@ -8,7 +8,7 @@
 #ifndef BRIDGE_CALLS_ATTEMPTS_H
 #define BRIDGE_CALLS_ATTEMPTS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 static inline uint32_t
 attempts_count(const struct call *call)

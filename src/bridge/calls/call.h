@@ -11,10 +11,10 @@
 
 #include "base/heap.h"
 #include "base/tickets.h"
-#include "bridge/cache/cache_use.h"
-#include "bridge/calls/call_limits.h"
 #include "bridge/calls/repeats.h"
 #include "bridge/rib/rib.h"
+#include "bridge/state/cache_use.h"
+#include "bridge/state/call_limits.h"
 #include "core/member/member.h"
 
 /* The account of calls for which no link is known, and the mark of a call that is not charged yet. */

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_CALLS_FINISH_H
 #define BRIDGE_CALLS_FINISH_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* A function has answered. `result` has the status, the body and the hops behind us. */
 void finish_with_result(struct bridge *bridge, struct call *call, const struct link_reply *result);

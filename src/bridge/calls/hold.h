@@ -7,7 +7,7 @@
 #ifndef BRIDGE_CALLS_HOLD_H
 #define BRIDGE_CALLS_HOLD_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* A link, a node or the bridge has changed its state. Changes of the RIB are noticed without this. */
 static inline void

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_CALLS_INBOUND_H
 #define BRIDGE_CALLS_INBOUND_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* For member_events.called and .cancelled. */
 void inbound_from_cluster(

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_CALLS_LINK_CALLS_H
 #define BRIDGE_CALLS_LINK_CALLS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* Whether a link that carries calls has room for one of this size. */
 bool link_calls_fits(const struct session *session, size_t args_size);

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_CALLS_NEXT_HOP_H
 #define BRIDGE_CALLS_NEXT_HOP_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 enum hop_step {
     HOP_STEP_HEALTHY = 1,

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_CALLS_PATH_LIMITS_H
 #define BRIDGE_CALLS_PATH_LIMITS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 #define PATH_LIMITS_TEXT_BLOCKED "the call comes from or through a blocked partner"
 

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_CALLS_PROBE_CALLS_H
 #define BRIDGE_CALLS_PROBE_CALLS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* Make the calls that are due. Each is held to its import rule and counted like any other, but takes only its own session. */
 void probe_calls_tick(struct bridge *bridge, struct session *session);

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_CALLS_PROVIDERS_H
 #define BRIDGE_CALLS_PROVIDERS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* The function has returned a result, or raised an error. */
 void providers_note_result(

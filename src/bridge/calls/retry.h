@@ -6,7 +6,7 @@
 #ifndef BRIDGE_CALLS_RETRY_H
 #define BRIDGE_CALLS_RETRY_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* A REPLY frame. */
 void retry_take_reply(

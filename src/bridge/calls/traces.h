@@ -5,7 +5,7 @@
 
 #include "base/fifo.h"
 #include "base/instant.h"
-#include "bridge/cache/cache_use.h"
+#include "bridge/state/cache_use.h"
 #include "core/wire/traceparent.h"
 
 #define TRACES_MAX 256u

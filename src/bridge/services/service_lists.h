@@ -7,7 +7,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_LISTS_H
 #define BRIDGE_SERVICES_SERVICE_LISTS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* Ask the node in the next service_lists_step(), if it is a connected server. Without rules we ask only for the records
  * of our earlier process, and only once the cluster lists us. */

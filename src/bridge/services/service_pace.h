@@ -3,7 +3,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_PACE_H
 #define BRIDGE_SERVICES_SERVICE_PACE_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* A record counts against its link's pace once more for each so many bytes. */
 #define SERVICE_CHANGE_SIZE ((size_t)1024)

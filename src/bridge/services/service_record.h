@@ -3,7 +3,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_RECORD_H
 #define BRIDGE_SERVICES_SERVICE_RECORD_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "core/wire/message_fields.h"
 
 struct service_record {

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_SIBLINGS_H
 #define BRIDGE_SERVICES_SERVICE_SIBLINGS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* The session has all records of its partner's own federation, and will hear of their changes. */
 bool service_table_is_current(const struct session *session);

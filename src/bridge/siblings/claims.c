@@ -2,7 +2,7 @@
 /* claims.c - see claims.h. */
 #include "bridge/siblings/claims.h"
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 static const char kind_ids[CLAIM_KIND_COUNT][16] = {
     [CLAIM_CARRIER] = "carrier/",

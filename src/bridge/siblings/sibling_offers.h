@@ -9,7 +9,7 @@
 #ifndef BRIDGE_SIBLINGS_SIBLING_OFFERS_H
 #define BRIDGE_SIBLINGS_SIBLING_OFFERS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 #define SIBLINGS_TAG_STALE ADVERTISEMENT_TAG_RESERVED "stale"
 

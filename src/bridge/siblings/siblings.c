@@ -2,7 +2,7 @@
 /* siblings.c - see siblings.h. */
 #include "bridge/siblings/siblings.h"
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* ---- The table ---- */
 

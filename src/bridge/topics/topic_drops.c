@@ -2,9 +2,9 @@
 /* topic_drops.c - see topic_drops.h. */
 #include "bridge/topics/topic_drops.h"
 
-#include "bridge/topics/stream_receiver.h"
-#include "bridge/topics/streams.h"
-#include "bridge/topics/transit_siblings.h"
+#include "bridge/topics/carrier/stream_receiver.h"
+#include "bridge/topics/streams/streams.h"
+#include "bridge/topics/transit/transit_siblings.h"
 
 void
 topic_drops_count_export(

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_TOPICS_TOPIC_DROPS_H
 #define BRIDGE_TOPICS_TOPIC_DROPS_H
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 
 /* For link_topic_owner.dropped. A publication of a stream is still in the log, so only replies count. */
 void topic_drops_count_export(

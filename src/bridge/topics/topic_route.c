@@ -2,9 +2,9 @@
 /* topic_route.c - see topic_route.h. */
 #include "bridge/topics/topic_route.h"
 
-#include "bridge/topics/standby.h"
-#include "bridge/topics/stream_sender.h"
-#include "bridge/topics/transit_demand.h"
+#include "bridge/topics/streams/stream_sender.h"
+#include "bridge/topics/transit/standby.h"
+#include "bridge/topics/transit/transit_demand.h"
 
 /* ---- Publications ---- */
 

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_TOPICS_TOPIC_ROUTE_H
 #define BRIDGE_TOPICS_TOPIC_ROUTE_H
 
-#include "bridge/topics/streams.h"
+#include "bridge/topics/streams/streams.h"
 
 /* The publication is identified. With `is_quiet`, the lack of a rule is no drop. true: some link has it. */
 bool topic_route(struct bridge *bridge, struct stream_arrival *arrival, bool is_quiet);

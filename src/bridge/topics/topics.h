@@ -25,11 +25,11 @@
 #ifndef BRIDGE_TOPICS_TOPICS_H
 #define BRIDGE_TOPICS_TOPICS_H
 
-#include "bridge/calls/call_limits.h"
-#include "bridge/keep/keep.h"
-#include "bridge/topics/import_queue.h"
-#include "bridge/topics/stream_log.h"
-#include "bridge/topics/transit.h"
+#include "bridge/state/call_limits.h"
+#include "bridge/topics/carrier/import_queue.h"
+#include "bridge/topics/keep/keep.h"
+#include "bridge/topics/streams/stream_log.h"
+#include "bridge/topics/transit/transit.h"
 #include "core/member/topics/feeds.h"
 #include "core/member/topics/subscribers.h"
 

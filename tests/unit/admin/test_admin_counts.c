@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_counts.c - where a refused call is counted, and which functions /v1/busy lists. */
 #include "admin/state/admin_state_parts.h"
-#include "bridge/bridge_state.h"
-#include "bridge/reconfigure.h"
+#include "bridge/control/reconfigure.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/admin_world.h"
 
 #define BUSY_MAX 64u

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_topic_health.c - a finding about publications names the party that has caused it. */
 #include "admin/bridge/admin_topics.h"
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 

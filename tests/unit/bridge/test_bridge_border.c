@@ -2,8 +2,8 @@
 /* test_bridge_border.c - a link runs and learns only what is exported to it, and leaves room for other links. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
 #include "bridge/calls/inbound.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
 

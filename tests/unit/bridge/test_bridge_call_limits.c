@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
 

@@ -2,8 +2,8 @@
 /* test_bridge_crossing.c - whatever a bridge accepts from its cluster, the next one decodes; bad content fails only its call. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
 #include "bridge/protocol/link_codec.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
 #define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/bridge_state.h"
 #include "bridge/calls/inbound.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_routes.h"
 #include "tests/support/check_failed.h"
 

@@ -2,7 +2,7 @@
 /* test_bridge_path_limits.c - what a call tells hubs about the federations that it may pass, and how a hub obeys that. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_routes.h"
 
 /* Routes of eu-1 and eu-2 for the function that `behind` has from sa. */

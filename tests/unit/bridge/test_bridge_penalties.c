@@ -2,7 +2,7 @@
 /* test_bridge_penalties.c - penalties belong to a bridge of the partner, not to the session that it uses. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
 static const struct damping_config damping = {

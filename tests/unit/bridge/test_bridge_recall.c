@@ -2,7 +2,7 @@
 /* test_bridge_recall.c - a call that waits at a hub is recalled when another route works, and returns if that route refuses it. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_routes.h"
 #include "tests/support/check_failed.h"
 

@@ -2,7 +2,7 @@
 /* test_bridge_reconfigure.c - links that come, change and go, and the calls and tables of the others. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
 /* What us-1 gets. Its links to eu and ap stay at 0 and 1. */

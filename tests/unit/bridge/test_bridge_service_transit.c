@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_service_transit.c - service records as changes: paths, the choice among them, blocks, restarts and limits. */
-#include "bridge/stopping.h"
+#include "bridge/control/stopping.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 

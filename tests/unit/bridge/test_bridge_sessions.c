@@ -2,7 +2,7 @@
 /* test_bridge_sessions.c - a link with max_bridges has one session for each of the partner's bridges. */
 #include <stdlib.h>
 
-#include "bridge/bridge_state.h"
+#include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 
 /* Two places, each with a dial under way. */

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "bridge/bridge_state.h"
 #include "bridge/calls/decision.h"
 #include "bridge/siblings/sibling_offers.h"
+#include "bridge/state/bridge_state.h"
 #include "core/member/member_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"

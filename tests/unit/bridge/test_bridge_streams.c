@@ -2,7 +2,7 @@
 /* test_bridge_streams.c - one bridge as exporter and as carrier, beside a partner that has streams. */
 #include <inttypes.h>
 
-#include "bridge/topics/stream_gaps.h"
+#include "bridge/topics/streams/stream_gaps.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 

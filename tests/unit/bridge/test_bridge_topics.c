@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_topics.c - each result of a publication, replies, the election's rare cases, limits, and want of memory. */
-#include "bridge/topics/replies.h"
+#include "bridge/topics/rules/replies.h"
 #include "core/member/calls/server_pool.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"

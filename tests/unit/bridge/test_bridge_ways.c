@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_ways.c - one bridge as the receiver of an origin with two ways, as an exporter on standby, and as a hub. */
-#include "bridge/topics/way_views.h"
+#include "bridge/topics/origins/way_views.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 

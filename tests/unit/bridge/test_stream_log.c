@@ -3,7 +3,7 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "bridge/topics/stream_log.h"
+#include "bridge/topics/streams/stream_log.h"
 #include "tests/support/check_failed.h"
 
 enum { BULK = 11, ALARM = 13 };

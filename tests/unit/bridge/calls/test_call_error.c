@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_call_error.c - the codes of failed calls: on the wire, in an error object, in the counters. */
-#include "bridge/calls/call_error.h"
+#include "bridge/state/call_error.h"
 
 #include <check.h>
 #include <stdlib.h>

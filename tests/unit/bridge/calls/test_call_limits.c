@@ -3,7 +3,7 @@
  * test_call_limits.c - limits of calls, rule by rule: what each refuses, what is counted, and what becomes of all
  * that when the policy is replaced while calls are under way.
  */
-#include "bridge/calls/call_limits.h"
+#include "bridge/state/call_limits.h"
 
 #include <check.h>
 #include <stdlib.h>

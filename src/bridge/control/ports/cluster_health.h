@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * cluster_health.h - what the bridge does when its cluster cannot use it (core/member/peers/cluster_verdict.h).
+ *
+ * Nothing is withdrawn or refused. Members and partners only learn to prefer another bridge, so a partner
+ * that has no link to a sibling keeps its calls and topics.
+ */
+#ifndef BRIDGE_CONTROL_PORTS_CLUSTER_HEALTH_H
+#define BRIDGE_CONTROL_PORTS_CLUSTER_HEALTH_H
+
+#include "core/member/peers/cluster_verdict.h"
+
+struct bridge;
+
+/* As of the last round. Only cluster_health.c writes it. */
+struct cluster_health {
+    enum cluster_verdict verdict;
+    bool defers;     /* to a sibling, for topics and calls */
+    bool is_cut_off; /* and no member answers, so it carries no topics at all */
+    bool
+        is_unreachable; /* calls of the cluster's own functions may hang; routes in transit do not need the cluster */
+};
+
+/* Hold a round of checks if one is due, and follow its verdict. */
+void cluster_health_tick(struct bridge *bridge);
+
+#endif

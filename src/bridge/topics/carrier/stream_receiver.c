@@ -1,0 +1,329 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stream_receiver.c - see stream_receiver.h. */
+#include "bridge/topics/carrier/stream_receiver.h"
+
+#include "bridge/topics/streams/checkpoints.h"
+#include "bridge/topics/streams/stream_gaps.h"
+
+/* A fence costs a server about as much as one publication. It follows this many, or this size, or else the next review. */
+#define BATCH_COUNT 256u
+#define BATCH_SIZE  ((size_t)1024 * 1024)
+
+/* A KILL can lose the newest checkpoint before it has left the process, so the carrier uses half of the limit. */
+#define KEPT_TAKEN_MAX (LINK_KEPT_UNCONFIRMED_MAX / 2)
+
+/* One batch of kept publications is fed while the fence of the previous one is open. */
+#define KEPT_BATCH_COUNT (KEPT_TAKEN_MAX / 2)
+
+/* A server that fails on the same kept publications more often loses them, or it would stop their stream for ever. */
+#define REPEATS_MAX 3u
+
+/* Two carriers overwrite each other's checkpoint no more often. */
+#define OVERWRITE_PAUSE_NS SEC_NS
+
+/* Another term's closed checkpoint is overwritten sooner, since a successor would continue there and repeat what we have fed. */
+#define CLOSED_OVERWRITE_PAUSE_NS (20 * MS_NS)
+
+/* No log has a publication that is so much older than the newest. */
+#define POSITION_AGE_MAX_NS (4 * PUBLICATION_WAIT_MAX_NS)
+
+static struct checkpoint *
+checkpoint_of(const struct session *session)
+{
+    return session->link->topics.checkpoints[POLICY_IMPORT];
+}
+
+void
+stream_receiver_destroy(struct bridge *bridge, struct stream_receiver *receiver)
+{
+    mem_give_copy(&bridge->mem, receiver->origins);
+    positions_destroy(&receiver->taken, &bridge->mem);
+    positions_destroy(&receiver->fenced, &bridge->mem);
+    import_queue_clear(&receiver->queue, &bridge->mem);
+}
+
+/* false: no memory. */
+static bool
+write_checkpoint(struct bridge *bridge, struct stream_receiver *receiver,
+    const struct session *session, const struct positions *positions)
+{
+    struct checkpoint *checkpoint = checkpoint_of(session);
+    /* A bridge that has returned may bring a term that we did not know of, and siblings that are apart both carry. */
+    if (checkpoint->is.term != receiver->own.term) {
+        receiver->own.epoch = checkpoint_next_epoch(checkpoint);
+    }
+    receiver->written_at = bridge->now.mono;
+    receiver->own.revision++;
+    receiver->own.origins = receiver->origins;
+    receiver->own.positions = positions->items;
+    receiver->own.position_count = positions->count;
+    return checkpoint_write(bridge, checkpoint, &receiver->own, receiver->break_at);
+}
+
+bool
+stream_receiver_set_origins(
+    struct bridge *bridge, struct stream_receiver *receiver, struct span origins)
+{
+    const struct span copy = mem_copy(&bridge->mem, origins);
+    if (copy.size < origins.size) {
+        return false;
+    }
+    mem_give_copy(&bridge->mem, receiver->origins);
+    receiver->origins = copy;
+    return true;
+}
+
+bool
+stream_receiver_begin(
+    struct bridge *bridge, struct stream_receiver *receiver, struct session *session)
+{
+    const struct checkpoint *last = checkpoint_of(session);
+    if (receiver->own.term == 0) {
+        stream_gaps_note_first_import(bridge, last);
+    }
+    import_queue_clear(&receiver->queue, &bridge->mem);
+    mem_give_copy(&bridge->mem, receiver->origins);
+    *receiver = (struct stream_receiver){
+        .is_tracked = link_session_has_streams(&session->protocol),
+        .generation = session_generation(session),
+        .own = { .term = checkpoints_draw_term(bridge), .state = LINK_TERM_OPEN },
+        .taken = receiver->taken,
+        .fenced = receiver->fenced,
+        .repeat_count = receiver->repeat_count + (receiver->intake == KEPT_REPEATED),
+    };
+    if (!receiver->is_tracked) {
+        session->topics.term++;
+        return true;
+    }
+    bool is_exact = last->is.state == LINK_TERM_CLOSED;
+    receiver->own.break_term = is_exact ? last->is.break_term : receiver->own.term;
+    receiver->own.unclosed_term = is_exact ? last->is.unclosed_term : last->is.term;
+    receiver->break_at = is_exact ? last->break_at : bridge->now.mono;
+    session->topics.term = receiver->own.term;
+    const struct positions *start = &last->positions;
+    return stream_receiver_set_origins(bridge, receiver, last->is.origins) &&
+           positions_assign(&receiver->taken, &bridge->mem, start->items, start->count) &&
+           positions_assign(&receiver->fenced, &bridge->mem, start->items, start->count) &&
+           write_checkpoint(bridge, receiver, session, &receiver->fenced);
+}
+
+bool
+stream_receiver_may_take_kept(const struct stream_receiver *receiver)
+{
+    return receiver->unfenced_kept + receiver->fenced_kept < KEPT_TAKEN_MAX;
+}
+
+/* The next review ends the term. So a faulty exporter cannot cause more than one term a second. */
+void
+stream_receiver_refuse_kept(struct stream_receiver *receiver)
+{
+    receiver->intake = receiver->intake == KEPT_TAKEN ? KEPT_REFUSED : receiver->intake;
+}
+
+bool
+stream_receiver_repeat_kept(struct bridge *bridge, struct stream_receiver *receiver)
+{
+    if (receiver->unfenced_kept + receiver->fenced_kept > 0 &&
+        receiver->repeat_count < REPEATS_MAX) {
+        receiver->intake = KEPT_REPEATED;
+        import_queue_clear(&receiver->queue, &bridge->mem);
+        topics_wake(&bridge->topics);
+    }
+    return receiver->intake == KEPT_REPEATED;
+}
+
+bool
+stream_receiver_take(
+    struct bridge *bridge, struct carrier *carrier, const struct link_publish *publish)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    if (!receiver->is_tracked || publish->position.source == 0) {
+        return true;
+    }
+    receiver->last_stamp = publish->position.stamp;
+    receiver->unfenced_count++;
+    receiver->unfenced_kept += link_position_is_kept(&publish->position);
+    receiver->unfenced_size += publish->payload.size;
+    return positions_advance(&receiver->taken, &bridge->mem, &publish->position);
+}
+
+static void
+begin_fence(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    positions_prune(&receiver->taken, receiver->last_stamp, POSITION_AGE_MAX_NS);
+    if (positions_assign(
+            &receiver->fenced, &bridge->mem, receiver->taken.items, receiver->taken.count)) {
+        receiver->is_fencing = true;
+        receiver->unfenced_count = 0;
+        receiver->fenced_kept += receiver->unfenced_kept;
+        receiver->unfenced_kept = 0;
+        receiver->unfenced_size = 0;
+        feeds_fence(bridge->member, &carrier->session->topics.feed);
+    }
+}
+
+static void
+finish_fence(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct session *session = carrier->session;
+    if (receiver->intake == KEPT_REPEATED) {
+        return;
+    }
+    if (receiver->is_fencing && feeds_are_fenced(&session->topics.feed) &&
+        write_checkpoint(bridge, receiver, session, &receiver->fenced)) {
+        receiver->is_fencing = false;
+        (void)checkpoints_send(bridge, session); /* else the next review does */
+    }
+    if (!receiver->is_fencing && receiver->fenced_kept > 0 &&
+        link_session_is_greeted(&session->protocol) && checkpoints_send(bridge, session)) {
+        receiver->fenced_kept = 0;
+        receiver->repeat_count = 0;
+    }
+}
+
+/* A checkpoint has all positions, so a batch is large beside it. An exporter that drains waits for its confirmation. */
+static bool
+has_batch(const struct carrier *carrier)
+{
+    const struct stream_receiver *receiver = &carrier->receiver;
+    return receiver->unfenced_count >= BATCH_COUNT + 4 * receiver->taken.count ||
+           receiver->unfenced_size >= BATCH_SIZE || receiver->unfenced_kept >= KEPT_BATCH_COUNT ||
+           (receiver->unfenced_count > 0 && carrier->session->protocol.far_drains);
+}
+
+void
+stream_receiver_poll(struct bridge *bridge, struct carrier *carrier)
+{
+    if (stream_receiver_is_closing(&carrier->receiver)) {
+        if (stream_receiver_may_end(bridge, carrier)) {
+            topics_wake(&bridge->topics);
+        }
+        return;
+    }
+    finish_fence(bridge, carrier);
+    if (!carrier->receiver.is_fencing && has_batch(carrier)) {
+        begin_fence(bridge, carrier);
+        finish_fence(bridge, carrier);
+    }
+}
+
+/* While a fence is open, only our own checkpoint has the positions that our servers have confirmed. */
+static void
+write_again(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    const struct checkpoint *checkpoint = checkpoint_of(carrier->session);
+    if (checkpoint->is.term == receiver->own.term || !receiver->is_fencing) {
+        (void)write_checkpoint(bridge, receiver, carrier->session,
+            receiver->is_fencing ? &checkpoint->positions : &receiver->fenced);
+    }
+}
+
+static uint64_t
+rewrite_pause_ns(const struct stream_receiver *receiver, const struct checkpoint *checkpoint)
+{
+    if (checkpoint->is.term == receiver->own.term) {
+        return CHECKPOINT_REFRESH_NS;
+    }
+    return checkpoint->is.state == LINK_TERM_CLOSED ? CLOSED_OVERWRITE_PAUSE_NS
+                                                    : OVERWRITE_PAUSE_NS;
+}
+
+void
+stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct checkpoint *checkpoint = checkpoint_of(carrier->session);
+    if (!receiver->is_tracked) {
+        checkpoint_note_untracked(bridge, checkpoint);
+        return;
+    }
+    if (stream_receiver_is_closing(receiver)) {
+        return;
+    }
+    if (!receiver->is_fencing && receiver->unfenced_count > 0) {
+        begin_fence(bridge, carrier);
+    }
+    finish_fence(bridge, carrier);
+    const struct instant due =
+        instant_after(receiver->written_at, rewrite_pause_ns(receiver, checkpoint));
+    if (instant_reached(due, bridge->now.mono)) {
+        write_again(bridge, carrier);
+    } else if (checkpoint->is.state == LINK_TERM_CLOSED) {
+        bridge->topics.due = instant_earlier(bridge->topics.due, due);
+    }
+}
+
+void
+stream_receiver_rewrite(struct bridge *bridge, struct carrier *carrier)
+{
+    /* The checkpoint of another carrier is overwritten by the next review. */
+    if (carrier->receiver.is_tracked &&
+        checkpoint_of(carrier->session)->is.term == carrier->receiver.own.term) {
+        write_again(bridge, carrier);
+    }
+}
+
+void
+stream_receiver_close(struct bridge *bridge, struct carrier *carrier, struct instant deadline)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    if (stream_receiver_is_closing(receiver)) {
+        receiver->closes_by = instant_earlier(receiver->closes_by, deadline);
+        return;
+    }
+    receiver->closes_by = deadline;
+    import_queue_clear(&receiver->queue, &bridge->mem);
+    if (receiver->is_tracked) {
+        feeds_fence(bridge->member, &carrier->session->topics.feed);
+    }
+}
+
+bool
+stream_receiver_may_end(const struct bridge *bridge, const struct carrier *carrier)
+{
+    return !carrier->receiver.is_tracked || feeds_are_fenced(&carrier->session->topics.feed) ||
+           instant_reached(carrier->receiver.closes_by, bridge->now.mono);
+}
+
+/* Set the kept streams back to their confirmed positions. */
+static void
+forget_unconfirmed_kept(struct positions *taken, const struct positions *confirmed)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < taken->count; i++) {
+        const struct link_position position = taken->items[i];
+        uint32_t index = positions_seek(confirmed, position.source, position.stream);
+        if (!link_position_is_kept(&position)) {
+            taken->items[count++] = position;
+        } else if (index < confirmed->count &&
+                   !link_position_sorts_before(&position, &confirmed->items[index])) {
+            taken->items[count++] = confirmed->items[index];
+        }
+    }
+    taken->count = count;
+}
+
+void
+stream_receiver_end(struct bridge *bridge, struct carrier *carrier, bool has_successor)
+{
+    struct stream_receiver *receiver = &carrier->receiver;
+    struct session *session = carrier->session;
+    if (receiver->unfenced_kept + receiver->fenced_kept > 0 &&
+        !feeds_are_fenced(&session->topics.feed)) {
+        receiver->intake = KEPT_REPEATED;
+    }
+    if (has_successor) {
+        feeds_drop(bridge->member, &session->topics.feed, receiver->is_tracked);
+    }
+    /* A carrier that has been replaced must not overwrite its successor. Without memory the term stays open, which doubles nothing. */
+    if (receiver->is_tracked && checkpoint_of(session)->is.term == receiver->own.term) {
+        if (receiver->intake == KEPT_REPEATED) {
+            forget_unconfirmed_kept(&receiver->taken, &checkpoint_of(session)->positions);
+        }
+        receiver->own.state = LINK_TERM_CLOSED;
+        (void)write_checkpoint(bridge, receiver, session, &receiver->taken);
+    }
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * keep.h - streams with `keep`, whose backlog is also on disk (docs/internals/keep.md): the state, and what the host, operators and
+ * the engine ask of it. The files call each other from the top of this list down:
+ *
+ *   keep.c           which rules have a kept stream, arrivals, and the review of each second
+ *   keep_consent.c   whether a rule keeps
+ *   keep_sender.c    the session that reads a backlog: policy, pace and the window of unconfirmed publications
+ *   keep_gaps.c      times in which this bridge stored nothing, and whether a sibling did
+ *   keep_store.c     the tasks of the disk
+ *   keep_preview.c   what another policy would discard
+ *   keep_marks.c     finding the partner's positions in a backlog
+ *   keep_books.c     what becomes of a record                  spool.c  records and blocks
+ */
+#ifndef BRIDGE_TOPICS_KEEP_KEEP_H
+#define BRIDGE_TOPICS_KEEP_KEEP_H
+
+#include "base/token_bucket.h"
+#include "bridge/topics/keep/spool.h"
+#include "core/store_task.h"
+#include "policy/policy.h"
+
+#define KEEP_GAPS_MAX 8u
+
+/* The state of a kept stream: how it sends, or why it waits. */
+enum keep_state {
+    KEEP_LIVE = 0,
+    KEEP_CATCHING_UP,
+    KEEP_NO_CONSENT, /* its publications go the way of a rule without `keep` */
+    KEEP_NO_CARRIER, /* the link is down, or the partner takes them from a sibling */
+    KEEP_NO_SUBSCRIBER,
+    KEEP_YIELDING, /* a sibling has publications that this bridge has missed */
+};
+
+/* A position of the partner's checkpoint. */
+struct keep_mark {
+    struct link_position position;
+    uint64_t found_end; /* the number after the record that it names; 0: none was found */
+    uint64_t known_at;  /* the number of the next record when the position arrived */
+};
+
+/* Between these stamps, this bridge may have missed publications. */
+struct keep_gap {
+    uint64_t from;
+    uint64_t until;   /* 0: the process has not joined its cluster yet */
+    bool is_reported; /* or nothing was promised for that time */
+};
+
+/* The session that reads a backlog. Only keep_sender.c writes it, but for the two counts. */
+struct keep_reader {
+    struct session *session; /* NULL: none */
+    uint64_t term;
+    uint32_t unconfirmed_count;
+    size_t unconfirmed_size;
+    struct instant confirmed_at; /* or when the first unconfirmed one was sent */
+    struct instant wanted_since; /* INSTANT_NEVER: the partner has no subscriber */
+    struct instant paced_until;
+    uint32_t credit; /* old publications that may leave without a pause: one for each new one */
+};
+
+/* The oldest publication that any sibling has for a stream. The stamps are by our clock. */
+struct keep_sibling {
+    uint64_t url_digest;
+    uint64_t oldest_stamp; /* 0: it has none */
+    struct keep_gap last_gap;
+    struct instant heard_at; /* .ns 0: never */
+};
+
+/* The partner's consent, as some sibling has heard it last. */
+struct keep_hearsay {
+    uint64_t consent_ns;
+    uint64_t consent_stamp;
+};
+
+struct kept_stream {
+    struct list in_all;
+    struct list in_link; /* in `kept` of `link`; once it is removed, in `former_kept` */
+    struct link *link;   /* NULL: none has its name yet, or any more */
+    uint64_t key;        /* of its file: a hash of the link's name, its federation and `id` */
+    uint64_t id;         /* as in struct link_position */
+    struct span rule_id; /* owned */
+    uint32_t rule; /* POLICY_NO_RULE: the rule is gone or has no `keep`, and the backlog drains */
+    uint8_t queue; /* of the link's lane */
+    uint64_t age_max_ns; /* keep.for of the rule */
+    uint64_t size_max;
+    uint64_t consent_ns;       /* heard_consent_ns while the stream keeps; else 0 */
+    uint64_t heard_consent_ns; /* the partner's keep.for, as it was last heard; 0: no consent */
+    uint64_t
+        consent_stamp; /* when some bridge heard it; 1: in an earlier process, or it is presumed; 0: never */
+    struct spool spool;
+    struct stream_books books; /* what a start finds on disk counts as accepted */
+    enum keep_state state;
+    uint64_t sent_end;     /* the number after the last record that this process has sent */
+    uint64_t break_term;   /* the last break that a reader has met, and `sent_end` at that time: */
+    uint64_t doubtful_end; /* the partner may have the records before it without a confirmation */
+    struct keep_reader reader;
+    /* keep_marks.c */
+    struct keep_mark *marks; /* sorted by source */
+    uint32_t mark_count;
+    uint32_t missing_count;
+    uint64_t newest_mark; /* the highest stamp */
+    uint64_t checkpoint_version;
+    struct instant search_at;
+    /* keep_gaps.c */
+    struct keep_gap gaps[KEEP_GAPS_MAX]; /* the oldest first */
+    uint32_t gap_count;
+    struct keep_gap last_gap; /* it stays for the siblings when `gaps` has it no more */
+    struct keep_sibling sibling;
+    struct keep_gap skipped;      /* the last gap that the sibling that sends has passed over */
+    uint64_t skipping_url_digest; /* of the sibling that sends */
+    struct instant yields_since;  /* .ns 0: it does not */
+    /* keep_consent.c */
+    struct keep_hearsay hearsay;
+    struct instant kept_elsewhere_until; /* a sibling has shown that it sends from its backlog */
+    uint64_t kept_elsewhere_since;       /* the end of that sibling's last gap */
+    uint64_t live_term;                  /* that an exporter serves without keeping; 0: none */
+    struct instant live_term_since;
+    /* keep_store.c */
+    uint64_t
+        restored_stamp; /* of the summary that the start has found, or 0; it had so many publications: */
+    uint64_t restored_count;
+    bool was_closed; /* the previous process has saved all, and has exited */
+    bool is_removed;
+    bool needs_erasing;
+    bool owns_file;          /* else a file with its key may be one that the start could not read */
+    uint64_t saved_end;      /* the number after the last record on disk */
+    struct instant save_at;  /* INSTANT_NEVER: the disk is up to date */
+    struct instant retry_at; /* after a fault, no task begins sooner */
+    struct instant starved_since; /* .ns 0: the reader does not wait for the disk */
+    struct reason fault;          /* of the last task; empty: none */
+    /* For operators, each second: */
+    uint64_t reviewed_waiting;
+    uint64_t peak_waiting; /* since it was last live */
+    uint64_t drain_rate;   /* by so many publications a second the backlog shrinks */
+};
+
+struct bridge_keep {
+    bool has_store;
+    struct list streams;
+    size_t window_size_max; /* of each backlog */
+    struct instant due;     /* of keep_step() */
+    struct instant reviewed_at;
+    struct instant store_due; /* no stream needs a task sooner */
+    struct store_task task;
+    struct kept_stream *tasked; /* NULL: no task is under way */
+    struct instant tasked_at;
+    struct arena task_memory;
+    uint32_t damaged_files; /* that the start has found */
+    struct instant exit_by; /* .ns 0: the bridge does not exit yet */
+};
+
+struct bridge;
+struct crossing;
+struct link;
+struct link_topics;
+struct pubsub_publish;
+struct session;
+struct stream_arrival;
+
+/* ---- For the host ---- */
+
+/* Before the first step: there is a store. Without one, rules with `keep` deliver as those without. */
+void bridge_use_store(struct bridge *bridge);
+
+/* Before the first step, for each file of the store. `fault` is NULL for an intact one; `summary` is empty for a lost one. false: no memory. */
+MUST_CHECK bool bridge_restore_stream(
+    struct bridge *bridge, uint64_t key, struct span summary, const char *fault);
+
+/* After each step. NULL: there is none. It lives until bridge_finish_store_task(). */
+const struct store_task *bridge_take_store_task(struct bridge *bridge);
+
+/* Between two steps; the next one is due at once. The result is borrowed. */
+void bridge_finish_store_task(struct bridge *bridge, const struct store_result *result);
+
+/* ---- For operators. All is borrowed until the next step. ---- */
+
+const struct bridge_keep *bridge_keep(const struct bridge *bridge);
+
+/* Whether a start or a reload has not yet given each backlog its link, or discarded it. */
+bool keep_awaits_links(const struct bridge *bridge);
+
+/* The books of the link's backlogs since the start, also of removed ones. With a `rule_id` that is not empty, only of that rule. */
+struct stream_books keep_books_of(const struct link_topics *topics, struct span rule_id);
+
+/* The age of the oldest publication; 0: there is none, or it is not read from the disk yet. */
+uint64_t keep_oldest_age_ns(const struct kept_stream *stream, struct wall now);
+
+/* The smaller of both sides' keep.for. */
+uint64_t keep_age_max_ns(const struct kept_stream *stream);
+
+/* Why the stream's disk fails; NULL: it works. */
+const char *keep_disk_fault(
+    const struct bridge_keep *keep, const struct kept_stream *stream, struct instant now);
+
+/* "no_subscriber" */
+const char *keep_state_name(enum keep_state state);
+
+/* Between two steps: drop the backlog of the link's rule with this id. Returns the number of its publications. */
+uint64_t bridge_discard_backlog(struct bridge *bridge, uint32_t link, struct span rule_id);
+
+/* ---- For the engine ---- */
+
+void keep_init_bridge(struct bridge *bridge);
+void keep_destroy_bridge(struct bridge *bridge);
+
+/* The link's state is destroyed. Its streams wait for keep_follow_policies(). */
+void keep_detach_link(struct bridge *bridge, struct link *link);
+
+/* All links have their new rules. false: no memory. */
+MUST_CHECK bool keep_follow_policies(struct bridge *bridge);
+
+/* The policy accepts the publication. false: it is not for a kept stream. */
+bool keep_accept(
+    struct bridge *bridge, const struct stream_arrival *arrival, const struct crossing *crossing);
+
+/* A sibling's relays are missing after this stamp, so the link's backlogs of transit rules have a gap. */
+void keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since);
+
+/* Once a step, after topics_step(). */
+void keep_step(struct bridge *bridge);
+struct instant keep_deadline(const struct bridge *bridge);
+
+/* Follow the partner's consent and checkpoint, and send what the lane takes. */
+void keep_flush_link(struct bridge *bridge, struct link *link);
+
+/* From link_topic_owner.refill. */
+void keep_refill(struct bridge *bridge, struct session *session);
+
+/* Whether the partner has confirmed all that the session has sent. */
+bool keep_is_flushed(const struct session *session);
+
+/* A publication that is not to be exported. It counts only if a sibling has sent it to say what it keeps. */
+void keep_receive_note(
+    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+
+/* The bridge has left its cluster. true: all is saved, or the time for that is over. */
+bool keep_may_exit(struct bridge *bridge);
+
+#endif

@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* keep_gaps.c - see keep_gaps.h. */
+#include "bridge/topics/keep/keep_gaps.h"
+
+#include "base/cursor.h"
+#include "base/minmax.h"
+#include "bridge/siblings/sibling_notes.h"
+#include "bridge/topics/streams/stream_gaps.h"
+
+/* The note's subject is the partner's federation. For each stream it has nine u64: the id, the oldest stamp, the last gap, the consent, whether it is sent from here, and the gap that it is about to skip. */
+#define NOTE_TOPIC "mpreg.bridge.backlogs"
+
+/* A partner that has not changed to the sibling by then cannot reach it. */
+#define YIELD_NS (20 * SEC_NS)
+
+#define HANDOVER_POLL_NS (50 * MS_NS)
+
+/* A bridge defers at most this long after a silent path to a server has failed. */
+#define DEFERRAL_LAG_NS (60 * SEC_NS)
+
+void
+keep_gaps_add(struct kept_stream *stream, struct keep_gap gap)
+{
+    struct keep_gap *last = stream->gap_count == 0 ? NULL : &stream->gaps[stream->gap_count - 1];
+    if (last == NULL ||
+        (stream->gap_count < KEEP_GAPS_MAX && last->until != 0 && last->until < gap.from)) {
+        stream->gaps[stream->gap_count++] = gap;
+        return;
+    }
+    last->from = min_u64(last->from, gap.from);
+    last->until = last->until == 0 ? 0 : gap.until;
+    last->is_reported = last->is_reported && gap.is_reported;
+}
+
+static void
+remove_first(struct bridge *bridge, struct kept_stream *stream)
+{
+    stream->gap_count--;
+    memmove(&stream->gaps[0], &stream->gaps[1], stream->gap_count * sizeof(stream->gaps[0]));
+    stream->yields_since.ns = 0;
+    keep_save_within(bridge, stream, SEC_NS);
+}
+
+static void
+report(struct bridge *bridge, const struct kept_stream *stream, struct keep_gap *gap)
+{
+    if (!gap->is_reported) {
+        gap->is_reported = true;
+        stream_gaps_report(bridge, stream->link, (struct wall){ (int64_t)gap->from },
+            (struct wall){ (int64_t)gap->until },
+            stream->yields_since.ns != 0 ? GAP_BESIDE_SIBLING : GAP_NO_EXPORTER);
+    }
+}
+
+static bool
+is_heard(const struct bridge *bridge, const struct keep_sibling *sibling)
+{
+    return sibling->heard_at.ns != 0 &&
+           instant_between(sibling->heard_at, bridge->now.mono) < KEEP_HEARING_NS;
+}
+
+/* A gap of an earlier process is long past, but a sibling may yet say that it can fill it. */
+static bool
+awaits_first_note(const struct bridge *bridge, const struct kept_stream *stream)
+{
+    return stream->sibling.heard_at.ns == 0 && bridge->topics.has_met_sibling &&
+           instant_between(bridge->topics.coverage.known_at, bridge->now.mono) < KEEP_HEARING_NS;
+}
+
+/* Whether the notes of all siblings are from after the gap. */
+static bool
+is_past(const struct bridge *bridge, const struct keep_gap *gap)
+{
+    return gap->until != 0 &&
+           (keep_now(bridge) >= gap->until + KEEP_HEARING_NS || keep_now(bridge) < gap->until);
+}
+
+/* Members hear of a new process a moment after it has joined, so it may still miss publications until then. */
+static uint64_t
+doubt_end(const struct keep_gap *gap)
+{
+    return gap->until + STAMP_MARGIN_NS;
+}
+
+static bool
+sibling_has_older(const struct kept_stream *stream, uint64_t stamp)
+{
+    return stream->sibling.oldest_stamp != 0 && stream->sibling.oldest_stamp < stamp;
+}
+
+/* Whether the sibling is in a gap that ends later than ours. This bridge then sends, or the two would yield to each other for each record. */
+static bool
+sibling_yields_to_us(const struct kept_stream *stream, const struct keep_gap *own)
+{
+    const struct keep_sibling *sibling = &stream->sibling;
+    return sibling->last_gap.from < sibling->oldest_stamp &&
+           sibling->oldest_stamp <= doubt_end(&sibling->last_gap) &&
+           sibling->last_gap.until >= own->until;
+}
+
+static bool
+is_of_transit(const struct kept_stream *stream)
+{
+    return stream->rule != POLICY_NO_RULE &&
+           stream->link->topics.sides[POLICY_EXPORT].rules[stream->rule].passes_through;
+}
+
+void
+keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since)
+{
+    LINK_EACH_KEPT (link, stream) {
+        if (stream->consent_ns > 0 && is_of_transit(stream)) {
+            stream->last_gap =
+                (struct keep_gap){ .from = since, .until = max_u64(keep_now(bridge), since + 1) };
+            keep_gaps_add(stream, stream->last_gap);
+            keep_save_within(bridge, stream, SEC_NS);
+        }
+    }
+}
+
+/* The process has joined its cluster. */
+static void
+end_start_gap(struct bridge *bridge, struct kept_stream *stream)
+{
+    struct keep_gap *gap = &stream->gaps[stream->gap_count - 1];
+    uint64_t known_ns = instant_between(bridge->topics.coverage.known_at, bridge->now.mono);
+    if (stream->was_closed && !stream_gaps_knows_handover(bridge)) {
+        keep_wake_at(bridge, instant_after(bridge->now.mono, HANDOVER_POLL_NS));
+        return;
+    }
+    gap->until = max_u64(keep_now(bridge) - min_u64(keep_now(bridge), known_ns), gap->from + 1);
+    stream->last_gap = *gap;
+    if (stream->was_closed && stream_gaps_is_handed_over(bridge, is_of_transit(stream))) {
+        stream->last_gap = (struct keep_gap){ .until = 0 };
+        stream->gap_count--;
+    }
+    stream->was_closed = false;
+    keep_save_within(bridge, stream, SEC_NS);
+}
+
+/* Yielding also ends with a new position (keep_marks.c). It outlasts a change of term, since siblings that all yield would take turns for ever. */
+static void
+review_yielding(const struct bridge *bridge, struct kept_stream *stream)
+{
+    bool is_linked = false;
+    LINK_EACH_SESSION (stream->link, session) {
+        is_linked = is_linked || link_session_is_greeted(&session->protocol);
+    }
+    bool is_replaced = stream->reader.session == NULL &&
+                       instant_between(stream->yields_since, bridge->now.mono) > 2 * YIELD_NS;
+    if (!is_linked || is_replaced || !is_heard(bridge, &stream->sibling)) {
+        stream->yields_since.ns = 0;
+    }
+}
+
+void
+keep_gaps_review(struct bridge *bridge, struct kept_stream *stream)
+{
+    review_yielding(bridge, stream);
+    if (!bridge->topics.knows_cluster) {
+        return;
+    }
+    if (stream->gap_count > 0 && stream->gaps[stream->gap_count - 1].until == 0) {
+        end_start_gap(bridge, stream);
+    }
+    bool is_alone = stream->sibling.heard_at.ns == 0 && !awaits_first_note(bridge, stream);
+    for (uint32_t i = 0; i < stream->gap_count && is_alone; i++) {
+        if (is_past(bridge, &stream->gaps[stream->gap_count - 1])) {
+            report(bridge, stream, &stream->gaps[i]);
+        }
+    }
+    /* A deferral does not show that anything was missed, so its gap only lets a sibling go first. */
+    if (bridge->health.defers && stream->consent_ns > 0) {
+        uint64_t now = keep_now(bridge);
+        uint64_t from = max_u64(now - min_u64(now, DEFERRAL_LAG_NS), stream->last_gap.until + 1);
+        keep_gaps_add(stream, (struct keep_gap){ min_u64(from, now), now, true });
+        keep_save_within(bridge, stream, SEC_NS);
+    }
+    while (stream->gap_count > 0 && is_past(bridge, &stream->gaps[0]) &&
+           (stream->gaps[0].until + keep_age_max_ns(stream) < keep_now(bridge) ||
+               (is_heard(bridge, &stream->sibling) &&
+                   !sibling_has_older(stream, doubt_end(&stream->gaps[0]))))) {
+        remove_first(bridge, stream);
+    }
+}
+
+bool
+keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp)
+{
+    while (stream->gap_count > 0 && stream->gaps[0].from < stamp) {
+        struct keep_gap *gap = &stream->gaps[0];
+        bool is_known = is_heard(bridge, &stream->sibling);
+        if (gap->until == 0 || awaits_first_note(bridge, stream) ||
+            (stamp > gap->until && !is_past(bridge, gap) && bridge->topics.has_met_sibling)) {
+            return false;
+        }
+        if (is_known && sibling_has_older(stream, min_u64(stamp, doubt_end(gap))) &&
+            !sibling_yields_to_us(stream, gap)) {
+            stream->yields_since =
+                stream->yields_since.ns == 0 ? bridge->now.mono : stream->yields_since;
+            if (instant_between(stream->yields_since, bridge->now.mono) < YIELD_NS) {
+                return false;
+            }
+            is_known = false;
+        } else if (stamp <= gap->until) {
+            break;
+        }
+        if (!is_known) {
+            report(bridge, stream, gap);
+        }
+        remove_first(bridge, stream);
+    }
+    stream->yields_since.ns = 0;
+    return true;
+}
+
+/* ---- Between siblings ---- */
+
+/* 0: the backlog is empty. While its head is not read from the disk yet, it counts as older than all. */
+static uint64_t
+oldest_stamp(const struct kept_stream *stream)
+{
+    struct spool_cursor head = stream->spool.head;
+    struct spool_record record;
+    return spool_peek(&stream->spool, &head, &record) ? record.publication.stamp
+                                                      : stream->books.waiting > 0;
+}
+
+/* Whether the reader will soon pass over its first gap. The siblings hear that before its positions cover their records. */
+static bool
+is_about_to_skip(const struct bridge *bridge, const struct kept_stream *stream)
+{
+    return stream->yields_since.ns != 0 && stream->gap_count > 0 && !stream->gaps[0].is_reported &&
+           instant_between(stream->yields_since, bridge->now.mono) > YIELD_NS - KEEP_HEARING_NS;
+}
+
+void
+keep_gaps_notify_siblings(struct bridge *bridge)
+{
+    BRIDGE_EACH_LINK (bridge, link) {
+        buf_reset(&bridge->out);
+        LINK_EACH_KEPT (link, stream) {
+            buf_add_u64(&bridge->out, stream->id);
+            buf_add_u64(&bridge->out, oldest_stamp(stream));
+            buf_add_u64(&bridge->out, stream->last_gap.from);
+            buf_add_u64(&bridge->out, stream->last_gap.until);
+            buf_add_u64(&bridge->out, stream->heard_consent_ns);
+            buf_add_u64(&bridge->out, stream->consent_stamp);
+            buf_add_u64(&bridge->out, keep_is_sending(stream));
+            bool skips = is_about_to_skip(bridge, stream);
+            buf_add_u64(&bridge->out, skips ? stream->gaps[0].from : 0);
+            buf_add_u64(&bridge->out, skips ? stream->gaps[0].until : 0);
+        }
+        if (bridge->out.size > 0) {
+            (void)sibling_notes_send(bridge, SPAN(NOTE_TOPIC), link_federation(link));
+        }
+    }
+}
+
+static void
+note_sibling(const struct bridge *bridge, struct keep_sibling *known, struct keep_sibling heard)
+{
+    bool is_older = heard.oldest_stamp != 0 &&
+                    (known->oldest_stamp == 0 || heard.oldest_stamp < known->oldest_stamp);
+    if (is_older || known->url_digest == heard.url_digest || !is_heard(bridge, known)) {
+        *known = heard;
+    }
+}
+
+/* Nobody has stored what was published while a sibling had a gap too. */
+static void
+report_common_gaps(struct bridge *bridge, struct kept_stream *stream, struct keep_gap other)
+{
+    for (uint32_t i = 0; i < stream->gap_count; i++) {
+        struct keep_gap *own = &stream->gaps[i];
+        struct keep_gap common = { max_u64(own->from, other.from), min_u64(own->until, other.until),
+            own->is_reported };
+        if (common.from < common.until) {
+            report(bridge, stream, &common);
+            own->is_reported = true;
+        }
+    }
+}
+
+/* A stamp of a note that was sent at `sent`, by our clock. 0 and 1 are no times. A large offset may be the delay of a stall, and is ignored. */
+static uint64_t
+read_stamp(const struct bridge *bridge, struct cursor *cursor, struct wall sent)
+{
+    uint64_t stamp = cursor_u64(cursor);
+    uint64_t behind_ns = wall_between(sent, bridge->now.wall);
+    uint64_t ahead_ns = wall_between(bridge->now.wall, sent);
+    return stamp <= STAMP_MARGIN_NS || max_u64(behind_ns, ahead_ns) > STAMP_MARGIN_NS
+               ? stamp
+               : stamp + behind_ns - ahead_ns;
+}
+
+/* `cursor` is at the numbers after the stream's id. */
+static void
+hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor cursor,
+    struct span from_url, struct wall sent)
+{
+    struct keep_sibling heard = { .url_digest = hash_bytes(&bridge->hash_key, from_url),
+        .oldest_stamp = read_stamp(bridge, &cursor, sent),
+        .heard_at = bridge->now.mono };
+    heard.last_gap.from = read_stamp(bridge, &cursor, sent);
+    heard.last_gap.until = read_stamp(bridge, &cursor, sent);
+    struct keep_hearsay hearsay = { .consent_ns = cursor_u64(&cursor) };
+    hearsay.consent_stamp = cursor_u64(&cursor);
+    bool is_sending = cursor_u64(&cursor) != 0;
+    struct keep_gap skipped = { .from = read_stamp(bridge, &cursor, sent) };
+    skipped.until = read_stamp(bridge, &cursor, sent);
+    /* The gap stays noted while that sibling sends, since its positions come later. */
+    if (is_sending && (skipped.until != 0 || stream->skipping_url_digest != heard.url_digest)) {
+        stream->skipped = skipped;
+        stream->skipping_url_digest = heard.url_digest;
+    }
+    note_sibling(bridge, &stream->sibling, heard);
+    report_common_gaps(bridge, stream, heard.last_gap);
+    if (is_sending) {
+        stream->kept_elsewhere_until = instant_after(bridge->now.mono, KEEP_HEARING_NS);
+        stream->kept_elsewhere_since = heard.last_gap.until;
+    }
+    if (hearsay.consent_stamp >= stream->hearsay.consent_stamp) {
+        stream->hearsay = hearsay;
+    }
+}
+
+void
+keep_receive_note(struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+{
+    struct cursor cursor =
+        cursor_over(sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url));
+    while (cursor.rest.size >= 9 * sizeof(uint64_t)) {
+        uint64_t id = cursor_u64(&cursor);
+        const struct span numbers = cursor_bytes(&cursor, 8 * sizeof(uint64_t));
+        LIST_EACH (struct kept_stream, stream, &bridge->keep.streams, in_all) {
+            if (stream->id == id && stream->link != NULL &&
+                span_equal(link_federation(stream->link), message->publisher)) {
+                hear_of_stream(bridge, stream, cursor_over(numbers), from_url, message->timestamp);
+            }
+        }
+    }
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * keep_gaps.h - times in which this bridge may have missed publications (docs/internals/keep.md).
+ *
+ * Siblings tell each other their oldest stamp of each stream. A reader that comes to a gap *yields* while a sibling has something
+ * older: it stops, and its INTEREST says `degraded`, so the partner changes to that sibling.
+ */
+#ifndef BRIDGE_TOPICS_KEEP_KEEP_GAPS_H
+#define BRIDGE_TOPICS_KEEP_KEEP_GAPS_H
+
+#include "bridge/topics/keep/keep_books.h"
+
+/* Note a gap. It joins the last one if they touch, or if there are too many. */
+void keep_gaps_add(struct kept_stream *stream, struct keep_gap gap);
+
+/* Once a second: end the gap of the start, note a deferral, and forget gaps that no sibling can fill. */
+void keep_gaps_review(struct bridge *bridge, struct kept_stream *stream);
+
+/* Whether the reader may send the record with this stamp. */
+bool keep_gaps_admit(struct bridge *bridge, struct kept_stream *stream, uint64_t stamp);
+
+/* Once a second. */
+void keep_gaps_notify_siblings(struct bridge *bridge);
+
+#endif

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * spool.h - the backlog of one stream with `keep`, as numbered records in blocks (docs/internals/keep.md).
+ *
+ *     first                                                               next
+ *       | window: in memory | only on disk ........... | tail: not saved yet |
+ *
+ * Records are sent, confirmed and dropped only in the window. While the backlog is short, the window is all of it.
+ * This file knows neither policies nor sessions, and counts nothing.
+ */
+#ifndef BRIDGE_TOPICS_KEEP_SPOOL_H
+#define BRIDGE_TOPICS_KEEP_SPOOL_H
+
+#include "base/buf.h"
+#include "base/list.h"
+#include "bridge/topics/streams/stream_log.h"
+
+#define SPOOL_BLOCK_RECORDS 512u
+
+/* A place between two records. The offset counts the bytes of all records before it. */
+struct spool_place {
+    uint64_t number;
+    uint64_t offset;
+};
+
+struct spool_block {
+    struct list in_order;   /* in the window or the tail */
+    struct list in_unsaved; /* until the store has it */
+    struct spool_place start;
+    struct spool_place end;
+    struct buf bytes; /* empty: its records are lost, and were counted */
+    bool is_sealed;   /* it takes no more records */
+    uint8_t settled[SPOOL_BLOCK_RECORDS / 8];
+};
+
+struct spool_cursor {
+    struct spool_block *block; /* NULL: the window's first */
+    struct spool_place place;
+};
+
+/* The texts of `publication` borrow from the block. Its digest is that of struct link_position. */
+struct spool_record {
+    struct publication publication;
+    struct spool_block *block;
+    uint64_t number;
+    size_t size;
+};
+
+struct spool {
+    struct mem *mem;
+    struct list window;
+    struct list tail;
+    struct list unsaved;
+    struct spool_cursor head;    /* at the first record that is not settled */
+    struct spool_cursor sending; /* the caller moves these two; they never fall behind the head */
+    struct spool_cursor searched;
+    struct spool_place next;
+    uint64_t newest_stamp;
+    uint64_t window_stamp; /* of the window's last record */
+    size_t window_size;    /* bytes of memory */
+    size_t tail_size;
+    size_t window_size_max; /* set by the owner */
+};
+
+/* The records from `first` to `next` are on disk. */
+void spool_init(
+    struct spool *spool, struct mem *mem, struct spool_place first, struct spool_place next);
+
+/* Forget all records. */
+void spool_clear(struct spool *spool);
+
+static inline uint64_t
+spool_size(const struct spool *spool)
+{
+    return spool->next.offset - spool->head.place.offset;
+}
+
+/* The record gets a stamp above all others. false: no memory. */
+MUST_CHECK bool spool_append(struct spool *spool, const struct publication *publication);
+
+/* ---- The window ---- */
+
+/* The first record at or after the cursor that is not settled; the cursor moves up to it. false: the window has none. */
+bool spool_peek(
+    const struct spool *spool, struct spool_cursor *cursor, struct spool_record *record);
+
+/* The same, but settled records count too. */
+bool spool_peek_any(
+    const struct spool *spool, struct spool_cursor *cursor, struct spool_record *record);
+
+/* Move the cursor beyond the record that it has peeked. */
+void spool_pass(struct spool_cursor *cursor, const struct spool_record *record);
+
+/* The record needs no more attention. Records and cursors stay valid until spool_advance(). */
+void spool_settle(const struct spool_record *record);
+
+/* Free the settled records at the head, and extend the window from the tail. */
+void spool_advance(struct spool *spool);
+
+struct spool_place spool_window_end(const struct spool *spool);
+
+/* ---- The disk ---- */
+
+/* The end of the records that follow the window and are only on disk. It is the window's end if there are none. */
+struct spool_place spool_stored_end(const struct spool *spool);
+
+enum spool_load_result {
+    SPOOL_LOADED = 0,
+    SPOOL_LOAD_SKIPPED, /* it is invalid, or not among the records that are only on disk */
+    SPOOL_LOAD_NO_MEMORY,
+};
+
+/* Extend the window by a block from the disk. *lost grows by the records that are missing before it. */
+enum spool_load_result spool_load(struct spool *spool, struct span bytes, uint64_t *lost);
+
+/* Give up the records up to spool_stored_end(). Returns their number; 0 also without memory. */
+uint64_t spool_give_up_stored(struct spool *spool);
+
+/* Give up the oldest block of the tail. Returns the number of its records; 0: there is none. */
+uint64_t spool_give_up_tail(struct spool *spool);
+
+/* The store has the blocks that end at or before this number. Those of the tail leave the memory. */
+void spool_note_saved(struct spool *spool, uint64_t end);
+
+#endif

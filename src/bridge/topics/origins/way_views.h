@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* way_views.h - the ways of a session, for operators. All is borrowed until the next step. */
+#ifndef BRIDGE_TOPICS_ORIGINS_WAY_VIEWS_H
+#define BRIDGE_TOPICS_ORIGINS_WAY_VIEWS_H
+
+#include "bridge/topics/topics.h"
+
+enum way_state {
+    WAY_TAKEN = 0,
+    WAY_STANDBY,
+    WAY_OPEN,    /* no way is chosen yet */
+    WAY_DOWN,    /* its link does not work */
+    WAY_REFUSED, /* by the import rules */
+    WAY_BLOCKED, /* its path has a blocked federation */
+    WAY_BARRED,  /* `keep` pins another way */
+};
+
+struct way_view {
+    struct link_way_names names;
+    struct text_list path; /* in `names`; it ends with the partner */
+    enum way_state state;
+    struct span
+        chosen; /* the partner of the way that is taken or pinned, or the URL of a sibling that has it; or empty */
+    bool is_wanted;
+};
+
+/*
+ * The ways over which the session could take origins: start with *cursor = 0, until false. There are none unless it carries. The
+ * partner's own is among them only if that origin has another way too.
+ */
+bool bridge_next_way(
+    const struct bridge *bridge, uint32_t session, uint32_t *cursor, struct way_view *view);
+
+/* "standby" */
+const char *way_state_name(enum way_state state);
+
+/* The path by which the link's policy has judged a recent topic. */
+struct text_list bridge_topic_path(const struct bridge *bridge, uint32_t link,
+    enum policy_direction direction, const struct topic_seen *seen, struct link_way_names *names);
+
+/* Of struct origin. */
+const struct list *bridge_origins(const struct bridge *bridge);
+
+/* Whether this bridge or a sibling exports topics in transit. */
+bool bridge_passes_topics(const struct bridge *bridge);
+
+#endif

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* topic_rules.h - what both directions do with a publication: judge it, hold it to the limits, count it. */
+#ifndef BRIDGE_TOPICS_RULES_TOPIC_RULES_H
+#define BRIDGE_TOPICS_RULES_TOPIC_RULES_H
+
+#include "bridge/topics/rules/replies.h"
+
+/* One publication on one session. */
+struct crossing {
+    struct session *session;
+    enum policy_direction direction;
+    struct span topic; /* before our rules rename it; empty for a reply */
+    struct span way;   /* as in provenance.h */
+    size_t size;       /* of payload and headers */
+    bool is_request;   /* it has a reply_to, or a token */
+    bool was_queued;   /* it has passed, and a feed drops it now */
+    struct policy_verdict verdict;
+};
+
+/* Make the link's rules those of its policy. false: no memory, and nothing passes. */
+MUST_CHECK bool topic_rules_load(struct bridge *bridge, struct link *link);
+
+void topic_side_init(struct bridge *bridge, struct topic_side *side);
+void topic_side_destroy(struct bridge *bridge, struct topic_side *side);
+
+/* NULL: the topic is not among the recent ones. */
+struct topic_seen *topic_find_seen(
+    const struct bridge *bridge, const struct topic_side *side, struct span topic);
+
+/* Set the action, rule, rule_id, replies and resulting name of crossing->verdict. TOPIC_PASSED: the policy accepts it, and its way is allowed. */
+enum topic_result topic_judge(struct bridge *bridge, struct crossing *crossing);
+
+/* The index and id of the rule that matches the topic now, or POLICY_NO_RULE. It does not use the step's arena, so it suits loops. */
+uint32_t topic_find_rule(
+    struct bridge *bridge, const struct crossing *crossing, struct span *rule_id);
+
+/* Hold an accepted publication to its rule's limits. The sessions of a link share them. */
+enum topic_result topic_admit(struct bridge *bridge, const struct crossing *crossing);
+
+/* Judge a reply by the present rule of its request, which went the other way. */
+enum topic_result topic_judge_reply(
+    struct bridge *bridge, const struct crossing *reply, const struct reply_route *route);
+
+/* The only place that counts a publication. */
+void topic_count(struct bridge *bridge, const struct crossing *crossing, enum topic_result result);
+
+/* The same for the loss of `count` > 0 publications whose topics are unknown. */
+void topic_count_many(struct bridge *bridge, const struct crossing *crossing,
+    enum topic_result result, uint64_t count);
+
+#endif

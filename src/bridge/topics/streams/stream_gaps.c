@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* stream_gaps.c - see stream_gaps.h. */
+#include "bridge/topics/streams/stream_gaps.h"
+
+#include "base/cursor.h"
+#include "base/minmax.h"
+#include "bridge/siblings/sibling_notes.h"
+#include "bridge/topics/rules/interest.h"
+#include "bridge/topics/streams/stream_exporters.h"
+#include "core/member/topics/publication_hold.h"
+
+/* A note is a u8 of enum note_kind, a u64 that an answer repeats, and an age in ns as a u64. Its subject is the partner's federation. */
+#define NOTE_TOPIC "mpreg.bridge.gap"
+
+enum note_kind {
+    NOTE_LACKS = 0, /* the sender's log lacks what is older than the age */
+    NOTE_COVERED,   /* the answer: the sibling has none of that left, and has no gap itself */
+    NOTE_WAIT, /* the other answer: the sibling has some, and a session over which it may soon send them */
+    NOTE_LEAVES, /* the sender exits, and leaves its log to the siblings */
+    NOTE_LEFT,   /* the sender still has such an entry, of this age */
+};
+
+/* A node says within this time that it has held publications, on a connection that it may have to open. A sibling answers in it too. */
+#define HANDOVER_NS SEC_NS
+
+/* A first term waits for a sibling until its own oldest entry has this age, which leaves time to send the log. */
+#define WAITING_AGE_MAX_NS (PUBLICATION_WAIT_MAX_NS * 2 / 3)
+
+const char *
+stream_gap_text(enum gap_cause cause)
+{
+    return cause == GAP_NEW_WAY
+               ? "the partner has changed to this way after its standby had run out"
+           : cause == GAP_BESIDE_SIBLING
+               ? "this bridge was away, and no sibling has sent in its place"
+               : "no exporting bridge was connected";
+}
+
+void
+stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from, struct wall until,
+    enum gap_cause cause)
+{
+    link->topics.streams.gap = (struct stream_gap){ from, until, bridge->now.wall, cause };
+    LOG_WARN(bridge->log, "topics.gap", LOG_SPAN("link", link_name(link)),
+        LOG_U64("from_ms", (uint64_t)from.ns / MS_NS),
+        LOG_U64("until_ms", (uint64_t)until.ns / MS_NS),
+        LOG_TEXT("reason", stream_gap_text(cause)));
+}
+
+/* ---- Between two processes ---- */
+
+bool
+stream_gaps_knows_handover(const struct bridge *bridge)
+{
+    /* An inherited server is connected at once, before the nodes and siblings are known. */
+    return instant_between(bridge->topics.coverage.known_at, bridge->now.mono) >= HANDOVER_NS;
+}
+
+bool
+stream_gaps_is_handed_over(const struct bridge *bridge, bool is_of_transit)
+{
+    /* The cluster holds its own publications, but a sibling does not hold its relays. */
+    return publication_hold_has_resumed(bridge->member) &&
+           !(is_of_transit && bridge->topics.has_met_sibling);
+}
+
+void
+stream_gaps_note_first_import(struct bridge *bridge, const struct checkpoint *last)
+{
+    struct coverage *coverage = &bridge->topics.coverage;
+    if (coverage->former_exit == FORMER_EXIT_UNKNOWN && last->version != 0) {
+        coverage->former_exit =
+            last->is.state == LINK_TERM_OPEN ? FORMER_EXIT_ABRUPT : FORMER_EXIT_ORDERLY;
+    }
+}
+
+void
+bridge_report_former_exit(struct bridge *bridge, uint32_t link, struct wall crashed_at)
+{
+    uint64_t stamp = wall_between((struct wall){ 0 }, crashed_at);
+    bridge->topics.coverage.former_exit = stamp == 0 ? FORMER_EXIT_ORDERLY : FORMER_EXIT_ABRUPT;
+    /* Its log had publications up to this age. */
+    bridge_link(bridge, link)->topics.streams.resumed_stamp =
+        stamp - min_u64(stamp, PUBLICATION_WAIT_MAX_NS);
+}
+
+void
+bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap gap)
+{
+    bridge_link(bridge, link)->topics.streams.gap = gap;
+}
+
+/* Members say whether they have held publications. A hub may have none, and then learns of a KILL from its origins. */
+static enum former_exit
+judge_handover(const struct bridge *bridge, const struct link *link)
+{
+    if (!stream_gaps_is_handed_over(bridge, link->topics.sides[POLICY_EXPORT].passes_through)) {
+        return FORMER_EXIT_ABRUPT;
+    }
+    return publication_hold_has_publishers(bridge->member) ? FORMER_EXIT_ORDERLY
+                                                           : bridge->topics.coverage.former_exit;
+}
+
+/* Whether the partner has got all that the log lacks, or nothing has been promised. */
+static bool
+is_confirmed(const struct link *link)
+{
+    const struct link_streams *streams = &link->topics.streams;
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    if (checkpoint != NULL && checkpoint->is.state == LINK_TERM_UNTRACKED) {
+        return true;
+    }
+    if (streams->served_term != 0) {
+        return streams->resumed_stamp == 0 || streams->resumed_stamp >= streams->lacks_until;
+    }
+    return checkpoint != NULL &&
+           positions_sent_until(&checkpoint->positions) >= streams->lacks_until;
+}
+
+/* false: a connected sibling has not got it. */
+static bool
+send_note(struct bridge *bridge, const struct link *link, enum note_kind kind, uint64_t token,
+    uint64_t age_ns)
+{
+    buf_reset(&bridge->out);
+    buf_add_u8(&bridge->out, (uint8_t)kind);
+    buf_add_u64(&bridge->out, token);
+    buf_add_u64(&bridge->out, age_ns);
+    return sibling_notes_send(bridge, SPAN(NOTE_TOPIC), link_federation(link));
+}
+
+/* Close the gap if the checkpoint or the handover covers it. */
+static void
+review_start(const struct bridge *bridge, struct link *link)
+{
+    struct link_streams *streams = &link->topics.streams;
+    uint64_t joined = wall_between((struct wall){ 0 }, bridge->topics.joined_at);
+    streams->lacks_until = streams->lacks_until == UINT64_MAX ? joined : streams->lacks_until;
+    if (streams->lacks_until != 0 &&
+        (is_confirmed(link) ||
+            (streams->lacks_until == joined && stream_gaps_knows_handover(bridge) &&
+                judge_handover(bridge, link) == FORMER_EXIT_ORDERLY))) {
+        streams->lacks_until = 0;
+    }
+}
+
+/* The report stands for all links to that federation. */
+static void
+report_start(struct bridge *bridge, struct link *link)
+{
+    const struct link_streams *streams = &link->topics.streams;
+    stream_gaps_report(bridge, link, (struct wall){ (int64_t)streams->resumed_stamp },
+        (struct wall){ (int64_t)streams->lacks_until },
+        bridge->topics.has_met_sibling ? GAP_BESIDE_SIBLING : GAP_NO_EXPORTER);
+    BRIDGE_EACH_LINK (bridge, other) {
+        if (other->topics.checkpoints[POLICY_EXPORT] == link->topics.checkpoints[POLICY_EXPORT]) {
+            other->topics.streams.lacks_until = 0;
+        }
+    }
+}
+
+bool
+stream_gaps_prefers_sibling(const struct bridge *bridge, const struct link *link)
+{
+    const struct link_streams *streams = &link->topics.streams;
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    return streams->lacks_until != 0 && streams->served_term == 0 && checkpoint != NULL &&
+           link->topics.sides[POLICY_EXPORT].accepts && bridge->topics.has_met_sibling &&
+           (checkpoint->version != 0 || !bridge->topics.knows_cluster);
+}
+
+void
+stream_gaps_note_uncounted(struct link *link, const struct stream_entry *entry)
+{
+    struct link_streams *streams = &link->topics.streams;
+    if (streams->served_term == 0) {
+        uint64_t former = streams->lacks_until == UINT64_MAX ? 0 : streams->lacks_until;
+        streams->lacks_until = max_u64(former, entry->publication->stamp);
+    }
+}
+
+/* Whether some rule's publications go through the log. A backlog reports its own gaps. */
+static bool
+has_live_rule(const struct link *link)
+{
+    const struct topic_side *side = &link->topics.sides[POLICY_EXPORT];
+    for (uint32_t i = 0; i < side->rule_count; i++) {
+        if (side->rules[i].matched.count > 0 &&
+            (side->rules[i].kept == NULL || side->rules[i].kept->consent_ns == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+stream_gaps_exit(struct bridge *bridge, struct link *link, bool leaves_log)
+{
+    const struct link_streams *streams = &link->topics.streams;
+    if (leaves_log) {
+        (void)send_note(bridge, link, NOTE_LEAVES, 0, 0);
+    }
+    /* The next process will trust its handover, so a gap that is still open is reported now. */
+    bool is_open = streams->lacks_until != 0 && streams->lacks_until != UINT64_MAX &&
+                   !is_confirmed(link) && judge_handover(bridge, link) == FORMER_EXIT_ABRUPT;
+    bool awaits_partner =
+        interest_is_unknown(link) && !streams_is_disabled(link) && !bridge->topics.has_met_sibling;
+    if (is_open && streams->resumed_stamp != 0 && (streams->served_term != 0 || awaits_partner) &&
+        has_live_rule(link)) {
+        report_start(bridge, link);
+    }
+}
+
+static void
+ask_siblings(struct bridge *bridge, const struct link *link)
+{
+    uint64_t until = link->topics.streams.lacks_until;
+    (void)send_note(bridge, link, NOTE_LACKS, until,
+        wall_between((struct wall){ (int64_t)until }, bridge->now.wall));
+    bridge->topics.coverage.answered_by = instant_after(bridge->now.mono, HANDOVER_NS);
+}
+
+void
+stream_gaps_note_first_term(struct bridge *bridge, const struct session *session)
+{
+    struct link *link = session->link;
+    const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
+    struct link_streams *streams = &link->topics.streams;
+    review_start(bridge, link);
+    uint64_t sent_until = positions_sent_until(&checkpoint->positions);
+    if (sent_until != 0 || session->topics.heard.patterns.count == 0 || !has_live_rule(link)) {
+        streams->resumed_stamp = sent_until;
+    } else if (streams->resumed_stamp == 0) {
+        /* No position and no crash is known, so the gap may reach back to the last break. */
+        streams->resumed_stamp = wall_between((struct wall){ 0 }, bridge->now.wall) -
+                                 instant_between(checkpoint->break_at, bridge->now.mono);
+    }
+    /* This is the last question, since the checkpoints of this term will empty the siblings' logs. */
+    if (streams->lacks_until != 0) {
+        ask_siblings(bridge, link);
+    }
+}
+
+/* The oldest entry if it has arrived before that time; else NULL. */
+static const struct stream_entry *
+find_older(const struct link *link, struct instant until)
+{
+    const struct stream_entry *oldest =
+        LIST_FIRST(struct stream_entry, &link->topics.streams.log.entries, in_log);
+    return oldest != NULL && oldest->publication->arrived_at.ns < until.ns ? oldest : NULL;
+}
+
+bool
+stream_gaps_awaits_sibling(const struct bridge *bridge, const struct link *link)
+{
+    struct instant now = bridge->now.mono;
+    return stream_gaps_prefers_sibling(bridge, link) &&
+           !instant_reached(link->topics.streams.waits_until, now) &&
+           find_older(link, (struct instant){ now.ns - min_u64(now.ns, WAITING_AGE_MAX_NS) }) ==
+               NULL;
+}
+
+/* A new process of a sibling lacks what the previous one has left to us, despite a handover. false: it has to be told again. */
+static bool
+tell_left(struct bridge *bridge, const struct link *link)
+{
+    const struct stream_entry *left = find_older(link, link->topics.streams.left_until);
+    return left == NULL || send_note(bridge, link, NOTE_LEFT, 0,
+                               instant_between(left->publication->arrived_at, bridge->now.mono));
+}
+
+static void
+answer_lack(struct bridge *bridge, struct link *link, uint64_t token, uint64_t age_ns)
+{
+    struct link_streams *streams = &link->topics.streams;
+    struct instant now = bridge->now.mono;
+    const struct instant until = { now.ns - min_u64(now.ns, age_ns) };
+    /* Entries that have reached their age limit are counted by the next review. */
+    if (age_ns >= PUBLICATION_WAIT_MAX_NS || find_older(link, until) == NULL) {
+        if (streams->lacks_until == 0) {
+            (void)send_note(bridge, link, NOTE_COVERED, token, 0);
+        }
+        return;
+    }
+    /* If that sibling serves next, its positions cover these entries although nobody has sent them. */
+    if (streams_active_readers(link) == 0) {
+        streams->skipped_until.ns = max_u64(streams->skipped_until.ns, until.ns);
+    }
+    /* A partner does not change to a session that is degraded too. */
+    bool is_degraded = streams->lacks_until != 0 || bridge->health.defers || link->topics.yields;
+    LINK_EACH_SESSION (link, session) {
+        if (!is_degraded && session_is_established(session) && session_is_enabled(session)) {
+            (void)send_note(bridge, link, NOTE_WAIT, token, 0);
+            return;
+        }
+    }
+}
+
+/* An answer goes to all siblings, so its token has to be ours. */
+static void
+take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
+{
+    struct link_streams *streams = &link->topics.streams;
+    uint8_t kind = cursor_u8(&cursor);
+    uint64_t token = cursor_u64(&cursor);
+    uint64_t age_ns = cursor_u64(&cursor);
+    if (cursor.failed) {
+        return;
+    }
+    if (kind == NOTE_LACKS) {
+        answer_lack(bridge, link, token, age_ns);
+    } else if (kind == NOTE_WAIT && token == streams->lacks_until) {
+        streams->waits_until = instant_after(bridge->now.mono, 3 * HANDOVER_NS);
+    } else if (kind == NOTE_LEAVES) {
+        streams->left_until = bridge->now.mono;
+    } else if (kind == NOTE_COVERED && token == streams->lacks_until) {
+        streams->lacks_until = 0;
+        topics_wake(&bridge->topics);
+    } else if (kind == NOTE_LEFT &&
+               age_ns > instant_between(bridge->started_at, bridge->now.mono) &&
+               streams->gap.noticed_at.ns < bridge->topics.joined_at.ns) {
+        /* The handover closes a gap that ends exactly at the join, so this one ends later. */
+        streams->lacks_until = wall_between((struct wall){ 0 }, bridge->now.wall) + 1;
+        ask_siblings(bridge, link);
+        topics_wake(&bridge->topics);
+    }
+}
+
+void
+stream_gaps_receive_note(
+    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+{
+    const struct span note = sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url);
+    if (note.size == 0) {
+        return;
+    }
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (link->topics.sides[POLICY_EXPORT].accepts &&
+            span_equal(link_federation(link), message->publisher)) {
+            take_note(bridge, link, cursor_over(note));
+        }
+    }
+}
+
+/* ---- Within one process ---- */
+
+/* The cluster may have been down as a whole, and then nothing was published. So this gap raises no alert. */
+static void
+follow_cut(struct bridge *bridge)
+{
+    struct coverage *coverage = &bridge->topics.coverage;
+    if (bridge->health.is_cut_off && coverage->cut_from.ns == 0) {
+        coverage->cut_from.ns =
+            (int64_t)max_u64(bridge->topics.stamp, (uint64_t)bridge->topics.joined_at.ns);
+    }
+    if (bridge->health.is_cut_off || coverage->cut_from.ns == 0) {
+        return;
+    }
+    BRIDGE_EACH_LINK (bridge, link) {
+        if (link->topics.sides[POLICY_EXPORT].accepts &&
+            !streams_is_served_elsewhere(bridge, link, TERM_SILENCE_NS)) {
+            stream_gaps_report(bridge, link, coverage->cut_from, bridge->now.wall, GAP_CUT_OFF);
+        }
+    }
+    coverage->cut_from.ns = 0;
+}
+
+void
+stream_gaps_review(struct bridge *bridge)
+{
+    struct coverage *coverage = &bridge->topics.coverage;
+    if (!bridge->topics.knows_cluster || bridge->topics.exporting_count == 0) {
+        return;
+    }
+    follow_cut(bridge);
+    bool is_answered = instant_reached(coverage->answered_by, bridge->now.mono);
+    bool has_told = true;
+    BRIDGE_EACH_LINK (bridge, link) {
+        struct link_streams *streams = &link->topics.streams;
+        if (!link->topics.sides[POLICY_EXPORT].accepts) {
+            continue;
+        }
+        has_told = (!coverage->has_new_sibling || tell_left(bridge, link)) && has_told;
+        review_start(bridge, link);
+        if (is_answered && stream_gaps_prefers_sibling(bridge, link)) {
+            ask_siblings(bridge, link);
+        } else if (is_answered && streams->lacks_until != 0 && streams->served_term != 0 &&
+                   judge_handover(bridge, link) != FORMER_EXIT_UNKNOWN) {
+            report_start(bridge, link);
+        }
+    }
+    coverage->has_new_sibling = !has_told;
+}
