@@ -4,8 +4,17 @@
 
 #include "base/ascii.h"
 
-struct span
-sibling_notes_encode(struct bridge *bridge)
+#define RELAY_HEAD "{\"frame\":"
+
+static const char *const note_topics[] = {
+#define ROW(kind, topic) topic,
+    SIBLING_NOTE_TABLE(ROW)
+#undef ROW
+};
+
+/* The content of bridge->out as a JSON string, which lives for the step. Empty: no memory. */
+static struct span
+write_hex_string(struct bridge *bridge)
 {
     const struct span bytes = buf_span(&bridge->out);
     size_t size = 2 * bytes.size + 2;
@@ -25,7 +34,7 @@ static struct span
 compose(struct bridge *bridge, struct span topic, struct span subject)
 {
     const struct member_config *own = &bridge->config.member;
-    const struct span payload = sibling_notes_encode(bridge);
+    const struct span payload = write_hex_string(bridge);
     if (payload.size == 0) {
         return SPAN_NONE;
     }
@@ -55,8 +64,9 @@ compose(struct bridge *bridge, struct span topic, struct span subject)
 }
 
 bool
-sibling_notes_send(struct bridge *bridge, struct span topic, struct span subject)
+sibling_notes_send(struct bridge *bridge, enum sibling_note_kind kind, struct span subject)
 {
+    const struct span topic = span_from_text(note_topics[kind]);
     struct span message = SPAN_NONE;
     bool is_shared = true;
     BRIDGE_EACH_SIBLING(bridge, sibling)
@@ -71,6 +81,21 @@ sibling_notes_send(struct bridge *bridge, struct span topic, struct span subject
                     member_post(bridge->member, conn, message) == MEMBER_CALL_OK && is_shared;
     }
     return is_shared;
+}
+
+struct pubsub_publish
+sibling_notes_compose_relay(struct bridge *bridge, struct span payload)
+{
+    const struct span text = write_hex_string(bridge);
+    return (struct pubsub_publish){
+        .topic = span_from_text(note_topics[SIBLING_NOTE_RELAY]),
+        .message_id = SPAN("relay"),
+        .publisher = bridge->config.federation,
+        .timestamp = bridge->now.wall,
+        .payload = payload,
+        .headers = text.size == 0 ? SPAN_NONE
+                                  : ARENA_JOIN(&bridge->arena, SPAN(RELAY_HEAD), text, SPAN("}")),
+    };
 }
 
 /* The bytes of a JSON string of hexadecimal digits. Empty: it is none, or there is no memory. */
@@ -89,14 +114,39 @@ read_hex_string(struct arena *arena, struct span json)
     return bytes == NULL ? SPAN_NONE : span_from(bytes, size);
 }
 
-struct span
-sibling_notes_read(struct bridge *bridge, struct span topic, const struct pubsub_publish *message,
-    struct span from_url)
+/* The JSON string in the headers of a relay, or empty. */
+static struct span
+unwrap_relay(struct span headers)
 {
-    /* A client can publish on this topic too, and servers relay that. Bridges relay nothing. */
-    bool is_note = span_equal(message->topic, topic) &&
-                   member_is_bridge(bridge->member, from_url) &&
-                   span_equal(member_source_cluster(bridge->member, from_url, SPAN_NONE),
-                       bridge->config.member.cluster_id);
-    return is_note ? read_hex_string(&bridge->arena, message->payload) : SPAN_NONE;
+    const struct span head = SPAN(RELAY_HEAD);
+    return headers.size > head.size && span_starts_with(headers, head)
+               ? span_part(headers, head.size, headers.size - head.size - 1)
+               : SPAN_NONE;
+}
+
+bool
+sibling_notes_read(struct bridge *bridge, const struct pubsub_publish *message,
+    struct span from_url, struct sibling_note *note)
+{
+    uint32_t kind = 0;
+    while (kind < COUNT_OF(note_topics) && !span_is(message->topic, note_topics[kind])) {
+        kind++;
+    }
+    /* A client can publish on these topics too, and servers relay that. Bridges relay nothing. */
+    if (kind == COUNT_OF(note_topics) || !member_is_bridge(bridge->member, from_url) ||
+        !span_equal(member_source_cluster(bridge->member, from_url, SPAN_NONE),
+            bridge->config.member.cluster_id)) {
+        return false;
+    }
+    bool is_relay = kind == SIBLING_NOTE_RELAY;
+    *note = (struct sibling_note){
+        .kind = (enum sibling_note_kind)kind,
+        .from_url = from_url,
+        .sent_at = message->timestamp,
+        .subject = message->publisher,
+        .bytes = read_hex_string(
+            &bridge->arena, is_relay ? unwrap_relay(message->headers) : message->payload),
+        .payload = is_relay ? message->payload : SPAN_NONE,
+    };
+    return note->bytes.size > 0;
 }

@@ -2,22 +2,54 @@
 /*
  * sibling_notes.h - a few bytes from one bridge to its siblings.
  *
- * A note is a publication on a reserved topic, which bridges before 0.6.0 ignore. Its `publisher` is the subject, and its payload
- * a string of hexadecimal digits.
+ * A note is a publication on a reserved topic. Its `publisher` is the subject, and its payload a string of hexadecimal digits.
+ * Bridges ignore the topics that they do not know. The sender's file documents the bytes of each kind.
  */
 #ifndef BRIDGE_SIBLINGS_SIBLING_NOTES_H
 #define BRIDGE_SIBLINGS_SIBLING_NOTES_H
 
 #include "bridge/state/bridge_state.h"
 
-/* The content of bridge->out as a JSON string, which lives for the step. Empty: no memory. */
-struct span sibling_notes_encode(struct bridge *bridge);
+/* ROW(kind, reserved topic) */
+#define SIBLING_NOTE_TABLE(ROW)                                                                    \
+    /* The subject is a partner's federation. */                                                   \
+    ROW(CHECKPOINT, "mpreg.bridge.checkpoint") /* the newest confirmation */                       \
+    ROW(GAP, "mpreg.bridge.gap")               /* a question about a gap, or its answer */         \
+    ROW(BACKLOGS, "mpreg.bridge.backlogs")     /* the extent of each backlog */                    \
+    /* The subject is an origin. */                                                                \
+    ROW(MARKS, "mpreg.bridge.marks")   /* the last deliveries of its former route */               \
+    ROW(SAMPLE, "mpreg.bridge.sample") /* a topic that a route on standby has */                   \
+    /* The subject is our federation. */                                                           \
+    ROW(TRANSIT, "mpreg.bridge.transit") /* a hub bridge's routes and demand */                    \
+    ROW(RELAY, "mpreg.bridge.relay")     /* a publication in transit */
+
+enum sibling_note_kind {
+#define ROW(kind, topic) SIBLING_NOTE_##kind,
+    SIBLING_NOTE_TABLE(ROW)
+#undef ROW
+};
+
+/* A received note. Its spans live for the step. */
+struct sibling_note {
+    enum sibling_note_kind kind;
+    struct span from_url;
+    struct wall sent_at; /* by the sender's clock */
+    struct span subject;
+    struct span bytes;   /* not empty */
+    struct span payload; /* of a relay */
+};
 
 /* Send the content of bridge->out, which is then overwritten. false: a connected sibling has not got it. */
-bool sibling_notes_send(struct bridge *bridge, struct span topic, struct span subject);
+bool sibling_notes_send(struct bridge *bridge, enum sibling_note_kind kind, struct span subject);
 
-/* The bytes of a sibling's note on this topic, which live for the step. Empty: the message is none, or there is no memory. */
-struct span sibling_notes_read(struct bridge *bridge, struct span topic,
-    const struct pubsub_publish *message, struct span from_url);
+/*
+ * Compose a relay with the content of bridge->out. Those bytes go into the headers, so that the payload needs no encoding.
+ * The headers live for the step, and are empty if memory ran out.
+ */
+struct pubsub_publish sibling_notes_compose_relay(struct bridge *bridge, struct span payload);
+
+/* false: the message is no note of a sibling, or there is no memory. */
+MUST_CHECK bool sibling_notes_read(struct bridge *bridge, const struct pubsub_publish *message,
+    struct span from_url, struct sibling_note *note);
 
 #endif

@@ -4,6 +4,7 @@
  *
  *   siblings.c        the table, and its change events       liveness.c  the state of one sibling
  *   sibling_offers.c  which offers are left to siblings      claims.c    the form of claims, and our own
+ *   sibling_notes.c   the messages between siblings
  *
  * A sibling enters with its descriptor or its first claim. It leaves when it is DOWN and the catalog has neither. So the catalog's
  * limits bound the table.

@@ -25,25 +25,48 @@ is_original(const struct bridge *bridge, const struct fabric_headers *headers, s
 }
 
 static void
-receive_from_sibling(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+receive_relay(struct bridge *bridge, const struct sibling_note *note)
 {
     struct link_publish frame;
-    if (!transit_siblings_read_relay(bridge, message, from_url, &frame)) {
-        checkpoints_receive_shared(bridge, message, from_url);
-        stream_gaps_receive_note(bridge, message, from_url);
-        keep_receive_note(bridge, message, from_url);
-        transit_siblings_receive_note(bridge, message, from_url);
-        origin_marks_receive_shared(bridge, message, from_url);
-        origin_samples_receive_shared(bridge, message, from_url);
-    } else if (frame.answers != 0) {
+    if (!transit_siblings_read_relay(bridge, note, &frame)) {
+        return;
+    }
+    if (frame.answers != 0) {
         topic_route_reply(bridge, &frame, TOPIC_PASSED);
-    } else {
-        const struct span way = provenance_store(
-            bridge, &(struct link_way){ frame.path, frame.avoid, frame.hops_left });
-        if (way.size > 0) {
-            (void)topic_route_transit(bridge, &frame, way, from_url);
-        }
+        return;
+    }
+    const struct span way =
+        provenance_store(bridge, &(struct link_way){ frame.path, frame.avoid, frame.hops_left });
+    if (way.size > 0) {
+        (void)topic_route_transit(bridge, &frame, way, note->from_url);
+    }
+}
+
+static void
+receive_note(struct bridge *bridge, const struct sibling_note *note)
+{
+    switch (note->kind) {
+    case SIBLING_NOTE_CHECKPOINT:
+        checkpoints_receive_shared(bridge, note);
+        break;
+    case SIBLING_NOTE_GAP:
+        stream_gaps_receive_note(bridge, note);
+        break;
+    case SIBLING_NOTE_BACKLOGS:
+        keep_receive_note(bridge, note);
+        break;
+    case SIBLING_NOTE_MARKS:
+        origin_marks_receive_shared(bridge, note);
+        break;
+    case SIBLING_NOTE_SAMPLE:
+        origin_samples_receive_shared(bridge, note);
+        break;
+    case SIBLING_NOTE_TRANSIT:
+        transit_siblings_receive_note(bridge, note);
+        break;
+    case SIBLING_NOTE_RELAY:
+        receive_relay(bridge, note);
+        break;
     }
 }
 
@@ -54,7 +77,10 @@ topic_export(void *owner, const struct fabric_publication *publication, struct s
     const struct pubsub_publish *message = &publication->published;
     work_scheduler_note_call(&bridge->scheduler);
     if (!is_original(bridge, &publication->headers, from_url)) {
-        receive_from_sibling(bridge, message, from_url);
+        struct sibling_note note;
+        if (sibling_notes_read(bridge, message, from_url, &note)) {
+            receive_note(bridge, &note);
+        }
         return;
     }
     /* A topic of `purge_on` needs no rule. */

@@ -153,8 +153,8 @@ struct bridge;
 struct crossing;
 struct link;
 struct link_topics;
-struct pubsub_publish;
 struct session;
+struct sibling_note;
 struct stream_arrival;
 
 /* ---- For the host ---- */
@@ -229,9 +229,8 @@ void keep_refill(struct bridge *bridge, struct session *session);
 /* Whether the partner has confirmed all that the session has sent. */
 bool keep_is_flushed(const struct session *session);
 
-/* A publication that is not to be exported. It counts only if a sibling has sent it to say what it keeps. */
-void keep_receive_note(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+/* A sibling reports its backlogs. */
+void keep_receive_note(struct bridge *bridge, const struct sibling_note *note);
 
 /* The bridge has left its cluster. true: all is saved, or the time for that is over. */
 bool keep_may_exit(struct bridge *bridge);

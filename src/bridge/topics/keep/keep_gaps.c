@@ -7,9 +7,6 @@
 #include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/streams/stream_gaps.h"
 
-/* The note's subject is the partner's federation. For each stream it has nine u64: the id, the oldest stamp, the last gap, the consent, whether it is sent from here, and the gap that it is about to skip. */
-#define NOTE_TOPIC "mpreg.bridge.backlogs"
-
 /* A partner that has not changed to the sibling by then cannot reach it. */
 #define YIELD_NS (20 * SEC_NS)
 
@@ -252,7 +249,7 @@ keep_gaps_notify_siblings(struct bridge *bridge)
             buf_add_u64(&bridge->out, skips ? stream->gaps[0].until : 0);
         }
         if (bridge->out.size > 0) {
-            (void)sibling_notes_send(bridge, SPAN(NOTE_TOPIC), link_federation(link));
+            (void)sibling_notes_send(bridge, SIBLING_NOTE_BACKLOGS, link_federation(link));
         }
     }
 }
@@ -325,18 +322,18 @@ hear_of_stream(struct bridge *bridge, struct kept_stream *stream, struct cursor 
     }
 }
 
+/* The note's subject is the partner's federation. For each stream it has nine u64: the id, the oldest stamp, the last gap, the consent, whether it is sent from here, and the gap that it is about to skip. */
 void
-keep_receive_note(struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+keep_receive_note(struct bridge *bridge, const struct sibling_note *note)
 {
-    struct cursor cursor =
-        cursor_over(sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url));
+    struct cursor cursor = cursor_over(note->bytes);
     while (cursor.rest.size >= 9 * sizeof(uint64_t)) {
         uint64_t id = cursor_u64(&cursor);
         const struct span numbers = cursor_bytes(&cursor, 8 * sizeof(uint64_t));
         LIST_EACH (struct kept_stream, stream, &bridge->keep.streams, in_all) {
             if (stream->id == id && stream->link != NULL &&
-                span_equal(link_federation(stream->link), message->publisher)) {
-                hear_of_stream(bridge, stream, cursor_over(numbers), from_url, message->timestamp);
+                span_equal(link_federation(stream->link), note->subject)) {
+                hear_of_stream(bridge, stream, cursor_over(numbers), note->from_url, note->sent_at);
             }
         }
     }

@@ -4,12 +4,8 @@
 
 #include "base/cursor.h"
 #include "base/minmax.h"
-#include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/topic_rules.h"
-
-/* The subject of the note is the origin. */
-#define SHARED_TOPIC "mpreg.bridge.marks"
 
 /* The digest of a mark follows the publications before it within this time, if the new way has it. */
 #define DOUBT_NS (3 * SEC_NS)
@@ -258,7 +254,7 @@ origin_marks_share(struct bridge *bridge, const struct origin *origin)
         buf_add_u64(out, mark->partner);
     }
     /* A sibling that misses the note doubts what a new way has held. */
-    (void)sibling_notes_send(bridge, SPAN(SHARED_TOPIC), origin->federation);
+    (void)sibling_notes_send(bridge, SIBLING_NOTE_MARKS, origin->federation);
 }
 
 /* With `keeps_own`, the marks that this bridge has are the newer ones. */
@@ -282,12 +278,11 @@ read_marks(struct bridge *bridge, struct origin *origin, struct cursor *cursor, 
     }
 }
 
+/* The subject of the note is the origin. */
 void
-origin_marks_receive_shared(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+origin_marks_receive_shared(struct bridge *bridge, const struct sibling_note *note)
 {
-    struct cursor cursor =
-        cursor_over(sibling_notes_read(bridge, SPAN(SHARED_TOPIC), message, from_url));
+    struct cursor cursor = cursor_over(note->bytes);
     struct origin_marks heard = { .count = 0 };
     bool was_given_up = cursor_u8(&cursor) != 0;
     heard.floor_stamp = cursor_u64(&cursor);
@@ -296,7 +291,7 @@ origin_marks_receive_shared(
     heard.newest_at = read_age(bridge, &cursor);
     heard.known_since = read_age(bridge, &cursor);
     struct origin *origin =
-        cursor.failed ? NULL : origins_find(bridge, link_origin_id(message->publisher));
+        cursor.failed ? NULL : origins_find(bridge, link_origin_id(note->subject));
     if (origin == NULL) {
         return;
     }

@@ -7,7 +7,7 @@
 #ifndef BRIDGE_TOPICS_ORIGINS_ORIGIN_MARKS_H
 #define BRIDGE_TOPICS_ORIGINS_ORIGIN_MARKS_H
 
-#include "bridge/state/bridge_state.h"
+#include "bridge/siblings/sibling_notes.h"
 
 void origin_marks_init_bridge(struct bridge *bridge);
 
@@ -37,8 +37,7 @@ bool origin_marks_cover(
 /* Tell the siblings the marks, and whether the way was given up. */
 void origin_marks_share(struct bridge *bridge, const struct origin *origin);
 
-/* A publication that is not to be exported. It counts only if a sibling has sent it with origin_marks_share(). */
-void origin_marks_receive_shared(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+/* A sibling's origin_marks_share(). */
+void origin_marks_receive_shared(struct bridge *bridge, const struct sibling_note *note);
 
 #endif

@@ -3,15 +3,11 @@
 #include "bridge/topics/origins/origin_samples.h"
 
 #include "base/cursor.h"
-#include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/origins/origin_marks.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/rules/topic_rules.h"
 #include "bridge/topics/transit/transit_demand.h"
-
-/* The subject of the note is the origin. It has the birth, and the partner behind its u16 size; the rest is the topic. */
-#define SHARED_TOPIC "mpreg.bridge.sample"
 
 #define MISSING_MAX 8u
 
@@ -101,22 +97,21 @@ origin_samples_receive(
         buf_add_u16(&bridge->out, (uint16_t)partner.size);
         buf_add(&bridge->out, partner);
         buf_add(&bridge->out, topic);
-        (void)sibling_notes_send(bridge, SPAN(SHARED_TOPIC), origin->federation);
+        (void)sibling_notes_send(bridge, SIBLING_NOTE_SAMPLE, origin->federation);
     }
 }
 
+/* The subject of the note is the origin. It has the birth, and the partner behind its u16 size; the rest is the topic. */
 void
-origin_samples_receive_shared(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+origin_samples_receive_shared(struct bridge *bridge, const struct sibling_note *note)
 {
-    struct cursor cursor =
-        cursor_over(sibling_notes_read(bridge, SPAN(SHARED_TOPIC), message, from_url));
+    struct cursor cursor = cursor_over(note->bytes);
     struct link_birth birth = { .key = cursor_u64(&cursor) };
     birth.stamp = cursor_u64(&cursor);
     const struct span partner = cursor_bytes(&cursor, cursor_u16(&cursor));
     struct origin *origin = cursor.failed || cursor.rest.size > NAME_SIZE_MAX
                                 ? NULL
-                                : origins_find(bridge, link_origin_id(message->publisher));
+                                : origins_find(bridge, link_origin_id(note->subject));
     if (origin != NULL) {
         check_sample(bridge, origin, birth, cursor.rest, partner);
     }

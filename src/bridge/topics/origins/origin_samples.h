@@ -8,7 +8,7 @@
 #ifndef BRIDGE_TOPICS_ORIGINS_ORIGIN_SAMPLES_H
 #define BRIDGE_TOPICS_ORIGINS_ORIGIN_SAMPLES_H
 
-#include "bridge/state/bridge_state.h"
+#include "bridge/siblings/sibling_notes.h"
 
 #define SAMPLES_A_SECOND 8u
 
@@ -19,9 +19,8 @@
 void origin_samples_receive(
     struct bridge *bridge, struct session *session, const struct link_sample *sample);
 
-/* A publication that is not to be exported. It counts only if a sibling has passed a sample on with it. */
-void origin_samples_receive_shared(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+/* A sibling has passed a sample on. */
+void origin_samples_receive_shared(struct bridge *bridge, const struct sibling_note *note);
 
 /* Forget the missing topics that have arrived, or whose last sample was ORIGIN_MISSING_NS before `now`. */
 void origin_samples_expire(struct bridge *bridge, struct origin *origin, struct instant now);

@@ -3,10 +3,6 @@
 #include "bridge/topics/streams/checkpoints.h"
 
 #include "base/minmax.h"
-#include "bridge/siblings/sibling_notes.h"
-
-/* Between siblings, a checkpoint is a note with the CHECKPOINT frame. Its subject is the partner's federation. */
-#define SHARED_TOPIC "mpreg.bridge.checkpoint"
 
 /* A partner decides how often its checkpoint changes, so siblings get it no more often than this. */
 #define RELAY_PAUSE_NS (20 * MS_NS)
@@ -233,7 +229,7 @@ static bool
 share(struct bridge *bridge, const struct checkpoint *checkpoint)
 {
     encode(bridge, checkpoint);
-    return sibling_notes_send(bridge, SPAN(SHARED_TOPIC), checkpoint->federation);
+    return sibling_notes_send(bridge, SIBLING_NOTE_CHECKPOINT, checkpoint->federation);
 }
 
 void
@@ -264,18 +260,17 @@ checkpoints_reshare(struct bridge *bridge)
     topics_wake(&bridge->topics);
 }
 
+/* Between siblings, a checkpoint is a note with the CHECKPOINT frame. Its subject is the partner's federation. */
 void
-checkpoints_receive_shared(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+checkpoints_receive_shared(struct bridge *bridge, const struct sibling_note *note)
 {
     struct link_frame frame;
-    struct span note = sibling_notes_read(bridge, SPAN(SHARED_TOPIC), message, from_url);
-    if (note.size == 0 || link_decode(note, &bridge->arena, &frame) != LINK_OK ||
+    if (link_decode(note->bytes, &bridge->arena, &frame) != LINK_OK ||
         frame.type != LINK_FRAME_CHECKPOINT) {
         return;
     }
     struct checkpoint *checkpoint = find_checkpoint(
-        bridge, message->publisher, frame.checkpoint.is_of_exports ? POLICY_EXPORT : POLICY_IMPORT);
+        bridge, note->subject, frame.checkpoint.is_of_exports ? POLICY_EXPORT : POLICY_IMPORT);
     if (adopt(bridge, checkpoint, &frame.checkpoint)) {
         checkpoint->shared_version = checkpoint->version;
     }

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_TOPICS_STREAMS_CHECKPOINTS_H
 #define BRIDGE_TOPICS_STREAMS_CHECKPOINTS_H
 
-#include "bridge/state/bridge_state.h"
+#include "bridge/siblings/sibling_notes.h"
 
 /* A term that lasts is confirmed this often, so that exporters know that somebody carries. */
 #define CHECKPOINT_REFRESH_NS (5 * SEC_NS)
@@ -46,8 +46,7 @@ void checkpoints_share(struct bridge *bridge);
 /* A sibling has come or gone, so the next review sends all, and the notes of stream_gaps.c and transit_siblings.c. */
 void checkpoints_reshare(struct bridge *bridge);
 
-/* A publication that is not to be exported. It counts only if a sibling has sent it with checkpoints_share(). */
-void checkpoints_receive_shared(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+/* A sibling's checkpoints_share(). */
+void checkpoints_receive_shared(struct bridge *bridge, const struct sibling_note *note);
 
 #endif

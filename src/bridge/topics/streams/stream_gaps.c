@@ -4,13 +4,9 @@
 
 #include "base/cursor.h"
 #include "base/minmax.h"
-#include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/streams/stream_exporters.h"
 #include "core/member/topics/publication_hold.h"
-
-/* A note is a u8 of enum note_kind, a u64 that an answer repeats, and an age in ns as a u64. Its subject is the partner's federation. */
-#define NOTE_TOPIC "mpreg.bridge.gap"
 
 enum note_kind {
     NOTE_LACKS = 0, /* the sender's log lacks what is older than the age */
@@ -126,7 +122,7 @@ send_note(struct bridge *bridge, const struct link *link, enum note_kind kind, u
     buf_add_u8(&bridge->out, (uint8_t)kind);
     buf_add_u64(&bridge->out, token);
     buf_add_u64(&bridge->out, age_ns);
-    return sibling_notes_send(bridge, SPAN(NOTE_TOPIC), link_federation(link));
+    return sibling_notes_send(bridge, SIBLING_NOTE_GAP, link_federation(link));
 }
 
 /* Close the gap if the checkpoint or the handover covers it. */
@@ -326,18 +322,14 @@ take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
     }
 }
 
+/* A note is a u8 of enum note_kind, a u64 that an answer repeats, and an age in ns as a u64. Its subject is the partner's federation. */
 void
-stream_gaps_receive_note(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+stream_gaps_receive_note(struct bridge *bridge, const struct sibling_note *note)
 {
-    const struct span note = sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url);
-    if (note.size == 0) {
-        return;
-    }
     BRIDGE_EACH_LINK (bridge, link) {
         if (link->topics.sides[POLICY_EXPORT].accepts &&
-            span_equal(link_federation(link), message->publisher)) {
-            take_note(bridge, link, cursor_over(note));
+            span_equal(link_federation(link), note->subject)) {
+            take_note(bridge, link, cursor_over(note->bytes));
         }
     }
 }

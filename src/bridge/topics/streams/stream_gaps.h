@@ -3,7 +3,7 @@
 #ifndef BRIDGE_TOPICS_STREAMS_STREAM_GAPS_H
 #define BRIDGE_TOPICS_STREAMS_STREAM_GAPS_H
 
-#include "bridge/state/bridge_state.h"
+#include "bridge/siblings/sibling_notes.h"
 
 /* No exporting bridge has logged what was published between these times. */
 void stream_gaps_report(struct bridge *bridge, struct link *link, struct wall from,
@@ -36,8 +36,7 @@ void stream_gaps_note_first_import(struct bridge *bridge, const struct checkpoin
 /* In each review of the topics. */
 void stream_gaps_review(struct bridge *bridge);
 
-/* A publication that is not to be exported. It counts only if it is a sibling's question about a gap, or the answer. */
-void stream_gaps_receive_note(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+/* A sibling's question about a gap, or its answer. */
+void stream_gaps_receive_note(struct bridge *bridge, const struct sibling_note *note);
 
 #endif

@@ -4,16 +4,8 @@
 
 #include "base/cursor.h"
 #include "base/minmax.h"
-#include "bridge/siblings/sibling_notes.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/streams/streams.h"
-
-/* The note is u8 wants_all, and the four spans of struct transit_sibling, each behind its u32 size. */
-#define NOTE_TOPIC "mpreg.bridge.transit"
-
-/* A relay has the publication's payload. Its headers hold the rest as a PUBLISH frame, whose term is the origin's serial number. */
-#define RELAY_TOPIC "mpreg.bridge.relay"
-#define RELAY_HEAD  "{\"frame\":"
 
 /* ---- The table ---- */
 
@@ -194,7 +186,7 @@ transit_siblings_share(struct bridge *bridge)
     compose_note(bridge);
     uint64_t digest = hash_bytes(&bridge->hash_key, buf_span(&bridge->out)) | 1;
     if (digest != transit->note_digest &&
-        sibling_notes_send(bridge, SPAN(NOTE_TOPIC), bridge->config.federation)) {
+        sibling_notes_send(bridge, SIBLING_NOTE_TRANSIT, bridge->config.federation)) {
         transit->note_digest = digest;
         transit->has_sent_note = true;
     }
@@ -214,28 +206,26 @@ read_note(struct transit_sibling *sibling)
     return !cursor.failed;
 }
 
+/* The note is u8 wants_all, and the four spans of struct transit_sibling, each behind its u32 size. */
 void
-transit_siblings_receive_note(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url)
+transit_siblings_receive_note(struct bridge *bridge, const struct sibling_note *note)
 {
     struct list *siblings = &bridge->topics.transit.siblings;
-    const struct span note = sibling_notes_read(bridge, SPAN(NOTE_TOPIC), message, from_url);
-    struct transit_sibling *fresh =
-        note.size == 0 ? NULL : mem_take(&bridge->mem, sizeof(*fresh) + from_url.size);
+    struct transit_sibling *fresh = mem_take(&bridge->mem, sizeof(*fresh) + note->from_url.size);
     if (fresh == NULL) {
         return;
     }
-    struct packer packer = pack_into(fresh + 1, from_url.size);
-    fresh->url = pack_text(&packer, from_url);
-    fresh->note = mem_copy(&bridge->mem, note);
-    fresh->instance = instance_of(bridge, from_url);
+    struct packer packer = pack_into(fresh + 1, note->from_url.size);
+    fresh->url = pack_text(&packer, note->from_url);
+    fresh->note = mem_copy(&bridge->mem, note->bytes);
+    fresh->instance = instance_of(bridge, note->from_url);
     list_push(siblings, &fresh->in_all);
     if (!read_note(fresh)) {
         free_sibling(bridge, fresh);
         return;
     }
     LIST_EACH (struct transit_sibling, sibling, siblings, in_all) {
-        if (span_equal(sibling->url, from_url) && sibling != fresh) {
+        if (span_equal(sibling->url, note->from_url) && sibling != fresh) {
             free_sibling(bridge, sibling);
         }
     }
@@ -248,7 +238,7 @@ transit_siblings_receive_note(
 
 /* ---- Relays ---- */
 
-/* The message's headers live for the step; empty: no memory. */
+/* The note of a relay is a PUBLISH frame without the payload. Its term is the origin's serial number. */
 static struct feed_publication
 compose_relay(struct bridge *bridge, struct session *session, const struct link_publish *frame)
 {
@@ -257,20 +247,13 @@ compose_relay(struct bridge *bridge, struct session *session, const struct link_
     buf_reset(&bridge->out);
     link_encode_publish_head(&bridge->out, &head);
     buf_add(&bridge->out, head.headers);
-    const struct span text = sibling_notes_encode(bridge);
     return (struct feed_publication){
-        .message = {
-            .topic = SPAN(RELAY_TOPIC),
-            .message_id = SPAN("relay"),
-            .publisher = bridge->config.federation,
-            .timestamp = bridge->now.wall,
-            .payload = frame->payload,
-            .headers = text.size == 0 ? SPAN_NONE : ARENA_JOIN(&bridge->arena, SPAN(RELAY_HEAD), text, SPAN("}")),
-        },
+        .message = sibling_notes_compose_relay(bridge, frame->payload),
         .label = RELAY_LABEL,
         .account = &session->topics.feed,
-        .may_queue = link_session_has_topic_capacity(&session->protocol, session->topics.feed.queued_size,
-            session->link->topics.streams.log.size, frame->payload.size),
+        .may_queue =
+            link_session_has_topic_capacity(&session->protocol, session->topics.feed.queued_size,
+                session->link->topics.streams.log.size, frame->payload.size),
     };
 }
 
@@ -353,26 +336,18 @@ follow_serial(struct bridge *bridge, const struct link_publish *frame, struct sp
 }
 
 bool
-transit_siblings_read_relay(struct bridge *bridge, const struct pubsub_publish *message,
-    struct span from_url, struct link_publish *frame)
+transit_siblings_read_relay(
+    struct bridge *bridge, const struct sibling_note *note, struct link_publish *frame)
 {
-    const size_t head_size = sizeof(RELAY_HEAD) - 1;
-    struct pubsub_publish note = *message;
     struct link_frame decoded;
-    if (message->headers.size <= head_size ||
-        !span_starts_with(message->headers, SPAN(RELAY_HEAD))) {
-        return false;
-    }
-    note.payload = span_part(message->headers, head_size, message->headers.size - head_size - 1);
-    const struct span bytes = sibling_notes_read(bridge, SPAN(RELAY_TOPIC), &note, from_url);
-    if (bytes.size == 0 || link_decode(bytes, &bridge->arena, &decoded) != LINK_OK ||
+    if (link_decode(note->bytes, &bridge->arena, &decoded) != LINK_OK ||
         decoded.type != LINK_FRAME_PUBLISH) {
         return false;
     }
     *frame = decoded.publish;
-    frame->payload = message->payload;
+    frame->payload = note->payload;
     if (frame->answers == 0 && frame->path.count > 0) {
-        follow_serial(bridge, frame, from_url);
+        follow_serial(bridge, frame, note->from_url);
     }
     return frame->answers != 0 || (frame->path.count > 0 && frame->birth.stamp != 0);
 }

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_TOPICS_TRANSIT_TRANSIT_SIBLINGS_H
 #define BRIDGE_TOPICS_TRANSIT_TRANSIT_SIBLINGS_H
 
-#include "bridge/state/bridge_state.h"
+#include "bridge/siblings/sibling_notes.h"
 
 /* The label of a relay in a feed. No topic has it. */
 #define RELAY_LABEL SPAN("\1")
@@ -30,9 +30,8 @@ bool transit_siblings_serve(const struct bridge *bridge, const struct link *link
 /* Whether a sibling has transit rules for a partner that no link of ours has. */
 bool transit_siblings_are_divided(struct bridge *bridge);
 
-/* A publication that is not to be exported. It counts only if it is a sibling's note. */
-void transit_siblings_receive_note(
-    struct bridge *bridge, const struct pubsub_publish *message, struct span from_url);
+/* A sibling's transit_siblings_share(). */
+void transit_siblings_receive_note(struct bridge *bridge, const struct sibling_note *note);
 
 /*
  * Relay a frame that the session has brought. It has its topic in our cluster, its whole path, and our token. TOPIC_NO_INTEREST: no
@@ -45,8 +44,8 @@ enum topic_result transit_siblings_relay(struct bridge *bridge, struct session *
 enum topic_result transit_siblings_return(struct bridge *bridge, struct session *session,
     struct span url, const struct link_publish *reply);
 
-/* false: the message is no relay of a sibling. Otherwise *frame lives for the step, and relays that were lost before it are counted. */
-MUST_CHECK bool transit_siblings_read_relay(struct bridge *bridge,
-    const struct pubsub_publish *message, struct span from_url, struct link_publish *frame);
+/* false: the relay is invalid. Otherwise *frame lives for the step, and relays that were lost before it are counted. */
+MUST_CHECK bool transit_siblings_read_relay(
+    struct bridge *bridge, const struct sibling_note *note, struct link_publish *frame);
 
 #endif
