@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """check_rooms.py [--calls [ARCHIVE…]] - hold the rooms of src/ to tools/layers.txt.
 
-Without an option it reads the source: every #include, circles of includes between rooms, and that a .c file includes
+Without an option it reads the source: every #include, circles of includes between rooms, private names, and that a .c file includes
 its own header first and nobody includes a .c file. With --calls it reads the archives that a build by gcc has left in
 build/lib (or those that are named): calls between rooms, circles of them, and circles between the files of a room that
 is `directed`.
@@ -37,6 +37,9 @@ class Rules:
         self.headers: dict[str, list[str]] = {}
         self.extras: list[tuple[list[str], list[str]]] = []
         self.corners: list[tuple[list[str], list[str]]] = []
+        self.embedded: list[tuple[list[str], list[str]]] = []
+        self.public: dict[str, list[str]] = {}
+        self.private: dict[str, list[str]] = {}
         self.directed: set[str] = set()
         self.subfolders: dict[str, str] = {}
         for number, line in enumerate(path.read_text().splitlines(), 1):
@@ -55,6 +58,12 @@ class Rules:
             self.extras.append((fields[0], fields[1]))
         elif kind == "corner" and len(fields) == 2:
             self.corners.append((fields[0], fields[1]))
+        elif kind == "embeds" and len(fields) == 2:
+            self.embedded.append((fields[0], fields[1]))
+        elif kind == "public" and len(fields) == 2 and len(fields[0]) == 1:
+            self.public.setdefault(f"{fields[0][0]}/", []).extend(fields[1])
+        elif kind == "private" and len(fields) == 2:
+            self.private.update(dict.fromkeys(fields[0], fields[1]))
         elif kind == "directed" and len(fields) == 1:
             self.directed.update(fields[0])
         else:
@@ -73,7 +82,26 @@ class Rules:
 
     def may_call(self, room: str, target: str) -> bool:
         """May a file of `room` call into the room `target`, be it by one header?"""
-        return any(matches(target, [pattern]) or self.room_of(pattern) == target for pattern in self.rooms[room])
+        return matches(target, (self.room_of(name) if name.endswith(".h") else name for name in self.rooms[room]))
+
+    def embeds(self, file: str, header: str) -> bool:
+        return any(matches(file, files) and matches(header, headers) for files, headers in self.embedded)
+
+    def judge_public(self, file: str, header: str) -> str | None:
+        """The error if src/`file` would show a private header outside of its folder; else None."""
+        for folder, public in self.public.items():
+            is_outside = not file.startswith(folder) or (file.endswith(".h") and matches(file, public))
+            if header.startswith(folder) and is_outside and not matches(header, public):
+                return f'"{header}" is private to {folder}; use a view'
+        return None
+
+    def judge_names(self, file: str, text: str) -> Iterator[str]:
+        """One line for each use of a private name. Other top folders cannot see the owner's headers, so their names are their own."""
+        for name, owners in self.private.items():
+            if name in text and file.split("/")[0] == owners[0].split("/")[0] and not matches(file, owners):
+                for match in re.finditer(rf"\b{re.escape(name)}\b", text):
+                    number = text.count("\n", 0, match.start()) + 1
+                    yield f"src/{file}:{number}: only {' '.join(owners)} may use {name}"
 
     def judge_system(self, file: str, room: str, header: str) -> str | None:
         """What is wrong with `#include <header>` in src/`file`; None when nothing is."""
@@ -106,7 +134,9 @@ def judge_file(rules: Rules, path: pathlib.Path, uses: Graph) -> Iterator[str]:
         return
     stem = file[:-2]
     first = file.endswith(".c") and (ROOT / "src" / f"{stem}.h").exists()
-    for number, line in enumerate(path.read_text().splitlines(), 1):
+    text = path.read_text()
+    yield from rules.judge_names(file, text)
+    for number, line in enumerate(text.splitlines(), 1):
         match = INCLUDE.match(line)
         if match is None:
             continue
@@ -117,8 +147,10 @@ def judge_file(rules: Rules, path: pathlib.Path, uses: Graph) -> Iterator[str]:
         first = False
         if bracket == "<":
             fault = rules.judge_system(file, room, header)
+        elif rules.embeds(file, header):
+            fault = rules.judge_public(file, header)
         else:
-            fault = rules.judge_own(room, header)
+            fault = rules.judge_own(room, header) or rules.judge_public(file, header)
             target = rules.room_of(header)
             if target != room:
                 uses.setdefault(room, {}).setdefault(target, f"src/{file}:{number}")

@@ -16,19 +16,14 @@
 #ifndef BRIDGE_BRIDGE_H
 #define BRIDGE_BRIDGE_H
 
-#include "bridge/cache/cache.h"
-#include "bridge/cache/purges.h"
-#include "bridge/calls/traces.h"
 #include "bridge/control/reconfigure.h"
 #include "bridge/control/reload.h"
 #include "bridge/protocol/link_session.h"
 #include "bridge/protocol/probe.h"
 #include "bridge/rib/damping.h"
 #include "bridge/rib/rib.h"
-#include "bridge/services/services.h"
 #include "bridge/state/bridge_events.h"
 #include "bridge/state/call_limits.h"
-#include "bridge/topics/topics.h"
 #include "core/member/member.h"
 #include "policy/policy.h"
 
@@ -226,8 +221,6 @@ struct bridge_stats {
 struct bridge_stats bridge_stats(const struct bridge *bridge);
 /* Bytes; as in bridge_stats(), for those who ask all the time. */
 size_t bridge_memory_used(const struct bridge *bridge);
-/* A struct call_trace for each recent call of our cluster that asked to be traced. */
-const struct fifo *bridge_traces(const struct bridge *bridge);
 /* Links have indexes below this; bridge_link_is_there() says which. */
 uint32_t bridge_link_count(const struct bridge *bridge);
 /* false: it was removed, and the index waits for another link. */
@@ -341,8 +334,6 @@ const struct link_report *bridge_link_told(
 /* Our callers miss the import with this name in the session. If we reject it, reports name it to the far bridge. Between two steps. */
 void bridge_report_missed(struct bridge *bridge, uint32_t session, struct span name);
 
-/* Let the partner know whether its publications are lost or stopped here, which it cannot see itself. */
-void bridge_report_export_fault(struct bridge *bridge, uint32_t link, bool fails);
 const struct rib *bridge_rib(const struct bridge *bridge);
 struct member *bridge_member(struct bridge *bridge);
 

@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "bridge/topics/topics.h"
 #include "tests/sim/sim_pubsub.h"
+#include "tests/support/topics_inside.h"
 
 static bool
 is_balanced(const struct stream_books *books, uint64_t in_log)

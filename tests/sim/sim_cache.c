@@ -12,6 +12,7 @@
  */
 #include <stdlib.h>
 
+#include "bridge/cache/cache_view.h"
 #include "tests/sim/sim_scenario.h"
 
 #define CALLS_MAX  16384u

@@ -3,6 +3,7 @@
 #include "tests/sim/sim_disk.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/keep/keep_view.h"
 
 #define TASK_MAX_NS (20 * MS_NS)
 #define FILES_MAX   (4 * SIM_LINKS_MAX)

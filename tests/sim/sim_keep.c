@@ -10,6 +10,7 @@
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_pubsub.h"
 #include "tests/sim/sim_server_catalog.h"
+#include "tests/support/topics_inside.h"
 
 #define EPISODES 2u
 #define RATE     12500000u /* bytes a second */

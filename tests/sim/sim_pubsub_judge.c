@@ -6,6 +6,7 @@
 #include "bridge/topics/topics.h"
 #include "tests/sim/sim_routes.h"
 #include "tests/sim/sim_server_items.h"
+#include "tests/support/topics_inside.h"
 
 /* Hosts that were apart have heard of each other again after this. */
 #define REUNION_NS (200 * MS_NS)

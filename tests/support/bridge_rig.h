@@ -16,6 +16,7 @@
 #include "bridge/topics/keep/keep.h"
 #include "tests/support/link_frames.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/topics_inside.h"
 #include "tests/support/wire_codec.h"
 
 #define RIG_BRIDGES_MAX  7u

@@ -6,7 +6,6 @@
 
 #include "admin/bridge/admin_topics.h"
 #include "base/minmax.h"
-#include "bridge/topics/keep/keep_preview.h"
 
 /* A backlog that has used this much of its size or time is reported. */
 #define FILLING_PERCENT 75u
@@ -16,21 +15,18 @@
 
 #define NO_STORE_TEXT "this bridge has no state_dir"
 
-#define EACH_BACKLOG(topics_, stream_)                                                             \
-    LIST_EACH (const struct kept_stream, stream_, &(topics_)->kept, in_link)
-
 static uint64_t
-used_percent(const struct admin_link *link, const struct kept_stream *stream)
+used_percent(const struct backlog_view *stream)
 {
-    uint64_t of_size = spool_size(&stream->spool) / max_u64(stream->size_max / 100, 1);
-    uint64_t of_time = keep_oldest_age_ns(stream, link->now.wall) / (keep_age_max_ns(stream) / 100);
+    uint64_t of_size = stream->size / max_u64(stream->size_max / 100, 1);
+    uint64_t of_time = stream->oldest_ns / (stream->age_max_ns / 100);
     return min_u64(max_u64(of_size, of_time), 100);
 }
 
 static const char *
-describe_state(const struct admin_link *link, const struct kept_stream *stream)
+describe_state(const struct admin_link *link, const struct backlog_view *stream)
 {
-    if (stream->consent_ns > 0 && stream->heard_consent_ns == 0) {
+    if (stream->keeps && !stream->has_consent) {
         return "waits, and takes nothing new: the partner has withdrawn its consent";
     }
     switch (stream->state) {
@@ -39,10 +35,10 @@ describe_state(const struct admin_link *link, const struct kept_stream *stream)
     case KEEP_CATCHING_UP:
         return "catching up";
     case KEEP_NO_CONSENT:
-        return stream->heard_consent_ns > 0 ? "live only: the sibling that sends does not keep"
-               : !link->is_up               ? "live only, until the partner has consented"
-               : link->stats.has_streams    ? "live only: the partner's import rule has no keep"
-                                            : "live only: the partner's bridge is older than 0.6.0";
+        return stream->has_consent       ? "live only: the sibling that sends does not keep"
+               : !link->is_up            ? "live only, until the partner has consented"
+               : link->stats.has_streams ? "live only: the partner's import rule has no keep"
+                                         : "live only: the partner's bridge is older than 0.6.0";
     case KEEP_NO_CARRIER:
         return link->is_up ? "waits: the partner does not carry over this link"
                : link->stats.block != LINK_BLOCK_NONE
@@ -59,7 +55,7 @@ describe_state(const struct admin_link *link, const struct kept_stream *stream)
 /* ---- /v1/topics and /v1/links ---- */
 
 static json_t *
-describe_stream(const struct admin_link *link, const struct kept_stream *stream)
+describe_stream(const struct admin_link *link, const struct backlog_view *stream)
 {
     uint64_t waiting = stream->books.waiting;
     uint64_t peak = max_u64(stream->peak_waiting, max_u64(waiting, 1));
@@ -67,32 +63,30 @@ describe_stream(const struct admin_link *link, const struct kept_stream *stream)
     return json_pack("{s:o,s:s,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:s?}", "rule",
         admin_text(stream->rule_id), "state", keep_state_name(stream->state), "reason",
         describe_state(link, stream), "waiting", admin_u64(waiting), "waiting_bytes",
-        admin_u64(spool_size(&stream->spool)), "oldest_seconds",
-        waiting == 0 ? json_null() : admin_seconds(keep_oldest_age_ns(stream, link->now.wall)),
-        "for_seconds",
-        stream->consent_ns == 0 ? json_null() : admin_seconds(keep_age_max_ns(stream)),
-        "size_bytes", admin_u64(stream->size_max), "used_percent",
-        admin_u64(used_percent(link, stream)), "done_percent",
-        catches_up ? admin_u64((peak - waiting) * 100 / peak) : json_null(), "seconds_left",
+        admin_u64(stream->size), "oldest_seconds",
+        waiting == 0 ? json_null() : admin_seconds(stream->oldest_ns), "for_seconds",
+        !stream->keeps ? json_null() : admin_seconds(stream->age_max_ns), "size_bytes",
+        admin_u64(stream->size_max), "used_percent", admin_u64(used_percent(stream)),
+        "done_percent", catches_up ? admin_u64((peak - waiting) * 100 / peak) : json_null(),
+        "seconds_left",
         catches_up && stream->drain_rate > 0 ? admin_seconds(waiting / stream->drain_rate * SEC_NS)
                                              : json_null(),
-        "disk_fault", keep_disk_fault(bridge_keep(link->admin->bridge), stream, link->now.mono));
+        "disk_fault", stream->disk_fault);
 }
 
 json_t *
 admin_backlogs_describe(const struct admin_link *link)
 {
-    const struct link_topics *topics = admin_topics_of(link);
-    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
+    const uint32_t rule_count = admin_topic_rule_count(link, POLICY_EXPORT);
     json_t *list = json_array();
-    EACH_BACKLOG (topics, stream) {
-        (void)json_array_append_new(list, describe_stream(link, stream));
+    EACH_BACKLOG (link, stream) {
+        (void)json_array_append_new(list, describe_stream(link, &stream));
     }
-    for (uint32_t i = 0; i < side->rule_count && !bridge_keep(link->admin->bridge)->has_store;
-         i++) {
-        if (side->rules[i].keep.for_ns > 0) {
+    for (uint32_t i = 0; i < rule_count && !bridge_view_keep(link->admin->bridge).has_store; i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, POLICY_EXPORT, i);
+        if (rule.keeps) {
             (void)json_array_append_new(
-                list, json_pack("{s:o,s:s,s:s}", "rule", admin_text(side->rules[i].id), "state",
+                list, json_pack("{s:o,s:s,s:s}", "rule", admin_text(rule.id), "state",
                           "no_state_dir", "reason", "live only: " NO_STORE_TEXT));
         }
     }
@@ -131,10 +125,10 @@ report(struct admin_bridge *admin, const struct admin_link *link, struct finding
 
 static void
 check_stream(
-    struct admin_bridge *admin, const struct admin_link *link, const struct kept_stream *stream)
+    struct admin_bridge *admin, const struct admin_link *link, const struct backlog_view *stream)
 {
-    const char *fault = keep_disk_fault(bridge_keep(admin->bridge), stream, link->now.mono);
-    const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
+    const char *fault = stream->disk_fault;
+    const struct link_interest *heard = admin_session_topics(link, POLICY_EXPORT).heard;
     struct reason cause;
     if (fault != NULL) {
         reason_set(&cause, "the backlog is not stored: %s", fault);
@@ -144,11 +138,11 @@ check_stream(
                           "and a restart would lose what is not stored" },
             stream->rule_id);
     }
-    if (used_percent(link, stream) >= FILLING_PERCENT) {
+    if (used_percent(stream) >= FILLING_PERCENT) {
         reason_set(&cause,
             "the backlog of %" PRIu64 " publications has used %" PRIu64
             " %% of keep.size or keep.for (%s)",
-            stream->books.waiting, used_percent(link, stream), describe_state(link, stream));
+            stream->books.waiting, used_percent(stream), describe_state(link, stream));
         report(admin, link, (struct finding){ FINDING_BACKLOG_FILLING, .cause = cause.text },
             stream->rule_id);
     }
@@ -163,18 +157,18 @@ check_stream(
 void
 admin_backlogs_check_link(struct admin_bridge *admin, const struct admin_link *link)
 {
-    const struct link_topics *topics = admin_topics_of(link);
-    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
-    EACH_BACKLOG (topics, stream) {
-        check_stream(admin, link, stream);
+    const uint32_t rule_count = admin_topic_rule_count(link, POLICY_EXPORT);
+    EACH_BACKLOG (link, stream) {
+        check_stream(admin, link, &stream);
     }
-    for (uint32_t i = 0; i < side->rule_count && !bridge_keep(admin->bridge)->has_store; i++) {
-        if (side->rules[i].keep.for_ns > 0) {
+    for (uint32_t i = 0; i < rule_count && !bridge_view_keep(admin->bridge).has_store; i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, POLICY_EXPORT, i);
+        if (rule.keeps) {
             report(admin, link,
                 (struct finding){ FINDING_KEEP_UNUSED,
                     .cause = "delivery is live only: " NO_STORE_TEXT,
                     .remedy = "set state_dir, and restart the bridge" },
-                side->rules[i].id);
+                rule.id);
         }
     }
 }
@@ -182,13 +176,13 @@ admin_backlogs_check_link(struct admin_bridge *admin, const struct admin_link *l
 void
 admin_backlogs_check_store(struct admin_bridge *admin, struct now now)
 {
-    const struct bridge_keep *keep = bridge_keep(admin->bridge);
+    const struct keep_view keep = bridge_view_keep(admin->bridge);
     struct reason cause;
-    if (keep->damaged_files > 0 &&
+    if (keep.damaged_files > 0 &&
         instant_between(admin->admin.started.mono, now.mono) < DAMAGE_SHOWN_NS) {
         reason_set(&cause,
             "files of backlogs that were damaged or unreadable at the start: %" PRIu32,
-            keep->damaged_files);
+            keep.damaged_files);
         findings_report(admin,
             &(struct finding){ FINDING_BACKLOG_NOT_STORED, .cause = cause.text,
                 .remedy = "check the disk of state_dir; keep.damaged in the log names each file",
@@ -206,8 +200,9 @@ admin_backlogs_discard(
     const struct span wanted = admin_get_span(body, "rule");
     uint64_t count = 0;
     bool is_found = false;
-    EACH_BACKLOG (bridge_link_topics(admin->bridge, link), stream) {
-        if (span_equal(stream->rule_id, wanted)) {
+    for (struct backlog_view stream = { .cursor = NULL };
+         bridge_next_backlog(admin->bridge, link, BACKLOGS_PRESENT, admin_now(admin), &stream);) {
+        if (span_equal(stream.rule_id, wanted)) {
             is_found = true;
             count = bridge_discard_backlog(admin->bridge, link, wanted);
         }

@@ -12,6 +12,7 @@
 #include "admin/common/history_route.h"
 #include "admin/state/backlog_store.h"
 #include "bridge/bridge.h"
+#include "bridge/topics/topics_view.h"
 #include "config/config_bridge.h"
 #include "config/policy_store.h"
 

@@ -5,6 +5,7 @@
  */
 #include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_bridge.h"
+#include "bridge/cache/cache_view.h"
 
 #define LINKS_PATH SPAN("/v1/links/")
 

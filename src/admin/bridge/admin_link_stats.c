@@ -4,6 +4,7 @@
 
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
+#include "bridge/cache/cache_view.h"
 
 /* ---- Health ---- */
 

@@ -268,7 +268,6 @@ use_of(const struct admin_link *link, enum policy_subject subject, enum policy_d
     uint32_t rule, struct span id)
 {
     const struct bridge *bridge = link->admin->bridge;
-    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
     struct rib_rule_use use = { .hits = 0 };
     if (subject == POLICY_FUNCTIONS) {
         use = rib_rule_use(bridge_rib(bridge), link->stats.index, direction, rule);
@@ -281,11 +280,12 @@ use_of(const struct admin_link *link, enum policy_subject subject, enum policy_d
         (void)bridge_walk_services(link->admin->bridge, &walk, UINT32_MAX);
         use.hits = hits.count;
         use.last_hit.ns = use.hits == 0 ? 0 : link->now.wall.ns;
-    } else if (rule < side->rule_count) {
-        use.hits = side->rules[rule].use.passed + side->rules[rule].use.dropped;
+    } else if (rule < admin_topic_rule_count(link, direction)) {
+        const struct topic_rule_view view = admin_topic_rule(link, direction, rule);
+        use.hits = view.use.passed + view.use.dropped;
         use.last_hit.ns = use.hits == 0 ? 0
-                                        : link->now.wall.ns - (int64_t)admin_topics_rule_age(link,
-                                                                  direction, &side->rules[rule]);
+                                        : link->now.wall.ns - (int64_t)admin_topics_rule_age(
+                                                                  link, direction, &view);
     }
     return use;
 }

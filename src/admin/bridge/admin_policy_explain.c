@@ -2,6 +2,7 @@
 /* admin_policy_explain.c - why a function, topic or service of the running bridge passes, or does not: rule by rule. */
 #include "admin/bridge/admin_bridge.h"
 #include "admin/common/policy_json.h"
+#include "bridge/cache/cache_view.h"
 #include "core/limits.h"
 #include "policy/pattern.h"
 

@@ -86,7 +86,7 @@ check_partner(struct admin_bridge *admin, const struct admin_link *link)
 {
     struct reason cause;
     if (link->is_up && admin_topics_is_carrying(link) &&
-        admin_session_topics(link, POLICY_IMPORT)->heard.export_fails) {
+        admin_session_topics(link, POLICY_IMPORT).heard->export_fails) {
         reason_set(&cause,
             "link %.*s: the partner's bridge loses publications for us, or exports no topic that "
             "we want",
@@ -167,16 +167,16 @@ is_intended(struct admin_bridge *admin, const struct admin_link *link, const str
 static void
 check_gap(struct admin_bridge *admin, const struct admin_link *link)
 {
-    const struct stream_gap *gap = &admin_topics_of(link)->streams.gap;
-    if (gap->from.ns == 0 || gap->cause == GAP_CUT_OFF ||
-        wall_between(gap->noticed_at, link->now.wall) >= ADMIN_TOPICS_LOSS_NS) {
+    const struct stream_gap gap = admin_topics_of(link).gap;
+    if (gap.from.ns == 0 || gap.cause == GAP_CUT_OFF ||
+        wall_between(gap.noticed_at, link->now.wall) >= ADMIN_TOPICS_LOSS_NS) {
         return;
     }
     json_t *times =
-        json_pack("{s:o,s:o}", "from", admin_time(gap->from), "until", admin_time(gap->until));
+        json_pack("{s:o,s:o}", "from", admin_time(gap.from), "until", admin_time(gap.until));
     struct reason cause;
     reason_set(&cause, "link %.*s: %s, so publications between %s and %s may be missing",
-        SPAN_ARGS(link->stats.name), stream_gap_text(gap->cause), admin_get_text(times, "from"),
+        SPAN_ARGS(link->stats.name), stream_gap_text(gap.cause), admin_get_text(times, "from"),
         admin_get_text(times, "until"));
     const struct finding finding = {
         .kind = FINDING_PUBLICATIONS_LOST,
@@ -184,9 +184,9 @@ check_gap(struct admin_bridge *admin, const struct admin_link *link)
         .link = link->stats.name,
         .cause = cause.text,
         .remedy =
-            gap->cause == GAP_NEW_WAY
+            gap.cause == GAP_NEW_WAY
                 ? "have them published again; the former way was slow, or passes other topics"
-            : gap->cause == GAP_BESIDE_SIBLING
+            : gap.cause == GAP_BESIDE_SIBLING
                 ? "have them published again; let the partner hold a session with each sibling "
                   "(max_bridges), and restart siblings one at a time"
                 : "run two bridges, or restart with TERM and a handover (docs/concepts/topics.md)",
@@ -342,14 +342,14 @@ note_link(struct admin_bridge *admin, const struct admin_link *link)
     admin_topics_check_transit(admin, link);
     admin_backlogs_check_link(admin, link);
     EACH_DIRECTION (direction) {
-        const struct topic_side *side = &admin_topics_of(link)->sides[direction];
         bool has_stopped = check_obstacle(admin, link, direction);
         bool loses = check_losses(admin, link, direction, &summary);
         if (direction == POLICY_EXPORT) {
             bridge_report_export_fault(admin->bridge, link->stats.index, has_stopped || loses);
         }
-        for (uint32_t i = 0; i < side->rule_count; i++) {
-            (void)admin_topics_rule_age(link, direction, &side->rules[i]);
+        for (uint32_t i = 0; i < admin_topic_rule_count(link, direction); i++) {
+            const struct topic_rule_view rule = admin_topic_rule(link, direction, i);
+            (void)admin_topics_rule_age(link, direction, &rule);
         }
     }
 }

@@ -19,19 +19,19 @@ admin_topics_is_carrying(const struct admin_link *link)
            (link->is_sum ? session_id_link(id) == link->stats.index : id == link->stats.session_id);
 }
 
-const struct session_topics *
+struct session_topics_view
 admin_session_topics(const struct admin_link *link, enum policy_direction direction)
 {
     const struct bridge *bridge = link->admin->bridge;
     ADMIN_EACH_PART (link, id) {
-        const struct session_topics *topics = bridge_session_topics(bridge, id);
+        const struct session_topics_view topics = bridge_view_session_topics(bridge, id);
         if (direction == POLICY_IMPORT
                 ? id == bridge_carrying_session(bridge, link->stats.index)
-                : topics->heard.term != 0 && bridge_session_stats(bridge, id).state == LINK_UP) {
+                : topics.heard->term != 0 && bridge_session_stats(bridge, id).state == LINK_UP) {
             return topics;
         }
     }
-    return bridge_session_topics(bridge, link->stats.session_id);
+    return bridge_view_session_topics(bridge, link->stats.session_id);
 }
 
 struct topic_counters
@@ -40,7 +40,7 @@ admin_topic_counters(const struct admin_link *link, enum policy_direction direct
     struct topic_counters sums = { .bytes = 0 };
     ADMIN_EACH_PART (link, id) {
         const struct topic_counters *part =
-            &bridge_session_topics(link->admin->bridge, id)->counters[direction];
+            &bridge_view_session_topics(link->admin->bridge, id).counters[direction];
         sums.bytes += part->bytes;
         for (size_t i = 0; i < TOPIC_RESULT_COUNT; i++) {
             sums.results[i] += part->results[i];
@@ -81,15 +81,14 @@ admin_link_obstacle(const struct admin_link *link)
 
 /* The link carries. */
 static json_t *
-export_obstacle(const struct link_topics *topics, const struct session_topics *session)
+export_obstacle(const struct admin_link *link, struct session_topics_view session)
 {
-    const struct topic_side *side = &topics->sides[POLICY_EXPORT];
-    const struct text_list *wanted = &session->heard.patterns;
-    for (uint32_t i = 0; i < side->rule_count; i++) {
-        const struct text_list *made = &side->rules[i].resulting;
-        for (uint32_t k = 0; k < made->count * wanted->count; k++) {
+    const struct text_list *wanted = &session.heard->patterns;
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_EXPORT); i++) {
+        const struct text_list made = admin_topic_rule(link, POLICY_EXPORT, i).resulting;
+        for (uint32_t k = 0; k < made.count * wanted->count; k++) {
             if (pubsub_patterns_overlap(
-                    made->items[k / wanted->count], wanted->items[k % wanted->count])) {
+                    made.items[k / wanted->count], wanted->items[k % wanted->count])) {
                 return json_null();
             }
         }
@@ -102,16 +101,15 @@ export_obstacle(const struct link_topics *topics, const struct session_topics *s
 
 /* Likewise. */
 static json_t *
-import_obstacle(const struct link_topics *topics, const struct session_topics *session, bool is_hub)
+import_obstacle(const struct admin_link *link, struct session_topics_view session, bool is_hub)
 {
-    if (session->feed.queued_size > STALLED_SIZE) {
+    if (session.feed_size > STALLED_SIZE) {
         return obstacle("slow_subscriber", "publications wait for a server or node of our cluster",
             "look for a subscriber that does not read; the log names its server "
             "(feed.interrupted)");
     }
-    for (uint32_t i = 0; i < topics->sides[POLICY_IMPORT].rule_count; i++) {
-        const struct topic_rule *rule = &topics->sides[POLICY_IMPORT].rules[i];
-        if (rule->subscribers > 0 || (topics->is_passed_on && rule->is_demanded)) {
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, POLICY_IMPORT); i++) {
+        if (admin_topic_rule(link, POLICY_IMPORT, i).is_wanted) {
             return json_null();
         }
     }
@@ -125,13 +123,13 @@ import_obstacle(const struct link_topics *topics, const struct session_topics *s
 json_t *
 admin_topics_obstacle(const struct admin_link *link, enum policy_direction direction)
 {
-    const struct link_topics *topics = admin_topics_of(link);
-    const struct session_topics *session = admin_session_topics(link, direction);
+    const struct topics_view topics = admin_topics_of(link);
+    const struct session_topics_view session = admin_session_topics(link, direction);
     struct span sibling = bridge_carrying_sibling(link->admin->bridge, link->stats.index);
     uint32_t carrying = bridge_carrying_session(link->admin->bridge, link->stats.index);
     bool is_export = direction == POLICY_EXPORT;
     bool has_carrier = carrying != SESSION_NONE || sibling.size > 0;
-    if (!topics->sides[direction].accepts) {
+    if (!topics.sides[direction].accepts) {
         return obstacle("no_rules", "no rule accepts topics", NULL);
     }
     if (!link->is_up || !link->stats.has_topics) {
@@ -145,21 +143,21 @@ admin_topics_obstacle(const struct admin_link *link, enum policy_direction direc
         reason_set(&reason, "%s %.*s carries", is_here ? "link" : "sibling", SPAN_ARGS(other));
         return obstacle("not_carrier", reason.text, NULL);
     }
-    if (!(is_export ? session->heard.imports : session->heard.exports)) {
+    if (!(is_export ? session.heard->imports : session.heard->exports)) {
         return obstacle("partner_has_no_rules",
             is_export ? "the partner imports no topics" : "the partner exports no topics",
             "ask the partner to run mpregctl doctor: its bridge is not ready, or its policy has no "
             "rule for these topics");
     }
-    if (is_export && session->heard.term == 0) {
+    if (is_export && session.heard->term == 0) {
         return obstacle("not_carrier", "the partner does not carry over this link", NULL);
     }
     if (!is_export && !has_carrier) {
         return obstacle("no_carrier", "no bridge carries the partner's topics",
             "mpregctl status --all shows whether the bridges have joined the cluster");
     }
-    return is_export ? export_obstacle(topics, session)
-                     : import_obstacle(topics, session, bridge_passes_topics(link->admin->bridge));
+    return is_export ? export_obstacle(link, session)
+                     : import_obstacle(link, session, bridge_passes_topics(link->admin->bridge));
 }
 
 /* ---- When counters grew ---- */
@@ -182,8 +180,8 @@ admin_topics_age(const struct admin_link *link, struct reason key, uint64_t coun
 }
 
 uint64_t
-admin_topics_rule_age(
-    const struct admin_link *link, enum policy_direction direction, const struct topic_rule *rule)
+admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
+    const struct topic_rule_view *rule)
 {
     return admin_topics_age(link, admin_topics_key(link, direction, "rule", rule->id),
         rule->use.passed + rule->use.dropped);
@@ -194,11 +192,11 @@ static struct reason
 describe_full_backlogs(const struct admin_link *link, enum topic_result result)
 {
     struct reason text = { "" };
-    LIST_EACH (const struct kept_stream, stream, &admin_topics_of(link)->kept, in_link) {
+    EACH_BACKLOG (link, stream) {
         if ((result == TOPIC_QUEUE_FULL || result == TOPIC_EXPIRED) &&
-            stream->books.results[result] > 0 && stream->state != KEEP_LIVE) {
+            stream.books.results[result] > 0 && stream.state != KEEP_LIVE) {
             reason_add(&text, "%sthe backlog of rule %.*s has reached %s",
-                text.text[0] == '\0' ? "" : "; ", SPAN_ARGS(stream->rule_id),
+                text.text[0] == '\0' ? "" : "; ", SPAN_ARGS(stream.rule_id),
                 result == TOPIC_EXPIRED ? "keep.for" : "keep.size");
         }
     }

@@ -5,7 +5,6 @@
 #include "admin/bridge/admin_backlogs.h"
 #include "admin/bridge/admin_topics.h"
 #include "admin/state/admin_state.h"
-#include "base/minmax.h"
 
 /* ---- Metrics ---- */
 
@@ -58,7 +57,7 @@ admin_topics_add_queued(struct admin_metrics *metrics, const struct admin_link *
 static bool
 shows_books(const struct admin_link *link)
 {
-    return admin_topics_of(link)->sides[POLICY_EXPORT].accepts &&
+    return admin_topics_of(link).sides[POLICY_EXPORT].accepts &&
            (link->is_sum || session_id_number(link->stats.session_id) == 0);
 }
 
@@ -72,53 +71,16 @@ count_outcome(const struct stream_books *books, const char *outcome)
     return count;
 }
 
-/* The books of one or more streams, with what waits in them. */
-struct tally {
-    struct stream_books books;
-    uint64_t size;
-    uint64_t oldest_ns;
-};
-
-/* `oldest` NULL: there is no entry. */
-static void
-add_live(const struct admin_link *link, struct tally *tally, const struct stream_books *books,
-    size_t size, const struct stream_entry *oldest)
-{
-    stream_books_add(&tally->books, books);
-    tally->size += size;
-    tally->oldest_ns = max_u64(tally->oldest_ns,
-        oldest == NULL ? 0 : instant_between(oldest->publication->arrived_at, link->now.mono));
-}
-
-/* An empty `rule_id`: all backlogs of the link. */
-static struct tally
-tally_kept(const struct admin_link *link, struct span rule_id)
-{
-    struct tally tally = { .books = keep_books_of(admin_topics_of(link), rule_id) };
-    LIST_EACH (const struct kept_stream, stream, &admin_topics_of(link)->kept, in_link) {
-        if (rule_id.size == 0 || span_equal(stream->rule_id, rule_id)) {
-            tally.size += spool_size(&stream->spool);
-            tally.oldest_ns = max_u64(tally.oldest_ns, keep_oldest_age_ns(stream, link->now.wall));
-        }
-    }
-    return tally;
-}
-
-static struct tally
+static struct stream_tally
 tally_link(const struct admin_link *link)
 {
-    const struct link_topics *topics = admin_topics_of(link);
-    const struct stream_log *log = &topics->streams.log;
-    struct tally tally = tally_kept(link, SPAN_NONE);
-    add_live(link, &tally, &topics->streams.books, log->size,
-        LIST_FIRST(struct stream_entry, &log->entries, in_log));
-    return tally;
+    return bridge_tally_streams(link->admin->bridge, link->stats.index, SPAN_NONE, link->now);
 }
 
 void
 admin_topics_add_books(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    const struct tally tally = tally_link(link);
+    const struct stream_tally tally = tally_link(link);
     const struct stream_books *books = &tally.books;
     static const char *const outcomes[] = { "delivered", "lost", "uncertain", "released" };
     for (size_t i = 0; shows_books(link) && i < COUNT_OF(outcomes); i++) {
@@ -149,7 +111,7 @@ admin_topics_add_oldest(struct admin_metrics *metrics, const struct admin_link *
 void
 admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin_link *link)
 {
-    if (admin_topics_of(link)->carrier != NULL) {
+    if (admin_topics_of(link).needs_carrier) {
         admin_metrics_sample(metrics,
             ADMIN_LABELS({ "link", link->stats.name }, { "federation", link->stats.federation }),
             admin_topics_is_carrying(link));
@@ -175,7 +137,7 @@ admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link
 /* ---- Members of /v1/links ---- */
 
 static json_t *
-describe_books(const struct tally *tally)
+describe_books(const struct stream_tally *tally)
 {
     const struct stream_books *books = &tally->books;
     uint64_t losses[TOPIC_RESULT_COUNT] = { 0 };
@@ -193,25 +155,21 @@ describe_books(const struct tally *tally)
 }
 
 json_t *
-admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule *rule)
+admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule_view *rule)
 {
-    const struct stream *stream = rule->stream;
-    struct tally tally = tally_kept(link, rule->id);
-    if (stream != NULL) {
-        add_live(link, &tally, &stream->books, stream->size,
-            LIST_FIRST(struct stream_entry, &stream->entries, in_stream));
-    }
+    struct stream_tally tally =
+        bridge_tally_streams(link->admin->bridge, link->stats.index, rule->id, link->now);
     admin_state_add_earlier_books(
         link->admin, session_name_link(link->stats.name), rule->id, &tally.books);
-    bool is_unused = stream == NULL && rule->kept == NULL && tally.books.accepted == 0;
+    bool is_unused = !rule->has_stream && tally.books.accepted == 0;
     return is_unused ? json_null() : describe_books(&tally);
 }
 
 /* With those of earlier processes. Metrics leave them out, since a counter must not fall back to a stored value. */
-static struct tally
+static struct stream_tally
 tally_with_earlier(const struct admin_link *link)
 {
-    struct tally tally = tally_link(link);
+    struct stream_tally tally = tally_link(link);
     admin_state_add_earlier_books(
         link->admin, session_name_link(link->stats.name), SPAN(""), &tally.books);
     return tally;
@@ -220,7 +178,7 @@ tally_with_earlier(const struct admin_link *link)
 void
 admin_topics_add_books_text(struct reason *text, const struct admin_link *link)
 {
-    const struct tally tally = tally_with_earlier(link);
+    const struct stream_tally tally = tally_with_earlier(link);
     const struct stream_books *books = &tally.books;
     if (books->accepted == 0) {
         return;
@@ -241,11 +199,12 @@ describe_backlogs(const struct admin_link *link)
 {
     json_t *backlogs = admin_backlogs_describe(link);
     size_t index = 0;
-    LIST_EACH (const struct kept_stream, stream, &admin_topics_of(link)->kept, in_link) {
+    EACH_BACKLOG (link, stream) {
         json_t *backlog = json_array_get(backlogs, index++);
-        if (stream->rule == POLICY_NO_RULE) {
+        if (!stream.has_rule) {
             (void)json_object_set_new(backlog, "stream",
-                admin_topics_describe_stream(link, &(struct topic_rule){ .id = stream->rule_id }));
+                admin_topics_describe_stream(
+                    link, &(struct topic_rule_view){ .id = stream.rule_id }));
         }
     }
     return backlogs;
@@ -254,15 +213,14 @@ describe_backlogs(const struct admin_link *link)
 static json_t *
 describe_streams(const struct admin_link *link)
 {
-    const struct link_streams *streams = &admin_topics_of(link)->streams;
-    const struct tally tally = tally_with_earlier(link);
+    const struct stream_gap gap = admin_topics_of(link).gap;
+    const struct stream_tally tally = tally_with_earlier(link);
     json_t *json = describe_books(&tally);
     (void)json_object_set_new(json, "backlogs", describe_backlogs(link));
     (void)json_object_set_new(json, "gap",
-        streams->gap.from.ns == 0
-            ? json_null()
-            : json_pack("{s:s,s:o,s:o}", "reason", stream_gap_text(streams->gap.cause), "from",
-                  admin_time(streams->gap.from), "until", admin_time(streams->gap.until)));
+        gap.from.ns == 0 ? json_null()
+                         : json_pack("{s:s,s:o,s:o}", "reason", stream_gap_text(gap.cause), "from",
+                               admin_time(gap.from), "until", admin_time(gap.until)));
     return json;
 }
 
@@ -270,7 +228,7 @@ static json_t *
 describe_side(const struct admin_link *link, enum policy_direction direction)
 {
     const struct bridge *bridge = link->admin->bridge;
-    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
+    const struct topic_side_view side = admin_topics_of(link).sides[direction];
     const struct topic_counters counters = admin_topic_counters(link, direction);
     uint64_t queued = 0;
     uint64_t lost = 0;
@@ -280,7 +238,7 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
     ADMIN_EACH_PART (link, id) {
         queued += bridge_topics_queued(bridge, id, direction);
     }
-    return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side->accepts, "obstacle",
+    return json_pack("{s:b,s:o,s:o,s:o,s:o,s:o,s:o}", "accepts", side.accepts, "obstacle",
         admin_topics_obstacle(link, direction), "losses", admin_topics_losses(link, direction),
         "results", admin_counts(counters.results, TOPIC_RESULT_COUNT, topic_result_name), "lost",
         admin_u64(lost), "bytes", admin_u64(counters.bytes), "queued_bytes", admin_u64(queued));
@@ -289,17 +247,16 @@ describe_side(const struct admin_link *link, enum policy_direction direction)
 json_t *
 admin_topics_describe(const struct admin_link *link)
 {
-    const struct link_topics *topics = admin_topics_of(link);
-    const struct carrier *carrier = topics->carrier;
+    const struct topics_view topics = admin_topics_of(link);
     if (!admin_topics_is_used(link)) {
         return json_null();
     }
-    const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
-    bool is_here = carrier != NULL && carrier->session != NULL;
+    const struct link_interest *heard = admin_session_topics(link, POLICY_EXPORT).heard;
+    bool is_here = bridge_carrying_session(link->admin->bridge, link->stats.index) != SESSION_NONE;
     struct span url = is_here ? member_config_of(bridge_member(link->admin->bridge))->url
                               : bridge_carrying_sibling(link->admin->bridge, link->stats.index);
     return json_pack("{s:b,s:o,s:b,s:o,s:{s:b,s:b,s:b,s:b,s:b,s:o},s:o,s:o,s:o}", "transit",
-        topics->sides[POLICY_EXPORT].passes_through, "held", admin_u64(topics->standby.count),
+        topics.sides[POLICY_EXPORT].passes_through, "held", admin_u64(topics.standby_count),
         "carrying", admin_topics_is_carrying(link), "carrier", admin_text_or_null(url), "partner",
         "supports", link->stats.has_topics, "confirms", link->stats.has_streams, "exports",
         heard->exports, "imports", heard->imports, "carrying", heard->term != 0, "wants",

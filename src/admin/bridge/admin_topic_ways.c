@@ -3,9 +3,6 @@
 #include "admin/bridge/admin_topics.h"
 #include "bridge/topics/origins/way_views.h"
 
-/* The most missing topics that are named for one origin. */
-#define NAMED_MAX 4u
-
 /* ---- /v1/topics ---- */
 
 static struct reason
@@ -61,22 +58,17 @@ admin_topics_describe_ways(const struct admin_link *link)
 /* ---- Findings ---- */
 
 static void
-check_missing(struct admin_bridge *admin, const struct origin *origin)
+check_missing(struct admin_bridge *admin, const struct incomplete_origin *origin)
 {
     struct reason cause;
-    uint32_t count = 0;
-    if (origin->missing_count == 0 || origin->holder == NULL) {
-        return;
-    }
     reason_set(&cause, "the topics of %.*s come through %.*s, which does not pass",
-        SPAN_ARGS(origin->federation), SPAN_ARGS(origin->holder->federation));
-    LIST_EACH (const struct missing_topic, missing, &origin->missing, in_origin) {
-        if (count++ < NAMED_MAX) {
-            reason_add(&cause, "%s %s (%.*s has it)", count == 1 ? "" : ",",
-                reason_escape(missing->topic).text, SPAN_ARGS(missing->partner));
-        }
+        SPAN_ARGS(origin->federation), SPAN_ARGS(origin->chosen));
+    for (uint32_t i = 0; i < origin->missing_count && i < COUNT_OF(origin->missing); i++) {
+        reason_add(&cause, "%s %s (%.*s has it)", i == 0 ? "" : ",",
+            reason_escape(origin->missing[i].topic).text, SPAN_ARGS(origin->missing[i].partner));
     }
-    reason_add(&cause, "%s", count > NAMED_MAX ? ", and others" : "");
+    reason_add(
+        &cause, "%s", origin->missing_count > COUNT_OF(origin->missing) ? ", and others" : "");
     findings_report(
         admin, &(struct finding){ FINDING_WAYS_DIFFER, origin->federation, .cause = cause.text });
 }
@@ -84,18 +76,19 @@ check_missing(struct admin_bridge *admin, const struct origin *origin)
 void
 admin_topics_check_origins(struct admin_bridge *admin)
 {
-    LIST_EACH (const struct origin, origin, bridge_origins(admin->bridge), in_all) {
-        check_missing(admin, origin);
+    struct incomplete_origin origin = { .cursor = NULL };
+    while (bridge_next_incomplete_origin(admin->bridge, &origin)) {
+        check_missing(admin, &origin);
     }
 }
 
 void
 admin_topics_check_transit(struct admin_bridge *admin, const struct admin_link *link)
 {
-    const struct session_topics *session = admin_session_topics(link, POLICY_EXPORT);
+    const struct session_topics_view session = admin_session_topics(link, POLICY_EXPORT);
     struct reason cause;
-    if (link->is_up && link->stats.has_topics && !session->has_transit &&
-        admin_topics_of(link)->sides[POLICY_EXPORT].passes_through) {
+    if (link->is_up && link->stats.has_topics && !session.has_transit &&
+        admin_topics_of(link).sides[POLICY_EXPORT].passes_through) {
         reason_set(&cause,
             "link %.*s: no topic passes in transit: the partner's bridge is older than 0.6.0",
             SPAN_ARGS(link->stats.name));

@@ -22,19 +22,18 @@ with_use(json_t *json, const struct topic_use *use)
 static json_t *
 describe_rules(const struct admin_link *link, enum policy_direction direction)
 {
-    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
     json_t *list = json_array();
-    for (uint32_t i = 0; i < side->rule_count; i++) {
-        const struct topic_rule *rule = &side->rules[i];
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, direction); i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, direction, i);
         (void)json_array_append_new(list,
-            with_use(json_pack("{s:o,s:s,s:o,s:o,s:o}", "rule", admin_text(rule->id), "action",
-                         rule->matched.count > 0 ? "accept" : "reject", "patterns",
-                         admin_texts(&rule->matched), "subscribers",
-                         direction == POLICY_IMPORT ? admin_u64(rule->subscribers) : json_null(),
+            with_use(json_pack("{s:o,s:s,s:o,s:o,s:o}", "rule", admin_text(rule.id), "action",
+                         rule.matched.count > 0 ? "accept" : "reject", "patterns",
+                         admin_texts(&rule.matched), "subscribers",
+                         direction == POLICY_IMPORT ? admin_u64(rule.subscribers) : json_null(),
                          "stream",
-                         direction == POLICY_EXPORT ? admin_topics_describe_stream(link, rule)
+                         direction == POLICY_EXPORT ? admin_topics_describe_stream(link, &rule)
                                                     : json_null()),
-                &rule->use));
+                &rule.use));
     }
     return list;
 }
@@ -44,11 +43,12 @@ static json_t *
 describe_recent(const struct admin_link *link, enum policy_direction direction, struct mem *mem)
 {
     json_t *list = json_array();
-    const struct topic_seen *seen = NULL;
+    struct recent_topics recent;
+    bridge_view_recent_topics(link->admin->bridge, link->stats.index, direction, &recent);
     struct arena arena;
     arena_init(&arena, mem);
-    while ((seen = bridge_next_topic(link->admin->bridge, link->stats.index, direction, seen)) !=
-           NULL) {
+    for (uint32_t i = 0; i < recent.count; i++) {
+        const struct recent_topic *seen = &recent.items[i];
         struct policy_verdict verdict;
         struct link_way_names names;
         const struct text_list path =

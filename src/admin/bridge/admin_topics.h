@@ -4,19 +4,39 @@
 #define ADMIN_BRIDGE_ADMIN_TOPICS_H
 
 #include "admin/bridge/admin_link_stats.h"
+#include "bridge/services/services_view.h"
+#include "bridge/topics/keep/keep_view.h"
+#include "bridge/topics/topics_view.h"
 
 #define EACH_DIRECTION(direction_)                                                                 \
     for (enum policy_direction direction_ = POLICY_EXPORT; (direction_) <= POLICY_IMPORT;          \
          (direction_)++)
 
-static inline const struct link_topics *
+#define EACH_BACKLOG(link_, view_)                                                                 \
+    for (struct backlog_view view_ = { .cursor = NULL };                                           \
+         bridge_next_backlog((link_)->admin->bridge, (link_)->stats.index, BACKLOGS_PRESENT,       \
+             (link_)->now, &(view_));)
+
+static inline struct topics_view
 admin_topics_of(const struct admin_link *link)
 {
-    return bridge_link_topics(link->admin->bridge, link->stats.index);
+    return bridge_view_topics(link->admin->bridge, link->stats.index);
+}
+
+static inline uint32_t
+admin_topic_rule_count(const struct admin_link *link, enum policy_direction direction)
+{
+    return admin_topics_of(link).sides[direction].rule_count;
+}
+
+static inline struct topic_rule_view
+admin_topic_rule(const struct admin_link *link, enum policy_direction direction, uint32_t index)
+{
+    return bridge_view_topic_rule(link->admin->bridge, link->stats.index, direction, index);
 }
 
 /* A session's topic state. For a whole link, the carrier in this direction is used, or else the best session. */
-const struct session_topics *admin_session_topics(
+struct session_topics_view admin_session_topics(
     const struct admin_link *link, enum policy_direction direction);
 struct topic_counters admin_topic_counters(
     const struct admin_link *link, enum policy_direction direction);
@@ -31,10 +51,10 @@ admin_section_of(const struct admin_link *link, enum policy_subject subject)
 static inline bool
 admin_topics_is_used(const struct admin_link *link)
 {
-    const struct link_topics *topics = admin_topics_of(link);
-    const struct link_interest *heard = &admin_session_topics(link, POLICY_EXPORT)->heard;
+    const struct topics_view topics = admin_topics_of(link);
+    const struct link_interest *heard = admin_session_topics(link, POLICY_EXPORT).heard;
     return admin_section_of(link, POLICY_TOPICS) != NULL || heard->exports || heard->imports ||
-           topics->sides[POLICY_EXPORT].seen.count + topics->sides[POLICY_IMPORT].seen.count > 0;
+           topics.sides[POLICY_EXPORT].recent_count + topics.sides[POLICY_IMPORT].recent_count > 0;
 }
 
 void admin_topics_serve(void *self, const struct admin_call *call);
@@ -58,7 +78,8 @@ void admin_topics_add_carrying(struct admin_metrics *metrics, const struct admin
 void admin_services_add_counts(struct admin_metrics *metrics, const struct admin_link *link);
 
 /* The books of an export rule, with those of earlier processes. Null: it has accepted nothing. */
-json_t *admin_topics_describe_stream(const struct admin_link *link, const struct topic_rule *rule);
+json_t *admin_topics_describe_stream(
+    const struct admin_link *link, const struct topic_rule_view *rule);
 
 /* Add the books of the whole link to a text. */
 void admin_topics_add_books_text(struct reason *text, const struct admin_link *link);
@@ -82,8 +103,8 @@ uint64_t admin_topics_age(const struct admin_link *link, struct reason key, uint
 
 /* The losses of the last 5 minutes; the time since a rule's last publication, or UINT64_MAX. */
 json_t *admin_topics_losses(const struct admin_link *link, enum policy_direction direction);
-uint64_t admin_topics_rule_age(
-    const struct admin_link *link, enum policy_direction direction, const struct topic_rule *rule);
+uint64_t admin_topics_rule_age(const struct admin_link *link, enum policy_direction direction,
+    const struct topic_rule_view *rule);
 
 /* admin_topic_ways.c */
 

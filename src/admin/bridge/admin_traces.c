@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* admin_traces.c - /v1/traces: the last traced calls of the cluster over links, and the way that they took. ?id=TRACE */
 #include "admin/bridge/admin_bridge.h"
+#include "bridge/calls/calls_view.h"
 #include "bridge/protocol/link_codec.h"
 
 static json_t *

@@ -18,7 +18,7 @@
 
 struct admin_bridge;
 struct bridge_link_stats;
-struct topic_side;
+struct recent_topics;
 
 /* In the order in which they are shown: causes, their symptoms, and then what harms no traffic. */
 enum finding_kind {
@@ -325,9 +325,9 @@ void findings_update_known_partners(struct admin_bridge *admin);
 void findings_check_link(struct admin_bridge *admin, uint32_t index);
 void findings_check_path(
     struct admin_bridge *admin, const struct bridge_link_stats *session, const char *label);
-/* For a link that carries its federation's topics. `side` is the import side; `interest` changes with what we ask the partner for. */
-void findings_check_quiet_topics(
-    struct admin_bridge *admin, struct span link, const struct topic_side *side, uint64_t interest);
+/* For a link that carries its federation's topics. `recent` has its imports; `interest` changes with what we ask the partner for. */
+void findings_check_quiet_topics(struct admin_bridge *admin, struct span link,
+    const struct recent_topics *recent, uint64_t interest);
 void findings_check_process(struct admin_bridge *admin);
 void findings_check_certificates(struct admin_bridge *admin);
 /* Whether the previous round has found our certificate for this link expired. */

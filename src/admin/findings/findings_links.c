@@ -5,6 +5,7 @@
 #include "admin/bridge/admin_bridge.h"
 #include "admin/bridge/admin_link_stats.h"
 #include "admin/findings/findings.h"
+#include "bridge/cache/cache_view.h"
 #include "config/value/value.h"
 #include "host/link/link_remedy.h"
 
@@ -341,9 +342,10 @@ check_topics(struct admin_bridge *admin, const struct bridge_link_stats *link)
 {
     if (admin_bridge_is_carrying(admin, link->index)) {
         uint32_t session = bridge_carrying_session(admin->bridge, link->index);
-        findings_check_quiet_topics(admin, link->name,
-            &bridge_link_topics(admin->bridge, link->index)->sides[POLICY_IMPORT],
-            bridge_session_topics(admin->bridge, session)->told_digest);
+        struct recent_topics recent;
+        bridge_view_recent_topics(admin->bridge, link->index, POLICY_IMPORT, &recent);
+        findings_check_quiet_topics(admin, link->name, &recent,
+            bridge_view_session_topics(admin->bridge, session).interest_digest);
     }
 }
 

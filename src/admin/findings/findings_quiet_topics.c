@@ -43,7 +43,7 @@ set(const json_t *pace, enum pace index, uint64_t value)
 
 /* Note the topic's last publication. NULL: no memory. */
 static const json_t *
-update_pace(json_t *paces, const struct topic_seen *seen)
+update_pace(json_t *paces, const struct recent_topic *seen)
 {
     const char *name = (const char *)seen->topic.data;
     json_t *pace = json_object_getn(paces, name, seen->topic.size);
@@ -72,8 +72,8 @@ has_stopped(const json_t *pace, struct instant now)
 }
 
 static void
-report(
-    struct admin_bridge *admin, struct span link, const struct topic_seen *seen, const json_t *pace)
+report(struct admin_bridge *admin, struct span link, const struct recent_topic *seen,
+    const json_t *pace)
 {
     const struct reason_escaped topic = reason_escape(seen->topic);
     struct reason subject;
@@ -91,10 +91,11 @@ report(
 
 /* The engine lists only its latest topics, so the notes of the others are dropped now and then. Takes `paces`. */
 static json_t *
-keep_listed(json_t *paces, const struct topic_side *side)
+keep_listed(json_t *paces, const struct recent_topics *recent)
 {
     json_t *kept = json_object();
-    LIST_EACH (const struct topic_seen, seen, &side->recent, in_recent) {
+    for (uint32_t i = recent->count; i-- > 0;) {
+        const struct recent_topic *seen = &recent->items[i];
         const char *name = (const char *)seen->topic.data;
         (void)json_object_setn_nocheck(
             kept, name, seen->topic.size, json_object_getn(paces, name, seen->topic.size));
@@ -104,8 +105,8 @@ keep_listed(json_t *paces, const struct topic_side *side)
 }
 
 void
-findings_check_quiet_topics(
-    struct admin_bridge *admin, struct span link, const struct topic_side *side, uint64_t interest)
+findings_check_quiet_topics(struct admin_bridge *admin, struct span link,
+    const struct recent_topics *recent, uint64_t interest)
 {
     struct findings *findings = &admin->alerts.findings;
     struct reason key;
@@ -116,10 +117,11 @@ findings_check_quiet_topics(
     reason_set(&key, "paces of %.*s", SPAN_ARGS(link));
     json_t *paces = json_incref(json_object_get(findings->notes_before, key.text));
     if (paces == NULL || json_object_size(paces) > 2 * (size_t)TOPICS_RECENT_MAX) {
-        paces = keep_listed(paces, side);
+        paces = keep_listed(paces, recent);
     }
     uint32_t count = 0;
-    LIST_EACH (const struct topic_seen, seen, &side->recent, in_recent) {
+    for (uint32_t i = recent->count; i-- > 0;) {
+        const struct recent_topic *seen = &recent->items[i];
         const json_t *pace = update_pace(paces, seen);
         /* After a change of our interest, the topic may have stopped because nobody wants it. */
         bool is_wanted = instant_between(wanted_since, seen->at) > IN_FLIGHT_NS;

@@ -2,6 +2,7 @@
 /* backlog_store.c - see backlog_store.h. */
 #include "admin/state/backlog_store.h"
 
+#include "bridge/topics/keep/keep_view.h"
 #include "state/keep_db.h"
 
 static bool

@@ -116,7 +116,7 @@ save_missing(struct admin_state *state, struct state_batch *batch, struct span k
 /* The entry of the whole link is made too, so that save_backlogs() adds none while it walks the map. */
 static void
 note_backlog(struct admin_state *state, struct state_batch *batch, struct span link,
-    const struct kept_stream *stream)
+    const struct backlog_view *stream)
 {
     struct stored_books *books =
         find_books(state, link, stream->rule_id, stream->books.waiting > 0);
@@ -144,10 +144,10 @@ note_backlog(struct admin_state *state, struct state_batch *batch, struct span l
 static void
 save_backlogs(struct admin_state *state, struct state_batch *batch)
 {
-    const struct bridge_keep *keep = bridge_keep(state->admin->bridge);
+    const struct keep_view keep = bridge_view_keep(state->admin->bridge);
     json_t *waiting = json_object();
     size_t cursor = 0;
-    bool has_any = !list_empty(&keep->streams);
+    bool has_any = keep.has_backlogs;
     for (struct stored_books *books; (books = map_next(&state->books, &cursor)) != NULL;) {
         if (books->noted == NOTED_NOW && books->waiting > 0) {
             (void)json_object_setn_new(
@@ -161,7 +161,7 @@ save_backlogs(struct admin_state *state, struct state_batch *batch)
     }
     if (has_any) {
         stored_put(batch, STATE_PUT_SETTING, "backlogs",
-            json_pack("{s:b,s:I,s:O}", "is_exit", keep->exit_by.ns != 0, "at_ms",
+            json_pack("{s:b,s:I,s:O}", "is_exit", keep.is_exiting, "at_ms",
                 (json_int_t)(admin_now(state->admin).wall.ns / (int64_t)MS_NS), "waiting",
                 waiting));
     }
@@ -184,34 +184,32 @@ save_abandoned(
 void
 stored_books_save(struct admin_state *state, struct state_batch *batch)
 {
-    static const struct stream_books unused = { .accepted = 0 };
+    const struct now now = admin_now(state->admin);
     const struct bridge *bridge = state->admin->bridge;
-    if (keep_awaits_links(bridge)) {
+    if (bridge_view_keep(bridge).awaits_links) {
         return;
     }
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
-        const struct link_topics *topics = bridge_link_topics(bridge, link);
-        const struct topic_side *side = &topics->sides[POLICY_EXPORT];
-        const struct list *const backlogs[] = { &topics->kept, &topics->former_kept };
+        const struct topics_view topics = bridge_view_topics(bridge, link);
         struct session_name buffer;
         const struct span name = bridge_session_name(bridge, link, &buffer);
-        for (uint32_t i = 0; i < side->rule_count; i++) {
-            const struct topic_rule *rule = &side->rules[i];
-            save_rule(state, batch, name, rule->id, SOURCE_LOG,
-                rule->stream == NULL ? &unused : &rule->stream->books);
+        for (uint32_t i = 0; i < topics.sides[POLICY_EXPORT].rule_count; i++) {
+            const struct topic_rule_view rule =
+                bridge_view_topic_rule(bridge, link, POLICY_EXPORT, i);
+            save_rule(state, batch, name, rule.id, SOURCE_LOG, &rule.log_books);
         }
-        LIST_EACH (const struct stream, stream, &topics->streams.log.streams, in_all) {
-            if (stream->rule == POLICY_NO_RULE && stream->rule_id.size > 0) {
-                save_rule(state, batch, name, stream->rule_id, SOURCE_LOG, &stream->books);
+        struct former_rule_view former = { .cursor = NULL };
+        while (bridge_next_former_rule(bridge, link, &former)) {
+            save_rule(state, batch, name, former.id, SOURCE_LOG, &former.log_books);
+        }
+        for (enum backlog_list which = BACKLOGS_PRESENT; which <= BACKLOGS_REMOVED; which++) {
+            struct backlog_view backlog = { .cursor = NULL };
+            while (bridge_next_backlog(bridge, link, which, now, &backlog)) {
+                save_rule(state, batch, name, backlog.rule_id, SOURCE_BACKLOG, &backlog.books);
+                note_backlog(state, batch, name, &backlog);
             }
         }
-        for (size_t i = 0; i < COUNT_OF(backlogs); i++) {
-            LIST_EACH (const struct kept_stream, stream, backlogs[i], in_link) {
-                save_rule(state, batch, name, stream->rule_id, SOURCE_BACKLOG, &stream->books);
-                note_backlog(state, batch, name, stream);
-            }
-        }
-        save_abandoned(state, batch, name, topics->streams.abandoned);
+        save_abandoned(state, batch, name, topics.abandoned);
     }
     save_backlogs(state, batch);
 }

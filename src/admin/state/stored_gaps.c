@@ -39,12 +39,12 @@ stored_gaps_save(struct admin_state *state, struct state_batch *batch)
     const struct wall now = admin_now(state->admin).wall;
     bool exports = false;
     for (uint32_t link = 0; admin_bridge_seek_link(state->admin, &link); link++) {
-        const struct link_topics *topics = bridge_link_topics(bridge, link);
+        const struct topics_view topics = bridge_view_topics(bridge, link);
         const struct span name = bridge_link_stats(bridge, link).name;
-        exports = exports || topics->sides[POLICY_EXPORT].accepts;
-        if (is_recent(&topics->streams.gap, now)) {
+        exports = exports || topics.sides[POLICY_EXPORT].accepts;
+        if (is_recent(&topics.gap, now)) {
             (void)json_object_setn_new(
-                gaps, (const char *)name.data, name.size, describe_gap(&topics->streams.gap));
+                gaps, (const char *)name.data, name.size, describe_gap(&topics.gap));
         }
     }
     /* A failing disk drops batches, so the last save repeats the gaps. */

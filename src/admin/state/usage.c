@@ -491,11 +491,10 @@ usage_turn(struct usage *usage, struct now now)
 static void
 note_topics(const struct admin_link *link, enum policy_direction direction, json_t *saved)
 {
-    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-    for (uint32_t i = 0; i < side->rule_count; i++) {
-        const struct topic_use use = side->rules[i].use;
-        (void)json_object_set_new(saved,
-            admin_topics_key(link, direction, "rule", side->rules[i].id).text,
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, direction); i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, direction, i);
+        const struct topic_use use = rule.use;
+        (void)json_object_set_new(saved, admin_topics_key(link, direction, "rule", rule.id).text,
             json_pack(
                 "[III]", (json_int_t)use.passed, (json_int_t)use.bytes, (json_int_t)use.dropped));
     }
@@ -506,12 +505,12 @@ static void
 save_topics(const struct usage *usage, struct state_batch *batch, const struct admin_link *link,
     enum policy_direction direction)
 {
-    const struct topic_side *side = &admin_topics_of(link)->sides[direction];
-    for (uint32_t i = 0; i < side->rule_count; i++) {
-        const struct topic_use use = side->rules[i].use;
+    for (uint32_t i = 0; i < admin_topic_rule_count(link, direction); i++) {
+        const struct topic_rule_view rule = admin_topic_rule(link, direction, i);
+        const struct topic_use use = rule.use;
         const json_int_t now[] = { (json_int_t)use.passed, (json_int_t)use.bytes,
             (json_int_t)use.dropped };
-        const struct reason key = admin_topics_key(link, direction, "rule", side->rules[i].id);
+        const struct reason key = admin_topics_key(link, direction, "rule", rule.id);
         json_int_t old[3] = { 0 };
         (void)json_unpack(
             json_object_get(usage->saved_topics, key.text), "[III]", &old[0], &old[1], &old[2]);
@@ -522,7 +521,7 @@ save_topics(const struct usage *usage, struct state_batch *batch, const struct a
         if (memcmp(now, old, sizeof(old)) != 0) {
             STATE_ADD(batch, STATE_ADD_TOPIC_USAGE, STATE_NUMBER(usage->hour * USAGE_HOUR_MS),
                 STATE_SPAN(link->stats.name), STATE_SPAN(link->stats.name),
-                STATE_TEXT(admin_bridge_direction(direction)), STATE_SPAN(side->rules[i].id),
+                STATE_TEXT(admin_bridge_direction(direction)), STATE_SPAN(rule.id),
                 STATE_NUMBER(now[0] - old[0]), STATE_NUMBER(now[1] - old[1]),
                 STATE_NUMBER(now[2] - old[2]));
         }

@@ -255,13 +255,13 @@ cache_find_call(const struct bridge *bridge, const struct answer_key *key, uint6
     return map_find(&bridge->cache.shared_calls, hash_call(&like), &like);
 }
 
-bool
+struct shared_call *
 cache_share_call(struct bridge *bridge, const struct shared_call *like)
 {
     struct map *calls = &bridge->cache.shared_calls;
     struct shared_call *shared = mem_take(&bridge->mem, sizeof(*shared));
     if (shared == NULL) {
-        return false;
+        return NULL;
     }
     *shared = *like;
     struct shared_call *former = map_replace(calls, hash_call(shared), shared, shared);
@@ -270,20 +270,17 @@ cache_share_call(struct bridge *bridge, const struct shared_call *like)
     }
     shared->is_indexed = former != NULL || map_insert(calls, hash_call(shared), shared);
     list_push(&shared->scope->calls, &shared->in_scope);
-    shared->call->shared = shared;
-    return true;
+    return shared;
 }
 
 void
-cache_release_call(struct bridge *bridge, struct call *call)
+cache_release_call(struct bridge *bridge, struct shared_call *shared)
 {
-    struct shared_call *shared = call->shared;
     if (shared->is_indexed) {
         (void)map_remove(&bridge->cache.shared_calls, hash_call(shared), shared);
     }
     list_remove(&shared->in_scope);
     mem_give(&bridge->mem, shared, sizeof(*shared));
-    call->shared = NULL;
 }
 
 /* An MPREG server passes the exception of a function on as a result with the member "error". */
@@ -305,34 +302,30 @@ may_be_error(struct bridge *bridge, struct span result)
 }
 
 void
-cache_store_result(struct bridge *bridge, const struct call *call, struct span result)
+cache_store_result(struct bridge *bridge, const struct shared_call *shared,
+    const struct rib_import *import, struct instant asked_at, struct span result)
 {
-    struct cache_scope *scope = call->shared->scope;
-    /* A sibling does not say how old its answer is. */
-    if (cache_scope_has_ended(scope) || call->out.hop != CALL_AT_LINK) {
-        return;
-    }
-    const struct rib_import *import =
-        rib_find_import(bridge->rib, call->out.session, call->out.route_id);
-    if (!cache_covers(bridge, import) || cache_find_scope(bridge, import) != scope) {
+    struct cache_scope *scope = shared->scope;
+    if (cache_scope_has_ended(scope) || !cache_covers(bridge, import) ||
+        cache_find_scope(bridge, import) != scope) {
         return;
     }
     const struct cache_terms *terms = cache_terms_of(import);
-    uint64_t took_ns = instant_between(call->started_at, bridge->now.mono);
+    uint64_t took_ns = instant_between(asked_at, bridge->now.mono);
     scope->lifetime_ns = max_u64(terms->for_ms, terms->stale_ms) * MS_NS;
     if (took_ns >= scope->lifetime_ns || may_be_error(bridge, result)) {
         return;
     }
     /* A slow call must not replace the answer of one that began later. */
     const struct stored_answer *known =
-        map_find(&scope->rule->store.by_key, call->shared->key.hash, &call->shared->key);
+        map_find(&scope->rule->store.by_key, shared->key.hash, &shared->key);
     struct stored_answer *answer =
-        known != NULL && known->asked_at.ns > call->started_at.ns
+        known != NULL && known->asked_at.ns > asked_at.ns
             ? NULL
-            : answer_store_put(&scope->rule->store, &call->shared->key, result);
+            : answer_store_put(&scope->rule->store, &shared->key, result);
     if (answer != NULL) {
         answer->session = import->session;
-        answer->asked_at = call->started_at;
+        answer->asked_at = asked_at;
         answer->took_us = (uint32_t)min_u64(took_ns / US_NS, UINT32_MAX);
         list_push(&scope->answers, &answer->in_scope);
     }
@@ -360,6 +353,12 @@ cache_step(struct bridge *bridge)
             heap_move(&bridge->cache.reviews, due, heap_time(next));
         }
     }
+}
+
+struct instant
+cache_deadline(const struct bridge *bridge)
+{
+    return instant_earlier(heap_deadline(&bridge->cache.reviews), bridge->cache.purge_again_at);
 }
 
 void

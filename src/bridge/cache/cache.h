@@ -13,6 +13,7 @@
 
 #include "base/heap.h"
 #include "bridge/cache/answer_store.h"
+#include "bridge/cache/cache_view.h"
 #include "bridge/rib/rib.h"
 #include "bridge/state/cache_use.h"
 
@@ -55,43 +56,11 @@ struct shared_call {
     bool is_indexed;       /* false: a later call has taken its place */
 };
 
-/* The stale answers of a link's present outage. */
-struct stale_answers {
-    uint64_t count;
-    uint64_t oldest_ns;
-    struct instant last_at;
-    uint32_t session; /* the import of the last one */
-    uint64_t route_id;
-};
-
-struct link_cache {
-    struct list rules;
-    struct list scopes;
-    struct map scopes_by_route;
-    struct stale_answers stale;
-};
-
-struct bridge_cache {
-    struct heap reviews; /* of all scopes, also ended ones */
-    struct map shared_calls;
-    uint64_t last_number;
-    /* Only purges.c writes these members: */
-    struct map purge_topics;
-    struct instant purge_again_at; /* or INSTANT_NEVER */
-    bool has_met_server;
-};
-
 void cache_init(struct bridge *bridge);
 /* After all links. */
 void cache_destroy(struct bridge *bridge);
 void cache_init_link(struct bridge *bridge, struct link *link);
 void cache_destroy_link(struct bridge *bridge, struct link *link);
-
-static inline const struct cache_terms *
-cache_terms_of(const struct rib_import *import)
-{
-    return &kept_attributes(&import->out)->cache;
-}
 
 /* Whether a rule of this direction has `cache`. NULL is allowed. */
 bool cache_is_in_policy(const struct policy *policy, enum policy_direction direction);
@@ -119,12 +88,14 @@ struct cache_scope *cache_ensure_scope(struct bridge *bridge, const struct rib_i
 /* The newest call with this key and variant, or NULL. */
 struct shared_call *cache_find_call(
     const struct bridge *bridge, const struct answer_key *key, uint64_t variant);
-/* Make `like->call` a shared call; it must have a copy. false: no memory. */
-MUST_CHECK bool cache_share_call(struct bridge *bridge, const struct shared_call *like);
-/* A shared call has succeeded with this result. It is stored unless the scope has ended, or it came by another route. */
-void cache_store_result(struct bridge *bridge, const struct call *call, struct span result);
+/* Register a copy of `like`, whose call must have a copy of its arguments. NULL: no memory. */
+MUST_CHECK struct shared_call *cache_share_call(
+    struct bridge *bridge, const struct shared_call *like);
+/* A shared call has got this result by `import`, which may be NULL. It is stored unless the scope has ended, or is another route's. */
+void cache_store_result(struct bridge *bridge, const struct shared_call *shared,
+    const struct rib_import *import, struct instant asked_at, struct span result);
 /* A shared call ends. */
-void cache_release_call(struct bridge *bridge, struct call *call);
+void cache_release_call(struct bridge *bridge, struct shared_call *shared);
 
 void cache_note_stale_answer(
     struct bridge *bridge, const struct rib_import *import, uint64_t age_ns);
@@ -147,15 +118,7 @@ void cache_note_import(
 
 /* Free some answers that have expired or ended. */
 void cache_step(struct bridge *bridge);
-
-/* ---- For operators ---- */
-
-struct cache_stats {
-    uint64_t answers;
-    uint64_t size;
-    uint64_t stale_count;     /* served in the present outage; 0: none, or it is over */
-    uint64_t stale_oldest_ns; /* of those */
-};
-struct cache_stats bridge_cache_stats(const struct bridge *bridge, uint32_t link);
+/* When cache_step() or purges_step() has work. */
+struct instant cache_deadline(const struct bridge *bridge);
 
 #endif

@@ -3,6 +3,7 @@
 #include "bridge/cache/purges.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/cache.h"
 #include "bridge/state/bridge_state.h"
 
 /* A path can be dead for this long before its session ends. */

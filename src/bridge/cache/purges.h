@@ -8,22 +8,13 @@
 #ifndef BRIDGE_CACHE_PURGES_H
 #define BRIDGE_CACHE_PURGES_H
 
-#include "base/list.h"
-#include "base/map.h"
+#include "bridge/cache/cache_view.h"
 #include "bridge/protocol/link_codec.h"
 #include "bridge/rib/rib.h"
 
 struct bridge;
 struct link;
 struct session;
-
-struct session_purges {
-    struct map routes; /* by route_id; each is in one of the lists */
-    struct list idle;
-    struct list due;
-    struct instant up_at; /* when the session was last seen up */
-    uint64_t far_boot;    /* link_hello.boot of the last greeting */
-};
 
 void purges_init(struct bridge *bridge);
 void purges_destroy(struct bridge *bridge);
@@ -70,14 +61,5 @@ void purges_note_import(
 void purges_receive(struct bridge *bridge, struct session *session, const struct link_purge *purge);
 
 void purges_flush(struct bridge *bridge, struct session *session);
-
-struct purge_counts {
-    uint64_t answers;   /* that this bridge had stored of the partner */
-    uint64_t functions; /* of ours, whose answers the partner is told to drop */
-    bool is_waiting;    /* a bridge of the partner that may have answers cannot be told now */
-};
-
-/* End all stored answers of a link, at both ends. Within a step, or between two. */
-struct purge_counts bridge_purge_link(struct bridge *bridge, uint32_t link);
 
 #endif

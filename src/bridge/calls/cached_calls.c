@@ -199,8 +199,10 @@ begin_sharing(struct bridge *bridge, struct call *call, const struct lookup *loo
         .time_ns = lookup->time_ns,
         .session = import->session,
     };
-    if (call_table_set_caller_timer(&bridge->calls, &call->first) &&
-        cache_share_call(bridge, &like)) {
+    if (call_table_set_caller_timer(&bridge->calls, &call->first)) {
+        call->shared = cache_share_call(bridge, &like);
+    }
+    if (call->shared != NULL) {
         call->cached.use = CACHE_MISS;
         call->deadline = instant_after(call->started_at, like.time_ns);
     }

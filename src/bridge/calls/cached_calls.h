@@ -13,6 +13,7 @@
 #ifndef BRIDGE_CALLS_CACHED_CALLS_H
 #define BRIDGE_CALLS_CACHED_CALLS_H
 
+#include "bridge/cache/cache.h"
 #include "bridge/calls/decision.h"
 
 /* Whether cached_calls_serve() may have something to do. */

@@ -3,7 +3,9 @@
 #include "bridge/calls/finish.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/cache.h"
 #include "bridge/calls/attempts.h"
+#include "bridge/calls/calls_view.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/outbound.h"
 #include "bridge/protocol/link_codec.h"
@@ -300,7 +302,8 @@ remove_call(struct bridge *bridge, struct call *call)
         repeats_forget(&bridge->repeats, call->repeat);
     }
     if (call->shared != NULL) {
-        cache_release_call(bridge, call);
+        cache_release_call(bridge, call->shared);
+        call->shared = NULL;
     }
     call_table_remove(&bridge->calls, call);
 }
@@ -349,8 +352,11 @@ answer_cluster(struct bridge *bridge, const struct call *call, const struct link
             record_outbound(bridge, caller, counted, NULL, result->body);
         }
     }
-    if (ok && call->shared != NULL) {
-        cache_store_result(bridge, call, result->body);
+    /* A sibling does not say how old its answer is. */
+    if (ok && call->shared != NULL && call->out.hop == CALL_AT_LINK) {
+        cache_store_result(bridge, call->shared,
+            rib_find_import(bridge->rib, call->out.session, call->out.route_id), call->started_at,
+            result->body);
     }
 }
 

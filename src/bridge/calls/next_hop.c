@@ -2,6 +2,7 @@
 /* next_hop.c - see next_hop.h. */
 #include "bridge/calls/next_hop.h"
 
+#include "bridge/cache/cache.h"
 #include "bridge/calls/attempts.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/path_limits.h"

@@ -10,17 +10,22 @@
  */
 #include "bridge/bridge.h"
 
+#include "bridge/cache/cache.h"
+#include "bridge/cache/purges.h"
 #include "bridge/calls/hold.h"
 #include "bridge/control/link/link_sessions.h"
 #include "bridge/control/ports/cluster_health.h"
 #include "bridge/control/ports/cluster_port.h"
 #include "bridge/control/ports/specs.h"
+#include "bridge/control/reactions.h"
 #include "bridge/control/reconfigure.h"
 #include "bridge/control/session/session_step.h"
 #include "bridge/control/stopping.h"
+#include "bridge/services/services.h"
 #include "bridge/siblings/sibling_offers.h"
 #include "bridge/state/bridge_state.h"
 #include "bridge/state/link_block.h"
+#include "bridge/topics/topics.h"
 #include "core/limits.h"
 
 /* What we compose in one piece: a batch of announcements with long names, or the head of a call. */
@@ -52,9 +57,8 @@ create_links(struct bridge *bridge, const struct bridge_link_config *configs)
     bridge->links = take(bridge, sizeof(struct link));
     bridge->link_names = take(bridge, sizeof(struct span));
     bridge->link_federations = take(bridge, sizeof(struct span));
-    bridge->topics.exporting = take(bridge, sizeof(uint32_t));
-    bool is_complete = bridge->links != NULL && bridge->link_names != NULL &&
-                       bridge->link_federations != NULL && bridge->topics.exporting != NULL;
+    bool is_complete =
+        bridge->links != NULL && bridge->link_names != NULL && bridge->link_federations != NULL;
     for (uint32_t i = 0; is_complete && i < bridge->config.link_count; i++) {
         is_complete = link_sessions_init(bridge, i, &configs[i]);
     }
@@ -143,16 +147,16 @@ bridge_create(
     call_table_init(&bridge->calls, &bridge->mem, hash_key);
     bridge->calls.link_count = config->link_count;
     list_init(&bridge->hold.cursor);
-    siblings_init(bridge, cluster_port_siblings_listener());
+    siblings_init(bridge);
     siblings_init_offers(bridge);
-    topics_init_bridge(bridge);
+    bool has_topics = topics_init_bridge(bridge);
     services_init_bridge(bridge);
     fifo_init(&bridge->traces, &bridge->mem);
     repeats_init(&bridge->repeats, &bridge->mem, hash_key);
     cache_init(bridge);
     purges_init(bridge);
     bridge_events_init(bridge);
-    if (!create_tables(bridge, config->links) || !reload_init(bridge)) {
+    if (!has_topics || !create_tables(bridge, config->links) || !reload_init(bridge)) {
         bridge_free(bridge);
         return NULL;
     }
@@ -188,7 +192,6 @@ bridge_free(struct bridge *bridge)
     topics_destroy_bridge(bridge);
     services_destroy_bridge(bridge);
     work_scheduler_destroy(bridge);
-    give(bridge, bridge->topics.exporting, sizeof(uint32_t));
     give(bridge, bridge->links, sizeof(struct link));
     give(bridge, bridge->link_names, sizeof(struct span));
     give(bridge, bridge->link_federations, sizeof(struct span));
@@ -321,7 +324,7 @@ start(struct bridge *bridge, const struct event *event)
 {
     bridge->started_at = bridge->now.mono;
     member_step(bridge->member, event);
-    link_block_collect(bridge);
+    react(bridge, link_block_collect(bridge));
     BRIDGE_EACH_LINK (bridge, link) {
         link_admin_start(bridge, link);
         probes_start(bridge, link->sessions[0]);
@@ -456,7 +459,7 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     if (work_scheduler_only_forwarded(bridge, event)) {
         return &bridge->actions;
     }
-    siblings_step(bridge);
+    cluster_port_poll_siblings(bridge);
     siblings_expire(bridge, now.mono);
     if (work_scheduler_is_full_pass(bridge, event)) {
         work_scheduler_request_full_pass(&bridge->scheduler);
@@ -471,7 +474,6 @@ bridge_step(struct bridge *bridge, const struct event *event, struct now now)
     reload_step(bridge);
     specs_step(bridge);
     topics_step(bridge);
-    keep_step(bridge);
     services_step(bridge);
     cluster_port_settle(bridge);
     rib_pass_on(bridge->rib);
@@ -515,14 +517,13 @@ bridge_deadline(const struct bridge *bridge, struct now now)
     at = instant_earlier(at, bridge_events_deadline(bridge));
     at = instant_earlier(at, reconfigure_deadline(bridge));
     at = instant_earlier(at, specs_deadline(bridge));
-    at = instant_earlier(at, instant_earlier(bridge->topics.due, services_deadline(bridge)));
-    at = instant_earlier(at, keep_deadline(bridge));
+    at = instant_earlier(at, topics_deadline(bridge));
+    at = instant_earlier(at, services_deadline(bridge));
     at = instant_earlier(at, rib_damping_deadline(bridge->rib));
     at = instant_earlier(at, rib_has_work(bridge->rib) ? now.mono : rules_change_at(bridge, now));
     at = instant_earlier(at, bridge->stop.phase_ends);
     at = instant_earlier(at, hold_deadline(bridge));
-    at = instant_earlier(at, heap_deadline(&bridge->cache.reviews));
-    at = instant_earlier(at, bridge->cache.purge_again_at);
+    at = instant_earlier(at, cache_deadline(bridge));
     at = bridge->scheduler.is_unordered ? instant_earlier(at, bridge_links_due(bridge)) : at;
     return instant_earlier(at, work_scheduler_deadline(&bridge->scheduler, now));
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* bridge_stats.c - what operators see of the bridge and its links. */
 #include "base/minmax.h"
+#include "bridge/calls/calls_view.h"
 #include "bridge/state/bridge_state.h"
 
 struct bridge_stats

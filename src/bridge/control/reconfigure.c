@@ -2,7 +2,10 @@
 /* reconfigure.c - what needs memory comes first, then what cannot fail; sessions begin and end in the next step. */
 #include "bridge/control/reconfigure.h"
 
+#include "bridge/cache/purges.h"
+#include "bridge/control/link/link_policy.h"
 #include "bridge/control/link/link_sessions.h"
+#include "bridge/control/reactions.h"
 #include "bridge/control/session/session_step.h"
 #include "bridge/siblings/sibling_offers.h"
 #include "bridge/state/bridge_state.h"
@@ -42,7 +45,7 @@ leave_index(struct bridge *bridge, struct link *link)
         link_session_rename(&link->sessions[i]->protocol);
     }
     rib_retire_link(bridge->rib, link->index);
-    bridge_note_policy(bridge);
+    react(bridge, (struct change){ .kind = CHANGE_POLICY });
 }
 
 /* An index more, which is free. false: no memory. */
@@ -158,7 +161,7 @@ change_settings(struct bridge *bridge, const struct bridge_config *config)
 static void
 collect_blocks(struct bridge *bridge)
 {
-    link_block_collect(bridge);
+    react(bridge, link_block_collect(bridge));
     if (bridge->blocked.count > 0) {
         purges_note_block(bridge);
     }
@@ -237,7 +240,7 @@ apply_change(
         LOG_INFO(bridge->log, "link.removed", LOG_SPAN("link", link_name(link)));
         link_admin_remove(bridge, link);
         leave_index(bridge, link);
-        link_block_collect(bridge);
+        react(bridge, link_block_collect(bridge));
         break;
     }
 }

@@ -2,6 +2,7 @@
 /* reload.c - policies change all together, after a look at what that does, or not at all. */
 #include "bridge/control/reload.h"
 
+#include "bridge/control/link/link_policy.h"
 #include "bridge/state/bridge_state.h"
 #include "bridge/topics/keep/keep_preview.h"
 #include "bridge/topics/origins/way_views.h"
@@ -168,9 +169,10 @@ compare_section(struct bridge *bridge, uint32_t link, enum policy_subject subjec
     struct rib_comparison *counted = &reload->sections[link * POLICY_SUBJECT_COUNT + subject];
     arena_init(&scratch, &bridge->mem);
     for (; comparer.direction <= POLICY_IMPORT; comparer.direction++) {
-        const struct topic_seen *seen = NULL;
-        while (subject == POLICY_TOPICS &&
-               (seen = bridge_next_topic(bridge, link, comparer.direction, seen)) != NULL) {
+        struct recent_topics recent;
+        bridge_view_recent_topics(bridge, link, comparer.direction, &recent);
+        for (uint32_t i = 0; subject == POLICY_TOPICS && i < recent.count; i++) {
+            const struct recent_topic *seen = &recent.items[i];
             struct link_way_names names;
             compare_name(reload, &comparer, counted, seen->topic,
                 bridge_topic_path(bridge, link, comparer.direction, seen, &names));

@@ -2,10 +2,11 @@
 /* stopping.c - see stopping.h. */
 #include "bridge/control/stopping.h"
 
-#include "bridge/calls/hold.h"
 #include "bridge/calls/link_calls.h"
 #include "bridge/calls/retry.h"
+#include "bridge/control/reactions.h"
 #include "bridge/siblings/sibling_offers.h"
+#include "bridge/topics/topics.h"
 
 /* For the cluster to confirm that it sends no more calls; part of BRIDGE_DRAIN_NS. */
 #define CONFIRM_NS SEC_NS
@@ -22,14 +23,13 @@ enter(struct bridge *bridge, enum stop_phase phase, struct instant until)
     bridge->stop.phase = phase;
     bridge->stop.phase_ends = until;
     work_scheduler_request_full_pass(&bridge->scheduler);
-    topics_wake(&bridge->topics);
+    react(bridge, (struct change){ .kind = CHANGE_STOP_PHASE });
 }
 
 static void
 drain_links(struct bridge *bridge)
 {
     bridge->stopping = true;
-    hold_wake(bridge);
     enter(bridge, STOP_DRAINING, bridge->stop.calls_end);
     BRIDGE_EACH_SESSION (bridge, session) {
         if (bridge->stop.at_once) {
@@ -67,9 +67,9 @@ withdraw(struct bridge *bridge)
 {
     const struct bridge_config *config = &bridge->config;
     struct bridge_stop *stop = &bridge->stop;
-    services_review(&bridge->services);
+    react(bridge, (struct change){ .kind = CHANGE_STOP_PLAN });
     /* A sibling that has just started may not get busy topics yet. */
-    bool shares_topics = bridge->topics.exporting_count > 0 && has_running_sibling(bridge);
+    bool shares_topics = topics_has_exports(bridge) && has_running_sibling(bridge);
     bool waits =
         (bridge->siblings.offers > 0 || shares_topics) && member_has_servers(bridge->member);
     enter(bridge, STOP_WITHDRAWING,
@@ -95,7 +95,7 @@ stopping_begin(struct bridge *bridge, bool for_good)
         LOG_U64("calls", call_table_count(&bridge->calls)));
     stop->calls_end = instant_after(bridge->now.mono, BRIDGE_DRAIN_NS);
     stop->grace_ns = for_good ? 0 : config->live.restart_grace_ns;
-    services_review(&bridge->services);
+    react(bridge, (struct change){ .kind = CHANGE_STOP_PLAN });
     stop->at_once = for_good || (stop->grace_ns == 0 && config->live.leave_time_ns == 0 &&
                                     bridge->siblings.offers == 0);
     if (stop->at_once) {
@@ -140,7 +140,7 @@ is_drained(struct bridge *bridge)
         (instant_reached(last_second, bridge->now.mono) && !has_transfers(bridge, true))) {
         topics_prepare_exit(bridge, has_running_sibling(bridge));
     } else if (!instant_reached(last_second, bridge->now.mono)) {
-        bridge->topics.due = instant_earlier(bridge->topics.due, last_second);
+        topics_review_by(bridge, last_second);
     }
     if (calls_ended && topics_close_sessions(bridge)) {
         return true;

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_CHANGES_H
 #define BRIDGE_SERVICES_SERVICE_CHANGES_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 struct service_changes {
     uint32_t withdrawals[2]; /* tokens of arrays of ids, or 0; [1]: their providers have gone */

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_CHOICE_H
 #define BRIDGE_SERVICES_SERVICE_CHOICE_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 /* A copy that is in effect. */
 struct service_candidate {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* service_entries.c - the counts and entries for operators; see services.h. Entries are not stored, so each is judged as it is listed. */
 #include "base/minmax.h"
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 /* A partner without LINK_FEATURE_RECORDS gets nothing in transit. */
 static bool

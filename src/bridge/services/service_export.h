@@ -8,7 +8,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_EXPORT_H
 #define BRIDGE_SERVICES_SERVICE_EXPORT_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 enum service_offer {
     SERVICE_OFFER_SAME = 0,

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_IMPORT_H
 #define BRIDGE_SERVICES_SERVICE_IMPORT_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 /* Choose for each marked name, update its advertisements, and sweep the leftovers. false: memory or room ran out. */
 MUST_CHECK bool service_import_marked(struct bridge *bridge);

@@ -7,7 +7,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_LOCALS_H
 #define BRIDGE_SERVICES_SERVICE_LOCALS_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 void service_locals_init(struct bridge *bridge);
 /* Before the routes and the names. */

@@ -3,7 +3,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_NAMES_H
 #define BRIDGE_SERVICES_SERVICE_NAMES_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 void service_names_init(struct bridge *bridge);
 /* After the sessions' tables, the locals and the routes. */

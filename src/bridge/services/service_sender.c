@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "bridge/services/service_changes.h"
+#include "bridge/services/services.h"
 
 /* A frame of changes ends with the record that makes it this large. A hub has frames in flight on all its links at once. */
 #define BATCH_SIZE ((size_t)16 * 1024)

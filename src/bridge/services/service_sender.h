@@ -10,7 +10,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_SENDER_H
 #define BRIDGE_SERVICES_SERVICE_SENDER_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 /* The slots of routes in one struct service_marks. */
 #define SERVICE_MARKED_SLOTS 64u

@@ -8,7 +8,7 @@
 #ifndef BRIDGE_SERVICES_SERVICE_TABLE_H
 #define BRIDGE_SERVICES_SERVICE_TABLE_H
 
-#include "bridge/services/service_state.h"
+#include "bridge/services/service_parts.h"
 
 void service_table_init(struct bridge *bridge, struct session *session);
 void service_table_destroy(struct bridge *bridge, struct session *session);

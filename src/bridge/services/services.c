@@ -60,7 +60,7 @@ services_init_link(struct bridge *bridge, struct link *link)
     list_init(&link->services.in_marked);
     list_init(&link->services.in_reviews);
     list_init(&link->services.in_refills);
-    services_review(&bridge->services);
+    services_review(bridge);
 }
 
 void

@@ -133,3 +133,16 @@ claims_withdraw_others(struct bridge *bridge, enum claim_kind kind, const struct
         }
     }
 }
+
+enum change_kind
+claims_change_of(enum claim_kind kind)
+{
+    switch (kind) {
+    case CLAIM_CARRIER:
+    case CLAIM_ORIGIN:
+        break;
+    case CLAIM_SERVICES:
+        return CHANGE_SERVICE_CLAIM;
+    }
+    return CHANGE_TOPIC_CLAIM;
+}

@@ -8,6 +8,7 @@
 #ifndef BRIDGE_SIBLINGS_CLAIMS_H
 #define BRIDGE_SIBLINGS_CLAIMS_H
 
+#include "bridge/state/change.h"
 #include "core/member/catalog/items.h"
 
 struct bridge;
@@ -54,5 +55,8 @@ MUST_CHECK bool claims_withdraw(struct bridge *bridge, enum claim_kind kind, str
 
 /* Withdraw each claim of this bridge and kind whose subject is not a key of `kept`, a map by text with the bridge's hash key. */
 void claims_withdraw_others(struct bridge *bridge, enum claim_kind kind, const struct map *kept);
+
+/* The change to report when a claim of this kind changes. */
+enum change_kind claims_change_of(enum claim_kind kind);
 
 #endif

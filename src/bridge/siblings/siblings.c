@@ -7,10 +7,9 @@
 /* ---- The table ---- */
 
 void
-siblings_init(struct bridge *bridge, struct siblings_listener listener)
+siblings_init(struct bridge *bridge)
 {
     list_init(&bridge->siblings.table);
-    bridge->siblings.listener = listener;
     bridge->siblings.due = INSTANT_NEVER;
 }
 
@@ -54,7 +53,7 @@ find_sibling(const struct bridge *bridge, struct span url)
     return NULL;
 }
 
-/* A new sibling is DOWN until siblings_step(). NULL: no memory; the next refresh of its descriptor or claim tries again. */
+/* A new sibling is DOWN until siblings_poll(). NULL: no memory; the next refresh of its descriptor or claim tries again. */
 static struct sibling *
 ensure_sibling(struct bridge *bridge, struct span url)
 {
@@ -99,33 +98,33 @@ find_claim(const struct bridge *bridge, const struct sibling *sibling, enum clai
     return map_find(&sibling->claims[kind], hash_bytes(&bridge->hash_key, subject), &subject);
 }
 
-void
+enum change_kind
 siblings_note_item(struct bridge *bridge, enum item_change change, const struct item *item)
 {
     const struct member_config *own = &bridge->config.member;
     struct span url = item->is.key.node_id;
     struct sibling_claim fresh;
     if (!claims_read_id(item, &fresh) || span_equal(url, own->url)) {
-        return;
+        return CHANGE_NONE;
     }
     /* Bridges of other clusters can be direct peers. */
     bool exists = change != ITEM_GOES && span_equal(item->is.cluster_id, own->cluster_id);
     struct sibling *sibling = exists ? ensure_sibling(bridge, url) : find_sibling(bridge, url);
     if (sibling == NULL) {
-        return;
+        return CHANGE_NONE;
     }
     struct map *claims = &sibling->claims[fresh.kind];
     uint64_t hash = hash_bytes(&bridge->hash_key, fresh.subject);
     struct sibling_claim *claim = map_find(claims, hash, &fresh.subject);
     if (claim != NULL && exists && change == ITEM_REFRESHED) {
-        return;
+        return CHANGE_NONE;
     }
     exists = exists && claims_read_tags(bridge, item, &fresh);
     if (exists && claim == NULL) {
         claim = map_insert_new(claims, hash, sizeof(*claim), fresh.subject);
     }
     if (claim == NULL) {
-        return;
+        return CHANGE_NONE;
     }
     if (exists) {
         fresh.subject = claim->subject;
@@ -133,7 +132,7 @@ siblings_note_item(struct bridge *bridge, enum item_change change, const struct 
     } else {
         free_claim(bridge, map_remove(claims, hash, &fresh.subject));
     }
-    bridge->siblings.listener.claim_changed(bridge, fresh.kind);
+    return claims_change_of(fresh.kind);
 }
 
 const struct sibling_claim *
@@ -161,8 +160,9 @@ siblings_have_claim(const struct bridge *bridge, enum claim_kind kind, struct sp
 
 /* ---- States ---- */
 
-static void
-update_sibling(struct bridge *bridge, struct sibling *sibling)
+/* Returns whether its state or its process has changed. */
+static bool
+update_sibling(struct bridge *bridge, struct sibling *sibling, bool knows_cluster)
 {
     const struct member_contact contact = member_contact_of(bridge->member, sibling->url);
     enum sibling_state state_before = sibling->liveness.state;
@@ -171,16 +171,14 @@ update_sibling(struct bridge *bridge, struct sibling *sibling)
     if (contact.is_connected) {
         sibling->instance = claims_hash_instance(bridge, contact.instance_id);
     }
-    if (sibling->instance != instance_before && bridge->topics.knows_cluster) {
+    if (sibling->instance != instance_before && knows_cluster) {
         sibling->instance_since = bridge->now.mono;
     }
     if (sibling->liveness.state != state_before) {
         LOG_INFO(bridge->log, "sibling.state", LOG_SPAN("sibling", sibling->url),
             LOG_TEXT("state", sibling_state_name(sibling->liveness.state)));
     }
-    if (sibling->liveness.state != state_before || sibling->instance != instance_before) {
-        bridge->siblings.listener.state_changed(bridge, sibling);
-    }
+    return sibling->liveness.state != state_before || sibling->instance != instance_before;
 }
 
 static bool
@@ -194,18 +192,25 @@ has_left(const struct bridge *bridge, const struct sibling *sibling)
            !member_is_bridge(bridge->member, sibling->url);
 }
 
-void
-siblings_step(struct bridge *bridge)
+struct sibling *
+siblings_poll(struct bridge *bridge, struct sibling *after, bool knows_cluster)
 {
     struct siblings *siblings = &bridge->siblings;
+    for (struct list *at = after == NULL ? siblings->table.next : after->in_table.next;
+         at != &siblings->table; at = at->next) {
+        struct sibling *sibling = CONTAINER_OF(at, struct sibling, in_table);
+        if (update_sibling(bridge, sibling, knows_cluster)) {
+            return sibling;
+        }
+    }
     siblings->due = INSTANT_NEVER;
     LIST_EACH (struct sibling, sibling, &siblings->table, in_table) {
-        update_sibling(bridge, sibling);
         siblings->due = instant_earlier(siblings->due, sibling->liveness.due);
         if (has_left(bridge, sibling)) {
             free_sibling(bridge, sibling);
         }
     }
+    return NULL;
 }
 
 enum sibling_state

@@ -2,7 +2,7 @@
 /*
  * siblings.h - the table of the other bridges of our cluster (docs/internals/siblings.md). Only siblings.c writes it.
  *
- *   siblings.c        the table, and its change events       liveness.c  the state of one sibling
+ *   siblings.c        the table, and its changes             liveness.c  the state of one sibling
  *   sibling_offers.c  which offers are left to siblings      claims.c    the form of claims, and our own
  *   sibling_notes.c   the messages between siblings
  *
@@ -24,18 +24,9 @@ struct sibling {
     struct map claims[CLAIM_KIND_COUNT]; /* struct sibling_claim, by subject */
 };
 
-/* The callbacks may read the table. They run inside the member's step, so they must not advertise or withdraw items. */
-struct siblings_listener {
-    /* Its state has changed, or another process has its URL. Either can change which of its claims are in force. */
-    void (*state_changed)(struct bridge *bridge, const struct sibling *sibling);
-    /* A sibling has made, changed or withdrawn a claim. */
-    void (*claim_changed)(struct bridge *bridge, enum claim_kind kind);
-};
-
 struct siblings {
-    struct list table; /* in the order of the URLs */
-    struct siblings_listener listener;
-    struct instant due; /* of siblings_step() */
+    struct list table;  /* in the order of the URLs */
+    struct instant due; /* of siblings_poll() */
     /* The following fields belong to sibling_offers.c. */
     uint64_t offers; /* entries of other bridges in the catalog */
     struct map lost; /* names that an outage has taken recently */
@@ -45,7 +36,7 @@ struct siblings {
 #define BRIDGE_EACH_SIBLING(bridge_, sibling_)                                                     \
     LIST_EACH (const struct sibling, sibling_, &(bridge_)->siblings.table, in_table)
 
-void siblings_init(struct bridge *bridge, struct siblings_listener listener);
+void siblings_init(struct bridge *bridge);
 void siblings_destroy(struct bridge *bridge);
 
 /* ---- Inputs ---- */
@@ -54,10 +45,15 @@ void siblings_destroy(struct bridge *bridge);
 void siblings_note_bridge(struct bridge *bridge, struct span url);
 
 /* An item of the catalog has changed. */
-void siblings_note_item(struct bridge *bridge, enum item_change change, const struct item *item);
+MUST_CHECK enum change_kind siblings_note_item(
+    struct bridge *bridge, enum item_change change, const struct item *item);
 
-/* Update the states: at `due`, and after each event that may have changed a contact. */
-void siblings_step(struct bridge *bridge);
+/*
+ * Update the states: at `due`, and after each event that may have changed a contact. Returns the next sibling whose state or process
+ * has changed; start with NULL, and go on until NULL. Before the bridge `knows_cluster`, a process that it meets may be an old one.
+ */
+MUST_CHECK struct sibling *siblings_poll(
+    struct bridge *bridge, struct sibling *after, bool knows_cluster);
 
 /* ---- Questions ---- */
 

@@ -173,16 +173,16 @@ bridge_record_call(struct bridge *bridge, const struct call_record *call)
     if (call->session == SESSION_NONE) {
         return;
     }
-    struct link_counters *link = &bridge_session(bridge, call->session)->counters;
+    struct link_counters *counters = &bridge_session(bridge, call->session)->counters;
     struct bridge_call_stats *stats =
-        call->direction == POLICY_EXPORT ? &link->from_link : &link->to_link;
+        call->direction == POLICY_EXPORT ? &counters->from_link : &counters->to_link;
     uint64_t took_ns = instant_between(call->started_at, bridge->now.mono);
     stats->by_result[call->result]++;
     stats->buckets[bridge_call_bucket(took_ns)]++;
     stats->sum_ns += took_ns;
     if (call->cached.use != CACHE_UNUSED) {
-        link->cache.by_use[call->cached.use]++;
-        link->cache.saved_ns += call->cached.saved_us * US_NS;
+        counters->cache.by_use[call->cached.use]++;
+        counters->cache.saved_ns += call->cached.saved_us * US_NS;
     }
 }
 

@@ -1,32 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * bridge_state.h - what the files of the engine share. Private to src/bridge.
+ * bridge_state.h - struct bridge, which all rooms of the engine share. Private to src/bridge.
  *
- * They call each other in one direction, from the top of this list down; results go back up:
+ * The bridge, each link and each session embed one struct for each higher room. This room calls none of them: it returns a
+ * change (change.h).
  *
- *   bridge.c         birth, the order of a step                   bridge_stats.c  what operators see
- *   reconfigure.c    other settings; links that come and go       stopping.c      the order of leaving
- *   reload.c         other policies for all links at once
- *   partner/         links: their sessions, administrative state and limits
- *   session/         the relation with one remote bridge          ports/          the cluster
- *   calls/           calls of every origin
- *   cache/           stored answers, and purges
- *   topics/          publications                                 services/       service records
- *   keep/            publications that wait on disk
- *   siblings/        the other bridges of our cluster: their liveness, claims and offers
- *   unclaimed.c      an engine of its own: calls that waited for a restart in vain
- *   bridge_events.c  the last events                              bridge_state.c  composing and errors
- *   work_scheduler.c which sessions a step visits
+ *   link.c            what all bridges of a partner share    link_block.c    what a block covers
+ *   session.h         the relation with one of them          reachability.c  whether it can carry calls
+ *   probes.c          calls that test a session              penalties.c     whom its failures count against
+ *   call_limits.c     the limits of rules                    call_error.c    the errors of calls
+ *   bridge_events.c   the last events                        bridge_state.c  composing messages and errors
+ *   work_scheduler.c  which sessions a step visits
  */
 #ifndef BRIDGE_STATE_BRIDGE_STATE_H
 #define BRIDGE_STATE_BRIDGE_STATE_H
 
 #include "bridge/bridge.h"
 #include "bridge/calls/call_table.h"
-#include "bridge/control/ports/cluster_health.h"
 #include "bridge/siblings/siblings.h"
 #include "bridge/state/link.h"
 #include "bridge/state/link_block.h"
+#include "core/member/peers/cluster_verdict.h"
 
 /* A power of two: connections are numbered by their slots. */
 #define BRIDGE_GUESSES 4096u
@@ -60,6 +54,15 @@ struct round_robin {
     uint64_t counter;
     struct instant used_at; /* by the last call */
     uint32_t burst_size;    /* calls that have shared the present value */
+};
+
+/* The result of the last round of checks in the cluster. Only cluster_health.c writes it. */
+struct cluster_health {
+    enum cluster_verdict verdict;
+    bool defers;     /* to a sibling, for topics and calls */
+    bool is_cut_off; /* and no member answers, so it carries no topics at all */
+    bool
+        is_unreachable; /* calls of the cluster's own functions may hang; routes in transit do not need the cluster */
 };
 
 enum stop_phase {
@@ -163,15 +166,6 @@ bridge_first_session(const struct bridge *bridge, uint32_t link)
          (session_) = (session_)->next != NULL                                                     \
                           ? (session_)->next                                                       \
                           : bridge_first_session(bridge_, (session_)->link->index + 1))
-
-/* The policy of some link changes. */
-static inline void
-bridge_note_policy(struct bridge *bridge)
-{
-    bridge->specs.wanted = true;
-    bridge->topics.policies_changed = true;
-    services_review(&bridge->services);
-}
 
 /* The time that a call may take: the default, or its rule's timeout if that is longer. `limit` may be NULL. */
 uint64_t bridge_call_time(const struct bridge *bridge, const struct call_limit *limit);

@@ -10,16 +10,6 @@ link_policy(const struct bridge *bridge, const struct link *link)
     return rib_policy(bridge->rib, link->index);
 }
 
-bool
-link_replace_policy(struct bridge *bridge, struct link *link, struct policy *policy)
-{
-    bridge_note_policy(bridge);
-    (void)bridge_purge_link(bridge, link->index);
-    return rib_replace_policy(bridge->rib, link->index, policy) &&
-           call_limits_replace(
-               &link->call_limits, policy, rib_policy_number(bridge->rib, link->index));
-}
-
 struct token_bucket *
 link_update_bucket(struct bridge *bridge, struct link *link)
 {

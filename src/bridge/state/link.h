@@ -2,9 +2,11 @@
 /*
  * link.h - the relation with one partner. It has what all of the partner's bridges share, and owns a session for each of them.
  *
- *   link.c           the limits that calls and updates share     link_sessions.c  making sessions; which one gets a connection
- *   link_admin.c     what the operator wants                     table_limits.c   a partner that announces too much
- *   link_commands.c  verbs that wait for the next step    link_block.c     what a block covers
+ * The files of control/link change it:
+ *
+ *   link_sessions.c  making sessions; which one gets a connection    link_policy.c   another policy
+ *   link_admin.c     what the operator wants                         table_limits.c  a partner that announces too much
+ *   link_commands.c  verbs that wait for the next step
  *
  * The link's policy and exports are in the RIB. A link without a connected bridge has one session, which dials or waits, and holds
  * the reason why the link is down.
@@ -81,10 +83,6 @@ session_is_blocked(const struct session *session)
 
 /* NULL: nothing passes. */
 struct policy *link_policy(const struct bridge *bridge, const struct link *link);
-
-/* Evaluate by another policy from now on. false: no memory; the policy may be replaced, but its limits of calls are not. */
-MUST_CHECK bool link_replace_policy(
-    struct bridge *bridge, struct link *link, struct policy *policy);
 
 /* The bucket of import.limits.updates; NULL: there is no such limit. A new policy begins with a full one. */
 struct token_bucket *link_update_bucket(struct bridge *bridge, struct link *link);

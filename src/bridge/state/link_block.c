@@ -35,7 +35,7 @@ is_disabled_in_files(const struct bridge *bridge, struct span federation)
     return has_link;
 }
 
-void
+struct change
 link_block_collect(struct bridge *bridge)
 {
     const struct block_list *list = &bridge->block_list;
@@ -43,7 +43,6 @@ link_block_collect(struct bridge *bridge)
     const uint32_t capacity = COUNT_OF(blocked->items);
     blocked->count = list->list == NULL ? 0 : list->list(list->owner, blocked->items, capacity);
     bridge->has_disabled_link = false;
-    services_review(&bridge->services);
     BRIDGE_EACH_LINK (bridge, link) {
         const struct text_list known = { blocked->items, blocked->count };
         const struct span federation = link_federation(link);
@@ -53,6 +52,7 @@ link_block_collect(struct bridge *bridge)
             blocked->items[blocked->count++] = federation;
         }
     }
+    return (struct change){ .kind = CHANGE_BLOCKS };
 }
 
 bool

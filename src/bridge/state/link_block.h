@@ -4,6 +4,7 @@
 #define BRIDGE_STATE_LINK_BLOCK_H
 
 #include "bridge/bridge.h"
+#include "bridge/state/change.h"
 
 struct link;
 
@@ -14,7 +15,7 @@ struct blocked_names {
 };
 
 /* Rebuild bridge->blocked. Call it at the start, and whenever the block list or the configuration of links has changed. */
-void link_block_collect(struct bridge *bridge);
+MUST_CHECK struct change link_block_collect(struct bridge *bridge);
 
 enum link_block link_block_find(const struct bridge *bridge, const struct link *link);
 

@@ -2,7 +2,6 @@
 /* reachability.c - see reachability.h. */
 #include "bridge/state/reachability.h"
 
-#include "bridge/calls/hold.h"
 #include "bridge/state/bridge_state.h"
 
 /* The open calls of a session are reviewed once for all routes that become unreachable within this time. */
@@ -29,16 +28,15 @@ present_state(const struct bridge *bridge, const struct session *session)
                                                                         : REACHABILITY_WORKING;
 }
 
-struct reachability_losses
+struct reachability_changes
 reachability_poll(struct bridge *bridge, struct session *session)
 {
     struct reachability *own = &session->reachability;
-    struct reachability_losses losses = { .session = false };
+    struct reachability_changes changes = { .count = 0 };
     enum reachability_state before = own->state;
     own->state = present_state(bridge, session);
     if ((before == REACHABILITY_CLOSED) != (own->state == REACHABILITY_CLOSED)) {
-        topics_wake(&bridge->topics);
-        hold_wake(bridge);
+        changes.kinds[changes.count++] = CHANGE_SESSION_OPEN;
         if (before == REACHABILITY_SILENT && own->unreachable_at.ns != INSTANT_NEVER.ns) {
             own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
         }
@@ -47,8 +45,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
         }
     }
     if ((before == REACHABILITY_WORKING) != (own->state == REACHABILITY_WORKING)) {
-        topics_wake(&bridge->topics);
-        services_note_reachability(bridge, session);
+        changes.kinds[changes.count++] = CHANGE_SESSION_WORKING;
         own->unreachable_at = own->state == REACHABILITY_WORKING
                                   ? INSTANT_NEVER
                                   : instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
@@ -60,8 +57,7 @@ reachability_poll(struct bridge *bridge, struct session *session)
             own->withdraw_at = instant_after(bridge->now.mono, REACHABILITY_OUTAGE_NS);
         }
         rib_mark_unreachable(bridge->rib, session->id, true);
-        services_note_reachability(bridge, session);
-        losses.session = true;
+        changes.kinds[changes.count++] = CHANGE_SESSION_UNREACHABLE;
     } else if (instant_reached(own->withdraw_at, bridge->now.mono)) {
         own->withdraw_at = INSTANT_NEVER;
         if (bridge->siblings.offers > 0) {
@@ -70,9 +66,9 @@ reachability_poll(struct bridge *bridge, struct session *session)
     }
     if (instant_reached(own->review_at, bridge->now.mono)) {
         own->review_at = INSTANT_NEVER;
-        losses.routes = true;
+        changes.kinds[changes.count++] = CHANGE_ROUTES_UNREACHABLE;
     }
-    return losses;
+    return changes;
 }
 
 bool

@@ -20,6 +20,7 @@
 
 #include "base/instant.h"
 #include "bridge/rib/damping.h"
+#include "bridge/state/change.h"
 
 #define REACHABILITY_OUTAGE_NS SEC_NS
 
@@ -43,15 +44,16 @@ struct reachability {
     struct damping damping;
 };
 
-/* What a poll has found for the open calls of the session. */
-struct reachability_losses {
-    bool session; /* it has become unreachable */
-    bool routes;  /* calls on unreachable routes are due for review */
+/* The changes of the session that one poll has detected, in their order. */
+struct reachability_changes {
+    enum change_kind kinds[3];
+    uint32_t count;
 };
 
 void reachability_init(struct reachability *reachability);
 
-struct reachability_losses reachability_poll(struct bridge *bridge, struct session *session);
+MUST_CHECK struct reachability_changes reachability_poll(
+    struct bridge *bridge, struct session *session);
 /* Whether the session is connected, but has been silent for REACHABILITY_OUTAGE_NS. */
 bool reachability_is_silent(const struct reachability *reachability);
 /* Whether the session's offers have been stale for long enough to be left to a sibling. */

@@ -4,30 +4,33 @@
  *
  * A session joins small state machines. Each has one file that writes it, and a header with its states:
  *
- *   protocol      link/link_session.h   connection, greeting, sequence numbers, resumption
- *   admin         link/link_admin.h     what the operator wants
- *   receiver      table_receiver.h      the remote bridge's table
- *   sender        table_sender.h        our table
- *   reachability  reachability.h        whether calls can start; flap damping
- *   reporting     reporting.h           what became of each side's functions
- *   probes        probes.h              calls that test the session
- *   penalties     penalties.h           the remote bridge that flaps and failed probes count against
+ *   protocol      protocol/link_session.h           connection, greeting, sequence numbers, resumption
+ *   admin         control/link/link_admin.h         what the operator wants
+ *   receiver      control/session/table_receiver.h  the remote bridge's table
+ *   sender        control/session/table_sender.h    our table
+ *   reporting     control/session/reporting.h       what became of each side's functions
+ *   reachability  reachability.h                    whether calls can start; flap damping
+ *   probes        probes.h                          calls that test the session
+ *   penalties     penalties.h                       the remote bridge that flaps and failed probes count against
  *
- * session.c passes each frame and each change of the protocol's state to them. The struct outlives the protocol's sessions, so that
+ * control/session/session_step.c drives them. The struct outlives the protocol's sessions, so that
  * a bridge that returns finds its stale routes and counters.
  */
 #ifndef BRIDGE_STATE_SESSION_H
 #define BRIDGE_STATE_SESSION_H
 
 #include "bridge/bridge.h"
+#include "bridge/cache/cache_state.h"
 #include "bridge/control/link/link_admin.h"
 #include "bridge/control/session/reporting.h"
 #include "bridge/control/session/table_receiver.h"
 #include "bridge/control/session/table_sender.h"
+#include "bridge/services/services_state.h"
 #include "bridge/state/penalties.h"
 #include "bridge/state/probes.h"
 #include "bridge/state/reachability.h"
 #include "bridge/state/work_scheduler.h"
+#include "bridge/topics/topics_state.h"
 
 struct link;
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* topic_export.c - what members publish to the bridge: publications and replies of our cluster, and the notes and relays of siblings. */
+#include "bridge/cache/purges.h"
 #include "bridge/topics/origins/origin_marks.h"
 #include "bridge/topics/origins/origin_samples.h"
 #include "bridge/topics/rules/provenance.h"
@@ -7,6 +8,7 @@
 #include "bridge/topics/streams/checkpoints.h"
 #include "bridge/topics/streams/stream_gaps.h"
 #include "bridge/topics/topic_route.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/transit_siblings.h"
 #include "core/member/topics/publication_hold.h"
 

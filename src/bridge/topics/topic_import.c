@@ -15,6 +15,7 @@
 #include "bridge/topics/rules/topic_headers.h"
 #include "bridge/topics/topic_drops.h"
 #include "bridge/topics/topic_route.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/transit_demand.h"
 #include "bridge/topics/transit/transit_siblings.h"
 #include "core/json/json_skip.h"

@@ -2,6 +2,7 @@
 /* topics.c - see topics.h. */
 #include "bridge/topics/topics.h"
 
+#include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/carriers.h"
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/origins/origin_election.h"
@@ -37,7 +38,13 @@
 /* That of a stopping bridge has longer if its partner confirms, since the log ends with the process. New calls wait meanwhile. */
 #define LAST_CLOSING_NS (4 * SEC_NS)
 
-void
+static size_t
+exporting_size(const struct bridge *bridge)
+{
+    return (bridge->config.link_room + (size_t)1) * sizeof(*bridge->topics.exporting);
+}
+
+bool
 topics_init_bridge(struct bridge *bridge)
 {
     bridge->topics.policies_changed = true;
@@ -55,6 +62,8 @@ topics_init_bridge(struct bridge *bridge)
     checkpoints_init(bridge);
     replies_init(bridge);
     keep_init_bridge(bridge);
+    bridge->topics.exporting = mem_take(&bridge->mem, exporting_size(bridge));
+    return bridge->topics.exporting != NULL;
 }
 
 void
@@ -69,6 +78,8 @@ topics_destroy_bridge(struct bridge *bridge)
     checkpoints_destroy(bridge);
     keep_destroy_bridge(bridge);
     map_destroy(&bridge->topics.replies);
+    mem_give(&bridge->mem, bridge->topics.exporting,
+        bridge->topics.exporting == NULL ? 0 : exporting_size(bridge));
 }
 
 void
@@ -151,7 +162,7 @@ topics_notice_item(struct bridge *bridge, enum item_change change, const struct 
         interest_notice(bridge, change, item);
     } else if (!span_equal(item->is.key.node_id, bridge->config.member.url)) {
         if (!bridge->topics.has_met_sibling) {
-            topics_wake(&bridge->topics);
+            topics_wake(bridge);
         }
         bridge->topics.has_met_sibling = true;
     }
@@ -223,7 +234,7 @@ review_session(struct bridge *bridge, struct session *session)
     stream_sender_run(bridge, session);
     /* A session that closes is polled again at its deadline. */
     if (reader->is_closing && !instant_reached(reader->closes_by, bridge->now.mono)) {
-        bridge->topics.due = instant_earlier(bridge->topics.due, reader->closes_by);
+        topics_review_by(bridge, reader->closes_by);
     } else if (reader->is_closing && link_session_is_greeted(&session->protocol) &&
                bridge->topics.reviewed_at.ns < reader->closes_by.ns) {
         work_scheduler_request_full_pass(&bridge->scheduler);
@@ -267,12 +278,12 @@ watch_joining(struct bridge *bridge)
             instant_reached(topics->siblings_awaited_until, now))) {
         topics->knows_cluster = true;
         topics->coverage.known_at = now;
-        topics_wake(topics);
+        topics_wake(bridge);
     }
 }
 
-void
-topics_step(struct bridge *bridge)
+static void
+review(struct bridge *bridge)
 {
     struct bridge_topics *topics = &bridge->topics;
     struct instant now = bridge->now.mono;
@@ -312,12 +323,17 @@ topics_step(struct bridge *bridge)
     topics->due = instant_earlier(topics->due, due);
 }
 
-/* The carrier of the session's federation, if it carries over this session. Else NULL. */
-static struct carrier *
-carrier_on(const struct session *session)
+void
+topics_step(struct bridge *bridge)
 {
-    struct carrier *carrier = session->link->topics.carrier;
-    return carrier != NULL && carrier->session == session ? carrier : NULL;
+    review(bridge);
+    keep_step(bridge);
+}
+
+struct instant
+topics_deadline(const struct bridge *bridge)
+{
+    return instant_earlier(bridge->topics.due, keep_deadline(bridge));
 }
 
 void
@@ -353,7 +369,7 @@ topics_close_session(struct bridge *bridge, struct session *session)
         bool is_last = bridge->stopping && link_session_has_streams(protocol);
         stream_sender_close(bridge, session,
             instant_after(bridge->now.mono, is_last ? LAST_CLOSING_NS : CLOSING_NS));
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
     const struct carrier *carrier = carrier_on(session);
     if (carrier != NULL && carrier->receiver.is_tracked) {
@@ -379,7 +395,7 @@ topics_prepare_exit(struct bridge *bridge, bool has_sibling)
     topics->exit_at = bridge->now.mono;
     topics->exit_barrier =
         is_needed && topics->exporting_count > 0 ? publication_hold_begin(bridge->member) : 0;
-    topics_wake(topics);
+    topics_wake(bridge);
 }
 
 bool
@@ -407,63 +423,4 @@ topics_exit(struct bridge *bridge, struct instant sibling_since)
     BRIDGE_EACH_LINK (bridge, link) {
         streams_abandon(bridge, link, sibling_since);
     }
-}
-
-/* ---- For operators ---- */
-
-const struct link_topics *
-bridge_link_topics(const struct bridge *bridge, uint32_t link)
-{
-    return &bridge_link(bridge, link)->topics;
-}
-
-void
-bridge_report_new_partner(struct bridge *bridge, uint32_t link)
-{
-    bridge_link(bridge, link)->topics.is_new_partner = true;
-}
-
-uint32_t
-bridge_carrying_session(const struct bridge *bridge, uint32_t link)
-{
-    const struct carrier *carrier = bridge_link(bridge, link)->topics.carrier;
-    return carrier == NULL || carrier->session == NULL ? SESSION_NONE : carrier->session->id;
-}
-
-struct span
-bridge_carrying_sibling(const struct bridge *bridge, uint32_t link)
-{
-    const struct carrier *carrier = bridge_link(bridge, link)->topics.carrier;
-    return carrier == NULL ? SPAN_NONE : carriers_sibling(bridge, carrier);
-}
-
-const struct session_topics *
-bridge_session_topics(const struct bridge *bridge, uint32_t session)
-{
-    return &bridge_session(bridge, session)->topics;
-}
-
-size_t
-bridge_topics_queued(const struct bridge *bridge, uint32_t id, enum policy_direction direction)
-{
-    const struct session *session = bridge_session(bridge, id);
-    const struct stream_log *log = &session->link->topics.streams.log;
-    if (direction == POLICY_IMPORT) {
-        const struct carrier *carrier = carrier_on(session);
-        return session->topics.feed.queued_size +
-               (carrier == NULL ? 0 : carrier->receiver.queue.size);
-    }
-    /* The log is the link's, and counts for one of its sessions. */
-    size_t unsent =
-        streams_counting_session(session->link) == session ? log->size - log->sent_size : 0;
-    return unsent + session->protocol.sender.queue.lanes[LINK_LANE_TOPICS].backlog;
-}
-
-const struct topic_seen *
-bridge_next_topic(const struct bridge *bridge, uint32_t link, enum policy_direction direction,
-    const struct topic_seen *after)
-{
-    const struct list *recent = &bridge_link(bridge, link)->topics.sides[direction].recent;
-    const struct list *at = after == NULL ? recent->prev : after->in_recent.prev;
-    return at == recent ? NULL : CONTAINER_OF(at, const struct topic_seen, in_recent);
 }

@@ -1,366 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * topics.h - publications across links (docs/concepts/topics.md): the state, and what the engine and operators ask of it.
+ * topics.h - publications across links (docs/concepts/topics.md): the interface for control. README.md lists the folders.
  *
  *   topics.c        the order of work, and what a new policy changes
  *   topic_export.c  from our cluster or a sibling       topic_import.c  from a link, to our cluster
- *   topic_route.c   from any of them to the links
- *   carriers.c      which bridge of our cluster takes a partner's publications, over which link
+ *   topic_route.c   from any of them to the links       topic_drops.c   what lanes and feeds drop
+ *
+ * rules/
  *   interest.c      who wants what: our subscription in the cluster, and INTEREST on the links
- *   replies.c       the way back of publish_with_reply
- *   topic_rules.c   judging and counting a publication   topic_drops.c   what lanes and feeds drop
+ *   topic_rules.c   judging and counting a publication  replies.c       the way back of publish_with_reply
  *
- *   sibling_notes.c what siblings tell each other        stream_gaps.c   times without an exporter
+ * streams/ (docs/internals/streams.md)
+ *   streams.c        what enters and leaves a link's log   stream_log.c   the log
+ *   stream_terms.c   following checkpoints and terms       stream_gaps.c  times without an exporter
+ *   stream_sender.c  a session that reads the log          positions.c    a set of positions
+ *   checkpoints.c    the newest checkpoint, and how it spreads
  *
- * Streams (docs/internals/streams.md):
+ * carrier/
+ *   carriers.c         which bridge of our cluster takes a partner's publications, over which link
+ *   stream_receiver.c  the carrier's term and its fences   import_queue.c  kept publications that wait for a fence
  *
- *   streams.c          what enters and leaves a link's log   stream_log.c  the log
- *   stream_terms.c     following checkpoints and terms
- *   stream_sender.c    a session that reads the log          positions.c   a set of positions
- *   stream_receiver.c  the carrier's term and its fences     checkpoints.c the newest checkpoint, and how it spreads
- *   import_queue.c     kept publications that wait for a fence
- *
- * transit.h lists the files of publications through hubs.
+ * keep/keep.h lists the files of backlogs, and transit/transit.h those of publications through hubs.
  */
 #ifndef BRIDGE_TOPICS_TOPICS_H
 #define BRIDGE_TOPICS_TOPICS_H
 
-#include "bridge/state/call_limits.h"
-#include "bridge/topics/carrier/import_queue.h"
-#include "bridge/topics/keep/keep.h"
-#include "bridge/topics/streams/stream_log.h"
-#include "bridge/topics/transit/transit.h"
-#include "core/member/topics/feeds.h"
-#include "core/member/topics/subscribers.h"
+#include "bridge/state/bridge_state.h"
 
-struct topic_use {
-    uint64_t passed;
-    uint64_t bytes; /* of the payloads and headers that passed */
-    uint64_t dropped;
-};
-
-struct topic_rule {
-    struct span id;
-    struct text_list matched;   /* policy_rule_topics(); empty for a rule that rejects */
-    struct text_list resulting; /* likewise, after a rename */
-    uint32_t subscribers;       /* of an import rule: subscriptions that overlap `resulting` */
-    struct topic_use use;       /* since the start; a rule keeps it over a reload */
-    struct stream *stream;      /* of an export rule; NULL until its first publication */
-    struct policy_keep keep;
-    struct kept_stream *kept; /* of an export rule with `keep`, if there is a store */
-    bool passes_through;      /* of an export rule with `transit` */
-    bool renames;
-    bool is_demanded;        /* of an import rule: its topics are wanted beyond the hub */
-    uint64_t demand_version; /* for which `is_demanded` holds */
-};
-
-/* The cached policy verdict of a topic. It holds for one policy and one period, and saves the evaluation of later publications. */
-struct topic_verdict {
-    uint32_t policy_number;
-    struct policy_period period; /* empty: the topic has no verdict yet */
-    enum policy_action action;
-    uint32_t rule;
-    struct span rule_id; /* borrows from the policy */
-    struct span name;    /* owned; empty: the topic keeps its name */
-    bool replies;
-};
-
-/* One of the last TOPICS_RECENT_MAX topics of a link and direction. */
-struct topic_seen {
-    struct list in_recent;
-    struct span topic; /* before our rules rename it; behind the struct */
-    struct topic_use use;
-    bool lost_reply_to; /* the last publication asked for replies, which its rule does not allow */
-    enum topic_result result; /* of the last publication, at: */
-    struct instant at;
-    struct instant sample_at; /* no SAMPLE names it sooner */
-    struct span way; /* owned, as in provenance.h: of the last publication that was judged */
-    struct topic_verdict verdict; /* for that way */
-};
-
-/* One direction of one link. */
-struct topic_side {
-    struct topic_rule *rules;
-    uint32_t rule_count;
-    bool accepts;        /* some rule does */
-    bool keeps;          /* some rule has `keep` */
-    bool passes_through; /* some rule has `transit` */
-    struct map seen;
-    struct list recent; /* the newest is last */
-};
-
-struct link;
-struct session;
-
-/* The newest checkpoint of one far federation and direction. Only checkpoints.c writes it. */
-struct checkpoint {
-    struct list in_all;
-    struct span federation; /* behind the struct */
-    uint64_t id;            /* link_origin_id() of that */
-    enum policy_direction direction;
-    uint32_t link_count;
-    uint64_t origins_version; /* changes with is.origins, which it owns */
-    uint64_t version;         /* changes with `is`; 0: no checkpoint is known */
-    uint64_t shared_version;  /* that the siblings have */
-    struct instant shared_at;
-    bool is_own; /* this bridge has written it */
-    struct link_checkpoint is;
-    struct positions positions; /* of `is` */
-    struct instant break_at;    /* in place of is.break_age_ms */
-    struct instant changed_at;
-};
-
-/* The handling of further kept publications in a term. A term that refuses them ends when its queue is empty. */
-enum kept_intake {
-    KEPT_TAKEN = 0,
-    KEPT_REFUSED,  /* the next term brings them */
-    KEPT_REPEATED, /* likewise, and also the unconfirmed ones, since a member has failed */
-};
-
-/* The term of a carrier. Only stream_receiver.c writes it, but for the queue. */
-struct stream_receiver {
-    bool is_tracked;            /* the exporter sends positions */
-    uint32_t generation;        /* session_generation() at its beginning */
-    struct span origins;        /* owned: for its next checkpoint */
-    struct link_checkpoint own; /* as it was last written, at: */
-    struct instant written_at;
-    struct instant break_at;
-    struct positions taken;  /* of all publications that were fed */
-    struct positions fenced; /* of those before the last fence */
-    uint64_t
-        last_stamp; /* of the last one taken; an earlier exporter's clock may have been ahead */
-    bool is_fencing;
-    uint32_t unfenced_count;
-    uint32_t unfenced_kept; /* of those, the ones of streams with `keep` */
-    size_t unfenced_size;
-    uint32_t fenced_kept; /* kept publications before a fence whose checkpoint is not sent yet */
-    enum kept_intake intake;
-    uint32_t
-        repeat_count; /* terms with KEPT_REPEATED since a kept publication was last confirmed */
-    struct import_queue queue; /* kept publications that the term cannot take yet */
-    struct instant closes_by;  /* .ns 0: it takes publications */
-};
-
-/* A session as a reader of its link's log. Only stream_sender.c writes it. */
-struct stream_reader {
-    uint64_t term;        /* that it serves; 0: none */
-    uint64_t first_stamp; /* of the newest publication when it began */
-    bool is_closing;
-    uint64_t last_stamp; /* while it closes */
-    struct instant closes_by;
-};
-
-enum gap_cause {
-    GAP_NO_EXPORTER = 0,
-    GAP_CUT_OFF,        /* the bridge ran, but no member answered it */
-    GAP_BESIDE_SIBLING, /* a sibling may have had the publications, but has not sent them */
-    GAP_NEW_WAY,        /* the link's standby did not reach back to the partner's former way */
-};
-
-/* A time in which the partner may have missed publications that are in no books. */
-struct stream_gap {
-    struct wall from; /* the last publication that the partner got; .ns 0: there was no gap */
-    struct wall until;
-    struct wall noticed_at;
-    enum gap_cause cause;
-};
-
-/* How the previous process has ended, by its state or by the first checkpoint at which a carrier continues. */
-enum former_exit {
-    FORMER_EXIT_UNKNOWN = 0,
-    FORMER_EXIT_ORDERLY,
-    FORMER_EXIT_ABRUPT,
-};
-
-/* What tells a gap (stream_gaps.h). */
-struct coverage {
-    struct instant known_at;    /* when the process came to know its cluster */
-    struct instant answered_by; /* the siblings have answered the last question by then */
-    bool has_new_sibling;       /* the siblings have yet to hear of entries that were left to us */
-    enum former_exit former_exit;
-    struct wall cut_from; /* .ns 0: the bridge is not cut off */
-};
-
-/* The exports of one link. Only streams.c writes it, but for the log's readers and the gaps. */
-struct link_streams {
-    struct stream_log log;
-    struct stream_books books; /* of all streams, also of rules that are gone */
-    struct stream_gap gap;
-    uint64_t abandoned; /* publications that were lost or uncertain at the exit */
-    /* The log lacks older publications. UINT64_MAX: those before the start. 0: they are delivered, counted or reported. */
-    uint64_t lacks_until;
-    struct instant left_until;  /* a sibling has exited then, and has left older entries to us */
-    struct instant waits_until; /* a sibling has asked the first term to wait for it */
-    uint64_t
-        resumed_stamp; /* at which the first term began; before that, as bridge_report_former_exit() has said */
-    uint64_t served_term;        /* the last that a session has read for */
-    uint64_t checkpoint_version; /* that the log has followed */
-    uint64_t positions_term;     /* of that checkpoint, and: */
-    uint64_t break_term;
-    struct instant
-        skipped_until; /* after that break, another exporter may have skipped what arrived before */
-    struct instant search_at; /* the log is not searched sooner */
-    uint64_t barrier;         /* barrier.h; 0: none */
-    struct instant barrier_at;
-    enum topic_result barrier_skip; /* stream_entry.skip of what arrives before its answer */
-    uint32_t policy_epoch;          /* grows when one of these two changes: */
-    uint32_t policy_number;
-    struct policy_period policy_period;
-    /* Policies have moved topics to other rules. Entries after the first move keep their order until those before the last are gone. */
-    uint64_t first_move_stamp;
-    uint64_t last_move_stamp;
-};
-
-/* The election for one far federation. */
-struct carrier {
-    struct list in_all;
-    struct span federation;        /* behind the struct */
-    struct session *session;       /* that carries; NULL: this bridge does not */
-    struct checkpoint *checkpoint; /* that of its links; valid while it has any */
-    struct stream_receiver receiver;
-    /* For the election of origins: */
-    uint64_t id;                 /* link_origin_id() of the federation */
-    struct origin_offer *offers; /* during a review; sorted by id */
-    uint32_t offer_count;
-    uint32_t origin_count; /* that it has brought into the table */
-    bool keeps;            /* an import rule has `keep` */
-    bool keeps_own;        /* such a rule admits the partner's own publications */
-    bool is_working;       /* its term takes publications over a session that works */
-    bool is_watched;       /* a silent link has to be noticed soon */
-    bool must_end;         /* an origin changes its way */
-    /* Private to carriers.c. */
-    struct instant vacant_since; /* INSTANT_NEVER: some bridge carries */
-    uint32_t link_count;         /* of ours that import topics from the federation */
-    struct session *candidate;   /* a session that could carry */
-    struct instant able_since;   /* INSTANT_NEVER: this bridge could not carry */
-    struct instant handover_at;  /* while `session` is interrupted; INSTANT_NEVER: no timer */
-    struct instant outranked_at; /* while `session` is degraded and a sibling is not; likewise */
-    bool was_alone;              /* during this interruption there was no other way either */
-};
-
-struct link_topics {
-    uint32_t policy_number; /* rib_policy_number() of the rules */
-    struct arena rule_memory;
-    struct topic_side sides[2]; /* by enum policy_direction */
-    struct call_limits limits;
-    struct carrier *carrier;           /* NULL: the link imports no topics */
-    struct checkpoint *checkpoints[2]; /* by enum policy_direction; NULL: it has no such rules */
-    struct link_streams streams;
-    struct standby standby;
-    struct sample_pace sample_paces[2]; /* by enum policy_direction */
-    struct list kept;                   /* of struct kept_stream */
-    struct list former_kept; /* likewise: those that are removed, and stay for their books */
-    bool is_passed_on;       /* transit_demands_partner(), as of our last INTEREST */
-    bool has_new_interest;   /* the kept streams have not followed its consents yet */
-    bool yields;             /* a kept stream asks the partner to change to a sibling */
-    struct instant warn_at;
-    bool export_fails;   /* bridge_report_export_fault() */
-    bool is_new_partner; /* bridge_report_new_partner() */
-};
-
-/* One direction of one session. An export that no session takes counts for the link's first one. */
-struct topic_counters {
-    uint64_t
-        results[TOPIC_RESULT_COUNT]; /* one that passed and was then lost in a queue counts twice */
-    uint64_t bytes;
-};
-
-/* What the patterns of a session's last INTEREST are worth. */
-enum interest_age {
-    INTEREST_UNKNOWN = 0,
-    INTEREST_FORMER, /* they are of an earlier session, or of a bridge that has since lost its cluster */
-    INTEREST_CURRENT,
-};
-
-struct session_topics {
-    struct topic_counters counters[2]; /* by enum policy_direction */
-    struct link_interest heard;        /* the last; it stays when the session ends */
-    enum interest_age heard_age;
-    struct arena heard_memory;
-    bool was_greeted; /* some session has begun */
-    bool has_transit; /* the last one had LINK_FEATURE_TRANSIT */
-    struct session_ways ways;
-    bool lacks_consents;             /* there was no memory for those of `heard` */
-    uint64_t told_digest;            /* of our last INTEREST in this session; 0: none */
-    uint64_t term;                   /* see link_interest.term */
-    uint64_t checkpoint_versions[2]; /* that the remote bridge has; by enum policy_direction */
-    struct stream_reader reader;
-    struct feed_account feed;
-    struct list replies; /* the oldest first */
-    uint32_t reply_count;
-};
-
-struct bridge_topics {
-    bool policies_changed;
-    struct instant due;                    /* of topics_step(); 0: at once */
-    struct instant reviewed_at;            /* by the last one that had work */
-    bool knows_cluster;                    /* the claims of siblings have had time to arrive */
-    struct instant siblings_awaited_until; /* INSTANT_NEVER: we have not joined */
-    bool follows_subscribers;
-    bool has_met_sibling; /* another bridge of our cluster has had a subscription */
-    uint32_t *exporting;  /* the links with export rules; room for config.link_room */
-    uint32_t exporting_count;
-    struct subscribers subscribers; /* but for those of bridges */
-    uint64_t subscription_digest;   /* of our own; 0: there is none */
-    struct list carriers;
-    struct map carriers_by_federation;
-    struct list checkpoints;
-    struct map checkpoints_by_federation[2]; /* by enum policy_direction */
-    uint64_t checkpoint_serial;              /* of versions and terms */
-    uint64_t source_seed;                    /* of link_position.source; the same on all siblings */
-    uint64_t stamp;                          /* of the newest publication */
-    struct wall joined_at;                   /* when this process joined its cluster */
-    struct coverage coverage;
-    struct bridge_transit transit;
-    struct instant exit_at; /* of topics_prepare_exit(); INSTANT_NEVER: not yet */
-    uint64_t exit_barrier;  /* nodes hold their publications after it; 0: none */
-    struct map replies;
-    uint64_t reply_serial;
-    uint64_t unknown_replies; /* of our cluster, to requests that we have forgotten */
-    char reply_prefix[40];    /* of the topics on which responders answer this bridge */
-};
-
-struct bridge;
-
-/* ---- For operators. All is borrowed until the next step. ---- */
-
-const struct link_topics *bridge_link_topics(const struct bridge *bridge, uint32_t link);
-
-/* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
-uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
-
-/* The link was added for a partner that has never been up. So nothing counts as lost before its first INTEREST. */
-void bridge_report_new_partner(struct bridge *bridge, uint32_t link);
-
-/* Before the first step: the previous process has exported over the link. `crashed_at` is when it last ran, or 0 after an orderly stop. */
-void bridge_report_former_exit(struct bridge *bridge, uint32_t link, struct wall crashed_at);
-
-/* Before the first step: the last gap that an earlier process has reported for the link. */
-void bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap gap);
-
-/* The URL of the sibling that imports them, or empty. */
-struct span bridge_carrying_sibling(const struct bridge *bridge, uint32_t link);
-
-const struct session_topics *bridge_session_topics(const struct bridge *bridge, uint32_t session);
-
-/* Bytes of publications that wait for the session `id`, or for our cluster. */
-size_t bridge_topics_queued(
-    const struct bridge *bridge, uint32_t id, enum policy_direction direction);
-
-/* The recent topics, the newest first: start with NULL, until NULL. */
-const struct topic_seen *bridge_next_topic(const struct bridge *bridge, uint32_t link,
-    enum policy_direction direction, const struct topic_seen *after);
-
-/* "rate_limited", and the same for people. */
-const char *topic_result_name(uint32_t result);
-const char *topic_result_text(enum topic_result result);
-
-/* "no exporting bridge was connected" */
-const char *stream_gap_text(enum gap_cause cause);
-
-/* ---- For the engine ---- */
-
-void topics_init_bridge(struct bridge *bridge);
+/* false: no memory. topics_destroy_bridge() must follow in either case. */
+MUST_CHECK bool topics_init_bridge(struct bridge *bridge);
 void topics_destroy_bridge(struct bridge *bridge);
 void topics_init_link(struct bridge *bridge, struct link *link);
 void topics_destroy_link(struct bridge *bridge, struct link *link);
@@ -376,6 +44,7 @@ MUST_CHECK bool topics_take_frame(
 
 /* Once a step, after policies and links have changed. */
 void topics_step(struct bridge *bridge);
+struct instant topics_deadline(const struct bridge *bridge);
 
 /* Once a step, for each session that the step visits: follow confirmations, and send what waits. */
 void topics_flush_session(struct bridge *bridge, struct session *session);
@@ -403,9 +72,44 @@ void topic_import_poll(struct bridge *bridge, struct carrier *carrier);
 
 /* The next topics_step() has work. */
 static inline void
-topics_wake(struct bridge_topics *topics)
+topics_wake(struct bridge *bridge)
 {
-    topics->due.ns = 0;
+    bridge->topics.due.ns = 0;
+}
+
+/* A topics_step() has work by this time. */
+static inline void
+topics_review_by(struct bridge *bridge, struct instant at)
+{
+    bridge->topics.due = instant_earlier(bridge->topics.due, at);
+}
+
+/* The next topics_step() loads the rules of the links whose policy has changed. */
+static inline void
+topics_note_policy(struct bridge *bridge)
+{
+    bridge->topics.policies_changed = true;
+}
+
+/* Whether some link has export rules. */
+static inline bool
+topics_has_exports(const struct bridge *bridge)
+{
+    return bridge->topics.exporting_count > 0;
+}
+
+/* Whether the bridge subscribes to anything in its cluster. */
+static inline bool
+topics_has_subscription(const struct bridge *bridge)
+{
+    return bridge->topics.subscription_digest != 0;
+}
+
+/* Whether the claims of siblings have had time to arrive since the start. */
+static inline bool
+topics_knows_cluster(const struct bridge *bridge)
+{
+    return bridge->topics.knows_cluster;
 }
 
 #endif

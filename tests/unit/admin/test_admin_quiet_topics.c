@@ -9,8 +9,7 @@
 
 static const struct config_alerts no_alerts = { .enabled = false };
 static struct admin_bridge admin;
-static struct topic_side side;
-static struct topic_seen seen;
+static struct recent_topic seen;
 static struct now now;
 static uint64_t interest;
 
@@ -19,10 +18,9 @@ set_up(void)
 {
     admin = (struct admin_bridge){ .name = SPAN("us-1"), .alerts.config = &no_alerts };
     now = (struct now){ { 1000 * SEC_NS }, { (int64_t)(5000 * SEC_NS) } };
-    seen = (struct topic_seen){ .topic = SPAN("news.eu"), .result = TOPIC_PASSED, .at = now.mono };
+    seen =
+        (struct recent_topic){ .topic = SPAN("news.eu"), .result = TOPIC_PASSED, .at = now.mono };
     interest = 1;
-    list_init(&side.recent);
-    list_push(&side.recent, &seen.in_recent);
 }
 
 static void
@@ -39,7 +37,8 @@ round_after(uint64_t seconds, bool has_publication)
         wall_after(now.wall, seconds * SEC_NS) };
     seen.at = has_publication ? now.mono : seen.at;
     findings_begin_round(&admin.alerts.findings, now);
-    findings_check_quiet_topics(&admin, SPAN("eu"), &side, interest);
+    findings_check_quiet_topics(
+        &admin, SPAN("eu"), &(struct recent_topics){ 1, { seen } }, interest);
     findings_end_round(&admin);
     return admin_get_text(json_array_get(findings_list(&admin.alerts.findings), 0), "cause");
 }

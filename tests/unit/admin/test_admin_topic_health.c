@@ -4,6 +4,7 @@
 #include "bridge/state/bridge_state.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define RULES   "topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
 #define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"

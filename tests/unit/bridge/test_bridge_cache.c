@@ -2,6 +2,7 @@
 /* test_bridge_cache.c - the store of answers, and calls of functions with `cache` beside a scripted partner. */
 #include <stdlib.h>
 
+#include "bridge/cache/cache_view.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/cache_traffic.h"

@@ -2,6 +2,7 @@
 /* test_bridge_crossing.c - whatever a bridge accepts from its cluster, the next one decodes; bad content fails only its call. */
 #include <stdlib.h>
 
+#include "bridge/calls/calls_view.h"
 #include "bridge/protocol/link_codec.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"

@@ -2,6 +2,7 @@
 /* test_bridge_keep.c - a backlog beside changes of policy, block and link, and the importer's consent. */
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define RULES_OF(id, topic, keep)                                                                  \
     "{rules: [{id: " id ", match: {topic: '" topic "'}, " keep "action: accept}]}"

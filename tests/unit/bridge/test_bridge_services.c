@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_services.c - each result of a service record, merging, limits, listings of servers, and want of memory. */
 #include "bridge/control/stopping.h"
+#include "bridge/services/services.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
 

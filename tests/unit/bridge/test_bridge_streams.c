@@ -5,6 +5,7 @@
 #include "bridge/topics/streams/stream_gaps.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define SIBLING     "ws://us-0:1"
 #define RULE(topic) "{rules: [{id: all, match: {topic: '" topic "'}, action: accept}]}"

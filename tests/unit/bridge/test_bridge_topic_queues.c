@@ -2,6 +2,7 @@
 /* test_bridge_topic_queues.c - publications that wait: who is affected by a full queue, where drops count, and a link that drains. */
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define ALARM_RULE(more) "      - {id: alarm, match: {topic: 'a.alarm'" more "}, action: accept}\n"
 #define REST_RULE                                                                                  \
@@ -63,12 +64,14 @@ fill(enum policy_direction direction)
 static uint64_t
 dropped_on_topic(enum policy_direction direction, const char *topic)
 {
-    const struct topic_seen *seen = NULL;
-    while ((seen = bridge_next_topic(us(), TO_EU, direction, seen)) != NULL &&
-           !span_is(seen->topic, topic)) {
+    struct recent_topics recent;
+    uint32_t i = 0;
+    bridge_view_recent_topics(us(), TO_EU, direction, &recent);
+    while (i < recent.count && !span_is(recent.items[i].topic, topic)) {
+        i++;
     }
-    ck_assert_ptr_nonnull(seen);
-    return seen->use.dropped;
+    ck_assert_uint_lt(i, recent.count);
+    return recent.items[i].use.dropped;
 }
 
 static uint64_t

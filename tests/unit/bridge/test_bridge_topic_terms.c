@@ -2,6 +2,7 @@
 /* test_bridge_topic_terms.c - an exporter that takes over from a sibling repeats no publication. */
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define SIBLING "ws://us-0:1"
 #define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"

@@ -4,6 +4,7 @@
 #include "core/member/calls/server_pool.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define SIDE(replies)                                                                              \
     "    rules:\n"                                                                                 \
@@ -737,18 +738,15 @@ END_TEST
 START_TEST(only_the_most_recent_topics_are_kept)
 {
     char topic[16];
-    uint32_t count = 0;
     open_topics();
     for (uint32_t i = 0; i <= TOPICS_RECENT_MAX; i++) {
         snprintf(topic, sizeof(topic), "secret.%u", i);
         send_in((struct link_publish){ .term = 1, .topic = span_from_text(topic) });
     }
-    const struct topic_seen *seen = bridge_next_topic(us(), TO_EU, POLICY_IMPORT, NULL);
-    ck_assert(span_is(seen->topic, topic));
-    for (; seen != NULL; seen = bridge_next_topic(us(), TO_EU, POLICY_IMPORT, seen)) {
-        count++;
-    }
-    ck_assert_uint_eq(count, TOPICS_RECENT_MAX);
+    struct recent_topics recent;
+    bridge_view_recent_topics(us(), TO_EU, POLICY_IMPORT, &recent);
+    ck_assert(span_is(recent.items[0].topic, topic));
+    ck_assert_uint_eq(recent.count, TOPICS_RECENT_MAX);
 }
 END_TEST
 

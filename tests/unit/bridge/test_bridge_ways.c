@@ -3,6 +3,7 @@
 #include "bridge/topics/origins/way_views.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/topic_world.h"
+#include "tests/support/topics_inside.h"
 
 #define RULE(more) "{rules: [{id: all, match: {topic: 'a.*'}, action: accept" more "}]}"
 #define IMPORTS    "topics: {import: " RULE("") "}\n"

@@ -6,6 +6,7 @@
 #include "bridge/control/session/session_step.h"
 #include "bridge/state/bridge_state.h"
 #include "bridge/state/link_block.h"
+#include "bridge/topics/topics.h"
 
 static bool
 is_blocked(const struct link *link)

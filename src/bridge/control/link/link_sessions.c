@@ -3,7 +3,10 @@
 #include "bridge/control/link/link_sessions.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/cache.h"
 #include "bridge/control/session/session_step.h"
+#include "bridge/services/services.h"
+#include "bridge/topics/topics.h"
 
 /* A dial that takes this long may wait for a dead bridge, so another session tries the other addresses meanwhile. */
 #define DIAL_STALL_NS SEC_NS

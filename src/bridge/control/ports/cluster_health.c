@@ -2,7 +2,9 @@
 /* cluster_health.c - see cluster_health.h. */
 #include "bridge/control/ports/cluster_health.h"
 
+#include "bridge/control/reactions.h"
 #include "bridge/state/bridge_state.h"
+#include "bridge/topics/topics.h"
 
 static void
 announce_tables_again(struct bridge *bridge)
@@ -34,7 +36,7 @@ cluster_health_tick(struct bridge *bridge)
     if (!instant_reached(cluster_verdict_deadline(bridge->member), bridge->now.mono)) {
         return;
     }
-    cluster_verdict_round(bridge->member, bridge->topics.subscription_digest != 0);
+    cluster_verdict_round(bridge->member, topics_has_subscription(bridge));
     const struct cluster_rounds *rounds = cluster_verdict_rounds(bridge->member);
     const struct cluster_health before = bridge->health;
     struct cluster_health health = { .verdict = cluster_verdict(bridge->member) };
@@ -48,7 +50,7 @@ cluster_health_tick(struct bridge *bridge)
     bridge->health = health;
     member_set_degraded(bridge->member, health.defers);
     if (health.defers != before.defers || health.is_cut_off != before.is_cut_off) {
-        topics_wake(&bridge->topics);
+        react(bridge, (struct change){ .kind = CHANGE_CLUSTER_HEALTH });
     }
     if (health.defers != before.defers || health.is_unreachable != before.is_unreachable) {
         announce_tables_again(bridge);

@@ -12,15 +12,6 @@
 
 struct bridge;
 
-/* As of the last round. Only cluster_health.c writes it. */
-struct cluster_health {
-    enum cluster_verdict verdict;
-    bool defers;     /* to a sibling, for topics and calls */
-    bool is_cut_off; /* and no member answers, so it carries no topics at all */
-    bool
-        is_unreachable; /* calls of the cluster's own functions may hang; routes in transit do not need the cluster */
-};
-
 /* Hold a round of checks if one is due, and follow its verdict. */
 void cluster_health_tick(struct bridge *bridge);
 

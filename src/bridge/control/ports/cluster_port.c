@@ -7,13 +7,14 @@
  */
 #include "bridge/control/ports/cluster_port.h"
 
-#include "bridge/calls/hold.h"
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/retry.h"
 #include "bridge/control/ports/specs.h"
+#include "bridge/control/reactions.h"
 #include "bridge/services/service_lists.h"
+#include "bridge/services/services.h"
 #include "bridge/siblings/sibling_offers.h"
-#include "bridge/topics/streams/checkpoints.h"
+#include "bridge/topics/topics.h"
 #include "core/wire/envelope.h"
 #include "core/wire/function_share.h"
 
@@ -88,7 +89,7 @@ item_changed(void *owner, enum item_change change, const struct item *item)
         topics_notice_item(owner, change, item);
     }
     services_notice_item(owner, change, item);
-    siblings_note_item(owner, change, item);
+    react(owner, (struct change){ .kind = siblings_note_item(owner, change, item) });
 }
 
 bool
@@ -146,22 +147,19 @@ static void
 reached(void *owner, struct span node_id)
 {
     struct bridge *bridge = owner;
-    note_learnt(bridge);   /* what it knows comes next */
-    siblings_step(bridge); /* calls that the member has lost choose again in this step */
+    note_learnt(bridge); /* what it knows comes next */
+    cluster_port_poll_siblings(
+        bridge); /* calls that the member has lost choose again in this step */
     reconsider_functions(bridge, node_id);
-    topics_wake(&bridge->topics);
-    service_lists_want(bridge, node_id);
-    specs_node_connected(bridge, node_id);
-    purges_note_member(bridge, node_id);
+    react(bridge, (struct change){ .kind = CHANGE_MEMBER_CONTACT, .node_id = node_id });
     review_long_versions(bridge);
-    hold_wake(bridge);
 }
 
 static void
 dial_failed(void *owner)
 {
     review_long_versions(owner);
-    hold_wake(owner);
+    react(owner, (struct change){ .kind = CHANGE_MEMBER_DIAL_FAILED });
 }
 
 /* Siblings. */
@@ -170,21 +168,7 @@ static void
 bridge_described(void *owner, struct span node_id)
 {
     siblings_note_bridge(owner, node_id);
-    checkpoints_reshare(owner);
-}
-
-static void
-claim_changed(struct bridge *bridge, enum claim_kind kind)
-{
-    switch (kind) {
-    case CLAIM_CARRIER:
-    case CLAIM_ORIGIN:
-        topics_wake(&bridge->topics);
-        break;
-    case CLAIM_SERVICES:
-        services_note_claim(bridge);
-        break;
-    }
+    react(owner, (struct change){ .kind = CHANGE_SIBLING_DESCRIBED });
 }
 
 static void
@@ -192,25 +176,24 @@ sibling_changed(struct bridge *bridge, const struct sibling *sibling)
 {
     for (enum claim_kind kind = 0; kind < CLAIM_KIND_COUNT; kind++) {
         if (sibling->claims[kind].count > 0) {
-            claim_changed(bridge, kind);
+            react(bridge, (struct change){ .kind = claims_change_of(kind) });
         }
     }
-    checkpoints_reshare(bridge);
+    react(bridge, (struct change){ .kind = CHANGE_SIBLING_STATE });
     if (bridge->stop.phase == STOP_WITHDRAWING) {
         siblings_review_offers(bridge);
     } else {
         reconsider_functions(bridge, sibling->url);
     }
-    hold_wake(bridge);
 }
 
-struct siblings_listener
-cluster_port_siblings_listener(void)
+void
+cluster_port_poll_siblings(struct bridge *bridge)
 {
-    return (struct siblings_listener){
-        .state_changed = sibling_changed,
-        .claim_changed = claim_changed,
-    };
+    struct sibling *sibling = NULL;
+    while ((sibling = siblings_poll(bridge, sibling, topics_knows_cluster(bridge))) != NULL) {
+        sibling_changed(bridge, sibling);
+    }
 }
 
 /* RIB to cluster. */

@@ -8,7 +8,9 @@
 struct member_events cluster_port_events(struct bridge *bridge);
 
 /* Passes the changes of siblings on to calls, offers, topics and services. */
-struct siblings_listener cluster_port_siblings_listener(void);
+
+/* Update the states of the siblings, and react to each change. */
+void cluster_port_poll_siblings(struct bridge *bridge);
 /* Whether a node of the cluster that serves this name can be called now. `owner` is the bridge. */
 bool cluster_port_serves(void *owner, struct span name);
 /* For rib_config.is_exact. */

@@ -22,6 +22,13 @@
 /* The cluster has told of this function, or of something new of it. */
 void specs_notice(struct bridge *bridge, const struct function_endpoint *endpoint);
 
+/* A new policy may export functions whose specs are not known. */
+static inline void
+specs_note_policy(struct bridge *bridge)
+{
+    bridge->specs.wanted = true;
+}
+
 /* A node can be asked now. Its functions may have been known before, from other nodes. */
 void specs_node_connected(struct bridge *bridge, struct span node_id);
 

@@ -133,16 +133,6 @@ bridge_report_missed(struct bridge *bridge, uint32_t session, struct span name)
     }
 }
 
-void
-bridge_report_export_fault(struct bridge *bridge, uint32_t link, bool fails)
-{
-    struct link_topics *topics = &bridge_link(bridge, link)->topics;
-    if (topics->export_fails != fails) {
-        topics->export_fails = fails;
-        topics_wake(&bridge->topics);
-    }
-}
-
 const struct link_report *
 bridge_link_told(const struct bridge *bridge, uint32_t session, uint64_t *ago_ns)
 {

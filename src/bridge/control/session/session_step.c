@@ -2,11 +2,14 @@
 /* session_step.c - see session_step.h. */
 #include "bridge/control/session/session_step.h"
 
-#include "bridge/calls/hold.h"
+#include "bridge/cache/purges.h"
 #include "bridge/calls/inbound.h"
 #include "bridge/calls/probe_calls.h"
 #include "bridge/calls/retry.h"
+#include "bridge/control/reactions.h"
+#include "bridge/services/services.h"
 #include "bridge/topics/rules/interest.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/ways.h"
 
 /*
@@ -125,9 +128,8 @@ on_ended(struct bridge *bridge, struct session *session, enum link_error_code er
     table_sender_end(bridge, session);
     reporting_clear(&session->reporting);
     services_reset_session(bridge, session);
-    topics_wake(&bridge->topics);
     retry_session_ended(bridge, session);
-    hold_wake(bridge);
+    react(bridge, (struct change){ .kind = CHANGE_SESSION_OPEN, .session = session });
 }
 
 /* ---- Frames ---- */
@@ -213,7 +215,7 @@ static void
 on_synced(struct bridge *bridge, struct session *session, const struct link_frame *frame)
 {
     table_receiver_end_of_sync(bridge, session, &frame->end_of_sync);
-    hold_wake(bridge);
+    react(bridge, (struct change){ .kind = CHANGE_SESSION_CURRENT, .session = session });
 }
 
 static void
@@ -336,7 +338,7 @@ session_step(struct bridge *bridge, struct session *session, const struct event 
         reachability_set_congested(&session->reachability, false);
     }
     if (may_hold_calls && !link_session_is_silent(protocol, bridge->now.mono)) {
-        hold_wake(bridge);
+        react(bridge, (struct change){ .kind = CHANGE_SESSION_CURRENT, .session = session });
     }
     deliver(bridge, session, &delivery);
     if (bridge->scheduler.has_call && event->kind == EVENT_MESSAGE &&
@@ -352,12 +354,9 @@ session_step(struct bridge *bridge, struct session *session, const struct event 
 void
 session_poll(struct bridge *bridge, struct session *session)
 {
-    const struct reachability_losses losses = reachability_poll(bridge, session);
-    if (losses.session) {
-        retry_link_interrupted(bridge, session);
-    }
-    if (losses.routes) {
-        retry_routes_unreachable(bridge, session);
+    const struct reachability_changes changes = reachability_poll(bridge, session);
+    for (uint32_t i = 0; i < changes.count; i++) {
+        react(bridge, (struct change){ .kind = changes.kinds[i], .session = session });
     }
 }
 

@@ -3,6 +3,8 @@
 #include "bridge/control/session/table_receiver.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/cache.h"
+#include "bridge/cache/purges.h"
 #include "bridge/state/bridge_state.h"
 
 #define REFRESH_PAUSE_NS     (10 * SEC_NS)

@@ -2,6 +2,7 @@
 /* table_sender.c - see table_sender.h. */
 #include "bridge/control/session/table_sender.h"
 
+#include "bridge/cache/purges.h"
 #include "bridge/state/bridge_state.h"
 
 /* After so many routes a step begins no further batch; the rest follows with the next tick, at once. */

@@ -35,4 +35,12 @@ carriers_find(const struct bridge *bridge, struct span federation)
         hash_bytes(&bridge->hash_key, federation), &federation);
 }
 
+/* The carrier of the session's federation, if it carries over this session. Else NULL. */
+static inline struct carrier *
+carrier_on(const struct session *session)
+{
+    struct carrier *carrier = session->link->topics.carrier;
+    return carrier != NULL && carrier->session == session ? carrier : NULL;
+}
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "bridge/topics/streams/checkpoints.h"
 #include "bridge/topics/streams/stream_gaps.h"
+#include "bridge/topics/topics.h"
 
 /* A fence costs a server about as much as one publication. It follows this many, or this size, or else the next review. */
 #define BATCH_COUNT 256u
@@ -127,7 +128,7 @@ stream_receiver_repeat_kept(struct bridge *bridge, struct stream_receiver *recei
         receiver->repeat_count < REPEATS_MAX) {
         receiver->intake = KEPT_REPEATED;
         import_queue_clear(&receiver->queue, &bridge->mem);
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
     return receiver->intake == KEPT_REPEATED;
 }
@@ -198,7 +199,7 @@ stream_receiver_poll(struct bridge *bridge, struct carrier *carrier)
 {
     if (stream_receiver_is_closing(&carrier->receiver)) {
         if (stream_receiver_may_end(bridge, carrier)) {
-            topics_wake(&bridge->topics);
+            topics_wake(bridge);
         }
         return;
     }
@@ -252,7 +253,7 @@ stream_receiver_review(struct bridge *bridge, struct carrier *carrier)
     if (instant_reached(due, bridge->now.mono)) {
         write_again(bridge, carrier);
     } else if (checkpoint->is.state == LINK_TERM_CLOSED) {
-        bridge->topics.due = instant_earlier(bridge->topics.due, due);
+        topics_review_by(bridge, due);
     }
 }
 

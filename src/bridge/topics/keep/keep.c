@@ -8,6 +8,7 @@
 #include "bridge/topics/keep/keep_sender.h"
 #include "bridge/topics/keep/keep_store.h"
 #include "bridge/topics/streams/streams.h"
+#include "bridge/topics/topics.h"
 
 #define REVIEW_NS SEC_NS
 
@@ -210,7 +211,7 @@ flush_stream(struct bridge *bridge, struct kept_stream *stream)
     }
     if (stream->yields_since.ns != 0 && !topics->yields) {
         topics->yields = true;
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
 }
 
@@ -364,18 +365,6 @@ keep_deadline(const struct bridge *bridge)
 
 /* ---- For operators ---- */
 
-const struct bridge_keep *
-bridge_keep(const struct bridge *bridge)
-{
-    return &bridge->keep;
-}
-
-bool
-keep_awaits_links(const struct bridge *bridge)
-{
-    return bridge->topics.policies_changed && !bridge->left;
-}
-
 struct stream_books
 keep_books_of(const struct link_topics *topics, struct span rule_id)
 {
@@ -389,20 +378,6 @@ keep_books_of(const struct link_topics *topics, struct span rule_id)
         }
     }
     return books;
-}
-
-const char *
-keep_state_name(enum keep_state state)
-{
-    static const char *const names[] = {
-        [KEEP_LIVE] = "live",
-        [KEEP_CATCHING_UP] = "catching_up",
-        [KEEP_NO_CONSENT] = "no_consent",
-        [KEEP_NO_CARRIER] = "no_carrier",
-        [KEEP_NO_SUBSCRIBER] = "no_subscriber",
-        [KEEP_YIELDING] = "yielding",
-    };
-    return names[state];
 }
 
 static void

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * keep.h - streams with `keep`, whose backlog is also on disk (docs/internals/keep.md): the state, and what the host, operators and
- * the engine ask of it. The files call each other from the top of this list down:
+ * keep.h - streams with `keep`, whose backlog is also on disk (docs/internals/keep.md): the state, and the interface for the rest
+ * of topics. The files call each other from the top of this list down:
  *
+ *   keep_view.c      the backlogs, for admin
  *   keep.c           which rules have a kept stream, arrivals, and the review of each second
  *   keep_consent.c   whether a rule keeps
  *   keep_sender.c    the session that reads a backlog: policy, pace and the window of unconfirmed publications
@@ -16,21 +17,11 @@
 #define BRIDGE_TOPICS_KEEP_KEEP_H
 
 #include "base/token_bucket.h"
+#include "bridge/topics/keep/keep_view.h"
 #include "bridge/topics/keep/spool.h"
-#include "core/store_task.h"
 #include "policy/policy.h"
 
 #define KEEP_GAPS_MAX 8u
-
-/* The state of a kept stream: how it sends, or why it waits. */
-enum keep_state {
-    KEEP_LIVE = 0,
-    KEEP_CATCHING_UP,
-    KEEP_NO_CONSENT, /* its publications go the way of a rule without `keep` */
-    KEEP_NO_CARRIER, /* the link is down, or the partner takes them from a sibling */
-    KEEP_NO_SUBSCRIBER,
-    KEEP_YIELDING, /* a sibling has publications that this bridge has missed */
-};
 
 /* A position of the partner's checkpoint. */
 struct keep_mark {
@@ -157,27 +148,7 @@ struct session;
 struct sibling_note;
 struct stream_arrival;
 
-/* ---- For the host ---- */
-
-/* Before the first step: there is a store. Without one, rules with `keep` deliver as those without. */
-void bridge_use_store(struct bridge *bridge);
-
-/* Before the first step, for each file of the store. `fault` is NULL for an intact one; `summary` is empty for a lost one. false: no memory. */
-MUST_CHECK bool bridge_restore_stream(
-    struct bridge *bridge, uint64_t key, struct span summary, const char *fault);
-
-/* After each step. NULL: there is none. It lives until bridge_finish_store_task(). */
-const struct store_task *bridge_take_store_task(struct bridge *bridge);
-
-/* Between two steps; the next one is due at once. The result is borrowed. */
-void bridge_finish_store_task(struct bridge *bridge, const struct store_result *result);
-
-/* ---- For operators. All is borrowed until the next step. ---- */
-
-const struct bridge_keep *bridge_keep(const struct bridge *bridge);
-
-/* Whether a start or a reload has not yet given each backlog its link, or discarded it. */
-bool keep_awaits_links(const struct bridge *bridge);
+/* ---- Figures ---- */
 
 /* The books of the link's backlogs since the start, also of removed ones. With a `rule_id` that is not empty, only of that rule. */
 struct stream_books keep_books_of(const struct link_topics *topics, struct span rule_id);
@@ -191,12 +162,6 @@ uint64_t keep_age_max_ns(const struct kept_stream *stream);
 /* Why the stream's disk fails; NULL: it works. */
 const char *keep_disk_fault(
     const struct bridge_keep *keep, const struct kept_stream *stream, struct instant now);
-
-/* "no_subscriber" */
-const char *keep_state_name(enum keep_state state);
-
-/* Between two steps: drop the backlog of the link's rule with this id. Returns the number of its publications. */
-uint64_t bridge_discard_backlog(struct bridge *bridge, uint32_t link, struct span rule_id);
 
 /* ---- For the engine ---- */
 
@@ -216,7 +181,7 @@ bool keep_accept(
 /* A sibling's relays are missing after this stamp, so the link's backlogs of transit rules have a gap. */
 void keep_note_missed_relays(struct bridge *bridge, struct link *link, uint64_t since);
 
-/* Once a step, after topics_step(). */
+/* Once a step, after the review of topics. */
 void keep_step(struct bridge *bridge);
 struct instant keep_deadline(const struct bridge *bridge);
 

@@ -9,6 +9,7 @@
 #include "bridge/topics/origins/origin_offers.h"
 #include "bridge/topics/origins/origin_samples.h"
 #include "bridge/topics/origins/origins.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/ways.h"
 
 /* A way has this long to return. A change of carrier on it takes less. */
@@ -211,7 +212,7 @@ leave(struct bridge *bridge, struct origin *origin)
 {
     origin->is_leaving = true;
     origin->holder->must_end = true;
-    topics_wake(&bridge->topics);
+    topics_wake(bridge);
 }
 
 /* Since when the origin has lacked a working holder beside a way that works. After an outage of all ways, the former one is about to return too. */
@@ -431,7 +432,7 @@ take_for_arrival(
         take(bridge, origin, carrier, listed);
         origin->is_doubtful = false;
         stream_receiver_rewrite(bridge, carrier);
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/topic_rules.h"
+#include "bridge/topics/topics.h"
 
 /* The digest of a mark follows the publications before it within this time, if the new way has it. */
 #define DOUBT_NS (3 * SEC_NS)
@@ -305,5 +306,5 @@ origin_marks_receive_shared(struct bridge *bridge, const struct sibling_note *no
     origin->released_at = bridge->now.mono;
     origin->was_given_up = was_given_up;
     read_marks(bridge, origin, &cursor, keeps_own);
-    topics_wake(&bridge->topics);
+    topics_wake(bridge);
 }

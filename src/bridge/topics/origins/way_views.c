@@ -86,15 +86,34 @@ way_state_name(enum way_state state)
 
 struct text_list
 bridge_topic_path(const struct bridge *bridge, uint32_t link, enum policy_direction direction,
-    const struct topic_seen *seen, struct link_way_names *names)
+    const struct recent_topic *seen, struct link_way_names *names)
 {
     return provenance_read(bridge, bridge_link(bridge, link), direction, seen->way, names).path;
 }
 
-const struct list *
-bridge_origins(const struct bridge *bridge)
+bool
+bridge_next_incomplete_origin(const struct bridge *bridge, struct incomplete_origin *view)
 {
-    return &bridge->topics.transit.origins;
+    const struct list *origins = &bridge->topics.transit.origins;
+    const struct list *at = view->cursor == NULL ? origins : view->cursor;
+    for (at = at->next; at != origins; at = at->next) {
+        const struct origin *origin = CONTAINER_OF(at, const struct origin, in_all);
+        if (origin->missing_count == 0 || origin->holder == NULL) {
+            continue;
+        }
+        *view = (struct incomplete_origin){
+            .cursor = at, .federation = origin->federation, .chosen = origin->holder->federation
+        };
+        LIST_EACH (const struct missing_topic, missing, &origin->missing, in_origin) {
+            if (view->missing_count < COUNT_OF(view->missing)) {
+                view->missing[view->missing_count].topic = missing->topic;
+                view->missing[view->missing_count].partner = missing->partner;
+            }
+            view->missing_count++;
+        }
+        return true;
+    }
+    return false;
 }
 
 bool

@@ -3,7 +3,8 @@
 #ifndef BRIDGE_TOPICS_ORIGINS_WAY_VIEWS_H
 #define BRIDGE_TOPICS_ORIGINS_WAY_VIEWS_H
 
-#include "bridge/topics/topics.h"
+#include "bridge/protocol/link_way.h"
+#include "bridge/topics/topics_view.h"
 
 enum way_state {
     WAY_TAKEN = 0,
@@ -36,10 +37,21 @@ const char *way_state_name(enum way_state state);
 
 /* The path by which the link's policy has judged a recent topic. */
 struct text_list bridge_topic_path(const struct bridge *bridge, uint32_t link,
-    enum policy_direction direction, const struct topic_seen *seen, struct link_way_names *names);
+    enum policy_direction direction, const struct recent_topic *seen, struct link_way_names *names);
 
-/* Of struct origin. */
-const struct list *bridge_origins(const struct bridge *bridge);
+/* An origin whose chosen way lacks topics that a way on standby has. */
+struct incomplete_origin {
+    const void *cursor;
+    struct span federation;
+    struct span chosen; /* the partner of the chosen way */
+    uint32_t missing_count;
+    struct {
+        struct span topic;
+        struct span partner; /* that has it */
+    } missing[4];            /* the oldest ones */
+};
+/* Start with a NULL cursor, until false. */
+bool bridge_next_incomplete_origin(const struct bridge *bridge, struct incomplete_origin *view);
 
 /* Whether this bridge or a sibling exports topics in transit. */
 bool bridge_passes_topics(const struct bridge *bridge);

@@ -3,9 +3,11 @@
 #include "bridge/topics/rules/interest.h"
 
 #include "base/minmax.h"
+#include "bridge/cache/purges.h"
 #include "bridge/topics/carrier/stream_receiver.h"
 #include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/streams/stream_gaps.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/transit_demand.h"
 
 /* ---- Our subscription ---- */
@@ -56,7 +58,7 @@ count_on_link(
         }
         rule->subscribers = comes ? rule->subscribers + 1 : rule->subscribers - 1;
         if (rule->subscribers == (comes ? 1u : 0u)) {
-            topics_wake(&bridge->topics);
+            topics_wake(bridge);
         }
     }
 }
@@ -299,7 +301,7 @@ interest_hear(struct bridge *bridge, struct session *session, const struct link_
     if (interest == NULL || fresh->exports != topics->heard.exports ||
         fresh->degraded != topics->heard.degraded || fresh->passes_on != topics->heard.passes_on ||
         session->link->topics.sides[POLICY_EXPORT].passes_through) {
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
     if (fresh->passes_on != topics->heard.passes_on) {
         topics->ways.told_version = 0;

@@ -3,6 +3,7 @@
 #include "bridge/topics/streams/checkpoints.h"
 
 #include "base/minmax.h"
+#include "bridge/topics/topics.h"
 
 /* A partner decides how often its checkpoint changes, so siblings get it no more often than this. */
 #define RELAY_PAUSE_NS (20 * MS_NS)
@@ -118,7 +119,7 @@ checkpoint_write(struct bridge *bridge, struct checkpoint *checkpoint,
     /* Progress within a term spreads with the next review. */
     if (fresh->term != checkpoint->is.term || fresh->state != checkpoint->is.state ||
         has_new_origins) {
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
     checkpoint->is = *fresh;
     checkpoint->is.origins = origins;
@@ -241,7 +242,7 @@ checkpoints_share(struct bridge *bridge)
             continue;
         }
         if (!checkpoint->is_own && !instant_reached(due, bridge->now.mono)) {
-            bridge->topics.due = instant_earlier(bridge->topics.due, due);
+            topics_review_by(bridge, due);
         } else if (share(bridge, checkpoint)) {
             checkpoint->shared_version = checkpoint->version;
             checkpoint->shared_at = bridge->now.mono;
@@ -257,7 +258,7 @@ checkpoints_reshare(struct bridge *bridge)
     }
     bridge->topics.coverage.has_new_sibling = true;
     bridge->topics.transit.note_digest = 0;
-    topics_wake(&bridge->topics);
+    topics_wake(bridge);
 }
 
 /* Between siblings, a checkpoint is a note with the CHECKPOINT frame. Its subject is the partner's federation. */

@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "bridge/topics/rules/interest.h"
 #include "bridge/topics/streams/stream_exporters.h"
+#include "bridge/topics/topics.h"
 #include "core/member/topics/publication_hold.h"
 
 enum note_kind {
@@ -311,14 +312,14 @@ take_note(struct bridge *bridge, struct link *link, struct cursor cursor)
         streams->left_until = bridge->now.mono;
     } else if (kind == NOTE_COVERED && token == streams->lacks_until) {
         streams->lacks_until = 0;
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     } else if (kind == NOTE_LEFT &&
                age_ns > instant_between(bridge->started_at, bridge->now.mono) &&
                streams->gap.noticed_at.ns < bridge->topics.joined_at.ns) {
         /* The handover closes a gap that ends exactly at the join, so this one ends later. */
         streams->lacks_until = wall_between((struct wall){ 0 }, bridge->now.wall) + 1;
         ask_siblings(bridge, link);
-        topics_wake(&bridge->topics);
+        topics_wake(bridge);
     }
 }
 

@@ -4,6 +4,7 @@
 
 #include "bridge/topics/streams/checkpoints.h"
 #include "bridge/topics/streams/stream_gaps.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/standby.h"
 #include "bridge/topics/transit/transit_siblings.h"
 #include "core/member/topics/barrier.h"
@@ -120,7 +121,7 @@ streams_follow_checkpoint(struct bridge *bridge, struct link *link, bool is_urge
         return true;
     }
     if (!is_urgent && !instant_reached(streams->search_at, bridge->now.mono)) {
-        bridge->topics.due = instant_earlier(bridge->topics.due, streams->search_at);
+        topics_review_by(bridge, streams->search_at);
         return false;
     }
     if (!bridge->topics.knows_cluster) {
@@ -182,7 +183,7 @@ streams_begin_term(struct bridge *bridge, struct session *session)
     const struct checkpoint *checkpoint = link->topics.checkpoints[POLICY_EXPORT];
     if (!link_session_has_streams(&session->protocol)) {
         if (!instant_reached(streams->search_at, bridge->now.mono)) {
-            bridge->topics.due = instant_earlier(bridge->topics.due, streams->search_at);
+            topics_review_by(bridge, streams->search_at);
             return false;
         }
         pause_searching(bridge, streams, streams->books.waiting);

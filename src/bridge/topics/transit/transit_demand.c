@@ -9,6 +9,7 @@
 #include "bridge/topics/rules/pattern_set.h"
 #include "bridge/topics/rules/provenance.h"
 #include "bridge/topics/streams/stream_exporters.h"
+#include "bridge/topics/topics.h"
 
 /* A review waits this long for each origin and pattern that the last one has looked at. */
 #define PAUSE_PER_ITEM_NS 500u
@@ -169,7 +170,7 @@ transit_demand_review(struct bridge *bridge)
         return;
     }
     if (!instant_reached(transit->demand_at, bridge->now.mono)) {
-        bridge->topics.due = instant_earlier(bridge->topics.due, transit->demand_at);
+        topics_review_by(bridge, transit->demand_at);
         return;
     }
     struct survey survey = { .wants_all = false };

@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/streams/streams.h"
+#include "bridge/topics/topics.h"
 
 /* ---- The table ---- */
 
@@ -233,7 +234,7 @@ transit_siblings_receive_note(struct bridge *bridge, const struct sibling_note *
     if (fresh->partners.size == 0 && (fresh->ways.size == 0 || !bridge->topics.transit.has_rules)) {
         free_sibling(bridge, fresh);
     }
-    topics_wake(&bridge->topics);
+    topics_wake(bridge);
 }
 
 /* ---- Relays ---- */

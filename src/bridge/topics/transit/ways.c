@@ -4,6 +4,7 @@
 
 #include "bridge/topics/origins/origins.h"
 #include "bridge/topics/rules/provenance.h"
+#include "bridge/topics/topics.h"
 #include "bridge/topics/transit/transit_siblings.h"
 
 /* A new version waits this long for each pair of an origin and a link, so a large hub spends little of its time announcing. */
@@ -41,9 +42,8 @@ ways_hear(struct bridge *bridge, struct session *session, struct span ways)
     for (struct span rest = ways; link_way_next(&rest, &names, &way);) {
         count++;
     }
-    bridge->topics.due =
-        instant_earlier(bridge->topics.due, instant_after(bridge->topics.reviewed_at,
-                                                (count + known->heard_count) * PAUSE_PER_HEARD_NS));
+    topics_review_by(bridge, instant_after(bridge->topics.reviewed_at,
+                                 (count + known->heard_count) * PAUSE_PER_HEARD_NS));
     forget_heard(bridge, known);
     size_t size = count * sizeof(*known->heard) + ways.size;
     known->heard = count == 0 ? NULL : mem_take(&bridge->mem, size);
@@ -139,7 +139,7 @@ ways_review(struct bridge *bridge)
         transit->ways_at = instant_after(
             now, transit->origins_by_id.count * bridge->session_count * PAUSE_PER_WAY_NS);
     } else if (transit->has_new_ways) {
-        bridge->topics.due = instant_earlier(bridge->topics.due, transit->ways_at);
+        topics_review_by(bridge, transit->ways_at);
     }
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* service_state.h - the tables that the files of this folder share. services.h shows how they are connected. */
-#ifndef BRIDGE_SERVICES_SERVICE_STATE_H
-#define BRIDGE_SERVICES_SERVICE_STATE_H
+/* service_parts.h - the tables that the files of this folder share. services.h shows how they are connected. */
+#ifndef BRIDGE_SERVICES_SERVICE_PARTS_H
+#define BRIDGE_SERVICES_SERVICE_PARTS_H
 
 #include "bridge/rib/rib_path.h"
 #include "bridge/services/service_record.h"

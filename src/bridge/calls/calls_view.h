@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* traces.h - the last calls of the own cluster over a link that asked to be traced, and the way that they took. */
-#ifndef BRIDGE_CALLS_TRACES_H
-#define BRIDGE_CALLS_TRACES_H
+/* calls_view.h - for admin: the last calls of the own cluster over a link that asked to be traced, and the way that they took. */
+#ifndef BRIDGE_CALLS_CALLS_VIEW_H
+#define BRIDGE_CALLS_CALLS_VIEW_H
 
 #include "base/fifo.h"
 #include "base/instant.h"
@@ -19,5 +19,10 @@ struct call_trace {
     struct span hops; /* encoded struct link_hop; ours first */
     struct cache_note cached;
 };
+
+struct bridge;
+
+/* A struct call_trace for each recent call of our cluster that asked to be traced. */
+const struct fifo *bridge_traces(const struct bridge *bridge);
 
 #endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cache_view.h - the stored answers of each link, for admin. */
+#ifndef BRIDGE_CACHE_CACHE_VIEW_H
+#define BRIDGE_CACHE_CACHE_VIEW_H
+
+#include "bridge/rib/rib.h"
+
+struct bridge;
+
+static inline const struct cache_terms *
+cache_terms_of(const struct rib_import *import)
+{
+    return &kept_attributes(&import->out)->cache;
+}
+
+struct cache_stats {
+    uint64_t answers;
+    uint64_t size;
+    uint64_t stale_count;     /* served in the present outage; 0: none, or it is over */
+    uint64_t stale_oldest_ns; /* of those */
+};
+struct cache_stats bridge_cache_stats(const struct bridge *bridge, uint32_t link);
+
+struct purge_counts {
+    uint64_t answers;   /* that this bridge had stored of the partner */
+    uint64_t functions; /* of ours, whose answers the partner is told to drop */
+    bool is_waiting;    /* a bridge of the partner that may have answers cannot be told now */
+};
+
+/* End all stored answers of a link, at both ends. Within a step, or between two. */
+struct purge_counts bridge_purge_link(struct bridge *bridge, uint32_t link);
+
+#endif

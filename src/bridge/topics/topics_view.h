@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/*
+ * topics_view.h - publications, for admin: copies of the figures, and what admin reports to the room.
+ *
+ * Spans and pointers in a view are borrowed until the next step. keep_view.h has the backlogs, and way_views.h the routes through hubs.
+ */
+#ifndef BRIDGE_TOPICS_TOPICS_VIEW_H
+#define BRIDGE_TOPICS_TOPICS_VIEW_H
+
+#include "bridge/protocol/link_codec.h"
+#include "bridge/topics/topic_results.h"
+#include "core/limits.h"
+#include "policy/policy.h"
+
+struct bridge;
+
+struct topic_use {
+    uint64_t passed;
+    uint64_t bytes; /* of the payloads and headers that passed */
+    uint64_t dropped;
+};
+
+/* One direction of one session. An export that no session takes counts for the link's first one. */
+struct topic_counters {
+    uint64_t
+        results[TOPIC_RESULT_COUNT]; /* one that passed and was then lost in a queue counts twice */
+    uint64_t bytes;
+};
+
+enum gap_cause {
+    GAP_NO_EXPORTER = 0,
+    GAP_CUT_OFF,        /* the bridge ran, but no member answered it */
+    GAP_BESIDE_SIBLING, /* a sibling may have had the publications, but has not sent them */
+    GAP_NEW_WAY,        /* the link's standby did not reach back to the partner's former way */
+};
+
+/* A time in which the partner may have missed publications that are in no books. */
+struct stream_gap {
+    struct wall from; /* the last publication that the partner got; .ns 0: there was no gap */
+    struct wall until;
+    struct wall noticed_at;
+    enum gap_cause cause;
+};
+
+/* The books of one or more streams, with the size and the age of what waits in them. */
+struct stream_tally {
+    struct stream_books books;
+    uint64_t size;
+    uint64_t oldest_ns;
+};
+
+/* ---- Links ---- */
+
+struct topics_view {
+    struct topic_side_view {
+        uint32_t rule_count;
+        size_t recent_count;
+        bool accepts;        /* some rule does */
+        bool passes_through; /* some rule has `transit` */
+    } sides[2];              /* by enum policy_direction */
+    bool needs_carrier;      /* the link imports topics */
+    struct stream_gap gap;   /* the last */
+    uint64_t abandoned;      /* publications that were lost or uncertain at the exit */
+    uint32_t standby_count;  /* publications that wait for the partner to choose this link */
+};
+struct topics_view bridge_view_topics(const struct bridge *bridge, uint32_t link);
+
+struct topic_rule_view {
+    struct span id;
+    struct text_list matched;   /* empty for a rule that rejects */
+    struct text_list resulting; /* the same patterns after a rename */
+    struct topic_use use;       /* since the start */
+    uint32_t subscribers;       /* of an import rule */
+    bool is_wanted;             /* an import rule has subscribers, here or beyond this hub */
+    bool keeps;
+    bool has_stream;               /* an export rule has a backlog, or has accepted a publication */
+    struct stream_books log_books; /* of an export rule, without its backlog */
+};
+/* `index` is below the side's rule_count. */
+struct topic_rule_view bridge_view_topic_rule(
+    const struct bridge *bridge, uint32_t link, enum policy_direction direction, uint32_t index);
+
+/* The log and the backlogs of an export rule since the start. With an empty `rule_id`, those of the whole link. */
+struct stream_tally bridge_tally_streams(
+    const struct bridge *bridge, uint32_t link, struct span rule_id, struct now now);
+
+/* The log's books of an export rule that a reload has removed. */
+struct former_rule_view {
+    const void *cursor;
+    struct span id;
+    struct stream_books log_books;
+};
+/* Start with a NULL cursor, until false. */
+bool bridge_next_former_rule(
+    const struct bridge *bridge, uint32_t link, struct former_rule_view *view);
+
+struct recent_topic {
+    struct span topic; /* before our rules rename it */
+    struct span way;   /* for bridge_topic_path() */
+    struct topic_use use;
+    struct instant at;        /* of the last publication */
+    enum topic_result result; /* of the last publication */
+    bool lost_reply_to; /* the last publication asked for replies, which its rule does not allow */
+};
+
+struct recent_topics {
+    uint32_t count;
+    struct recent_topic items[TOPICS_RECENT_MAX]; /* the newest first */
+};
+void bridge_view_recent_topics(const struct bridge *bridge, uint32_t link,
+    enum policy_direction direction, struct recent_topics *recent);
+
+/* The id of the session that imports the publications of the link's federation, perhaps of another link; or SESSION_NONE. */
+uint32_t bridge_carrying_session(const struct bridge *bridge, uint32_t link);
+
+/* The URL of the sibling that imports them, or empty. */
+struct span bridge_carrying_sibling(const struct bridge *bridge, uint32_t link);
+
+/* ---- Sessions ---- */
+
+struct session_topics_view {
+    const struct topic_counters *counters; /* by enum policy_direction */
+    const struct link_interest
+        *heard;               /* the partner's last INTEREST; it stays when the session ends */
+    uint64_t interest_digest; /* changes with our own INTEREST */
+    size_t feed_size;         /* bytes that wait for members of our cluster */
+    bool has_transit;         /* the remote bridge takes publications in transit */
+};
+struct session_topics_view bridge_view_session_topics(
+    const struct bridge *bridge, uint32_t session);
+
+/* Bytes of publications that wait for the session `id`, or for our cluster. */
+size_t bridge_topics_queued(
+    const struct bridge *bridge, uint32_t id, enum policy_direction direction);
+
+/* ---- Names ---- */
+
+/* "rate_limited", and the same for people. */
+const char *topic_result_name(uint32_t result);
+const char *topic_result_text(enum topic_result result);
+
+/* "no exporting bridge was connected" */
+const char *stream_gap_text(enum gap_cause cause);
+
+/* ---- Reports to the room ---- */
+
+/* The link was added for a partner that has never been up. So nothing counts as lost before its first INTEREST. */
+void bridge_report_new_partner(struct bridge *bridge, uint32_t link);
+
+/* Before the first step: the previous process has exported over the link. `crashed_at` is when it last ran, or 0 after an orderly stop. */
+void bridge_report_former_exit(struct bridge *bridge, uint32_t link, struct wall crashed_at);
+
+/* Before the first step: the last gap that an earlier process has reported for the link. */
+void bridge_restore_gap(struct bridge *bridge, uint32_t link, struct stream_gap gap);
+
+/* Let the partner know whether its publications are lost or stopped here, which it cannot see itself. */
+void bridge_report_export_fault(struct bridge *bridge, uint32_t link, bool fails);
+
+#endif
