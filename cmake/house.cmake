@@ -188,8 +188,7 @@ function(house_add_tests kind)
             set(label conformance)
         endif()
         add_test(NAME ${kind}/${name} COMMAND ${kind}_${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-        set_tests_properties(${kind}/${name} PROPERTIES
-            LABELS ${label} TIMEOUT 300 ENVIRONMENT CK_DEFAULT_TIMEOUT=60)
+        set_tests_properties(${kind}/${name} PROPERTIES LABELS ${label} TIMEOUT 300)
         # This one takes longer than all other property tests together, so it belongs to `script/test --all`, and starts first.
         if(name STREQUAL "prop_rib_loops")
             set_tests_properties(${kind}/${name} PROPERTIES LABELS property-slow COST 100 TIMEOUT 600)

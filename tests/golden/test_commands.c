@@ -5,7 +5,6 @@
  *
  * MPREG_TRANSCRIPTS names the folder of the recordings; discovery_commands.jsonl is read.
  */
-#include <check.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "node/commands/commands.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define TEXT(literal_)                                                                             \
     {                                                                                              \
@@ -57,6 +57,8 @@ tear_down(void)
 {
     rig_stop(&rig);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* What the node answers, or NULL and the whole message in *failure. */
 static json_t *
@@ -193,7 +195,7 @@ static const struct {
         "{applied,errors:[],generated_at,rule_count,valid}" },
 };
 
-START_TEST(every_command_answers_in_its_shape)
+TEST(every_command_answers_in_its_shape)
 {
     for (size_t i = 0; i < COUNT_OF(shapes); i++) {
         const char *failure;
@@ -206,9 +208,8 @@ START_TEST(every_command_answers_in_its_shape)
         json_decref(value);
     }
 }
-END_TEST
 
-START_TEST(what_a_command_cannot_do_it_says)
+TEST(what_a_command_cannot_do_it_says)
 {
     static const struct {
         const char *command;
@@ -249,7 +250,6 @@ START_TEST(what_a_command_cannot_do_it_says)
             rows[i].command, rows[i].argument, details, rows[i].details);
     }
 }
-END_TEST
 
 /* How many items a listing has. */
 static size_t
@@ -263,7 +263,7 @@ count_items(const char *command, const char *argument)
     return count;
 }
 
-START_TEST(rules_say_what_is_shown)
+TEST(rules_say_what_is_shown)
 {
     const char *failure;
     json_t *value = ask("namespace_policy_apply",
@@ -292,9 +292,8 @@ START_TEST(rules_say_what_is_shown)
     ck_assert_int_eq(json_integer_value(json_object_get(value, "rule_count")), 1);
     json_decref(value);
 }
-END_TEST
 
-START_TEST(services_are_listed_until_they_are_taken_back)
+TEST(services_are_listed_until_they_are_taken_back)
 {
     static const struct {
         const char *name;
@@ -347,9 +346,8 @@ START_TEST(services_are_listed_until_they_are_taken_back)
     }
     ck_assert_uint_eq(count_items("dns_describe", ""), 2);
 }
-END_TEST
 
-START_TEST(filters_say_which_functions_are_listed)
+TEST(filters_say_which_functions_are_listed)
 {
     /* 25 commands and 2 functions of ours, one of the peer. */
     static const struct {
@@ -400,9 +398,8 @@ START_TEST(filters_say_which_functions_are_listed)
         json_decref(value);
     }
 }
-END_TEST
 
-START_TEST(filters_say_which_nodes_are_mapped)
+TEST(filters_say_which_nodes_are_mapped)
 {
     static const struct {
         const char *name;
@@ -430,9 +427,8 @@ START_TEST(filters_say_which_nodes_are_mapped)
         json_decref(value);
     }
 }
-END_TEST
 
-START_TEST(reports_count_what_is_there)
+TEST(reports_count_what_is_there)
 {
     const char *failure;
     json_t *value = ask("rpc_report", "", &failure);
@@ -452,9 +448,8 @@ START_TEST(reports_count_what_is_there)
     ck_assert_int_eq(json_integer_value(json_object_get(first, "endpoint_count")), 1);
     json_decref(value);
 }
-END_TEST
 
-START_TEST(pages_together_are_the_whole_list_in_order)
+TEST(pages_together_are_the_whole_list_in_order)
 {
     char token[64] = "";
     char last[256] = "";
@@ -479,9 +474,8 @@ START_TEST(pages_together_are_the_whole_list_in_order)
     } while (token[0] != '\0');
     ck_assert_uint_eq(count, 28);
 }
-END_TEST
 
-START_TEST(keyword_arguments_stand_above_the_object)
+TEST(keyword_arguments_stand_above_the_object)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"r\",\"fun\":\"rpc_list\",\"args\":[{\"function_name\":\"echo\","
@@ -490,9 +484,8 @@ START_TEST(keyword_arguments_stand_above_the_object)
     ck_assert_ptr_nonnull(strstr(rig_sent(&rig, CLIENT), "\"name\":\"train\""));
     ck_assert_ptr_null(strstr(rig_sent(&rig, CLIENT), "\"name\":\"echo\""));
 }
-END_TEST
 
-START_TEST(a_peer_that_is_gone_is_shown_as_such_and_then_no_more)
+TEST(a_peer_that_is_gone_is_shown_as_such_and_then_no_more)
 {
     const char *failure;
     json_t *value = ask("list_peers", "", &failure);
@@ -513,9 +506,8 @@ START_TEST(a_peer_that_is_gone_is_shown_as_such_and_then_no_more)
     ck_assert_uint_eq(json_array_size(value), 0);
     json_decref(value);
 }
-END_TEST
 
-START_TEST(all_commands_of_the_reference_are_offered)
+TEST(all_commands_of_the_reference_are_offered)
 {
     static const char *const names[] = { "echo", "echos", "list_peers", "cluster_map",
         "cluster_map_v2", "catalog_query", "catalog_watch", "dns_register", "dns_unregister",
@@ -543,7 +535,6 @@ START_TEST(all_commands_of_the_reference_are_offered)
     ck_assert_ptr_null(commands_find(SPAN("ech")));
     ck_assert_ptr_null(commands_find(SPAN("zzz")));
 }
-END_TEST
 
 /* Whether every key of `want` is in `got`, at every depth; of arrays the first items are compared. */
 static bool
@@ -599,7 +590,7 @@ compare_with_recording(const json_t *command, const json_t *recorded, size_t *co
     ++*compared;
 }
 
-START_TEST(answers_have_the_keys_of_recorded_servers)
+TEST(answers_have_the_keys_of_recorded_servers)
 {
     const char *folder = getenv("MPREG_TRANSCRIPTS");
     char path[1024];
@@ -627,31 +618,4 @@ START_TEST(answers_have_the_keys_of_recorded_servers)
     json_decref(command);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_msg(compared >= 20, "only %zu answers were compared", compared);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("commands");
-    TCase *tests = tcase_create("commands");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, every_command_answers_in_its_shape);
-    tcase_add_test(tests, what_a_command_cannot_do_it_says);
-    tcase_add_test(tests, rules_say_what_is_shown);
-    tcase_add_test(tests, services_are_listed_until_they_are_taken_back);
-    tcase_add_test(tests, filters_say_which_functions_are_listed);
-    tcase_add_test(tests, filters_say_which_nodes_are_mapped);
-    tcase_add_test(tests, reports_count_what_is_there);
-    tcase_add_test(tests, pages_together_are_the_whole_list_in_order);
-    tcase_add_test(tests, keyword_arguments_stand_above_the_object);
-    tcase_add_test(tests, a_peer_that_is_gone_is_shown_as_such_and_then_no_more);
-    tcase_add_test(tests, all_commands_of_the_reference_are_offered);
-    tcase_add_test(tests, answers_have_the_keys_of_recorded_servers);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

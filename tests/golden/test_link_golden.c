@@ -6,7 +6,6 @@
  * from the root; UPDATE=1 in the environment writes the dumps anew, and the diff is to be reviewed and
  * brought into that page.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "bridge/protocol/link_codec.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"
+#include "tests/support/test.h"
 
 #define FOLDER        "tests/golden/link"
 #define PAGE          "docs/internals/link-protocol.md"
@@ -379,7 +379,7 @@ undump(const char *text, uint8_t *bytes, size_t room)
     return size;
 }
 
-START_TEST(encoded_frame_is_the_golden_one)
+TEST_LOOP(encoded_frame_is_the_golden_one, 0, COUNT_OF(goldens))
 {
     static char want[DUMP_SIZE_MAX];
     static char got[DUMP_SIZE_MAX];
@@ -400,9 +400,8 @@ START_TEST(encoded_frame_is_the_golden_one)
     ck_assert_msg(strcmp(got, want) == 0, "%s:\ngot\n%s\nwant\n%s", path, got, want);
     buf_destroy(&out);
 }
-END_TEST
 
-START_TEST(golden_bytes_decode_to_the_frame)
+TEST_LOOP(golden_bytes_decode_to_the_frame, 0, COUNT_OF(goldens))
 {
     static char text[DUMP_SIZE_MAX];
     static uint8_t bytes[DUMP_SIZE_MAX];
@@ -421,9 +420,8 @@ START_TEST(golden_bytes_decode_to_the_frame)
     ck_assert_msg(link_frames_same(&frame, &golden->frame), "%s: another frame", path);
     arena_destroy(&arena);
 }
-END_TEST
 
-START_TEST(protocol_page_shows_the_golden_frame)
+TEST_LOOP(protocol_page_shows_the_golden_frame, 0, COUNT_OF(goldens))
 {
     static char page[DUMP_SIZE_MAX];
     static char text[DUMP_SIZE_MAX];
@@ -432,22 +430,4 @@ START_TEST(protocol_page_shows_the_golden_frame)
     read_file(path, text);
     read_file(PAGE, page);
     ck_assert_msg(strstr(page, text) != NULL, "%s lacks %s", PAGE, path);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_golden");
-    TCase *tcase = tcase_create("frames");
-    tcase_add_loop_test(tcase, encoded_frame_is_the_golden_one, 0, (int)COUNT_OF(goldens));
-    tcase_add_loop_test(tcase, golden_bytes_decode_to_the_frame, 0, (int)COUNT_OF(goldens));
-    tcase_add_loop_test(tcase, protocol_page_shows_the_golden_frame, 0, (int)COUNT_OF(goldens));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -17,12 +17,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <check.h>
 #include <jansson.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/envelope_names.h"
 #include "tests/support/quick_same.h"
+#include "tests/support/test.h"
 
 #define TRANSCRIPTS_MAX 256
 #define LINES_MAX       8192
@@ -325,9 +325,10 @@ print_counts(int transcript_count)
     printf(" %u refused; %u encoded again and compared\n", refused_count, compared_count);
 }
 
-START_TEST(recorded_conversations_are_understood_and_spoken)
+TEST_IF(recorded_conversations_are_understood_and_spoken, getenv("MPREG_TRANSCRIPTS") != NULL)
 {
     struct dirent **entries = NULL;
+    folder = getenv("MPREG_TRANSCRIPTS");
     int count = scandir(folder, &entries, is_transcript, alphasort);
     ck_assert_msg(count > 0, "%s: no transcripts", folder);
     wire_init(&wire);
@@ -349,27 +350,4 @@ START_TEST(recorded_conversations_are_understood_and_spoken)
     ck_assert_uint_gt(counts[ENVELOPE_GOSSIP], 0);
     ck_assert_uint_gt(counts[ENVELOPE_FABRIC], 0);
     ck_assert_uint_gt(counts[ENVELOPE_RPC], 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    folder = getenv("MPREG_TRANSCRIPTS");
-    if (folder == NULL) {
-        puts("MPREG_TRANSCRIPTS is not set: recorded conversations are not replayed");
-        return EXIT_SUCCESS;
-    }
-    Suite *suite = suite_create("transcripts");
-    TCase *tcase = tcase_create("transcripts");
-
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, recorded_conversations_are_understood_and_spoken);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -17,10 +17,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <check.h>
 #include <jansson.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire_codec.h"
 
 #define FOLDER    "tests/golden/wire"
@@ -70,6 +70,8 @@ stop(void)
         ck_assert(wire_destroy(&speeches[i]->wire));
     }
 }
+
+TEST_FIXTURE(start, stop)
 
 static enum message_result
 speech_set(struct speech *speech, struct span text)
@@ -356,7 +358,32 @@ play(struct span rest)
         conversation.heard.wire.fault.key);
 }
 
-START_TEST(conversation_goes_as_written)
+static int
+is_conversation(const struct dirent *entry)
+{
+    const char *suffix = strrchr(entry->d_name, '.');
+    return suffix != NULL && strcmp(suffix, ".txt") == 0;
+}
+
+/* The first call fills `files`. FOLDER is relative to the root of the tree. */
+static int
+count_files(void)
+{
+    if (file_count > 0) {
+        return file_count;
+    }
+    struct dirent **entries = NULL;
+    int count = scandir(FOLDER, &entries, is_conversation, alphasort);
+    CHECK(count <= FILES_MAX);
+    for (int i = 0; i < count; i++) {
+        files[file_count++] = strdup(entries[i]->d_name);
+        free(entries[i]);
+    }
+    free(entries);
+    return file_count;
+}
+
+TEST_LOOP(conversation_goes_as_written, 0, count_files())
 {
     static char text[256 * 1024];
     char path[512];
@@ -368,50 +395,4 @@ START_TEST(conversation_goes_as_written)
     fclose(file);
     ck_assert_uint_lt(size, sizeof(text));
     play(span_from(text, size));
-}
-END_TEST
-
-static int
-is_conversation(const struct dirent *entry)
-{
-    const char *suffix = strrchr(entry->d_name, '.');
-    return suffix != NULL && strcmp(suffix, ".txt") == 0;
-}
-
-static void
-find_files(void)
-{
-    struct dirent **entries = NULL;
-    int count = scandir(FOLDER, &entries, is_conversation, alphasort);
-    CHECK(count <= FILES_MAX);
-    for (int i = 0; i < count; i++) {
-        files[file_count++] = strdup(entries[i]->d_name);
-        free(entries[i]);
-    }
-    free(entries);
-}
-
-int
-main(void)
-{
-    find_files();
-    if (file_count == 0) {
-        fputs(FOLDER ": no conversations; run this from the root of the tree\n", stderr);
-        return EXIT_FAILURE;
-    }
-    Suite *suite = suite_create("wire");
-    TCase *tcase = tcase_create("wire");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, conversation_goes_as_written, 0, file_count);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    for (int i = 0; i < file_count; i++) {
-        free(files[i]);
-    }
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,6 +3,8 @@
 #ifndef TESTS_SUPPORT_ALERTS_WORLD_H
 #define TESTS_SUPPORT_ALERTS_WORLD_H
 
+#include <check.h>
+
 #include "bridge/state/bridge_state.h"
 #include "tests/support/admin_world.h"
 

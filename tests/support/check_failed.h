@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* check_failed.h - the test programs' check_failed(): include once, in the file with main(). */
+/* check_failed.h - the test programs' check_failed(): include it in one file of each program. */
 #ifndef TESTS_SUPPORT_CHECK_FAILED_H
 #define TESTS_SUPPORT_CHECK_FAILED_H
 

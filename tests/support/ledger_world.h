@@ -3,6 +3,8 @@
 #ifndef TESTS_SUPPORT_LEDGER_WORLD_H
 #define TESTS_SUPPORT_LEDGER_WORLD_H
 
+#include <check.h>
+
 #include "admin/state/admin_state_parts.h"
 #include "tests/support/admin_world.h"
 

@@ -400,13 +400,4 @@ was_logged(const char *fact)
     return false;
 }
 
-static inline TCase *
-make_case(Suite *suite, const char *name)
-{
-    TCase *tcase = tcase_create(name);
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    suite_add_tcase(suite, tcase);
-    return tcase;
-}
-
 #endif

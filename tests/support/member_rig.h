@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * member_rig.h - one member and the whole world around it: what happens is told to it event by event,
- * what it does is written down (member_rig_book.h). Include after <check.h>.
+ * what it does is written down (member_rig_book.h).
  */
 #ifndef TESTS_SUPPORT_MEMBER_RIG_H
 #define TESTS_SUPPORT_MEMBER_RIG_H

@@ -9,6 +9,7 @@
 #ifndef TESTS_SUPPORT_MEMBER_RIG_BOOK_H
 #define TESTS_SUPPORT_MEMBER_RIG_BOOK_H
 
+#include <check.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

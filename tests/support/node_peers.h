@@ -3,6 +3,7 @@
 #ifndef TESTS_SUPPORT_NODE_PEERS_H
 #define TESTS_SUPPORT_NODE_PEERS_H
 
+#include <check.h>
 #include <stdarg.h>
 
 #include "tests/support/node_rig.h"

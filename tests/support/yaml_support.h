@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * yaml_support.h - for tests of what reads YAML: load a text with a small environment, and see the
- * errors as they would be printed. Include after <check.h>, once, in the file with main().
+ * errors as they would be printed. Include after test.h, in one file of a program.
  */
 #ifndef TESTS_SUPPORT_YAML_SUPPORT_H
 #define TESTS_SUPPORT_YAML_SUPPORT_H

@@ -5,7 +5,6 @@
  */
 #include "admin/admin.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,18 +12,20 @@
 #include "admin/node/admin_node.h"
 #include "base/build_info.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* ---- Pages ---- */
 
-START_TEST(health_is_always_good)
+TEST(health_is_always_good)
 {
     ask("/healthz", "");
     ck_assert_uint_eq(desk.response.status, 200);
     ck_assert(span_is(buf_span(&desk.body), "ok\n"));
 }
-END_TEST
 
-START_TEST(a_bridge_alone_is_not_ready_and_says_why)
+TEST(a_bridge_alone_is_not_ready_and_says_why)
 {
     rig->bridges[EU].unreachable = true;
     rig_start(rig);
@@ -35,9 +36,8 @@ START_TEST(a_bridge_alone_is_not_ready_and_says_why)
         text_at(json, "reasons.0"), "link 'eu' is down: cannot connect: nobody is there");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_bridge_with_its_link_is_ready)
+TEST(a_bridge_with_its_link_is_ready)
 {
     join_both();
     json_t *json = asked("/readyz", "");
@@ -45,9 +45,8 @@ START_TEST(a_bridge_with_its_link_is_ready)
     ck_assert_uint_eq(json_array_size(at(json, "reasons")), 0);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_stopping_bridge_is_not_ready)
+TEST(a_stopping_bridge_is_not_ready)
 {
     join_both();
     rig_stop(rig, US);
@@ -56,9 +55,8 @@ START_TEST(a_stopping_bridge_is_not_ready)
     ck_assert_uint_ge(json_array_size(at(json, "reasons")), 1);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(status_shows_the_bridge_and_its_cluster)
+TEST(status_shows_the_bridge_and_its_cluster)
 {
     join_both();
     json_t *json = asked("/v1/status", "");
@@ -81,9 +79,8 @@ START_TEST(status_shows_the_bridge_and_its_cluster)
     ck_assert_int_gt(number_at(json, "memory.used_bytes"), 0);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(links_show_what_the_engine_counts)
+TEST(links_show_what_the_engine_counts)
 {
     join_both();
     json_t *json = asked("/v1/links", "");
@@ -108,9 +105,8 @@ START_TEST(links_show_what_the_engine_counts)
     ck_assert_double_eq_tol(json_real_value(at(json, "links.0.health.availability.1h")), 1.0, 1e-9);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_link_that_is_down_shows_nothing_of_a_session)
+TEST(a_link_that_is_down_shows_nothing_of_a_session)
 {
     rig->bridges[EU].unreachable = true;
     rig_start(rig);
@@ -128,9 +124,8 @@ START_TEST(a_link_that_is_down_shows_nothing_of_a_session)
         text_at(json, "links.0.session.last_reason"), "cannot connect: nobody is there");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(calls_are_counted_by_how_they_ended)
+TEST(calls_are_counted_by_how_they_ended)
 {
     join_both();
     struct span id = rig_peer_call(rig, us_node, "eu.render", "[1]");
@@ -144,11 +139,10 @@ START_TEST(calls_are_counted_by_how_they_ended)
     ck_assert_uint_eq(json_object_size(at(json, "links.0.calls.from_link.results")), 0);
     json_decref(json);
 }
-END_TEST
 
 /* ---- Functions ---- */
 
-START_TEST(functions_say_where_they_are_and_why)
+TEST(functions_say_where_they_are_and_why)
 {
     join_both();
     json_t *json = asked("/v1/functions", "");
@@ -178,9 +172,8 @@ START_TEST(functions_say_where_they_are_and_why)
     ck_assert_str_eq(text_at(imported, "path.0"), "eu");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(what_the_far_side_may_not_bring_is_rejected)
+TEST(what_the_far_side_may_not_bring_is_rejected)
 {
     join_both();
     admin_us.bridge = rig->bridges[EU].bridge;
@@ -192,9 +185,8 @@ START_TEST(what_the_far_side_may_not_bring_is_rejected)
     ck_assert_str_eq(text_at(rejected, "text"), "no rule matches it");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(an_import_whose_name_is_served_here_stands_by)
+TEST(an_import_whose_name_is_served_here_stands_by)
 {
     join_both();
     rig_peer_offer(rig, us_node, render);
@@ -203,7 +195,6 @@ START_TEST(an_import_whose_name_is_served_here_stands_by)
     ck_assert(json_is_null(at(find_function(json, "imported", "eu.render"), "decided_by")));
     json_decref(json);
 }
-END_TEST
 
 static const struct question {
     const char *query;
@@ -225,7 +216,7 @@ static const struct question {
     { "limit=11111111111111111111111", 400, 0, 0, "limit must be a number up to 1000000" },
 };
 
-START_TEST(functions_are_chosen_by_link_and_side)
+TEST_LOOP(functions_are_chosen_by_link_and_side, 0, COUNT_OF(questions))
 {
     const struct question *question = &questions[_i];
     join_both();
@@ -239,7 +230,6 @@ START_TEST(functions_are_chosen_by_link_and_side)
     }
     json_decref(json);
 }
-END_TEST
 
 /* ---- Events ---- */
 
@@ -266,7 +256,7 @@ static const struct event_question {
     { "after=-1", 400, 0, "after must be a number up to 18446744073709551615" },
 };
 
-START_TEST(events_are_chosen_by_kind_link_reason_and_number)
+TEST_LOOP(events_are_chosen_by_kind_link_reason_and_number, 0, COUNT_OF(event_questions))
 {
     const struct event_question *question = &event_questions[_i];
     join_both();
@@ -291,9 +281,8 @@ START_TEST(events_are_chosen_by_kind_link_reason_and_number)
     }
     json_decref(json);
 }
-END_TEST
 
-START_TEST(events_without_a_link_are_shown)
+TEST(events_without_a_link_are_shown)
 {
     join_both();
     rig->now.wall = wall_after(rig->now.wall, 10 * SEC_NS);
@@ -305,11 +294,10 @@ START_TEST(events_without_a_link_are_shown)
     ck_assert_str_eq(text_at(json, "events.0.text"), "the clock was set 10.000 s forward");
     json_decref(json);
 }
-END_TEST
 
 /* ---- What is refused ---- */
 
-START_TEST(pages_can_only_be_read)
+TEST_LOOP(pages_can_only_be_read, 0, 2)
 {
     static const enum http_method methods[] = { HTTP_POST, HTTP_OTHER };
     const struct http_request request = { .method = methods[_i], .path = SPAN("/v1/status") };
@@ -320,9 +308,8 @@ START_TEST(pages_can_only_be_read)
     ck_assert_str_eq(desk.response.headers[0].name, "allow");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(names_of_strangers_are_not_answered_on_loopback)
+TEST(names_of_strangers_are_not_answered_on_loopback)
 {
     static const char *const hosts[] = { "admin.example" };
     static const struct {
@@ -349,9 +336,8 @@ START_TEST(names_of_strangers_are_not_answered_on_loopback)
     }
     admin_us.admin.config = NULL;
 }
-END_TEST
 
-START_TEST(unknown_pages_name_the_known_ones)
+TEST(unknown_pages_name_the_known_ones)
 {
     ask("/v1/status/", "");
     json_t *json = answer(404);
@@ -359,7 +345,6 @@ START_TEST(unknown_pages_name_the_known_ones)
     ck_assert_uint_eq(json_array_size(at(json, "pages")), 46);
     json_decref(json);
 }
-END_TEST
 
 static const struct {
     const char *query;
@@ -376,7 +361,7 @@ static const struct {
     { "%61=+", "+" },
 };
 
-START_TEST(arguments_are_found)
+TEST_LOOP(arguments_are_found, 0, COUNT_OF(queries))
 {
     struct span value = SPAN_NONE;
     struct http_arguments arguments;
@@ -386,9 +371,8 @@ START_TEST(arguments_are_found)
     ck_assert_int_eq(found, queries[_i].want != NULL);
     ck_assert(!found || span_is(value, queries[_i].want));
 }
-END_TEST
 
-START_TEST(texts_that_are_not_utf8_are_escaped)
+TEST(texts_that_are_not_utf8_are_escaped)
 {
     json_t *json = admin_text(span_from("a\xff\0b", 4));
     ck_assert_str_eq(json_string_value(json), "a\\xff\\x00b");
@@ -397,7 +381,6 @@ START_TEST(texts_that_are_not_utf8_are_escaped)
     ck_assert_str_eq(json_string_value(json), "");
     json_decref(json);
 }
-END_TEST
 
 /* ---- Metrics ---- */
 
@@ -448,7 +431,7 @@ static const char *const bridge_lines[] = {
     "mpreg_calls_held_total{port=\"eu\"} 0",
 };
 
-START_TEST(metrics_say_what_happened)
+TEST(metrics_say_what_happened)
 {
     join_both();
     (void)rig_peer_call(rig, us_node, "eu.render", "[1]");
@@ -465,7 +448,6 @@ START_TEST(metrics_say_what_happened)
     }
     free(text);
 }
-END_TEST
 
 /* The name of the family that a line is about; of a histogram's without the suffix. */
 static void
@@ -510,16 +492,15 @@ judge_format(const char *text)
     }
 }
 
-START_TEST(metrics_keep_the_format)
+TEST(metrics_keep_the_format)
 {
     join_both();
     char *text = metrics_text();
     judge_format(text);
     free(text);
 }
-END_TEST
 
-START_TEST(labels_are_escaped)
+TEST(labels_are_escaped)
 {
     struct admin_metrics metrics =
         admin_metrics_begin(&(struct http_response){ .body = &desk.body });
@@ -528,7 +509,6 @@ START_TEST(labels_are_escaped)
     ck_assert(span_is(
         buf_span(&desk.body), "# HELP x Help.\n# TYPE x gauge\nx{l=\"a\\\"b\\\\c\\nd\"} 1\n"));
 }
-END_TEST
 
 static const struct {
     int64_t ns;
@@ -541,14 +521,13 @@ static const struct {
     { INT64_MIN, "x -9223372036.854775808\n" },
 };
 
-START_TEST(seconds_are_exact)
+TEST_LOOP(seconds_are_exact, 0, COUNT_OF(seconds))
 {
     struct admin_metrics metrics = { .out = &desk.body, .family = "x" };
     admin_metrics_seconds(&metrics, ADMIN_NO_LABELS, seconds[_i].ns);
     ck_assert_msg(span_is(buf_span(&desk.body), seconds[_i].want), "got %.*s want %s",
         SPAN_ARGS(buf_span(&desk.body)), seconds[_i].want);
 }
-END_TEST
 
 /* ---- An ordinary node ---- */
 
@@ -585,7 +564,7 @@ ask_node(const char *path)
     ask_with(admin_node_serve, &admin_n, &request);
 }
 
-START_TEST(a_node_shows_itself)
+TEST(a_node_shows_itself)
 {
     struct node *node = node_alone();
     struct node_stats stats = node_stats(node);
@@ -608,9 +587,8 @@ START_TEST(a_node_shows_itself)
     ck_assert(span_is(buf_span(&desk.body), "ok\n"));
     node_free(node);
 }
-END_TEST
 
-START_TEST(a_node_has_monitoring_pages_too)
+TEST(a_node_has_monitoring_pages_too)
 {
     struct node *node = node_alone();
     admin_node_begin_monitor(&admin_n);
@@ -626,9 +604,8 @@ START_TEST(a_node_has_monitoring_pages_too)
     admin_monitor_free(&admin_n.monitor);
     node_free(node);
 }
-END_TEST
 
-START_TEST(metrics_of_a_node_keep_the_format)
+TEST(metrics_of_a_node_keep_the_format)
 {
     struct node *node = node_alone();
     ask_node("/metrics");
@@ -641,61 +618,4 @@ START_TEST(metrics_of_a_node_keep_the_format)
     ck_assert(has_line(text, "mpreg_node_calls_held_total 0"));
     free(text);
     node_free(node);
-}
-END_TEST
-
-static TCase *
-bridge_pages(void)
-{
-    TCase *tests = tcase_create("bridge");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, health_is_always_good);
-    tcase_add_test(tests, a_bridge_alone_is_not_ready_and_says_why);
-    tcase_add_test(tests, a_bridge_with_its_link_is_ready);
-    tcase_add_test(tests, a_stopping_bridge_is_not_ready);
-    tcase_add_test(tests, status_shows_the_bridge_and_its_cluster);
-    tcase_add_test(tests, links_show_what_the_engine_counts);
-    tcase_add_test(tests, a_link_that_is_down_shows_nothing_of_a_session);
-    tcase_add_test(tests, calls_are_counted_by_how_they_ended);
-    tcase_add_test(tests, functions_say_where_they_are_and_why);
-    tcase_add_test(tests, what_the_far_side_may_not_bring_is_rejected);
-    tcase_add_test(tests, an_import_whose_name_is_served_here_stands_by);
-    tcase_add_loop_test(tests, functions_are_chosen_by_link_and_side, 0, (int)COUNT_OF(questions));
-    tcase_add_loop_test(
-        tests, events_are_chosen_by_kind_link_reason_and_number, 0, (int)COUNT_OF(event_questions));
-    tcase_add_test(tests, events_without_a_link_are_shown);
-    return tests;
-}
-
-static TCase *
-other_pages(void)
-{
-    TCase *tests = tcase_create("pages");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, pages_can_only_be_read, 0, 2);
-    tcase_add_test(tests, unknown_pages_name_the_known_ones);
-    tcase_add_test(tests, names_of_strangers_are_not_answered_on_loopback);
-    tcase_add_loop_test(tests, arguments_are_found, 0, (int)COUNT_OF(queries));
-    tcase_add_test(tests, texts_that_are_not_utf8_are_escaped);
-    tcase_add_test(tests, metrics_say_what_happened);
-    tcase_add_test(tests, metrics_keep_the_format);
-    tcase_add_test(tests, labels_are_escaped);
-    tcase_add_loop_test(tests, seconds_are_exact, 0, (int)COUNT_OF(seconds));
-    tcase_add_test(tests, a_node_shows_itself);
-    tcase_add_test(tests, metrics_of_a_node_keep_the_format);
-    tcase_add_test(tests, a_node_has_monitoring_pages_too);
-    return tests;
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin");
-    suite_add_tcase(suite, bridge_pages());
-    suite_add_tcase(suite, other_pages());
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_alerts.c - each condition finds what is wrong with a bridge, and whoever asks or waits is told. */
 #include "tests/support/alerts_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, close_world)
 
 /* The state of the only alert, or "(none)". */
 static void
@@ -14,7 +17,7 @@ expect_state(const char *state, const char *message)
     json_decref(json);
 }
 
-START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
+TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -41,7 +44,6 @@ START_TEST(a_link_that_is_down_is_told_once_and_that_it_is_back_too)
     ck_assert_uint_eq(told_count, 2);
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -68,7 +70,7 @@ expect_link_down(bool is_covered)
     json_decref(json);
 }
 
-START_TEST(a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic)
+TEST_LOOP(a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic, 0, COUNT_OF(covers))
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     rule.severity = "critical";
@@ -86,7 +88,6 @@ START_TEST(a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic)
     expect_link_down(false);
     ck_assert_msg(told_count == 1U + covers[_i].is_covered, "%s", covers[_i].name);
 }
-END_TEST
 
 /* One link takes two visits, so this leaves the round open between its findings and its rules. */
 static void
@@ -114,7 +115,7 @@ shows_link_down(const char *query)
     return is_listed;
 }
 
-START_TEST(readers_get_the_last_result_while_a_round_is_open)
+TEST(readers_get_the_last_result_while_a_round_is_open)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -141,9 +142,8 @@ START_TEST(readers_get_the_last_result_while_a_round_is_open)
     ck_assert(!shows_link_down("fresh=1"));
     open_round(); /* the teardown finds no leak */
 }
-END_TEST
 
-START_TEST(a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert)
+TEST(a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -156,9 +156,8 @@ START_TEST(a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert)
     expect_state("firing", "Link eu is down");
     ck_assert_uint_eq(admin_us.alerts.book.number, 1);
 }
-END_TEST
 
-START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
+TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     config.rule_count = 0;
@@ -177,9 +176,8 @@ START_TEST(a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection)
     judge_with_node(61);
     expect_state("resolved", "Link eu cannot replace its connection");
 }
-END_TEST
 
-START_TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
+TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -194,7 +192,6 @@ START_TEST(a_link_that_stalls_is_a_failure_with_a_remedy)
     ck_assert(reachability_is_silent(&bridge_session(rig->bridges[US].bridge, 0)->reachability));
     ck_assert(!bridge_link_stats(rig->bridges[US].bridge, 0).is_silent);
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -211,7 +208,7 @@ static const struct {
         "tcp_rmem" },
 };
 
-START_TEST(a_path_that_tcp_limits_is_a_warning_that_names_the_setting)
+TEST_LOOP(a_path_that_tcp_limits_is_a_warning_that_names_the_setting, 0, COUNT_OF(paths))
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -225,9 +222,8 @@ START_TEST(a_path_that_tcp_limits_is_a_warning_that_names_the_setting)
     }
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
+TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
 {
     begin_rounds();
     struct finding ended = LOSSES;
@@ -244,9 +240,8 @@ START_TEST(a_symptom_raises_no_alert_during_or_after_its_outage)
     ck_assert(!symptom_alerts(NULL, ended, 200));
     ck_assert_msg(symptom_alerts(NULL, LOSSES, 1), "new losses are another event");
 }
-END_TEST
 
-START_TEST(an_outage_hides_neither_older_nor_later_alerts_nor_other_links)
+TEST(an_outage_hides_neither_older_nor_later_alerts_nor_other_links)
 {
     begin_rounds();
     ck_assert(symptom_alerts(NULL, LOSSES, 1));
@@ -257,9 +252,8 @@ START_TEST(an_outage_hides_neither_older_nor_later_alerts_nor_other_links)
     ck_assert(!symptom_alerts(NULL, NO_SYMPTOM, 1));
     ck_assert(symptom_alerts(&ON_LINK(FINDING_LINK_DOWN, "ap"), LOSSES, 1));
 }
-END_TEST
 
-START_TEST(short_outages_hold_back_no_alert)
+TEST(short_outages_hold_back_no_alert)
 {
     begin_rounds();
     const struct finding failing = ON_LINK(FINDING_FUNCTION_FAILING, "eu");
@@ -275,9 +269,8 @@ START_TEST(short_outages_hold_back_no_alert)
     }
     ck_assert_int_eq(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
 }
-END_TEST
 
-START_TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function)
+TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function)
 {
     begin_rounds();
     const struct finding lost = ON_LINK(FINDING_FUNCTION_LOST, "eu");
@@ -286,9 +279,8 @@ START_TEST(a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost
     ck_assert(!symptom_alerts(&lost, ON_LINK(FINDING_TOPICS_STOPPED, "eu"), 1));
     ck_assert(symptom_alerts(&lost, other, 1));
 }
-END_TEST
 
-START_TEST(an_intended_loss_explains_nothing)
+TEST(an_intended_loss_explains_nothing)
 {
     begin_rounds();
     const struct finding lost = ON_LINK(FINDING_FUNCTION_LOST, "eu");
@@ -301,9 +293,8 @@ START_TEST(an_intended_loss_explains_nothing)
     (void)symptom_alerts(&lost, stopped, 1);
     ck_assert(symptom_alerts(&lost, stopped, 45));
 }
-END_TEST
 
-START_TEST(a_link_that_a_sibling_covers_hides_no_lasting_failures)
+TEST(a_link_that_a_sibling_covers_hides_no_lasting_failures)
 {
     begin_rounds();
     struct finding covered = ON_LINK(FINDING_LINK_DOWN, "eu");
@@ -314,9 +305,8 @@ START_TEST(a_link_that_a_sibling_covers_hides_no_lasting_failures)
     (void)symptom_alerts(&covered, refused, 5);
     ck_assert(symptom_alerts(&covered, refused, 1));
 }
-END_TEST
 
-START_TEST(an_old_outage_does_not_inherit_the_symptom_of_a_short_one)
+TEST(an_old_outage_does_not_inherit_the_symptom_of_a_short_one)
 {
     begin_rounds();
     struct findings *findings = &admin_us.alerts.findings;
@@ -331,9 +321,8 @@ START_TEST(an_old_outage_does_not_inherit_the_symptom_of_a_short_one)
     ck_assert(!symptom_alerts(&old, symptom, 1));
     ck_assert(symptom_alerts(&old, symptom, 1));
 }
-END_TEST
 
-START_TEST(a_warning_that_becomes_critical_is_sent_again)
+TEST(a_warning_that_becomes_critical_is_sent_again)
 {
     begin_rounds();
     struct finding outage = cluster_lost;
@@ -356,9 +345,8 @@ START_TEST(a_warning_that_becomes_critical_is_sent_again)
     ck_assert_str_eq(alert->severity, "critical");
     ck_assert(!alert->is_sent && alert->acknowledged_at.ns == 0);
 }
-END_TEST
 
-START_TEST(refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one)
+TEST(refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one)
 {
     begin_rounds();
     const struct finding refused = ON_LINK(FINDING_CALLS_REFUSED, "eu");
@@ -366,9 +354,8 @@ START_TEST(refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one)
     ck_assert(symptom_alerts(NULL, refused, 1));
     ck_assert_str_eq(alert_next(&admin_us.alerts.book.now, NULL)->rule, "function-failing");
 }
-END_TEST
 
-START_TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
+TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
 {
     static const struct {
         uint64_t after_s, successes, failures;
@@ -387,7 +374,6 @@ START_TEST(calls_have_recovered_only_after_a_success_and_ten_quiet_seconds)
     }
     findings_destroy(&findings);
 }
-END_TEST
 
 static void
 expect_first_finding(const char *id, const char *severity)
@@ -398,7 +384,7 @@ expect_first_finding(const char *id, const char *severity)
     json_decref(json);
 }
 
-START_TEST(a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them)
+TEST(a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -416,9 +402,8 @@ START_TEST(a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_the
     judge_with_node(1);
     expect_first_finding("(none)", "(none)");
 }
-END_TEST
 
-START_TEST(the_health_page_follows_the_findings)
+TEST_LOOP(the_health_page_follows_the_findings, 0, 3)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     admin_bridge_begin_monitor(&admin_us);
@@ -434,9 +419,8 @@ START_TEST(the_health_page_follows_the_findings)
     ck_assert_uint_eq(json_array_size(at(json, "findings")), _i > 0);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
+TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -454,9 +438,8 @@ START_TEST(a_cluster_without_its_nodes_is_told_after_a_minute)
     judge();
     expect_state("resolved", "No MPREG server or node");
 }
-END_TEST
 
-START_TEST(a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster)
+TEST(a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster)
 {
     struct findings *findings = &admin_us.alerts.findings;
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -476,7 +459,6 @@ START_TEST(a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cl
     }
     ck_assert_ptr_nonnull(strstr(told, "cluster-lost"));
 }
-END_TEST
 
 static void
 list_expired_shared_certificate(
@@ -488,7 +470,7 @@ list_expired_shared_certificate(
     visit(owner, &(struct tls_expiry){ TLS_ITEM_CERTIFICATE, "ap", .end = { INT64_MAX } });
 }
 
-START_TEST(an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own)
+TEST(an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     admin_us.admin.source.list_expiries = list_expired_shared_certificate;
@@ -497,9 +479,8 @@ START_TEST(an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own)
     ck_assert(findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("eu")));
     ck_assert(!findings_has_expired_certificate(&admin_us.alerts.findings, SPAN("ap")));
 }
-END_TEST
 
-START_TEST(a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster)
+TEST(a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -516,9 +497,8 @@ START_TEST(a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster)
     judge_with_node(20);
     expect_state("resolved", "No MPREG server or node");
 }
-END_TEST
 
-START_TEST(a_link_that_was_down_for_too_long_is_not_available)
+TEST(a_link_that_was_down_for_too_long_is_not_available)
 {
     begin(CONDITION_AVAILABILITY, 990000, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -530,9 +510,8 @@ START_TEST(a_link_that_was_down_for_too_long_is_not_available)
     judge();
     expect_state("firing", "of the last 5m, less than 1%");
 }
-END_TEST
 
-START_TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
+TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
 {
     const struct rig_link places[] = { { .federation = "eu" } };
     rig->max_bridges = 2;
@@ -550,9 +529,8 @@ START_TEST(a_place_that_was_unused_does_not_make_its_link_unavailable)
     judge();
     expect_state("firing", "Link eu was up for 66");
 }
-END_TEST
 
-START_TEST(functions_that_vanish_are_counted_by_reason)
+TEST(functions_that_vanish_are_counted_by_reason)
 {
     static const char *const reasons[] = { "node_goodbye" };
     begin(CONDITION_PRUNES, 0, LINK_WINDOW_1_HOUR);
@@ -567,7 +545,6 @@ START_TEST(functions_that_vanish_are_counted_by_reason)
     judge();
     expect_state("resolved", "removed");
 }
-END_TEST
 
 static struct tls_expiry expiry;
 
@@ -580,7 +557,7 @@ list_expiry(void *owner, enum runtime_certificate_use use, tls_visit_expiry visi
     }
 }
 
-START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
+TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
 {
     begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -611,9 +588,8 @@ START_TEST(a_short_certificate_of_a_peer_alerts_in_its_last_tenth)
     judge();
     expect_state("resolved", "the partner's side of link eu");
 }
-END_TEST
 
-START_TEST(a_certificate_is_told_of_before_it_ends)
+TEST(a_certificate_is_told_of_before_it_ends)
 {
     begin(CONDITION_CERTIFICATE, 7 * 24 * 3600 * SEC_NS, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -628,9 +604,8 @@ START_TEST(a_certificate_is_told_of_before_it_ends)
     judge();
     expect_state("firing", "CN=ca expires at ");
 }
-END_TEST
 
-START_TEST(links_that_no_rule_means_or_that_are_taken_away_are_not_missed)
+TEST(links_that_no_rule_means_or_that_are_taken_away_are_not_missed)
 {
     static const char *const others[] = { "ap" };
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
@@ -652,9 +627,8 @@ START_TEST(links_that_no_rule_means_or_that_are_taken_away_are_not_missed)
     judge();
     expect_state("resolved", "eu");
 }
-END_TEST
 
-START_TEST(somebody_who_cares_says_so_on_the_monitoring_pages)
+TEST(somebody_who_cares_says_so_on_the_monitoring_pages)
 {
     begin(CONDITION_LINK_DOWN, 0, LINK_WINDOW_5_MINUTES);
     admin_bridge_begin_monitor(&admin_us);
@@ -685,9 +659,8 @@ START_TEST(somebody_who_cares_says_so_on_the_monitoring_pages)
     ck_assert_int_eq(number_at(json, "total_alerts"), 1);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(dropped_functions_alert_whatever_the_rules)
+TEST(dropped_functions_alert_whatever_the_rules)
 {
     begin(CONDITION_DIVERGENCE, 0, LINK_WINDOW_5_MINUTES);
     join_both();
@@ -702,55 +675,4 @@ START_TEST(dropped_functions_alert_whatever_the_rules)
     char *text = metrics_text();
     ck_assert(has_line(text, "mpreg_functions_dropped_total 1"));
     free(text);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_alerts");
-    TCase *tests = tcase_create("alerts");
-    tcase_add_checked_fixture(tests, set_up, close_world);
-    tcase_add_test(tests, a_link_that_is_down_is_told_once_and_that_it_is_back_too);
-    tcase_add_loop_test(tests, a_link_that_is_down_is_a_warning_while_a_sibling_carries_its_traffic,
-        0, COUNT_OF(covers));
-    tcase_add_test(tests, readers_get_the_last_result_while_a_round_is_open);
-    tcase_add_test(tests, a_link_that_a_reload_moves_behind_the_open_round_keeps_its_alert);
-    tcase_add_test(tests, a_link_that_cannot_reconnect_alerts_until_it_has_a_new_connection);
-    tcase_add_test(tests, a_link_that_stalls_is_a_failure_with_a_remedy);
-    tcase_add_loop_test(
-        tests, a_path_that_tcp_limits_is_a_warning_that_names_the_setting, 0, COUNT_OF(paths));
-    tcase_add_test(tests, a_symptom_raises_no_alert_during_or_after_its_outage);
-    tcase_add_test(tests, an_outage_hides_neither_older_nor_later_alerts_nor_other_links);
-    tcase_add_test(tests, a_link_that_a_sibling_covers_hides_no_lasting_failures);
-    tcase_add_test(tests, an_intended_loss_explains_nothing);
-    tcase_add_test(
-        tests, a_member_that_is_missed_for_its_exports_hides_no_later_loss_of_the_cluster);
-    tcase_add_test(tests, an_expired_shared_certificate_is_not_blamed_for_a_link_with_its_own);
-    tcase_add_test(tests, an_old_outage_does_not_inherit_the_symptom_of_a_short_one);
-    tcase_add_test(tests, short_outages_hold_back_no_alert);
-    tcase_add_test(
-        tests, a_lost_function_explains_later_symptoms_of_its_link_but_no_other_lost_function);
-    tcase_add_test(tests, a_warning_that_becomes_critical_is_sent_again);
-    tcase_add_test(tests, refused_calls_raise_the_alert_of_a_rule_or_the_built_in_one);
-    tcase_add_test(tests, calls_have_recovered_only_after_a_success_and_ten_quiet_seconds);
-    tcase_add_test(tests, a_link_flaps_after_four_breaks_with_less_than_ten_minutes_between_them);
-    tcase_add_loop_test(tests, the_health_page_follows_the_findings, 0, 3);
-    tcase_add_test(tests, a_cluster_without_its_nodes_is_told_after_a_minute);
-    tcase_add_test(tests, a_node_that_crashes_again_and_again_is_told_as_a_lost_cluster);
-    tcase_add_test(tests, a_link_that_was_down_for_too_long_is_not_available);
-    tcase_add_test(tests, a_place_that_was_unused_does_not_make_its_link_unavailable);
-    tcase_add_test(tests, functions_that_vanish_are_counted_by_reason);
-    tcase_add_test(tests, a_certificate_is_told_of_before_it_ends);
-    tcase_add_test(tests, links_that_no_rule_means_or_that_are_taken_away_are_not_missed);
-    tcase_add_test(tests, somebody_who_cares_says_so_on_the_monitoring_pages);
-    tcase_add_test(tests, dropped_functions_alert_whatever_the_rules);
-    tcase_add_test(tests, a_short_certificate_of_a_peer_alerts_in_its_last_tenth);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_alerts_siblings.c - siblings send a shared alert once, and a doubt costs a second message. */
 #include "tests/support/alerts_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, close_world)
 
 /* This bridge's own outage and list become those of a sibling. With `stays`, the outage stays here too, and is acknowledged. */
 static json_t *
@@ -21,7 +24,7 @@ add_sibling_with_outage(const struct finding *outage, bool stays)
 }
 
 /* Row 0: the sibling has another webhook. Row 1: its outage is old. Row 2: the outage is acknowledged here. */
-START_TEST(the_outage_of_a_sibling_hides_nothing_in_doubt)
+TEST_LOOP(the_outage_of_a_sibling_hides_nothing_in_doubt, 0, 3)
 {
     const struct finding outage = ON_LINK(FINDING_PARTNER_UNREACHABLE, "eu");
     begin_rounds();
@@ -35,9 +38,8 @@ START_TEST(the_outage_of_a_sibling_hides_nothing_in_doubt)
     admin_us.siblings.slots[0].entry = NULL;
     json_decref(sibling);
 }
-END_TEST
 
-START_TEST(the_outage_of_a_sibling_explains_symptoms_here)
+TEST(the_outage_of_a_sibling_explains_symptoms_here)
 {
     begin_rounds();
     json_t *sibling = add_sibling_with_outage(&ON_LINK(FINDING_PARTNER_UNREACHABLE, "eu"), false);
@@ -52,7 +54,6 @@ START_TEST(the_outage_of_a_sibling_explains_symptoms_here)
     ck_assert_msg(!symptom_alerts(NULL, LOSSES, 1), "nor in its aftermath");
     json_decref(sibling);
 }
-END_TEST
 
 /* The link goes down. This bridge's own list stands for that of a sibling, whose alert has fired `earlier_s` before. */
 static json_t *
@@ -74,7 +75,7 @@ add_sibling_with_alert(const char *name, bool has_sent, json_int_t earlier_s)
 }
 
 /* Row 0: a sibling whose name sorts later has not sent it yet. Row 1: the sibling's alert is old. Row 2: it has another webhook. */
-START_TEST(an_alert_is_sent_in_doubt)
+TEST_LOOP(an_alert_is_sent_in_doubt, 0, 3)
 {
     json_t *sibling = add_sibling_with_alert("us-2", _i != 0, _i == 1 ? 600 : 0);
     if (_i == 2) {
@@ -89,9 +90,8 @@ START_TEST(an_alert_is_sent_in_doubt)
     admin_us.siblings.slots[0].entry = NULL;
     json_decref(sibling);
 }
-END_TEST
 
-START_TEST(a_group_resolves_beside_an_alert_that_is_left_to_a_sibling)
+TEST(a_group_resolves_beside_an_alert_that_is_left_to_a_sibling)
 {
     json_t *sibling = add_sibling_with_alert("us-2", true, 0);
     const struct alert_fault other = { SPAN("other"), SPAN("eu"), "test", "error", .message = "" };
@@ -105,10 +105,9 @@ START_TEST(a_group_resolves_beside_an_alert_that_is_left_to_a_sibling)
     admin_us.siblings.slots[0].entry = NULL;
     json_decref(sibling);
 }
-END_TEST
 
 /* Row 0: a sibling whose name sorts later has sent it. Row 1: an earlier one is about to. */
-START_TEST(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it)
+TEST_LOOP(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it, 0, 2)
 {
     json_t *sibling = add_sibling_with_alert(_i == 0 ? "us-2" : "us-0", _i == 0, 60);
     judge_with_node(10);
@@ -124,25 +123,4 @@ START_TEST(an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it)
     ck_assert_ptr_nonnull(strstr(told, "\"status\":\"resolved\""));
     admin_us.siblings.slots[0].entry = NULL;
     json_decref(sibling);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_alerts_siblings");
-    TCase *tests = tcase_create("alerts");
-    tcase_add_checked_fixture(tests, set_up, close_world);
-    tcase_add_loop_test(tests, the_outage_of_a_sibling_hides_nothing_in_doubt, 0, 3);
-    tcase_add_test(tests, the_outage_of_a_sibling_explains_symptoms_here);
-    tcase_add_loop_test(tests, an_alert_is_sent_in_doubt, 0, 3);
-    tcase_add_test(tests, a_group_resolves_beside_an_alert_that_is_left_to_a_sibling);
-    tcase_add_loop_test(tests, an_alert_is_left_to_a_sibling_for_as_long_as_that_sends_it, 0, 2);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

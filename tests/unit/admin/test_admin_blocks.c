@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_blocks.c - how long a starting bridge keeps its links paused. Time passes only when a test says so. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/member/member_state.h"
 #include "host/loop/runtime_state.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
 
 /* Without a link transport, so a pause does nothing to it. */
 static struct runtime runtime;
@@ -47,15 +47,16 @@ end_blocks(void)
     tear_down();
 }
 
-START_TEST(an_only_bridge_resumes_its_links_at_the_first_poll)
+TEST_FIXTURE(set_up, end_blocks)
+
+TEST(an_only_bridge_resumes_its_links_at_the_first_poll)
 {
     start_in_a_cluster();
     ck_assert(!waits_after(0));
     ck_assert(!admin_us.blocks.is_unconfirmed);
 }
-END_TEST
 
-START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
+TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
 {
     start_in_a_cluster();
     ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
@@ -64,9 +65,8 @@ START_TEST(a_bridge_waits_for_an_expected_sibling_until_the_limit)
     ck_assert(!waits_after(1));
     ck_assert(admin_us.blocks.is_unconfirmed);
 }
-END_TEST
 
-START_TEST(an_expected_sibling_that_has_sent_its_blocks_is_not_awaited)
+TEST(an_expected_sibling_that_has_sent_its_blocks_is_not_awaited)
 {
     start_in_a_cluster();
     ck_assert_int_eq(json_object_set_new(admin_us.siblings.expected, "us-2", json_true()), 0);
@@ -78,18 +78,16 @@ START_TEST(an_expected_sibling_that_has_sent_its_blocks_is_not_awaited)
     ck_assert(!waits_after(0));
     ck_assert_int_eq(admin_us.blocks.is_unconfirmed, false);
 }
-END_TEST
 
 /* Row 0: the bridge is alone, and ready. Row 1: it has also been refused for its URL. */
-START_TEST(a_bridge_waits_for_a_member_that_still_has_the_replaced_process)
+TEST_LOOP(a_bridge_waits_for_a_member_that_still_has_the_replaced_process, 0, 2)
 {
     start_alone();
     bridge_member(admin_us.bridge)->is_url_contested = _i == 1;
     ck_assert_int_eq(waits_after(0), _i == 1);
 }
-END_TEST
 
-START_TEST(a_descriptor_alone_is_not_the_snapshot_of_a_server)
+TEST(a_descriptor_alone_is_not_the_snapshot_of_a_server)
 {
     start_in_a_cluster();
     roster_find(&bridge_member(admin_us.bridge)->roster, us_node->url)->status.is_server = true;
@@ -98,10 +96,9 @@ START_TEST(a_descriptor_alone_is_not_the_snapshot_of_a_server)
     ck_assert(!waits_after(0));
     ck_assert_int_eq(admin_us.blocks.is_unconfirmed, false);
 }
-END_TEST
 
 /* test_member_stale_dial.c shows how the list is fetched. */
-START_TEST(a_list_of_bridges_takes_the_place_of_a_missing_snapshot)
+TEST_LOOP(a_list_of_bridges_takes_the_place_of_a_missing_snapshot, 0, 2)
 {
     bool expects_sibling = _i == 1;
     start_alone();
@@ -116,27 +113,4 @@ START_TEST(a_list_of_bridges_takes_the_place_of_a_missing_snapshot)
     bridge_member(admin_us.bridge)->has_bridge_list = true;
     ck_assert_int_eq(waits_after(0), expects_sibling);
     ck_assert_int_eq(admin_us.blocks.is_unconfirmed, false);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_blocks");
-    TCase *tcase = tcase_create("start");
-    tcase_add_checked_fixture(tcase, set_up, end_blocks);
-    tcase_add_test(tcase, an_only_bridge_resumes_its_links_at_the_first_poll);
-    tcase_add_test(tcase, a_bridge_waits_for_an_expected_sibling_until_the_limit);
-    tcase_add_test(tcase, an_expected_sibling_that_has_sent_its_blocks_is_not_awaited);
-    tcase_add_loop_test(
-        tcase, a_bridge_waits_for_a_member_that_still_has_the_replaced_process, 0, 2);
-    tcase_add_test(tcase, a_descriptor_alone_is_not_the_snapshot_of_a_server);
-    tcase_add_loop_test(tcase, a_list_of_bridges_takes_the_place_of_a_missing_snapshot, 0, 2);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

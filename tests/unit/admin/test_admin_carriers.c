@@ -2,7 +2,10 @@
 /* test_admin_carriers.c - a sibling that keeps carrying the same partner's topics is a finding. */
 #include "admin/bridge/admin_bridge.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define RULES "topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
 
@@ -26,7 +29,7 @@ finds_two_carriers(void)
 }
 
 /* Row 0: the sibling carries the same partner. Row 1: it carries another one. */
-START_TEST(a_second_carrier_is_reported_once_it_has_lasted)
+TEST_LOOP(a_second_carrier_is_reported_once_it_has_lasted, 0, 2)
 {
     open_world(RULES);
     (void)rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
@@ -45,20 +48,4 @@ START_TEST(a_second_carrier_is_reported_once_it_has_lasted)
     ck_assert(finds_two_carriers() == (_i == 0));
     json_decref(admin.siblings.slots[0].entry);
     findings_destroy(&admin.alerts.findings);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("admin_carriers");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, a_second_carrier_is_reported_once_it_has_lasted, 0, 2);
-    Suite *suite = suite_create("admin_carriers");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

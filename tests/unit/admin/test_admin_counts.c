@@ -4,6 +4,7 @@
 #include "bridge/control/reconfigure.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
 
 #define BUSY_MAX 64u
 
@@ -25,6 +26,8 @@ close_counting(void)
     admin_state_stop(&admin_us);
     tear_down();
 }
+
+TEST_FIXTURE(open_counting, close_counting)
 
 static void
 offer_many(void)
@@ -58,7 +61,7 @@ expect_busy(size_t count, const char *first, json_int_t calls)
     json_decref(json);
 }
 
-START_TEST(a_busy_function_stays_among_many)
+TEST(a_busy_function_stays_among_many)
 {
     offer_many();
     for (uint32_t i = 0; i < COUNT_OF(names); i++) {
@@ -67,9 +70,8 @@ START_TEST(a_busy_function_stays_among_many)
     }
     expect_busy(BUSY_MAX, render.name, COUNT_OF(names) / 16);
 }
-END_TEST
 
-START_TEST(a_function_that_was_busy_once_makes_room)
+TEST(a_function_that_was_busy_once_makes_room)
 {
     offer_many();
     for (uint32_t i = 0; i < BUSY_MAX; i++) {
@@ -83,9 +85,8 @@ START_TEST(a_function_that_was_busy_once_makes_room)
     call(us_node, eu_node, render.name, 1);
     expect_busy(1, render.name, 1);
 }
-END_TEST
 
-START_TEST(a_withdrawn_function_is_not_busy_until_it_returns)
+TEST(a_withdrawn_function_is_not_busy_until_it_returns)
 {
     call(us_node, eu_node, render.name, 2);
     call(eu_node, us_node, "us.math.add", 1);
@@ -100,9 +101,8 @@ START_TEST(a_withdrawn_function_is_not_busy_until_it_returns)
     rig_pass(rig, SEC_NS);
     expect_busy(1, render.name, 2);
 }
-END_TEST
 
-START_TEST(a_removed_link_has_no_busy_function)
+TEST(a_removed_link_has_no_busy_function)
 {
     call(us_node, eu_node, render.name, 1);
     struct bridge_config without = admin_us.bridge->config;
@@ -111,7 +111,6 @@ START_TEST(a_removed_link_has_no_busy_function)
     rig_pass(rig, SEC_NS);
     expect_busy(0, NULL, 0);
 }
-END_TEST
 
 static uint64_t
 not_found_calls(void)
@@ -119,7 +118,7 @@ not_found_calls(void)
     return rig_link_stats(rig, US, 0).counters.to_link.by_result[call_result_index(CALL_NOT_FOUND)];
 }
 
-START_TEST(a_call_of_a_withdrawn_function_counts_on_the_link_that_offered_it)
+TEST(a_call_of_a_withdrawn_function_counts_on_the_link_that_offered_it)
 {
     rig_peer_retract(rig, eu_node, render);
     rig_pass(rig, SEC_NS);
@@ -127,9 +126,8 @@ START_TEST(a_call_of_a_withdrawn_function_counts_on_the_link_that_offered_it)
     (void)rig_peer_call(rig, us_node, "never.offered", "[]");
     ck_assert_uint_eq(not_found_calls(), 1);
 }
-END_TEST
 
-START_TEST(a_call_that_goes_back_to_a_sibling_is_counted_there)
+TEST(a_call_that_goes_back_to_a_sibling_is_counted_there)
 {
     struct rig_peer *sibling = rig_peer_join(rig, US, "ws://us-2:1");
     const struct node_descriptor descriptor = {
@@ -150,27 +148,4 @@ START_TEST(a_call_that_goes_back_to_a_sibling_is_counted_there)
         ck_assert_ptr_nonnull(rig_peer_answered(rig, callers[i], id));
         ck_assert_uint_eq(not_found_calls(), i);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_counts");
-    TCase *tcase = tcase_create("admin_counts");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_counting, close_counting);
-    tcase_add_test(tcase, a_busy_function_stays_among_many);
-    tcase_add_test(tcase, a_function_that_was_busy_once_makes_room);
-    tcase_add_test(tcase, a_withdrawn_function_is_not_busy_until_it_returns);
-    tcase_add_test(tcase, a_removed_link_has_no_busy_function);
-    tcase_add_test(tcase, a_call_of_a_withdrawn_function_counts_on_the_link_that_offered_it);
-    tcase_add_test(tcase, a_call_that_goes_back_to_a_sibling_is_counted_there);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,9 +2,12 @@
 /* test_admin_findings.c - bottlenecks, and the alerts that a node makes of them. */
 #include "admin/node/admin_node.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Row 0: each measurement is at its threshold. Row 1: just above it. */
-START_TEST(a_measurement_above_its_threshold_is_a_finding)
+TEST_LOOP(a_measurement_above_its_threshold_is_a_finding, 0, 2)
 {
     uint64_t above = (uint64_t)_i;
     struct mem mem;
@@ -34,7 +37,6 @@ START_TEST(a_measurement_above_its_threshold_is_a_finding)
     arena_destroy(&arena);
     admin_history_free(&history);
 }
-END_TEST
 
 static json_t *
 ask_node(struct admin_node *admin, const char *path, const char *key, json_int_t count)
@@ -46,7 +48,7 @@ ask_node(struct admin_node *admin, const char *path, const char *key, json_int_t
     return json;
 }
 
-START_TEST(a_node_alerts_when_its_seed_is_unreachable_for_a_minute)
+TEST(a_node_alerts_when_its_seed_is_unreachable_for_a_minute)
 {
     const struct node_config config = {
         .member = { .cluster_id = SPAN("us"),
@@ -83,22 +85,4 @@ START_TEST(a_node_alerts_when_its_seed_is_unreachable_for_a_minute)
     admin_monitor_free(&admin.monitor);
     admin_history_free(&admin.history);
     node_free(node);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_findings");
-    TCase *tests = tcase_create("findings");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, a_measurement_above_its_threshold_is_a_finding, 0, 2);
-    tcase_add_test(tests, a_node_alerts_when_its_seed_is_unreachable_for_a_minute);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_history.c - /v1/history tells what the engine counted, slot by slot. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "admin/node/admin_node.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Pass so many slots of ten seconds, and note each of them. */
 static void
@@ -59,7 +61,7 @@ note_functions(struct admin_history *history, uint64_t slot, uint64_t first, uin
     admin_history_end_functions(history, now);
 }
 
-START_TEST(functions_have_a_history_while_they_are_noted_and_there_is_room)
+TEST(functions_have_a_history_while_they_are_noted_and_there_is_room)
 {
     static struct admin_history history;
     const uint64_t extra = ADMIN_HISTORY_FUNCTIONS_MAX + 1;
@@ -77,9 +79,8 @@ START_TEST(functions_have_a_history_while_they_are_noted_and_there_is_room)
     ck_assert_ptr_nonnull(admin_history_find_function(&history, extra));
     admin_history_free(&history);
 }
-END_TEST
 
-START_TEST(before_the_first_slot_has_ended_nothing_is_known)
+TEST(before_the_first_slot_has_ended_nothing_is_known)
 {
     join_both();
     json_t *json = asked("/v1/history", "");
@@ -89,9 +90,8 @@ START_TEST(before_the_first_slot_has_ended_nothing_is_known)
     ck_assert_uint_eq(json_object_size(at(json, "cluster")), 0);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_link_that_is_up_says_so_in_each_slot)
+TEST(a_link_that_is_up_says_so_in_each_slot)
 {
     admin_bridge_note_history(&admin_us, rig->now.mono);
     join_both();
@@ -108,9 +108,8 @@ START_TEST(a_link_that_is_up_says_so_in_each_slot)
     ck_assert_double_eq_tol(newest(at(json, "cluster.functions_offered")), 1, 1e-9);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(calls_and_prunes_are_told_in_the_slot_in_which_they_were)
+TEST(calls_and_prunes_are_told_in_the_slot_in_which_they_were)
 {
     join_both();
     live(2);
@@ -127,9 +126,8 @@ START_TEST(calls_and_prunes_are_told_in_the_slot_in_which_they_were)
     ck_assert_ptr_null(at(json, "links.0.series.prunes.loop"));
     json_decref(json);
 }
-END_TEST
 
-START_TEST(a_link_that_went_down_was_up_for_a_part)
+TEST(a_link_that_went_down_was_up_for_a_part)
 {
     join_both();
     live(1);
@@ -143,9 +141,8 @@ START_TEST(a_link_that_went_down_was_up_for_a_part)
     ck_assert_double_ne(newest(series(json, "state")), BRIDGE_LINK_UP);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(the_newest_slot_has_the_last_note)
+TEST(the_newest_slot_has_the_last_note)
 {
     join_both();
     live(2);
@@ -164,9 +161,8 @@ START_TEST(the_newest_slot_has_the_last_note)
     ck_assert_uint_eq(json_array_size(at(json, "links")), 1);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(wrong_questions_are_refused)
+TEST(wrong_questions_are_refused)
 {
     ask("/v1/history", "range=week");
     json_t *json = answer(400);
@@ -182,9 +178,8 @@ START_TEST(wrong_questions_are_refused)
     ask("/v1/history", "link=ap");
     json_decref(answer(404));
 }
-END_TEST
 
-START_TEST(another_link_in_its_place_begins_anew)
+TEST(another_link_in_its_place_begins_anew)
 {
     static const struct history_column list[1 + PRUNE_REASON_COUNT] = { { "calls",
         HISTORY_GROWTH } };
@@ -205,7 +200,6 @@ START_TEST(another_link_in_its_place_begins_anew)
     uint32_t told_ms = 0;
     ck_assert_ptr_null(history_at(subject->history, HISTORY_HOUR, 0, &told_ms));
 }
-END_TEST
 
 static double
 availability(const json_t *links, const char *window)
@@ -213,7 +207,7 @@ availability(const json_t *links, const char *window)
     return json_real_value(json_object_get(at(links, "links.0.health.availability"), window));
 }
 
-START_TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
+TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
 {
     join_both();
     live(3);
@@ -227,7 +221,6 @@ START_TEST(a_young_bridge_has_one_availability_for_the_hour_and_the_day)
         json_decref(json);
     }
 }
-END_TEST
 
 static const struct stored_outage {
     const char *name;
@@ -238,7 +231,7 @@ static const struct stored_outage {
     { "two hours ago", 7200 * SEC_NS, true },
 };
 
-START_TEST(only_history_before_the_last_hour_makes_the_day_differ)
+TEST_LOOP(only_history_before_the_last_hour_makes_the_day_differ, 0, COUNT_OF(stored_outages))
 {
     static const uint32_t down[256];
     const struct stored_outage *row = &stored_outages[_i];
@@ -254,31 +247,4 @@ START_TEST(only_history_before_the_last_hour_makes_the_day_differ)
     ck_assert_msg((availability(json, "24h") < availability(json, "1h")) == row->is_only_in_the_day,
         "%s", row->name);
     json_decref(json);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_history");
-    TCase *tcase = tcase_create("admin_history");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, functions_have_a_history_while_they_are_noted_and_there_is_room);
-    tcase_add_test(tcase, before_the_first_slot_has_ended_nothing_is_known);
-    tcase_add_test(tcase, a_link_that_is_up_says_so_in_each_slot);
-    tcase_add_test(tcase, calls_and_prunes_are_told_in_the_slot_in_which_they_were);
-    tcase_add_test(tcase, a_link_that_went_down_was_up_for_a_part);
-    tcase_add_test(tcase, the_newest_slot_has_the_last_note);
-    tcase_add_test(tcase, wrong_questions_are_refused);
-    tcase_add_test(tcase, another_link_in_its_place_begins_anew);
-    tcase_add_test(tcase, a_young_bridge_has_one_availability_for_the_hour_and_the_day);
-    tcase_add_loop_test(
-        tcase, only_history_before_the_last_hour_makes_the_day_differ, 0, COUNT_OF(stored_outages));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

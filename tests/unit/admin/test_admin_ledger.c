@@ -4,8 +4,11 @@
 #include "admin/ledger/ledger_store.h"
 #include "policy/pattern.h"
 #include "tests/support/ledger_world.h"
+#include "tests/support/test.h"
 
-START_TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
+TEST_FIXTURE(open_world, close_world)
+
+TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
 {
     call_each(60, 10, NULL);
     call_each(60, 2, DATABASE_DOWN);
@@ -19,7 +22,6 @@ START_TEST(a_quiet_function_is_named_by_its_third_failure_until_it_recovers)
     call_each(60, 5, NULL);
     ck_assert_str_eq(cause_of("function-failing"), "");
 }
-END_TEST
 
 static void
 expect_verdict(const struct admin_token *token, const char *party, const char *end)
@@ -33,7 +35,7 @@ expect_verdict(const struct admin_token *token, const char *party, const char *e
     json_decref(verdict);
 }
 
-START_TEST(the_verdict_has_the_last_message_only_for_a_token)
+TEST(the_verdict_has_the_last_message_only_for_a_token)
 {
     call_each(60, 10, NULL);
     call_each(60, 3, DATABASE_DOWN);
@@ -43,7 +45,6 @@ START_TEST(the_verdict_has_the_last_message_only_for_a_token)
     expect_verdict(&(struct admin_token){ .name = "" }, "partner_cluster", ": ConnectionError");
     expect_verdict(NULL, "partner_cluster", ": ConnectionError");
 }
-END_TEST
 
 static void
 call_functions(uint32_t first, uint32_t end, const char *error)
@@ -70,7 +71,7 @@ expect_verdict_start(const char *start)
     json_decref(verdict);
 }
 
-START_TEST(a_large_outage_names_five_functions_and_counts_all)
+TEST(a_large_outage_names_five_functions_and_counts_all)
 {
     call_functions(0, 40, NULL);
     call_functions(0, 40, DATABASE_DOWN);
@@ -82,7 +83,6 @@ START_TEST(a_large_outage_names_five_functions_and_counts_all)
     }
     ck_assert_uint_eq(count, 5 + 1);
 }
-END_TEST
 
 /* The alerts after some rounds that are a second apart. */
 static size_t
@@ -100,7 +100,7 @@ count_alerts(void)
 }
 
 /* Row 0: each function has a finding. Row 1: they exceed the quota. */
-START_TEST(functions_that_fail_together_share_one_alert_and_a_later_one_has_its_own)
+TEST_LOOP(functions_that_fail_together_share_one_alert_and_a_later_one_has_its_own, 0, 2)
 {
     const uint32_t together = _i == 0 ? 3 : 12;
     call_functions(0, together + 1, NULL);
@@ -118,10 +118,9 @@ START_TEST(functions_that_fail_together_share_one_alert_and_a_later_one_has_its_
     call_functions(0, together + 1, DATABASE_DOWN);
     ck_assert_uint_eq(count_alerts(), 2);
 }
-END_TEST
 
 /* This bridge's list after its first failure stands for a sibling's. */
-START_TEST(a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together)
+TEST(a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together)
 {
     json_t *sibling = json_pack("{s:s}", "bridge", "us-2");
     admin_us.siblings.slots[0].entry = sibling;
@@ -135,10 +134,9 @@ START_TEST(a_quiet_function_is_named_by_its_third_failure_on_all_siblings_togeth
     call_each(60, 1, NULL);
     ck_assert_str_eq(cause_of("function-failing"), "");
 }
-END_TEST
 
 /* Row 0: only the sum of the siblings is a run. Row 1: this bridge's baseline reports it too. */
-START_TEST(a_burst_that_is_spread_over_siblings_stops_without_an_alert)
+TEST_LOOP(a_burst_that_is_spread_over_siblings_stops_without_an_alert, 0, 2)
 {
     json_t *sibling = json_pack("{s:s}", "bridge", "us-2");
     admin_us.siblings.slots[0].entry = sibling;
@@ -154,9 +152,8 @@ START_TEST(a_burst_that_is_spread_over_siblings_stops_without_an_alert)
         ck_assert_msg(cause[0] == '\0' || strstr(cause, "has stopped") != NULL, "got %s", cause);
     }
 }
-END_TEST
 
-START_TEST(an_acknowledgement_covers_no_later_function_beyond_the_quota)
+TEST(an_acknowledgement_covers_no_later_function_beyond_the_quota)
 {
     call_functions(0, 16, NULL);
     for (int i = 0; i < 8; i++) {
@@ -171,9 +168,8 @@ START_TEST(an_acknowledgement_covers_no_later_function_beyond_the_quota)
     (void)count_alerts();
     expect_verdict_start("3 functions of eu are failing");
 }
-END_TEST
 
-START_TEST(old_calls_that_one_break_of_the_link_ends_are_no_lasting_failure)
+TEST(old_calls_that_one_break_of_the_link_ends_are_no_lasting_failure)
 {
     call_each(1, 20, NULL);
     const struct call_record call = { .direction = POLICY_IMPORT,
@@ -187,9 +183,8 @@ START_TEST(old_calls_that_one_break_of_the_link_ends_are_no_lasting_failure)
     }
     ck_assert_str_eq(cause_of("calls-refused"), "");
 }
-END_TEST
 
-START_TEST(silenced_or_recovered_functions_hide_no_outage_of_another)
+TEST_LOOP(silenced_or_recovered_functions_hide_no_outage_of_another, 0, 2)
 {
     call_functions(0, 8, NULL);
     call_functions(0, 7, DATABASE_DOWN);
@@ -204,9 +199,8 @@ START_TEST(silenced_or_recovered_functions_hide_no_outage_of_another)
     call_functions(7, 8, DATABASE_DOWN);
     expect_verdict_start("eu.f7 is failing");
 }
-END_TEST
 
-START_TEST(no_share_is_shown_as_usual_before_it_is_learned)
+TEST(no_share_is_shown_as_usual_before_it_is_learned)
 {
     const struct ledger_request request = { .limit = 1 };
     call_each(1, 3, NULL);
@@ -221,9 +215,8 @@ START_TEST(no_share_is_shown_as_usual_before_it_is_learned)
         json_decref(part);
     }
 }
-END_TEST
 
-START_TEST(a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_start)
+TEST(a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_start)
 {
     call_each(60, 10, NULL);
     call_each(60, 3, DATABASE_DOWN);
@@ -234,9 +227,8 @@ START_TEST(a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_sta
         strstr(cause_of("function-failing"), "3 of 3 calls that us-1 carried over"));
     expect_verdict_start("eu.render is failing, since 2001-02-03");
 }
-END_TEST
 
-START_TEST(the_verdict_has_the_last_message_of_a_sibling)
+TEST(the_verdict_has_the_last_message_of_a_sibling)
 {
     call_each(60, 10, NULL);
     call_each(60, 3, DATABASE_DOWN);
@@ -249,7 +241,6 @@ START_TEST(the_verdict_has_the_last_message_of_a_sibling)
         "ConnectionError: database is down");
     expect_verdict(NULL, "partner_cluster", ": ConnectionError");
 }
-END_TEST
 
 static const struct {
     struct call_error error;
@@ -263,7 +254,7 @@ static const struct {
     { { .code = CALL_DEADLINE_EXCEEDED, .side = CALL_NEAR }, "partner_cluster" },
 };
 
-START_TEST(a_refusal_counts_against_the_party_that_has_caused_it)
+TEST_LOOP(a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals))
 {
     call_each(60, 10, NULL);
     struct call_record call = { .direction = POLICY_IMPORT,
@@ -278,9 +269,8 @@ START_TEST(a_refusal_counts_against_the_party_that_has_caused_it)
     }
     expect_verdict(NULL, refusals[_i].party, call_result_name(call.result));
 }
-END_TEST
 
-START_TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
+TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
 {
     for (uint32_t i = 0; i < 200; i++) {
         call_each(1, 1, KEY_ERROR);
@@ -293,10 +283,9 @@ START_TEST(a_steady_share_of_errors_is_no_finding_until_it_rises)
     }
     ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "with KeyError; usually 20 %"));
 }
-END_TEST
 
 /* The breaker of the replica lets one call through each 10 s. */
-START_TEST(one_bad_replica_is_a_steady_finding)
+TEST(one_bad_replica_is_a_steady_finding)
 {
     call_each(1, 100, NULL);
     call_each(5, 3, DATABASE_DOWN);
@@ -308,7 +297,6 @@ START_TEST(one_bad_replica_is_a_steady_finding)
         call_each(1, 1, DATABASE_DOWN);
     }
 }
-END_TEST
 
 static void
 expect_ledger_state(const char *state)
@@ -319,7 +307,7 @@ expect_ledger_state(const char *state)
     json_decref(part);
 }
 
-START_TEST(a_new_outage_after_a_repair_has_its_own_start)
+TEST(a_new_outage_after_a_repair_has_its_own_start)
 {
     call_each(1, 100, NULL);
     call_each(1, 100, DATABASE_DOWN);
@@ -333,15 +321,13 @@ START_TEST(a_new_outage_after_a_repair_has_its_own_start)
         "%s", text_at(verdict, "text"));
     json_decref(verdict);
 }
-END_TEST
 
-START_TEST(the_function_with_the_highest_share_of_errors_comes_first)
+TEST(the_function_with_the_highest_share_of_errors_comes_first)
 {
     ck_assert_uint_gt(ledger_merge_rank("failing", 10, 10), ledger_merge_rank("failing", 50, 5000));
     ck_assert_uint_gt(ledger_merge_rank("failing", 1, 5000), ledger_merge_rank("usual", 10, 10));
     ck_assert_uint_gt(ledger_merge_rank("usual", 1, 5000), ledger_merge_rank("usual", 0, 9000));
 }
-END_TEST
 
 static json_t *
 store_ledger(const struct ledger *ledger)
@@ -355,7 +341,7 @@ store_ledger(const struct ledger *ledger)
     return stored;
 }
 
-START_TEST(a_stored_ledger_goes_on_judging_against_the_old_normal)
+TEST(a_stored_ledger_goes_on_judging_against_the_old_normal)
 {
     struct ledger later;
     call_each(1, 200, NULL);
@@ -385,15 +371,13 @@ START_TEST(a_stored_ledger_goes_on_judging_against_the_old_normal)
     json_decref(stored);
     ledger_destroy(&later);
 }
-END_TEST
 
-START_TEST(a_few_mistyped_calls_are_no_finding)
+TEST(a_few_mistyped_calls_are_no_finding)
 {
     call_each(1, 5, KEY_ERROR);
     pass_seconds(20);
     ck_assert_str_eq(cause_of("function-failing"), "");
 }
-END_TEST
 
 /* Of each 20 calls, `bad_count` fail. A call takes a second. */
 static void
@@ -418,14 +402,13 @@ expect_severity(uint32_t bad_count, const char *severity)
     json_decref(json);
 }
 
-START_TEST(a_partial_outage_at_the_start_does_not_become_usual)
+TEST_LOOP(a_partial_outage_at_the_start_does_not_become_usual, 0, 2)
 {
     call_with_errors(_i == 0 ? 300 : 5000, _i == 0 ? 12 : 8);
     expect_severity(_i == 0 ? 12 : 8, "failed");
 }
-END_TEST
 
-START_TEST(a_function_that_hangs_is_named_when_three_waiting_calls_time_out)
+TEST(a_function_that_hangs_is_named_when_three_waiting_calls_time_out)
 {
     call_each(1, 20, NULL);
     const struct call_record call = { .direction = POLICY_IMPORT,
@@ -441,9 +424,8 @@ START_TEST(a_function_that_hangs_is_named_when_three_waiting_calls_time_out)
     ck_assert_ptr_nonnull(
         strstr(cause_of("calls-refused"), "3 of 3 calls over link eu in the last 30 s"));
 }
-END_TEST
 
-START_TEST(steady_refusals_do_not_become_usual)
+TEST(steady_refusals_do_not_become_usual)
 {
     struct call_record call = { .direction = POLICY_IMPORT,
         .function = SPAN("eu.render"),
@@ -455,9 +437,8 @@ START_TEST(steady_refusals_do_not_become_usual)
     }
     ck_assert_ptr_nonnull(strstr(cause_of("calls-refused"), "with rate_limited"));
 }
-END_TEST
 
-START_TEST(the_severity_follows_the_present_share_of_errors)
+TEST(the_severity_follows_the_present_share_of_errors)
 {
     call_with_errors(1000, 0);
     call_with_errors(10000, 2);
@@ -468,9 +449,8 @@ START_TEST(the_severity_follows_the_present_share_of_errors)
     call_with_errors(400, 2);
     expect_severity(2, "warning");
 }
-END_TEST
 
-START_TEST(a_short_burst_before_a_pause_is_only_a_warning)
+TEST(a_short_burst_before_a_pause_is_only_a_warning)
 {
     call_each(1, 1000, NULL);
     call_each(0, 5, DATABASE_DOWN);
@@ -482,10 +462,9 @@ START_TEST(a_short_burst_before_a_pause_is_only_a_warning)
     ck_assert_str_eq(text_at(json, "findings.0.severity"), "warning");
     json_decref(json);
 }
-END_TEST
 
 /* Row 0: the callers have left version 1 long before it is retired. Row 1: they use it until then. */
-START_TEST(a_version_that_its_callers_have_left_is_replaced)
+TEST_LOOP(a_version_that_its_callers_have_left_is_replaced, 0, 2)
 {
     struct requirements *all = &admin_us.state->requirements;
     for (int second = 0; second < 900; second++) {
@@ -503,10 +482,9 @@ START_TEST(a_version_that_its_callers_have_left_is_replaced)
     requirements_count(all, SPAN("f"), SPAN("==2.0.0"), &(struct text_list){ 0 }, now.mono);
     ck_assert(requirement_is_replaced(function, &function->slots[0]) == (_i == 0));
 }
-END_TEST
 
 /* Row 1: the memory of the types is over half full. */
-START_TEST(an_old_error_loses_its_message_and_makes_room)
+TEST_LOOP(an_old_error_loses_its_message_and_makes_room, 0, 2)
 {
     struct ledger *ledger = &admin_us.state->usage.ledger;
     call_each(1, 1, DATABASE_DOWN);
@@ -516,9 +494,8 @@ START_TEST(an_old_error_loses_its_message_and_makes_room)
         LIST_FIRST(struct ledger_item, &ledger->held, in_list)->entry.errors;
     ck_assert(_i == 0 ? error != NULL && error->message[0] == '\0' : error == NULL);
 }
-END_TEST
 
-START_TEST(a_function_gets_a_type_although_others_have_filled_their_memory)
+TEST(a_function_gets_a_type_although_others_have_filled_their_memory)
 {
     struct ledger *ledger = &admin_us.state->usage.ledger;
     ledger->error_memory.cap = 40 * sizeof(struct ledger_error);
@@ -537,7 +514,6 @@ START_TEST(a_function_gets_a_type_although_others_have_filled_their_memory)
     call_each(60, 3, DATABASE_DOWN);
     ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "with ConnectionError"));
 }
-END_TEST
 
 static struct config_alert rule;
 
@@ -557,7 +533,7 @@ set_rule(enum config_condition when, const char *limit, uint64_t limit_value, co
     admin_alerts_follow(&admin_us.alerts, &alerts);
 }
 
-START_TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
+TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
 {
     set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.other");
     call_each(1, 50, NULL);
@@ -583,9 +559,8 @@ START_TEST(a_rule_demands_a_success_rate_of_the_functions_that_it_selects)
     rule.link_count = 1;
     ck_assert_str_eq(cause_of("function-failing"), "");
 }
-END_TEST
 
-START_TEST(a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule)
+TEST(a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule)
 {
     set_rule(CONDITION_SUCCESS_RATE, "99.5%", 995000, "eu.render");
     rule.for_ns = 60 * SEC_NS;
@@ -601,9 +576,8 @@ START_TEST(a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule)
     admin_alerts_run_round(&admin_us, now);
     ck_assert_int_eq(alert_next(&admin_us.alerts.book.now, NULL)->state, ALERT_FIRING);
 }
-END_TEST
 
-START_TEST(a_rule_replaces_the_baseline)
+TEST(a_rule_replaces_the_baseline)
 {
     set_rule(CONDITION_SUCCESS_RATE, "50%", 500000, "eu.render");
     call_each(1, 70, NULL);
@@ -613,9 +587,8 @@ START_TEST(a_rule_replaces_the_baseline)
     set_rule(CONDITION_LATENCY, "1s", SEC_NS, "eu.render");
     ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "usually 0 %"));
 }
-END_TEST
 
-START_TEST(a_rule_limits_the_p95_of_a_function)
+TEST(a_rule_limits_the_p95_of_a_function)
 {
     set_rule(CONDITION_LATENCY, "300ms", 300 * MS_NS, "eu.render");
     call_each(1, 95, NULL);
@@ -628,14 +601,12 @@ START_TEST(a_rule_limits_the_p95_of_a_function)
         strstr(cause_of("function-slow"), "rule render allows 300ms. The provider is slow"));
     expect_ledger_state("slow");
 }
-END_TEST
 
-START_TEST(a_function_that_has_always_failed_never_becomes_usual)
+TEST(a_function_that_has_always_failed_never_becomes_usual)
 {
     call_each(600, 3 * 144, DATABASE_DOWN);
     ck_assert_ptr_nonnull(strstr(cause_of("function-failing"), "432 of 432 calls"));
 }
-END_TEST
 
 static const struct {
     uint32_t far_ms;
@@ -645,7 +616,7 @@ static const struct {
     { 10, "The path is slow: the path took 12 s, and the provider 10 ms" },
 };
 
-START_TEST(a_slowdown_names_the_path_or_the_provider)
+TEST_LOOP(a_slowdown_names_the_path_or_the_provider, 0, COUNT_OF(slowdowns))
 {
     call_each(1, 100, NULL);
     for (uint32_t i = 0; i < 7; i++) {
@@ -657,7 +628,6 @@ START_TEST(a_slowdown_names_the_path_or_the_provider)
                       strstr(cause, slowdowns[_i].end) != NULL,
         "got %s", cause);
 }
-END_TEST
 
 static void
 call_with(const char *constraint, struct text_list resources)
@@ -698,7 +668,7 @@ static const struct {
     { "", { 0 }, "" },
 };
 
-START_TEST(a_deployment_is_named_if_it_drops_what_callers_ask_for)
+TEST_LOOP(a_deployment_is_named_if_it_drops_what_callers_ask_for, 0, COUNT_OF(deployments))
 {
     const struct text_list tpu = LIST(T("tpu"));
     call_with(deployments[_i].constraint, deployments[_i].resources);
@@ -724,7 +694,6 @@ START_TEST(a_deployment_is_named_if_it_drops_what_callers_ask_for)
     admin_us.siblings.slots[0].entry = of_sibling;
     ck_assert_str_eq(cause_of("function-lost"), "");
 }
-END_TEST
 
 static json_t *
 describe_part(bool shows_messages)
@@ -733,7 +702,7 @@ describe_part(bool shows_messages)
     return ledger_part_describe(&admin_us.state->usage, &request, now);
 }
 
-START_TEST(types_and_messages_are_bounded_and_need_a_token)
+TEST(types_and_messages_are_bounded_and_need_a_token)
 {
     char body[1024];
     for (int i = 0; i < 20; i++) {
@@ -757,9 +726,8 @@ START_TEST(types_and_messages_are_bounded_and_need_a_token)
         json_decref(chosen);
     }
 }
-END_TEST
 
-START_TEST(the_parts_of_siblings_add_up_also_with_an_older_one)
+TEST(the_parts_of_siblings_add_up_also_with_an_older_one)
 {
     json_t *older = json_loads(
         "{\"seconds\":200,\"functions\":[{\"link\":\"europe\",\"federation\":\"eu\",\"direction\":"
@@ -790,9 +758,8 @@ START_TEST(the_parts_of_siblings_add_up_also_with_an_older_one)
     json_decref(all);
     json_decref(older);
 }
-END_TEST
 
-START_TEST(an_unused_function_keeps_its_baseline_for_some_days)
+TEST(an_unused_function_keeps_its_baseline_for_some_days)
 {
     struct usage *usage = &admin_us.state->usage;
     call_each(1, 10, NULL);
@@ -806,61 +773,4 @@ START_TEST(an_unused_function_keeps_its_baseline_for_some_days)
     pass_seconds(LEDGER_IDLE_NS / SEC_NS);
     ledger_update(&usage->ledger, now.mono);
     ck_assert_uint_eq(usage->ledger.items.count, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_ledger");
-    TCase *tcase = tcase_create("admin_ledger");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_world, close_world);
-    tcase_add_test(tcase, a_quiet_function_is_named_by_its_third_failure_until_it_recovers);
-    tcase_add_test(tcase, the_verdict_has_the_last_message_only_for_a_token);
-    tcase_add_loop_test(
-        tcase, a_refusal_counts_against_the_party_that_has_caused_it, 0, COUNT_OF(refusals));
-    tcase_add_test(tcase, a_steady_share_of_errors_is_no_finding_until_it_rises);
-    tcase_add_test(tcase, a_large_outage_names_five_functions_and_counts_all);
-    tcase_add_loop_test(tcase, silenced_or_recovered_functions_hide_no_outage_of_another, 0, 2);
-    tcase_add_test(tcase, no_share_is_shown_as_usual_before_it_is_learned);
-    tcase_add_test(tcase, a_finding_beside_a_sibling_names_its_bridge_and_takes_the_earlier_start);
-    tcase_add_test(tcase, a_blip_that_is_over_does_not_outlast_the_delay_of_a_rule);
-    tcase_add_test(tcase, a_new_outage_after_a_repair_has_its_own_start);
-    tcase_add_test(tcase, one_bad_replica_is_a_steady_finding);
-    tcase_add_test(tcase, the_function_with_the_highest_share_of_errors_comes_first);
-    tcase_add_test(tcase, a_stored_ledger_goes_on_judging_against_the_old_normal);
-    tcase_add_test(tcase, a_few_mistyped_calls_are_no_finding);
-    tcase_add_loop_test(tcase, a_partial_outage_at_the_start_does_not_become_usual, 0, 2);
-    tcase_add_loop_test(tcase, a_burst_that_is_spread_over_siblings_stops_without_an_alert, 0, 2);
-    tcase_add_test(tcase, an_acknowledgement_covers_no_later_function_beyond_the_quota);
-    tcase_add_test(tcase, old_calls_that_one_break_of_the_link_ends_are_no_lasting_failure);
-    tcase_add_test(tcase, steady_refusals_do_not_become_usual);
-    tcase_add_test(tcase, a_function_that_hangs_is_named_when_three_waiting_calls_time_out);
-    tcase_add_test(tcase, a_quiet_function_is_named_by_its_third_failure_on_all_siblings_together);
-    tcase_add_loop_test(
-        tcase, functions_that_fail_together_share_one_alert_and_a_later_one_has_its_own, 0, 2);
-    tcase_add_test(tcase, the_severity_follows_the_present_share_of_errors);
-    tcase_add_test(tcase, a_short_burst_before_a_pause_is_only_a_warning);
-    tcase_add_loop_test(tcase, a_version_that_its_callers_have_left_is_replaced, 0, 2);
-    tcase_add_loop_test(tcase, an_old_error_loses_its_message_and_makes_room, 0, 2);
-    tcase_add_test(tcase, the_verdict_has_the_last_message_of_a_sibling);
-    tcase_add_test(tcase, a_function_gets_a_type_although_others_have_filled_their_memory);
-    tcase_add_test(tcase, a_rule_demands_a_success_rate_of_the_functions_that_it_selects);
-    tcase_add_test(tcase, a_rule_replaces_the_baseline);
-    tcase_add_test(tcase, a_rule_limits_the_p95_of_a_function);
-    tcase_add_test(tcase, a_function_that_has_always_failed_never_becomes_usual);
-    tcase_add_loop_test(tcase, a_slowdown_names_the_path_or_the_provider, 0, COUNT_OF(slowdowns));
-    tcase_add_loop_test(
-        tcase, a_deployment_is_named_if_it_drops_what_callers_ask_for, 0, COUNT_OF(deployments));
-    tcase_add_test(tcase, types_and_messages_are_bounded_and_need_a_token);
-    tcase_add_test(tcase, the_parts_of_siblings_add_up_also_with_an_older_one);
-    tcase_add_test(tcase, an_unused_function_keeps_its_baseline_for_some_days);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

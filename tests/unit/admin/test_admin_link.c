@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_link.c - what the admin pages show of a link that is interrupted, and what they do to a link. */
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 cut_links(void)
@@ -14,7 +17,7 @@ cut_links(void)
 }
 
 /* The far side is cut off: the session waits, its function is stale, and everybody says so. */
-START_TEST(a_link_that_is_interrupted_is_shown_as_suspended)
+TEST(a_link_that_is_interrupted_is_shown_as_suspended)
 {
     tear_down();
     open_bridges(30 * SEC_NS, 60 * SEC_NS);
@@ -50,7 +53,6 @@ START_TEST(a_link_that_is_interrupted_is_shown_as_suspended)
     ck_assert_int_eq(number_at(json, "links.0.table.stale"), 0);
     json_decref(json);
 }
-END_TEST
 
 static bool
 refusal_stops_rollout(void)
@@ -61,7 +63,7 @@ refusal_stops_rollout(void)
     return desk.response.status == 503;
 }
 
-START_TEST(only_refusals_that_begin_at_the_start_stop_a_rollout)
+TEST(only_refusals_that_begin_at_the_start_stop_a_rollout)
 {
     join_both();
     admin_us.admin.started = rig->now;
@@ -74,7 +76,6 @@ START_TEST(only_refusals_that_begin_at_the_start_stop_a_rollout)
     rig_pass(rig, ADMIN_DISTRUST_NS);
     ck_assert(!refusal_stops_rollout());
 }
-END_TEST
 
 /* ---- What is done to links ---- */
 
@@ -91,7 +92,7 @@ post(const char *path, const char *authorization)
     admin_us.admin.access.token_count = 0;
 }
 
-START_TEST(verb_is_taken_and_done_in_the_next_step)
+TEST(verb_is_taken_and_done_in_the_next_step)
 {
     join_both();
     post("/v1/links/eu/disable", "Bearer secret");
@@ -110,7 +111,6 @@ START_TEST(verb_is_taken_and_done_in_the_next_step)
     json = answer(409);
     json_decref(json);
 }
-END_TEST
 
 static const struct wrong_change {
     const char *path;
@@ -126,7 +126,7 @@ static const struct wrong_change {
     { "/v1/links/", "Bearer secret", 404 },
 };
 
-START_TEST(wrong_changes_of_links_are_refused)
+TEST_LOOP(wrong_changes_of_links_are_refused, 0, COUNT_OF(wrong_changes))
 {
     const struct wrong_change *c = &wrong_changes[_i];
     join_both();
@@ -137,10 +137,9 @@ START_TEST(wrong_changes_of_links_are_refused)
     rig_run(rig);
     ck_assert_int_eq(rig_link_stats(rig, US, 0).state, LINK_UP);
 }
-END_TEST
 
 /* us exports us.math.add and us.text.up, of which eu takes the first. */
-START_TEST(agreement_shows_both_directions)
+TEST(agreement_shows_both_directions)
 {
     join_both();
     rig_pass(rig, 3 * RIG_KEEPALIVE_NS);
@@ -163,9 +162,8 @@ START_TEST(agreement_shows_both_directions)
     ask("/v1/links/us/something", "");
     json_decref(answer(404));
 }
-END_TEST
 
-START_TEST(agreement_of_a_link_that_is_down_says_that_nothing_was_told)
+TEST(agreement_of_a_link_that_is_down_says_that_nothing_was_told)
 {
     rig->bridges[EU].unreachable = true;
     rig_start(rig);
@@ -173,26 +171,4 @@ START_TEST(agreement_of_a_link_that_is_down_says_that_nothing_was_told)
     ck_assert(json_is_null(at(json, "export.told_seconds_ago")));
     ck_assert_int_eq(number_at(json, "export.announced"), 0);
     json_decref(json);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_link");
-    TCase *tests = tcase_create("link");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_link_that_is_interrupted_is_shown_as_suspended);
-    tcase_add_test(tests, only_refusals_that_begin_at_the_start_stop_a_rollout);
-    tcase_add_test(tests, verb_is_taken_and_done_in_the_next_step);
-    tcase_add_test(tests, agreement_shows_both_directions);
-    tcase_add_test(tests, agreement_of_a_link_that_is_down_says_that_nothing_was_told);
-    tcase_add_loop_test(tests, wrong_changes_of_links_are_refused, 0, (int)COUNT_OF(wrong_changes));
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,6 +4,9 @@
 
 #include "admin/bridge/admin_link_stats.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* "counter", "gauge" or "histogram". */
 static const char *
@@ -15,7 +18,7 @@ kind_of(const struct admin_link_stat *stat)
 #define DOCUMENT   "docs/reference/metrics.md"
 #define TABLE_HEAD "| metric | type | labels | in `/v1/links` | |\n|---|---|---|---|---|\n"
 
-START_TEST(each_row_is_in_the_json_and_in_the_metrics)
+TEST(each_row_is_in_the_json_and_in_the_metrics)
 {
     join_both();
     json_t *json = asked("/v1/links", "");
@@ -32,7 +35,6 @@ START_TEST(each_row_is_in_the_json_and_in_the_metrics)
     free(text);
     json_decref(json);
 }
-END_TEST
 
 static void
 add_row(struct buf *out, const struct admin_link_stat *stat)
@@ -54,7 +56,7 @@ add_row(struct buf *out, const struct admin_link_stat *stat)
     buf_add_text(out, line.text);
 }
 
-START_TEST(the_documented_list_is_the_table)
+TEST(the_documented_list_is_the_table)
 {
     static char text[256 * 1024];
     FILE *file = fopen(DOCUMENT, "re");
@@ -79,22 +81,4 @@ START_TEST(the_documented_list_is_the_table)
     ck_assert_ptr_nonnull(file);
     ck_assert_uint_eq(fwrite(desk.body.data, 1, desk.body.size, file), desk.body.size);
     ck_assert_int_eq(fclose(file), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_link_stats");
-    TCase *tcase = tcase_create("table");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, each_row_is_in_the_json_and_in_the_metrics);
-    tcase_add_test(tcase, the_documented_list_is_the_table);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_monitor.c - a bridge as the monitoring pages tell of it, and what they refuse. */
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
 
 static void
 open_world(void)
@@ -21,6 +22,8 @@ close_world(void)
     alert_book_destroy(&admin_us.alerts.book);
     tear_down();
 }
+
+TEST_FIXTURE(open_world, close_world)
 
 static const struct told {
     const char *path;
@@ -57,7 +60,7 @@ static const struct told {
     { "/discovery/lag", "", "lag.resolver_enabled", "false" },
 };
 
-START_TEST(pages_tell_what_the_bridge_knows)
+TEST_LOOP(pages_tell_what_the_bridge_knows, 0, COUNT_OF(tellings))
 {
     const struct told *told = &tellings[_i];
     json_t *json = asked(told->path, told->query);
@@ -68,7 +71,6 @@ START_TEST(pages_tell_what_the_bridge_knows)
     free(value);
     json_decref(json);
 }
-END_TEST
 
 static const struct {
     uint16_t status;
@@ -85,7 +87,7 @@ static const struct {
     { 503, "/routing/link-state", "" },
 };
 
-START_TEST(what_cannot_be_told_has_a_status_and_a_message)
+TEST_LOOP(what_cannot_be_told_has_a_status_and_a_message, 0, COUNT_OF(refusals))
 {
     ask(refusals[_i].path, refusals[_i].query);
     json_t *json = answer(refusals[_i].status);
@@ -93,9 +95,8 @@ START_TEST(what_cannot_be_told_has_a_status_and_a_message)
     ck_assert_str_ne(text_at(json, "message"), "(none)");
     json_decref(json);
 }
-END_TEST
 
-START_TEST(too_many_clusters_to_avoid_are_refused)
+TEST(too_many_clusters_to_avoid_are_refused)
 {
     char query[512] = "destination=eu&avoid=";
     for (uint32_t i = 0; i < 65; i++) {
@@ -105,9 +106,8 @@ START_TEST(too_many_clusters_to_avoid_are_refused)
     ask("/routing/trace", query);
     json_decref(answer(400));
 }
-END_TEST
 
-START_TEST(a_link_that_the_operator_took_away_harms_no_score)
+TEST(a_link_that_the_operator_took_away_harms_no_score)
 {
     ck_assert_int_eq(bridge_link_command(admin_us.bridge, 0, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     rig_run(rig);
@@ -116,7 +116,6 @@ START_TEST(a_link_that_the_operator_took_away_harms_no_score)
     ck_assert_int_eq(number_at(json, "federation_health.unavailable_clusters"), 1);
     json_decref(json);
 }
-END_TEST
 
 /* As browsers have it. */
 #define BROWSER "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"
@@ -137,34 +136,11 @@ static const struct {
     { "/v1/status", "text/html", true },
 };
 
-START_TEST(pages_that_were_here_before_stay_unless_json_is_liked_better)
+TEST_LOOP(pages_that_were_here_before_stay_unless_json_is_liked_better, 0, COUNT_OF(likings))
 {
     const struct http_request request = { .path = span_from_text(likings[_i].path),
         .accept = span_from_text(likings[_i].accept) };
     ask_with(admin_bridge_serve, &admin_us, &request);
     ck_assert_uint_eq(desk.response.status, 200);
     ck_assert((strcmp(desk.response.content_type, "application/json") == 0) == likings[_i].is_json);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_monitor");
-    TCase *tests = tcase_create("monitor");
-    tcase_add_checked_fixture(tests, open_world, close_world);
-    tcase_add_loop_test(tests, pages_tell_what_the_bridge_knows, 0, (int)COUNT_OF(tellings));
-    tcase_add_loop_test(
-        tests, what_cannot_be_told_has_a_status_and_a_message, 0, (int)COUNT_OF(refusals));
-    tcase_add_test(tests, too_many_clusters_to_avoid_are_refused);
-    tcase_add_test(tests, a_link_that_the_operator_took_away_harms_no_score);
-    tcase_add_loop_test(tests, pages_that_were_here_before_stay_unless_json_is_liked_better, 0,
-        (int)COUNT_OF(likings));
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_no_memory.c - whichever allocation of jansson fails, an answer is whole or an error. */
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };
 static const struct config_alerts alerts = { .enabled = true };
@@ -46,6 +47,8 @@ close_world(void)
     tear_down();
 }
 
+TEST_FIXTURE(open_world, close_world)
+
 /* The HTTP server turns an overflowed body into status 500, or ends a stream without its last chunk. */
 static bool
 is_error(void)
@@ -78,7 +81,7 @@ static const struct {
     { "/v1/nothing", "" },
 };
 
-START_TEST(an_answer_is_an_error_if_any_allocation_fails)
+TEST_LOOP(an_answer_is_an_error_if_any_allocation_fails, 0, COUNT_OF(requests))
 {
     fail_allocation(0);
     ask(requests[_i].path, requests[_i].query);
@@ -94,10 +97,9 @@ START_TEST(an_answer_is_an_error_if_any_allocation_fails)
     }
     ck_assert(!is_error());
 }
-END_TEST
 
 /* Row 1: the round takes two slices. */
-START_TEST(an_incomplete_round_of_findings_is_not_shown)
+TEST_LOOP(an_incomplete_round_of_findings_is_not_shown, 0, 2)
 {
     static const char *const readers[] = { "/v1/findings", "/metrics", "/health" };
     for (size_t number = 1;; number++) {
@@ -118,9 +120,8 @@ START_TEST(an_incomplete_round_of_findings_is_not_shown)
         }
     }
 }
-END_TEST
 
-START_TEST(a_document_is_parsed_and_stored_whole_or_not_at_all)
+TEST(a_document_is_parsed_and_stored_whole_or_not_at_all)
 {
     const char *text = "{\"blocked\":[\"a name that is longer than the parser's first buffer\",1]}";
     for (size_t number = 1;; number++) {
@@ -137,24 +138,4 @@ START_TEST(a_document_is_parsed_and_stored_whole_or_not_at_all)
         }
         ck_assert_ptr_null(stored);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_no_memory");
-    TCase *tests = tcase_create("no_memory");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, open_world, close_world);
-    tcase_add_loop_test(
-        tests, an_answer_is_an_error_if_any_allocation_fails, 0, (int)COUNT_OF(requests));
-    tcase_add_loop_test(tests, an_incomplete_round_of_findings_is_not_shown, 0, 2);
-    tcase_add_test(tests, a_document_is_parsed_and_stored_whole_or_not_at_all);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_page.c - the files of the web page, and the answers made for it: functions in pages, paths. */
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const char *
 header(const char *name)
@@ -15,7 +18,7 @@ header(const char *name)
 
 /* ---- Files ---- */
 
-START_TEST(page_is_html_that_loads_nothing_from_elsewhere)
+TEST(page_is_html_that_loads_nothing_from_elsewhere)
 {
     ask("/", "");
     ck_assert_uint_eq(desk.response.status, 200);
@@ -30,7 +33,6 @@ START_TEST(page_is_html_that_loads_nothing_from_elsewhere)
     ask("/page/", "");
     json_decref(answer(404));
 }
-END_TEST
 
 /* ---- Functions in pages ---- */
 
@@ -61,7 +63,7 @@ collect(const char *query, size_t *page_count)
     }
 }
 
-START_TEST(pages_have_each_function_once)
+TEST(pages_have_each_function_once)
 {
     size_t pages = 0;
     join_both();
@@ -74,7 +76,6 @@ START_TEST(pages_have_each_function_once)
     json_decref(one_by_one);
     json_decref(at_once);
 }
-END_TEST
 
 static const struct search {
     const char *query;
@@ -88,7 +89,7 @@ static const struct search {
     { "search=us.math.add.and.more", 0, "(none)" },
 };
 
-START_TEST(functions_are_found_by_a_part_of_their_name)
+TEST_LOOP(functions_are_found_by_a_part_of_their_name, 0, COUNT_OF(searches))
 {
     const struct search *search = &searches[_i];
     size_t pages = 0;
@@ -101,21 +102,19 @@ START_TEST(functions_are_found_by_a_part_of_their_name)
     ck_assert_int_eq(number_at(json, "total"), (json_int_t)search->count);
     json_decref(json);
 }
-END_TEST
 
 static const char *const wrong_places[] = { "after=1", "after=0.0", "after=0.0.0.0", "after=-1.0.0",
     "after=0.0.x", "after=0.0.99999999999999999999", "after=0..0", "after=0.0.", "after=&limit=0" };
 
-START_TEST(wrong_places_are_refused)
+TEST_LOOP(wrong_places_are_refused, 0, COUNT_OF(wrong_places))
 {
     join_both();
     ask("/v1/functions", wrong_places[_i]);
     json_decref(answer(400));
 }
-END_TEST
 
 /* Somebody made it up, or the links are others now. */
-START_TEST(places_beyond_the_end_are_the_end)
+TEST(places_beyond_the_end_are_the_end)
 {
     join_both();
     static const char *const places[] = { "after=0.2.18446744073709551615", "after=0.9.0",
@@ -127,11 +126,10 @@ START_TEST(places_beyond_the_end_are_the_end)
         json_decref(json);
     }
 }
-END_TEST
 
 /* ---- Paths ---- */
 
-START_TEST(paths_are_those_of_functions_of_others)
+TEST(paths_are_those_of_functions_of_others)
 {
     json_t *json = asked("/v1/paths", "");
     ck_assert_uint_eq(json_array_size(at(json, "paths")), 0);
@@ -143,27 +141,4 @@ START_TEST(paths_are_those_of_functions_of_others)
     ck_assert_str_eq(text_at(json, "paths.0.0"), "eu");
     ck_assert_uint_eq(json_array_size(at(json, "paths.0")), 1);
     json_decref(json);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_page");
-    TCase *tests = tcase_create("page");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, page_is_html_that_loads_nothing_from_elsewhere);
-    tcase_add_test(tests, pages_have_each_function_once);
-    tcase_add_loop_test(
-        tests, functions_are_found_by_a_part_of_their_name, 0, (int)COUNT_OF(searches));
-    tcase_add_loop_test(tests, wrong_places_are_refused, 0, (int)COUNT_OF(wrong_places));
-    tcase_add_test(tests, places_beyond_the_end_are_the_end);
-    tcase_add_test(tests, paths_are_those_of_functions_of_others);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

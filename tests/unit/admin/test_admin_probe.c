@@ -2,11 +2,11 @@
 /* test_admin_probe.c - what operators see of probes: before the first, after one, and while one fails. */
 #include "admin/bridge/admin_link_stats.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TEXT(literal_)                                                                             \
     {                                                                                              \
@@ -53,7 +53,7 @@ describe(struct bridge_link_stats link)
     return stat->describe(&(struct admin_link){ .stats = link, .now = now });
 }
 
-START_TEST(probes_are_described)
+TEST(probes_are_described)
 {
     struct bridge_link_stats link = a_link();
     json_t *json = describe(link);
@@ -66,16 +66,14 @@ START_TEST(probes_are_described)
     free(text);
     json_decref(json);
 }
-END_TEST
 
-START_TEST(link_without_probes_has_an_empty_list)
+TEST(link_without_probes_has_an_empty_list)
 {
     struct bridge_link_stats link = { .name = SPAN("eu") };
     json_t *json = describe(link);
     ck_assert_uint_eq(json_array_size(json), 0);
     json_decref(json);
 }
-END_TEST
 
 static const char want[] =
     "# HELP mpreg_probe_success 1 when the last probe of a function was answered.\n"
@@ -101,7 +99,7 @@ static const char want[] =
     "# TYPE mpreg_link_doubted gauge\n"
     "mpreg_link_doubted{link=\"eu\"} 1\n";
 
-START_TEST(probes_are_counted)
+TEST(probes_are_counted)
 {
     struct mem mem;
     struct buf body;
@@ -121,21 +119,4 @@ START_TEST(probes_are_counted)
     struct span got = buf_span(&body);
     ck_assert_msg(span_is(got, want), "got\n%.*s", SPAN_ARGS(got));
     buf_destroy(&body);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_probe");
-    TCase *tests = tcase_create("admin_probe");
-    tcase_add_test(tests, probes_are_described);
-    tcase_add_test(tests, link_without_probes_has_an_empty_list);
-    tcase_add_test(tests, probes_are_counted);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

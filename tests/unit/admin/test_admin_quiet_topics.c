@@ -2,10 +2,10 @@
 /* test_admin_quiet_topics.c - a steady topic that stops is a warning; an irregular or unwanted one is not. */
 #include "admin/bridge/admin_bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct config_alerts no_alerts = { .enabled = false };
 static struct admin_bridge admin;
@@ -29,6 +29,8 @@ tear_down(void)
     findings_destroy(&admin.alerts.findings);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* One round after so many seconds. Returns the cause of its finding, or "". */
 static const char *
 round_after(uint64_t seconds, bool has_publication)
@@ -51,7 +53,7 @@ publish_each(uint64_t seconds, uint32_t count)
     }
 }
 
-START_TEST(a_steady_topic_that_stops_is_named_for_an_hour_or_until_it_returns)
+TEST_LOOP(a_steady_topic_that_stops_is_named_for_an_hour_or_until_it_returns, 0, 2)
 {
     publish_each(10, 100);
     ck_assert_str_eq(round_after(119, false), "");
@@ -59,27 +61,24 @@ START_TEST(a_steady_topic_that_stops_is_named_for_an_hour_or_until_it_returns)
                                             "for 2 min; its longest pause before was 10 s");
     ck_assert_str_eq(round_after(_i == 0 ? 3600 : 1, _i == 1), "");
 }
-END_TEST
 
-START_TEST(a_topic_with_long_pauses_may_pause_longer)
+TEST(a_topic_with_long_pauses_may_pause_longer)
 {
     publish_each(10, 100);
     publish_each(100, 1);
     ck_assert_str_eq(round_after(499, false), "");
     ck_assert_str_ne(round_after(1, false), "");
 }
-END_TEST
 
 /* Row 0: many publications in a short time. Row 1: a few over a long time. */
-START_TEST(a_topic_that_was_not_steady_is_not_missed)
+TEST_LOOP(a_topic_that_was_not_steady_is_not_missed, 0, 2)
 {
     publish_each(_i == 0 ? 1 : 60, _i == 0 ? 500 : 15);
     ck_assert_str_eq(round_after(600, false), "");
 }
-END_TEST
 
 /* Row 0: the subscriber leaves, and a last publication is under way. Row 1: it changes to the new name later. */
-START_TEST(a_change_of_our_interest_explains_the_stop)
+TEST_LOOP(a_change_of_our_interest_explains_the_stop, 0, 2)
 {
     publish_each(10, 100);
     if (_i == 1) {
@@ -90,9 +89,8 @@ START_TEST(a_change_of_our_interest_explains_the_stop)
     (void)round_after(1, _i == 0);
     ck_assert_str_eq(round_after(300, false), "");
 }
-END_TEST
 
-START_TEST(the_notes_of_topics_that_the_engine_has_dropped_are_dropped_too)
+TEST(the_notes_of_topics_that_the_engine_has_dropped_are_dropped_too)
 {
     char name[16];
     for (uint32_t i = 0; i < 5 * TOPICS_RECENT_MAX; i++) {
@@ -102,26 +100,4 @@ START_TEST(the_notes_of_topics_that_the_engine_has_dropped_are_dropped_too)
     }
     size_t count = json_object_size(json_object_get(admin.alerts.findings.notes, "paces of eu"));
     ck_assert(count > 0 && count <= 2 * (size_t)TOPICS_RECENT_MAX + 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_quiet_topics");
-    TCase *tests = tcase_create("quiet_topics");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(
-        tests, a_steady_topic_that_stops_is_named_for_an_hour_or_until_it_returns, 0, 2);
-    tcase_add_test(tests, a_topic_with_long_pauses_may_pause_longer);
-    tcase_add_loop_test(tests, a_topic_that_was_not_steady_is_not_missed, 0, 2);
-    tcase_add_loop_test(tests, a_change_of_our_interest_explains_the_stop, 0, 2);
-    tcase_add_test(tests, the_notes_of_topics_that_the_engine_has_dropped_are_dropped_too);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

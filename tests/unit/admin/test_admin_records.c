@@ -3,6 +3,7 @@
 #include "admin/state/audit.h"
 #include "admin/state/usage.h"
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct usage usage;
@@ -25,6 +26,8 @@ close_usage(void)
     ck_assert_uint_eq(usage.latency_memory.used, 0);
     tear_down();
 }
+
+TEST_FIXTURE(open_usage, close_usage)
 
 static const struct usage_row *
 count_taking(const struct call_record *call, uint64_t took_ns)
@@ -68,7 +71,7 @@ save_calls(void)
     return calls;
 }
 
-START_TEST(functions_beyond_the_limit_share_one_row_until_the_hour_ends)
+TEST(functions_beyond_the_limit_share_one_row_until_the_hour_ends)
 {
     for (uint32_t i = 0; i < 40000; i++) {
         (void)count_call(i);
@@ -83,9 +86,8 @@ START_TEST(functions_beyond_the_limit_share_one_row_until_the_hour_ends)
     ck_assert_uint_eq(usage.size, 0);
     ck_assert_ptr_ne(count_call(40000), count_call(40001));
 }
-END_TEST
 
-START_TEST(recent_calls_are_those_of_two_periods)
+TEST(recent_calls_are_those_of_two_periods)
 {
     const struct usage_row *row = count_call(1);
     pass_periods(1);
@@ -95,9 +97,8 @@ START_TEST(recent_calls_are_those_of_two_periods)
     pass_periods(1);
     ck_assert_uint_eq(usage_recent(row).calls, 0);
 }
-END_TEST
 
-START_TEST(only_time_that_has_passed_is_recorded)
+TEST(only_time_that_has_passed_is_recorded)
 {
     static const int64_t steps_s[] = { 0, 40 * 86400, -3600, 0 };
     for (size_t i = 0; i < COUNT_OF(steps_s); i++) {
@@ -115,7 +116,6 @@ START_TEST(only_time_that_has_passed_is_recorded)
         state_batch_free(batch);
     }
 }
-END_TEST
 
 static double
 percentile(const json_t *latency, const char *part, const char *key)
@@ -124,7 +124,7 @@ percentile(const json_t *latency, const char *part, const char *key)
 }
 
 /* Calls of 1 to 1000 times the unit, a quarter of it on the far side, between as many quick refusals. */
-START_TEST(percentiles_are_close_and_survive_storing)
+TEST_LOOP(percentiles_are_close_and_survive_storing, 0, 3)
 {
     static const uint64_t units_us[] = { 4, 100, 1000000 };
     const struct usage_row *row = NULL;
@@ -155,7 +155,6 @@ START_TEST(percentiles_are_close_and_survive_storing)
     buf_destroy(&bytes);
     latency_clear(&stored, &mem);
 }
-END_TEST
 
 static const struct {
     const char *name, *before, *after, *lines;
@@ -167,7 +166,7 @@ static const struct {
     { "reordered", "a\nb\nc\n", "b\na\nc\n", "[\"+b\",\"-b\"]" },
 };
 
-START_TEST(a_difference_has_the_changed_lines)
+TEST_LOOP(a_difference_has_the_changed_lines, 0, COUNT_OF(differences))
 {
     json_t *lines = json_array();
     audit_difference_of_texts(
@@ -178,9 +177,8 @@ START_TEST(a_difference_has_the_changed_lines)
     free(text);
     json_decref(lines);
 }
-END_TEST
 
-START_TEST(a_long_difference_says_that_it_is_cut)
+TEST(a_long_difference_says_that_it_is_cut)
 {
     char text[1000];
     json_t *lines = json_array();
@@ -190,27 +188,4 @@ START_TEST(a_long_difference_says_that_it_is_cut)
     ck_assert_str_eq(
         json_string_value(json_array_get(lines, AUDIT_LINES_MAX)), "(the rest is left out)");
     json_decref(lines);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_records");
-    TCase *tcase = tcase_create("admin_records");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, open_usage, close_usage);
-    tcase_add_test(tcase, only_time_that_has_passed_is_recorded);
-    tcase_add_loop_test(tcase, percentiles_are_close_and_survive_storing, 0, 3);
-    tcase_add_test(tcase, functions_beyond_the_limit_share_one_row_until_the_hour_ends);
-    tcase_add_test(tcase, recent_calls_are_those_of_two_periods);
-    tcase_add_loop_test(tcase, a_difference_has_the_changed_lines, 0, COUNT_OF(differences));
-    tcase_add_test(tcase, a_long_difference_says_that_it_is_cut);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_admin_silences.c - what a silence holds back, for how long, and how the sets of siblings merge. */
 #include "tests/support/admin_world.h"
+#include "tests/support/test.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };
 static struct config_alert link_down = { .name = "link-down",
@@ -36,6 +37,8 @@ close_world(void)
     admin_alerts_end(&admin_us.alerts);
     tear_down();
 }
+
+TEST_FIXTURE(open_world, close_world)
 
 static json_t *
 post(const char *path, const char *body, uint16_t status)
@@ -79,7 +82,7 @@ static const struct {
     { "{\"bridge\":\"us-2\",\"seconds\":60}", false },
 };
 
-START_TEST(a_silence_holds_back_the_alerts_of_its_subject_until_it_expires)
+TEST_LOOP(a_silence_holds_back_the_alerts_of_its_subject_until_it_expires, 0, COUNT_OF(subjects))
 {
     join_both();
     planted = &lost;
@@ -95,7 +98,6 @@ START_TEST(a_silence_holds_back_the_alerts_of_its_subject_until_it_expires)
     ck_assert(alerts_after(60));
     ck_assert_uint_eq(json_object_size(admin_us.alerts.silences.set), 0);
 }
-END_TEST
 
 static void
 report_lost_and_failing(struct admin_bridge *admin, struct now now)
@@ -108,7 +110,7 @@ report_lost_and_failing(struct admin_bridge *admin, struct now now)
     findings_report(admin, &failing);
 }
 
-START_TEST(a_silenced_function_hides_no_alert_of_another_on_its_link)
+TEST(a_silenced_function_hides_no_alert_of_another_on_its_link)
 {
     join_both();
     admin_us.alerts.judge_state = report_lost_and_failing;
@@ -116,9 +118,8 @@ START_TEST(a_silenced_function_hides_no_alert_of_another_on_its_link)
     (void)alerts_after(1);
     ck_assert(alerts_after(2));
 }
-END_TEST
 
-START_TEST(a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure)
+TEST(a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure)
 {
     json_t *added = post("/v1/silences/add", subjects[0].body, 200);
     char body[64];
@@ -130,16 +131,14 @@ START_TEST(a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure)
     json_decref(post("/v1/silences/end", body, 200));
     ck_assert(alerts_after(2));
 }
-END_TEST
 
-START_TEST(an_alert_that_fires_does_not_look_resolved)
+TEST(an_alert_that_fires_does_not_look_resolved)
 {
     ck_assert(alerts_after(1));
     json_decref(post("/v1/silences/add", subjects[0].body, 200));
     ck_assert(alerts_after(2));
     ck_assert_uint_eq(admin_us.alerts.book.past_count, 0);
 }
-END_TEST
 
 static const struct {
     const char *body;
@@ -155,21 +154,19 @@ static const struct {
     { "{\"link\":\"ap\",\"seconds\":60}", 404 },
 };
 
-START_TEST(a_wrong_request_is_refused)
+TEST_LOOP(a_wrong_request_is_refused, 0, COUNT_OF(mistakes))
 {
     json_decref(post("/v1/silences/add", mistakes[_i].body, mistakes[_i].status));
     json_decref(post("/v1/silences/end", mistakes[_i].body, 404));
     ck_assert_uint_eq(json_object_size(admin_us.alerts.silences.set), 0);
 }
-END_TEST
 
-START_TEST(the_set_is_bounded)
+TEST(the_set_is_bounded)
 {
     for (uint32_t i = 0; i <= SILENCES_MAX; i++) {
         json_decref(post("/v1/silences/add", subjects[1].body, i < SILENCES_MAX ? 200 : 409));
     }
 }
-END_TEST
 
 static void
 merge(const char *kind, int64_t left_s, bool has_ended)
@@ -181,7 +178,7 @@ merge(const char *kind, int64_t left_s, bool has_ended)
     json_decref(set);
 }
 
-START_TEST(a_sibling_adds_and_ends_a_silence_but_cannot_revive_it)
+TEST(a_sibling_adds_and_ends_a_silence_but_cannot_revive_it)
 {
     merge("planet", 60, false);
     merge("partner", -1, false);
@@ -192,28 +189,4 @@ START_TEST(a_sibling_adds_and_ends_a_silence_but_cannot_revive_it)
     merge("partner", 60, true);
     merge("partner", 60, false);
     ck_assert(alerts_after(2));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admin_silences");
-    TCase *tests = tcase_create("silences");
-    tcase_add_checked_fixture(tests, open_world, close_world);
-    tcase_add_loop_test(tests, a_silence_holds_back_the_alerts_of_its_subject_until_it_expires, 0,
-        COUNT_OF(subjects));
-    tcase_add_test(tests, a_silenced_function_hides_no_alert_of_another_on_its_link);
-    tcase_add_test(tests, a_silenced_link_that_is_down_raises_no_alert_but_is_still_a_failure);
-    tcase_add_test(tests, an_alert_that_fires_does_not_look_resolved);
-    tcase_add_loop_test(tests, a_wrong_request_is_refused, 0, COUNT_OF(mistakes));
-    tcase_add_test(tests, the_set_is_bounded);
-    tcase_add_test(tests, a_sibling_adds_and_ends_a_silence_but_cannot_revive_it);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

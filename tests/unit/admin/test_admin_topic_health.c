@@ -3,8 +3,11 @@
 #include "admin/bridge/admin_topics.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define RULES   "topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
 #define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
@@ -64,28 +67,25 @@ static const struct {
     { POLICY_IMPORT, TOPIC_NO_MEMORY, "bridge" },
 };
 
-START_TEST(a_loss_has_the_party_of_its_result_and_direction)
+TEST_LOOP(a_loss_has_the_party_of_its_result_and_direction, 0, COUNT_OF(losses))
 {
     begin(true)->counters[losses[_i].direction].results[losses[_i].result]++;
     expect_party("publications-lost", losses[_i].party);
 }
-END_TEST
 
-START_TEST(a_subscriber_that_does_not_read_is_a_fault_of_our_cluster)
+TEST(a_subscriber_that_does_not_read_is_a_fault_of_our_cluster)
 {
     struct feed_account *feed = &begin(true)->feed;
     feed->queued_size = PUBLICATIONS_QUEUE_MAX;
     expect_party("topics-blocked", "cluster");
     feed->queued_size = 0;
 }
-END_TEST
 
-START_TEST(missing_export_rules_are_a_fault_of_the_partners_bridge)
+TEST(missing_export_rules_are_a_fault_of_the_partners_bridge)
 {
     (void)begin(false);
     expect_party("topics-blocked", "partner_bridge");
 }
-END_TEST
 
 /* ---- Losses on export, over many rounds ---- */
 
@@ -125,7 +125,7 @@ lose(enum topic_result result)
 }
 
 /* In row 0 the partner is new, and in row 1 it has been up before. */
-START_TEST(publications_for_a_new_partner_are_not_lost)
+TEST_LOOP(publications_for_a_new_partner_are_not_lost, 0, 2)
 {
     begin_exporting();
     admin.alerts.findings.known_partners = _i == 0 ? json_object() : NULL;
@@ -137,9 +137,8 @@ START_TEST(publications_for_a_new_partner_are_not_lost)
         bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_NO_INTEREST], _i == 0);
     findings_destroy(&admin.alerts.findings);
 }
-END_TEST
 
-START_TEST(the_losses_of_a_closed_link_are_not_reported_after_its_return_either)
+TEST_LOOP(the_losses_of_a_closed_link_are_not_reported_after_its_return_either, 0, 2)
 {
     begin_exporting();
     ck_assert_int_eq(
@@ -157,9 +156,8 @@ START_TEST(the_losses_of_a_closed_link_are_not_reported_after_its_return_either)
     ck_assert_str_eq(party_after(SEC_NS), "path");
     findings_destroy(&admin.alerts.findings);
 }
-END_TEST
 
-START_TEST(the_losses_during_a_silence_are_not_reported_after_it)
+TEST(the_losses_during_a_silence_are_not_reported_after_it)
 {
     begin_exporting();
     admin.alerts.silences.active = json_pack("{s:b}", "link eu", true);
@@ -170,10 +168,9 @@ START_TEST(the_losses_during_a_silence_are_not_reported_after_it)
     ck_assert_str_eq(party_after(SEC_NS), "");
     findings_destroy(&admin.alerts.findings);
 }
-END_TEST
 
 /* In row 1 publications expire too, so the link is slow. */
-START_TEST(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault)
+TEST_LOOP(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault, 0, 2)
 {
     begin_exporting();
     (void)party_after(0);
@@ -185,30 +182,4 @@ START_TEST(uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault
     ck_assert_str_eq(party_after(SEC_NS), _i == 0 ? "partner_cluster" : "path");
     ck_assert(bridge_link_topics(admin.bridge, 0)->export_fails == (_i == 1));
     findings_destroy(&admin.alerts.findings);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("admin_topic_health");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, a_loss_has_the_party_of_its_result_and_direction, 0, (int)COUNT_OF(losses));
-    tcase_add_test(tcase, a_subscriber_that_does_not_read_is_a_fault_of_our_cluster);
-    tcase_add_test(tcase, missing_export_rules_are_a_fault_of_the_partners_bridge);
-    tcase_add_loop_test(tcase, publications_for_a_new_partner_are_not_lost, 0, 2);
-    tcase_add_loop_test(
-        tcase, the_losses_of_a_closed_link_are_not_reported_after_its_return_either, 0, 2);
-    tcase_add_loop_test(
-        tcase, uncertain_publications_on_a_link_that_stays_up_are_the_partners_fault, 0, 2);
-    tcase_add_test(tcase, the_losses_during_a_silence_are_not_reported_after_it);
-    tcase_set_timeout(tcase, 60);
-    Suite *suite = suite_create("admin_topic_health");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

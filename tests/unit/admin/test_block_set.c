@@ -2,11 +2,11 @@
 /* test_block_set.c - the order of blocks and their ends, and what a merge keeps. */
 #include "admin/bridge/block_set.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
+#include "tests/support/test.h"
 
 #define SET_COUNT 3u
 
@@ -28,6 +28,8 @@ tear_down(void)
         json_decref(sets[i]);
     }
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 block(json_t *set)
@@ -57,7 +59,7 @@ is_blocked(const json_t *set)
     return block_set_find(set, SPAN("eu")) != NULL;
 }
 
-START_TEST(end_reaches_a_set_that_has_the_block)
+TEST(end_reaches_a_set_that_has_the_block)
 {
     block(sets[0]);
     exchange(sets[0], sets[1]);
@@ -67,9 +69,8 @@ START_TEST(end_reaches_a_set_that_has_the_block)
     exchange(sets[0], sets[1]);
     ck_assert(!is_blocked(sets[0]) && !is_blocked(sets[1]));
 }
-END_TEST
 
-START_TEST(repeated_block_wins_over_the_end_of_the_first)
+TEST(repeated_block_wins_over_the_end_of_the_first)
 {
     block(sets[0]);
     exchange(sets[0], sets[1]);
@@ -78,9 +79,8 @@ START_TEST(repeated_block_wins_over_the_end_of_the_first)
     exchange(sets[0], sets[1]);
     ck_assert(is_blocked(sets[0]) && is_blocked(sets[1]));
 }
-END_TEST
 
-START_TEST(block_of_an_empty_set_wins_over_a_long_history_and_can_be_ended)
+TEST(block_of_an_empty_set_wins_over_a_long_history_and_can_be_ended)
 {
     for (size_t i = 0; i < (size_t)2 * BLOCK_SET_ENDED_MAX; i++) {
         block(sets[0]);
@@ -95,9 +95,8 @@ START_TEST(block_of_an_empty_set_wins_over_a_long_history_and_can_be_ended)
     exchange(sets[0], sets[1]);
     ck_assert(!is_blocked(sets[0]) && !is_blocked(sets[1]));
 }
-END_TEST
 
-START_TEST(random_histories_converge)
+TEST_LOOP(random_histories_converge, 0, 3)
 {
     struct prng prng = { .state = (uint64_t)_i };
     for (size_t step = 0; step < 1500; step++) {
@@ -116,9 +115,8 @@ START_TEST(random_histories_converge)
     }
     ck_assert(json_equal(sets[0], sets[1]) && json_equal(sets[1], sets[2]));
 }
-END_TEST
 
-START_TEST(malformed_entries_are_ignored)
+TEST_LOOP(malformed_entries_are_ignored, 0, 4)
 {
     static const char *const texts[] = { "[]", "{\"eu\":1}",
         "{\"eu\":{\"active\":[1],\"ended\":2}}",
@@ -129,9 +127,8 @@ START_TEST(malformed_entries_are_ignored)
     ck_assert_uint_eq(json_object_size(sets[0]), 0);
     json_decref(other);
 }
-END_TEST
 
-START_TEST(largest_counter_does_not_overflow)
+TEST(largest_counter_does_not_overflow)
 {
     json_t *other =
         json_loads("{\"eu\":{\"active\":{\"a\":{\"counter\":9223372036854775807}}}}", 0, NULL);
@@ -141,26 +138,4 @@ START_TEST(largest_counter_does_not_overflow)
     ck_assert(block_set_merge(sets[0], "eu", other));
     ck_assert(!is_blocked(sets[0]));
     json_decref(other);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("block_set");
-    TCase *tcase = tcase_create("set");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, end_reaches_a_set_that_has_the_block);
-    tcase_add_test(tcase, repeated_block_wins_over_the_end_of_the_first);
-    tcase_add_test(tcase, block_of_an_empty_set_wins_over_a_long_history_and_can_be_ended);
-    tcase_add_loop_test(tcase, random_histories_converge, 0, 3);
-    tcase_add_loop_test(tcase, malformed_entries_are_ignored, 0, 4);
-    tcase_add_test(tcase, largest_counter_does_not_overflow);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,12 +2,12 @@
 /* test_verdict.c - lists of findings, and the line that each becomes. */
 #include "admin/findings/verdict.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define NOW "2026-03-05T09:46:30Z"
 
@@ -90,7 +90,7 @@ parse(const char *text)
     return json;
 }
 
-START_TEST(the_verdict_names_the_harm_its_start_and_the_party)
+TEST_LOOP(the_verdict_names_the_harm_its_start_and_the_party, 0, COUNT_OF(rows))
 {
     struct wall now;
     ck_assert_int_eq(value_read_time(NOW, &now), VALUE_OK);
@@ -105,21 +105,4 @@ START_TEST(the_verdict_names_the_harm_its_start_and_the_party)
     json_decref(verdict);
     json_decref(messages);
     json_decref(findings);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("verdict");
-    TCase *tests = tcase_create("verdict");
-    tcase_add_loop_test(
-        tests, the_verdict_names_the_harm_its_start_and_the_party, 0, COUNT_OF(rows));
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

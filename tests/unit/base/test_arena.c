@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_arena.c - arenas: what lives, what is given back, and when there is no memory. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/arena.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
-START_TEST(unused_arena_takes_no_memory)
+TEST(unused_arena_takes_no_memory)
 {
     struct mem mem;
     struct arena arena;
@@ -18,9 +18,8 @@ START_TEST(unused_arena_takes_no_memory)
     ck_assert_uint_eq(mem.used, 0);
     ck_assert_uint_eq(mem.denied, 0);
 }
-END_TEST
 
-START_TEST(pieces_are_zero_aligned_and_apart)
+TEST(pieces_are_zero_aligned_and_apart)
 {
     struct mem mem;
     struct arena arena;
@@ -44,9 +43,8 @@ START_TEST(pieces_are_zero_aligned_and_apart)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(nothing_gives_a_pointer_of_its_own)
+TEST(nothing_gives_a_pointer_of_its_own)
 {
     struct mem mem;
     struct arena arena;
@@ -59,9 +57,8 @@ START_TEST(nothing_gives_a_pointer_of_its_own)
     ck_assert_ptr_ne(first, second);
     arena_destroy(&arena);
 }
-END_TEST
 
-START_TEST(memory_after_reset_is_zero_again)
+TEST(memory_after_reset_is_zero_again)
 {
     struct mem mem;
     struct arena arena;
@@ -79,9 +76,8 @@ START_TEST(memory_after_reset_is_zero_again)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(reset_keeps_first_block_only)
+TEST(reset_keeps_first_block_only)
 {
     struct mem mem;
     struct arena arena;
@@ -99,7 +95,6 @@ START_TEST(reset_keeps_first_block_only)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
 static const struct keep_case {
     const char *name;
@@ -111,7 +106,7 @@ static const struct keep_case {
     { "a first block beyond the limit", ARENA_KEEP_MAX + 1, false },
 };
 
-START_TEST(reset_keeps_first_block_up_to_limit)
+TEST_LOOP(reset_keeps_first_block_up_to_limit, 0, COUNT_OF(keep_cases))
 {
     const struct keep_case *c = &keep_cases[_i];
     struct mem mem;
@@ -127,9 +122,8 @@ START_TEST(reset_keeps_first_block_up_to_limit)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(copy_lives_on_its_own)
+TEST(copy_lives_on_its_own)
 {
     struct mem mem;
     struct arena arena;
@@ -144,9 +138,8 @@ START_TEST(copy_lives_on_its_own)
     ck_assert_uint_eq(empty.size, 0);
     arena_destroy(&arena);
 }
-END_TEST
 
-START_TEST(cap_refuses_take_and_copy_and_spares_what_is_there)
+TEST(cap_refuses_take_and_copy_and_spares_what_is_there)
 {
     static const uint8_t large[ARENA_BLOCK_SIZE];
     struct mem mem;
@@ -164,9 +157,8 @@ START_TEST(cap_refuses_take_and_copy_and_spares_what_is_there)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(absurd_sizes_are_refused)
+TEST(absurd_sizes_are_refused)
 {
     struct mem mem;
     struct arena arena;
@@ -177,9 +169,8 @@ START_TEST(absurd_sizes_are_refused)
     ck_assert_uint_eq(mem.denied, 2);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(reserved_block_holds_the_same_pieces)
+TEST(reserved_block_holds_the_same_pieces)
 {
     static const size_t sizes[] = { 1, 0, 100, ARENA_BLOCK_SIZE, 33, 3 * ARENA_BLOCK_SIZE, 16 };
     struct mem mem;
@@ -206,9 +197,8 @@ START_TEST(reserved_block_holds_the_same_pieces)
     arena_destroy(&dense);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(reserve_refuses_what_is_not_there)
+TEST(reserve_refuses_what_is_not_there)
 {
     struct mem mem;
     struct arena arena;
@@ -220,9 +210,8 @@ START_TEST(reserve_refuses_what_is_not_there)
     ck_assert_uint_eq(mem.used, 0);
     arena_destroy(&arena);
 }
-END_TEST
 
-START_TEST(adopted_memory_returns_to_its_own_account)
+TEST_LOOP(adopted_memory_returns_to_its_own_account, 0, 2)
 {
     struct mem mem;
     struct mem other;
@@ -244,31 +233,4 @@ START_TEST(adopted_memory_returns_to_its_own_account)
     ck_assert_uint_eq(other.used, 0);
     ck_assert_uint_eq(mem.used, used);
     arena_destroy(&arena);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("arena");
-    TCase *tcase = tcase_create("arena");
-    tcase_add_test(tcase, unused_arena_takes_no_memory);
-    tcase_add_test(tcase, pieces_are_zero_aligned_and_apart);
-    tcase_add_test(tcase, nothing_gives_a_pointer_of_its_own);
-    tcase_add_test(tcase, memory_after_reset_is_zero_again);
-    tcase_add_test(tcase, reset_keeps_first_block_only);
-    tcase_add_loop_test(tcase, reset_keeps_first_block_up_to_limit, 0, (int)COUNT_OF(keep_cases));
-    tcase_add_test(tcase, copy_lives_on_its_own);
-    tcase_add_test(tcase, cap_refuses_take_and_copy_and_spares_what_is_there);
-    tcase_add_test(tcase, absurd_sizes_are_refused);
-    tcase_add_test(tcase, reserved_block_holds_the_same_pieces);
-    tcase_add_test(tcase, reserve_refuses_what_is_not_there);
-    tcase_add_loop_test(tcase, adopted_memory_returns_to_its_own_account, 0, 2);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

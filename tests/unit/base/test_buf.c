@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_buf.c - growing bytes: what is appended, the cap, and that overflow sticks. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/buf.h"
 #include "base/cursor.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct buf buf;
@@ -25,15 +25,16 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
-START_TEST(fresh_buf_is_empty_and_owns_nothing)
+TEST_FIXTURE(start, stop)
+
+TEST(fresh_buf_is_empty_and_owns_nothing)
 {
     ck_assert_uint_eq(buf.size, 0);
     ck_assert_uint_eq(mem.used, 0);
     ck_assert_uint_eq(buf_span(&buf).size, 0);
 }
-END_TEST
 
-START_TEST(appended_bytes_come_out_in_order)
+TEST(appended_bytes_come_out_in_order)
 {
     buf_add(&buf, SPAN("ab"));
     buf_add(&buf, SPAN_NONE);
@@ -43,9 +44,8 @@ START_TEST(appended_bytes_come_out_in_order)
     ck_assert(span_is(buf_span(&buf), "abcde"));
     ck_assert(!buf.overflowed);
 }
-END_TEST
 
-START_TEST(integers_are_big_endian)
+TEST(integers_are_big_endian)
 {
     static const uint8_t want[] = { 0x01, 0x02, 0x03, 0x04, 0x05, 0x06, 0x07, 0x08, 0x09, 0x0a,
         0x0b, 0x0c, 0x0d, 0x0e, 0x0f };
@@ -56,9 +56,8 @@ START_TEST(integers_are_big_endian)
     ck_assert_uint_eq(buf.size, sizeof(want));
     ck_assert_mem_eq(buf.data, want, sizeof(want));
 }
-END_TEST
 
-START_TEST(cursor_reads_what_was_added)
+TEST(cursor_reads_what_was_added)
 {
     buf_add_u16(&buf, UINT16_MAX);
     buf_add_u32(&buf, UINT32_C(0xdeadbeef));
@@ -69,7 +68,6 @@ START_TEST(cursor_reads_what_was_added)
     ck_assert_uint_eq(cursor_u64(&cursor), UINT64_MAX - 1);
     ck_assert(!cursor.failed);
 }
-END_TEST
 
 static const struct decimal_case {
     const char *name;
@@ -83,16 +81,15 @@ static const struct decimal_case {
     { "largest", UINT64_MAX, "18446744073709551615" },
 };
 
-START_TEST(decimal_has_no_leading_zeros)
+TEST_LOOP(decimal_has_no_leading_zeros, 0, COUNT_OF(decimal_cases))
 {
     const struct decimal_case *c = &decimal_cases[_i];
     buf_add_decimal(&buf, c->value);
     ck_assert_msg(span_is(buf_span(&buf), c->want), "%s: got %.*s, want %s", c->name,
         SPAN_ARGS(buf_span(&buf)), c->want);
 }
-END_TEST
 
-START_TEST(growth_keeps_content)
+TEST(growth_keeps_content)
 {
     for (uint32_t i = 0; i < 1024; i++) {
         buf_add_u32(&buf, i);
@@ -104,9 +101,8 @@ START_TEST(growth_keeps_content)
     }
     ck_assert_uint_le(buf.room, buf.size_max);
 }
-END_TEST
 
-START_TEST(reserved_bytes_count_when_committed)
+TEST(reserved_bytes_count_when_committed)
 {
     uint8_t *place = buf_reserve(&buf, 100);
     ck_assert_ptr_nonnull(place);
@@ -115,9 +111,8 @@ START_TEST(reserved_bytes_count_when_committed)
     buf_commit(&buf, 3);
     ck_assert(span_is(buf_span(&buf), "xyz"));
 }
-END_TEST
 
-START_TEST(reserving_nothing_always_fits)
+TEST(reserving_nothing_always_fits)
 {
     struct buf none;
     buf_init(&none, &mem, 0);
@@ -127,7 +122,6 @@ START_TEST(reserving_nothing_always_fits)
     ck_assert(none.overflowed);
     buf_destroy(&none);
 }
-END_TEST
 
 /* Each way to append, five bytes or more, to a buf that has four left. */
 static void
@@ -153,7 +147,7 @@ append(int way)
     }
 }
 
-START_TEST(append_over_cap_sticks_until_reset)
+TEST_LOOP(append_over_cap_sticks_until_reset, 0, 5)
 {
     buf.size_max = 8;
     buf_add_u32(&buf, UINT32_C(0x61626364));
@@ -173,9 +167,8 @@ START_TEST(append_over_cap_sticks_until_reset)
     ck_assert_uint_eq(buf.size, 8);
     ck_assert(!buf.overflowed);
 }
-END_TEST
 
-START_TEST(append_without_memory_overflows)
+TEST_LOOP(append_without_memory_overflows, 0, 5)
 {
     mem.cap = 0;
     append(_i);
@@ -189,9 +182,8 @@ START_TEST(append_without_memory_overflows)
     buf_add_u16(&buf, 0x6869);
     ck_assert(span_is(buf_span(&buf), "hi"));
 }
-END_TEST
 
-START_TEST(growth_uses_what_the_account_has_left)
+TEST(growth_uses_what_the_account_has_left)
 {
     mem.cap = 100;
     for (size_t i = 0; i < 100; i++) {
@@ -204,18 +196,16 @@ START_TEST(growth_uses_what_the_account_has_left)
     ck_assert(buf.overflowed);
     ck_assert_uint_eq(buf.data[99], 99);
 }
-END_TEST
 
-START_TEST(put_overwrites_four_bytes)
+TEST(put_overwrites_four_bytes)
 {
     buf_add_u32(&buf, 0);
     buf_add_u8(&buf, 'x');
     buf_put_u32(&buf, 0, UINT32_C(0x61626364));
     ck_assert(span_is(buf_span(&buf), "abcdx"));
 }
-END_TEST
 
-START_TEST(drop_removes_from_the_front)
+TEST(drop_removes_from_the_front)
 {
     buf_drop(&buf, 0);
     buf_add_text(&buf, "abcdef");
@@ -226,9 +216,8 @@ START_TEST(drop_removes_from_the_front)
     buf_drop(&buf, 5);
     ck_assert_uint_eq(buf.size, 0);
 }
-END_TEST
 
-START_TEST(reset_keeps_memory_and_destroy_gives_it_back)
+TEST(reset_keeps_memory_and_destroy_gives_it_back)
 {
     buf_add_text(&buf, "abc");
     size_t used = mem.used;
@@ -239,34 +228,4 @@ START_TEST(reset_keeps_memory_and_destroy_gives_it_back)
     ck_assert_uint_eq(mem.used, 0);
     buf_add_text(&buf, "again");
     ck_assert(span_is(buf_span(&buf), "again"));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("buf");
-    TCase *tcase = tcase_create("buf");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, fresh_buf_is_empty_and_owns_nothing);
-    tcase_add_test(tcase, appended_bytes_come_out_in_order);
-    tcase_add_test(tcase, integers_are_big_endian);
-    tcase_add_test(tcase, cursor_reads_what_was_added);
-    tcase_add_loop_test(tcase, decimal_has_no_leading_zeros, 0, (int)COUNT_OF(decimal_cases));
-    tcase_add_test(tcase, growth_keeps_content);
-    tcase_add_test(tcase, reserved_bytes_count_when_committed);
-    tcase_add_test(tcase, reserving_nothing_always_fits);
-    tcase_add_loop_test(tcase, append_over_cap_sticks_until_reset, 0, 5);
-    tcase_add_loop_test(tcase, append_without_memory_overflows, 0, 5);
-    tcase_add_test(tcase, growth_uses_what_the_account_has_left);
-    tcase_add_test(tcase, put_overwrites_four_bytes);
-    tcase_add_test(tcase, drop_removes_from_the_front);
-    tcase_add_test(tcase, reset_keeps_memory_and_destroy_gives_it_back);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

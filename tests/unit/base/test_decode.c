@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_decode.c - what a byte order mark says, and nothing is guessed without one. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/decode.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TEXT(text_)                                                                                \
     {                                                                                              \
@@ -29,7 +29,7 @@ static const struct decode_case {
     { "half a unit", TEXT("\xff\xfex\0y"), "x\xef\xbf\xbd" },
 };
 
-START_TEST(text_is_utf8_without_a_mark)
+TEST_LOOP(text_is_utf8_without_a_mark, 0, COUNT_OF(cases))
 {
     const struct decode_case *c = &cases[_i];
     struct mem mem;
@@ -40,9 +40,8 @@ START_TEST(text_is_utf8_without_a_mark)
     ck_assert_msg(span_is(got, c->want), "%s: got %.*s", c->name, SPAN_ARGS(got));
     buf_destroy(&out);
 }
-END_TEST
 
-START_TEST(too_little_room_is_told)
+TEST(too_little_room_is_told)
 {
     struct mem mem;
     struct buf out;
@@ -52,21 +51,4 @@ START_TEST(too_little_room_is_told)
     ck_assert_ptr_null(got.data);
     ck_assert(out.overflowed);
     buf_destroy(&out);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("decode");
-    TCase *tcase = tcase_create("decode");
-    tcase_add_loop_test(tcase, text_is_utf8_without_a_mark, 0, (int)COUNT_OF(cases));
-    tcase_add_test(tcase, too_little_room_is_told);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

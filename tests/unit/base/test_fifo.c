@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_fifo.c - items that go as they came: what lives, where, and when there is no memory. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/fifo.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define LIVING_MAX 100u
 #define BLOCK_ROOM                                                                                 \
@@ -27,6 +27,8 @@ tear_down(void)
     fifo_destroy(&fifo);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static size_t
 size_of(size_t number)
@@ -62,14 +64,13 @@ assert_items(size_t newest, size_t oldest)
     ck_assert_uint_eq(expected, oldest - 1);
 }
 
-START_TEST(unused_one_takes_no_memory)
+TEST(unused_one_takes_no_memory)
 {
     ck_assert_ptr_null(fifo_newest(&fifo));
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(items_are_found_from_the_newest_to_the_oldest)
+TEST(items_are_found_from_the_newest_to_the_oldest)
 {
     for (size_t number = 1; number <= 1000; number++) {
         if (number > LIVING_MAX) {
@@ -81,9 +82,8 @@ START_TEST(items_are_found_from_the_newest_to_the_oldest)
         }
     }
 }
-END_TEST
 
-START_TEST(memory_follows_what_lives)
+TEST(memory_follows_what_lives)
 {
     for (size_t number = 1; number <= LIVING_MAX; number++) {
         push(number);
@@ -105,9 +105,8 @@ START_TEST(memory_follows_what_lives)
     push(1);
     assert_items(1, 1);
 }
-END_TEST
 
-START_TEST(noisy_owner_leaves_the_items_of_others)
+TEST(noisy_owner_leaves_the_items_of_others)
 {
     size_t counts[4] = { 0 };
     for (uint32_t number = 0; number < 5000; number++) {
@@ -129,9 +128,8 @@ START_TEST(noisy_owner_leaves_the_items_of_others)
     ck_assert_uint_eq(counts[1], 33);
     ck_assert_uint_eq(counts[0], 61);
 }
-END_TEST
 
-START_TEST(item_may_be_larger_than_a_block)
+TEST(item_may_be_larger_than_a_block)
 {
     push(1);
     uint8_t *large = fifo_push(&fifo, 0, 3 * FIFO_BLOCK_SIZE);
@@ -144,9 +142,8 @@ START_TEST(item_may_be_larger_than_a_block)
     fifo_pop(&fifo, 0);
     assert_items(2, 2);
 }
-END_TEST
 
-START_TEST(without_memory_what_was_there_stays)
+TEST(without_memory_what_was_there_stays)
 {
     mem_init(&mem, BLOCK_ROOM);
     size_t number = 1;
@@ -160,27 +157,4 @@ START_TEST(without_memory_what_was_there_stays)
     }
     ck_assert_uint_gt(number, 10);
     assert_items(number - 1, 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("fifo");
-    TCase *tcase = tcase_create("fifo");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, unused_one_takes_no_memory);
-    tcase_add_test(tcase, items_are_found_from_the_newest_to_the_oldest);
-    tcase_add_test(tcase, memory_follows_what_lives);
-    tcase_add_test(tcase, item_may_be_larger_than_a_block);
-    tcase_add_test(tcase, without_memory_what_was_there_stays);
-    tcase_add_test(tcase, noisy_owner_leaves_the_items_of_others);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

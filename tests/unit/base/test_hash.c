@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_hash.c - SipHash-1-3 against vectors of an independent implementation; folding. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/hash.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* The key of the reference's vectors: bytes 00 01 .. 0f. */
 static const struct hash_key key = {
@@ -80,7 +80,7 @@ static const uint64_t vectors[] = {
     UINT64_C(0x9d199062b7bbb3a8),
 };
 
-START_TEST(hash_equals_vector)
+TEST_LOOP(hash_equals_vector, 0, COUNT_OF(vectors))
 {
     uint8_t bytes[COUNT_OF(vectors)];
     for (size_t i = 0; i < COUNT_OF(bytes); i++) {
@@ -90,18 +90,16 @@ START_TEST(hash_equals_vector)
     ck_assert_msg(got == vectors[_i], "%d bytes: got %016llx, want %016llx", _i,
         (unsigned long long)got, (unsigned long long)vectors[_i]);
 }
-END_TEST
 
-START_TEST(size_beyond_a_byte_and_another_key)
+TEST(size_beyond_a_byte_and_another_key)
 {
     const struct hash_key other = { .k0 = 1, .k1 = 2 };
     uint8_t bytes[300];
     memset(bytes, 0xab, sizeof(bytes));
     ck_assert_uint_eq(hash_bytes(&other, span_from(bytes, 300)), UINT64_C(0xe9cadfb51e77d86e));
 }
-END_TEST
 
-START_TEST(hash_does_not_depend_on_alignment)
+TEST(hash_does_not_depend_on_alignment)
 {
     uint8_t bytes[40] = { 0 };
     for (size_t shift = 0; shift < 8; shift++) {
@@ -111,9 +109,8 @@ START_TEST(hash_does_not_depend_on_alignment)
         ck_assert_uint_eq(hash_bytes(&key, span_from(&bytes[shift], 20)), vectors[20]);
     }
 }
-END_TEST
 
-START_TEST(both_halves_of_the_key_matter)
+TEST(both_halves_of_the_key_matter)
 {
     const struct hash_key first = { .k0 = key.k0 ^ 1, .k1 = key.k1 };
     const struct hash_key second = { .k0 = key.k0, .k1 = key.k1 ^ 1 };
@@ -121,15 +118,13 @@ START_TEST(both_halves_of_the_key_matter)
     ck_assert_uint_ne(hash, hash_bytes(&first, SPAN("name")));
     ck_assert_uint_ne(hash, hash_bytes(&second, SPAN("name")));
 }
-END_TEST
 
-START_TEST(fold_is_siphash_of_seed_and_part)
+TEST(fold_is_siphash_of_seed_and_part)
 {
     uint64_t seed = hash_fold(&key, 0, SPAN("ab"));
     ck_assert_uint_eq(seed, UINT64_C(0x65cc7a8244a02663));
     ck_assert_uint_eq(hash_fold(&key, seed, SPAN("c")), UINT64_C(0xe422071df8d0d92b));
 }
-END_TEST
 
 static uint64_t
 fold_two(struct span first, struct span second)
@@ -137,7 +132,7 @@ fold_two(struct span first, struct span second)
     return hash_fold(&key, hash_fold(&key, 0, first), second);
 }
 
-START_TEST(fold_keeps_parts_apart)
+TEST(fold_keeps_parts_apart)
 {
     uint64_t hash = fold_two(SPAN("ab"), SPAN("c"));
     ck_assert_uint_ne(hash, fold_two(SPAN("a"), SPAN("bc")));
@@ -145,25 +140,4 @@ START_TEST(fold_keeps_parts_apart)
     ck_assert_uint_ne(hash, fold_two(SPAN("abc"), SPAN_NONE));
     ck_assert_uint_ne(hash, fold_two(SPAN_NONE, SPAN("abc")));
     ck_assert_uint_ne(hash, hash_fold(&key, 0, SPAN("abc")));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("hash");
-    TCase *tcase = tcase_create("hash");
-    tcase_add_loop_test(tcase, hash_equals_vector, 0, (int)COUNT_OF(vectors));
-    tcase_add_test(tcase, size_beyond_a_byte_and_another_key);
-    tcase_add_test(tcase, hash_does_not_depend_on_alignment);
-    tcase_add_test(tcase, both_halves_of_the_key_matter);
-    tcase_add_test(tcase, fold_is_siphash_of_seed_and_part);
-    tcase_add_test(tcase, fold_keeps_parts_apart);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_heap.c - what is due first comes out first, whatever was moved or removed. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/heap.h"
 #include "base/prng.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define NODE_COUNT 200
 
@@ -27,6 +27,8 @@ stop(void)
     heap_destroy(&heap);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(start, stop)
 
 static void
 check_invariant(void)
@@ -50,15 +52,14 @@ check_invariant(void)
     ck_assert_uint_eq(heap_count(&heap), heap.node_count + count);
 }
 
-START_TEST(empty_heap_has_no_first_and_owns_nothing)
+TEST(empty_heap_has_no_first_and_owns_nothing)
 {
     ck_assert_ptr_null(heap_first(&heap));
     heap_remove(&heap, &nodes[0]);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(nodes_come_out_in_order_of_time)
+TEST(nodes_come_out_in_order_of_time)
 {
     struct prng prng = { 1 };
     for (size_t i = 0; i < NODE_COUNT; i++) {
@@ -77,9 +78,8 @@ START_TEST(nodes_come_out_in_order_of_time)
     }
     ck_assert_uint_eq(count, NODE_COUNT);
 }
-END_TEST
 
-START_TEST(setting_again_moves_the_node)
+TEST(setting_again_moves_the_node)
 {
     ck_assert(heap_set(&heap, &nodes[0], 10));
     ck_assert(heap_set(&heap, &nodes[1], 20));
@@ -92,9 +92,8 @@ START_TEST(setting_again_moves_the_node)
     ck_assert_uint_eq(heap_count(&heap), 3);
     check_invariant();
 }
-END_TEST
 
-START_TEST(removing_twice_does_no_harm)
+TEST(removing_twice_does_no_harm)
 {
     ck_assert(heap_set(&heap, &nodes[0], 1));
     ck_assert(heap_set(&heap, &nodes[1], 2));
@@ -103,7 +102,6 @@ START_TEST(removing_twice_does_no_harm)
     ck_assert_uint_eq(heap_count(&heap), 1);
     ck_assert_ptr_eq(heap_first(&heap), &nodes[1]);
 }
-END_TEST
 
 /* The smallest `at` of the nodes that are in, found the slow way. */
 static const struct heap_node *
@@ -118,7 +116,7 @@ slow_first(void)
     return first;
 }
 
-START_TEST(random_moves_agree_with_a_slow_search)
+TEST_LOOP(random_moves_agree_with_a_slow_search, 0, 5)
 {
     struct prng prng = { (uint64_t)_i };
     for (int step = 0; step < 3000; step++) {
@@ -135,10 +133,9 @@ START_TEST(random_moves_agree_with_a_slow_search)
     }
     check_invariant();
 }
-END_TEST
 
 /* As deadlines of calls: each is due after those before it, and most are removed long before. */
-START_TEST(a_queue_with_gaps_keeps_its_order_and_its_size)
+TEST(a_queue_with_gaps_keeps_its_order_and_its_size)
 {
     struct prng prng = { 7 };
     for (int64_t at = 0; at < 20000; at++) {
@@ -154,19 +151,17 @@ START_TEST(a_queue_with_gaps_keeps_its_order_and_its_size)
     ck_assert_uint_le(heap.timeline.room, 128);
     check_invariant();
 }
-END_TEST
 
-START_TEST(new_node_without_memory_changes_nothing)
+TEST(new_node_without_memory_changes_nothing)
 {
     mem.cap = 0;
     ck_assert(!heap_set(&heap, &nodes[0], 5));
     ck_assert_uint_eq(nodes[0].place, 0);
     ck_assert_ptr_null(heap_first(&heap));
 }
-END_TEST
 
 /* Those that come in order are in the timeline, those that come in reverse in the binary heap, but for the first. */
-START_TEST(room_goes_with_the_nodes)
+TEST_LOOP(room_goes_with_the_nodes, 0, 2)
 {
     bool in_order = _i == 0;
     for (size_t i = 0; i < NODE_COUNT; i++) {
@@ -187,9 +182,8 @@ START_TEST(room_goes_with_the_nodes)
         ck_assert_uint_eq(mem.used, used);
     }
 }
-END_TEST
 
-START_TEST(moving_and_removing_need_no_memory)
+TEST(moving_and_removing_need_no_memory)
 {
     size_t count = 0;
     ck_assert(heap_set(&heap, &nodes[count++], 0));
@@ -205,29 +199,4 @@ START_TEST(moving_and_removing_need_no_memory)
     check_invariant();
     ck_assert(heap_set(&heap, &nodes[count], 0));
     ck_assert_ptr_eq(heap_first(&heap), &nodes[count]);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("heap");
-    TCase *tcase = tcase_create("heap");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, empty_heap_has_no_first_and_owns_nothing);
-    tcase_add_test(tcase, nodes_come_out_in_order_of_time);
-    tcase_add_test(tcase, setting_again_moves_the_node);
-    tcase_add_test(tcase, removing_twice_does_no_harm);
-    tcase_add_loop_test(tcase, random_moves_agree_with_a_slow_search, 0, 5);
-    tcase_add_test(tcase, a_queue_with_gaps_keeps_its_order_and_its_size);
-    tcase_add_test(tcase, new_node_without_memory_changes_nothing);
-    tcase_add_loop_test(tcase, room_goes_with_the_nodes, 0, 2);
-    tcase_add_test(tcase, moving_and_removing_need_no_memory);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

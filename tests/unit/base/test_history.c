@@ -2,11 +2,11 @@
 /* test_history.c - what a history keeps of its columns, and when it forgets. */
 #include "base/history.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/span.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define HOUR_SLOTS 360u
 #define DAY_SLOTS  288u
@@ -36,6 +36,8 @@ teardown(void)
     history_free(history);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(setup, teardown)
 
 static void
 note_after(uint64_t seconds, uint64_t calls, uint64_t functions, uint64_t damped)
@@ -67,7 +69,7 @@ expect_nothing(enum history_range range, uint64_t slot)
     ck_assert_ptr_null(history_at(history, range, slot, &told_ms));
 }
 
-START_TEST(a_new_history_knows_nothing)
+TEST(a_new_history_knows_nothing)
 {
     for (uint32_t range = 0; range < HISTORY_RANGE_COUNT; range++) {
         struct history_slots slots = history_slots(history, (enum history_range)range);
@@ -76,9 +78,8 @@ START_TEST(a_new_history_knows_nothing)
         }
     }
 }
-END_TEST
 
-START_TEST(each_kind_keeps_what_it_says)
+TEST(each_kind_keeps_what_it_says)
 {
     note_after(10, 5, 100, 1);
     note_after(10, 12, 90, 0);
@@ -87,26 +88,23 @@ START_TEST(each_kind_keeps_what_it_says)
     expect_nothing(HISTORY_HOUR, 602);
     EXPECT(HISTORY_DAY, 20, 20000, 12, 90, 1);
 }
-END_TEST
 
-START_TEST(a_counter_that_began_again_counts_from_zero)
+TEST(a_counter_that_began_again_counts_from_zero)
 {
     note_after(10, 50, 0, 0);
     note_after(10, 3, 0, 0);
     EXPECT(HISTORY_HOUR, 601, 10000, 3, 0, 0);
     EXPECT(HISTORY_DAY, 20, 20000, 53, 0, 0);
 }
-END_TEST
 
-START_TEST(large_values_are_kept_as_the_largest)
+TEST(large_values_are_kept_as_the_largest)
 {
     note_after(5, UINT64_MAX, UINT64_MAX, (uint64_t)UINT32_MAX + 1);
     note_after(4, 7, 1, 0);
     EXPECT(HISTORY_HOUR, 600, 9000, UINT32_MAX, 1, UINT32_MAX);
 }
-END_TEST
 
-START_TEST(what_was_not_noted_stays_unknown)
+TEST(what_was_not_noted_stays_unknown)
 {
     note_after(10, 1, 1, 0);
     note_after(50, 9, 2, 0); /* the loop was busy: one note for six slots */
@@ -117,9 +115,8 @@ START_TEST(what_was_not_noted_stays_unknown)
     }
     EXPECT(HISTORY_HOUR, 606, 10000, 1, 3, 0);
 }
-END_TEST
 
-START_TEST(only_the_range_is_remembered)
+TEST(only_the_range_is_remembered)
 {
     for (uint64_t i = 1; i <= 10000; i++) {
         note_after(10, i, i, 0);
@@ -134,9 +131,8 @@ START_TEST(only_the_range_is_remembered)
     EXPECT(HISTORY_HOUR, hour.last, 10000, 1, 10000, 0);
     EXPECT(HISTORY_DAY, day.first, 300000, 30, (uint32_t)(day.first - 19) * 30, 0);
 }
-END_TEST
 
-START_TEST(a_long_silence_empties_the_rings)
+TEST(a_long_silence_empties_the_rings)
 {
     note_after(10, 1, 1, 1);
     note_after(200000, 2, 2, 0);
@@ -147,9 +143,8 @@ START_TEST(a_long_silence_empties_the_rings)
         expect_nothing(HISTORY_HOUR, slot);
     }
 }
-END_TEST
 
-START_TEST(memory_grows_with_time_and_columns_up_to_its_limit)
+TEST(memory_grows_with_time_and_columns_up_to_its_limit)
 {
     note_after(10, 1, 0, 0);
     ck_assert_uint_lt(mem.used, 512);
@@ -162,9 +157,8 @@ START_TEST(memory_grows_with_time_and_columns_up_to_its_limit)
         EXPECT(HISTORY_MONTH, month.last - back, 10800000, 1, 299 - back > 100, 299 - back > 200);
     }
 }
-END_TEST
 
-START_TEST(restored_slots_stay_apart_in_any_order)
+TEST(restored_slots_stay_apart_in_any_order)
 {
     note_after(10, 7, 0, 0);
     uint64_t last = history_slots(history, HISTORY_HOUR).last;
@@ -179,9 +173,8 @@ START_TEST(restored_slots_stay_apart_in_any_order)
     expect_nothing(HISTORY_HOUR, last - 128);
     EXPECT(HISTORY_HOUR, last, 10000, 7, 0, 0);
 }
-END_TEST
 
-START_TEST(note_without_memory_leaves_a_gap)
+TEST(note_without_memory_leaves_a_gap)
 {
     note_after(10, 1, 0, 0);
     uint64_t first = history_slots(history, HISTORY_HOUR).last;
@@ -193,39 +186,11 @@ START_TEST(note_without_memory_leaves_a_gap)
     expect_nothing(HISTORY_HOUR, first + 1);
     EXPECT(HISTORY_HOUR, first + 2, 10000, 1, 6, 0);
 }
-END_TEST
 
-START_TEST(without_memory_there_is_none)
+TEST(without_memory_there_is_none)
 {
     struct mem small;
     mem_init(&small, 1);
     ck_assert_ptr_null(history_create(&small, columns, COUNT_OF(columns), now));
     ck_assert_uint_eq(small.used, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("history");
-    TCase *tcase = tcase_create("history");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, a_new_history_knows_nothing);
-    tcase_add_test(tcase, each_kind_keeps_what_it_says);
-    tcase_add_test(tcase, a_counter_that_began_again_counts_from_zero);
-    tcase_add_test(tcase, large_values_are_kept_as_the_largest);
-    tcase_add_test(tcase, what_was_not_noted_stays_unknown);
-    tcase_add_test(tcase, only_the_range_is_remembered);
-    tcase_add_test(tcase, a_long_silence_empties_the_rings);
-    tcase_add_test(tcase, memory_grows_with_time_and_columns_up_to_its_limit);
-    tcase_add_test(tcase, restored_slots_stay_apart_in_any_order);
-    tcase_add_test(tcase, note_without_memory_leaves_a_gap);
-    tcase_add_test(tcase, without_memory_there_is_none);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

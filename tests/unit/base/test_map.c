@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_map.c - the index: found, not found, removed, replaced, grown, shrunk, and without memory. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/map.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 struct item {
     uint64_t key;
@@ -39,6 +39,8 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(start, stop)
+
 static struct item *
 find(uint64_t hash, uint64_t key)
 {
@@ -51,7 +53,7 @@ take_out(uint64_t hash, uint64_t key)
     return map_remove(&map, hash, &key);
 }
 
-START_TEST(empty_map_finds_nothing_and_owns_nothing)
+TEST(empty_map_finds_nothing_and_owns_nothing)
 {
     size_t cursor = 0;
     ck_assert_ptr_null(find(0, 0));
@@ -59,7 +61,6 @@ START_TEST(empty_map_finds_nothing_and_owns_nothing)
     ck_assert_ptr_null(map_next(&map, &cursor));
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
 /* Hashes that make runs: all the same, all at the last home so that what runs over is far behind it, few, or spread. */
 static uint64_t
@@ -82,7 +83,7 @@ hash_of(int way, uint64_t key)
 #define HASH_WAYS 5
 #define SPREAD    4
 
-START_TEST(inserted_items_are_found_and_removed_ones_are_not)
+TEST_LOOP(inserted_items_are_found_and_removed_ones_are_not, 0, HASH_WAYS)
 {
     for (uint64_t i = 0; i < 100; i++) {
         ck_assert(map_insert(&map, hash_of(_i, i), &items[i]));
@@ -99,18 +100,16 @@ START_TEST(inserted_items_are_found_and_removed_ones_are_not)
     }
     ck_assert_ptr_null(find(hash_of(_i, 100), 100));
 }
-END_TEST
 
-START_TEST(equal_hash_alone_is_no_match)
+TEST(equal_hash_alone_is_no_match)
 {
     ck_assert(map_insert(&map, 1, &items[10]));
     ck_assert_ptr_null(find(1, 11));
     ck_assert_ptr_null(find(2, 10));
     ck_assert_ptr_eq(find(1, 10), &items[10]);
 }
-END_TEST
 
-START_TEST(item_is_replaced_where_it_is_without_memory)
+TEST_LOOP(item_is_replaced_where_it_is_without_memory, 0, HASH_WAYS)
 {
     for (uint64_t i = 0; i < 100; i++) {
         ck_assert(map_insert(&map, hash_of(_i, i), &items[i]));
@@ -123,9 +122,8 @@ START_TEST(item_is_replaced_where_it_is_without_memory)
     const uint64_t unknown = 100;
     ck_assert_ptr_null(map_replace(&map, hash_of(_i, unknown), &unknown, &other));
 }
-END_TEST
 
-START_TEST(iteration_meets_each_item_once)
+TEST_LOOP(iteration_meets_each_item_once, 0, HASH_WAYS)
 {
     bool met[50] = { false };
     for (uint64_t i = 0; i < COUNT_OF(met); i++) {
@@ -142,9 +140,8 @@ START_TEST(iteration_meets_each_item_once)
     ck_assert_uint_eq(count, COUNT_OF(met));
     ck_assert_ptr_null(map_next(&map, &cursor));
 }
-END_TEST
 
-START_TEST(an_index_takes_at_most_twenty_bytes_an_entry)
+TEST(an_index_takes_at_most_twenty_bytes_an_entry)
 {
     for (uint64_t i = 0; i < COUNT_OF(items); i++) {
         ck_assert(map_insert(&map, hash_of(SPREAD, i), &items[i]));
@@ -152,9 +149,8 @@ START_TEST(an_index_takes_at_most_twenty_bytes_an_entry)
         ck_assert(map.count < 8192 || mem.used <= map.count * 20);
     }
 }
-END_TEST
 
-START_TEST(no_change_moves_or_takes_much)
+TEST(no_change_moves_or_takes_much)
 {
     uint64_t moves = 0;
     for (uint64_t i = 0; i < COUNT_OF(items); i++) {
@@ -172,9 +168,8 @@ START_TEST(no_change_moves_or_takes_much)
         ck_assert(map.leaving.begin <= before + 32);
     }
 }
-END_TEST
 
-START_TEST(entries_are_met_and_removed_in_both_tables)
+TEST(entries_are_met_and_removed_in_both_tables)
 {
     uint64_t count = 0;
     do {
@@ -195,9 +190,8 @@ START_TEST(entries_are_met_and_removed_in_both_tables)
     ck_assert_ptr_null(map.leaving.chunks);
     ck_assert_uint_le(mem.used, 8 * sizeof(struct map_slot) + sizeof(void *));
 }
-END_TEST
 
-START_TEST(emptied_map_gives_memory_back)
+TEST(emptied_map_gives_memory_back)
 {
     for (uint64_t i = 0; i < COUNT_OF(items); i++) {
         ck_assert(map_insert(&map, hash_of(SPREAD, i), &items[i]));
@@ -209,7 +203,6 @@ START_TEST(emptied_map_gives_memory_back)
     ck_assert_uint_eq(map.count, 0);
     ck_assert_uint_le(mem.used, full / 100);
 }
-END_TEST
 
 /* In and out at the count where the table has just changed its size. */
 static void
@@ -224,7 +217,7 @@ hover(uint64_t key)
     }
 }
 
-START_TEST(hovering_at_one_size_does_not_rehash)
+TEST(hovering_at_one_size_does_not_rehash)
 {
     uint64_t count = 0;
     while (map.table.home_count < 128) {
@@ -239,9 +232,8 @@ START_TEST(hovering_at_one_size_does_not_rehash)
     ck_assert_uint_eq(map.table.home_count, 64);
     hover(count - 1);
 }
-END_TEST
 
-START_TEST(first_insert_without_memory_changes_nothing)
+TEST(first_insert_without_memory_changes_nothing)
 {
     mem.cap = 0;
     ck_assert(!map_insert(&map, 1, &items[1]));
@@ -250,9 +242,8 @@ START_TEST(first_insert_without_memory_changes_nothing)
     mem.cap = SIZE_MAX;
     ck_assert(map_insert(&map, 1, &items[1]));
 }
-END_TEST
 
-START_TEST(growth_without_memory_changes_nothing)
+TEST(growth_without_memory_changes_nothing)
 {
     uint64_t count = 0;
     ck_assert(map_insert(&map, 0, &items[count++]));
@@ -266,9 +257,8 @@ START_TEST(growth_without_memory_changes_nothing)
         ck_assert_ptr_eq(find(i, i), &items[i]);
     }
 }
-END_TEST
 
-START_TEST(shrinking_without_memory_still_removes)
+TEST(shrinking_without_memory_still_removes)
 {
     for (uint64_t i = 0; i < COUNT_OF(items); i++) {
         ck_assert(map_insert(&map, hash_of(SPREAD, i), &items[i]));
@@ -280,9 +270,8 @@ START_TEST(shrinking_without_memory_still_removes)
     }
     ck_assert_ptr_eq(find(hash_of(SPREAD, last), last), &items[last]);
 }
-END_TEST
 
-START_TEST(scan_meets_lasting_items_once_while_the_map_grows_and_shrinks)
+TEST(scan_meets_lasting_items_once_while_the_map_grows_and_shrinks)
 {
     enum { LASTING = 1000, BATCH = 20 };
     const uint64_t spread = 2654435761u;
@@ -308,34 +297,4 @@ START_TEST(scan_meets_lasting_items_once_while_the_map_grows_and_shrinks)
     for (uint32_t i = 0; i < LASTING; i++) {
         ck_assert_uint_eq(met[i], 1);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("map");
-    TCase *tcase = tcase_create("map");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, empty_map_finds_nothing_and_owns_nothing);
-    tcase_add_loop_test(tcase, inserted_items_are_found_and_removed_ones_are_not, 0, HASH_WAYS);
-    tcase_add_test(tcase, equal_hash_alone_is_no_match);
-    tcase_add_loop_test(tcase, item_is_replaced_where_it_is_without_memory, 0, HASH_WAYS);
-    tcase_add_loop_test(tcase, iteration_meets_each_item_once, 0, HASH_WAYS);
-    tcase_add_test(tcase, an_index_takes_at_most_twenty_bytes_an_entry);
-    tcase_add_test(tcase, no_change_moves_or_takes_much);
-    tcase_add_test(tcase, entries_are_met_and_removed_in_both_tables);
-    tcase_add_test(tcase, emptied_map_gives_memory_back);
-    tcase_add_test(tcase, hovering_at_one_size_does_not_rehash);
-    tcase_add_test(tcase, first_insert_without_memory_changes_nothing);
-    tcase_add_test(tcase, growth_without_memory_changes_nothing);
-    tcase_add_test(tcase, shrinking_without_memory_still_removes);
-    tcase_add_test(tcase, scan_meets_lasting_items_once_while_the_map_grows_and_shrinks);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_mem.c - accounts: what is counted, what is refused. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
-START_TEST(fresh_account_has_used_nothing)
+TEST(fresh_account_has_used_nothing)
 {
     struct mem mem;
     mem_init(&mem, 100);
@@ -16,9 +16,8 @@ START_TEST(fresh_account_has_used_nothing)
     ck_assert_uint_eq(mem.peak, 0);
     ck_assert_uint_eq(mem.denied, 0);
 }
-END_TEST
 
-START_TEST(taken_bytes_are_zero_and_aligned)
+TEST(taken_bytes_are_zero_and_aligned)
 {
     struct mem mem;
     mem_init(&mem, 4096);
@@ -30,9 +29,8 @@ START_TEST(taken_bytes_are_zero_and_aligned)
     }
     mem_give(&mem, bytes, 1000);
 }
-END_TEST
 
-START_TEST(giving_everything_back_leaves_nothing_used)
+TEST(giving_everything_back_leaves_nothing_used)
 {
     struct mem mem;
     mem_init(&mem, 4096);
@@ -44,9 +42,8 @@ START_TEST(giving_everything_back_leaves_nothing_used)
     ck_assert_uint_eq(mem.used, 0);
     ck_assert_uint_eq(mem.peak, 30);
 }
-END_TEST
 
-START_TEST(take_reaches_cap_but_not_over)
+TEST(take_reaches_cap_but_not_over)
 {
     struct mem mem;
     mem_init(&mem, 64);
@@ -59,9 +56,8 @@ START_TEST(take_reaches_cap_but_not_over)
     ck_assert_ptr_null(mem_take(&mem, 65));
     ck_assert_uint_eq(mem.denied, 2);
 }
-END_TEST
 
-START_TEST(absurd_sizes_do_not_wrap_around)
+TEST(absurd_sizes_do_not_wrap_around)
 {
     struct mem mem;
     mem_init(&mem, SIZE_MAX - 1);
@@ -74,9 +70,8 @@ START_TEST(absurd_sizes_do_not_wrap_around)
     ck_assert_uint_eq(mem.used, 8);
     mem_give(&mem, kept, 8);
 }
-END_TEST
 
-START_TEST(resize_keeps_content_and_counts_difference)
+TEST(resize_keeps_content_and_counts_difference)
 {
     struct mem mem;
     mem_init(&mem, 4096);
@@ -94,9 +89,8 @@ START_TEST(resize_keeps_content_and_counts_difference)
     ck_assert_uint_eq(mem.peak, 2000);
     mem_give(&mem, text, 2);
 }
-END_TEST
 
-START_TEST(refused_resize_leaves_old_valid)
+TEST(refused_resize_leaves_old_valid)
 {
     struct mem mem;
     mem_init(&mem, 8);
@@ -109,9 +103,8 @@ START_TEST(refused_resize_leaves_old_valid)
     ck_assert_uint_eq(mem.denied, 1);
     mem_give(&mem, text, 4);
 }
-END_TEST
 
-START_TEST(shrinking_is_allowed_over_a_lowered_cap)
+TEST(shrinking_is_allowed_over_a_lowered_cap)
 {
     struct mem mem;
     mem_init(&mem, 64);
@@ -123,16 +116,14 @@ START_TEST(shrinking_is_allowed_over_a_lowered_cap)
     ck_assert_uint_eq(mem.used, 32);
     mem_give(&mem, bytes, 32);
 }
-END_TEST
 
-START_TEST(giving_nothing_is_allowed)
+TEST(giving_nothing_is_allowed)
 {
     struct mem mem;
     mem_init(&mem, 1);
     mem_give(&mem, NULL, 0);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
 static const struct size_case {
     const char *name;
@@ -153,35 +144,10 @@ static const struct size_case {
     { "double is no number", 1, SIZE_MAX, SIZE_MAX - 2, SIZE_MAX - 1, SIZE_MAX, SIZE_MAX },
 };
 
-START_TEST(growth_size_doubles_within_limits)
+TEST_LOOP(growth_size_doubles_within_limits, 0, COUNT_OF(size_cases))
 {
     const struct size_case *c = &size_cases[_i];
     struct mem mem = { .used = c->used, .cap = c->cap };
     size_t got = mem_size_for(&mem, c->old_size, c->need, c->size_max);
     ck_assert_msg(got == c->want, "%s: got %zu, want %zu", c->name, got, c->want);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("mem");
-    TCase *tcase = tcase_create("account");
-    tcase_add_test(tcase, fresh_account_has_used_nothing);
-    tcase_add_test(tcase, taken_bytes_are_zero_and_aligned);
-    tcase_add_test(tcase, giving_everything_back_leaves_nothing_used);
-    tcase_add_test(tcase, take_reaches_cap_but_not_over);
-    tcase_add_test(tcase, absurd_sizes_do_not_wrap_around);
-    tcase_add_test(tcase, resize_keeps_content_and_counts_difference);
-    tcase_add_test(tcase, refused_resize_leaves_old_valid);
-    tcase_add_test(tcase, shrinking_is_allowed_over_a_lowered_cap);
-    tcase_add_test(tcase, giving_nothing_is_allowed);
-    tcase_add_loop_test(tcase, growth_size_doubles_within_limits, 0, (int)COUNT_OF(size_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

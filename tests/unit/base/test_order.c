@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_order.c - sorting pointers, and the first of many. */
-#include <check.h>
 #include <stdint.h>
 #include <stdlib.h>
 
 #include "base/order.h"
 #include "base/prng.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define COUNT_MAX 300u
 
@@ -18,7 +18,7 @@ compare_numbers(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-START_TEST(what_is_sorted_is_in_order_and_complete)
+TEST(what_is_sorted_is_in_order_and_complete)
 {
     struct prng prng = { .state = 1 };
     static uint32_t numbers[COUNT_MAX];
@@ -39,9 +39,8 @@ START_TEST(what_is_sorted_is_in_order_and_complete)
         ck_assert_uint_eq(sum, 0);
     }
 }
-END_TEST
 
-START_TEST(a_page_holds_the_smallest_whatever_the_order_they_come_in)
+TEST(a_page_holds_the_smallest_whatever_the_order_they_come_in)
 {
     struct prng prng = { .state = 2 };
     static uint32_t numbers[COUNT_MAX];
@@ -67,20 +66,4 @@ START_TEST(a_page_holds_the_smallest_whatever_the_order_they_come_in)
             ck_assert_uint_eq(*(const uint32_t *)page.items[i], i);
         }
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("order");
-    TCase *tests = tcase_create("order");
-    tcase_add_test(tests, what_is_sorted_is_in_order_and_complete);
-    tcase_add_test(tests, a_page_holds_the_smallest_whatever_the_order_they_come_in);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

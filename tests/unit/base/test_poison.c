@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_poison.c - AddressSanitizer sees the use of what an arena or a pool has taken back. Other builds run the same steps. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/arena.h"
 #include "base/poison.h"
 #include "base/pool.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
@@ -26,7 +26,7 @@ expect_poisoned(const char *byte)
 #endif
 }
 
-START_TEST(an_arena_poisons_what_it_has_not_handed_out)
+TEST(an_arena_poisons_what_it_has_not_handed_out)
 {
     struct mem mem;
     struct arena arena;
@@ -43,9 +43,8 @@ START_TEST(an_arena_poisons_what_it_has_not_handed_out)
     expect_poisoned(second);
     arena_destroy(&arena);
 }
-END_TEST
 
-START_TEST(a_pool_poisons_free_records_and_the_rest_of_a_block)
+TEST(a_pool_poisons_free_records_and_the_rest_of_a_block)
 {
     struct mem mem;
     struct pool pool;
@@ -58,21 +57,4 @@ START_TEST(a_pool_poisons_free_records_and_the_rest_of_a_block)
     expect_poisoned(record);
     ck_assert_uint_eq(mem.used, 0);
     pool_destroy(&pool);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("poison");
-    TCase *tcase = tcase_create("poison");
-    tcase_add_test(tcase, an_arena_poisons_what_it_has_not_handed_out);
-    tcase_add_test(tcase, a_pool_poisons_free_records_and_the_rest_of_a_block);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

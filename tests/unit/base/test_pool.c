@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_pool.c - a free list that respects the cap of its account. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/pool.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
-START_TEST(records_count_while_they_are_in_use_and_few_are_kept)
+TEST_LOOP(records_count_while_they_are_in_use_and_few_are_kept, 0, 2)
 {
     static void *records[2 * POOL_SPARES_MAX];
     size_t size = _i == 0 ? 40 : 100;
@@ -30,20 +30,4 @@ START_TEST(records_count_while_they_are_in_use_and_few_are_kept)
     ck_assert_ptr_null(pool_take(&pool, size));
     ck_assert_uint_eq(mem.denied, 3);
     pool_destroy(&pool);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("pool");
-    TCase *tcase = tcase_create("pool");
-    tcase_add_loop_test(tcase, records_count_while_they_are_in_use_and_few_are_kept, 0, 2);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

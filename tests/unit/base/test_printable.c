@@ -2,10 +2,10 @@
 /* test_printable.c - what may be shown stays, and nothing steers a terminal. */
 #include "base/printable.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct row {
     const char *name;
@@ -35,7 +35,7 @@ static const struct row {
     { "no quotes", { (const uint8_t *)"a\"\\", 3 }, 0, "a\"\\", 3 },
 };
 
-START_TEST(texts_become_printable)
+TEST_LOOP(texts_become_printable, 0, COUNT_OF(rows))
 {
     const struct row *row = &rows[_i];
     struct mem mem;
@@ -49,7 +49,6 @@ START_TEST(texts_become_printable)
         printable_width(buf_span(&out)));
     buf_destroy(&out);
 }
-END_TEST
 
 static const struct cut {
     struct span text;
@@ -64,23 +63,7 @@ static const struct cut {
     { { (const uint8_t *)"\xa9\xa9\xa9\xa9\xa9\xa9\xa9\xa9", 8 }, 6, 2 },
 };
 
-START_TEST(texts_are_cut_between_characters)
+TEST_LOOP(texts_are_cut_between_characters, 0, COUNT_OF(cuts))
 {
     ck_assert_uint_eq(printable_cut(cuts[_i].text, cuts[_i].size_max).size, cuts[_i].want);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("printable");
-    TCase *tests = tcase_create("printable");
-    tcase_add_loop_test(tests, texts_become_printable, 0, (int)COUNT_OF(rows));
-    tcase_add_loop_test(tests, texts_are_cut_between_characters, 0, (int)COUNT_OF(cuts));
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

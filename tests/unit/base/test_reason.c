@@ -2,14 +2,14 @@
 /*
  * test_reason.c - texts for humans: cut, never overrun, and printable whatever a peer sends.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/reason.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
-START_TEST(reason_is_cut_at_its_size)
+TEST(reason_is_cut_at_its_size)
 {
     char text[2 * REASON_SIZE];
     memset(text, 'a', sizeof(text) - 1);
@@ -23,7 +23,6 @@ START_TEST(reason_is_cut_at_its_size)
     reason_add(&reason, "; %d", 2);
     ck_assert_str_eq(reason.text, "1; 2");
 }
-END_TEST
 
 static const struct escape_case {
     const char *name;
@@ -38,16 +37,15 @@ static const struct escape_case {
     { "DEL and above", { (const uint8_t *)"\x7f\x80\xff", 3 }, "???" },
 };
 
-START_TEST(escaped_text_is_printable)
+TEST_LOOP(escaped_text_is_printable, 0, COUNT_OF(escape_cases))
 {
     const struct escape_case *c = &escape_cases[_i];
     struct reason_escaped escaped = reason_escape(c->text);
     ck_assert_msg(strcmp(escaped.text, c->want) == 0, "%s: got \"%s\", want \"%s\"", c->name,
         escaped.text, c->want);
 }
-END_TEST
 
-START_TEST(escaped_text_is_cut_with_a_mark)
+TEST(escaped_text_is_cut_with_a_mark)
 {
     char text[REASON_PEER_SIZE + 1];
     memset(text, 'a', sizeof(text));
@@ -57,23 +55,4 @@ START_TEST(escaped_text_is_cut_with_a_mark)
         ck_assert_uint_eq(strlen(escaped.text), fits ? size : REASON_PEER_SIZE - 1);
         ck_assert_int_eq(strstr(escaped.text, "...") != NULL, !fits);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("reason");
-    TCase *tcase = tcase_create("text");
-
-    tcase_add_test(tcase, reason_is_cut_at_its_size);
-    tcase_add_loop_test(tcase, escaped_text_is_printable, 0, COUNT_OF(escape_cases));
-    tcase_add_test(tcase, escaped_text_is_cut_with_a_mark);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

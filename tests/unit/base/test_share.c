@@ -2,15 +2,15 @@
 /* test_share.c - each party gets its guaranteed share, whatever the others hold. */
 #include "base/share.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/span.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const uint32_t parties[] = { 1, 2, 3, 64, 1024 };
 
-START_TEST(greedy_parties_leave_the_guaranteed_share)
+TEST_LOOP(greedy_parties_leave_the_guaranteed_share, 0, COUNT_OF(parties))
 {
     struct share_pool pool = { .capacity = 65536, .parties = parties[_i] };
     for (uint32_t party = 0; party < pool.parties; party++) {
@@ -24,21 +24,4 @@ START_TEST(greedy_parties_leave_the_guaranteed_share)
         ck_assert(pool.parties > 1 || held == pool.capacity);
     }
     ck_assert_uint_le(pool.used, pool.capacity);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("share");
-    TCase *tcase = tcase_create("share");
-
-    tcase_add_loop_test(tcase, greedy_parties_leave_the_guaranteed_share, 0, COUNT_OF(parties));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_shell_quote.c - any text becomes one word of a shell. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/shell_quote.h"
 #include "base/span.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct {
     const char *name;
@@ -23,15 +23,14 @@ static const struct {
     { "like an option, with a space", "-r f", "'-r f'", "./'-r f'" },
 };
 
-START_TEST(text_is_quoted_only_if_it_needs_it)
+TEST_LOOP(text_is_quoted_only_if_it_needs_it, 0, COUNT_OF(rows))
 {
     ck_assert_msg(strcmp(shell_quote(rows[_i].text).text, rows[_i].word) == 0, "%s", rows[_i].name);
     ck_assert_msg(
         strcmp(shell_quote_path(rows[_i].text).text, rows[_i].path) == 0, "%s", rows[_i].name);
 }
-END_TEST
 
-START_TEST(a_long_text_is_cut_inside_its_quotes)
+TEST_LOOP(a_long_text_is_cut_inside_its_quotes, 0, 4)
 {
     static char text[2 * SHELL_WORD_SIZE];
     memset(text, '\'', sizeof(text) - 1);
@@ -40,22 +39,4 @@ START_TEST(a_long_text_is_cut_inside_its_quotes)
     size_t size = strlen(word.text);
     ck_assert_uint_lt(size, SHELL_WORD_SIZE);
     ck_assert_str_eq(&word.text[size - 5], "'\\'''");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("shell_quote");
-    TCase *tcase = tcase_create("words");
-
-    tcase_add_loop_test(tcase, text_is_quoted_only_if_it_needs_it, 0, COUNT_OF(rows));
-    tcase_add_loop_test(tcase, a_long_text_is_cut_inside_its_quotes, 0, 4);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

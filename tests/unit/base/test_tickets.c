@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_tickets.c - the index of numbers that are counted up. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/tickets.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define COUNT 1000u
 
@@ -13,7 +13,7 @@ static const struct {
     uint64_t stride;
 } cases[] = { { SIZE_MAX, 1 }, { 0, 1 }, { SIZE_MAX, 4096 } };
 
-START_TEST(each_is_found_and_walked_once_also_without_memory_or_in_one_slot)
+TEST_LOOP(each_is_found_and_walked_once_also_without_memory_or_in_one_slot, 0, COUNT_OF(cases))
 {
     static struct ticket list[COUNT];
     struct mem mem;
@@ -40,21 +40,4 @@ START_TEST(each_is_found_and_walked_once_also_without_memory_or_in_one_slot)
     ck_assert_uint_eq(walked, COUNT / 2);
     ck_assert_ptr_null(tickets_next(&tickets, NULL));
     ck_assert_uint_eq(mem.used, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("tickets");
-    TCase *tcase = tcase_create("tickets");
-    tcase_add_loop_test(tcase, each_is_found_and_walked_once_also_without_memory_or_in_one_slot, 0,
-        (int)COUNT_OF(cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,10 +2,10 @@
 /* test_token_bucket.c - rates: what comes at once, what comes when, and that nothing drifts. */
 #include "base/token_bucket.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MINUTE_NS (60 * SEC_NS)
 #define HOUR_NS   (60 * MINUTE_NS)
@@ -45,7 +45,7 @@ static const struct bucket_case {
     { "three a nanosecond", 3 * SEC_NS, SEC_NS, 3, 3, 1 },
 };
 
-START_TEST(full_bucket_gives_its_burst_and_then_one_after_the_wait)
+TEST_LOOP(full_bucket_gives_its_burst_and_then_one_after_the_wait, 0, COUNT_OF(bucket_cases))
 {
     const struct bucket_case *c = &bucket_cases[_i];
     struct token_bucket bucket;
@@ -64,9 +64,8 @@ START_TEST(full_bucket_gives_its_burst_and_then_one_after_the_wait)
     ck_assert_uint_eq(token_bucket_wait_ns(&bucket, then), 0);
     ck_assert_msg(token_bucket_take(&bucket, then), "%s: too late", c->name);
 }
-END_TEST
 
-START_TEST(many_at_once_are_as_many_one_by_one)
+TEST_LOOP(many_at_once_are_as_many_one_by_one, 0, COUNT_OF(bucket_cases))
 {
     const struct bucket_case *c = &bucket_cases[_i];
     struct token_bucket one_by_one;
@@ -80,9 +79,8 @@ START_TEST(many_at_once_are_as_many_one_by_one)
     ck_assert_uint_eq(at_once.full_at.ns, one_by_one.full_at.ns);
     ck_assert_uint_eq(at_once.full_rest, one_by_one.full_rest);
 }
-END_TEST
 
-START_TEST(bucket_may_owe_so_much_and_no_more)
+TEST(bucket_may_owe_so_much_and_no_more)
 {
     struct token_bucket bucket;
     token_bucket_init(&bucket, 1000, SEC_NS, 10);
@@ -101,9 +99,8 @@ START_TEST(bucket_may_owe_so_much_and_no_more)
     token_bucket_spend(&bucket, 0, then, 500 * MS_NS);
     ck_assert_uint_eq(token_bucket_wait_ns(&bucket, then), MS_NS);
 }
-END_TEST
 
-START_TEST(nothing_comes_while_the_clock_stands)
+TEST(nothing_comes_while_the_clock_stands)
 {
     struct token_bucket bucket;
     token_bucket_init(&bucket, 10, SEC_NS, 0);
@@ -114,9 +111,8 @@ START_TEST(nothing_comes_while_the_clock_stands)
     /* Those that were refused have cost nothing. */
     ck_assert(token_bucket_take(&bucket, instant_after(start, 100 * MS_NS)));
 }
-END_TEST
 
-START_TEST(pause_fills_it_to_the_burst_and_no_further)
+TEST(pause_fills_it_to_the_burst_and_no_further)
 {
     struct token_bucket bucket;
     token_bucket_init(&bucket, 10, SEC_NS, 20);
@@ -126,10 +122,9 @@ START_TEST(pause_fills_it_to_the_burst_and_no_further)
     ck_assert_uint_eq(take_all(&bucket, instant_after(start, 3 * SEC_NS), 100), 1);
     ck_assert_uint_eq(take_all(&bucket, instant_after(start, 365 * 24 * HOUR_NS), 100), 20);
 }
-END_TEST
 
 /* A seventh has no end in decimals: rounding would add up. */
-START_TEST(million_tokens_take_exactly_their_time)
+TEST(million_tokens_take_exactly_their_time)
 {
     struct token_bucket bucket;
     struct instant now = start;
@@ -142,7 +137,6 @@ START_TEST(million_tokens_take_exactly_their_time)
     ck_assert(taken);
     ck_assert_uint_eq(instant_between(start, now), 1000006 / 7 * SEC_NS);
 }
-END_TEST
 
 static const struct huge_case {
     const char *name;
@@ -157,7 +151,7 @@ static const struct huge_case {
     { "not in lowest terms", UINT64_MAX - 1, UINT64_MAX - 1, UINT32_MAX },
 };
 
-START_TEST(huge_numbers_are_no_limit)
+TEST_LOOP(huge_numbers_are_no_limit, 0, COUNT_OF(huge_cases))
 {
     const struct huge_case *c = &huge_cases[_i];
     struct token_bucket bucket;
@@ -165,38 +159,12 @@ START_TEST(huge_numbers_are_no_limit)
     ck_assert_msg(take_all(&bucket, start, 100000) == 100000, "%s: limited", c->name);
     ck_assert_uint_eq(token_bucket_wait_ns(&bucket, start), 0);
 }
-END_TEST
 
-START_TEST(one_in_centuries_is_one)
+TEST(one_in_centuries_is_one)
 {
     struct token_bucket bucket;
     token_bucket_init(&bucket, 1, UINT64_MAX, 1);
     ck_assert(token_bucket_take(&bucket, start));
     ck_assert(!token_bucket_take(&bucket, instant_after(start, UINT64_MAX / 2)));
     ck_assert_uint_gt(token_bucket_wait_ns(&bucket, start), UINT64_MAX / 2);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("token_bucket");
-    TCase *tcase = tcase_create("token_bucket");
-
-    tcase_add_loop_test(tcase, full_bucket_gives_its_burst_and_then_one_after_the_wait, 0,
-        (int)COUNT_OF(bucket_cases));
-    tcase_add_loop_test(tcase, many_at_once_are_as_many_one_by_one, 0, (int)COUNT_OF(bucket_cases));
-    tcase_add_test(tcase, bucket_may_owe_so_much_and_no_more);
-    tcase_add_test(tcase, nothing_comes_while_the_clock_stands);
-    tcase_add_test(tcase, pause_fills_it_to_the_burst_and_no_further);
-    tcase_add_test(tcase, million_tokens_take_exactly_their_time);
-    tcase_add_loop_test(tcase, huge_numbers_are_no_limit, 0, (int)COUNT_OF(huge_cases));
-    tcase_add_test(tcase, one_in_centuries_is_one);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_utf8.c - every boundary of table 3-7. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/utf8.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct utf8_case {
     const char *name;
@@ -35,35 +35,17 @@ static const struct utf8_case {
     { "fourth is no continuation", "\xf1\x80\x80z", 0 },
 };
 
-START_TEST(size_is_that_of_the_first_character)
+TEST_LOOP(size_is_that_of_the_first_character, 0, COUNT_OF(cases))
 {
     const struct utf8_case *c = &cases[_i];
     size_t size = utf8_size(span_from_text(c->text));
     ck_assert_msg(size == c->size, "%s: got %zu, want %zu", c->name, size, c->size);
 }
-END_TEST
 
-START_TEST(text_is_valid_when_every_character_is)
+TEST(text_is_valid_when_every_character_is)
 {
     ck_assert(utf8_valid(SPAN("")));
     ck_assert(utf8_valid(SPAN("a\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80z")));
     ck_assert(!utf8_valid(SPAN("a\xc3\xa9\xe2\x82")));
     ck_assert(!utf8_valid(SPAN("caf\xe9")));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("utf8");
-    TCase *tcase = tcase_create("utf8");
-    tcase_add_loop_test(tcase, size_is_that_of_the_first_character, 0, (int)COUNT_OF(cases));
-    tcase_add_test(tcase, text_is_valid_when_every_character_is);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,11 +5,11 @@
  */
 #include "bridge/bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 static struct rig_peer *us_node; /* of bridge US */
@@ -42,6 +42,8 @@ tear_down(void)
 {
     ck_assert(rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct policy *
 accept_all(void)
@@ -93,7 +95,7 @@ eu_sees(const char *name)
     return rig_peer_sees(&rig, eu_node, name);
 }
 
-START_TEST(only_what_both_policies_accept_arrives_and_is_tagged_with_its_origin)
+TEST(only_what_both_policies_accept_arrives_and_is_tagged_with_its_origin)
 {
     open_two_bridges();
     ck_assert(bridge_ready(rig.bridges[US].bridge));
@@ -122,9 +124,8 @@ START_TEST(only_what_both_policies_accept_arrives_and_is_tagged_with_its_origin)
     ck_assert(span_is(stats.far_bridge, "eu-1"));
     ck_assert(stats.dials);
 }
-END_TEST
 
-START_TEST(withdrawal_reaches_the_far_cluster_in_a_step_of_each_bridge_and_a_tick)
+TEST(withdrawal_reaches_the_far_cluster_in_a_step_of_each_bridge_and_a_tick)
 {
     const struct rib_facts facts = { .name = "math.add", .tags = public };
     open_two_bridges();
@@ -141,7 +142,6 @@ START_TEST(withdrawal_reaches_the_far_cluster_in_a_step_of_each_bridge_and_a_tic
     ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).prunes[PRUNE_WITHDRAWN], 1);
     ck_assert_uint_eq(bridge_stats(rig.bridges[EU].bridge).functions_offered, 0);
 }
-END_TEST
 
 static const struct leaving_case {
     const char *name;
@@ -151,7 +151,7 @@ static const struct leaving_case {
     { "dead", false },
 };
 
-START_TEST(functions_of_a_node_that_is_gone_are_withdrawn)
+TEST_LOOP(functions_of_a_node_that_is_gone_are_withdrawn, 0, COUNT_OF(leaving_cases))
 {
     const struct leaving_case *c = &leaving_cases[_i];
     open_two_bridges();
@@ -169,9 +169,8 @@ START_TEST(functions_of_a_node_that_is_gone_are_withdrawn)
     ck_assert_msg(eu_sees("us.g") == NULL, "%s: still there", c->name);
     ck_assert_msg(eu_sees("us.f") != NULL, "%s: the other provider is forgotten", c->name);
 }
-END_TEST
 
-START_TEST(what_was_imported_is_not_exported_again)
+TEST(what_was_imported_is_not_exported_again)
 {
     const struct rig_link us[] = { { "eu", "eu", accept_all() } };
     const struct rig_link eu[] = { { "us", NULL, accept_all() }, { "ap", NULL, accept_all() } };
@@ -196,9 +195,8 @@ START_TEST(what_was_imported_is_not_exported_again)
     ck_assert_ptr_null(rig_peer_sees(&rig, ap_node, "us.g"));
     ck_assert_uint_eq(rig_link_stats(&rig, EU, 1).export_denied, 0);
 }
-END_TEST
 
-START_TEST(reserved_tags_from_afar_are_replaced_by_our_own)
+TEST(reserved_tags_from_afar_are_replaced_by_our_own)
 {
     const struct text_list tags = LIST(SPAN("mpreg-bridge:origin=us"), SPAN("mpreg-bridge:admin"),
         SPAN("mpreg-bridge:"), SPAN("public"));
@@ -211,9 +209,8 @@ START_TEST(reserved_tags_from_afar_are_replaced_by_our_own)
     ck_assert(text_list_has(&entry->facts->tags, SPAN("public")));
     ck_assert(text_list_has(&entry->facts->tags, SPAN("mpreg-bridge:origin=eu")));
 }
-END_TEST
 
-START_TEST(origin_is_the_federation_that_serves_not_the_neighbour)
+TEST(origin_is_the_federation_that_serves_not_the_neighbour)
 {
     const struct text_list path = LIST(SPAN("ap"), SPAN("eu"));
     uint32_t far = open_with_far_eu();
@@ -221,9 +218,8 @@ START_TEST(origin_is_the_federation_that_serves_not_the_neighbour)
         (struct rib_route){ .route_id = 1, .name = "f", .origin = SPAN("ap"), .path = path });
     ck_assert(text_list_has(&us_sees("f")->facts->tags, SPAN("mpreg-bridge:origin=ap")));
 }
-END_TEST
 
-START_TEST(new_contents_of_a_route_reach_the_cluster)
+TEST(new_contents_of_a_route_reach_the_cluster)
 {
     const struct text_list tags = LIST(SPAN("fast"));
     uint32_t far = open_with_far_eu();
@@ -235,9 +231,8 @@ START_TEST(new_contents_of_a_route_reach_the_cluster)
     ck_assert_ptr_null(us_sees("f"));
     ck_assert_ptr_nonnull(us_sees("g"));
 }
-END_TEST
 
-START_TEST(function_of_the_cluster_itself_hides_an_import)
+TEST(function_of_the_cluster_itself_hides_an_import)
 {
     uint32_t far = open_with_far_eu();
     rig_far_announce(&rig, far, 2, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
@@ -249,9 +244,8 @@ START_TEST(function_of_the_cluster_itself_hides_an_import)
     ck_assert_ptr_nonnull(us_sees("f"));
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).functions_offered, 1);
 }
-END_TEST
 
-START_TEST(import_whose_id_the_cluster_uses_waits_until_it_is_free)
+TEST(import_whose_id_the_cluster_uses_waits_until_it_is_free)
 {
     const struct rib_facts local = { .name = "local", .id = "the-id" };
     uint32_t far = open_with_far_eu();
@@ -263,9 +257,8 @@ START_TEST(import_whose_id_the_cluster_uses_waits_until_it_is_free)
     rig_peer_retract(&rig, us_node, local);
     ck_assert_ptr_nonnull(us_sees("f"));
 }
-END_TEST
 
-START_TEST(import_whose_id_another_import_uses_waits_until_it_is_free)
+TEST(import_whose_id_another_import_uses_waits_until_it_is_free)
 {
     uint32_t far = open_with_far_eu();
     rig_far_announce(
@@ -278,9 +271,8 @@ START_TEST(import_whose_id_another_import_uses_waits_until_it_is_free)
     ck_assert_ptr_null(us_sees("f"));
     ck_assert_ptr_nonnull(us_sees("g"));
 }
-END_TEST
 
-START_TEST(lost_link_takes_its_imports_out_of_the_cluster_at_once)
+TEST(lost_link_takes_its_imports_out_of_the_cluster_at_once)
 {
     open_two_bridges();
     rig_peer_offer(&rig, us_node, (struct rib_facts){ .name = "f", .tags = public });
@@ -310,9 +302,8 @@ START_TEST(lost_link_takes_its_imports_out_of_the_cluster_at_once)
     ck_assert_ptr_nonnull(eu_sees("us.g"));
     ck_assert_ptr_nonnull(eu_sees("us.h"));
 }
-END_TEST
 
-START_TEST(newer_session_of_the_far_bridge_starts_from_nothing)
+TEST(newer_session_of_the_far_bridge_starts_from_nothing)
 {
     uint32_t far = open_with_far_eu();
     rig_peer_offer(&rig, us_node, (struct rib_facts){ .name = "ours" });
@@ -332,9 +323,8 @@ START_TEST(newer_session_of_the_far_bridge_starts_from_nothing)
     rig_far_announce(&rig, far, 3, "eu", (struct rib_route){ .route_id = 2, .name = "g" });
     ck_assert_ptr_null(us_sees("g"));
 }
-END_TEST
 
-START_TEST(federation_without_a_link_is_refused)
+TEST(federation_without_a_link_is_refused)
 {
     open_with_far_eu();
     uint32_t stranger = rig_far_connect(&rig, US, "zz", "zz-1");
@@ -345,9 +335,8 @@ START_TEST(federation_without_a_link_is_refused)
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.links_refused, 1);
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
 }
-END_TEST
 
-START_TEST(each_link_hears_what_its_own_policy_accepts)
+TEST(each_link_hears_what_its_own_policy_accepts)
 {
     const struct rig_link links[] = {
         { "eu", NULL, accept_all() },
@@ -379,9 +368,8 @@ START_TEST(each_link_hears_what_its_own_policy_accepts)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).import_rejected, 1);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 2).rejects[PRUNE_POLICY_REJECTED], 3);
 }
-END_TEST
 
-START_TEST(whole_table_arrives_in_batches_before_the_end_of_sync)
+TEST(whole_table_arrives_in_batches_before_the_end_of_sync)
 {
     enum { COUNT = 700 };
     char name[16];
@@ -408,7 +396,6 @@ START_TEST(whole_table_arrives_in_batches_before_the_end_of_sync)
     ck_assert_uint_eq(sequence, (COUNT + LINK_BATCH_MAX - 1) / LINK_BATCH_MAX + 1);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.announced, COUNT);
 }
-END_TEST
 
 static void
 congest(uint32_t conn, enum event_kind kind)
@@ -417,7 +404,7 @@ congest(uint32_t conn, enum event_kind kind)
     rig_run(&rig);
 }
 
-START_TEST(congested_link_is_left_alone_until_it_drains)
+TEST(congested_link_is_left_alone_until_it_drains)
 {
     uint32_t far = open_with_far_eu();
     congest(far, EVENT_CONGESTED);
@@ -426,9 +413,8 @@ START_TEST(congested_link_is_left_alone_until_it_drains)
     congest(far, EVENT_DRAINED);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
 }
-END_TEST
 
-START_TEST(connection_that_ended_congested_does_not_silence_the_next_one)
+TEST(connection_that_ended_congested_does_not_silence_the_next_one)
 {
     const struct rig_link link = { "eu", NULL, accept_all() };
     open_one_bridge(&link, 1);
@@ -441,9 +427,8 @@ START_TEST(connection_that_ended_congested_does_not_silence_the_next_one)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 1);
 }
-END_TEST
 
-START_TEST(far_bridge_is_shown_by_the_name_of_its_newest_certificate)
+TEST(far_bridge_is_shown_by_the_name_of_its_newest_certificate)
 {
     const struct rig_link link = { "eu", NULL, accept_all() };
     char longest[LINK_BRIDGE_NAME_MAX + 1];
@@ -460,9 +445,8 @@ START_TEST(far_bridge_is_shown_by_the_name_of_its_newest_certificate)
         rig_run(&rig);
     }
 }
-END_TEST
 
-START_TEST(stop_takes_back_what_is_offered_and_ends)
+TEST(stop_takes_back_what_is_offered_and_ends)
 {
     open_two_bridges();
     rig_peer_offer(&rig, us_node, (struct rib_facts){ .name = "f", .tags = public });
@@ -477,7 +461,6 @@ START_TEST(stop_takes_back_what_is_offered_and_ends)
     rig_stop(&rig, EU);
     rig_pass(&rig, 60 * SEC_NS);
 }
-END_TEST
 
 static uint32_t
 heard_of(uint32_t conn, const char *text)
@@ -490,7 +473,7 @@ heard_of(uint32_t conn, const char *text)
     return count;
 }
 
-START_TEST(topics_queues_services_and_caches_stay_in_their_cluster)
+TEST(topics_queues_services_and_caches_stay_in_their_cluster)
 {
     uint32_t far = open_with_far_eu();
     const char *const json =
@@ -511,42 +494,4 @@ START_TEST(topics_queues_services_and_caches_stay_in_their_cluster)
     ck_assert_uint_eq(heard_of(neighbour->conn, "inside"), 0);
     ck_assert_uint_ge(heard_of(far, "outside"), 1);
     ck_assert_uint_eq(heard_of(far, "inside"), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge");
-    TCase *tcase = tcase_create("bridge");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, only_what_both_policies_accept_arrives_and_is_tagged_with_its_origin);
-    tcase_add_test(tcase, withdrawal_reaches_the_far_cluster_in_a_step_of_each_bridge_and_a_tick);
-    tcase_add_loop_test(
-        tcase, functions_of_a_node_that_is_gone_are_withdrawn, 0, (int)COUNT_OF(leaving_cases));
-    tcase_add_test(tcase, what_was_imported_is_not_exported_again);
-    tcase_add_test(tcase, reserved_tags_from_afar_are_replaced_by_our_own);
-    tcase_add_test(tcase, origin_is_the_federation_that_serves_not_the_neighbour);
-    tcase_add_test(tcase, new_contents_of_a_route_reach_the_cluster);
-    tcase_add_test(tcase, function_of_the_cluster_itself_hides_an_import);
-    tcase_add_test(tcase, import_whose_id_the_cluster_uses_waits_until_it_is_free);
-    tcase_add_test(tcase, import_whose_id_another_import_uses_waits_until_it_is_free);
-    tcase_add_test(tcase, lost_link_takes_its_imports_out_of_the_cluster_at_once);
-    tcase_add_test(tcase, newer_session_of_the_far_bridge_starts_from_nothing);
-    tcase_add_test(tcase, federation_without_a_link_is_refused);
-    tcase_add_test(tcase, each_link_hears_what_its_own_policy_accepts);
-    tcase_add_test(tcase, whole_table_arrives_in_batches_before_the_end_of_sync);
-    tcase_add_test(tcase, congested_link_is_left_alone_until_it_drains);
-    tcase_add_test(tcase, connection_that_ended_congested_does_not_silence_the_next_one);
-    tcase_add_test(tcase, far_bridge_is_shown_by_the_name_of_its_newest_certificate);
-    tcase_add_test(tcase, stop_takes_back_what_is_offered_and_ends);
-    tcase_add_test(tcase, topics_queues_services_and_caches_stay_in_their_cluster);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

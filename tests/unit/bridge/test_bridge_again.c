@@ -4,6 +4,9 @@
 #include <string.h>
 
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* The two far bridges, by their connections. */
 static uint32_t far[2];
@@ -55,7 +58,7 @@ calls_at(uint32_t which)
     return rig_far_heard(&rig, far[which], LINK_FRAME_CALL, &frame);
 }
 
-START_TEST(certificate_chooses_the_link)
+TEST(certificate_chooses_the_link)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     ck_assert(span_is(rig_link_stats(&rig, US, 0).far_bridge, "eu-1"));
@@ -63,9 +66,8 @@ START_TEST(certificate_chooses_the_link)
     uint32_t third = rig_far_connect(&rig, US, "eu", "eu-3");
     ck_assert_uint_eq(rig_far_heard(&rig, third, LINK_FRAME_ERROR, &frame), 1);
 }
-END_TEST
 
-START_TEST(calls_of_a_burst_stay_with_one_bridge_of_a_partner)
+TEST(calls_of_a_burst_stay_with_one_bridge_of_a_partner)
 {
     rig.max_bridges = 2;
     open_pair(all, (struct text_list){ .count = 0 });
@@ -80,9 +82,8 @@ START_TEST(calls_of_a_burst_stay_with_one_bridge_of_a_partner)
     ck_assert_uint_eq(calls_at(0), 33);
     ck_assert_uint_eq(calls_at(1), 2);
 }
-END_TEST
 
-START_TEST(calls_are_spread_over_links_that_are_as_good_as_each_other)
+TEST(calls_are_spread_over_links_that_are_as_good_as_each_other)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     for (int i = 0; i < 10; i++) {
@@ -93,9 +94,8 @@ START_TEST(calls_are_spread_over_links_that_are_as_good_as_each_other)
     /* The cluster sees it once. */
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).functions_offered, 1);
 }
-END_TEST
 
-START_TEST(better_link_gets_all_and_the_other_one_takes_over)
+TEST(better_link_gets_all_and_the_other_one_takes_over)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     const struct link_frame drain = { .type = LINK_FRAME_DRAIN };
@@ -106,9 +106,8 @@ START_TEST(better_link_gets_all_and_the_other_one_takes_over)
     ck_assert_uint_eq(calls_at(0), 0);
     ck_assert_uint_eq(calls_at(1), 4);
 }
-END_TEST
 
-START_TEST(call_that_was_not_executed_goes_over_the_other_link)
+TEST_LOOP(call_that_was_not_executed_goes_over_the_other_link, 0, 2)
 {
     static const uint16_t codes[] = { CALL_DRAINING, CALL_NOT_FOUND };
     open_pair(all, (struct text_list){ .count = 0 });
@@ -125,9 +124,8 @@ START_TEST(call_that_was_not_executed_goes_over_the_other_link)
     ck_assert_uint_eq(rig_link_stats(&rig, US, first).counters.to_link.in_flight, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1 - first).counters.to_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(call_that_no_link_executes_fails_with_the_last_word)
+TEST(call_that_no_link_executes_fails_with_the_last_word)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     struct span call = rig_peer_call(&rig, node, "f", "[1,2]");
@@ -139,7 +137,6 @@ START_TEST(call_that_no_link_executes_fails_with_the_last_word)
     ck_assert_uint_eq(calls_at(first), 1);
     expect_near_error("nobody", call, CALL_DRAINING, first == 0 ? "eu-2" : "eu-1", "far");
 }
-END_TEST
 
 static const struct lost_case {
     const char *name;
@@ -153,7 +150,7 @@ static const struct lost_case {
 };
 
 /* A cut: the session may go on, but what can go elsewhere does not wait for that. */
-START_TEST(call_whose_link_breaks_goes_over_the_other_one_if_it_may)
+TEST_LOOP(call_whose_link_breaks_goes_over_the_other_one_if_it_may, 0, COUNT_OF(lost_cases))
 {
     const struct lost_case *c = &lost_cases[_i];
     open_pair(c->rules, c->tags);
@@ -177,9 +174,8 @@ START_TEST(call_whose_link_breaks_goes_over_the_other_one_if_it_may)
         expect_near_error(c->name, call, CALL_LINK_DOWN, "us-1", "near");
     }
 }
-END_TEST
 
-START_TEST(call_goes_no_more_often_than_it_may)
+TEST(call_goes_no_more_often_than_it_may)
 {
     open_pair(retrying, (struct text_list){ .count = 0 });
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -193,10 +189,9 @@ START_TEST(call_goes_no_more_often_than_it_may)
     rig_pass(&rig, 10 * SEC_NS);
     expect_near_error("both", call, CALL_LINK_DOWN, "us-1", "near");
 }
-END_TEST
 
 /* Of one name two federations may have made two things. */
-START_TEST(call_that_may_run_twice_goes_only_where_it_may)
+TEST(call_that_may_run_twice_goes_only_where_it_may)
 {
     first_only = true;
     open_pair(all, (struct text_list)LIST(T("idempotent")));
@@ -209,7 +204,6 @@ START_TEST(call_that_may_run_twice_goes_only_where_it_may)
     rig_run(&rig);
     ck_assert_uint_eq(calls_at(1), 0);
 }
-END_TEST
 
 /* Calls that come again. */
 
@@ -235,7 +229,7 @@ far_calls_again(uint32_t which, uint64_t call_id, const char *id)
 static const char same[] = "0123456789abcdef";
 static const char other[] = "0123456789abcdeX";
 
-START_TEST(call_that_comes_again_is_executed_once_and_answered_to_all_who_asked)
+TEST(call_that_comes_again_is_executed_once_and_answered_to_all_who_asked)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     far_calls_again(0, 7, same);
@@ -258,9 +252,8 @@ START_TEST(call_that_comes_again_is_executed_once_and_answered_to_all_who_asked)
     far_calls_again(0, 12, other);
     ck_assert_uint_eq(rig_far_heard(&rig, far[0], LINK_FRAME_REPLY, &frame), 2);
 }
-END_TEST
 
-START_TEST(call_goes_on_when_who_asked_is_gone_and_waits_for_the_next)
+TEST(call_goes_on_when_who_asked_is_gone_and_waits_for_the_next)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     far_calls_again(0, 7, same);
@@ -276,10 +269,9 @@ START_TEST(call_goes_on_when_who_asked_is_gone_and_waits_for_the_next)
     ck_assert_uint_eq(rig_far_heard(&rig, far[1], LINK_FRAME_REPLY, &frame), 1);
     ck_assert(span_is(frame.reply.body, "5"));
 }
-END_TEST
 
 /* The rule's time is over when nobody is there to hear it. */
-START_TEST(call_that_nobody_waits_for_ends_by_its_time)
+TEST(call_that_nobody_waits_for_ends_by_its_time)
 {
     static const struct policy_rule_source short_time[] = {
         { .id = T("short"), .limits = { .timeout_ns = SEC_NS }, .action = POLICY_ACCEPT },
@@ -296,9 +288,8 @@ START_TEST(call_that_nobody_waits_for_ends_by_its_time)
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 1);
 }
-END_TEST
 
-START_TEST(call_that_did_not_end_well_is_executed_again)
+TEST(call_that_did_not_end_well_is_executed_again)
 {
     open_pair(all, (struct text_list){ .count = 0 });
     far_calls_again(0, 7, same);
@@ -307,34 +298,4 @@ START_TEST(call_that_did_not_end_well_is_executed_again)
     ck_assert_uint_eq(frame.reply.code, CALL_DEADLINE_EXCEEDED);
     far_calls_again(0, 8, same);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_again");
-    TCase *tcase = tcase_create("again");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, certificate_chooses_the_link);
-    tcase_add_test(tcase, calls_of_a_burst_stay_with_one_bridge_of_a_partner);
-    tcase_add_test(tcase, calls_are_spread_over_links_that_are_as_good_as_each_other);
-    tcase_add_test(tcase, better_link_gets_all_and_the_other_one_takes_over);
-    tcase_add_loop_test(tcase, call_that_was_not_executed_goes_over_the_other_link, 0, 2);
-    tcase_add_test(tcase, call_that_no_link_executes_fails_with_the_last_word);
-    tcase_add_loop_test(tcase, call_whose_link_breaks_goes_over_the_other_one_if_it_may, 0,
-        (int)COUNT_OF(lost_cases));
-    tcase_add_test(tcase, call_goes_no_more_often_than_it_may);
-    tcase_add_test(tcase, call_that_may_run_twice_goes_only_where_it_may);
-    tcase_add_test(tcase, call_that_comes_again_is_executed_once_and_answered_to_all_who_asked);
-    tcase_add_test(tcase, call_goes_on_when_who_asked_is_gone_and_waits_for_the_next);
-    tcase_add_test(tcase, call_that_nobody_waits_for_ends_by_its_time);
-    tcase_add_test(tcase, call_that_did_not_end_well_is_executed_again);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -6,6 +6,9 @@
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct policy_rule_source only_public[] = {
     { .id = T("internal"), .tags = { .any = LIST(T("internal")) }, .action = POLICY_REJECT },
@@ -55,7 +58,7 @@ count_withheld(void)
     return count;
 }
 
-START_TEST(export_is_withheld_while_its_only_node_has_a_denied_twin)
+TEST_LOOP(export_is_withheld_while_its_only_node_has_a_denied_twin, 0, 2)
 {
     open_border();
     rig_peer_offer(&rig, node, _i == 0 ? query : twin);
@@ -66,9 +69,8 @@ START_TEST(export_is_withheld_while_its_only_node_has_a_denied_twin)
     ck_assert_uint_eq(count_withheld(), 0);
     ck_assert_uint_eq(link_stats().exported, 2);
 }
-END_TEST
 
-START_TEST(denied_entry_of_another_version_is_no_twin)
+TEST(denied_entry_of_another_version_is_no_twin)
 {
     struct rib_facts newer = twin;
     newer.version = "2.0.0";
@@ -78,9 +80,8 @@ START_TEST(denied_entry_of_another_version_is_no_twin)
     call_with_id(far, 1, "db.query", plain_call.path);
     ck_assert(span_is(rig_peer_called(&rig, node)->version_constraint, "==1.0.0"));
 }
-END_TEST
 
-START_TEST(calls_avoid_the_node_with_a_denied_twin)
+TEST(calls_avoid_the_node_with_a_denied_twin)
 {
     uint32_t far = open_border();
     struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-node:2");
@@ -98,10 +99,9 @@ START_TEST(calls_avoid_the_node_with_a_denied_twin)
     rig_peer_leave(&rig, other);
     ck_assert_uint_eq(count_withheld(), 1);
 }
-END_TEST
 
 /* The first call is answered before the second arrives, or after. */
-START_TEST(id_of_another_federation_finds_nothing)
+TEST_LOOP(id_of_another_federation_finds_nothing, 0, 2)
 {
     uint32_t eu = open_border();
     uint32_t ap = rig_far_join(&rig, US, "ap", "ap-1");
@@ -118,18 +118,16 @@ START_TEST(id_of_another_federation_finds_nothing)
     expect_reply(eu, "1");
     expect_reply(ap, "2");
 }
-END_TEST
 
-START_TEST(id_in_transit_is_not_the_one_that_the_caller_chose)
+TEST(id_in_transit_is_not_the_one_that_the_caller_chose)
 {
     uint32_t eu = open_border();
     call_with_id(rig_far_join(&rig, US, "ap", "ap-1"), 1, "f", (struct text_list)LIST(T("ap")));
     ck_assert_uint_eq(far_called(eu)->id.size, LINK_CALL_ID_SIZE);
     ck_assert(!span_is(far_called(eu)->id, "0123456789abcdef"));
 }
-END_TEST
 
-START_TEST(full_path_in_transit_fails_only_its_call)
+TEST(full_path_in_transit_fails_only_its_call)
 {
     struct span path[PATH_COUNT_MAX];
     for (uint32_t i = 0; i < PATH_COUNT_MAX; i++) {
@@ -142,9 +140,8 @@ START_TEST(full_path_in_transit_fails_only_its_call)
     ck_assert_uint_eq(rig_far_heard(&rig, ap, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_LOOP);
 }
-END_TEST
 
-START_TEST(error_has_the_exported_name_also_after_a_withdrawal)
+TEST(error_has_the_exported_name_also_after_a_withdrawal)
 {
     uint32_t far = open_border();
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "hr.pay" });
@@ -154,9 +151,8 @@ START_TEST(error_has_the_exported_name_also_after_a_withdrawal)
         SPAN("{\"error\":\"hr.pay() failed\",\"command\":\"hr.pay\"}"));
     expect_reply(far, "{\"error\":\"quote() failed\",\"command\":\"quote\"}");
 }
-END_TEST
 
-START_TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
+TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
 {
     uint32_t eu = open_border();
     uint32_t ap = rig_far_join(&rig, US, "ap", "ap-1");
@@ -170,9 +166,8 @@ START_TEST(link_with_all_its_call_slots_taken_leaves_some_for_another)
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("3"));
     expect_reply(ap, "3");
 }
-END_TEST
 
-START_TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
+TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
 {
     const struct policy_rule_source one[] = {
         { .id = T("one"), .limits = { .in_flight = 1 }, .action = POLICY_ACCEPT }
@@ -192,9 +187,8 @@ START_TEST(cancelled_call_holds_its_limit_while_its_node_runs_it)
     far_calls(far, &plain_call);
     ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 1);
 }
-END_TEST
 
-START_TEST(call_is_not_repeated_over_a_link_that_it_is_too_large_for)
+TEST(call_is_not_repeated_over_a_link_that_it_is_too_large_for)
 {
     uint32_t eu = open_with_far_eu();
     rig.far_frame_size_max = LINK_FRAME_SIZE_MIN;
@@ -207,9 +201,8 @@ START_TEST(call_is_not_repeated_over_a_link_that_it_is_too_large_for)
     far_replies(eu, far_called(eu)->call_id, LINK_REPLY_ERROR, CALL_DRAINING, SPAN("no"));
     expect_near_error("too large", call, CALL_DRAINING, "eu-1", "far");
 }
-END_TEST
 
-START_TEST(table_that_fills_the_memory_leaves_some_for_another_link)
+TEST(table_that_fills_the_memory_leaves_some_for_another_link)
 {
     rig.memory_max = (size_t)8 * 1024 * 1024;
     open_border();
@@ -227,9 +220,8 @@ START_TEST(table_that_fills_the_memory_leaves_some_for_another_link)
     ck_assert_uint_gt(bridge_stats(bridge).functions_dropped, 0);
     ck_assert_uint_eq(bridge_stats(bridge).functions_dropped, 29500 - link_stats().import_accepted);
 }
-END_TEST
 
-START_TEST(failed_calls_of_one_link_do_not_hide_those_of_another)
+TEST(failed_calls_of_one_link_do_not_hide_those_of_another)
 {
     uint32_t eu = open_border();
     uint32_t ap = rig_far_join(&rig, US, "ap", "ap-1");
@@ -241,9 +233,8 @@ START_TEST(failed_calls_of_one_link_do_not_hide_those_of_another)
     far_calls(ap, &unknown);
     ck_assert_uint_eq(bridge_newest_event(rig.bridges[US].bridge, BRIDGE_EVENT_CALL)->session, 1);
 }
-END_TEST
 
-START_TEST(links_with_one_policy_share_the_verdicts_of_a_change)
+TEST(links_with_one_policy_share_the_verdicts_of_a_change)
 {
     open_border();
     rig_peer_offer(&rig, node, twin);
@@ -265,9 +256,8 @@ START_TEST(links_with_one_policy_share_the_verdicts_of_a_change)
     ck_assert_uint_eq(rib_link_counts(rib, 1)->denied, 2);
     ck_assert_uint_eq(rib_link_counts(rib, 1)->exports, 0);
 }
-END_TEST
 
-START_TEST(rejected_function_costs_a_link_less_than_a_byte)
+TEST(rejected_function_costs_a_link_less_than_a_byte)
 {
     static struct policy *policies[100];
     static struct span federations[100];
@@ -298,34 +288,4 @@ START_TEST(rejected_function_costs_a_link_less_than_a_byte)
     }
     /* Each link also has its own struct and two blocks of events. */
     ck_assert_uint_lt(grown[1], grown[0] + 50 * (8000 + 2 * FIFO_BLOCK_SIZE));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_border");
-    TCase *tcase = tcase_create("bridge_border");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, export_is_withheld_while_its_only_node_has_a_denied_twin, 0, 2);
-    tcase_add_test(tcase, denied_entry_of_another_version_is_no_twin);
-    tcase_add_test(tcase, calls_avoid_the_node_with_a_denied_twin);
-    tcase_add_loop_test(tcase, id_of_another_federation_finds_nothing, 0, 2);
-    tcase_add_test(tcase, id_in_transit_is_not_the_one_that_the_caller_chose);
-    tcase_add_test(tcase, full_path_in_transit_fails_only_its_call);
-    tcase_add_test(tcase, error_has_the_exported_name_also_after_a_withdrawal);
-    tcase_add_test(tcase, link_with_all_its_call_slots_taken_leaves_some_for_another);
-    tcase_add_test(tcase, table_that_fills_the_memory_leaves_some_for_another_link);
-    tcase_add_test(tcase, failed_calls_of_one_link_do_not_hide_those_of_another);
-    tcase_add_test(tcase, rejected_function_costs_a_link_less_than_a_byte);
-    tcase_add_test(tcase, cancelled_call_holds_its_limit_while_its_node_runs_it);
-    tcase_add_test(tcase, call_is_not_repeated_over_a_link_that_it_is_too_large_for);
-    tcase_add_test(tcase, links_with_one_policy_share_the_verdicts_of_a_change);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_breaker.c - circuit breakers of links and nodes, and the retry budget. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define FAILURES 3
 #define OPEN_NS  (2 * SEC_NS)
@@ -89,7 +91,7 @@ static const struct ending {
     { "too often", LINK_REPLY_ERROR, CALL_RATE_LIMITED, false },
 };
 
-START_TEST(failures_in_a_row_move_one_function_to_another_link)
+TEST_LOOP(failures_in_a_row_move_one_function_to_another_link, 0, COUNT_OF(endings))
 {
     const struct ending *ending = &endings[_i];
     open_two_links(FAILURES);
@@ -111,9 +113,8 @@ START_TEST(failures_in_a_row_move_one_function_to_another_link)
               ending->opens);
     ck_assert(!ending->opens || (span_is(failing.function, "f") && !failing.is_in_cluster));
 }
-END_TEST
 
-START_TEST(each_failing_import_is_named_as_our_cluster_knows_it)
+TEST(each_failing_import_is_named_as_our_cluster_knows_it)
 {
     const struct policy_rule_source prefixing[] = { { .id = T("all"),
         .functions = LIST(T("{name}")),
@@ -135,9 +136,8 @@ START_TEST(each_failing_import_is_named_as_our_cluster_knows_it)
               span_is_one_of(failing[1].function, functions, 2) &&
               !span_equal(failing[0].function, failing[1].function));
 }
-END_TEST
 
-START_TEST(success_ends_the_row)
+TEST(success_ends_the_row)
 {
     open_two_links(FAILURES);
     end_calls_with(0, FAILURES - 1, LINK_REPLY_FAILED, DIED);
@@ -145,9 +145,8 @@ START_TEST(success_ends_the_row)
     end_calls_with(0, FAILURES, LINK_REPLY_FAILED, DIED);
     end_calls(1, 1, LINK_REPLY_OK);
 }
-END_TEST
 
-START_TEST(provider_that_also_succeeds_keeps_its_calls)
+TEST(provider_that_also_succeeds_keeps_its_calls)
 {
     struct prng prng = { .state = 1 };
     open_two_links(FAILURES);
@@ -158,10 +157,9 @@ START_TEST(provider_that_also_succeeds_keeps_its_calls)
     }
     ck_assert_uint_eq(link_stats().counters.breakers_opened, 0);
 }
-END_TEST
 
 /* 0: many errors at once; 1: a few, over the open time. */
-START_TEST(provider_that_has_stopped_succeeding_loses_its_calls)
+TEST_LOOP(provider_that_has_stopped_succeeding_loses_its_calls, 0, 2)
 {
     open_two_links(FAILURES);
     end_calls(0, 1, LINK_REPLY_OK);
@@ -170,9 +168,8 @@ START_TEST(provider_that_has_stopped_succeeding_loses_its_calls)
     end_calls(0, FAILURES, LINK_REPLY_FAILED);
     end_calls(1, 1, LINK_REPLY_OK);
 }
-END_TEST
 
-START_TEST(slow_calls_of_a_batch_open_no_breaker)
+TEST(slow_calls_of_a_batch_open_no_breaker)
 {
     open_two_links(FAILURES);
     for (int i = 0; i < 2 * FAILURES; i++) {
@@ -183,9 +180,8 @@ START_TEST(slow_calls_of_a_batch_open_no_breaker)
     rig_pass(&rig, SEC_NS);
     end_calls(0, 1, LINK_REPLY_OK);
 }
-END_TEST
 
-START_TEST(runs_of_errors_protect_one_of_equal_providers)
+TEST(runs_of_errors_protect_one_of_equal_providers)
 {
     static struct breakers breakers = { .config = { 5, SEC_NS }, .hash_key = { 1, 2 } };
     struct prng prng = { .state = 1 };
@@ -198,9 +194,8 @@ START_TEST(runs_of_errors_protect_one_of_equal_providers)
         }
     }
 }
-END_TEST
 
-START_TEST(half_open_breaker_lets_one_call_try)
+TEST(half_open_breaker_lets_one_call_try)
 {
     open_two_links(FAILURES);
     end_calls(0, FAILURES, LINK_REPLY_FAILED);
@@ -216,9 +211,8 @@ START_TEST(half_open_breaker_lets_one_call_try)
     end_calls(0, 2, LINK_REPLY_OK);
     ck_assert_uint_eq(link_stats().counters.breakers_opened, 1);
 }
-END_TEST
 
-START_TEST(calls_go_on_when_all_breakers_are_open)
+TEST(calls_go_on_when_all_breakers_are_open)
 {
     open_two_links(FAILURES);
     end_calls(0, FAILURES, LINK_REPLY_FAILED);
@@ -230,9 +224,8 @@ START_TEST(calls_go_on_when_all_breakers_are_open)
     rig_pass(&rig, OPEN_NS / 2);
     end_calls(1, 2, LINK_REPLY_OK);
 }
-END_TEST
 
-START_TEST(breakers_can_be_switched_off_at_runtime)
+TEST(breakers_can_be_switched_off_at_runtime)
 {
     open_two_links(FAILURES);
     end_calls(0, FAILURES, LINK_REPLY_FAILED);
@@ -240,7 +233,6 @@ START_TEST(breakers_can_be_switched_off_at_runtime)
     ck_assert(bridge_reconfigure(rig.bridges[US].bridge, &rig.bridges[US].config));
     end_calls(0, 2 * FAILURES, LINK_REPLY_FAILED);
 }
-END_TEST
 
 static void
 fail_at(struct rig_peer *peer, uint32_t from, bool answers)
@@ -256,7 +248,7 @@ fail_at(struct rig_peer *peer, uint32_t from, bool answers)
     }
 }
 
-START_TEST(failing_node_is_avoided_unless_it_is_the_last)
+TEST_LOOP(failing_node_is_avoided_unless_it_is_the_last, 0, 2)
 {
     open_two_links(FAILURES);
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "ours" });
@@ -279,10 +271,9 @@ START_TEST(failing_node_is_avoided_unless_it_is_the_last)
     ck_assert_uint_eq(bridge_open_breakers(rig.bridges[US].bridge, 0), 1);
     fail_at(other, far[0], true);
 }
-END_TEST
 
 /* An import rule of the partner, or a caller behind it, may allow little time. */
-START_TEST(short_timeout_counts_against_no_call_with_a_longer_one)
+TEST(short_timeout_counts_against_no_call_with_a_longer_one)
 {
     struct rig_far_call hasty = plain_call;
     hasty.timeout_ms = 100;
@@ -299,10 +290,9 @@ START_TEST(short_timeout_counts_against_no_call_with_a_longer_one)
     fail_at(other, far[0], true);
     fail_at(node, far[0], true);
 }
-END_TEST
 
 /* 0: at once; 1: a day later, with a stray error every five minutes. */
-START_TEST(outage_of_all_providers_does_not_disable_their_breakers)
+TEST_LOOP(outage_of_all_providers_does_not_disable_their_breakers, 0, 2)
 {
     static struct breakers breakers;
     const struct breaker_key keys[] = { { .route_id = 1, .link = 0 },
@@ -329,10 +319,9 @@ START_TEST(outage_of_all_providers_does_not_disable_their_breakers)
     } while (!breakers_note_error(&breakers, keys[0], SPAN("ConnectionError"), now));
     ck_assert_uint_le(errors, _i == 0 ? 140 : 8);
 }
-END_TEST
 
 /* 0: its other calls time out; 1: they raise an error. */
-START_TEST(provider_that_rarely_succeeds_loses_its_calls)
+TEST_LOOP(provider_that_rarely_succeeds_loses_its_calls, 0, 2)
 {
     static struct breakers breakers;
     const struct breaker_key key = { .route_id = 1 };
@@ -350,10 +339,9 @@ START_TEST(provider_that_rarely_succeeds_loses_its_calls)
     }
     ck_assert_uint_le(calls, 70);
 }
-END_TEST
 
 /* Two bridges of one partner lead to the same broken function. 0: it has never succeeded; 1: it has. */
-START_TEST(links_that_raise_together_do_not_excuse_each_other)
+TEST_LOOP(links_that_raise_together_do_not_excuse_each_other, 0, 2)
 {
     static struct breakers breakers;
     const struct breaker_key keys[] = { { .route_id = 1 }, { .route_id = 1, .link = 1 } };
@@ -370,9 +358,8 @@ START_TEST(links_that_raise_together_do_not_excuse_each_other)
     ck_assert(breakers_is_open(&breakers, keys[0], now));
     ck_assert(breakers_is_open(&breakers, keys[1], now));
 }
-END_TEST
 
-START_TEST(end_of_a_long_batch_opens_no_breaker)
+TEST(end_of_a_long_batch_opens_no_breaker)
 {
     static struct breakers breakers = { .hash_key = { 1, 2 } };
     const struct breaker_key key = { .route_id = 1 };
@@ -392,9 +379,8 @@ START_TEST(end_of_a_long_batch_opens_no_breaker)
             breakers_note_timeout(&breakers, key, later, now) == (i == breakers.config.failures));
     }
 }
-END_TEST
 
-START_TEST(full_table_keeps_the_latest_failures)
+TEST(full_table_keeps_the_latest_failures)
 {
     static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
     struct instant now = { 0 };
@@ -407,9 +393,8 @@ START_TEST(full_table_keeps_the_latest_failures)
     breakers_forget_link(&breakers, 0);
     ck_assert_uint_eq(breakers.count, 0);
 }
-END_TEST
 
-START_TEST(failures_of_one_link_leave_the_breakers_of_another)
+TEST(failures_of_one_link_leave_the_breakers_of_another)
 {
     static struct breakers breakers = { .config = { 1, SEC_NS }, .hash_key = { 1, 2 } };
     const struct breaker_key early = { .link = 1, .route_id = 1 };
@@ -422,9 +407,8 @@ START_TEST(failures_of_one_link_leave_the_breakers_of_another)
     ck_assert(breakers_note_failure(&breakers, late, now));
     ck_assert_uint_eq(breakers_count_open(&breakers, 1, now), 2);
 }
-END_TEST
 
-START_TEST(after_the_reserve_one_call_in_ten_is_repeated)
+TEST(after_the_reserve_one_call_in_ten_is_repeated)
 {
     open_two_links(0);
     for (uint32_t i = 0; i < RETRY_BUDGET_RESERVE; i++) {
@@ -444,40 +428,4 @@ START_TEST(after_the_reserve_one_call_in_ten_is_repeated)
     rig_peer_call(&rig, node, "f", "[]");
     far_replies(far[0], far_called(far[0])->call_id, LINK_REPLY_ERROR, CALL_DRAINING, SPAN("no"));
     ck_assert_uint_eq(link_stats().counters.retried, 4);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_breaker");
-    TCase *tcase = tcase_create("bridge_breaker");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, failures_in_a_row_move_one_function_to_another_link, 0, (int)COUNT_OF(endings));
-    tcase_add_test(tcase, each_failing_import_is_named_as_our_cluster_knows_it);
-    tcase_add_test(tcase, success_ends_the_row);
-    tcase_add_test(tcase, provider_that_also_succeeds_keeps_its_calls);
-    tcase_add_loop_test(tcase, provider_that_has_stopped_succeeding_loses_its_calls, 0, 2);
-    tcase_add_test(tcase, slow_calls_of_a_batch_open_no_breaker);
-    tcase_add_test(tcase, runs_of_errors_protect_one_of_equal_providers);
-    tcase_add_test(tcase, short_timeout_counts_against_no_call_with_a_longer_one);
-    tcase_add_loop_test(tcase, outage_of_all_providers_does_not_disable_their_breakers, 0, 2);
-    tcase_add_loop_test(tcase, provider_that_rarely_succeeds_loses_its_calls, 0, 2);
-    tcase_add_test(tcase, half_open_breaker_lets_one_call_try);
-    tcase_add_test(tcase, calls_go_on_when_all_breakers_are_open);
-    tcase_add_test(tcase, breakers_can_be_switched_off_at_runtime);
-    tcase_add_loop_test(tcase, failing_node_is_avoided_unless_it_is_the_last, 0, 2);
-    tcase_add_loop_test(tcase, links_that_raise_together_do_not_excuse_each_other, 0, 2);
-    tcase_add_test(tcase, end_of_a_long_batch_opens_no_breaker);
-    tcase_add_test(tcase, full_table_keeps_the_latest_failures);
-    tcase_add_test(tcase, after_the_reserve_one_call_in_ten_is_repeated);
-    tcase_add_test(tcase, failures_of_one_link_leave_the_breakers_of_another);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

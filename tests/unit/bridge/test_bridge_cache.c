@@ -6,6 +6,9 @@
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/cache_traffic.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define TERMS                                                                                      \
     {                                                                                              \
@@ -126,14 +129,13 @@ counted(enum cache_use use)
 
 /* The store. */
 
-START_TEST(a_scan_leaves_nine_tenths_of_the_best_hit_rate)
+TEST(a_scan_leaves_nine_tenths_of_the_best_hit_rate)
 {
     const struct cache_hit_rates rates = cache_traffic_run((struct cache_traffic){ 5000, 1, 500 });
     ck_assert_double_ge(rates.store, 0.9 * rates.best);
 }
-END_TEST
 
-START_TEST(a_store_stays_within_its_size_and_half_of_its_account)
+TEST_LOOP(a_store_stays_within_its_size_and_half_of_its_account, 0, 2)
 {
     const size_t sizes[][2] = { { 1 << 16, 1 << 30 }, { 1 << 30, 1 << 17 } };
     struct mem mem;
@@ -151,11 +153,10 @@ START_TEST(a_store_stays_within_its_size_and_half_of_its_account)
     answer_store_destroy(&store);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
 /* Stored answers. */
 
-START_TEST(an_answer_serves_its_own_function_and_arguments)
+TEST(an_answer_serves_its_own_function_and_arguments)
 {
     open_caching(caching);
     fetch("g", "[1]", "1");
@@ -167,9 +168,8 @@ START_TEST(an_answer_serves_its_own_function_and_arguments)
     ck_assert_uint_eq(counted(CACHE_MISS), 3);
     ck_assert_uint_eq(link_stats().counters.to_link.by_result[CALL_RESULT_OK], 5);
 }
-END_TEST
 
-START_TEST(nothing_is_stored_or_shared_unless_both_ends_consent)
+TEST_LOOP(nothing_is_stored_or_shared_unless_both_ends_consent, 0, 2)
 {
     const char *function = _i == 0 ? "f" : "g";
     open_caching(_i == 0 ? caching : all);
@@ -178,9 +178,8 @@ START_TEST(nothing_is_stored_or_shared_unless_both_ends_consent)
     fetch(function, "[1]", "2");
     ck_assert_uint_eq(counted(CACHE_MISS), 0);
 }
-END_TEST
 
-START_TEST(the_age_counts_from_the_call_whatever_the_wall_clock_does)
+TEST(the_age_counts_from_the_call_whatever_the_wall_clock_does)
 {
     open_caching(caching);
     (void)rig_peer_call(&rig, node, "g", "[1]");
@@ -193,9 +192,8 @@ START_TEST(the_age_counts_from_the_call_whatever_the_wall_clock_does)
     pass(1);
     fetch("g", "[1]", "2");
 }
-END_TEST
 
-START_TEST(an_error_is_not_stored)
+TEST(an_error_is_not_stored)
 {
     open_caching(caching);
     (void)rig_peer_call(&rig, node, "g", "[1]");
@@ -204,9 +202,8 @@ START_TEST(an_error_is_not_stored)
     fetch("g", "[1]", "{\"error\":null,\"a\":{\"error\":1}}");
     expect_stored("g", "[1]", "{\"error\":null,\"a\":{\"error\":1}}");
 }
-END_TEST
 
-START_TEST(a_decision_ends_stored_answers_and_an_older_call_stores_nothing)
+TEST_LOOP(a_decision_ends_stored_answers_and_an_older_call_stores_nothing, 0, 4)
 {
     open_caching(caching);
     fetch("g", "[1]", "1");
@@ -232,9 +229,8 @@ START_TEST(a_decision_ends_stored_answers_and_an_older_call_stores_nothing)
     fetch("g", "[2]", "4");
     expect_stored("g", "[2]", "4");
 }
-END_TEST
 
-START_TEST(stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted)
+TEST(stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted)
 {
     open_caching(caching);
     fetch("g", "[1]", "1");
@@ -252,9 +248,8 @@ START_TEST(stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "g"));
     ck_assert_uint_eq(bridge_cache_stats(rig.bridges[US].bridge, 0).size, 0);
 }
-END_TEST
 
-START_TEST(a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers)
+TEST_LOOP(a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers, 0, 2)
 {
     static const struct policy_rule_source without_stale[] = { { .id = T("all"),
         .cache = { .terms = { 10000, 0, true }, .size = 1 << 20 },
@@ -268,9 +263,8 @@ START_TEST(a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers)
         &(struct link_frame){ .type = LINK_FRAME_ERROR, .error.code = LINK_ERROR_DISABLED });
     ck_assert(!rig_peer_answered(&rig, node, rig_peer_call(&rig, node, "g", "[1]"))->success);
 }
-END_TEST
 
-START_TEST(after_a_new_session_an_answer_is_fetched_again)
+TEST(after_a_new_session_an_answer_is_fetched_again)
 {
     open_caching(caching);
     fetch("g", "[1]", "1");
@@ -281,9 +275,8 @@ START_TEST(after_a_new_session_an_answer_is_fetched_again)
     announce((struct rib_route){ .route_id = 2, .name = "g", .cache = TERMS });
     fetch("g", "[1]", "2");
 }
-END_TEST
 
-START_TEST(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost_a_purge)
+TEST_LOOP(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost_a_purge, 0, 2)
 {
     open_caching(caching);
     fetch("g", "[1]", "1");
@@ -297,9 +290,8 @@ START_TEST(a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_los
     const struct span id = rig_peer_call(&rig, node, "g", "[1]");
     ck_assert_int_eq(rig_peer_answered(&rig, node, id)->success, _i == 1);
 }
-END_TEST
 
-START_TEST(a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends)
+TEST(a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends)
 {
     rig.resume_window_ns = 60 * SEC_NS;
     open_caching(caching);
@@ -311,9 +303,8 @@ START_TEST(a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends)
     ck_assert(!rig_peer_answered(&rig, node, id)->success);
     ck_assert_uint_eq(counted(CACHE_STALE), 0);
 }
-END_TEST
 
-START_TEST(a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works)
+TEST_LOOP(a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works, 0, 2)
 {
     rig.max_bridges = 2;
     open_caching(caching);
@@ -332,7 +323,6 @@ START_TEST(a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_
     pass_linked(3);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "g"));
 }
-END_TEST
 
 static void
 second_announces(struct rib_route route)
@@ -359,14 +349,13 @@ lose_one_of_two_bridges(bool reports_outage)
     second_announces(route);
 }
 
-START_TEST(stale_answers_outlive_a_dead_hub_while_another_one_reports_the_outage)
+TEST(stale_answers_outlive_a_dead_hub_while_another_one_reports_the_outage)
 {
     lose_one_of_two_bridges(true);
     pass_linked(STALE_NS / SEC_NS + 30);
     expect_stored("g", "[1]", "1");
     expect_stored("g", "[2]", "2");
 }
-END_TEST
 
 static bool
 succeeds_at_once(const char *args)
@@ -375,7 +364,7 @@ succeeds_at_once(const char *args)
     return rig_peer_answered(&rig, node, id) != NULL && rig_peer_answered(&rig, node, id)->success;
 }
 
-START_TEST(a_hub_that_restarts_during_an_outage_ends_only_its_own_answers)
+TEST_LOOP(a_hub_that_restarts_during_an_outage_ends_only_its_own_answers, 0, 3)
 {
     const struct rib_route lost = {
         .route_id = 2, .name = "g", .unreachable = true, .cache = TERMS
@@ -394,7 +383,6 @@ START_TEST(a_hub_that_restarts_during_an_outage_ends_only_its_own_answers)
     ck_assert(!succeeds_at_once("[1]"));
     ck_assert_int_eq(succeeds_at_once("[2]"), _i < 2);
 }
-END_TEST
 
 /* Owners. */
 
@@ -421,7 +409,7 @@ open_owner(const struct policy_rule_source *exports)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 1);
 }
 
-START_TEST(a_member_that_connects_purges_for_the_publications_that_may_be_missed)
+TEST_LOOP(a_member_that_connects_purges_for_the_publications_that_may_be_missed, 0, 3)
 {
     static const struct {
         const struct policy_rule_source *rules;
@@ -438,9 +426,8 @@ START_TEST(a_member_that_connects_purges_for_the_publications_that_may_be_missed
     pass_linked(6);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), rows[_i].in_all);
 }
-END_TEST
 
-START_TEST(only_a_new_topic_is_purged_later_for_the_routes_of_a_server)
+TEST_LOOP(only_a_new_topic_is_purged_later_for_the_routes_of_a_server, 0, 2)
 {
     static const struct policy_rule_source other[] = { { .id = T("all"),
         .cache = { .terms = TERMS, .purge_on = T("other") },
@@ -460,9 +447,8 @@ START_TEST(only_a_new_topic_is_purged_later_for_the_routes_of_a_server)
     pass_linked(20);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_PURGE, &frame), before + 1);
 }
-END_TEST
 
-START_TEST(a_purge_does_not_wait_for_a_disabled_link)
+TEST(a_purge_does_not_wait_for_a_disabled_link)
 {
     const struct rig_link link = { "eu", NULL, rig_policy(&rig, caching, 1, all, 1) };
     rig_add_bridge(&rig, "us", &link, 1);
@@ -472,9 +458,8 @@ START_TEST(a_purge_does_not_wait_for_a_disabled_link)
     rig_pass(&rig, SEC_NS);
     ck_assert(!bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting);
 }
-END_TEST
 
-START_TEST(a_purge_says_whether_it_waits_for_the_link)
+TEST_LOOP(a_purge_says_whether_it_waits_for_the_link, 0, 2)
 {
     open_owner(_i == 0 ? caching : all);
     ck_assert(!bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting);
@@ -482,7 +467,6 @@ START_TEST(a_purge_says_whether_it_waits_for_the_link)
     pass(1);
     ck_assert_int_eq(bridge_purge_link(rig.bridges[US].bridge, 0).is_waiting, _i == 0);
 }
-END_TEST
 
 /* Hubs. */
 
@@ -527,7 +511,7 @@ open_hub(void)
     ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), 0);
 }
 
-START_TEST(a_hub_passes_on_each_end_of_answers_although_the_function_stays)
+TEST_LOOP(a_hub_passes_on_each_end_of_answers_although_the_function_stays, 0, 4)
 {
     open_hub();
     if (_i == 0) {
@@ -546,9 +530,8 @@ START_TEST(a_hub_passes_on_each_end_of_answers_although_the_function_stays)
     ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_WITHDRAW, &frame), 0);
     ck_assert_uint_ge(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), 1);
 }
-END_TEST
 
-START_TEST(a_new_session_repeats_only_a_purge_that_may_have_been_lost)
+TEST_LOOP(a_new_session_repeats_only_a_purge_that_may_have_been_lost, 0, 2)
 {
     open_hub();
     (void)bridge_purge_link(rig.bridges[US].bridge, 2);
@@ -563,11 +546,10 @@ START_TEST(a_new_session_repeats_only_a_purge_that_may_have_been_lost)
     pass(1);
     ck_assert_uint_eq(rig_far_heard(&rig, spoke, LINK_FRAME_PURGE, &frame), _i == 0);
 }
-END_TEST
 
 /* Shared calls. */
 
-START_TEST(a_held_call_waits_as_long_as_its_latest_caller)
+TEST(a_held_call_waits_as_long_as_its_latest_caller)
 {
     rig.resume_window_ns = 60 * SEC_NS;
     open_caching(caching);
@@ -582,9 +564,8 @@ START_TEST(a_held_call_waits_as_long_as_its_latest_caller)
     expect_near_error("the later one", later, CALL_DEADLINE_EXCEEDED, "us-1", "near");
     ck_assert_uint_eq(counted(CACHE_SHARED), 1);
 }
-END_TEST
 
-START_TEST(equal_calls_share_one_execution_and_each_is_counted)
+TEST_LOOP(equal_calls_share_one_execution_and_each_is_counted, 0, 2)
 {
     struct span ids[10];
     open_caching(caching);
@@ -601,9 +582,8 @@ START_TEST(equal_calls_share_one_execution_and_each_is_counted)
     ck_assert_uint_eq(counted(CACHE_MISS), 1);
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(each_caller_keeps_its_own_deadline)
+TEST(each_caller_keeps_its_own_deadline)
 {
     open_caching(caching);
     const struct span first = call_within(node, 1000);
@@ -619,9 +599,8 @@ START_TEST(each_caller_keeps_its_own_deadline)
     reply("1");
     expect_result(patient, "1");
 }
-END_TEST
 
-START_TEST(callers_that_joined_late_outlive_the_timeout_of_the_call)
+TEST_LOOP(callers_that_joined_late_outlive_the_timeout_of_the_call, 0, 2)
 {
     open_caching(caching);
     const struct span first = call_within(node, 0);
@@ -645,7 +624,6 @@ START_TEST(callers_that_joined_late_outlive_the_timeout_of_the_call)
     ck_assert_uint_eq(counted(CACHE_SHARED), 1);
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
-END_TEST
 
 static uint16_t
 last_time_class(void)
@@ -653,7 +631,7 @@ last_time_class(void)
     return call_table_find(&rig.bridges[US].bridge->calls, far_called(far)->call_id)->time_class;
 }
 
-START_TEST(a_late_caller_needs_a_round_trip_and_stays_with_its_circuit_breaker)
+TEST_LOOP(a_late_caller_needs_a_round_trip_and_stays_with_its_circuit_breaker, 0, 2)
 {
     open_caching(caching);
     (void)call_within(node, 0);
@@ -671,9 +649,8 @@ START_TEST(a_late_caller_needs_a_round_trip_and_stays_with_its_circuit_breaker)
         ck_assert(!rig_peer_answered(&rig, node, later)->success);
     }
 }
-END_TEST
 
-START_TEST(a_late_caller_gets_the_time_of_the_rule_once)
+TEST_LOOP(a_late_caller_gets_the_time_of_the_rule_once, 0, 2)
 {
     static const struct policy_rule_source limited[] = { { .id = T("all"),
         .cache = { .terms = TERMS, .size = 1 << 20 },
@@ -690,9 +667,8 @@ START_TEST(a_late_caller_gets_the_time_of_the_rule_once)
     ck_assert_uint_eq(calls_heard(), 2);
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(a_late_caller_can_leave_its_second_call)
+TEST(a_late_caller_can_leave_its_second_call)
 {
     open_caching(caching);
     const struct rig_peer *leaver = rig_peer_join(&rig, US, "ws://us-other:1");
@@ -707,9 +683,8 @@ START_TEST(a_late_caller_can_leave_its_second_call)
     ck_assert_uint_eq(link_stats().counters.calls_cancelled, 1);
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(a_caller_that_leaves_harms_no_other)
+TEST_LOOP(a_caller_that_leaves_harms_no_other, 0, 2)
 {
     open_caching(caching);
     const struct rig_peer *leaver = rig_peer_join(&rig, US, "ws://us-other:1");
@@ -723,9 +698,8 @@ START_TEST(a_caller_that_leaves_harms_no_other)
     reply("1");
     expect_result(stays, "1");
 }
-END_TEST
 
-START_TEST(a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing)
+TEST(a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing)
 {
     const struct policy_rule_source longer[] = { { .id = T("all"),
         .cache = { .terms = { 60000, 0, true }, .size = 1 << 20 },
@@ -739,60 +713,4 @@ START_TEST(a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_no
     far_replies(far, slow_id, LINK_REPLY_OK, 0, SPAN("1"));
     expect_result(slow, "1");
     expect_stored("g", "[1]", "2");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_cache");
-    TCase *tcase = tcase_create("bridge_cache");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_scan_leaves_nine_tenths_of_the_best_hit_rate);
-    tcase_add_loop_test(tcase, a_store_stays_within_its_size_and_half_of_its_account, 0, 2);
-    tcase_add_test(tcase, an_answer_serves_its_own_function_and_arguments);
-    tcase_add_loop_test(tcase, nothing_is_stored_or_shared_unless_both_ends_consent, 0, 2);
-    tcase_add_test(tcase, the_age_counts_from_the_call_whatever_the_wall_clock_does);
-    tcase_add_test(tcase, an_error_is_not_stored);
-    tcase_add_loop_test(
-        tcase, a_decision_ends_stored_answers_and_an_older_call_stores_nothing, 0, 4);
-    tcase_add_test(tcase, stale_answers_are_served_until_their_time_and_a_miss_fails_unexecuted);
-    tcase_add_loop_test(
-        tcase, a_partner_that_refuses_the_link_during_an_outage_ends_stale_answers, 0, 2);
-    tcase_add_loop_test(
-        tcase, a_hub_passes_on_each_end_of_answers_although_the_function_stays, 0, 4);
-    tcase_add_loop_test(tcase, a_new_session_repeats_only_a_purge_that_may_have_been_lost, 0, 2);
-    tcase_add_loop_test(tcase,
-        a_new_process_of_the_partner_ends_stale_answers_since_it_may_have_lost_a_purge, 0, 2);
-    tcase_add_loop_test(
-        tcase, a_member_that_connects_purges_for_the_publications_that_may_be_missed, 0, 3);
-    tcase_add_loop_test(tcase, a_purge_says_whether_it_waits_for_the_link, 0, 2);
-    tcase_add_loop_test(tcase,
-        a_dead_bridge_keeps_a_function_advertised_only_while_no_other_one_of_the_link_works, 0, 2);
-    tcase_add_test(tcase, a_call_that_is_open_gets_no_stale_answer_that_a_new_process_ends);
-    tcase_add_test(tcase, stale_answers_outlive_a_dead_hub_while_another_one_reports_the_outage);
-    tcase_add_loop_test(
-        tcase, a_hub_that_restarts_during_an_outage_ends_only_its_own_answers, 0, 3);
-    tcase_add_loop_test(tcase, only_a_new_topic_is_purged_later_for_the_routes_of_a_server, 0, 2);
-    tcase_add_test(tcase, a_purge_does_not_wait_for_a_disabled_link);
-    tcase_add_loop_test(
-        tcase, a_late_caller_needs_a_round_trip_and_stays_with_its_circuit_breaker, 0, 2);
-    tcase_add_test(tcase, a_held_call_waits_as_long_as_its_latest_caller);
-    tcase_add_test(tcase, after_a_new_session_an_answer_is_fetched_again);
-    tcase_add_loop_test(tcase, equal_calls_share_one_execution_and_each_is_counted, 0, 2);
-    tcase_add_test(tcase, each_caller_keeps_its_own_deadline);
-    tcase_add_loop_test(tcase, callers_that_joined_late_outlive_the_timeout_of_the_call, 0, 2);
-    tcase_add_loop_test(tcase, a_late_caller_gets_the_time_of_the_rule_once, 0, 2);
-    tcase_add_test(tcase, a_late_caller_can_leave_its_second_call);
-    tcase_add_loop_test(tcase, a_caller_that_leaves_harms_no_other, 0, 2);
-    tcase_add_test(
-        tcase, a_call_that_has_used_half_of_its_time_is_not_joined_and_overwrites_nothing);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,13 +3,15 @@
  * test_bridge_call_limits.c - limits of policy rules on calls over a link: what each refuses, in both directions,
  * what the caller is told, and that however a call ends it is under way no more.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Bytes that are left once the bridge is set up. */
 #define MEMORY_FOR_CALLS ((size_t)32 * 1024)
@@ -98,7 +100,7 @@ far_calls_as(uint32_t far, uint64_t call_id)
 
 /* Rate. */
 
-START_TEST(calls_out_come_no_faster_than_the_import_rule_says)
+TEST(calls_out_come_no_faster_than_the_import_rule_says)
 {
     uint32_t far = open_with_limits(
         (struct policy_call_limits){ .rate = 10, .rate_per_ns = SEC_NS, .burst = 2 });
@@ -117,9 +119,8 @@ START_TEST(calls_out_come_no_faster_than_the_import_rule_says)
     ck_assert_uint_eq(in_limit()->counts[CALL_LIMIT_RATE], 2);
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_OK], 0);
 }
-END_TEST
 
-START_TEST(calls_in_come_no_faster_than_the_export_rule_says)
+TEST(calls_in_come_no_faster_than_the_export_rule_says)
 {
     uint32_t far =
         open_with_limits((struct policy_call_limits){ .rate = 30, .rate_per_ns = 60 * SEC_NS });
@@ -136,9 +137,8 @@ START_TEST(calls_in_come_no_faster_than_the_export_rule_says)
     ck_assert_uint_eq(node->call_count, 2);
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_RATE], 1);
 }
-END_TEST
 
-START_TEST(functions_of_a_rule_share_what_it_allows)
+TEST(functions_of_a_rule_share_what_it_allows)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 1 });
     rig_far_announce(&rig, far, 3, "eu", (struct rib_route){ .route_id = 2, .name = "g" });
@@ -146,9 +146,8 @@ START_TEST(functions_of_a_rule_share_what_it_allows)
     struct span refused = rig_peer_call(&rig, node, "g", "[]");
     expect_near_refused(refused, CALL_OVERLOADED);
 }
-END_TEST
 
-START_TEST(links_with_one_policy_do_not_share_what_it_allows)
+TEST(links_with_one_policy_do_not_share_what_it_allows)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 1 });
     uint32_t ap = rig_far_join(&rig, US, "ap", "ap-1");
@@ -158,11 +157,10 @@ START_TEST(links_with_one_policy_do_not_share_what_it_allows)
     ck_assert_uint_eq(calls_heard(far), 1);
     ck_assert_uint_eq(calls_heard(ap), 1);
 }
-END_TEST
 
 /* In flight. */
 
-START_TEST(no_more_calls_go_out_at_once_than_the_import_rule_says)
+TEST(no_more_calls_go_out_at_once_than_the_import_rule_says)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 1 });
     struct span first = rig_peer_call(&rig, node, "f", "[]");
@@ -175,9 +173,8 @@ START_TEST(no_more_calls_go_out_at_once_than_the_import_rule_says)
     rig_peer_call(&rig, node, "f", "[]");
     ck_assert_uint_eq(calls_heard(far), 2);
 }
-END_TEST
 
-START_TEST(no_more_calls_come_in_at_once_than_the_export_rule_says)
+TEST(no_more_calls_come_in_at_once_than_the_export_rule_says)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 1 });
     far_calls_as(far, 1);
@@ -189,11 +186,10 @@ START_TEST(no_more_calls_come_in_at_once_than_the_export_rule_says)
     rig_peer_read(&rig, node);
     ck_assert_uint_eq(node->call_count, 2);
 }
-END_TEST
 
 /* Sizes. */
 
-START_TEST(arguments_that_are_too_large_do_not_go_out)
+TEST(arguments_that_are_too_large_do_not_go_out)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .args_size = 7 });
     rig_peer_call(&rig, node, "f", "[123]"); /* and {} */
@@ -202,9 +198,8 @@ START_TEST(arguments_that_are_too_large_do_not_go_out)
     expect_near_refused(refused, CALL_PAYLOAD_TOO_LARGE);
     ck_assert_uint_eq(calls_heard(far), 1);
 }
-END_TEST
 
-START_TEST(arguments_that_are_too_large_do_not_come_in)
+TEST(arguments_that_are_too_large_do_not_come_in)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .args_size = 7 });
     far_calls_as(far, 1); /* [1,2] and {} */
@@ -222,7 +217,6 @@ START_TEST(arguments_that_are_too_large_do_not_come_in)
     rig_peer_read(&rig, node);
     ck_assert_uint_eq(node->call_count, 1);
 }
-END_TEST
 
 static const struct result_case {
     const char *name;
@@ -236,7 +230,7 @@ static const struct result_case {
     { "an error of the function that does not", LINK_REPLY_FAILED, T("{\"a\":12}"), false },
 };
 
-START_TEST(result_that_is_too_large_does_not_come_in)
+TEST_LOOP(result_that_is_too_large_does_not_come_in, 0, COUNT_OF(result_cases))
 {
     const struct result_case *c = &result_cases[_i];
     uint32_t far = open_with_limits((struct policy_call_limits){ .result_size = 7 });
@@ -252,9 +246,8 @@ START_TEST(result_that_is_too_large_does_not_come_in)
     struct span got = answer->success ? answer->result : answer->error;
     ck_assert_msg(span_equal(got, c->body), "%s: got %.*s", c->name, SPAN_ARGS(got));
 }
-END_TEST
 
-START_TEST(result_that_is_too_large_does_not_go_out)
+TEST_LOOP(result_that_is_too_large_does_not_go_out, 0, COUNT_OF(result_cases))
 {
     const struct result_case *c = &result_cases[_i];
     uint32_t far = open_with_limits((struct policy_call_limits){ .result_size = 7 });
@@ -269,11 +262,10 @@ START_TEST(result_that_is_too_large_does_not_go_out)
     ck_assert_msg(frame.reply.status == c->status, "%s: status %d", c->name, frame.reply.status);
     ck_assert_msg(span_equal(frame.reply.body, c->body), "%s: body", c->name);
 }
-END_TEST
 
 /* Time. */
 
-START_TEST(call_out_has_no_more_time_than_the_import_rule_gives)
+TEST(call_out_has_no_more_time_than_the_import_rule_gives)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .timeout_ns = 1500 * MS_NS });
     struct span id = rig_peer_call(&rig, node, "f", "[]");
@@ -284,9 +276,8 @@ START_TEST(call_out_has_no_more_time_than_the_import_rule_gives)
     expect_near_refused(id, CALL_DEADLINE_EXCEEDED);
     ck_assert_uint_eq(in_limit()->counts[CALL_LIMIT_TIMEOUT], 1);
 }
-END_TEST
 
-START_TEST(call_in_has_no_more_time_than_the_export_rule_gives)
+TEST(call_in_has_no_more_time_than_the_export_rule_gives)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .timeout_ns = 2 * SEC_NS });
     far_calls(far, &plain_call);
@@ -296,9 +287,8 @@ START_TEST(call_in_has_no_more_time_than_the_export_rule_gives)
     expect_far_refused(far, 7, CALL_DEADLINE_EXCEEDED, "no answer came in the 2 s that the policy");
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_TIMEOUT], 1);
 }
-END_TEST
 
-START_TEST(time_that_the_rule_did_not_cut_is_not_its_fault)
+TEST(time_that_the_rule_did_not_cut_is_not_its_fault)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .timeout_ns = 60 * SEC_NS });
     struct span id = rig_peer_call(&rig, node, "f", "[]");
@@ -313,7 +303,6 @@ START_TEST(time_that_the_rule_did_not_cut_is_not_its_fault)
     ck_assert_uint_eq(in_limit()->counts[CALL_LIMIT_TIMEOUT], 0);
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_TIMEOUT], 0);
 }
-END_TEST
 
 /* Whichever way a call ends. */
 
@@ -397,7 +386,7 @@ static const struct near_end_case {
     { "the caller was gone", near_ends_after_its_caller },
 };
 
-START_TEST(call_out_is_under_way_until_it_ends_and_no_longer)
+TEST_LOOP(call_out_is_under_way_until_it_ends_and_no_longer, 0, COUNT_OF(near_end_cases))
 {
     const struct near_end_case *c = &near_end_cases[_i];
     uint32_t far = open_with_limits(one_at_once);
@@ -409,7 +398,6 @@ START_TEST(call_out_is_under_way_until_it_ends_and_no_longer)
     ck_assert_uint_eq(in_limit()->counts[CALL_LIMIT_OK], 1);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.in_flight, 0);
 }
-END_TEST
 
 static void
 far_ends_by_result(uint32_t far)
@@ -482,7 +470,7 @@ static const struct far_end_case {
     { "stop", far_ends_with_the_stop },
 };
 
-START_TEST(call_in_is_under_way_until_it_ends_and_no_longer)
+TEST_LOOP(call_in_is_under_way_until_it_ends_and_no_longer, 0, COUNT_OF(far_end_cases))
 {
     const struct far_end_case *c = &far_end_cases[_i];
     uint32_t far = open_with_limits(one_at_once);
@@ -493,7 +481,6 @@ START_TEST(call_in_is_under_way_until_it_ends_and_no_longer)
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_OK], 1);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.from_link.in_flight, 0);
 }
-END_TEST
 
 static const struct never_case {
     const char *name;
@@ -522,7 +509,7 @@ offer_of_absent_node(void)
     rig_peer_gossip(&rig, node, &delta);
 }
 
-START_TEST(call_in_that_reaches_no_node_is_not_under_way)
+TEST_LOOP(call_in_that_reaches_no_node_is_not_under_way, 0, COUNT_OF(never_cases))
 {
     const struct never_case *c = &never_cases[_i];
     uint32_t far = open_with_limits(one_at_once);
@@ -547,9 +534,8 @@ START_TEST(call_in_that_reaches_no_node_is_not_under_way)
     ck_assert_msg(out_limit()->in_flight == 0, "%s: under way", c->name);
     ck_assert_uint_eq(out_limit()->counts[CALL_LIMIT_OK], 1 + earlier);
 }
-END_TEST
 
-START_TEST(call_out_that_cannot_be_sent_is_not_counted)
+TEST(call_out_that_cannot_be_sent_is_not_counted)
 {
     uint32_t far = open_with_limits(one_at_once);
     congest(far, EVENT_CONGESTED);
@@ -558,9 +544,8 @@ START_TEST(call_out_that_cannot_be_sent_is_not_counted)
     ck_assert_uint_eq(in_limit()->counts[CALL_LIMIT_OK], 0);
     ck_assert_uint_eq(in_limit()->in_flight, 0);
 }
-END_TEST
 
-START_TEST(number_that_is_used_twice_is_two_calls_and_both_end)
+TEST(number_that_is_used_twice_is_two_calls_and_both_end)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 2 });
     far_calls_as(far, 7);
@@ -573,7 +558,6 @@ START_TEST(number_that_is_used_twice_is_two_calls_and_both_end)
     rig_peer_answer(&rig, node, &second, true, SPAN("2"));
     ck_assert_uint_eq(out_limit()->in_flight, 0);
 }
-END_TEST
 
 /* The counts of the rules are those of the link. */
 static void
@@ -585,7 +569,7 @@ expect_counts_agree(void)
 }
 
 /* The name takes up memory with each call, so that there is none left after some dozens. */
-START_TEST(calls_that_memory_does_not_allow_are_not_under_way)
+TEST_LOOP(calls_that_memory_does_not_allow_are_not_under_way, 0, 40)
 {
     char name[200];
     memset(name, 'n', sizeof(name) - 1);
@@ -606,7 +590,6 @@ START_TEST(calls_that_memory_does_not_allow_are_not_under_way)
     expect_counts_agree();
     ck_assert_uint_eq(in_limit()->in_flight + out_limit()->in_flight, 0);
 }
-END_TEST
 
 /* Other policies meanwhile. */
 
@@ -621,7 +604,7 @@ reload(struct policy *policy)
     ck_assert_int_eq(bridge_reload(rig.bridges[US].bridge)->outcome, RELOAD_APPLIED);
 }
 
-START_TEST(reload_counts_calls_under_way_against_the_rule_as_it_is_now)
+TEST(reload_counts_calls_under_way_against_the_rule_as_it_is_now)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .in_flight = 1 });
     rig_peer_call(&rig, node, "f", "[]");
@@ -640,9 +623,8 @@ START_TEST(reload_counts_calls_under_way_against_the_rule_as_it_is_now)
     rig_peer_answer(&rig, node, rig_peer_called(&rig, node), true, SPAN("1"));
     ck_assert_uint_eq(out_limit()->in_flight, 0);
 }
-END_TEST
 
-START_TEST(reload_takes_a_rule_away_and_its_calls_still_end)
+TEST(reload_takes_a_rule_away_and_its_calls_still_end)
 {
     uint32_t far = open_with_limits((struct policy_call_limits){ .timeout_ns = 3 * SEC_NS });
     struct span id = rig_peer_call(&rig, node, "f", "[]");
@@ -658,9 +640,8 @@ START_TEST(reload_takes_a_rule_away_and_its_calls_still_end)
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
     ck_assert_uint_eq(stats.counters.to_link.in_flight + stats.counters.from_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(reload_brings_limits_and_takes_them_away)
+TEST(reload_brings_limits_and_takes_them_away)
 {
     uint32_t far = open_with_far_eu();
     far_calls_as(far, 1);
@@ -673,7 +654,6 @@ START_TEST(reload_brings_limits_and_takes_them_away)
     rig_peer_read(&rig, node);
     ck_assert_uint_eq(node->call_count, 3);
 }
-END_TEST
 
 /* Both bridges. */
 
@@ -681,7 +661,7 @@ static const struct policy_rule_source eu_exports[] = {
     { .id = T("one-by-one"), .limits = { .in_flight = 1 }, .action = POLICY_ACCEPT },
 };
 
-START_TEST(rule_of_the_far_bridge_reaches_the_caller)
+TEST(rule_of_the_far_bridge_reaches_the_caller)
 {
     const struct rig_link us[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
     const struct rig_link eu[] = { { "us", NULL, rig_policy(&rig, eu_exports, 1, all, 1) } };
@@ -700,63 +680,10 @@ START_TEST(rule_of_the_far_bridge_reaches_the_caller)
     struct bridge_link_stats stats = rig_link_stats(&rig, US, 0);
     ck_assert_uint_eq(result_of(&stats.counters.to_link, CALL_OVERLOADED), 1);
 }
-END_TEST
 
-START_TEST(rule_without_limits_has_nothing_to_show)
+TEST(rule_without_limits_has_nothing_to_show)
 {
     open_with_far_eu();
     rig_peer_call(&rig, node, "f", "[]");
     ck_assert_ptr_null(bridge_call_limit(rig.bridges[US].bridge, 0, POLICY_IMPORT, SPAN("all")));
-}
-END_TEST
-
-static void
-add_limits(TCase *tcase)
-{
-    tcase_add_test(tcase, calls_out_come_no_faster_than_the_import_rule_says);
-    tcase_add_test(tcase, calls_in_come_no_faster_than_the_export_rule_says);
-    tcase_add_test(tcase, functions_of_a_rule_share_what_it_allows);
-    tcase_add_test(tcase, links_with_one_policy_do_not_share_what_it_allows);
-    tcase_add_test(tcase, no_more_calls_go_out_at_once_than_the_import_rule_says);
-    tcase_add_test(tcase, no_more_calls_come_in_at_once_than_the_export_rule_says);
-    tcase_add_test(tcase, arguments_that_are_too_large_do_not_go_out);
-    tcase_add_test(tcase, arguments_that_are_too_large_do_not_come_in);
-    tcase_add_loop_test(
-        tcase, result_that_is_too_large_does_not_come_in, 0, (int)COUNT_OF(result_cases));
-    tcase_add_loop_test(
-        tcase, result_that_is_too_large_does_not_go_out, 0, (int)COUNT_OF(result_cases));
-    tcase_add_test(tcase, call_out_has_no_more_time_than_the_import_rule_gives);
-    tcase_add_test(tcase, call_in_has_no_more_time_than_the_export_rule_gives);
-    tcase_add_test(tcase, time_that_the_rule_did_not_cut_is_not_its_fault);
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_call_limits");
-    TCase *tcase = tcase_create("limits");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    add_limits(tcase);
-    tcase_add_loop_test(
-        tcase, call_out_is_under_way_until_it_ends_and_no_longer, 0, (int)COUNT_OF(near_end_cases));
-    tcase_add_loop_test(
-        tcase, call_in_is_under_way_until_it_ends_and_no_longer, 0, (int)COUNT_OF(far_end_cases));
-    tcase_add_loop_test(
-        tcase, call_in_that_reaches_no_node_is_not_under_way, 0, (int)COUNT_OF(never_cases));
-    tcase_add_loop_test(tcase, calls_that_memory_does_not_allow_are_not_under_way, 0, 40);
-    tcase_add_test(tcase, call_out_that_cannot_be_sent_is_not_counted);
-    tcase_add_test(tcase, number_that_is_used_twice_is_two_calls_and_both_end);
-    tcase_add_test(tcase, reload_counts_calls_under_way_against_the_rule_as_it_is_now);
-    tcase_add_test(tcase, reload_takes_a_rule_away_and_its_calls_still_end);
-    tcase_add_test(tcase, reload_brings_limits_and_takes_them_away);
-    tcase_add_test(tcase, rule_of_the_far_bridge_reaches_the_caller);
-    tcase_add_test(tcase, rule_without_limits_has_nothing_to_show);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,12 +3,14 @@
  * test_bridge_calls.c - calls between federations: whom they reach, how they end, and what the caller is told
  * when they do not arrive. The side that is called is in test_bridge_far_calls.c.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct rig_peer *worker; /* of the bridge of eu */
 
@@ -39,7 +41,7 @@ open_two_bridges(void)
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "eu.math.add"));
 }
 
-START_TEST(call_reaches_the_function_by_its_own_name_and_its_result_comes_back)
+TEST(call_reaches_the_function_by_its_own_name_and_its_result_comes_back)
 {
     open_two_bridges();
     struct span id = rig_peer_call(&rig, node, "eu.math.add", "[1, {\"a\" : [2]}]");
@@ -62,9 +64,8 @@ START_TEST(call_reaches_the_function_by_its_own_name_and_its_result_comes_back)
     ck_assert_uint_eq(far.counters.from_link.by_result[CALL_RESULT_OK], 1);
     ck_assert_uint_eq(near.counters.to_link.in_flight + far.counters.from_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(error_of_the_function_itself_comes_back_as_it_is)
+TEST(error_of_the_function_itself_comes_back_as_it_is)
 {
     open_two_bridges();
     struct span id = rig_peer_call(&rig, node, "eu.math.add", "[]");
@@ -77,9 +78,8 @@ START_TEST(error_of_the_function_itself_comes_back_as_it_is)
     ck_assert_uint_eq(
         rig_link_stats(&rig, US, 0).counters.to_link.by_result[CALL_RESULT_FAILED], 1);
 }
-END_TEST
 
-START_TEST(call_cannot_reach_a_version_that_is_not_exported)
+TEST(call_cannot_reach_a_version_that_is_not_exported)
 {
     open_two_bridges();
     /* The same node serves version 2 under the same name: left to itself it would run that one. */
@@ -93,9 +93,8 @@ START_TEST(call_cannot_reach_a_version_that_is_not_exported)
     ck_assert(!version_satisfies((struct version){ .major = 2 }, &constraint));
     ck_assert(!version_satisfies((struct version){ .major = 1, .patch = 1 }, &constraint));
 }
-END_TEST
 
-START_TEST(call_never_reaches_a_node_whose_function_policy_keeps_in)
+TEST(call_never_reaches_a_node_whose_function_policy_keeps_in)
 {
     open_two_bridges();
     /* Before the other one in every order of choice, but internal. */
@@ -112,9 +111,8 @@ START_TEST(call_never_reaches_a_node_whose_function_policy_keeps_in)
     rig_peer_call(&rig, node, "eu.math.add", "[]");
     ck_assert_ptr_null(rig_peer_called(&rig, internal));
 }
-END_TEST
 
-START_TEST(lost_link_answers_near_calls_and_forgets_far_ones)
+TEST(lost_link_answers_near_calls_and_forgets_far_ones)
 {
     uint32_t far = open_with_far_eu();
     struct span id = rig_peer_call(&rig, node, "f", "[]");
@@ -135,9 +133,8 @@ START_TEST(lost_link_answers_near_calls_and_forgets_far_ones)
     ck_assert_uint_eq(rig_far_heard(&rig, next, LINK_FRAME_REPLY, &frame), 0);
     expect_near_error("lost", id, CALL_LINK_DOWN, "us-1", "near");
 }
-END_TEST
 
-START_TEST(near_call_without_a_reply_is_deadline_exceeded_and_a_late_one_ignored)
+TEST(near_call_without_a_reply_is_deadline_exceeded_and_a_late_one_ignored)
 {
     uint32_t far = open_with_far_eu();
     struct span id = rig_peer_call(&rig, node, "f", "[]");
@@ -155,9 +152,8 @@ START_TEST(near_call_without_a_reply_is_deadline_exceeded_and_a_late_one_ignored
     expect_near_error("late", id, CALL_DEADLINE_EXCEEDED, "us-1", "near");
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.by_result[CALL_RESULT_OK], 0);
 }
-END_TEST
 
-START_TEST(reply_counts_only_on_the_link_that_was_called)
+TEST(reply_counts_only_on_the_link_that_was_called)
 {
     uint32_t far = open_with_far_eu();
     uint32_t other = rig_far_join(&rig, US, "ap", "ap-1");
@@ -171,7 +167,6 @@ START_TEST(reply_counts_only_on_the_link_that_was_called)
     far_replies(far, call_id, LINK_REPLY_OK, 0, SPAN("\"again\""));
     expect_result(id, "\"true\"");
 }
-END_TEST
 
 static const struct reply_case {
     const char *name;
@@ -197,7 +192,7 @@ static const struct reply_case {
         "far" },
 };
 
-START_TEST(reply_that_is_no_result_is_an_error_that_says_who_and_why)
+TEST_LOOP(reply_that_is_no_result_is_an_error_that_says_who_and_why, 0, COUNT_OF(reply_cases))
 {
     const struct reply_case *c = &reply_cases[_i];
     uint32_t far = open_with_far_eu();
@@ -207,7 +202,6 @@ START_TEST(reply_that_is_no_result_is_an_error_that_says_who_and_why)
     uint32_t index = call_result_index(c->want);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.to_link.by_result[index], 1);
 }
-END_TEST
 
 static const struct huge_case {
     const char *name;
@@ -219,7 +213,7 @@ static const struct huge_case {
     { "a result", LINK_REPLY_OK, 0 },
 };
 
-START_TEST(huge_reply_is_answered_all_the_same)
+TEST_LOOP(huge_reply_is_answered_all_the_same, 0, COUNT_OF(huge_cases))
 {
     const struct huge_case *c = &huge_cases[_i];
     uint32_t far = open_with_far_eu();
@@ -235,9 +229,8 @@ START_TEST(huge_reply_is_answered_all_the_same)
         expect_near_error(c->name, id, call_code_from_wire(c->code), "eu-1", "far");
     }
 }
-END_TEST
 
-START_TEST(congested_link_is_overloaded_for_the_caller)
+TEST(congested_link_is_overloaded_for_the_caller)
 {
     uint32_t far = open_with_far_eu();
     congest(far, EVENT_CONGESTED);
@@ -247,9 +240,8 @@ START_TEST(congested_link_is_overloaded_for_the_caller)
     rig_peer_call(&rig, node, "f", "[]");
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_CALL, &frame), 1);
 }
-END_TEST
 
-START_TEST(draining_far_side_takes_no_new_calls_and_finishes_old_ones)
+TEST(draining_far_side_takes_no_new_calls_and_finishes_old_ones)
 {
     uint32_t far = open_with_far_eu();
     struct span old = rig_peer_call(&rig, node, "f", "[]");
@@ -261,17 +253,15 @@ START_TEST(draining_far_side_takes_no_new_calls_and_finishes_old_ones)
     far_replies(far, call_id, LINK_REPLY_OK, 0, SPAN("1"));
     expect_result(old, "1");
 }
-END_TEST
 
-START_TEST(function_that_is_not_offered_is_not_found)
+TEST(function_that_is_not_offered_is_not_found)
 {
     open_with_far_eu();
     struct span id = rig_peer_call(&rig, node, "nothing", "[]");
     expect_near_error("nothing", id, CALL_NOT_FOUND, "us-1", "near");
 }
-END_TEST
 
-START_TEST(stop_finishes_calls_under_way_and_refuses_new_ones)
+TEST(stop_finishes_calls_under_way_and_refuses_new_ones)
 {
     uint32_t far = open_with_far_eu();
     struct span old = rig_peer_call(&rig, node, "f", "[]");
@@ -300,9 +290,8 @@ START_TEST(stop_finishes_calls_under_way_and_refuses_new_ones)
     ck_assert(rig.bridges[US].finished);
     ck_assert(rig.conns[far].closing);
 }
-END_TEST
 
-START_TEST(stop_does_not_wait_for_ever)
+TEST(stop_does_not_wait_for_ever)
 {
     uint32_t far = open_with_far_eu();
     struct span id = rig_peer_call(&rig, node, "f", "[]");
@@ -316,44 +305,10 @@ START_TEST(stop_does_not_wait_for_ever)
     ck_assert_ptr_nonnull(answer);
     ck_assert(!answer->success);
 }
-END_TEST
 
-START_TEST(engine_that_ends_with_calls_under_way_leaves_nothing_behind)
+TEST(engine_that_ends_with_calls_under_way_leaves_nothing_behind)
 {
     uint32_t far = open_with_far_eu();
     rig_peer_call(&rig, node, "f", "[]");
     far_calls(far, &plain_call);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_calls");
-    TCase *tcase = tcase_create("calls");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, call_reaches_the_function_by_its_own_name_and_its_result_comes_back);
-    tcase_add_test(tcase, error_of_the_function_itself_comes_back_as_it_is);
-    tcase_add_test(tcase, call_cannot_reach_a_version_that_is_not_exported);
-    tcase_add_test(tcase, call_never_reaches_a_node_whose_function_policy_keeps_in);
-    tcase_add_test(tcase, lost_link_answers_near_calls_and_forgets_far_ones);
-    tcase_add_test(tcase, near_call_without_a_reply_is_deadline_exceeded_and_a_late_one_ignored);
-    tcase_add_test(tcase, reply_counts_only_on_the_link_that_was_called);
-    tcase_add_loop_test(tcase, reply_that_is_no_result_is_an_error_that_says_who_and_why, 0,
-        (int)COUNT_OF(reply_cases));
-    tcase_add_loop_test(tcase, huge_reply_is_answered_all_the_same, 0, (int)COUNT_OF(huge_cases));
-    tcase_add_test(tcase, congested_link_is_overloaded_for_the_caller);
-    tcase_add_test(tcase, draining_far_side_takes_no_new_calls_and_finishes_old_ones);
-    tcase_add_test(tcase, function_that_is_not_offered_is_not_found);
-    tcase_add_test(tcase, stop_finishes_calls_under_way_and_refuses_new_ones);
-    tcase_add_test(tcase, stop_does_not_wait_for_ever);
-    tcase_add_test(tcase, engine_that_ends_with_calls_under_way_leaves_nothing_behind);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,6 +4,9 @@
 
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static bool
 is_fallback(const char *name)
@@ -23,7 +26,7 @@ static const struct {
     { { .name = "model", .resources = LIST(T("data-us"), T("data-eu")) }, true },
 };
 
-START_TEST(local_function_hides_only_an_import_that_it_covers)
+TEST_LOOP(local_function_hides_only_an_import_that_it_covers, 0, COUNT_OF(overlaps))
 {
     const struct rib_route model = {
         .route_id = 2, .name = "model", .resources = LIST(T("data-eu"))
@@ -36,9 +39,8 @@ START_TEST(local_function_hides_only_an_import_that_it_covers)
     rig_peer_retract(&rig, node, overlaps[_i].local);
     ck_assert(!is_fallback("model"));
 }
-END_TEST
 
-START_TEST(added_resource_does_not_reach_the_provider)
+TEST(added_resource_does_not_reach_the_provider)
 {
     const struct policy_rule_source add[] = {
         { .id = T("add"), .add_resources = LIST(T("us")), .action = POLICY_ACCEPT }
@@ -49,11 +51,10 @@ START_TEST(added_resource_does_not_reach_the_provider)
     far_calls(far, &plain_call);
     ck_assert_uint_eq(rig_peer_called(&rig, node)->resources.count, 0);
 }
-END_TEST
 
 static const uint32_t weights[] = { 0, 10, 50, 75 };
 
-START_TEST(weights_split_calls_between_equal_links)
+TEST_LOOP(weights_split_calls_between_equal_links, 0, COUNT_OF(weights))
 {
     const struct policy_rule_source split[] = {
         { .id = T("eu"),
@@ -71,24 +72,4 @@ START_TEST(weights_split_calls_between_equal_links)
     }
     int sent = (int)rig_far_heard(&rig, eu, LINK_FRAME_CALL, &frame);
     ck_assert_int_le(abs(sent - (int)weights[_i]), weights[_i] == 0 ? 0 : 2);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_choice");
-    TCase *tcase = tcase_create("bridge_choice");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, local_function_hides_only_an_import_that_it_covers, 0, COUNT_OF(overlaps));
-    tcase_add_test(tcase, added_resource_does_not_reach_the_provider);
-    tcase_add_loop_test(tcase, weights_split_calls_between_equal_links, 0, COUNT_OF(weights));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

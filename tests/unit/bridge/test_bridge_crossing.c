@@ -6,6 +6,9 @@
 #include "bridge/protocol/link_codec.h"
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define TRACE "-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
@@ -68,7 +71,7 @@ call_with(struct span traceparent, struct span tracestate, struct span args)
     rig_peer_say(&rig, node);
 }
 
-START_TEST(next_bridge_decodes_whatever_a_cluster_says)
+TEST_LOOP(next_bridge_decodes_whatever_a_cluster_says, 0, 150)
 {
     const struct span values[] = { SPAN("[]"), SPAN("[\"\\u0000\x7f\\ud800\"]"),
         SPAN("[1e999,\n{}]") };
@@ -102,10 +105,9 @@ START_TEST(next_bridge_decodes_whatever_a_cluster_says)
         ck_assert_uint_eq(rig_link_stats(&rig, i, 0).session->flaps, 0);
     }
 }
-END_TEST
 
 /* Released bridges send no hop record with an error. */
-START_TEST(a_trace_has_the_far_bridge_that_refuses_without_a_record)
+TEST(a_trace_has_the_far_bridge_that_refuses_without_a_record)
 {
     struct link_hop hop;
     uint32_t far = open_with_far_eu();
@@ -117,18 +119,16 @@ START_TEST(a_trace_has_the_far_bridge_that_refuses_without_a_record)
     ck_assert(link_hop_next(&hops, &hop) && span_is(hop.bridge, "eu-1"));
     ck_assert_uint_eq(hops.size, 0);
 }
-END_TEST
 
-START_TEST(tracestate_crosses_the_link)
+TEST(tracestate_crosses_the_link)
 {
     uint32_t far = open_with_far_eu();
     odd_per_mille = 0;
     call_with(SPAN("00" TRACE), SPAN("a=1,b=2"), SPAN("[]"));
     ck_assert(span_is(far_called(far)->tracestate, "a=1,b=2"));
 }
-END_TEST
 
-START_TEST(call_that_cannot_be_decoded_fails_alone)
+TEST(call_that_cannot_be_decoded_fails_alone)
 {
     const struct span path = SPAN("e\x01u");
     uint32_t far = open_with_far_eu();
@@ -141,9 +141,8 @@ START_TEST(call_that_cannot_be_decoded_fails_alone)
     ck_assert_int_eq(link_stats().state, LINK_UP);
     ck_assert_uint_eq(link_stats().session->sequence_received, 3);
 }
-END_TEST
 
-START_TEST(call_that_never_left_is_reported_as_not_executed)
+TEST(call_that_never_left_is_reported_as_not_executed)
 {
     rig_disconnect(&rig, open_lasting(), SPAN("reset"));
     rig_run(&rig);
@@ -153,9 +152,8 @@ START_TEST(call_that_never_left_is_reported_as_not_executed)
     struct span error = rig_peer_answered(&rig, node, id)->error;
     ck_assert_ptr_nonnull(memmem(error.data, error.size, "\"executed\":false", 16));
 }
-END_TEST
 
-START_TEST(drain_waits_for_a_call_with_a_long_timeout)
+TEST(drain_waits_for_a_call_with_a_long_timeout)
 {
     struct policy_rule_source slow = RULE_ALL;
     slow.limits.timeout_ns = 120 * SEC_NS;
@@ -169,27 +167,4 @@ START_TEST(drain_waits_for_a_call_with_a_long_timeout)
     ck_assert_uint_eq(
         instant_between(rig.now.mono, rig.bridges[US].bridge->links[0].admin.drain_until),
         120 * SEC_NS);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_crossing");
-    TCase *tcase = tcase_create("bridge_crossing");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, next_bridge_decodes_whatever_a_cluster_says, 0, 150);
-    tcase_add_test(tcase, a_trace_has_the_far_bridge_that_refuses_without_a_record);
-    tcase_add_test(tcase, tracestate_crosses_the_link);
-    tcase_add_test(tcase, call_that_cannot_be_decoded_fails_alone);
-    tcase_add_test(tcase, call_that_never_left_is_reported_as_not_executed);
-    tcase_add_test(tcase, drain_waits_for_a_call_with_a_long_timeout);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_damping.c - links and functions that flap: what counts as a flap, what it costs, and when it is over. */
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
 
 #include <stdlib.h>
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define MINUTE_NS (60 * SEC_NS)
 
@@ -67,7 +70,7 @@ pass_alive(uint32_t far, uint64_t duration_ns)
     }
 }
 
-START_TEST(link_that_flaps_is_the_last_choice_until_it_has_been_quiet)
+TEST(link_that_flaps_is_the_last_choice_until_it_has_been_quiet)
 {
     uint32_t far = open_with_two_ways();
     for (uint32_t i = 1; i <= 2; i++) {
@@ -92,9 +95,8 @@ START_TEST(link_that_flaps_is_the_last_choice_until_it_has_been_quiet)
     ck_assert_uint_le(link_stats().penalty, 1000);
     ck_assert_uint_ge(link_stats().penalty, 999);
 }
-END_TEST
 
-START_TEST(damped_link_serves_what_nobody_else_brings)
+TEST(damped_link_serves_what_nobody_else_brings)
 {
     rig.link_damping = damping;
     uint32_t far = open_with_far_eu();
@@ -111,9 +113,8 @@ START_TEST(damped_link_serves_what_nobody_else_brings)
     rig_far_send(&rig, far, &reply);
     ck_assert(span_is(rig_peer_answered(&rig, node, call)->result, "2"));
 }
-END_TEST
 
-START_TEST(break_after_which_the_session_goes_on_is_no_flap)
+TEST(break_after_which_the_session_goes_on_is_no_flap)
 {
     rig.resume_window_ns = WINDOW_NS;
     uint32_t far = open_with_two_ways();
@@ -129,9 +130,8 @@ START_TEST(break_after_which_the_session_goes_on_is_no_flap)
     ck_assert_uint_eq(link_stats().penalty, 0);
     ck_assert_uint_eq(way_of_f(), 0);
 }
-END_TEST
 
-START_TEST(session_that_was_to_go_on_and_did_not_is_one_flap)
+TEST(session_that_was_to_go_on_and_did_not_is_one_flap)
 {
     rig.resume_window_ns = WINDOW_NS;
     uint32_t far = open_with_two_ways();
@@ -147,9 +147,8 @@ START_TEST(session_that_was_to_go_on_and_did_not_is_one_flap)
     rig_far_join(&rig, US, "eu", "eu-1");
     ck_assert_uint_lt(link_stats().penalty, 2000);
 }
-END_TEST
 
-START_TEST(function_that_flaps_is_gone_until_it_has_been_quiet)
+TEST(function_that_flaps_is_gone_until_it_has_been_quiet)
 {
     rig.function_damping = damping;
     uint32_t far = open_with_far_eu();
@@ -168,9 +167,8 @@ START_TEST(function_that_flaps_is_gone_until_it_has_been_quiet)
     ck_assert_uint_eq(link_stats().import_damped, 0);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).functions_offered, 1);
 }
-END_TEST
 
-START_TEST(far_side_is_told_of_changes_at_most_once_an_interval)
+TEST(far_side_is_told_of_changes_at_most_once_an_interval)
 {
     rig.advertisement_interval_ns = 5 * SEC_NS;
     uint32_t far = open_with_far_eu();
@@ -186,9 +184,8 @@ START_TEST(far_side_is_told_of_changes_at_most_once_an_interval)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), before + 1);
     ck_assert_uint_eq(frame.announce.routes[0].advertisement.tags.count, 2);
 }
-END_TEST
 
-START_TEST(renewed_advertisement_is_not_announced_again)
+TEST(renewed_advertisement_is_not_announced_again)
 {
     uint32_t far = open_with_far_eu();
     uint32_t before = rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame);
@@ -198,9 +195,8 @@ START_TEST(renewed_advertisement_is_not_announced_again)
     }
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), before);
 }
-END_TEST
 
-START_TEST(without_damping_no_link_is_damped)
+TEST(without_damping_no_link_is_damped)
 {
     uint32_t far = open_with_far_eu();
     for (uint32_t i = 0; i < 10; i++) {
@@ -208,27 +204,4 @@ START_TEST(without_damping_no_link_is_damped)
     }
     ck_assert(!link_stats().damped);
     ck_assert_uint_eq(link_stats().penalty, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_damping");
-    TCase *tcase = tcase_create("links");
-    suite_add_tcase(suite, tcase);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, link_that_flaps_is_the_last_choice_until_it_has_been_quiet);
-    tcase_add_test(tcase, damped_link_serves_what_nobody_else_brings);
-    tcase_add_test(tcase, break_after_which_the_session_goes_on_is_no_flap);
-    tcase_add_test(tcase, session_that_was_to_go_on_and_did_not_is_one_flap);
-    tcase_add_test(tcase, function_that_flaps_is_gone_until_it_has_been_quiet);
-    tcase_add_test(tcase, far_side_is_told_of_changes_at_most_once_an_interval);
-    tcase_add_test(tcase, renewed_advertisement_is_not_announced_again);
-    tcase_add_test(tcase, without_damping_no_link_is_damped);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -7,6 +7,9 @@
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_routes.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static bool
 says_not_run(struct span call)
@@ -15,7 +18,7 @@ says_not_run(struct span call)
         rig.bridges[US].bridge->member, rig_peer_answered(&rig, node, call)->error);
 }
 
-START_TEST(working_link_beats_a_preferred_one_that_is_cut)
+TEST_LOOP(working_link_beats_a_preferred_one_that_is_cut, 0, 3)
 {
     open_pair(plain);
     cut(EU_1);
@@ -28,9 +31,8 @@ START_TEST(working_link_beats_a_preferred_one_that_is_cut)
     }
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
 }
-END_TEST
 
-START_TEST(call_by_name_takes_another_offer_that_fits)
+TEST_LOOP(call_by_name_takes_another_offer_that_fits, 0, 2)
 {
     open_links(all, all);
     announce(EU_1, 2, (struct rib_route){ .route_id = 1, .name = "f", .resources = LIST(T("a")) });
@@ -39,7 +41,6 @@ START_TEST(call_by_name_takes_another_offer_that_fits)
     rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_uint_eq(heard(_i == 0 ? AP : EU_1, LINK_FRAME_CALL), 1);
 }
-END_TEST
 
 /* The far bridge was killed. Its next process announces the route before the end of its table. */
 static void
@@ -52,7 +53,7 @@ come_back(uint32_t link, struct rib_route route)
     rig_pass(&rig, 10 * MS_NS);
 }
 
-START_TEST(call_that_was_never_sent_uses_the_new_session)
+TEST(call_that_was_never_sent_uses_the_new_session)
 {
     open_links(all, all);
     announce(EU_1, 2, plain);
@@ -71,9 +72,8 @@ START_TEST(call_that_was_never_sent_uses_the_new_session)
     expect_near_error("sent", sent, CALL_LINK_DOWN, "us-1", "near");
     ck_assert(!says_not_run(sent));
 }
-END_TEST
 
-START_TEST(held_calls_were_admitted_when_they_came)
+TEST(held_calls_were_admitted_when_they_came)
 {
     static const struct policy_rule_source slow[] = {
         { .id = T("slow"),
@@ -92,9 +92,8 @@ START_TEST(held_calls_were_admitted_when_they_came)
     come_back(EU_1, plain);
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 3);
 }
-END_TEST
 
-START_TEST(held_call_takes_another_link_that_comes_up)
+TEST(held_call_takes_another_link_that_comes_up)
 {
     open_links(all, all);
     announce(EU_1, 2, plain);
@@ -107,7 +106,6 @@ START_TEST(held_call_takes_another_link_that_comes_up)
     ck_assert_uint_eq(rig_link_stats(&rig, US, AP).counters.to_link.in_flight, 300);
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
-END_TEST
 
 /* The session of a link that was cut goes on. */
 static void
@@ -118,7 +116,7 @@ resume(uint32_t link)
         rig_link_stats(&rig, US, link).session->sequence_sent);
 }
 
-START_TEST(result_of_the_link_that_a_call_has_left_reaches_the_caller)
+TEST_LOOP(result_of_the_link_that_a_call_has_left_reaches_the_caller, 0, 3)
 {
     open_pair(idempotent);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -137,9 +135,8 @@ START_TEST(result_of_the_link_that_a_call_has_left_reaches_the_caller)
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, EU_2).counters.to_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(held_call_gets_the_timeout_of_the_rule_that_carries_it)
+TEST(held_call_gets_the_timeout_of_the_rule_that_carries_it)
 {
     static const struct policy_rule_source hurried[] = {
         { .id = T("hurried"), .limits = { .timeout_ns = 2 * SEC_NS }, .action = POLICY_ACCEPT },
@@ -152,9 +149,8 @@ START_TEST(held_call_gets_the_timeout_of_the_rule_that_carries_it)
     rig_pass(&rig, 10 * MS_NS);
     ck_assert_uint_le(far_called(far[EU_1])->timeout_ms, 2000);
 }
-END_TEST
 
-START_TEST(call_that_may_have_run_is_never_reported_as_not_executed)
+TEST(call_that_may_have_run_is_never_reported_as_not_executed)
 {
     open_pair(idempotent);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -164,9 +160,8 @@ START_TEST(call_that_may_have_run_is_never_reported_as_not_executed)
     expect_near_error("repeat", call, CALL_LINK_DOWN, "eu-2", "far");
     ck_assert(!says_not_run(call));
 }
-END_TEST
 
-START_TEST(overloaded_function_is_reported_as_not_executed_and_not_waited_for)
+TEST(overloaded_function_is_reported_as_not_executed_and_not_waited_for)
 {
     open_pair(plain);
     cut(EU_2);
@@ -175,9 +170,8 @@ START_TEST(overloaded_function_is_reported_as_not_executed_and_not_waited_for)
     expect_near_error("overload", call, CALL_OVERLOADED, "eu-1", "far");
     ck_assert(says_not_run(call));
 }
-END_TEST
 
-START_TEST(call_of_an_overloaded_function_takes_another_working_link)
+TEST(call_of_an_overloaded_function_takes_another_working_link)
 {
     open_pair(plain);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -186,11 +180,10 @@ START_TEST(call_of_an_overloaded_function_takes_another_working_link)
     expect_near_error("overload", call, CALL_OVERLOADED, "eu-2", "far");
     ck_assert(says_not_run(call));
 }
-END_TEST
 
 /* With hubs. */
 
-START_TEST(hub_is_told_whether_the_caller_has_another_way)
+TEST(hub_is_told_whether_the_caller_has_another_way)
 {
     open_pair(behind);
     rig_peer_call_target(&rig, node, "f", "[1]", "sa");
@@ -199,9 +192,8 @@ START_TEST(hub_is_told_whether_the_caller_has_another_way)
     refuse_unexecuted(EU_1, CALL_LINK_DOWN);
     ck_assert(!far_called(far[EU_2])->has_other_way);
 }
-END_TEST
 
-START_TEST(hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails)
+TEST(hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails)
 {
     open_pair(behind);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -212,9 +204,8 @@ START_TEST(hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails)
     refuse_unexecuted(EU_1, CALL_LINK_DOWN);
     expect_near_error("refused twice", call, CALL_LINK_DOWN, "eu-1", "far");
 }
-END_TEST
 
-START_TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
+TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
 {
     struct rib_route lost = behind;
     lost.unreachable = true;
@@ -227,7 +218,6 @@ START_TEST(preferred_hub_that_has_lost_its_way_is_the_last_choice)
     rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
 }
-END_TEST
 
 /* As a hub. */
 
@@ -238,7 +228,7 @@ is_announced_unreachable(void)
     return frame.announce.routes[0].advertisement.unreachable;
 }
 
-START_TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
+TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
 {
     open_links(through, all);
     announce(EU_1, 2, plain);
@@ -254,7 +244,6 @@ START_TEST(hub_without_a_way_refuses_or_holds_and_tells_its_partners)
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 1);
     ck_assert(!is_announced_unreachable());
 }
-END_TEST
 
 /* eu-1 refuses with `first`. eu-2 is cut, or refuses with remote_failed. */
 static const struct {
@@ -268,7 +257,7 @@ static const struct {
 };
 
 /* Only link_down and draining let the caller come back, and ask the hub to hold the call. */
-START_TEST(hub_that_expects_a_way_hides_the_refusal_of_its_other_route)
+TEST_LOOP(hub_that_expects_a_way_hides_the_refusal_of_its_other_route, 0, COUNT_OF(refusals))
 {
     open_pair(refusals[_i].first == CALL_LINK_DOWN ? behind : plain);
     if (refusals[_i].is_second_cut) {
@@ -283,9 +272,8 @@ START_TEST(hub_that_expects_a_way_hides_the_refusal_of_its_other_route)
     ck_assert(frame.reply.not_run);
     ck_assert_uint_eq(frame.reply.code, refusals[_i].passed_on);
 }
-END_TEST
 
-START_TEST(calls_in_transit_are_spread_over_the_far_bridges)
+TEST(calls_in_transit_are_spread_over_the_far_bridges)
 {
     open_links(through, all);
     announce(EU_1, 2, plain);
@@ -295,9 +283,8 @@ START_TEST(calls_in_transit_are_spread_over_the_far_bridges)
     }
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 3);
 }
-END_TEST
 
-START_TEST(call_in_transit_takes_only_imports_that_the_export_rule_accepts)
+TEST_LOOP(call_in_transit_takes_only_imports_that_the_export_rule_accepts, 0, 3)
 {
     const struct policy_rule_source public_only[] = {
         { .id = T("public"),
@@ -322,7 +309,6 @@ START_TEST(call_in_transit_takes_only_imports_that_the_export_rule_accepts)
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), _i == 2);
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), _i != 2);
 }
-END_TEST
 
 /* eu-1 announces a route of sa. The other import differs as the row says. */
 static const struct {
@@ -339,7 +325,8 @@ static const struct {
     { { .tags = LIST(T("experimental")) }, ROUTE_ANY_ORIGIN, false },
 };
 
-START_TEST(call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allows)
+TEST_LOOP(
+    call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allows, 0, COUNT_OF(detours))
 {
     struct rib_route other = detours[_i].other;
     other.route_id = 1;
@@ -354,10 +341,9 @@ START_TEST(call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allow
     refuse_unexecuted(EU_1, CALL_DRAINING);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), detours[_i].is_taken);
 }
-END_TEST
 
 /* ap announces the function that it is offered in transit, and asks for its own route with a path that omits ap. */
-START_TEST(call_with_a_false_path_does_not_return_to_its_sender)
+TEST(call_with_a_false_path_does_not_return_to_its_sender)
 {
     struct link_frame sent = { .type = LINK_FRAME_CALL,
         .call = { .call_id = 7,
@@ -376,9 +362,8 @@ START_TEST(call_with_a_false_path_does_not_return_to_its_sender)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_INVALID);
 }
-END_TEST
 
-START_TEST(call_is_as_free_as_the_rules_on_its_way_allow)
+TEST_LOOP(call_is_as_free_as_the_rules_on_its_way_allow, 0, 3)
 {
     const struct policy_rule_source rules[] = {
         [ROUTE_AS_ANNOUNCED] = { .id = T("path"),
@@ -398,9 +383,8 @@ START_TEST(call_is_as_free_as_the_rules_on_its_way_allow)
     call_in_transit(AP, (struct link_call){ .call_id = 7, .freedom = ROUTE_ANY_ORIGIN });
     ck_assert_int_eq(far_called(far[EU_1])->freedom, _i);
 }
-END_TEST
 
-START_TEST(call_for_another_federation_runs_neither_here_nor_elsewhere)
+TEST_LOOP(call_for_another_federation_runs_neither_here_nor_elsewhere, 0, 2)
 {
     open_links(through, all);
     if (_i == 0) {
@@ -412,9 +396,8 @@ START_TEST(call_for_another_federation_runs_neither_here_nor_elsewhere)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(frame.reply.code == CALL_NOT_FOUND && frame.reply.not_run);
 }
-END_TEST
 
-START_TEST(same_id_of_two_partners_leaves_as_two_ids)
+TEST(same_id_of_two_partners_leaves_as_two_ids)
 {
     uint8_t first[LINK_CALL_ID_SIZE];
     open_pair(idempotent);
@@ -424,9 +407,8 @@ START_TEST(same_id_of_two_partners_leaves_as_two_ids)
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 2);
     ck_assert_int_ne(memcmp(first, frame.call.id.data, sizeof(first)), 0);
 }
-END_TEST
 
-START_TEST(held_call_in_transit_is_checked_before_it_turns_to_a_node)
+TEST(held_call_in_transit_is_checked_before_it_turns_to_a_node)
 {
     open_links(through, all);
     announce(EU_1, 2, plain);
@@ -441,9 +423,8 @@ START_TEST(held_call_in_transit_is_checked_before_it_turns_to_a_node)
     ck_assert(span_is(rig_peer_called(&rig, node)->args, "[1]"));
     ck_assert_uint_eq(node->call_count, 1);
 }
-END_TEST
 
-START_TEST(tag_that_an_export_rule_adds_is_not_demanded_of_providers)
+TEST_LOOP(tag_that_an_export_rule_adds_is_not_demanded_of_providers, 0, 2)
 {
     const struct policy_rule_source tagging[] = {
         { .id = T("tagging"),
@@ -460,9 +441,8 @@ START_TEST(tag_that_an_export_rule_adds_is_not_demanded_of_providers)
     call_in_transit(AP, (struct link_call){ .call_id = 7, .id = SPAN("0123456789abcdef") });
     ck_assert(_i == 0 ? heard(EU_1, LINK_FRAME_CALL) == 1 : rig_peer_called(&rig, node) != NULL);
 }
-END_TEST
 
-START_TEST(retry_of_an_import_rule_repeats_no_call_on_a_node)
+TEST(retry_of_an_import_rule_repeats_no_call_on_a_node)
 {
     static const struct policy_rule_source retrying[] = {
         { .id = T("all"), .retries = 1, .action = POLICY_ACCEPT },
@@ -474,9 +454,8 @@ START_TEST(retry_of_an_import_rule_repeats_no_call_on_a_node)
     cut(EU_1);
     ck_assert_ptr_null(rig_peer_called(&rig, node));
 }
-END_TEST
 
-START_TEST(duplicates_are_few_and_held_to_the_limits_of_their_rule)
+TEST(duplicates_are_few_and_held_to_the_limits_of_their_rule)
 {
     static const struct policy_rule_source strict[] = {
         { .id = T("strict"),
@@ -499,9 +478,8 @@ START_TEST(duplicates_are_few_and_held_to_the_limits_of_their_rule)
                           .counters.from_link.by_result[call_result_index(CALL_PAYLOAD_TOO_LARGE)],
         CALL_LINKS_MAX);
 }
-END_TEST
 
-START_TEST(compression_off_travels_with_the_route)
+TEST_LOOP(compression_off_travels_with_the_route, 0, 4)
 {
     static const struct policy_rule_source secret[] = {
         { .id = T("secret"), .transit = true, .uncompressed = true, .action = POLICY_ACCEPT },
@@ -515,51 +493,4 @@ START_TEST(compression_off_travels_with_the_route)
     ck_assert_int_eq(frame.announce.routes[0].advertisement.uncompressed, _i < 3);
     call_in_transit(AP, (struct link_call){ .call_id = 7 });
     ck_assert_int_eq(far_called(far[EU_1])->uncompressed, _i < 3);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_dispatch");
-    TCase *tcase = tcase_create("bridge_dispatch");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, working_link_beats_a_preferred_one_that_is_cut, 0, 3);
-    tcase_add_loop_test(tcase, call_by_name_takes_another_offer_that_fits, 0, 2);
-    tcase_add_test(tcase, call_that_was_never_sent_uses_the_new_session);
-    tcase_add_test(tcase, held_calls_were_admitted_when_they_came);
-    tcase_add_test(tcase, held_call_takes_another_link_that_comes_up);
-    tcase_add_loop_test(tcase, result_of_the_link_that_a_call_has_left_reaches_the_caller, 0, 3);
-    tcase_add_test(tcase, held_call_gets_the_timeout_of_the_rule_that_carries_it);
-    tcase_add_loop_test(tcase, tag_that_an_export_rule_adds_is_not_demanded_of_providers, 0, 2);
-    tcase_add_test(tcase, retry_of_an_import_rule_repeats_no_call_on_a_node);
-    tcase_add_test(tcase, duplicates_are_few_and_held_to_the_limits_of_their_rule);
-    tcase_add_test(tcase, call_that_may_have_run_is_never_reported_as_not_executed);
-    tcase_add_test(tcase, overloaded_function_is_reported_as_not_executed_and_not_waited_for);
-    tcase_add_test(tcase, hub_is_told_whether_the_caller_has_another_way);
-    tcase_add_test(tcase, hub_that_refused_for_another_way_is_asked_to_hold_when_that_fails);
-    tcase_add_test(tcase, preferred_hub_that_has_lost_its_way_is_the_last_choice);
-    tcase_add_test(tcase, hub_without_a_way_refuses_or_holds_and_tells_its_partners);
-    tcase_add_loop_test(
-        tcase, hub_that_expects_a_way_hides_the_refusal_of_its_other_route, 0, COUNT_OF(refusals));
-    tcase_add_test(tcase, calls_in_transit_are_spread_over_the_far_bridges);
-    tcase_add_loop_test(
-        tcase, call_in_transit_takes_only_imports_that_the_export_rule_accepts, 0, 3);
-    tcase_add_loop_test(tcase,
-        call_in_transit_leaves_the_announced_route_as_far_as_its_caller_allows, 0,
-        COUNT_OF(detours));
-    tcase_add_test(tcase, call_with_a_false_path_does_not_return_to_its_sender);
-    tcase_add_loop_test(tcase, call_is_as_free_as_the_rules_on_its_way_allow, 0, 3);
-    tcase_add_test(tcase, call_of_an_overloaded_function_takes_another_working_link);
-    tcase_add_loop_test(tcase, call_for_another_federation_runs_neither_here_nor_elsewhere, 0, 2);
-    tcase_add_test(tcase, same_id_of_two_partners_leaves_as_two_ids);
-    tcase_add_test(tcase, held_call_in_transit_is_checked_before_it_turns_to_a_node);
-    tcase_add_loop_test(tcase, compression_off_travels_with_the_route, 0, 4);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

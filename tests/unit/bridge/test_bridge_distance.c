@@ -5,6 +5,9 @@
 #include <stdlib.h>
 
 #include "bridge/rib/rib_decide.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static uint32_t far_eu;
 static uint32_t far_ap;
@@ -66,25 +69,23 @@ answer_pings(uint64_t eu_ns, uint64_t ap_ns)
     rig_pass(&rig, RIG_KEEPALIVE_NS - last_ns);
 }
 
-START_TEST(far_side_that_is_nearer_is_chosen)
+TEST(far_side_that_is_nearer_is_chosen)
 {
     open_both();
     expect_chosen("ap", "bridge");
     answer_pings(MS_NS, 120 * MS_NS);
     expect_chosen("eu", "round_trip");
 }
-END_TEST
 
-START_TEST(small_differences_do_not_count)
+TEST(small_differences_do_not_count)
 {
     open_both();
     answer_pings(20 * MS_NS, 40 * MS_NS);
     expect_chosen("ap", "bridge");
 }
-END_TEST
 
 /* The smoothed round trip moves an eighth at a time, and the choice follows when it has left its band. */
-START_TEST(choice_follows_when_a_far_side_comes_nearer)
+TEST(choice_follows_when_a_far_side_comes_nearer)
 {
     open_both();
     answer_pings(120 * MS_NS, MS_NS);
@@ -93,23 +94,4 @@ START_TEST(choice_follows_when_a_far_side_comes_nearer)
         answer_pings(MS_NS, 120 * MS_NS);
     }
     expect_chosen("eu", "round_trip");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_distance");
-    TCase *tcase = tcase_create("distance");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, far_side_that_is_nearer_is_chosen);
-    tcase_add_test(tcase, small_differences_do_not_count);
-    tcase_add_test(tcase, choice_follows_when_a_far_side_comes_nearer);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_events.c - what a bridge tells of its links, failed calls, reloads and clocks. */
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
 
 #include <stdlib.h>
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct bridge_event *
 newest(enum bridge_event_kind kind)
@@ -40,7 +43,7 @@ say(enum link_verb verb)
     rig_run(&rig);
 }
 
-START_TEST(link_tells_why_it_went_and_who_wanted_it)
+TEST(link_tells_why_it_went_and_who_wanted_it)
 {
     uint32_t far = open_lasting();
     ck_assert_uint_eq(count_of(BRIDGE_EVENT_LINK), 1);
@@ -65,9 +68,8 @@ START_TEST(link_tells_why_it_went_and_who_wanted_it)
     expect_link("down", BRIDGE_WILL_FAR, "the far side says: the bridge is shutting down");
     ck_assert_uint_eq(count_of(BRIDGE_EVENT_LINK), 7);
 }
-END_TEST
 
-START_TEST(failed_call_tells_function_code_and_time)
+TEST(failed_call_tells_function_code_and_time)
 {
     uint32_t far = open_lasting();
     (void)rig_peer_call(&rig, node, "f", "[1]");
@@ -93,9 +95,8 @@ START_TEST(failed_call_tells_function_code_and_time)
     ck_assert_int_eq(event->code, CALL_DEADLINE_EXCEEDED);
     ck_assert_int_eq(event->direction, POLICY_EXPORT);
 }
-END_TEST
 
-START_TEST(many_failed_calls_are_counted)
+TEST(many_failed_calls_are_counted)
 {
     uint32_t far = open_lasting();
     struct rig_far_call late = plain_call;
@@ -113,9 +114,8 @@ START_TEST(many_failed_calls_are_counted)
     far_calls(far, &late);
     ck_assert_uint_eq(newest(BRIDGE_EVENT_CALL)->more, 0);
 }
-END_TEST
 
-START_TEST(clock_that_is_set_is_told)
+TEST(clock_that_is_set_is_told)
 {
     open_lasting();
     rig_pass(&rig, 10 * SEC_NS);
@@ -128,9 +128,8 @@ START_TEST(clock_that_is_set_is_told)
     ck_assert(span_is(event->text, "the clock was set 180.000 s forward"));
     ck_assert_uint_eq(event->session, SESSION_NONE);
 }
-END_TEST
 
-START_TEST(reloads_are_told_and_each_kind_keeps_its_last)
+TEST(reloads_are_told_and_each_kind_keeps_its_last)
 {
     open_lasting();
     for (uint32_t i = 0; i < BRIDGE_EVENTS_MAX + 10; i++) {
@@ -141,24 +140,4 @@ START_TEST(reloads_are_told_and_each_kind_keeps_its_last)
     ck_assert_str_eq(newest(BRIDGE_EVENT_RELOAD)->reason, "applied");
     ck_assert(span_is(newest(BRIDGE_EVENT_RELOAD)->text, "alice"));
     ck_assert_uint_eq(count_of(BRIDGE_EVENT_LINK), 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_events");
-    TCase *tcase = tcase_create("bridge_events");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, link_tells_why_it_went_and_who_wanted_it);
-    tcase_add_test(tcase, failed_call_tells_function_code_and_time);
-    tcase_add_test(tcase, many_failed_calls_are_counted);
-    tcase_add_test(tcase, clock_that_is_set_is_told);
-    tcase_add_test(tcase, reloads_are_told_and_each_kind_keeps_its_last);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

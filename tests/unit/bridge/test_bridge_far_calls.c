@@ -3,12 +3,14 @@
  * test_bridge_far_calls.c - calls that come in over a link: which reach a node, and what the far bridge is
  * told of the others.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
 #include "tests/support/bridge_congestion.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* The one reply that the far bridge has got says this code. */
 static void
@@ -52,7 +54,7 @@ static const struct refused_case {
     { "no kwargs", { 7, "ours", 5000, 4, LIST(T("eu")), "[]", "" }, CALL_INVALID },
 };
 
-START_TEST(call_that_may_not_come_in_is_answered_and_reaches_no_node)
+TEST_LOOP(call_that_may_not_come_in_is_answered_and_reaches_no_node, 0, COUNT_OF(refused_cases))
 {
     const struct refused_case *c = &refused_cases[_i];
     uint32_t far = open_with_far_eu();
@@ -61,10 +63,9 @@ START_TEST(call_that_may_not_come_in_is_answered_and_reaches_no_node)
     ck_assert_msg(rig_peer_called(&rig, node) == NULL, "%s: reached a node", c->name);
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
 }
-END_TEST
 
 /* What is larger than the far bridge takes is answered here, both ways, and the link lives on. */
-START_TEST(far_bridge_gets_no_larger_frame_than_it_takes)
+TEST(far_bridge_gets_no_larger_frame_than_it_takes)
 {
     rig.far_frame_size_max = (uint32_t)LINK_FRAME_SIZE_MIN;
     uint32_t far = open_with_far_eu();
@@ -84,9 +85,8 @@ START_TEST(far_bridge_gets_no_larger_frame_than_it_takes)
     expect_far_error("result", far, 7, CALL_PAYLOAD_TOO_LARGE);
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
 }
-END_TEST
 
-START_TEST(call_of_a_withdrawn_function_is_not_found)
+TEST(call_of_a_withdrawn_function_is_not_found)
 {
     uint32_t far = open_with_far_eu();
     ck_assert_uint_ne(route_of("ours"), 0);
@@ -94,9 +94,8 @@ START_TEST(call_of_a_withdrawn_function_is_not_found)
     far_calls(far, &plain_call);
     expect_far_error("withdrawn", far, 7, CALL_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(route_of_one_link_is_nothing_on_another)
+TEST(route_of_one_link_is_nothing_on_another)
 {
     const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, all, 1) },
         { "ap", NULL, rig_policy(&rig, NULL, 0, all, 1) } };
@@ -111,9 +110,8 @@ START_TEST(route_of_one_link_is_nothing_on_another)
     ck_assert_uint_eq(rig_far_heard(&rig, ap, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_NOT_FOUND);
 }
-END_TEST
 
-START_TEST(node_that_does_not_answer_is_deadline_exceeded_for_the_far_side)
+TEST(node_that_does_not_answer_is_deadline_exceeded_for_the_far_side)
 {
     uint32_t far = open_with_far_eu();
     far_calls(far, &plain_call);
@@ -123,9 +121,8 @@ START_TEST(node_that_does_not_answer_is_deadline_exceeded_for_the_far_side)
     rig_peer_answer(&rig, node, &call, true, SPAN("1"));
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
 }
-END_TEST
 
-START_TEST(node_that_breaks_off_is_remote_failed_for_the_far_side)
+TEST(node_that_breaks_off_is_remote_failed_for_the_far_side)
 {
     uint32_t far = open_with_far_eu();
     far_calls(far, &plain_call);
@@ -133,9 +130,8 @@ START_TEST(node_that_breaks_off_is_remote_failed_for_the_far_side)
     rig_run(&rig);
     expect_far_error("lost", far, 7, CALL_REMOTE_FAILED);
 }
-END_TEST
 
-START_TEST(node_that_is_not_connected_is_remote_failed_for_the_far_side)
+TEST(node_that_is_not_connected_is_remote_failed_for_the_far_side)
 {
     uint32_t far = open_with_far_eu();
     /* Told by another node: we know of the function, and have no connection to who serves it. */
@@ -150,9 +146,8 @@ START_TEST(node_that_is_not_connected_is_remote_failed_for_the_far_side)
     far_calls(far, &call);
     expect_far_error("absent", far, 7, CALL_REMOTE_FAILED);
 }
-END_TEST
 
-START_TEST(node_that_is_congested_is_overloaded_for_the_far_side)
+TEST(node_that_is_congested_is_overloaded_for_the_far_side)
 {
     uint32_t far = open_with_far_eu();
     congest_node_for(far);
@@ -162,9 +157,8 @@ START_TEST(node_that_is_congested_is_overloaded_for_the_far_side)
     far_calls(rig_far_join(&rig, US, "ap", "ap-1"), &plain_call_of_ap);
     ck_assert(span_is(rig_peer_called(&rig, node)->args, plain_call.args));
 }
-END_TEST
 
-START_TEST(arguments_that_the_node_would_not_accept_are_too_large)
+TEST(arguments_that_the_node_would_not_accept_are_too_large)
 {
     uint32_t far = open_with_far_eu();
     struct link_frame call = {
@@ -179,31 +173,4 @@ START_TEST(arguments_that_the_node_would_not_accept_are_too_large)
     call.call.args = long_json('[', ']', DIALED_MESSAGE_SIZE_MAX);
     rig_far_send(&rig, far, &call);
     expect_far_error("too large", far, 7, CALL_PAYLOAD_TOO_LARGE);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_far_calls");
-    TCase *tcase = tcase_create("calls");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, call_that_may_not_come_in_is_answered_and_reaches_no_node, 0,
-        (int)COUNT_OF(refused_cases));
-    tcase_add_test(tcase, far_bridge_gets_no_larger_frame_than_it_takes);
-    tcase_add_test(tcase, call_of_a_withdrawn_function_is_not_found);
-    tcase_add_test(tcase, route_of_one_link_is_nothing_on_another);
-    tcase_add_test(tcase, node_that_does_not_answer_is_deadline_exceeded_for_the_far_side);
-    tcase_add_test(tcase, node_that_breaks_off_is_remote_failed_for_the_far_side);
-    tcase_add_test(tcase, node_that_is_not_connected_is_remote_failed_for_the_far_side);
-    tcase_add_test(tcase, node_that_is_congested_is_overloaded_for_the_far_side);
-    tcase_add_test(tcase, arguments_that_the_node_would_not_accept_are_too_large);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

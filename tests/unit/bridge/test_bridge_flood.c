@@ -2,12 +2,12 @@
 /*
  * test_bridge_flood.c - a neighbour that announces far more than anybody else, and goes: what is left of it.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define FLOOD_COUNT (2048u * LINK_BATCH_MAX)
 #define NAME_SIZE   32u
@@ -32,6 +32,8 @@ tear_down(void)
 {
     ck_assert(rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static size_t
 memory_used(void)
@@ -94,7 +96,7 @@ fill_what_is_bounded(void)
     rig_pass(&rig, SEC_NS);
 }
 
-START_TEST(memory_comes_back_when_a_flood_is_over)
+TEST(memory_comes_back_when_a_flood_is_over)
 {
     fill_what_is_bounded();
     size_t before = memory_used();
@@ -106,23 +108,4 @@ START_TEST(memory_comes_back_when_a_flood_is_over)
     size_t again = flood();
     ck_assert_uint_le(again, most + most / 10);
     ck_assert_uint_le(memory_used(), after + after / 10);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_flood");
-    TCase *tcase = tcase_create("flood");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, memory_comes_back_when_a_flood_is_over);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

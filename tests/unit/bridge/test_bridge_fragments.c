@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_fragments.c - large results cross a link in the FRAGMENT frames of 0.2.0. The tests say when the connection has drained. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define FRAGMENT  ((size_t)100)
 #define FRAGMENTS 11 /* of `large` and the head of its REPLY */
@@ -75,7 +77,7 @@ drain_all(void)
     }
 }
 
-START_TEST(small_results_overtake_large_ones)
+TEST(small_results_overtake_large_ones)
 {
     open_pair(FRAGMENT);
     struct span first = call_for(large);
@@ -89,7 +91,6 @@ START_TEST(small_results_overtake_large_ones)
     drain_all();
     expect_result(second, large);
 }
-END_TEST
 
 /* At 1,000 bytes a second, a result like the last one takes about 2 s behind the one that waits. */
 static const struct {
@@ -104,7 +105,7 @@ static const struct {
     { "the call's is short", 500, 20 * SEC_NS, false },
 };
 
-START_TEST(result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout)
+TEST_LOOP(result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout, 0, COUNT_OF(times))
 {
     struct policy_rule_source rule = RULE_ALL;
     rule.limits.timeout_ns = times[_i].rule_ns;
@@ -123,16 +124,14 @@ START_TEST(result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout)
         expect_near_error(times[_i].name, call, CALL_OVERLOADED, "eu-1", "far");
     }
 }
-END_TEST
 
-START_TEST(far_side_without_the_feature_gets_whole_results)
+TEST(far_side_without_the_feature_gets_whole_results)
 {
     open_pair(0);
     expect_result(call_for(large), large);
 }
-END_TEST
 
-START_TEST(result_goes_on_where_the_connection_broke)
+TEST(result_goes_on_where_the_connection_broke)
 {
     open_pair(FRAGMENT);
     struct span call = call_for(large);
@@ -145,9 +144,8 @@ START_TEST(result_goes_on_where_the_connection_broke)
     drain_all();
     expect_result(call, large);
 }
-END_TEST
 
-START_TEST(new_session_knows_no_half_of_a_result)
+TEST(new_session_knows_no_half_of_a_result)
 {
     open_pair(FRAGMENT);
     struct span lost = call_for(large);
@@ -161,9 +159,8 @@ START_TEST(new_session_knows_no_half_of_a_result)
     drain_all();
     expect_result(call, large);
 }
-END_TEST
 
-START_TEST(bridge_that_stops_sends_the_rest_first)
+TEST(bridge_that_stops_sends_the_rest_first)
 {
     open_pair(FRAGMENT);
     struct span call = call_for(large);
@@ -171,9 +168,8 @@ START_TEST(bridge_that_stops_sends_the_rest_first)
     drain_all();
     expect_result(call, large);
 }
-END_TEST
 
-START_TEST(lack_of_memory_costs_at_most_the_call)
+TEST_LOOP(lack_of_memory_costs_at_most_the_call, 0, 2)
 {
     open_pair(FRAGMENT);
     expect_result(call_for("1"), "1");
@@ -188,7 +184,6 @@ START_TEST(lack_of_memory_costs_at_most_the_call)
     }
     expect_result(call_for("2"), "2");
 }
-END_TEST
 
 static const struct {
     struct span bytes;
@@ -211,7 +206,7 @@ static const struct {
         "trailing" },
 };
 
-START_TEST(fragments_that_are_no_reply_end_the_session)
+TEST_LOOP(fragments_that_are_no_reply_end_the_session, 0, COUNT_OF(faults))
 {
     rig.fragment_size = FRAGMENT;
     uint32_t far = open_with_far_eu();
@@ -221,9 +216,8 @@ START_TEST(fragments_that_are_no_reply_end_the_session)
     ck_assert_uint_eq(frame.error.code, LINK_ERROR_PROTOCOL);
     ck_assert_ptr_nonnull(strstr(link_stats().session->last_reason, faults[_i].reason));
 }
-END_TEST
 
-START_TEST(truncated_reply_fails_only_its_call)
+TEST(truncated_reply_fails_only_its_call)
 {
     rig.fragment_size = FRAGMENT;
     uint32_t far = open_with_far_eu();
@@ -237,31 +231,4 @@ START_TEST(truncated_reply_fails_only_its_call)
         &(struct link_frame){ .type = LINK_FRAME_FRAGMENT, .fragment = { bytes, sizeof(bytes) } });
     expect_near_error("truncated", call, CALL_REMOTE_FAILED, "eu-1", "far");
     ck_assert_int_eq(link_stats().state, LINK_UP);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_fragments");
-    TCase *tcase = tcase_create("bridge_fragments");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, small_results_overtake_large_ones);
-    tcase_add_loop_test(tcase, result_must_fit_the_shorter_of_the_calls_and_the_rules_timeout, 0,
-        (int)COUNT_OF(times));
-    tcase_add_test(tcase, far_side_without_the_feature_gets_whole_results);
-    tcase_add_test(tcase, result_goes_on_where_the_connection_broke);
-    tcase_add_test(tcase, new_session_knows_no_half_of_a_result);
-    tcase_add_test(tcase, bridge_that_stops_sends_the_rest_first);
-    tcase_add_loop_test(tcase, lack_of_memory_costs_at_most_the_call, 0, 2);
-    tcase_add_loop_test(
-        tcase, fragments_that_are_no_reply_end_the_session, 0, (int)COUNT_OF(faults));
-    tcase_add_test(tcase, truncated_reply_fails_only_its_call);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,11 +3,13 @@
  * test_bridge_held.c - calls of far bridges for nodes that are being dialed: they wait, and are sent or fail when it is
  * known what became of the dial.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Serves `away`, and is not connected. */
 static struct rig_peer *absent;
@@ -117,7 +119,7 @@ answer(struct rig_peer *peer, uint64_t call_id)
     ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
 }
 
-START_TEST(call_is_sent_when_its_node_is_up)
+TEST(call_is_sent_when_its_node_is_up)
 {
     open_waiting();
     call_away(7);
@@ -129,9 +131,8 @@ START_TEST(call_is_sent_when_its_node_is_up)
     answer(absent, 7);
     ck_assert_uint_eq(link_stats().counters.calls_held, 1);
 }
-END_TEST
 
-START_TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
+TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
 {
     open_waiting();
     rig_peer_arrive(&rig, absent);
@@ -143,9 +144,8 @@ START_TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
     rig_peer_arrive(&rig, absent);
     answer(absent, 7);
 }
-END_TEST
 
-START_TEST(calls_are_sent_in_the_order_in_which_they_came)
+TEST(calls_are_sent_in_the_order_in_which_they_came)
 {
     open_waiting();
     struct rig_peer *other = tell_of("ws://other:1", "elsewhere");
@@ -163,9 +163,8 @@ START_TEST(calls_are_sent_in_the_order_in_which_they_came)
         ck_assert_uint_eq(frame.reply.call_id, i + 1);
     }
 }
-END_TEST
 
-START_TEST(call_fails_when_the_dial_does)
+TEST(call_fails_when_the_dial_does)
 {
     open_waiting();
     call_away(7);
@@ -177,10 +176,9 @@ START_TEST(call_fails_when_the_dial_does)
     expect_error(2, 8, CALL_REMOTE_FAILED, NOT_CONNECTED);
     ck_assert_uint_eq(link_stats().counters.calls_held, 1);
 }
-END_TEST
 
 /* Its functions go with it: over another link the call may find some. */
-START_TEST(call_of_a_lost_node_is_not_found_when_it_is_dead)
+TEST(call_of_a_lost_node_is_not_found_when_it_is_dead)
 {
     open_waiting();
     rig_peer_arrive(&rig, absent);
@@ -192,9 +190,8 @@ START_TEST(call_of_a_lost_node_is_not_found_when_it_is_dead)
     rig_peer_refuse(&rig, absent);
     expect_error(1, 7, CALL_NOT_FOUND, "the function was withdrawn");
 }
-END_TEST
 
-START_TEST(call_waits_as_long_as_a_dial_may_take)
+TEST(call_waits_as_long_as_a_dial_may_take)
 {
     open_waiting();
     call_away(7);
@@ -209,9 +206,8 @@ START_TEST(call_waits_as_long_as_a_dial_may_take)
     rig_pass(&rig, 1);
     expect_error(1, 7, CALL_REMOTE_FAILED, NOT_CONNECTED);
 }
-END_TEST
 
-START_TEST(time_of_the_call_goes_on)
+TEST(time_of_the_call_goes_on)
 {
     open_waiting();
     call_over(far, 7, "", 2000);
@@ -221,9 +217,8 @@ START_TEST(time_of_the_call_goes_on)
     expect_error(1, 7, CALL_DEADLINE_EXCEEDED,
         "the node that serves it was not connected to the partner's bridge in time");
 }
-END_TEST
 
-START_TEST(node_has_what_is_left_of_the_time)
+TEST(node_has_what_is_left_of_the_time)
 {
     open_waiting();
     call_over(far, 7, "", 6000);
@@ -234,7 +229,6 @@ START_TEST(node_has_what_is_left_of_the_time)
     rig_pass(&rig, 1);
     expect_error(1, 7, CALL_DEADLINE_EXCEEDED, "the partner's node did not answer in time");
 }
-END_TEST
 
 static void
 expect_rule_timeout(void)
@@ -248,7 +242,7 @@ expect_rule_timeout(void)
     ck_assert_uint_eq(limit->in_flight, 0);
 }
 
-START_TEST(timeout_of_its_rule_ends_it)
+TEST(timeout_of_its_rule_ends_it)
 {
     open_within((struct policy_call_limits){ .timeout_ns = 3 * SEC_NS });
     call_away(7);
@@ -257,9 +251,8 @@ START_TEST(timeout_of_its_rule_ends_it)
     rig_pass(&rig, 1);
     expect_rule_timeout();
 }
-END_TEST
 
-START_TEST(timeout_of_its_rule_counts_from_its_beginning)
+TEST(timeout_of_its_rule_counts_from_its_beginning)
 {
     open_within((struct policy_call_limits){ .timeout_ns = 3 * SEC_NS });
     call_away(7);
@@ -270,9 +263,8 @@ START_TEST(timeout_of_its_rule_counts_from_its_beginning)
     rig_pass(&rig, 1);
     expect_rule_timeout();
 }
-END_TEST
 
-START_TEST(limit_of_calls_in_flight_counts_it)
+TEST(limit_of_calls_in_flight_counts_it)
 {
     open_within((struct policy_call_limits){ .in_flight = 1 });
     call_away(7);
@@ -288,7 +280,6 @@ START_TEST(limit_of_calls_in_flight_counts_it)
     call_away(9);
     ck_assert_ptr_nonnull(rig_peer_called(&rig, absent));
 }
-END_TEST
 
 static void
 end_session(uint32_t over)
@@ -300,7 +291,7 @@ end_session(uint32_t over)
     rig_far_send(&rig, over, &error);
 }
 
-START_TEST(call_goes_with_the_session_of_its_link)
+TEST(call_goes_with_the_session_of_its_link)
 {
     open_within((struct policy_call_limits){ .in_flight = 1 });
     call_over(far, 7, same, 20000);
@@ -312,9 +303,8 @@ START_TEST(call_goes_with_the_session_of_its_link)
     rig_peer_arrive(&rig, absent);
     ck_assert_ptr_null(rig_peer_called(&rig, absent));
 }
-END_TEST
 
-START_TEST(call_goes_on_with_a_session_that_resumes)
+TEST(call_goes_on_with_a_session_that_resumes)
 {
     rig.dials_wait = true;
     far = open_lasting();
@@ -329,7 +319,6 @@ START_TEST(call_goes_on_with_a_session_that_resumes)
     ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
     ck_assert_uint_eq(link_stats().counters.from_link.by_result[CALL_RESULT_OK], 1);
 }
-END_TEST
 
 /* Two links to eu, over each of which `away` can be called; the calls of it may come again. */
 static uint32_t far_2;
@@ -370,7 +359,7 @@ expect_second(uint32_t on_first)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).counters.from_link.in_flight, 0);
 }
 
-START_TEST(same_call_over_another_link_shares_its_answer)
+TEST(same_call_over_another_link_shares_its_answer)
 {
     open_pair((struct policy_call_limits){ .in_flight = 1 });
     call_over(far, 7, same, 20000);
@@ -381,9 +370,8 @@ START_TEST(same_call_over_another_link_shares_its_answer)
     ck_assert_uint_eq(replies(), 2);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 2);
 }
-END_TEST
 
-START_TEST(same_call_over_the_same_link_shares_its_answer)
+TEST(same_call_over_the_same_link_shares_its_answer)
 {
     open_pair((struct policy_call_limits){ .in_flight = 1 });
     call_over(far, 6, same, 20000);
@@ -396,9 +384,8 @@ START_TEST(same_call_over_the_same_link_shares_its_answer)
     ck_assert_uint_eq(frame.reply.call_id, 7);
     ck_assert_uint_eq(link_stats().counters.from_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(held_call_goes_on_for_its_duplicate_when_its_own_session_ends)
+TEST(held_call_goes_on_for_its_duplicate_when_its_own_session_ends)
 {
     open_pair((struct policy_call_limits){ .in_flight = 1 });
     call_over(far, 7, same, 20000);
@@ -406,9 +393,8 @@ START_TEST(held_call_goes_on_for_its_duplicate_when_its_own_session_ends)
     end_session(far);
     expect_second(0);
 }
-END_TEST
 
-START_TEST(call_that_went_with_its_link_is_new_over_another)
+TEST(call_that_went_with_its_link_is_new_over_another)
 {
     open_pair((struct policy_call_limits){ .in_flight = 0 });
     call_over(far, 7, same, 20000);
@@ -417,9 +403,8 @@ START_TEST(call_that_went_with_its_link_is_new_over_another)
     expect_second(0);
     ck_assert_uint_eq(bridge_stats(rig.bridges[US].bridge).counters.calls_recognised, 0);
 }
-END_TEST
 
-START_TEST(call_of_a_function_that_was_withdrawn_meanwhile_is_not_found)
+TEST(call_of_a_function_that_was_withdrawn_meanwhile_is_not_found)
 {
     open_waiting();
     call_away(7);
@@ -431,9 +416,8 @@ START_TEST(call_of_a_function_that_was_withdrawn_meanwhile_is_not_found)
     expect_error(1, 7, CALL_NOT_FOUND, "the function was withdrawn");
     ck_assert_ptr_null(rig_peer_called(&rig, absent));
 }
-END_TEST
 
-START_TEST(stop_lets_the_call_be_sent)
+TEST(stop_lets_the_call_be_sent)
 {
     open_waiting();
     call_away(7);
@@ -445,9 +429,8 @@ START_TEST(stop_lets_the_call_be_sent)
     rig_pass(&rig, 2 * SEC_NS);
     ck_assert(rig.bridges[US].finished);
 }
-END_TEST
 
-START_TEST(stop_does_not_wait_for_longer_than_the_call)
+TEST(stop_does_not_wait_for_longer_than_the_call)
 {
     open_waiting();
     call_away(7);
@@ -458,9 +441,8 @@ START_TEST(stop_does_not_wait_for_longer_than_the_call)
     rig_pass(&rig, 2 * SEC_NS);
     ck_assert(rig.bridges[US].finished);
 }
-END_TEST
 
-START_TEST(stop_does_not_wait_for_a_call_that_went_with_its_link)
+TEST(stop_does_not_wait_for_a_call_that_went_with_its_link)
 {
     open_waiting();
     call_over(far, 7, same, 20000);
@@ -470,9 +452,8 @@ START_TEST(stop_does_not_wait_for_a_call_that_went_with_its_link)
     rig_pass(&rig, 2 * SEC_NS);
     ck_assert(rig.bridges[US].finished);
 }
-END_TEST
 
-START_TEST(link_that_drains_waits_for_the_call)
+TEST(link_that_drains_waits_for_the_call)
 {
     open_waiting();
     call_away(7);
@@ -485,17 +466,15 @@ START_TEST(link_that_drains_waits_for_the_call)
     rig_pass(&rig, SEC_NS);
     ck_assert(link_stats().drained);
 }
-END_TEST
 
-START_TEST(bridge_that_is_freed_forgets_the_call)
+TEST(bridge_that_is_freed_forgets_the_call)
 {
     open_waiting();
     call_over(far, 7, same, 20000);
     expect_held(1);
 }
-END_TEST
 
-START_TEST(node_that_is_connected_gets_the_call_at_once)
+TEST(node_that_is_connected_gets_the_call_at_once)
 {
     open_waiting();
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "away" });
@@ -503,9 +482,8 @@ START_TEST(node_that_is_connected_gets_the_call_at_once)
     answer(node, 7);
     ck_assert_uint_eq(link_stats().counters.calls_held, 0);
 }
-END_TEST
 
-START_TEST(whichever_node_comes_first_gets_the_call)
+TEST(whichever_node_comes_first_gets_the_call)
 {
     open_waiting();
     struct rig_peer *other = tell_of("ws://other:1", "away");
@@ -515,9 +493,8 @@ START_TEST(whichever_node_comes_first_gets_the_call)
     rig_peer_arrive(&rig, other);
     answer(other, 7);
 }
-END_TEST
 
-START_TEST(node_that_is_dialed_is_waited_for_though_another_is_away)
+TEST(node_that_is_dialed_is_waited_for_though_another_is_away)
 {
     open_waiting();
     rig_peer_refuse(&rig, absent);
@@ -529,9 +506,8 @@ START_TEST(node_that_is_dialed_is_waited_for_though_another_is_away)
     rig_peer_arrive(&rig, other);
     answer(other, 7);
 }
-END_TEST
 
-START_TEST(large_arguments_arrive_whole)
+TEST(large_arguments_arrive_whole)
 {
     open_waiting();
     struct link_frame call = {
@@ -550,9 +526,8 @@ START_TEST(large_arguments_arrive_whole)
     ck_assert_ptr_nonnull(rig_peer_called(&rig, absent));
     ck_assert_uint_eq(rig_peer_called(&rig, absent)->args.size, call.call.args.size);
 }
-END_TEST
 
-START_TEST(without_memory_a_call_is_not_held)
+TEST_LOOP(without_memory_a_call_is_not_held, 0, 8)
 {
     rig.memory_max = (size_t)8 * 1024 * 1024;
     open_within((struct policy_call_limits){ .in_flight = 1000 });
@@ -579,48 +554,4 @@ START_TEST(without_memory_a_call_is_not_held)
     ck_assert_uint_eq(
         bridge_call_limit(rig.bridges[US].bridge, 0, POLICY_EXPORT, SPAN("limited"))->in_flight,
         open);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_held");
-    TCase *tcase = tcase_create("held");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, call_is_sent_when_its_node_is_up);
-    tcase_add_test(tcase, call_of_a_node_that_was_just_lost_waits_for_its_return);
-    tcase_add_test(tcase, calls_are_sent_in_the_order_in_which_they_came);
-    tcase_add_test(tcase, call_fails_when_the_dial_does);
-    tcase_add_test(tcase, call_of_a_lost_node_is_not_found_when_it_is_dead);
-    tcase_add_test(tcase, call_waits_as_long_as_a_dial_may_take);
-    tcase_add_test(tcase, time_of_the_call_goes_on);
-    tcase_add_test(tcase, node_has_what_is_left_of_the_time);
-    tcase_add_test(tcase, timeout_of_its_rule_ends_it);
-    tcase_add_test(tcase, timeout_of_its_rule_counts_from_its_beginning);
-    tcase_add_test(tcase, limit_of_calls_in_flight_counts_it);
-    tcase_add_test(tcase, call_goes_with_the_session_of_its_link);
-    tcase_add_test(tcase, call_goes_on_with_a_session_that_resumes);
-    tcase_add_test(tcase, same_call_over_another_link_shares_its_answer);
-    tcase_add_test(tcase, same_call_over_the_same_link_shares_its_answer);
-    tcase_add_test(tcase, held_call_goes_on_for_its_duplicate_when_its_own_session_ends);
-    tcase_add_test(tcase, call_that_went_with_its_link_is_new_over_another);
-    tcase_add_test(tcase, call_of_a_function_that_was_withdrawn_meanwhile_is_not_found);
-    tcase_add_test(tcase, stop_lets_the_call_be_sent);
-    tcase_add_test(tcase, stop_does_not_wait_for_longer_than_the_call);
-    tcase_add_test(tcase, stop_does_not_wait_for_a_call_that_went_with_its_link);
-    tcase_add_test(tcase, link_that_drains_waits_for_the_call);
-    tcase_add_test(tcase, bridge_that_is_freed_forgets_the_call);
-    tcase_add_test(tcase, node_that_is_connected_gets_the_call_at_once);
-    tcase_add_test(tcase, whichever_node_comes_first_gets_the_call);
-    tcase_add_test(tcase, node_that_is_dialed_is_waited_for_though_another_is_away);
-    tcase_add_test(tcase, large_arguments_arrive_whole);
-    tcase_add_loop_test(tcase, without_memory_a_call_is_not_held, 0, 8);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

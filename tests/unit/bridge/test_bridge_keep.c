@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_keep.c - a backlog beside changes of policy, block and link, and the importer's consent. */
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define RULES_OF(id, topic, keep)                                                                  \
     "{rules: [{id: " id ", match: {topic: '" topic "'}, " keep "action: accept}]}"
@@ -107,7 +110,7 @@ expect_books(uint64_t delivered, uint64_t waiting, enum topic_result result, uin
     ck_assert_uint_eq(books.accepted, delivered + waiting + count);
 }
 
-START_TEST(a_publication_leaves_only_if_the_policy_accepted_it_then_and_now)
+TEST(a_publication_leaves_only_if_the_policy_accepted_it_then_and_now)
 {
     open_with_backlog(EXPORTS("all", "a.x"), "xyx");
     reload(ALL);
@@ -118,9 +121,8 @@ START_TEST(a_publication_leaves_only_if_the_policy_accepted_it_then_and_now)
     confirm_all();
     expect_books(1, 0, TOPIC_DENIED, 3);
 }
-END_TEST
 
-START_TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
+TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
 {
     open_with_backlog(ALL, "yxx");
     reload(EXPORTS("renamed", "a.*"));
@@ -134,10 +136,9 @@ START_TEST(a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books)
     publish("x");
     expect_books(2, 1, TOPIC_NO_INTEREST, 1);
 }
-END_TEST
 
 /* The echoes of pass() make a round trip of up to 100 ms. */
-START_TEST(a_long_path_has_a_larger_window)
+TEST(a_long_path_has_a_larger_window)
 {
     char letters[LINK_KEPT_UNCONFIRMED_MAX + 11] = "";
     memset(letters, 'x', sizeof(letters) - 1);
@@ -145,9 +146,8 @@ START_TEST(a_long_path_has_a_larger_window)
     tell_interest("a.#");
     ck_assert_str_eq(exported(), letters);
 }
-END_TEST
 
-START_TEST(equal_publications_fill_the_window_and_are_all_confirmed)
+TEST(equal_publications_fill_the_window_and_are_all_confirmed)
 {
     char letters[LINK_KEPT_UNCONFIRMED_MAX + 11] = "";
     memset(letters, 'x', sizeof(letters) - 1);
@@ -161,9 +161,8 @@ START_TEST(equal_publications_fill_the_window_and_are_all_confirmed)
     ck_assert_str_eq(exported(), letters);
     expect_books(LINK_KEPT_UNCONFIRMED_MAX, 10, TOPIC_UNCERTAIN, 0);
 }
-END_TEST
 
-START_TEST(young_publications_leave_without_consent_also_after_a_closed_term)
+TEST_LOOP(young_publications_leave_without_consent_also_after_a_closed_term, 0, 2)
 {
     const struct span wanted = SPAN("a.#");
     struct link_interest interest = {
@@ -181,9 +180,8 @@ START_TEST(young_publications_leave_without_consent_also_after_a_closed_term)
     ck_assert_str_eq(exported(), _i == 0 ? "xyxy" : "xy");
     expect_books(0, _i == 0 ? 2 : 0, TOPIC_UNCERTAIN, _i == 0 ? 0 : 2);
 }
-END_TEST
 
-START_TEST(a_blocked_link_sends_nothing_and_takes_nothing)
+TEST(a_blocked_link_sends_nothing_and_takes_nothing)
 {
     static struct bridge_link_config links[LINK_COUNT];
     open_with_backlog(ALL, "xx");
@@ -199,9 +197,8 @@ START_TEST(a_blocked_link_sends_nothing_and_takes_nothing)
     ck_assert(rig.conns[far[TO_EU]].closed[0] || rig.conns[far[TO_EU]].closed[1]);
     expect_books(0, 2, TOPIC_DISCARDED, 0);
 }
-END_TEST
 
-START_TEST(a_link_can_go_while_the_store_has_its_task)
+TEST(a_link_can_go_while_the_store_has_its_task)
 {
     open_with_backlog(ALL, "");
     rig.store_hangs = true;
@@ -221,9 +218,8 @@ START_TEST(a_link_can_go_while_the_store_has_its_task)
     ck_assert(bridge_keep(us())->task.erases);
     ck_assert(list_empty(&bridge_keep(us())->streams));
 }
-END_TEST
 
-START_TEST(a_hanging_disk_bounds_the_memory_and_counts_the_loss)
+TEST(a_hanging_disk_bounds_the_memory_and_counts_the_loss)
 {
     static char payload[256 * 1024];
     const uint32_t count = 200;
@@ -240,7 +236,6 @@ START_TEST(a_hanging_disk_bounds_the_memory_and_counts_the_loss)
     ck_assert_uint_le(books.waiting * sizeof(payload), (size_t)33 << 20);
     expect_books(0, books.waiting, TOPIC_DISK_FAILED, count - books.waiting);
 }
-END_TEST
 
 static const struct {
     const char *policy;
@@ -252,7 +247,7 @@ static const struct {
     { "topics: {import: " RULES_OF("all", "a.*", "") "}\n", 31000, TOPIC_EXPIRED },
 };
 
-START_TEST(the_importer_takes_nothing_older_than_its_consent)
+TEST_LOOP(the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages))
 {
     open_keep(ages[_i].policy);
     rig_peer_subscribe(&rig, node, "all", (struct text_list)LIST(T("a.#")), NO_TEXTS);
@@ -270,25 +265,4 @@ START_TEST(the_importer_takes_nothing_older_than_its_consent)
                 .age_ms = ages[_i].age_ms } });
     ck_assert_uint_eq(
         bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[ages[_i].result], 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_keep");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_publication_leaves_only_if_the_policy_accepted_it_then_and_now);
-    tcase_add_test(tcase, a_renamed_rule_drains_past_an_unwanted_topic_and_keeps_its_books);
-    tcase_add_test(tcase, a_long_path_has_a_larger_window);
-    tcase_add_test(tcase, equal_publications_fill_the_window_and_are_all_confirmed);
-    tcase_add_loop_test(
-        tcase, young_publications_leave_without_consent_also_after_a_closed_term, 0, 2);
-    tcase_add_test(tcase, a_blocked_link_sends_nothing_and_takes_nothing);
-    tcase_add_test(tcase, a_link_can_go_while_the_store_has_its_task);
-    tcase_add_test(tcase, a_hanging_disk_bounds_the_memory_and_counts_the_loss);
-    tcase_add_loop_test(
-        tcase, the_importer_takes_nothing_older_than_its_consent, 0, COUNT_OF(ages));
-    return run_suite("bridge_keep", tcase);
 }

@@ -3,13 +3,13 @@
  * test_bridge_limits.c - a bridge with less memory than it needs, and clients that have come to the wrong
  * door.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/bridge.h"
 #include "core/limits.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 static struct rig_peer *us_node;
@@ -35,6 +35,8 @@ tear_down(void)
     ck_assert(rig_close(&rig));
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* us with a link to eu that waits for the far side, and one node. */
 static void
 open_bridge(void)
@@ -58,7 +60,7 @@ static const struct client_case {
     { "a role that nobody knows", "{\"role\":\"nonsense\",\"u\":\"u7\"}" },
 };
 
-START_TEST(client_is_told_to_ask_a_node)
+TEST_LOOP(client_is_told_to_ask_a_node, 0, COUNT_OF(client_cases))
 {
     const struct client_case *c = &client_cases[_i];
     open_bridge();
@@ -74,9 +76,8 @@ START_TEST(client_is_told_to_ask_a_node)
         span_is(decoded.answer.u, "u7"), "%s: u is %.*s", c->name, SPAN_ARGS(decoded.answer.u));
     ck_assert(strstr((const char *)decoded.answer.error_details.data, "node") != NULL);
 }
-END_TEST
 
-START_TEST(fewer_bytes_than_an_engine_needs_are_no_engine)
+TEST(fewer_bytes_than_an_engine_needs_are_no_engine)
 {
     open_bridge();
     struct bridge_config config = rig.bridges[US].config;
@@ -87,7 +88,6 @@ START_TEST(fewer_bytes_than_an_engine_needs_are_no_engine)
     config.live.memory_max = 1024;
     ck_assert_ptr_null(bridge_create(&config, (struct hash_key){ 1, 2 }, 1, &rig.log));
 }
-END_TEST
 
 /* Tables, a session and a call with less memory than they need: what is told may be less, not wrong. */
 static void
@@ -120,7 +120,7 @@ live_with(size_t memory_max)
     rig_pass(&rig, 10 * SEC_NS);
 }
 
-START_TEST(lack_of_memory_breaks_nothing)
+TEST(lack_of_memory_breaks_nothing)
 {
     struct bridge_config config = { .member = { .function_count_max = 100 } };
     struct bridge *bridge = NULL;
@@ -134,25 +134,4 @@ START_TEST(lack_of_memory_breaks_nothing)
         tear_down();
         set_up();
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_limits");
-    TCase *tcase = tcase_create("limits");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_loop_test(tcase, client_is_told_to_ask_a_node, 0, (int)COUNT_OF(client_cases));
-    tcase_add_test(tcase, fewer_bytes_than_an_engine_needs_are_no_engine);
-    tcase_add_test(tcase, lack_of_memory_breaks_nothing);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

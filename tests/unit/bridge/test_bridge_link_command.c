@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_link_command.c - what an operator does to a link, and what becomes of its functions and calls. */
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
 
 #include <stdlib.h>
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const char *
 view(void)
@@ -33,7 +36,7 @@ errors_heard(uint32_t far)
     return rig_far_heard(&rig, far, LINK_FRAME_ERROR, &frame);
 }
 
-START_TEST(disabled_link_ends_and_says_why)
+TEST(disabled_link_ends_and_says_why)
 {
     uint32_t far = open_lasting();
     ck_assert_int_eq(say(LINK_VERB_DISABLE), LINK_VERB_TAKEN);
@@ -46,9 +49,8 @@ START_TEST(disabled_link_ends_and_says_why)
     ck_assert_int_eq(say(LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     ck_assert_str_eq(view(), "disabled");
 }
-END_TEST
 
-START_TEST(newcomers_of_a_disabled_link_are_refused_until_it_is_enabled)
+TEST(newcomers_of_a_disabled_link_are_refused_until_it_is_enabled)
 {
     open_lasting();
     ck_assert_int_eq(say(LINK_VERB_DISABLE), LINK_VERB_TAKEN);
@@ -62,18 +64,16 @@ START_TEST(newcomers_of_a_disabled_link_are_refused_until_it_is_enabled)
     ck_assert_uint_eq(errors_heard(far), 0);
     ck_assert_str_eq(view(), "up");
 }
-END_TEST
 
-START_TEST(calls_over_a_disabled_link_end_at_once)
+TEST(calls_over_a_disabled_link_end_at_once)
 {
     open_lasting();
     struct span request = rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_int_eq(say(LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     expect_near_error("disabled", request, CALL_LINK_DOWN, "us-1", "near");
 }
-END_TEST
 
-START_TEST(link_that_dials_does_not_while_it_is_disabled)
+TEST(link_that_dials_does_not_while_it_is_disabled)
 {
     const struct rig_link to_eu = { "eu", "eu", rig_policy(&rig, all, 1, all, 1) };
     const struct rig_link to_us = { "us", NULL, rig_policy(&rig, all, 1, all, 1) };
@@ -89,10 +89,9 @@ START_TEST(link_that_dials_does_not_while_it_is_disabled)
     ck_assert_int_eq(say(LINK_VERB_ENABLE), LINK_VERB_TAKEN);
     ck_assert_str_eq(view(), "up");
 }
-END_TEST
 
 /* The other way round: the far side is the one that dials, and is asked to wait. */
-START_TEST(dialer_comes_back_when_the_far_side_has_enabled_the_link)
+TEST(dialer_comes_back_when_the_far_side_has_enabled_the_link)
 {
     const struct rig_link to_eu = { "eu", NULL, rig_policy(&rig, all, 1, all, 1) };
     const struct rig_link to_us = { "us", "us", rig_policy(&rig, all, 1, all, 1) };
@@ -108,9 +107,8 @@ START_TEST(dialer_comes_back_when_the_far_side_has_enabled_the_link)
     rig_pass(&rig, 60 * SEC_NS);
     ck_assert_str_eq(view(), "up");
 }
-END_TEST
 
-START_TEST(drained_link_waits_for_its_calls)
+TEST(drained_link_waits_for_its_calls)
 {
     uint32_t far = open_lasting();
     struct span request = rig_peer_call(&rig, node, "f", "[1]");
@@ -135,9 +133,8 @@ START_TEST(drained_link_waits_for_its_calls)
     rig_far_join(&rig, US, "eu", "eu-1");
     ck_assert_str_eq(view(), "up");
 }
-END_TEST
 
-START_TEST(drain_takes_no_longer_than_a_call_may)
+TEST(drain_takes_no_longer_than_a_call_may)
 {
     uint32_t far = open_lasting();
     far_calls(far, &(struct rig_far_call){ 7, "ours", 3600000, 4, LIST(T("eu")), "[]", "{}" });
@@ -148,9 +145,8 @@ START_TEST(drain_takes_no_longer_than_a_call_may)
     ck_assert_str_eq(view(), "drained");
     (void)far;
 }
-END_TEST
 
-START_TEST(drained_link_that_breaks_is_drained)
+TEST(drained_link_that_breaks_is_drained)
 {
     uint32_t far = open_lasting();
     (void)rig_peer_call(&rig, node, "f", "[1]");
@@ -160,9 +156,8 @@ START_TEST(drained_link_that_breaks_is_drained)
     ck_assert_str_eq(view(), "drained");
     ck_assert(!link_stats().suspended);
 }
-END_TEST
 
-START_TEST(link_that_drains_can_be_enabled_at_once)
+TEST(link_that_drains_can_be_enabled_at_once)
 {
     open_lasting();
     (void)rig_peer_call(&rig, node, "f", "[1]");
@@ -173,9 +168,8 @@ START_TEST(link_that_drains_can_be_enabled_at_once)
     rig_far_announce(&rig, far, 2, "eu", (struct rib_route){ .route_id = 1, .name = "f" });
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
 }
-END_TEST
 
-START_TEST(open_call_survives_an_enable_during_the_drain)
+TEST(open_call_survives_an_enable_during_the_drain)
 {
     uint32_t far = open_lasting();
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_HELLO, &frame), 1);
@@ -193,9 +187,8 @@ START_TEST(open_call_survives_an_enable_during_the_drain)
     expect_result(request, "42");
     ck_assert_str_eq(view(), "up");
 }
-END_TEST
 
-START_TEST(refresh_asks_for_everything_without_a_reconnect)
+TEST(refresh_asks_for_everything_without_a_reconnect)
 {
     uint32_t far = open_lasting();
     ck_assert_int_eq(say(LINK_VERB_REFRESH), LINK_VERB_TAKEN);
@@ -210,18 +203,16 @@ START_TEST(refresh_asks_for_everything_without_a_reconnect)
     rig_far_send(&rig, far, &end);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
 }
-END_TEST
 
-START_TEST(refresh_of_a_link_that_is_not_up_is_refused)
+TEST(refresh_of_a_link_that_is_not_up_is_refused)
 {
     uint32_t far = open_lasting();
     rig_disconnect(&rig, far, SPAN("reset"));
     rig_run(&rig);
     ck_assert_int_eq(say(LINK_VERB_REFRESH), LINK_VERB_NOT_UP);
 }
-END_TEST
 
-START_TEST(forget_works_while_the_far_side_is_dead)
+TEST(forget_works_while_the_far_side_is_dead)
 {
     uint32_t far = open_lasting();
     rig_disconnect(&rig, far, SPAN("reset"));
@@ -232,9 +223,8 @@ START_TEST(forget_works_while_the_far_side_is_dead)
     ck_assert_uint_eq(link_stats().stale, 0);
     ck_assert_str_eq(view(), "suspended");
 }
-END_TEST
 
-START_TEST(forget_of_a_link_that_is_up_asks_for_everything_again)
+TEST(forget_of_a_link_that_is_up_asks_for_everything_again)
 {
     uint32_t far = open_lasting();
     ck_assert_int_eq(say(LINK_VERB_FORGET), LINK_VERB_TAKEN);
@@ -249,9 +239,8 @@ START_TEST(forget_of_a_link_that_is_up_asks_for_everything_again)
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
     ck_assert_str_eq(view(), "up");
 }
-END_TEST
 
-START_TEST(forget_of_a_link_that_is_interrupted_asks_when_it_goes_on)
+TEST(forget_of_a_link_that_is_interrupted_asks_when_it_goes_on)
 {
     uint32_t far = open_lasting();
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_HELLO, &frame), 1);
@@ -264,9 +253,8 @@ START_TEST(forget_of_a_link_that_is_interrupted_asks_when_it_goes_on)
     ck_assert_uint_eq(link_stats().session->resumes, 1);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REFRESH, &frame), 1);
 }
-END_TEST
 
-START_TEST(forget_of_a_link_that_syncs_asks_when_it_has)
+TEST(forget_of_a_link_that_syncs_asks_when_it_has)
 {
     rig.resume_window_ns = WINDOW_NS;
     uint32_t far = open_lasting();
@@ -281,9 +269,8 @@ START_TEST(forget_of_a_link_that_syncs_asks_when_it_has)
     rig_far_send(&rig, far, &synced);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REFRESH, &frame), 1);
 }
-END_TEST
 
-START_TEST(verbs_are_done_in_their_order_and_not_without_end)
+TEST(verbs_are_done_in_their_order_and_not_without_end)
 {
     open_lasting();
     struct bridge *bridge = rig.bridges[US].bridge;
@@ -297,7 +284,6 @@ START_TEST(verbs_are_done_in_their_order_and_not_without_end)
     rig_stop(&rig, US);
     ck_assert_int_eq(bridge_link_command(bridge, 0, LINK_VERB_ENABLE), LINK_VERB_STOPPING);
 }
-END_TEST
 
 static bool is_eu_blocked;
 
@@ -317,7 +303,7 @@ set_block(bool is_blocked)
     rig_run(&rig);
 }
 
-START_TEST(block_ends_the_session_and_refuses_newcomers)
+TEST(block_ends_the_session_and_refuses_newcomers)
 {
     uint32_t far = open_lasting();
     set_block(true);
@@ -330,9 +316,8 @@ START_TEST(block_ends_the_session_and_refuses_newcomers)
     set_block(false);
     ck_assert_uint_eq(errors_heard(rig_far_connect(&rig, US, "eu", "eu-1")), 0);
 }
-END_TEST
 
-START_TEST(end_of_a_block_returns_to_the_commanded_state)
+TEST_LOOP(end_of_a_block_returns_to_the_commanded_state, 0, 6)
 {
     static const struct {
         enum link_verb verb;
@@ -348,9 +333,8 @@ START_TEST(end_of_a_block_returns_to_the_commanded_state)
     set_block(false);
     ck_assert_str_eq(view(), cases[_i / 2].view);
 }
-END_TEST
 
-START_TEST(stopping_bridge_obeys_a_block_but_not_its_end)
+TEST(stopping_bridge_obeys_a_block_but_not_its_end)
 {
     uint32_t far = open_lasting();
     (void)rig_peer_call(&rig, node, "f", "[1]"); /* the bridge waits for its answer */
@@ -361,10 +345,9 @@ START_TEST(stopping_bridge_obeys_a_block_but_not_its_end)
     set_block(false);
     ck_assert_str_eq(view(), "disabled");
 }
-END_TEST
 
 /* The second link, which nobody is at, is not what keeps it from being ready. */
-START_TEST(bridge_is_ready_without_the_links_that_were_taken_away)
+TEST(bridge_is_ready_without_the_links_that_were_taken_away)
 {
     open_lasting();
     ck_assert(!bridge_ready(rig.bridges[US].bridge));
@@ -372,41 +355,4 @@ START_TEST(bridge_is_ready_without_the_links_that_were_taken_away)
         bridge_link_command(rig.bridges[US].bridge, 1, LINK_VERB_DISABLE), LINK_VERB_TAKEN);
     rig_run(&rig);
     ck_assert(bridge_ready(rig.bridges[US].bridge));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_link_command");
-    TCase *tcase = tcase_create("command");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, disabled_link_ends_and_says_why);
-    tcase_add_test(tcase, newcomers_of_a_disabled_link_are_refused_until_it_is_enabled);
-    tcase_add_test(tcase, calls_over_a_disabled_link_end_at_once);
-    tcase_add_test(tcase, link_that_dials_does_not_while_it_is_disabled);
-    tcase_add_test(tcase, dialer_comes_back_when_the_far_side_has_enabled_the_link);
-    tcase_add_test(tcase, drained_link_waits_for_its_calls);
-    tcase_add_test(tcase, drain_takes_no_longer_than_a_call_may);
-    tcase_add_test(tcase, drained_link_that_breaks_is_drained);
-    tcase_add_test(tcase, link_that_drains_can_be_enabled_at_once);
-    tcase_add_test(tcase, open_call_survives_an_enable_during_the_drain);
-    tcase_add_test(tcase, refresh_asks_for_everything_without_a_reconnect);
-    tcase_add_test(tcase, refresh_of_a_link_that_is_not_up_is_refused);
-    tcase_add_test(tcase, forget_works_while_the_far_side_is_dead);
-    tcase_add_test(tcase, forget_of_a_link_that_is_up_asks_for_everything_again);
-    tcase_add_test(tcase, forget_of_a_link_that_is_interrupted_asks_when_it_goes_on);
-    tcase_add_test(tcase, forget_of_a_link_that_syncs_asks_when_it_has);
-    tcase_add_test(tcase, verbs_are_done_in_their_order_and_not_without_end);
-    tcase_add_test(tcase, block_ends_the_session_and_refuses_newcomers);
-    tcase_add_loop_test(tcase, end_of_a_block_returns_to_the_commanded_state, 0, 6);
-    tcase_add_test(tcase, stopping_bridge_obeys_a_block_but_not_its_end);
-    tcase_add_test(tcase, bridge_is_ready_without_the_links_that_were_taken_away);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 /* test_bridge_long_versions.c - a version with a part of over 9 digits crosses, but reaches no node or bridge that cannot read it. */
 #include "bridge/bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 
@@ -25,6 +25,8 @@ tear_down(void)
 {
     ck_assert(rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct function_endpoint
 offer(struct rig_peer *peer, const char *name, const char *version)
@@ -57,7 +59,7 @@ start_two_bridges(void)
     rig_start(&rig);
 }
 
-START_TEST(it_crosses_and_is_called_exactly)
+TEST(it_crosses_and_is_called_exactly)
 {
     start_two_bridges();
     struct rig_peer *provider = join_current(US, "ws://us-node:1");
@@ -71,9 +73,8 @@ START_TEST(it_crosses_and_is_called_exactly)
     ck_assert_ptr_nonnull(call);
     ck_assert(span_is(call->version_constraint, "==1.0.2026122618"));
 }
-END_TEST
 
-START_TEST(it_is_offered_when_the_last_old_member_has_gone)
+TEST(it_is_offered_when_the_last_old_member_has_gone)
 {
     start_two_bridges();
     struct rig_peer *provider = join_current(US, "ws://us-node:1");
@@ -88,9 +89,8 @@ START_TEST(it_is_offered_when_the_last_old_member_has_gone)
     rig_pass(&rig, 10 * SEC_NS);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, current, "job"));
 }
-END_TEST
 
-START_TEST(it_is_withdrawn_when_an_old_member_joins)
+TEST(it_is_withdrawn_when_an_old_member_joins)
 {
     start_two_bridges();
     struct rig_peer *provider = join_current(US, "ws://us-node:1");
@@ -107,9 +107,8 @@ START_TEST(it_is_withdrawn_when_an_old_member_joins)
     ck_assert_ptr_null(rig_peer_sees(&rig, old, "job"));
     ck_assert_ptr_null(rig_peer_sees(&rig, old, "local"));
 }
-END_TEST
 
-START_TEST(an_old_partner_gets_the_table_without_it)
+TEST(an_old_partner_gets_the_table_without_it)
 {
     struct link_frame frame;
     const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, all, 1) } };
@@ -135,23 +134,4 @@ START_TEST(an_old_partner_gets_the_table_without_it)
     ck_assert_uint_eq(rig_far_heard(&rig, old, LINK_FRAME_END_OF_SYNC, &frame), 1);
     ck_assert_uint_eq(rig_far_heard(&rig, old, LINK_FRAME_WITHDRAW, &frame), 0);
     ck_assert_uint_eq(rib_announced_table(rib, 0).routes, 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_long_versions");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, it_crosses_and_is_called_exactly);
-    tcase_add_test(tcase, it_is_offered_when_the_last_old_member_has_gone);
-    tcase_add_test(tcase, it_is_withdrawn_when_an_old_member_joins);
-    tcase_add_test(tcase, an_old_partner_gets_the_table_without_it);
-    Suite *suite = suite_create("bridge_long_versions");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

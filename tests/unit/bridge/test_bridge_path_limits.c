@@ -4,6 +4,9 @@
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_routes.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Routes of eu-1 and eu-2 for the function that `behind` has from sa. */
 static const struct rib_route detour = { .route_id = 1,
@@ -60,16 +63,15 @@ expect_limits(
 
 static const struct text_list none;
 
-START_TEST(call_without_blocks_or_conditions_has_no_limits)
+TEST_LOOP(call_without_blocks_or_conditions_has_no_limits, 0, 2)
 {
     open_links(all, all);
     announce(EU_1, 2, _i == 0 ? plain : behind);
     rig_peer_call(&rig, node, "f", "[1]");
     expect_limits(EU_1, _i == 0 ? ROUTE_AS_ANNOUNCED : ROUTE_ANY_ORIGIN, none, none);
 }
-END_TEST
 
-START_TEST(call_to_a_hub_names_the_blocked_federations_or_keeps_to_its_route)
+TEST_LOOP(call_to_a_hub_names_the_blocked_federations_or_keeps_to_its_route, 0, 2)
 {
     open_links(all, all);
     announce(EU_1, 2, behind);
@@ -81,9 +83,8 @@ START_TEST(call_to_a_hub_names_the_blocked_federations_or_keeps_to_its_route)
         expect_limits(EU_1, ROUTE_AS_ANNOUNCED, behind.path, none);
     }
 }
-END_TEST
 
-START_TEST(partner_that_serves_the_function_itself_gets_no_list_of_blocks)
+TEST_LOOP(partner_that_serves_the_function_itself_gets_no_list_of_blocks, 0, 2)
 {
     open_links(all, all);
     announce(EU_1, 2, plain);
@@ -95,9 +96,8 @@ START_TEST(partner_that_serves_the_function_itself_gets_no_list_of_blocks)
     }
     expect_limits(EU_1, ROUTE_AS_ANNOUNCED, (struct text_list)LIST(T("eu")), none);
 }
-END_TEST
 
-START_TEST(link_that_its_file_disables_counts_as_a_block)
+TEST(link_that_its_file_disables_counts_as_a_block)
 {
     struct bridge_link_config links[LINK_COUNT];
     open_links(all, all);
@@ -111,9 +111,8 @@ START_TEST(link_that_its_file_disables_counts_as_a_block)
     rig_peer_call(&rig, node, "f", "[1]");
     expect_limits(EU_1, ROUTE_ANY_ORIGIN, none, (struct text_list)LIST(T("af")));
 }
-END_TEST
 
-START_TEST(block_holds_before_the_imports_are_evaluated_again)
+TEST(block_holds_before_the_imports_are_evaluated_again)
 {
     open_links(all, all);
     announce(EU_1, 2, behind);
@@ -121,9 +120,8 @@ START_TEST(block_holds_before_the_imports_are_evaluated_again)
     rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
 }
-END_TEST
 
-START_TEST(hub_adds_its_own_blocks)
+TEST(hub_adds_its_own_blocks)
 {
     open_pair(behind);
     block("oc", 2);
@@ -133,7 +131,6 @@ START_TEST(hub_adds_its_own_blocks)
     expect_limits(
         EU_1, ROUTE_ANY_ORIGIN, none, (struct text_list)LIST(T("zz"), T("oc"), T("former-1")));
 }
-END_TEST
 
 /* The hub announces the route of eu-1, and eu-2 has `behind`. */
 static const struct {
@@ -156,7 +153,7 @@ static const struct {
     { "lost origin", &detour, { .freedom = ROUTE_ANY_PATH, .via = LIST(T("zz")) }, -1 },
 };
 
-START_TEST(hub_takes_only_a_route_within_the_limits)
+TEST_LOOP(hub_takes_only_a_route_within_the_limits, 0, COUNT_OF(choices))
 {
     open_links(through, preferring);
     announce(EU_1, 2, *choices[_i].announced);
@@ -172,9 +169,8 @@ START_TEST(hub_takes_only_a_route_within_the_limits)
         ck_assert(span_starts_with(frame.reply.body, SPAN("its route has changed")));
     }
 }
-END_TEST
 
-START_TEST(limits_hold_for_a_second_attempt_and_others_keep_their_failover)
+TEST_LOOP(limits_hold_for_a_second_attempt_and_others_keep_their_failover, 0, 2)
 {
     open_links(through, preferring);
     announce(EU_1, 2, behind);
@@ -185,9 +181,8 @@ START_TEST(limits_hold_for_a_second_attempt_and_others_keep_their_failover)
     refuse_unexecuted(EU_1, CALL_DRAINING);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), (uint32_t)_i);
 }
-END_TEST
 
-START_TEST(call_for_another_origin_does_not_run_in_the_hubs_cluster)
+TEST_LOOP(call_for_another_origin_does_not_run_in_the_hubs_cluster, 0, 2)
 {
     open_links(through, all);
     rig_peer_offer(&rig, node, (struct rib_facts){ .name = "f" });
@@ -196,9 +191,8 @@ START_TEST(call_for_another_origin_does_not_run_in_the_hubs_cluster)
         AP, (struct link_call){ .call_id = 7, .freedom = ROUTE_ANY_PATH, .via = { &origin, 1 } });
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), _i == 0);
 }
-END_TEST
 
-START_TEST(held_call_ends_when_its_caller_behind_a_hub_is_blocked)
+TEST(held_call_ends_when_its_caller_behind_a_hub_is_blocked)
 {
     struct link_frame sent = { .type = LINK_FRAME_CALL,
         .call = { .call_id = 7,
@@ -218,41 +212,11 @@ START_TEST(held_call_ends_when_its_caller_behind_a_hub_is_blocked)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert_uint_eq(frame.reply.code, CALL_POLICY_REJECTED);
 }
-END_TEST
 
-START_TEST(bridge_without_the_feature_is_reported)
+TEST_LOOP(bridge_without_the_feature_is_reported, 0, 2)
 {
     open_links(all, all);
     struct link_session *protocol = &bridge_session(rig.bridges[US].bridge, EU_1)->protocol;
     protocol->far.features = _i == 0 ? LINK_FEATURE_RECALL : LINK_FEATURE_PATH_LIMITS;
     ck_assert_int_eq(rig_link_stats(&rig, US, EU_1).ignores_path_limits, _i == 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_path_limits");
-    TCase *tcase = tcase_create("path_limits");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, call_without_blocks_or_conditions_has_no_limits, 0, 2);
-    tcase_add_loop_test(
-        tcase, call_to_a_hub_names_the_blocked_federations_or_keeps_to_its_route, 0, 2);
-    tcase_add_loop_test(
-        tcase, partner_that_serves_the_function_itself_gets_no_list_of_blocks, 0, 2);
-    tcase_add_test(tcase, link_that_its_file_disables_counts_as_a_block);
-    tcase_add_test(tcase, block_holds_before_the_imports_are_evaluated_again);
-    tcase_add_test(tcase, hub_adds_its_own_blocks);
-    tcase_add_loop_test(tcase, hub_takes_only_a_route_within_the_limits, 0, COUNT_OF(choices));
-    tcase_add_loop_test(
-        tcase, limits_hold_for_a_second_attempt_and_others_keep_their_failover, 0, 2);
-    tcase_add_loop_test(tcase, call_for_another_origin_does_not_run_in_the_hubs_cluster, 0, 2);
-    tcase_add_test(tcase, held_call_ends_when_its_caller_behind_a_hub_is_blocked);
-    tcase_add_loop_test(tcase, bridge_without_the_feature_is_reported, 0, 2);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,6 +4,9 @@
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct damping_config damping = {
     .half_life_ns = 60 * SEC_NS,
@@ -74,7 +77,7 @@ flap_until_damped(const char *name)
     }
 }
 
-START_TEST(flaps_count_only_against_their_bridge)
+TEST_LOOP(flaps_count_only_against_their_bridge, 0, COUNT_OF(successors))
 {
     const struct successor *row = &successors[_i];
     rig.link_damping = damping;
@@ -86,9 +89,8 @@ START_TEST(flaps_count_only_against_their_bridge)
     ck_assert_msg(session_stats(0).damped == row->is_penalized, "%s", row->name);
     ck_assert_uint_eq(session_stats(0).penalty, row->is_penalized ? 3 * DAMPING_FLAP : 0);
 }
-END_TEST
 
-START_TEST(a_suspended_session_that_is_replaced_is_no_flap_of_the_new_bridge)
+TEST(a_suspended_session_that_is_replaced_is_no_flap_of_the_new_bridge)
 {
     rig.link_damping = damping;
     rig.resume_window_ns = 10 * SEC_NS;
@@ -100,9 +102,8 @@ START_TEST(a_suspended_session_that_is_replaced_is_no_flap_of_the_new_bridge)
     ck_assert(span_is(session_stats(0).far_bridge, "eu-3"));
     ck_assert_uint_eq(session_stats(0).penalty, 0);
 }
-END_TEST
 
-START_TEST(withdrawals_count_only_against_their_bridge)
+TEST_LOOP(withdrawals_count_only_against_their_bridge, 0, COUNT_OF(successors))
 {
     const struct successor *row = &successors[_i];
     rig.function_damping = damping;
@@ -118,9 +119,8 @@ START_TEST(withdrawals_count_only_against_their_bridge)
     ck_assert_msg(session_stats(0).import_damped == row->is_penalized, "%s", row->name);
     ck_assert_uint_eq(session_stats(0).import_accepted, !row->is_penalized);
 }
-END_TEST
 
-START_TEST(failed_probes_count_only_against_their_bridge)
+TEST_LOOP(failed_probes_count_only_against_their_bridge, 0, COUNT_OF(successors))
 {
     const struct successor *row = &successors[_i];
     rig.probes = &probe_of_f;
@@ -134,7 +134,6 @@ START_TEST(failed_probes_count_only_against_their_bridge)
     ck_assert_msg(session_stats(0).doubted == row->is_penalized, "%s", row->name);
     ck_assert_uint_eq(session_stats(0).probes->results[PROBE_LINK_DOWN], failures);
 }
-END_TEST
 
 /* A dial of this session reaches the bridge. */
 static uint32_t
@@ -166,7 +165,7 @@ await_dial(uint32_t number)
     }
 }
 
-START_TEST(a_bridge_keeps_its_penalty_in_another_session)
+TEST(a_bridge_keeps_its_penalty_in_another_session)
 {
     rig.link_damping = damping;
     start(2, "nowhere");
@@ -182,27 +181,4 @@ START_TEST(a_bridge_keeps_its_penalty_in_another_session)
     ck_assert(span_is(session_stats(1).far_bridge, "eu-1"));
     ck_assert(!session_stats(1).damped);
     ck_assert_uint_gt(session_stats(1).penalty, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_penalties");
-    TCase *tcase = tcase_create("penalties");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, flaps_count_only_against_their_bridge, 0, COUNT_OF(successors));
-    tcase_add_test(tcase, a_suspended_session_that_is_replaced_is_no_flap_of_the_new_bridge);
-    tcase_add_loop_test(
-        tcase, withdrawals_count_only_against_their_bridge, 0, COUNT_OF(successors));
-    tcase_add_loop_test(
-        tcase, failed_probes_count_only_against_their_bridge, 0, COUNT_OF(successors));
-    tcase_add_test(tcase, a_bridge_keeps_its_penalty_in_another_session);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

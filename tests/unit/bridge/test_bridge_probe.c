@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_probe.c - the bridge's own calls over a link: what they are, how they end, and what follows for the link. */
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
 
 #include <stdlib.h>
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct probe_config probes[] = {
     { .function = T("f"),
@@ -94,7 +97,7 @@ next_answers(const char *body, enum link_reply_status status)
     answer(status, 0, body);
 }
 
-START_TEST(link_that_comes_up_is_probed_at_once_and_then_every_interval)
+TEST(link_that_comes_up_is_probed_at_once_and_then_every_interval)
 {
     open_with_eu();
     ck_assert_uint_eq(calls_at(0), 1);
@@ -117,7 +120,6 @@ START_TEST(link_that_comes_up_is_probed_at_once_and_then_every_interval)
     ck_assert_uint_eq(calls_at(0), 2);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 1).probe_count, 0);
 }
-END_TEST
 
 static const struct end_case {
     const char *name;
@@ -138,7 +140,7 @@ static const struct end_case {
     { "whatever that is", LINK_REPLY_ERROR, 9999, "no", PROBE_FAILED },
 };
 
-START_TEST(how_the_call_ends_is_the_result)
+TEST_LOOP(how_the_call_ends_is_the_result, 0, COUNT_OF(end_cases))
 {
     const struct end_case *c = &end_cases[_i];
     open_with_eu();
@@ -148,9 +150,8 @@ START_TEST(how_the_call_ends_is_the_result)
     ck_assert_uint_eq(probe_count(probe()), 1);
     ck_assert_uint_eq(link_stats().counters.to_link.in_flight, 0);
 }
-END_TEST
 
-START_TEST(no_answer_in_time_is_a_timeout)
+TEST(no_answer_in_time_is_a_timeout)
 {
     open_with_eu();
     rig_pass(&rig, SEC_NS);
@@ -162,9 +163,8 @@ START_TEST(no_answer_in_time_is_a_timeout)
     ck_assert_int_eq(probe()->last, PROBE_TIMEOUT);
     ck_assert_uint_eq(probe_count(probe()), 1);
 }
-END_TEST
 
-START_TEST(function_that_the_link_does_not_bring_is_absent)
+TEST(function_that_the_link_does_not_bring_is_absent)
 {
     open_with_imports(all);
     far[0] = join(0, false);
@@ -175,9 +175,8 @@ START_TEST(function_that_the_link_does_not_bring_is_absent)
     next_answers("7", LINK_REPLY_OK);
     ck_assert_int_eq(probe()->last, PROBE_OK);
 }
-END_TEST
 
-START_TEST(function_of_another_link_is_not_meant)
+TEST(function_of_another_link_is_not_meant)
 {
     open_with_imports(all);
     far[1] = join(1, true);
@@ -185,9 +184,8 @@ START_TEST(function_of_another_link_is_not_meant)
     ck_assert_int_eq(probe()->last, PROBE_ABSENT);
     ck_assert_uint_eq(calls_at(1), 0);
 }
-END_TEST
 
-START_TEST(link_that_is_down_is_so_at_each_interval_until_it_comes_up)
+TEST(link_that_is_down_is_so_at_each_interval_until_it_comes_up)
 {
     open_with_imports(all);
     ck_assert_uint_eq(probe_count(probe()), 0);
@@ -202,9 +200,8 @@ START_TEST(link_that_is_down_is_so_at_each_interval_until_it_comes_up)
     next_answers("7", LINK_REPLY_OK);
     ck_assert(!link_stats().doubted);
 }
-END_TEST
 
-START_TEST(link_that_breaks_takes_the_call_along_and_no_other_gets_it)
+TEST(link_that_breaks_takes_the_call_along_and_no_other_gets_it)
 {
     open_with_eu();
     far[1] = join(1, true);
@@ -217,7 +214,6 @@ START_TEST(link_that_breaks_takes_the_call_along_and_no_other_gets_it)
     ck_assert_int_eq(probe()->last, PROBE_LINK_DOWN);
     ck_assert_uint_eq(calls_at(1), 0);
 }
-END_TEST
 
 /* So many calls of the cluster, and how many of them go over the first link. */
 static uint32_t
@@ -232,7 +228,7 @@ of_four_calls(void)
     return first;
 }
 
-START_TEST(link_whose_probe_fails_is_the_last_choice_until_it_answers_again)
+TEST(link_whose_probe_fails_is_the_last_choice_until_it_answers_again)
 {
     open_with_eu();
     far[1] = join(1, true);
@@ -251,9 +247,8 @@ START_TEST(link_whose_probe_fails_is_the_last_choice_until_it_answers_again)
     ck_assert(!link_stats().doubted);
     ck_assert_uint_eq(of_four_calls(), 2);
 }
-END_TEST
 
-START_TEST(link_whose_probe_fails_serves_what_nobody_else_brings)
+TEST(link_whose_probe_fails_serves_what_nobody_else_brings)
 {
     open_with_eu();
     answer(LINK_REPLY_FAILED, 0, "{}");
@@ -264,9 +259,8 @@ START_TEST(link_whose_probe_fails_serves_what_nobody_else_brings)
     far_replies(far[0], far_called(far[0])->call_id, LINK_REPLY_OK, 0, SPAN("8"));
     expect_result(call, "8");
 }
-END_TEST
 
-START_TEST(probe_is_held_to_the_limits_of_its_rule)
+TEST(probe_is_held_to_the_limits_of_its_rule)
 {
     open_with_imports(limited);
     far[0] = join(0, true);
@@ -277,9 +271,8 @@ START_TEST(probe_is_held_to_the_limits_of_its_rule)
     ck_assert_uint_eq(
         link_stats().counters.to_link.by_result[call_result_index(CALL_RATE_LIMITED)], 1);
 }
-END_TEST
 
-START_TEST(bridge_that_stops_probes_no_more)
+TEST(bridge_that_stops_probes_no_more)
 {
     open_with_eu();
     answer(LINK_REPLY_OK, 0, "7");
@@ -288,9 +281,8 @@ START_TEST(bridge_that_stops_probes_no_more)
     ck_assert(rig.bridges[US].finished);
     ck_assert_uint_eq(probe_count(probe()), 1);
 }
-END_TEST
 
-START_TEST(bridge_that_stops_waits_for_its_probe)
+TEST(bridge_that_stops_waits_for_its_probe)
 {
     open_with_eu();
     rig_stop(&rig, US);
@@ -298,31 +290,4 @@ START_TEST(bridge_that_stops_waits_for_its_probe)
     rig_pass(&rig, 2 * SEC_NS);
     ck_assert(rig.bridges[US].finished);
     ck_assert_int_eq(probe()->last, PROBE_TIMEOUT);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_probe");
-    TCase *tests = tcase_create("bridge_probe");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, link_that_comes_up_is_probed_at_once_and_then_every_interval);
-    tcase_add_loop_test(tests, how_the_call_ends_is_the_result, 0, COUNT_OF(end_cases));
-    tcase_add_test(tests, no_answer_in_time_is_a_timeout);
-    tcase_add_test(tests, function_that_the_link_does_not_bring_is_absent);
-    tcase_add_test(tests, function_of_another_link_is_not_meant);
-    tcase_add_test(tests, link_that_is_down_is_so_at_each_interval_until_it_comes_up);
-    tcase_add_test(tests, link_that_breaks_takes_the_call_along_and_no_other_gets_it);
-    tcase_add_test(tests, link_whose_probe_fails_is_the_last_choice_until_it_answers_again);
-    tcase_add_test(tests, link_whose_probe_fails_serves_what_nobody_else_brings);
-    tcase_add_test(tests, probe_is_held_to_the_limits_of_its_rule);
-    tcase_add_test(tests, bridge_that_stops_probes_no_more);
-    tcase_add_test(tests, bridge_that_stops_waits_for_its_probe);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

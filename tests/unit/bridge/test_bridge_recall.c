@@ -5,6 +5,9 @@
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_routes.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct policy_rule_source tiny[] = {
     { .id = T("tiny"), .limits = { .args_size = 1 }, .action = POLICY_ACCEPT },
@@ -30,7 +33,7 @@ rejoin(uint32_t link, uint64_t features)
 }
 
 /* _i: whether the hub knows RECALL. */
-START_TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
+TEST_LOOP(call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2)
 {
     struct rib_route lost = behind;
     lost.unreachable = true;
@@ -54,7 +57,6 @@ START_TEST(call_at_a_broken_hub_is_recalled_when_another_route_appears)
     refuse_unexecuted(EU_1, CALL_LINK_DOWN);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
 }
-END_TEST
 
 /* A call waits at eu-2, and is recalled when eu-1 announces a route. `first`: the import rule of the link to eu-1. */
 static void
@@ -72,7 +74,7 @@ recall_from_second_hub(const struct policy_rule_source *first)
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 1);
 }
 
-START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
+TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
 {
     recall_from_second_hub(tiny);
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
@@ -90,16 +92,14 @@ START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_refuses_it)
     }
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_RECALL), 3);
 }
-END_TEST
 
-START_TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
+TEST(recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded)
 {
     recall_from_second_hub(all);
     refuse_unexecuted(EU_2, CALL_LINK_DOWN);
     refuse_unexecuted(EU_1, CALL_OVERLOADED);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
 }
-END_TEST
 
 /* The call was recalled from eu-2, and is held for ap. The rule of the link to eu-1 refuses it. */
 static struct span
@@ -124,7 +124,7 @@ hold_recalled_call(void)
     return call;
 }
 
-START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
+TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
 {
     hold_recalled_call();
     announce(EU_1, 2, behind);
@@ -132,9 +132,8 @@ START_TEST(recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held)
     ck_assert_uint_eq(heard(EU_1, LINK_FRAME_CALL), 0);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
 }
-END_TEST
 
-START_TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
+TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
 {
     struct span call = hold_recalled_call();
     cut(EU_2);
@@ -142,9 +141,8 @@ START_TEST(recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down)
     rig_pass(&rig, 100 * MS_NS);
     expect_near_error_by_rule("recalled", call, CALL_PAYLOAD_TOO_LARGE, "us-1", "near", "tiny");
 }
-END_TEST
 
-START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
+TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
 {
     struct rib_route working = behind;
     working.tags = idempotent.tags;
@@ -167,7 +165,6 @@ START_TEST(repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded)
         &rig, far[EU_2], &(struct link_frame){ .type = LINK_FRAME_REPLY, .reply = result });
     ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
 }
-END_TEST
 
 /* An idempotent function of sa, as the hub on this link announces it. */
 static void
@@ -196,7 +193,7 @@ leave_first_hub(uint32_t first, uint32_t second, const struct policy_rule_source
 }
 
 /* One fault behind two hubs. Row 0: no rule has `retry`. Row 1: that of the first hub allows one repeat. */
-START_TEST(idempotent_call_leaves_each_hub_whose_route_breaks)
+TEST_LOOP(idempotent_call_leaves_each_hub_whose_route_breaks, 0, 2)
 {
     struct span call = leave_first_hub(EU_1, EU_2, _i == 1 ? one_retry : all);
     announce_idempotent(AP, 2, false);
@@ -212,9 +209,8 @@ START_TEST(idempotent_call_leaves_each_hub_whose_route_breaks)
     far_replies(far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
     ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
 }
-END_TEST
 
-START_TEST(retry_rule_of_a_later_hub_limits_the_repeats_from_there_on)
+TEST(retry_rule_of_a_later_hub_limits_the_repeats_from_there_on)
 {
     leave_first_hub(EU_2, EU_1, one_retry);
     announce_idempotent(AP, 2, false);
@@ -226,9 +222,8 @@ START_TEST(retry_rule_of_a_later_hub_limits_the_repeats_from_there_on)
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(AF, LINK_FRAME_CALL), 0);
 }
-END_TEST
 
-START_TEST(move_away_from_a_hub_needs_the_retry_budget)
+TEST(move_away_from_a_hub_needs_the_retry_budget)
 {
     leave_first_hub(EU_1, EU_2, all);
     struct retry_budget *budget = &bridge_link(rig.bridges[US].bridge, EU_2)->retry_budget;
@@ -240,9 +235,8 @@ START_TEST(move_away_from_a_hub_needs_the_retry_budget)
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(AP, LINK_FRAME_CALL), 0);
 }
-END_TEST
 
-START_TEST(call_is_not_repeated_because_its_route_became_idempotent_later)
+TEST(call_is_not_repeated_because_its_route_became_idempotent_later)
 {
     open_links(through, all);
     announce(EU_1, 2, behind);
@@ -252,9 +246,8 @@ START_TEST(call_is_not_repeated_because_its_route_became_idempotent_later)
     rig_pass(&rig, 600 * MS_NS);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 0);
 }
-END_TEST
 
-START_TEST(call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it)
+TEST(call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it)
 {
     leave_first_hub(EU_1, EU_2, all);
     for (uint32_t step = 0, refused = 0; step < 80; step++) {
@@ -266,9 +259,8 @@ START_TEST(call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it)
     }
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 2);
 }
-END_TEST
 
-START_TEST(refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its_route)
+TEST(refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its_route)
 {
     struct span call = leave_first_hub(EU_1, EU_2, all);
     announce_idempotent(AP, 2, false);
@@ -279,9 +271,8 @@ START_TEST(refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its
     far_replies(far[EU_1], far_called(far[EU_1])->call_id, LINK_REPLY_OK, 0, SPAN("2"));
     ck_assert_uint_eq(rig_peer_answered(&rig, node, call)->error.size, 0);
 }
-END_TEST
 
-START_TEST(call_is_not_sent_again_to_a_hub_that_has_lost_it)
+TEST(call_is_not_sent_again_to_a_hub_that_has_lost_it)
 {
     leave_first_hub(EU_1, EU_2, all);
     far_replies(
@@ -289,9 +280,8 @@ START_TEST(call_is_not_sent_again_to_a_hub_that_has_lost_it)
     rig_pass(&rig, 1200 * MS_NS);
     ck_assert_uint_eq(heard(EU_2, LINK_FRAME_CALL), 1);
 }
-END_TEST
 
-START_TEST(call_does_not_return_to_a_hub_whose_result_was_dropped)
+TEST(call_does_not_return_to_a_hub_whose_result_was_dropped)
 {
     struct span call = leave_first_hub(EU_1, EU_2, all);
     rig_far_withdraw(&rig, far[EU_1], 4, behind.route_id);
@@ -301,11 +291,10 @@ START_TEST(call_does_not_return_to_a_hub_whose_result_was_dropped)
     refuse_unexecuted(EU_2, CALL_OVERLOADED);
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
-END_TEST
 
 /* As a hub. */
 
-START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
+TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
 {
     struct link_call call = { .call_id = 7, .id = SPAN("0123456789abcdef") };
     struct rib_route working = behind;
@@ -332,7 +321,6 @@ START_TEST(call_that_lost_its_caller_remembers_an_overloaded_route)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(span_is(frame.reply.body, "2"));
 }
-END_TEST
 
 static void
 recall_in_transit(uint32_t link, uint64_t call_id)
@@ -341,7 +329,7 @@ recall_in_transit(uint32_t link, uint64_t call_id)
         &rig, far[link], &(struct link_frame){ .type = LINK_FRAME_RECALL, .recall = call_id });
 }
 
-START_TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
+TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
 {
     rig.fragment_size = SEGMENT_SIZE;
     open_links(through, all);
@@ -357,9 +345,8 @@ START_TEST(hub_returns_a_recalled_call_only_if_it_holds_it)
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(frame.reply.call_id == 8 && frame.reply.not_run);
 }
-END_TEST
 
-START_TEST(hub_passes_a_recall_on_to_the_next_hub)
+TEST(hub_passes_a_recall_on_to_the_next_hub)
 {
     struct rib_route lost = behind;
     lost.unreachable = true;
@@ -376,38 +363,4 @@ START_TEST(hub_passes_a_recall_on_to_the_next_hub)
     refuse_unexecuted(EU_1, CALL_LINK_DOWN);
     ck_assert_uint_eq(heard(AP, LINK_FRAME_REPLY), 1);
     ck_assert(frame.reply.call_id == 7 && frame.reply.not_run);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_recall");
-    TCase *tcase = tcase_create("bridge_recall");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, call_at_a_broken_hub_is_recalled_when_another_route_appears, 0, 2);
-    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_refuses_it);
-    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_the_other_route_is_overloaded);
-    tcase_add_test(tcase, recalled_call_returns_to_its_hub_if_it_is_refused_after_it_was_held);
-    tcase_add_test(tcase, recalled_call_gets_the_refusal_if_the_link_to_its_hub_is_down);
-    tcase_add_test(tcase, repeated_call_stays_at_its_hub_after_the_other_route_was_overloaded);
-    tcase_add_loop_test(tcase, idempotent_call_leaves_each_hub_whose_route_breaks, 0, 2);
-    tcase_add_test(tcase, call_is_not_sent_again_to_a_hub_that_has_lost_it);
-    tcase_add_test(tcase, call_does_not_return_to_a_hub_whose_result_was_dropped);
-    tcase_add_test(tcase, retry_rule_of_a_later_hub_limits_the_repeats_from_there_on);
-    tcase_add_test(tcase, move_away_from_a_hub_needs_the_retry_budget);
-    tcase_add_test(tcase, call_is_not_repeated_because_its_route_became_idempotent_later);
-    tcase_add_test(tcase, call_does_not_bounce_between_a_broken_hub_and_one_that_refuses_it);
-    tcase_add_test(
-        tcase, refused_call_returns_to_the_first_hub_if_the_second_has_withdrawn_its_route);
-    tcase_add_test(tcase, call_that_lost_its_caller_remembers_an_overloaded_route);
-    tcase_add_test(tcase, hub_returns_a_recalled_call_only_if_it_holds_it);
-    tcase_add_test(tcase, hub_passes_a_recall_on_to_the_next_hub);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,6 +4,9 @@
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* What us-1 gets. Its links to eu and ap stay at 0 and 1. */
 static struct bridge_link_config links[RIB_LINKS_MAX];
@@ -66,7 +69,7 @@ exported(uint32_t link)
     return bridge_link_stats(us(), link).exported;
 }
 
-START_TEST(a_link_that_comes_gets_what_is_known_and_what_comes_later)
+TEST(a_link_that_comes_gets_what_is_known_and_what_comes_later)
 {
     open_us();
     ck_assert_uint_eq(exported(0), 1);
@@ -84,9 +87,8 @@ START_TEST(a_link_that_comes_gets_what_is_known_and_what_comes_later)
     rig_peer_retract(&rig, node, (struct rib_facts){ .name = "ours" });
     ck_assert_uint_eq(exported(NEW), 1);
 }
-END_TEST
 
-START_TEST(a_link_that_goes_leaves_its_index_to_another)
+TEST(a_link_that_goes_leaves_its_index_to_another)
 {
     open_us();
     want_link("sa");
@@ -118,9 +120,8 @@ START_TEST(a_link_that_goes_leaves_its_index_to_another)
     ck_assert_uint_eq(stats.session->sessions, 1);
     ck_assert_uint_eq(stats.prunes[PRUNE_OPERATOR], 0);
 }
-END_TEST
 
-START_TEST(links_come_together_though_the_first_changes_what_passes_through)
+TEST(links_come_together_though_the_first_changes_what_passes_through)
 {
     static const struct policy_rule_source rule = {
         .id = T("through"),
@@ -135,9 +136,8 @@ START_TEST(links_come_together_though_the_first_changes_what_passes_through)
     ck_assert_uint_eq(exported(NEW), 1 + link_stats().import_accepted);
     ck_assert_uint_eq(exported(NEWER), 1);
 }
-END_TEST
 
-START_TEST(nothing_waits_for_a_link_that_has_gone)
+TEST(nothing_waits_for_a_link_that_has_gone)
 {
     rig.advertisement_interval_ns = 600 * SEC_NS;
     open_us();
@@ -151,9 +151,8 @@ START_TEST(nothing_waits_for_a_link_that_has_gone)
     reconfigure();
     ck_assert(bridge_index_is_free(us(), NEW));
 }
-END_TEST
 
-START_TEST(calls_over_the_others_go_on)
+TEST(calls_over_the_others_go_on)
 {
     uint32_t far = open_us();
     struct span request = rig_peer_call(&rig, node, "f", "[1]");
@@ -167,7 +166,6 @@ START_TEST(calls_over_the_others_go_on)
     expect_result(request, "2");
     ck_assert_uint_eq(link_stats().session->sessions, 1);
 }
-END_TEST
 
 /* An open call keeps us-1 draining. With `has_left`, its time is over, and the bridge closes its connections. */
 static void
@@ -181,7 +179,7 @@ stop_us(bool has_left)
     ck_assert(us()->stopping && us()->left == has_left);
 }
 
-START_TEST(a_link_goes_while_the_bridge_stops)
+TEST_LOOP(a_link_goes_while_the_bridge_stops, 0, 2)
 {
     open_us();
     want_link("sa");
@@ -192,9 +190,8 @@ START_TEST(a_link_goes_while_the_bridge_stops)
     ck_assert(!bridge_link_is_there(us(), NEW));
     ck_assert_uint_eq(us()->link_names[NEW].size, 0);
 }
-END_TEST
 
-START_TEST(a_link_that_comes_while_the_bridge_stops_stays_closed)
+TEST_LOOP(a_link_that_comes_while_the_bridge_stops_stays_closed, 0, 2)
 {
     open_us();
     stop_us(_i == 1);
@@ -204,9 +201,8 @@ START_TEST(a_link_that_comes_while_the_bridge_stops_stays_closed)
     uint32_t conn = rig_far_connect(&rig, US, "sa", "sa-1");
     ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_HELLO, &frame), 0);
 }
-END_TEST
 
-START_TEST(without_memory_no_link_comes_and_the_others_stay)
+TEST(without_memory_no_link_comes_and_the_others_stay)
 {
     open_us();
     size_t memory_max = config.live.memory_max;
@@ -223,9 +219,8 @@ START_TEST(without_memory_no_link_comes_and_the_others_stay)
     reconfigure();
     ck_assert_uint_eq(exported(NEW), 1);
 }
-END_TEST
 
-START_TEST(other_damping_forgets_what_was_held_against_a_link)
+TEST(other_damping_forgets_what_was_held_against_a_link)
 {
     rig.link_damping = (struct damping_config){
         .half_life_ns = 60 * SEC_NS, .max_suppress_ns = 300 * SEC_NS, .suppress = 900, .reuse = 500
@@ -240,9 +235,8 @@ START_TEST(other_damping_forgets_what_was_held_against_a_link)
     ck_assert(!link_stats().damped);
     ck_assert_uint_eq(link_stats().penalty, 0);
 }
-END_TEST
 
-START_TEST(other_damping_lets_functions_go_that_it_held_back)
+TEST(other_damping_lets_functions_go_that_it_held_back)
 {
     rig.hold_down_ns = 600 * SEC_NS;
     uint32_t far = open_with_far_eu();
@@ -253,29 +247,4 @@ START_TEST(other_damping_lets_functions_go_that_it_held_back)
     config.live.hold_down_ns = 0;
     reconfigure();
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_reconfigure");
-    TCase *tcase = tcase_create("reconfigure");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_link_that_comes_gets_what_is_known_and_what_comes_later);
-    tcase_add_test(tcase, a_link_that_goes_leaves_its_index_to_another);
-    tcase_add_test(tcase, links_come_together_though_the_first_changes_what_passes_through);
-    tcase_add_test(tcase, nothing_waits_for_a_link_that_has_gone);
-    tcase_add_test(tcase, calls_over_the_others_go_on);
-    tcase_add_loop_test(tcase, a_link_goes_while_the_bridge_stops, 0, 2);
-    tcase_add_loop_test(tcase, a_link_that_comes_while_the_bridge_stops_stays_closed, 0, 2);
-    tcase_add_test(tcase, without_memory_no_link_comes_and_the_others_stay);
-    tcase_add_test(tcase, other_damping_forgets_what_was_held_against_a_link);
-    tcase_add_test(tcase, other_damping_lets_functions_go_that_it_held_back);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,11 +5,11 @@
  */
 #include "bridge/bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 static struct rig_peer *us_node;
@@ -70,6 +70,8 @@ tear_down(void)
     ck_assert(rig_close(&rig));
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static struct bridge *
 us(void)
 {
@@ -98,7 +100,7 @@ heard(enum link_frame_type type)
     return rig_far_heard(&rig, far, type, &frame);
 }
 
-START_TEST(renamed_function_is_told_with_its_new_name)
+TEST(renamed_function_is_told_with_its_new_name)
 {
     reload((struct reload_request){ .apply = true, .force = true }, policy_of(renamed, all));
     expect_end(RELOAD_APPLIED);
@@ -121,9 +123,8 @@ START_TEST(renamed_function_is_told_with_its_new_name)
     }
     ck_assert_uint_eq(renamed_back, 1);
 }
-END_TEST
 
-START_TEST(new_policy_holds_for_what_is_known_and_for_what_comes)
+TEST(new_policy_holds_for_what_is_known_and_for_what_comes)
 {
     uint32_t withdrawals = heard(LINK_FRAME_WITHDRAW);
     reload((struct reload_request){ .apply = true }, policy_of(only_a, NULL));
@@ -145,10 +146,9 @@ START_TEST(new_policy_holds_for_what_is_known_and_for_what_comes)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 4);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "x"));
 }
-END_TEST
 
 /* The link stays up, and what is called keeps its route: no caller sees a gap. */
-START_TEST(what_only_gets_other_tags_is_announced_again_under_its_route)
+TEST(what_only_gets_other_tags_is_announced_again_under_its_route)
 {
     uint32_t withdrawals = heard(LINK_FRAME_WITHDRAW);
     uint32_t announcements = heard(LINK_FRAME_ANNOUNCE);
@@ -169,9 +169,8 @@ START_TEST(what_only_gets_other_tags_is_announced_again_under_its_route)
     ck_assert(text_list_has(&frame.announce.routes[0].advertisement.tags, SPAN("new")));
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).session->flaps, 0);
 }
-END_TEST
 
-START_TEST(policy_that_says_the_same_tells_nobody_anything)
+TEST(policy_that_says_the_same_tells_nobody_anything)
 {
     uint32_t announcements = heard(LINK_FRAME_ANNOUNCE);
     uint64_t sent = rig_link_stats(&rig, US, 0).counters.announced;
@@ -181,9 +180,8 @@ START_TEST(policy_that_says_the_same_tells_nobody_anything)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.announced, sent);
     ck_assert_uint_eq(rib_policy_number(bridge_rib(us()), 0), 2);
 }
-END_TEST
 
-START_TEST(differences_are_found_without_touching_anything)
+TEST(differences_are_found_without_touching_anything)
 {
     reload((struct reload_request){ .apply = false }, policy_of(renamed, NULL));
     expect_end(RELOAD_COMPARED);
@@ -210,7 +208,6 @@ START_TEST(differences_are_found_without_touching_anything)
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "x"));
     ck_assert_uint_eq(rib_policy_number(bridge_rib(us()), 0), 1);
 }
-END_TEST
 
 static struct policy *
 guarded(uint32_t percent)
@@ -228,7 +225,7 @@ guarded(uint32_t percent)
 }
 
 /* Two of five functions would vanish. */
-START_TEST(guard_refuses_what_would_make_too_many_vanish)
+TEST(guard_refuses_what_would_make_too_many_vanish)
 {
     reload((struct reload_request){ .apply = true }, guarded(39));
     expect_end(RELOAD_GUARDED);
@@ -238,9 +235,8 @@ START_TEST(guard_refuses_what_would_make_too_many_vanish)
     expect_end(RELOAD_APPLIED);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 1);
 }
-END_TEST
 
-START_TEST(force_overrules_the_guard)
+TEST(force_overrules_the_guard)
 {
     reload((struct reload_request){ .apply = true, .force = true }, guarded(0));
     expect_end(RELOAD_APPLIED);
@@ -249,9 +245,8 @@ START_TEST(force_overrules_the_guard)
     reload((struct reload_request){ .apply = true }, policy_of(NULL, NULL));
     expect_end(RELOAD_GUARDED);
 }
-END_TEST
 
-START_TEST(what_nobody_confirms_goes_back_by_itself)
+TEST(what_nobody_confirms_goes_back_by_itself)
 {
     const struct reload_request request = { .apply = true, .confirm_within_ns = 20 * SEC_NS };
     reload(request, policy_of(only_a, all));
@@ -271,9 +266,8 @@ START_TEST(what_nobody_confirms_goes_back_by_itself)
     ck_assert(!bridge_reload_confirm(us()));
     ck_assert(!bridge_reload_revert(us()));
 }
-END_TEST
 
-START_TEST(what_is_confirmed_stays)
+TEST(what_is_confirmed_stays)
 {
     const struct reload_request request = { .apply = true, .confirm_within_ns = 20 * SEC_NS };
     reload(request, policy_of(only_a, all));
@@ -282,9 +276,8 @@ START_TEST(what_is_confirmed_stays)
     rig_pass(&rig, 30 * SEC_NS);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 1);
 }
-END_TEST
 
-START_TEST(operator_may_take_it_back_at_once)
+TEST(operator_may_take_it_back_at_once)
 {
     const struct reload_request request = { .apply = true, .confirm_within_ns = 20 * SEC_NS };
     reload(request, policy_of(only_a, all));
@@ -293,9 +286,8 @@ START_TEST(operator_may_take_it_back_at_once)
     expect_end(RELOAD_REVERTED);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 3);
 }
-END_TEST
 
-START_TEST(shadow_counts_what_comes_too_until_it_is_forgotten)
+TEST(shadow_counts_what_comes_too_until_it_is_forgotten)
 {
     struct policy *candidate = policy_of(only_a, all);
     ck_assert(bridge_shadow_begin(us(), &candidate));
@@ -312,9 +304,8 @@ START_TEST(shadow_counts_what_comes_too_until_it_is_forgotten)
     rig_peer_offer(&rig, us_node, (struct rib_facts){ .name = "e" });
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 5);
 }
-END_TEST
 
-START_TEST(rules_begin_and_end_by_the_clock)
+TEST(rules_begin_and_end_by_the_clock)
 {
     const struct policy_rule_source for_an_hour[] = {
         { .id = SPAN("for an hour"),
@@ -331,9 +322,8 @@ START_TEST(rules_begin_and_end_by_the_clock)
     rig_run(&rig);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).exported, 0);
 }
-END_TEST
 
-START_TEST(rules_know_how_often_they_decided_and_rejects_are_kept)
+TEST(rules_know_how_often_they_decided_and_rejects_are_kept)
 {
     reload((struct reload_request){ .apply = true }, policy_of(only_a, all));
     const struct rib *rib = bridge_rib(us());
@@ -368,7 +358,6 @@ START_TEST(rules_know_how_often_they_decided_and_rejects_are_kept)
     ck_assert_uint_eq(count, RIB_EVENTS_MAX);
     ck_assert(span_is(event->function, "d5"));
 }
-END_TEST
 
 static struct policy *
 limited_to(struct policy_import_limits limits)
@@ -400,7 +389,7 @@ limited_in_bytes(uint64_t max, enum policy_limit_action action)
     });
 }
 
-START_TEST(functions_beyond_the_limit_are_blocked_until_there_is_room)
+TEST(functions_beyond_the_limit_are_blocked_until_there_is_room)
 {
     reload((struct reload_request){ .apply = true }, limited(2, POLICY_LIMIT_BLOCK));
     rig_far_announce(&rig, far, 4, "eu", (struct rib_route){ .route_id = 3, .name = "z" });
@@ -426,9 +415,8 @@ START_TEST(functions_beyond_the_limit_are_blocked_until_there_is_room)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_blocked, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_accepted, 2);
 }
-END_TEST
 
-START_TEST(blocked_functions_of_a_table_that_goes_are_never_offered)
+TEST(blocked_functions_of_a_table_that_goes_are_never_offered)
 {
     reload((struct reload_request){ .apply = true }, limited(2, POLICY_LIMIT_BLOCK));
     for (uint64_t id = 3; id < 100; id++) {
@@ -440,9 +428,8 @@ START_TEST(blocked_functions_of_a_table_that_goes_are_never_offered)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).table_bytes, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).prunes[PRUNE_LINK_DOWN], 2);
 }
-END_TEST
 
-START_TEST(blocked_function_gets_the_room_that_a_sweep_makes)
+TEST(blocked_function_gets_the_room_that_a_sweep_makes)
 {
     reload((struct reload_request){ .apply = true }, limited(2, POLICY_LIMIT_BLOCK));
     rig_far_send(&rig, far,
@@ -456,9 +443,8 @@ START_TEST(blocked_function_gets_the_room_that_a_sweep_makes)
         &rig, far, &(struct link_frame){ .type = LINK_FRAME_END_OF_SYNC, .end_of_sync = end });
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "z"));
 }
-END_TEST
 
-START_TEST(bytes_beyond_the_limit_are_blocked_until_there_is_room)
+TEST(bytes_beyond_the_limit_are_blocked_until_there_is_room)
 {
     const char *long_name = "z.with.a.name.that.is.much.longer.than.those.of.the.others";
     uint64_t one = rig_link_stats(&rig, US, 0).table_bytes / 2;
@@ -486,9 +472,8 @@ START_TEST(bytes_beyond_the_limit_are_blocked_until_there_is_room)
     rig_run(&rig);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).table_bytes, 0);
 }
-END_TEST
 
-START_TEST(one_that_takes_less_lets_others_in)
+TEST(one_that_takes_less_lets_others_in)
 {
     char long_name[400];
     memset(long_name, 'n', sizeof(long_name) - 1);
@@ -502,9 +487,8 @@ START_TEST(one_that_takes_less_lets_others_in)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_blocked, 1);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "z"));
 }
-END_TEST
 
-START_TEST(limit_of_bytes_may_end_the_session)
+TEST(limit_of_bytes_may_end_the_session)
 {
     uint64_t two = rig_link_stats(&rig, US, 0).table_bytes;
     reload((struct reload_request){ .apply = true }, limited_in_bytes(two, POLICY_LIMIT_RESTART));
@@ -516,9 +500,8 @@ START_TEST(limit_of_bytes_may_end_the_session)
         span_is(frame.error.text, "the announcements need more memory than import.limits allows"));
     ck_assert(rig_link_stats(&rig, US, 0).held);
 }
-END_TEST
 
-START_TEST(updates_beyond_the_rate_are_waited_for)
+TEST(updates_beyond_the_rate_are_waited_for)
 {
     reload((struct reload_request){ .apply = true },
         limited_to((struct policy_import_limits){
@@ -553,9 +536,8 @@ START_TEST(updates_beyond_the_rate_are_waited_for)
     }
     ck_assert_uint_eq(rig.conns[far].pauses, pauses);
 }
-END_TEST
 
-START_TEST(names_ids_and_tags_may_be_so_long)
+TEST(names_ids_and_tags_may_be_so_long)
 {
     static const struct span tags[] = { T("a.tag") };
     reload((struct reload_request){ .apply = true },
@@ -579,18 +561,16 @@ START_TEST(names_ids_and_tags_may_be_so_long)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_rejected, 0);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, us_node, "fives"));
 }
-END_TEST
 
-START_TEST(limit_may_only_warn)
+TEST(limit_may_only_warn)
 {
     reload((struct reload_request){ .apply = true }, limited(1, POLICY_LIMIT_WARN));
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_accepted, 2);
     ck_assert(!rig_link_stats(&rig, US, 0).held);
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
 }
-END_TEST
 
-START_TEST(limit_may_end_the_session_for_a_while)
+TEST(limit_may_end_the_session_for_a_while)
 {
     reload((struct reload_request){ .apply = true }, limited(2, POLICY_LIMIT_RESTART));
     rig_far_announce(&rig, far, 4, "eu", (struct rib_route){ .route_id = 3, .name = "z" });
@@ -606,9 +586,8 @@ START_TEST(limit_may_end_the_session_for_a_while)
     rig_far_join(&rig, US, "eu", "eu-1");
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
 }
-END_TEST
 
-START_TEST(limit_may_end_the_session_until_the_policy_changes)
+TEST(limit_may_end_the_session_until_the_policy_changes)
 {
     reload((struct reload_request){ .apply = true }, limited(1, POLICY_LIMIT_DISABLE));
     ck_assert(rig_link_stats(&rig, US, 0).held);
@@ -619,51 +598,4 @@ START_TEST(limit_may_end_the_session_until_the_policy_changes)
     ck_assert(!rig_link_stats(&rig, US, 0).held);
     rig_far_join(&rig, US, "eu", "eu-1");
     ck_assert_int_eq(rig_link_stats(&rig, US, 0).state, LINK_UP);
-}
-END_TEST
-
-static void
-add_tests(TCase *tcase)
-{
-    tcase_add_test(tcase, new_policy_holds_for_what_is_known_and_for_what_comes);
-    tcase_add_test(tcase, what_only_gets_other_tags_is_announced_again_under_its_route);
-    tcase_add_test(tcase, policy_that_says_the_same_tells_nobody_anything);
-    tcase_add_test(tcase, differences_are_found_without_touching_anything);
-    tcase_add_test(tcase, guard_refuses_what_would_make_too_many_vanish);
-    tcase_add_test(tcase, force_overrules_the_guard);
-    tcase_add_test(tcase, what_nobody_confirms_goes_back_by_itself);
-    tcase_add_test(tcase, what_is_confirmed_stays);
-    tcase_add_test(tcase, operator_may_take_it_back_at_once);
-    tcase_add_test(tcase, shadow_counts_what_comes_too_until_it_is_forgotten);
-    tcase_add_test(tcase, rules_begin_and_end_by_the_clock);
-    tcase_add_test(tcase, rules_know_how_often_they_decided_and_rejects_are_kept);
-    tcase_add_test(tcase, functions_beyond_the_limit_are_blocked_until_there_is_room);
-    tcase_add_test(tcase, blocked_functions_of_a_table_that_goes_are_never_offered);
-    tcase_add_test(tcase, blocked_function_gets_the_room_that_a_sweep_makes);
-    tcase_add_test(tcase, bytes_beyond_the_limit_are_blocked_until_there_is_room);
-    tcase_add_test(tcase, one_that_takes_less_lets_others_in);
-    tcase_add_test(tcase, limit_of_bytes_may_end_the_session);
-    tcase_add_test(tcase, updates_beyond_the_rate_are_waited_for);
-    tcase_add_test(tcase, names_ids_and_tags_may_be_so_long);
-    tcase_add_test(tcase, renamed_function_is_told_with_its_new_name);
-    tcase_add_test(tcase, limit_may_only_warn);
-    tcase_add_test(tcase, limit_may_end_the_session_for_a_while);
-    tcase_add_test(tcase, limit_may_end_the_session_until_the_policy_changes);
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_reload");
-    TCase *tcase = tcase_create("reload");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    add_tests(tcase);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

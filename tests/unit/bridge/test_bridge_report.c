@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_report.c - what both ends of a link tell each other of what became of their functions. */
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
 
 #include <stdlib.h>
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct policy_rule_source picky[] = {
     { .id = T("no-admin"), .functions = LIST(T("admin.**")), .action = POLICY_REJECT },
@@ -48,7 +51,7 @@ count_of(const char *rule)
     return 0;
 }
 
-START_TEST(far_side_is_told_by_which_rules_its_functions_were_rejected)
+TEST(far_side_is_told_by_which_rules_its_functions_were_rejected)
 {
     uint32_t far = open_reporting(POLICY_REPORT_COUNTS);
     ck_assert_uint_ge(reports(far), 1);
@@ -59,9 +62,8 @@ START_TEST(far_side_is_told_by_which_rules_its_functions_were_rejected)
     ck_assert_uint_eq(count_of("no-old"), 1);
     ck_assert_uint_eq(frame.report.route_count, 0);
 }
-END_TEST
 
-START_TEST(names_are_told_when_the_policy_says_so)
+TEST(names_are_told_when_the_policy_says_so)
 {
     uint32_t far = open_reporting(POLICY_REPORT_NAMES);
     ck_assert_uint_ge(reports(far), 1);
@@ -71,9 +73,8 @@ START_TEST(names_are_told_when_the_policy_says_so)
     const struct link_report_rule *rule = &frame.report.rules[frame.report.routes[2].rule];
     ck_assert(span_is(rule->rule, "no-old"));
 }
-END_TEST
 
-START_TEST(counts_name_only_the_rejected_functions_that_callers_miss)
+TEST(counts_name_only_the_rejected_functions_that_callers_miss)
 {
     uint32_t far = open_reporting(POLICY_REPORT_COUNTS);
     bridge_report_missed(rig.bridges[US].bridge, 0, SPAN("f"));
@@ -83,18 +84,16 @@ START_TEST(counts_name_only_the_rejected_functions_that_callers_miss)
     ck_assert_uint_eq(frame.report.route_count, 1);
     ck_assert_uint_eq(frame.report.routes[0].route_id, 13);
 }
-END_TEST
 
-START_TEST(nothing_is_told_when_the_policy_says_so)
+TEST(nothing_is_told_when_the_policy_says_so)
 {
     uint32_t far = open_reporting(POLICY_REPORT_NONE);
     bridge_report_missed(rig.bridges[US].bridge, 0, SPAN("old.c"));
     rig_pass(&rig, RIG_KEEPALIVE_NS);
     ck_assert_uint_eq(reports(far), 0);
 }
-END_TEST
 
-START_TEST(changes_are_told_at_most_once_a_keepalive_and_only_when_there_are_any)
+TEST(changes_are_told_at_most_once_a_keepalive_and_only_when_there_are_any)
 {
     uint32_t far = open_reporting(POLICY_REPORT_COUNTS);
     rig_pass(&rig, RIG_KEEPALIVE_NS);
@@ -117,9 +116,8 @@ START_TEST(changes_are_told_at_most_once_a_keepalive_and_only_when_there_are_any
     rig_pass(&rig, 2 * RIG_KEEPALIVE_NS);
     ck_assert_uint_eq(reports(far), before + 2);
 }
-END_TEST
 
-START_TEST(what_the_far_side_tells_is_kept_until_its_session_ends)
+TEST(what_the_far_side_tells_is_kept_until_its_session_ends)
 {
     uint32_t far = open_with_far_eu();
     static const struct link_report_rule rules[] = {
@@ -152,10 +150,9 @@ START_TEST(what_the_far_side_tells_is_kept_until_its_session_ends)
     rig_run(&rig);
     ck_assert_ptr_null(bridge_link_told(bridge, 0, &ago_ns));
 }
-END_TEST
 
 /* It may have been lost with the connection. */
-START_TEST(it_is_told_again_when_the_session_goes_on_over_another_connection)
+TEST(it_is_told_again_when_the_session_goes_on_over_another_connection)
 {
     rig.resume_window_ns = WINDOW_NS;
     uint32_t far = open_reporting(POLICY_REPORT_COUNTS);
@@ -168,10 +165,9 @@ START_TEST(it_is_told_again_when_the_session_goes_on_over_another_connection)
     ck_assert_uint_eq(reports(far), 1);
     ck_assert_uint_eq(frame.report.rejected, 3);
 }
-END_TEST
 
 /* More rules than there are counters: the totals are right all the same, and nothing is counted twice when all go. */
-START_TEST(rules_beyond_the_counters_are_in_the_totals)
+TEST(rules_beyond_the_counters_are_in_the_totals)
 {
     static char names[80][16];
     struct policy_rule_source rules[80];
@@ -205,28 +201,4 @@ START_TEST(rules_beyond_the_counters_are_in_the_totals)
     ck_assert_uint_ge(reports(far), 2);
     ck_assert_uint_eq(frame.report.rejected, 0);
     ck_assert_uint_eq(frame.report.rule_count, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_report");
-    TCase *tcase = tcase_create("report");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, far_side_is_told_by_which_rules_its_functions_were_rejected);
-    tcase_add_test(tcase, names_are_told_when_the_policy_says_so);
-    tcase_add_test(tcase, counts_name_only_the_rejected_functions_that_callers_miss);
-    tcase_add_test(tcase, nothing_is_told_when_the_policy_says_so);
-    tcase_add_test(tcase, changes_are_told_at_most_once_a_keepalive_and_only_when_there_are_any);
-    tcase_add_test(tcase, it_is_told_again_when_the_session_goes_on_over_another_connection);
-    tcase_add_test(tcase, what_the_far_side_tells_is_kept_until_its_session_ends);
-    tcase_add_test(tcase, rules_beyond_the_counters_are_in_the_totals);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

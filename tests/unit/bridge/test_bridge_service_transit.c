@@ -2,7 +2,11 @@
 /* test_bridge_service_transit.c - service records as changes: paths, the choice among them, blocks, restarts and limits. */
 #include "bridge/control/stopping.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
+
+TEST_TIMEOUT(120)
+TEST_FIXTURE(set_up, tear_down)
 
 #define RULES(export_keys)                                                                         \
     "services:\n"                                                                                  \
@@ -148,7 +152,7 @@ static const struct {
     { "a whole table", "[" RECORD("db", "a") "]", SERVICE_PASSED },
 };
 
-START_TEST(change_has_its_result)
+TEST_LOOP(change_has_its_result, 0, COUNT_OF(imports))
 {
     open_with(HUB);
     hear(TO_EU, imports[_i].changes);
@@ -159,17 +163,15 @@ START_TEST(change_has_its_result)
     ck_assert(!has(sent_to(TO_EU), "\"db\""));
     ck_assert(!rig.conns[far[TO_EU]].closing);
 }
-END_TEST
 
-START_TEST(changes_need_the_feature)
+TEST(changes_need_the_feature)
 {
     open_world(HUB);
     hear(TO_EU, ONE(SA_EU, HOPS));
     ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_INVALID), 1);
 }
-END_TEST
 
-START_TEST(hub_adds_itself_to_the_path_and_the_tag_names_the_origin)
+TEST(hub_adds_itself_to_the_path_and_the_tag_names_the_origin)
 {
     open_with(HUB);
     ck_assert_str_eq(sent_to(TO_AP), "{\"passes_on\":true,\"blocks\":[],\"complete\":\"all\"}");
@@ -183,7 +185,6 @@ START_TEST(hub_adds_itself_to_the_path_and_the_tag_names_the_origin)
         "\"targets\":[\"a\"],\"scope\":\"zone\",\"tags\":[],\"capabilities\":[],\"metadata\":{},"
         "\"priority\":0,\"weight\":0}}]}");
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -201,16 +202,15 @@ static const struct {
         "{\"blocks\":[\"ap\"],\"records\":[" CHANGE(1, EU, "db", "a") "]}" },
 };
 
-START_TEST(record_is_imported_but_not_passed_on)
+TEST_LOOP(record_is_imported_but_not_passed_on, 0, COUNT_OF(kept_back))
 {
     open_with(kept_back[_i].policy);
     hear(TO_EU, kept_back[_i].changes);
     ck_assert_uint_eq(advertised("db"), 1);
     ck_assert_msg(!has(sent_to(TO_AP), "db"), "%s", kept_back[_i].name);
 }
-END_TEST
 
-START_TEST(one_change_sends_one_record)
+TEST(one_change_sends_one_record)
 {
     open_with(HUB);
     hear(TO_EU, RECORDS(CHANGE(1, EU, "db", "a") "," CHANGE(2, EU, "web", "a")));
@@ -224,9 +224,8 @@ START_TEST(one_change_sends_one_record)
     ck_assert(has(sent_to(TO_AP), "{\"withdrawn\":["));
     ck_assert_uint_eq(advertised("shop"), 0);
 }
-END_TEST
 
-START_TEST(reload_sends_only_what_it_changes)
+TEST(reload_sends_only_what_it_changes)
 {
     open_with(SPOKE);
     hear(TO_EU, ONE(EU, HOPS));
@@ -243,9 +242,8 @@ START_TEST(reload_sends_only_what_it_changes)
     pass(300 * MS_NS);
     ck_assert(has(sent_to(TO_AP), "withdrawn"));
 }
-END_TEST
 
-START_TEST(shortest_path_supplies_all_providers_of_an_origin)
+TEST(shortest_path_supplies_all_providers_of_an_origin)
 {
     open_with(SPOKE);
     hear(TO_AP, RECORDS(CHANGE(1, "\"eu\",\"ap\"", "db", "a") "," CHANGE(
@@ -255,9 +253,8 @@ START_TEST(shortest_path_supplies_all_providers_of_an_origin)
     ck_assert_uint_eq(advertised("[\"a\"]"), 1);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, SERVICE_OTHER_PATH), 2);
 }
-END_TEST
 
-START_TEST(names_conflict_by_origin_and_not_by_hub)
+TEST(names_conflict_by_origin_and_not_by_hub)
 {
     open_with(HUB);
     hear(TO_EU, ONE(SA_EU, HOPS));
@@ -268,9 +265,8 @@ START_TEST(names_conflict_by_origin_and_not_by_hub)
     ck_assert(advertised("db") == 1 && advertised("origin=sa") == 1);
     ck_assert_msg(has(sent_to(TO_AP), "\"af\""), "each receiver judges the conflict itself");
 }
-END_TEST
 
-START_TEST(working_path_replaces_a_lost_one_and_its_withdrawal_decides)
+TEST_LOOP(working_path_replaces_a_lost_one_and_its_withdrawal_decides, 0, 2)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_with(SPOKE);
@@ -283,9 +279,8 @@ START_TEST(working_path_replaces_a_lost_one_and_its_withdrawal_decides)
     hear(TO_AP, _i == 0 ? "{\"gone\":[1]}" : "{\"withdrawn\":[1]}");
     ck_assert_uint_eq(advertised("old"), _i == 0 ? 0 : 1);
 }
-END_TEST
 
-START_TEST(loss_travels_and_withdraws_nothing)
+TEST(loss_travels_and_withdraws_nothing)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_with(HUB);
@@ -298,9 +293,8 @@ START_TEST(loss_travels_and_withdraws_nothing)
     pass(WINDOW_NS);
     ck_assert(has(sent_to(TO_AP), "withdrawn"));
 }
-END_TEST
 
-START_TEST(copies_of_an_earlier_session_stay_until_their_extent_is_complete)
+TEST(copies_of_an_earlier_session_stay_until_their_extent_is_complete)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_with(SPOKE);
@@ -315,10 +309,9 @@ START_TEST(copies_of_an_earlier_session_stay_until_their_extent_is_complete)
     hear(TO_EU, "{\"complete\":\"all\"}");
     ck_assert(advertised("shop") == 1 && advertised("kept") == 1);
 }
-END_TEST
 
 /* In row 1 the other link stays incomplete. */
-START_TEST(started_hub_is_complete_when_its_other_links_are)
+TEST_LOOP(started_hub_is_complete_when_its_other_links_are, 0, 2)
 {
     open_with(HUB);
     us()->config.live.restart_grace_ns = 20 * SEC_NS;
@@ -333,9 +326,8 @@ START_TEST(started_hub_is_complete_when_its_other_links_are)
     }
     ck_assert(has(sent_to(TO_AP), "\"complete\":\"all\""));
 }
-END_TEST
 
-START_TEST(stopping_hub_withdraws_nothing)
+TEST(stopping_hub_withdraws_nothing)
 {
     open_with(HUB);
     us()->config.live.restart_grace_ns = WINDOW_NS;
@@ -349,7 +341,6 @@ START_TEST(stopping_hub_withdraws_nothing)
     rig_pass(&rig, 300 * MS_NS);
     ck_assert_str_eq(sent_to(TO_AP), "");
 }
-END_TEST
 
 static bool
 blocks_sa(const void *owner, struct span federation)
@@ -375,7 +366,7 @@ block_sa(void)
     pass(100 * MS_NS);
 }
 
-START_TEST(own_block_ends_records_that_passed_it_and_is_sent_to_hubs)
+TEST(own_block_ends_records_that_passed_it_and_is_sent_to_hubs)
 {
     open_with(HUB);
     hear(TO_AP, PASSES_ON);
@@ -387,9 +378,8 @@ START_TEST(own_block_ends_records_that_passed_it_and_is_sent_to_hubs)
     const char *sent = sent_to(TO_AP);
     ck_assert(has(sent, "\"blocks\":[\"sa\"]") && has(sent, "withdrawn"));
 }
-END_TEST
 
-START_TEST(only_a_hub_learns_whom_we_block)
+TEST(only_a_hub_learns_whom_we_block)
 {
     open_with(SPOKE);
     hear(TO_AP, "{}");
@@ -403,9 +393,8 @@ START_TEST(only_a_hub_learns_whom_we_block)
     hear(TO_AP, "{\"passes_on\":false}");
     ck_assert_str_eq(sent_to(TO_AP), "{\"blocks\":[\"*\"]}");
 }
-END_TEST
 
-START_TEST(only_a_hub_learns_whom_the_path_blocks)
+TEST(only_a_hub_learns_whom_the_path_blocks)
 {
     open_with(HUB);
     hear(TO_AP, "{}");
@@ -415,10 +404,9 @@ START_TEST(only_a_hub_learns_whom_the_path_blocks)
     hear(TO_AP, PASSES_ON);
     ck_assert(has(sent_to(TO_AP), "\"hops_left\":3,\"avoid\":[\"x\"]"));
 }
-END_TEST
 
 /* The block is ours in row 0, and the origin's in row 1. */
-START_TEST(record_under_a_block_waits_for_the_role_in_each_session)
+TEST_LOOP(record_under_a_block_waits_for_the_role_in_each_session, 0, 2)
 {
     open_with(HUB);
     hear(TO_AP, PASSES_ON);
@@ -434,9 +422,8 @@ START_TEST(record_under_a_block_waits_for_the_role_in_each_session)
     sent = sent_to(TO_AP);
     ck_assert(has(sent, "[\"sa\"]") && has(sent, "\"hops_left\":3,") && has(sent, "complete"));
 }
-END_TEST
 
-START_TEST(partner_hears_when_we_begin_and_cease_to_pass_records_on)
+TEST(partner_hears_when_we_begin_and_cease_to_pass_records_on)
 {
     open_with(SPOKE);
     ck_assert(has(sent_to(TO_AP), "\"passes_on\":false"));
@@ -447,9 +434,8 @@ START_TEST(partner_hears_when_we_begin_and_cease_to_pass_records_on)
     pass(300 * MS_NS);
     ck_assert_str_eq(sent_to(TO_AP), "{\"passes_on\":false}");
 }
-END_TEST
 
-START_TEST(partners_block_follows_its_records)
+TEST(partners_block_follows_its_records)
 {
     open_with(HUB);
     hear(TO_AP, PASSES_ON);
@@ -461,9 +447,8 @@ START_TEST(partners_block_follows_its_records)
     hear(TO_EU, "{\"blocks\":[]}");
     ck_assert(has(sent_to(TO_AP), "\"db\""));
 }
-END_TEST
 
-START_TEST(older_bridge_is_an_origin_and_gets_only_our_own_records)
+TEST(older_bridge_is_an_origin_and_gets_only_our_own_records)
 {
     open_with(HUB);
     come_back(TO_AP, 0);
@@ -476,9 +461,8 @@ START_TEST(older_bridge_is_an_origin_and_gets_only_our_own_records)
     ck_assert_uint_eq(bridge_link_services(us(), TO_AP, POLICY_EXPORT).withheld, 1);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 1);
 }
-END_TEST
 
-START_TEST(full_link_prefers_own_records_and_fills_room_that_becomes_free)
+TEST(full_link_prefers_own_records_and_fills_room_that_becomes_free)
 {
     open_with(HUB);
     hear_many(0, SERVICES_MAX + 1);
@@ -494,7 +478,6 @@ START_TEST(full_link_prefers_own_records_and_fills_room_that_becomes_free)
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
 }
-END_TEST
 
 /* A hub with a further link, which is down. Returns its index. */
 static uint32_t
@@ -523,7 +506,7 @@ note_result_of_db(void *result, const struct service_entry *entry)
     }
 }
 
-START_TEST(partner_that_fills_a_link_keeps_no_other_from_it)
+TEST(partner_that_fills_a_link_keeps_no_other_from_it)
 {
     enum service_result result = SERVICE_DENIED;
     struct service_walk walk = {
@@ -537,10 +520,9 @@ START_TEST(partner_that_fills_a_link_keeps_no_other_from_it)
     hear(TO_AP, "{\"gone\":[1]}");
     ck_assert_uint_eq(count_of(walk.session, POLICY_EXPORT, SERVICE_PASSED), SERVICES_MAX);
 }
-END_TEST
 
 /* Otherwise the receiver would drop records that the hub takes for sent. */
-START_TEST(long_paths_count_against_the_room_of_a_link)
+TEST(long_paths_count_against_the_room_of_a_link)
 {
     static char origin[NAME_SIZE_MAX - 32];
     char item[2 * NAME_SIZE_MAX];
@@ -557,17 +539,15 @@ START_TEST(long_paths_count_against_the_room_of_a_link)
     ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_PASSED), 2000);
     ck_assert_uint_gt(count_of(TO_AP, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
 }
-END_TEST
 
-START_TEST(partner_cannot_give_a_record_more_hops)
+TEST(partner_cannot_give_a_record_more_hops)
 {
     open_with(HUB);
     hear(TO_EU, ONE(EU, "\"hops_left\":255"));
     ck_assert(has(sent_to(TO_AP), "\"hops_left\":4,"));
 }
-END_TEST
 
-START_TEST(block_holds_at_once_and_its_end_waits_for_the_pace)
+TEST(block_holds_at_once_and_its_end_waits_for_the_pace)
 {
     open_with("import: {limits: {updates: {rate: 1/s, burst: 1}}, rules: []}\n" HUB);
     hear_many(0, 32);
@@ -579,9 +559,8 @@ START_TEST(block_holds_at_once_and_its_end_waits_for_the_pace)
     pass(3 * SEC_NS);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_EXPORT, SERVICE_PASSED), 32);
 }
-END_TEST
 
-START_TEST(report_of_an_unused_path_does_not_make_a_later_withdrawal_final)
+TEST(report_of_an_unused_path_does_not_make_a_later_withdrawal_final)
 {
     open_with(HUB);
     hear(TO_EU, RECORDS(CHANGE(1, EU, "db", "a")));
@@ -592,9 +571,8 @@ START_TEST(report_of_an_unused_path_does_not_make_a_later_withdrawal_final)
     const char *sent = sent_to(TO_AP);
     ck_assert(has(sent, "withdrawn") && !has(sent, "gone"));
 }
-END_TEST
 
-START_TEST(confirmed_record_displaces_one_of_an_earlier_session)
+TEST(confirmed_record_displaces_one_of_an_earlier_session)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_with(SPOKE);
@@ -604,9 +582,8 @@ START_TEST(confirmed_record_displaces_one_of_an_earlier_session)
     ck_assert_uint_eq(advertised("s4096"), 1);
     ck_assert_uint_eq(advertised("shop"), SERVICES_MAX);
 }
-END_TEST
 
-START_TEST(want_of_memory_ends_with_the_record_passed_on_or_with_a_session)
+TEST(want_of_memory_ends_with_the_record_passed_on_or_with_a_session)
 {
     bool was_denied = true;
     for (size_t room = 0; was_denied; room += room < 2048 ? 64 : 1024) {
@@ -624,42 +601,4 @@ START_TEST(want_of_memory_ends_with_the_record_passed_on_or_with_a_session)
         tear_down();
         set_up();
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_service_transit");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, change_has_its_result, 0, COUNT_OF(imports));
-    tcase_add_test(tcase, changes_need_the_feature);
-    tcase_add_test(tcase, hub_adds_itself_to_the_path_and_the_tag_names_the_origin);
-    tcase_add_loop_test(tcase, record_is_imported_but_not_passed_on, 0, COUNT_OF(kept_back));
-    tcase_add_test(tcase, one_change_sends_one_record);
-    tcase_add_test(tcase, reload_sends_only_what_it_changes);
-    tcase_add_test(tcase, shortest_path_supplies_all_providers_of_an_origin);
-    tcase_add_test(tcase, names_conflict_by_origin_and_not_by_hub);
-    tcase_add_loop_test(tcase, working_path_replaces_a_lost_one_and_its_withdrawal_decides, 0, 2);
-    tcase_add_test(tcase, loss_travels_and_withdraws_nothing);
-    tcase_add_test(tcase, copies_of_an_earlier_session_stay_until_their_extent_is_complete);
-    tcase_add_loop_test(tcase, started_hub_is_complete_when_its_other_links_are, 0, 2);
-    tcase_add_test(tcase, stopping_hub_withdraws_nothing);
-    tcase_add_test(tcase, own_block_ends_records_that_passed_it_and_is_sent_to_hubs);
-    tcase_add_test(tcase, only_a_hub_learns_whom_we_block);
-    tcase_add_test(tcase, only_a_hub_learns_whom_the_path_blocks);
-    tcase_add_loop_test(tcase, record_under_a_block_waits_for_the_role_in_each_session, 0, 2);
-    tcase_add_test(tcase, partner_hears_when_we_begin_and_cease_to_pass_records_on);
-    tcase_add_test(tcase, partners_block_follows_its_records);
-    tcase_add_test(tcase, older_bridge_is_an_origin_and_gets_only_our_own_records);
-    tcase_add_test(tcase, full_link_prefers_own_records_and_fills_room_that_becomes_free);
-    tcase_add_test(tcase, partner_that_fills_a_link_keeps_no_other_from_it);
-    tcase_add_test(tcase, long_paths_count_against_the_room_of_a_link);
-    tcase_add_test(tcase, partner_cannot_give_a_record_more_hops);
-    tcase_add_test(tcase, block_holds_at_once_and_its_end_waits_for_the_pace);
-    tcase_add_test(tcase, report_of_an_unused_path_does_not_make_a_later_withdrawal_final);
-    tcase_add_test(tcase, confirmed_record_displaces_one_of_an_earlier_session);
-    tcase_add_test(tcase, want_of_memory_ends_with_the_record_passed_on_or_with_a_session);
-    return run_suite("bridge_service_transit", tcase);
 }

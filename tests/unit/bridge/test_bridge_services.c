@@ -3,7 +3,11 @@
 #include "bridge/control/stopping.h"
 #include "bridge/services/services.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
+
+TEST_TIMEOUT(120)
+TEST_FIXTURE(set_up, tear_down)
 
 #define SIDE(merge)                                                                                \
     "    rules:\n"                                                                                 \
@@ -105,7 +109,7 @@ static const struct {
     { "no JSON", "[", SERVICE_INVALID },
 };
 
-START_TEST(import_has_its_result)
+TEST_LOOP(import_has_its_result, 0, COUNT_OF(imports))
 {
     open_world(RULES(""));
     provide("{\"name\":\"local\",\"namespace\":\"elsewhere\"}");
@@ -114,18 +118,16 @@ START_TEST(import_has_its_result)
     ck_assert_uint_eq(advertised("origin=eu"), imports[_i].result == SERVICE_PASSED);
     ck_assert(!rig.conns[far[TO_EU]].closing);
 }
-END_TEST
 
-START_TEST(each_result_has_a_name_and_a_text)
+TEST(each_result_has_a_name_and_a_text)
 {
     for (uint32_t i = 0; i < SERVICE_RESULT_COUNT; i++) {
         ck_assert_uint_gt(strlen(service_result_name(i)), 0);
         ck_assert_uint_gt(strlen(service_result_text((enum service_result)i)), 0);
     }
 }
-END_TEST
 
-START_TEST(export_has_neither_denied_nor_invalid_nor_imported_records)
+TEST(export_has_neither_denied_nor_invalid_nor_imported_records)
 {
     open_world(RULES(""));
     struct item_key key = provide(PLAIN("db", "a"));
@@ -142,9 +144,8 @@ START_TEST(export_has_neither_denied_nor_invalid_nor_imported_records)
     pass(300 * MS_NS);
     ck_assert(is_exported("[]"));
 }
-END_TEST
 
-START_TEST(services_mix_only_if_the_rule_merges)
+TEST(services_mix_only_if_the_rule_merges)
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[" PLAIN("db", "a") "," PLAIN("db", "b") "," PLAIN("local", "a") "]"));
@@ -160,7 +161,6 @@ START_TEST(services_mix_only_if_the_rule_merges)
     ck_assert_uint_eq(advertised("shop"), 0);
     ck_assert(is_exported("[]"));
 }
-END_TEST
 
 static void
 note_text(void *text, const struct service_entry *entry)
@@ -181,7 +181,7 @@ text_of(uint32_t link, uint32_t position)
     return text;
 }
 
-START_TEST(name_stays_with_its_holder_whichever_link_is_first)
+TEST_LOOP(name_stays_with_its_holder_whichever_link_is_first, 0, 2)
 {
     const uint32_t holder = _i == 0 ? TO_EU : TO_AP;
     const uint32_t other = _i == 0 ? TO_AP : TO_EU;
@@ -195,12 +195,11 @@ START_TEST(name_stays_with_its_holder_whichever_link_is_first)
     ck_assert_uint_eq(advertised("[\"new\"]"), 1);
     ck_assert_uint_eq(advertised("db"), 1);
 }
-END_TEST
 
 static const char *const attributes[] = { "\"capabilities\":[\"sql\"]", "\"tags\":[\"canary\"]",
     "\"metadata\":{\"rack\":1}", "\"scope\":\"global\"", "\"ttl_seconds\":30" };
 
-START_TEST(provider_with_another_attribute_keeps_its_own_record)
+TEST_LOOP(provider_with_another_attribute_keeps_its_own_record, 0, COUNT_OF(attributes))
 {
     open_world(RULES(""));
     const struct span attribute = span_from_text(attributes[_i]);
@@ -215,11 +214,10 @@ START_TEST(provider_with_another_attribute_keeps_its_own_record)
     ck_assert_uint_eq(advertised("[\"b\"]"), 1);
     ck_assert_str_eq(text_of(TO_EU, 1), "passed");
 }
-END_TEST
 
 #define WEIGHTED(target, weight) RECORD("db", "\"targets\":[\"" target "\"],\"weight\":" weight)
 
-START_TEST(each_weight_has_a_record_while_it_has_a_provider)
+TEST(each_weight_has_a_record_while_it_has_a_provider)
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[" WEIGHTED("b", "10") "," WEIGHTED("a", "90") "," WEIGHTED("c", "10") "]"));
@@ -235,16 +233,14 @@ START_TEST(each_weight_has_a_record_while_it_has_a_provider)
     ck_assert_uint_eq(advertised("[\"b\"]"), 1);
     ck_assert_uint_eq(advertised("#"), 0);
 }
-END_TEST
 
-START_TEST(partner_cannot_choose_a_variant)
+TEST(partner_cannot_choose_a_variant)
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[{\"variant\":7,\"name\":\"db.shop\",\"node_id\":\"x#7\"}]"));
     ck_assert_uint_eq(advertised("db"), 1);
     ck_assert_uint_eq(advertised("#"), 0);
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -262,7 +258,7 @@ static const struct {
         "passed with a shorter" },
 };
 
-START_TEST(lifetime_crosses_or_its_entry_says_why_not)
+TEST_LOOP(lifetime_crosses_or_its_entry_says_why_not, 0, COUNT_OF(lifetimes))
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[{\"name\":\"s0.shop\",\"ttl_seconds\":50}]"));
@@ -275,15 +271,13 @@ START_TEST(lifetime_crosses_or_its_entry_says_why_not)
                       : strstr(text, lifetimes[_i].text) != NULL,
         "%s: %s", lifetimes[_i].name, text);
 }
-END_TEST
 
-START_TEST(export_has_the_lifetime_of_its_provider)
+TEST(export_has_the_lifetime_of_its_provider)
 {
     open_world(RULES(""));
     provide(PLAIN("db", "a"));
     ck_assert(is_exported("\"ttl_seconds\":3600"));
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -301,7 +295,7 @@ static const struct {
         "\"name\":\"us-db\",\"namespace\":\"main.shop\"", true },
 };
 
-START_TEST(name_resolves_or_its_entry_says_why_not)
+TEST_LOOP(name_resolves_or_its_entry_says_why_not, 0, COUNT_OF(names))
 {
     open_world(
         "services:\n  import:\n    rules:\n"
@@ -311,7 +305,6 @@ START_TEST(name_resolves_or_its_entry_says_why_not)
     ck_assert_msg(
         (strstr(text_of(TO_EU, 0), "DNS") == NULL) == names[_i].resolves, "%s", names[_i].name);
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -333,7 +326,7 @@ hear_weights(uint32_t count, const char *tail)
     hear(TO_EU, repeat("[", "{\"name\":\"s", tail, count, "]"));
 }
 
-START_TEST(changing_table_waits_for_its_pace_and_delays_no_other_link)
+TEST_LOOP(changing_table_waits_for_its_pace_and_delays_no_other_link, 0, COUNT_OF(paces))
 {
     uint32_t count = paces[_i].count;
     open_world(paces[_i].policy);
@@ -348,9 +341,8 @@ START_TEST(changing_table_waits_for_its_pace_and_delays_no_other_link)
     pass(3 * SEC_NS);
     ck_assert_msg(advertised("\"weight\":4") == count, "%s", paces[_i].name);
 }
-END_TEST
 
-START_TEST(changes_of_a_merged_record_do_not_delay_the_other_partner)
+TEST(changes_of_a_merged_record_do_not_delay_the_other_partner)
 {
     open_world("import: {limits: {updates: {rate: 20/s, burst: 100}}, rules: []}\n" RULES(
         "merge: true, "));
@@ -362,9 +354,8 @@ START_TEST(changes_of_a_merged_record_do_not_delay_the_other_partner)
     hear(TO_AP, SPAN("[]"));
     ck_assert_uint_eq(advertised("\"ap\""), 0);
 }
-END_TEST
 
-START_TEST(large_records_get_a_longer_lifetime)
+TEST(large_records_get_a_longer_lifetime)
 {
     static char tail[32 * 1024];
     (void)snprintf(
@@ -373,17 +364,15 @@ START_TEST(large_records_get_a_longer_lifetime)
     hear_weights(10, tail);
     ck_assert_uint_eq(advertised("\"ttl_seconds\":15."), 10);
 }
-END_TEST
 
-START_TEST(partner_cannot_set_tags_of_bridges)
+TEST(partner_cannot_set_tags_of_bridges)
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[" RECORD("db", "\"tags\":[\"mpreg-bridge:origin=ap\",\"x\"]") "]"));
     ck_assert_uint_eq(advertised("\"tags\":[\"x\",\"mpreg-bridge:origin=eu\"]"), 1);
 }
-END_TEST
 
-START_TEST(records_go_with_the_session_but_not_with_a_connection)
+TEST(records_go_with_the_session_but_not_with_a_connection)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_world(RULES(""));
@@ -394,9 +383,8 @@ START_TEST(records_go_with_the_session_but_not_with_a_connection)
     pass(2 * SEC_NS);
     ck_assert_uint_eq(advertised("db"), 0);
 }
-END_TEST
 
-START_TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
+TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
 {
     rig.resume_window_ns = WINDOW_NS;
     rig.max_bridges = 2;
@@ -415,7 +403,6 @@ START_TEST(table_of_a_lost_bridge_yields_to_that_of_a_working_one)
     services_step(us());
     ck_assert_msg(advertised("db") == 0 && advertised("web") == 1, "a stop revives no table");
 }
-END_TEST
 
 #define SIBLING "ws://us-sibling:1"
 
@@ -460,7 +447,7 @@ claims_table_of_eu(void)
 }
 
 /* In row 1 the table has long settled, so that no other timer ends with the outage. */
-START_TEST(records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn)
+TEST_LOOP(records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn, 0, 2)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_world(RULES(""));
@@ -475,9 +462,8 @@ START_TEST(records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn)
     pass(SEC_NS);
     ck_assert_uint_eq(advertised("db"), 0);
 }
-END_TEST
 
-START_TEST(claim_of_an_earlier_process_takes_no_records)
+TEST(claim_of_an_earlier_process_takes_no_records)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_world(RULES(""));
@@ -491,9 +477,8 @@ START_TEST(claim_of_an_earlier_process_takes_no_records)
     pass(300 * MS_NS);
     ck_assert_uint_eq(advertised("db"), 0);
 }
-END_TEST
 
-START_TEST(name_stays_with_a_partner_whose_records_are_left_to_a_sibling)
+TEST(name_stays_with_a_partner_whose_records_are_left_to_a_sibling)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_world(RULES(""));
@@ -508,9 +493,8 @@ START_TEST(name_stays_with_a_partner_whose_records_are_left_to_a_sibling)
     ck_assert_uint_eq(advertised("db"), 0);
     ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, SERVICE_OTHER_PARTNER), 1);
 }
-END_TEST
 
-START_TEST(bridge_that_denies_all_records_claims_no_table)
+TEST(bridge_that_denies_all_records_claims_no_table)
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[" PLAIN("vault", "a") "]"));
@@ -518,9 +502,8 @@ START_TEST(bridge_that_denies_all_records_claims_no_table)
     hear(TO_EU, SPAN("[]"));
     ck_assert(claims_table_of_eu());
 }
-END_TEST
 
-START_TEST(claim_follows_the_rules_of_a_reload)
+TEST(claim_follows_the_rules_of_a_reload)
 {
     open_world(RULES(""));
     hear(TO_EU, SPAN("[" PLAIN("db", "a") "]"));
@@ -533,10 +516,9 @@ START_TEST(claim_follows_the_rules_of_a_reload)
     pass(SEC_NS);
     ck_assert(claims_table_of_eu());
 }
-END_TEST
 
 /* On a slow path, the sibling notices a common outage after this bridge has left its records to it. */
-START_TEST(records_return_when_the_sibling_withdraws_its_claim)
+TEST(records_return_when_the_sibling_withdraws_its_claim)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_world(RULES(""));
@@ -554,9 +536,8 @@ START_TEST(records_return_when_the_sibling_withdraws_its_claim)
     pass(SEC_NS);
     ck_assert_uint_eq(advertised("db"), 1);
 }
-END_TEST
 
-START_TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
+TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
 {
     rig.resume_window_ns = WINDOW_NS;
     rig.max_bridges = 2;
@@ -570,9 +551,8 @@ START_TEST(record_that_only_one_bridge_has_goes_with_that_bridge)
     pass(SEC_NS);
     ck_assert_uint_eq(advertised("db"), 0);
 }
-END_TEST
 
-START_TEST(records_go_when_their_rule_ceases_to_be_valid)
+TEST(records_go_when_their_rule_ceases_to_be_valid)
 {
     /* RIG_EPOCH_NS is 08:19:15 on that day. */
     open_world("services:\n  import:\n    rules:\n"
@@ -583,18 +563,16 @@ START_TEST(records_go_when_their_rule_ceases_to_be_valid)
     pass(15 * SEC_NS);
     ck_assert_uint_eq(advertised("db"), 0);
 }
-END_TEST
 
-START_TEST(records_beyond_the_most_have_no_room)
+TEST(records_beyond_the_most_have_no_room)
 {
     open_world(RULES(""));
     hear(TO_EU, repeat("[", "{\"name\":\"s", ".shop\"}", SERVICES_MAX + 2, "]"));
     ck_assert_uint_eq(count_of(TO_EU, POLICY_IMPORT, SERVICE_NO_ROOM), 2);
     ck_assert_uint_eq(advertised("shop"), SERVICES_MAX);
 }
-END_TEST
 
-START_TEST(export_beyond_the_size_of_a_frame_has_no_room)
+TEST(export_beyond_the_size_of_a_frame_has_no_room)
 {
     char head[64];
     open_world(RULES(""));
@@ -607,10 +585,9 @@ START_TEST(export_beyond_the_size_of_a_frame_has_no_room)
     ck_assert_uint_gt(count_of(TO_EU, POLICY_EXPORT, SERVICE_NO_ROOM), 0);
     ck_assert(!rig.conns[far[TO_EU]].closing);
 }
-END_TEST
 
 /* Too large for an item; no room for the origin among its tags; too many targets to merge, and too long ones. */
-START_TEST(record_that_cannot_be_advertised_does_not_count_as_passed)
+TEST_LOOP(record_that_cannot_be_advertised_does_not_count_as_passed, 0, 4)
 {
     open_world(RULES(""));
     const struct span tables[] = {
@@ -629,9 +606,8 @@ START_TEST(record_that_cannot_be_advertised_does_not_count_as_passed)
     ck_assert_uint_eq(advertised("shop"), _i >= 2);
     ck_assert_uint_gt(count_of(TO_EU, POLICY_IMPORT, SERVICE_NO_ROOM), 0);
 }
-END_TEST
 
-START_TEST(many_providers_of_one_service_need_little_memory)
+TEST(many_providers_of_one_service_need_little_memory)
 {
     open_world(RULES(""));
     const struct span parts[] = {
@@ -645,7 +621,6 @@ START_TEST(many_providers_of_one_service_need_little_memory)
     ck_assert_uint_eq(advertised("other"), 1);
     ck_assert_uint_eq(advertised("\"t998\",\"t999\",\"u\"]"), 1);
 }
-END_TEST
 
 /* The newest dns_list call on this conn is answered. */
 static struct span
@@ -663,7 +638,7 @@ answer_listing(uint32_t conn, const char *result)
 
 #define OF(url) "\"node_id\":\"" url "\",\"cluster_id\":\"us\",\"ttl_seconds\":120"
 
-START_TEST(server_is_asked_for_all_pages_of_its_own_records)
+TEST(server_is_asked_for_all_pages_of_its_own_records)
 {
     open_world(RULES(""));
     add_server("ws://us-server:1");
@@ -675,9 +650,8 @@ START_TEST(server_is_asked_for_all_pages_of_its_own_records)
         answer_listing(conn, "{\"items\":[" RECORD("cache", OF("ws://us-server:1")) "]}"), "p2"));
     ck_assert(is_exported("\"db\"") && is_exported("\"cache\"") && !is_exported("foreign"));
 }
-END_TEST
 
-START_TEST(server_is_asked_again_after_an_answer_that_is_no_page)
+TEST(server_is_asked_again_after_an_answer_that_is_no_page)
 {
     open_world(RULES(""));
     add_server("ws://us-server:1");
@@ -688,9 +662,8 @@ START_TEST(server_is_asked_again_after_an_answer_that_is_no_page)
     answer_listing(conn, "{\"items\":[" RECORD("db", OF("ws://us-server:1")) "]}");
     ck_assert(is_exported("\"db\""));
 }
-END_TEST
 
-START_TEST(stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over)
+TEST_LOOP(stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over, 0, 2)
 {
     open_world(RULES(""));
     add_server("ws://us-server:1");
@@ -705,9 +678,8 @@ START_TEST(stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over)
     }
     ck_assert(rig.bridges[US].finished);
 }
-END_TEST
 
-START_TEST(server_that_does_not_answer_is_given_up)
+TEST(server_that_does_not_answer_is_given_up)
 {
     open_world(RULES(""));
     add_server("ws://us-server:1");
@@ -715,9 +687,8 @@ START_TEST(server_that_does_not_answer_is_given_up)
     pass(20 * SEC_NS);
     ck_assert(list_empty(&us()->services.asks));
 }
-END_TEST
 
-START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
+TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
 {
     const struct span records =
         SPAN("[" PLAIN("db", "a") "," PLAIN("db", "b") "," PLAIN("vault", "a") "]");
@@ -745,52 +716,4 @@ START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
         tear_down();
         set_up();
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_services");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, import_has_its_result, 0, COUNT_OF(imports));
-    tcase_add_test(tcase, each_result_has_a_name_and_a_text);
-    tcase_add_test(tcase, export_has_neither_denied_nor_invalid_nor_imported_records);
-    tcase_add_test(tcase, services_mix_only_if_the_rule_merges);
-    tcase_add_loop_test(tcase, name_stays_with_its_holder_whichever_link_is_first, 0, 2);
-    tcase_add_loop_test(
-        tcase, provider_with_another_attribute_keeps_its_own_record, 0, COUNT_OF(attributes));
-    tcase_add_test(tcase, each_weight_has_a_record_while_it_has_a_provider);
-    tcase_add_test(tcase, partner_cannot_choose_a_variant);
-    tcase_add_loop_test(tcase, lifetime_crosses_or_its_entry_says_why_not, 0, COUNT_OF(lifetimes));
-    tcase_add_test(tcase, export_has_the_lifetime_of_its_provider);
-    tcase_add_loop_test(tcase, name_resolves_or_its_entry_says_why_not, 0, COUNT_OF(names));
-    tcase_add_loop_test(
-        tcase, changing_table_waits_for_its_pace_and_delays_no_other_link, 0, COUNT_OF(paces));
-    tcase_add_test(tcase, changes_of_a_merged_record_do_not_delay_the_other_partner);
-    tcase_add_test(tcase, large_records_get_a_longer_lifetime);
-    tcase_add_test(tcase, partner_cannot_set_tags_of_bridges);
-    tcase_add_test(tcase, records_go_with_the_session_but_not_with_a_connection);
-    tcase_add_test(tcase, records_beyond_the_most_have_no_room);
-    tcase_add_test(tcase, export_beyond_the_size_of_a_frame_has_no_room);
-    tcase_add_loop_test(tcase, record_that_cannot_be_advertised_does_not_count_as_passed, 0, 4);
-    tcase_add_test(tcase, many_providers_of_one_service_need_little_memory);
-    tcase_add_test(tcase, server_is_asked_for_all_pages_of_its_own_records);
-    tcase_add_loop_test(
-        tcase, stop_for_good_waits_until_a_busy_server_closes_or_the_time_is_over, 0, 2);
-    tcase_add_test(tcase, server_that_does_not_answer_is_given_up);
-    tcase_add_test(tcase, want_of_memory_passes_nothing_denied_and_ends_with_it);
-    tcase_add_test(tcase, table_of_a_lost_bridge_yields_to_that_of_a_working_one);
-    tcase_add_loop_test(
-        tcase, records_are_left_to_a_sibling_only_after_the_own_claim_is_withdrawn, 0, 2);
-    tcase_add_test(tcase, claim_of_an_earlier_process_takes_no_records);
-    tcase_add_test(tcase, name_stays_with_a_partner_whose_records_are_left_to_a_sibling);
-    tcase_add_test(tcase, bridge_that_denies_all_records_claims_no_table);
-    tcase_add_test(tcase, claim_follows_the_rules_of_a_reload);
-    tcase_add_test(tcase, records_return_when_the_sibling_withdraws_its_claim);
-    tcase_add_test(tcase, record_that_only_one_bridge_has_goes_with_that_bridge);
-    tcase_add_test(tcase, records_go_when_their_rule_ceases_to_be_valid);
-    tcase_add_test(tcase, server_is_asked_again_after_an_answer_that_is_no_page);
-    return run_suite("bridge_services", tcase);
 }

@@ -4,6 +4,9 @@
 
 #include "bridge/state/bridge_state.h"
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Two places, each with a dial under way. */
 static void
@@ -42,7 +45,7 @@ place(uint32_t index)
     return &rig.bridges[US].bridge->links[0].sessions[index]->protocol;
 }
 
-START_TEST(crossing_dials_leave_a_bridge_in_one_place)
+TEST(crossing_dials_leave_a_bridge_in_one_place)
 {
     start_dialing();
     uint32_t accepted = open_connection(0);
@@ -55,7 +58,6 @@ START_TEST(crossing_dials_leave_a_bridge_in_one_place)
     ck_assert_uint_eq(place(1)->stats.dials_refused, 0);
     ck_assert_uint_ne(place(1)->retry_at.ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
 /* eu-1 had the first place, and has the second one now. Returns its connection. */
 static uint32_t
@@ -73,7 +75,7 @@ change_place(void)
 }
 
 /* While it is connected, and after a restart that it has announced. */
-START_TEST(a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one)
+TEST_LOOP(a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one, 0, 2)
 {
     uint32_t conn = change_place();
     if (_i == 1) {
@@ -87,7 +89,6 @@ START_TEST(a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one)
     ck_assert_int_eq(place(0)->state, LINK_DOWN);
     ck_assert(conn_equal(place(1)->conn, rig_conn_id(accepted, 0)));
 }
-END_TEST
 
 /* A link that waits for three bridges. Our cluster has the function `ours`. */
 static struct bridge *
@@ -110,7 +111,7 @@ join_with_f(const char *name)
     return conn;
 }
 
-START_TEST(a_session_is_made_when_its_bridge_connects)
+TEST(a_session_is_made_when_its_bridge_connects)
 {
     const struct bridge *bridge = start_accepting();
     (void)join_with_f("eu-1");
@@ -120,9 +121,8 @@ START_TEST(a_session_is_made_when_its_bridge_connects)
     ck_assert(!bridge_has_session(bridge, session_id(0, 2)));
     ck_assert_uint_eq(rig_far_heard(&rig, second, LINK_FRAME_ANNOUNCE, &frame), 1);
 }
-END_TEST
 
-START_TEST(a_link_counts_each_stale_function_once)
+TEST(a_link_counts_each_stale_function_once)
 {
     const struct bridge *bridge = start_accepting();
     rig.bridges[US].bridge->config.live.stale_time_ns = STALE_NS;
@@ -134,9 +134,8 @@ START_TEST(a_link_counts_each_stale_function_once)
     rig_run(&rig);
     ck_assert_uint_eq(bridge_link_stats(bridge, 0).stale, 2);
 }
-END_TEST
 
-START_TEST(a_link_counts_each_function_once)
+TEST(a_link_counts_each_function_once)
 {
     const struct bridge *bridge = start_accepting();
     (void)join_with_f("eu-1");
@@ -149,9 +148,8 @@ START_TEST(a_link_counts_each_function_once)
     ck_assert_uint_eq(rib_rule_use(bridge_rib(bridge), 0, POLICY_EXPORT, 0).hits, 1);
     ck_assert_uint_eq(rib_rule_use(bridge_rib(bridge), 0, POLICY_IMPORT, 0).hits, 1);
 }
-END_TEST
 
-START_TEST(a_link_is_up_while_any_session_is)
+TEST(a_link_is_up_while_any_session_is)
 {
     const struct bridge *bridge = start_accepting();
     uint32_t first = join_with_f("eu-1");
@@ -165,9 +163,8 @@ START_TEST(a_link_is_up_while_any_session_is)
         link_health_up_ns(bridge_session_stats(bridge, 0).availability, rig.now.mono));
     ck_assert(bridge_ready(bridge));
 }
-END_TEST
 
-START_TEST(each_session_sends_changes_and_withdrawals)
+TEST(each_session_sends_changes_and_withdrawals)
 {
     struct bridge *bridge = start_accepting();
     const uint32_t conns[] = { join_with_f("eu-1"), join_with_f("eu-2"), join_with_f("eu-3") };
@@ -182,9 +179,8 @@ START_TEST(each_session_sends_changes_and_withdrawals)
         ck_assert_uint_eq(rib_announced_table(bridge_rib(bridge), session_id(0, i)).routes, 0);
     }
 }
-END_TEST
 
-START_TEST(a_disabled_link_refuses_a_bridge_that_it_has_not_seen)
+TEST(a_disabled_link_refuses_a_bridge_that_it_has_not_seen)
 {
     struct bridge *bridge = start_accepting();
     (void)join_with_f("eu-1");
@@ -198,9 +194,8 @@ START_TEST(a_disabled_link_refuses_a_bridge_that_it_has_not_seen)
     ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_HELLO, &frame), 0);
     ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_ERROR, &frame), 1);
 }
-END_TEST
 
-START_TEST(a_function_that_gets_room_is_admitted_in_every_session)
+TEST(a_function_that_gets_room_is_admitted_in_every_session)
 {
     const struct policy_source source = { .name = SPAN("limited"),
         .rules = { all, all },
@@ -227,9 +222,8 @@ START_TEST(a_function_that_gets_room_is_admitted_in_every_session)
             bridge_session_stats(rig.bridges[US].bridge, session_id(0, i)).import_accepted, 1);
     }
 }
-END_TEST
 
-START_TEST(paused_dials_make_no_further_session)
+TEST(paused_dials_make_no_further_session)
 {
     const struct rig_link links[] = { { "eu", "eu", rig_policy(&rig, all, 1, all, 1) } };
     rig.max_bridges = 4;
@@ -242,7 +236,6 @@ START_TEST(paused_dials_make_no_further_session)
     }
     ck_assert(!bridge_has_session(rig.bridges[US].bridge, session_id(0, 1)));
 }
-END_TEST
 
 static bool
 blocks_all(const void *owner, struct span federation)
@@ -252,7 +245,7 @@ blocks_all(const void *owner, struct span federation)
     return true;
 }
 
-START_TEST(a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen)
+TEST(a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen)
 {
     struct bridge *bridge = start_accepting();
     (void)join_with_f("eu-1");
@@ -263,9 +256,8 @@ START_TEST(a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen)
     ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_HELLO, &frame), 0);
     ck_assert_uint_eq(rig_far_heard(&rig, conn, LINK_FRAME_ERROR, &frame), 1);
 }
-END_TEST
 
-START_TEST(a_disabled_session_keeps_only_its_own_bridge_out)
+TEST(a_disabled_session_keeps_only_its_own_bridge_out)
 {
     struct bridge *bridge = start_accepting();
     (void)join_with_f("eu-1");
@@ -279,7 +271,6 @@ START_TEST(a_disabled_session_keeps_only_its_own_bridge_out)
     (void)join_with_f("eu-3");
     ck_assert_uint_eq(bridge_link_stats(bridge, 0).bridges_up, 2);
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -288,41 +279,11 @@ static const struct {
     { "eu~1", SESSION_NONE }, { "eu~02", SESSION_NONE }, { "eu~", SESSION_NONE },
     { "eu~2x", SESSION_NONE }, { "eu~4294967298", SESSION_NONE } };
 
-START_TEST(a_session_has_exactly_one_name)
+TEST_LOOP(a_session_has_exactly_one_name, 0, COUNT_OF(names))
 {
     struct session_name buffer;
     ck_assert_uint_eq(session_name_number(span_from_text(names[_i].name)), names[_i].number);
     ck_assert(names[_i].number == SESSION_NONE ||
               span_is(session_name_format(&buffer, SPAN("eu"), session_id(7, names[_i].number)),
                   names[_i].name));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_sessions");
-    TCase *tcase = tcase_create("places");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, crossing_dials_leave_a_bridge_in_one_place);
-    tcase_add_loop_test(
-        tcase, a_bridge_that_dials_in_gets_its_present_place_and_not_a_former_one, 0, 2);
-    tcase_add_test(tcase, a_session_is_made_when_its_bridge_connects);
-    tcase_add_test(tcase, a_link_counts_each_stale_function_once);
-    tcase_add_test(tcase, a_link_counts_each_function_once);
-    tcase_add_test(tcase, a_link_is_up_while_any_session_is);
-    tcase_add_test(tcase, each_session_sends_changes_and_withdrawals);
-    tcase_add_test(tcase, a_disabled_link_refuses_a_bridge_that_it_has_not_seen);
-    tcase_add_test(tcase, a_function_that_gets_room_is_admitted_in_every_session);
-    tcase_add_test(tcase, paused_dials_make_no_further_session);
-    tcase_add_test(tcase, a_blocked_link_makes_no_session_for_a_bridge_that_it_has_not_seen);
-    tcase_add_test(tcase, a_disabled_session_keeps_only_its_own_bridge_out);
-    tcase_add_loop_test(tcase, a_session_has_exactly_one_name, 0, COUNT_OF(names));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -9,6 +9,9 @@
 #include "core/member/member_state.h"
 #include "tests/support/bridge_calls.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct rib_facts fresh = { .name = "f",
     .tags = LIST(T(ADVERTISEMENT_TAG_ORIGIN "eu")) };
@@ -66,7 +69,7 @@ expect_handed_over(struct span call)
     ck_assert_uint_eq(link_stats().counters.handed_over, 1);
 }
 
-START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
+TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
 {
     cut(add_sibling(open_lasting()));
     ck_assert(is_marked());
@@ -79,7 +82,6 @@ START_TEST(stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh)
         (struct rib_route){ .route_id = 1, .name = "f" });
     ck_assert(!is_marked());
 }
-END_TEST
 
 static void
 stop_beside_a_server(void)
@@ -113,7 +115,7 @@ enum {
     LEAVE_CASE_COUNT
 };
 
-START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
+TEST_LOOP(stopping_bridge_offers_again_only_while_no_sibling_answers, 0, LEAVE_CASE_COUNT)
 {
     uint32_t far = add_sibling(open_lasting());
     const struct member *member = rig.bridges[US].bridge->member;
@@ -147,10 +149,9 @@ START_TEST(stopping_bridge_offers_again_only_while_no_sibling_answers)
         ck_assert_int_eq(announces_restart(), _i == SIBLING_FALLS_SILENT);
     }
 }
-END_TEST
 
 /* Row 0: the sibling marks its offer as we do. Row 1: it withdraws at once, as 0.5.0 does. */
-START_TEST(offer_stays_when_the_sibling_stops_at_the_same_moment)
+TEST_LOOP(offer_stays_when_the_sibling_stops_at_the_same_moment, 0, 2)
 {
     add_sibling(open_lasting());
     stop_beside_a_server();
@@ -165,10 +166,9 @@ START_TEST(offer_stays_when_the_sibling_stops_at_the_same_moment)
     ck_assert(announces_restart());
     ck_assert(is_marked());
 }
-END_TEST
 
 /* Row 0: the sibling speaks again. Row 1: it does not. */
-START_TEST(call_waits_for_a_slow_sibling_until_it_is_down)
+TEST_LOOP(call_waits_for_a_slow_sibling_until_it_is_down, 0, 2)
 {
     add_sibling(open_lasting());
     command(LINK_VERB_DRAIN);
@@ -186,10 +186,9 @@ START_TEST(call_waits_for_a_slow_sibling_until_it_is_down)
         expect_near_error("down", call, CALL_LINK_DOWN, "us-1", "near");
     }
 }
-END_TEST
 
 /* The sibling's link returns during our leave_time. A server may have cached its route to us just before. */
-START_TEST(late_withdrawal_does_not_end_in_a_goodbye)
+TEST(late_withdrawal_does_not_end_in_a_goodbye)
 {
     add_sibling(open_lasting());
     rig_peer_offer(&rig, sibling, stale);
@@ -201,10 +200,9 @@ START_TEST(late_withdrawal_does_not_end_in_a_goodbye)
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
     ck_assert(announces_restart());
 }
-END_TEST
 
 /* A member may get our withdrawal before the sibling's offer, which comes over another connection. */
-START_TEST(offer_outlasts_a_new_offer_of_a_sibling)
+TEST(offer_outlasts_a_new_offer_of_a_sibling)
 {
     uint32_t far = add_sibling(open_lasting());
     rig_peer_retract(&rig, sibling, fresh);
@@ -216,7 +214,6 @@ START_TEST(offer_outlasts_a_new_offer_of_a_sibling)
     rig_pass(&rig, REACHABILITY_OUTAGE_NS / 2);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
 }
-END_TEST
 
 enum {
     NO_ROUTE_RETURNS,
@@ -229,7 +226,7 @@ enum {
     LOSS_COUNT
 };
 
-START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
+TEST_LOOP(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers, 0, LOSS_COUNT)
 {
     const struct rib_route behind = {
         .route_id = 1, .name = "f", .origin = T("sa"), .path = LIST(T("sa"), T("eu"))
@@ -267,10 +264,9 @@ START_TEST(offer_outlasts_the_withdrawal_by_a_hub_only_for_servers)
     rig_pass(&rig, SEC_NS);
     ck_assert_int_eq(rig_peer_sees(&rig, node, "f") != NULL, _i == ROUTE_RETURNS);
 }
-END_TEST
 
 /* Servers choose by load alone, so the penalty must last as long as the offer. */
-START_TEST(kept_fallback_offer_keeps_its_load_penalty)
+TEST(kept_fallback_offer_keeps_its_load_penalty)
 {
     const struct rib_route behind = { .route_id = 1,
         .name = "f",
@@ -288,7 +284,6 @@ START_TEST(kept_fallback_offer_keeps_its_load_penalty)
     rig_pass(&rig, SEC_NS);
     ck_assert_uint_eq(member->load_penalty, 0);
 }
-END_TEST
 
 /* A session with flow control, whose far bridge acknowledges nothing. */
 static uint32_t
@@ -306,7 +301,7 @@ open_unacknowledged(void)
 }
 
 /* The sibling holds calls for our link only if it has seen the tag before the withdrawal. Row 1: the silent connection breaks. */
-START_TEST(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn)
+TEST_LOOP(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn, 0, 2)
 {
     uint32_t far = open_unacknowledged();
     const struct reachability *own = &bridge_session(rig.bridges[US].bridge, 0)->reachability;
@@ -324,17 +319,15 @@ START_TEST(offer_of_a_silent_link_is_tagged_before_it_is_withdrawn)
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
     ck_assert_uint_eq(tagged_ns, REACHABILITY_OUTAGE_NS);
 }
-END_TEST
 
-START_TEST(call_of_a_sibling_is_not_handed_back)
+TEST(call_of_a_sibling_is_not_handed_back)
 {
     cut(add_sibling(open_lasting()));
     rig_peer_call(&rig, sibling, "f", "[1]");
     ck_assert_ptr_null(rig_peer_called(&rig, sibling));
 }
-END_TEST
 
-START_TEST(sibling_with_a_target_is_told_that_a_way_is_expected)
+TEST(sibling_with_a_target_is_told_that_a_way_is_expected)
 {
     cut(add_sibling(open_lasting()));
     struct span call = rig_peer_call_target(&rig, sibling, "f", "[1]", "eu");
@@ -342,11 +335,11 @@ START_TEST(sibling_with_a_target_is_told_that_a_way_is_expected)
     ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
     ck_assert(call_error_expects_way(error, &rig.bridges[US].bridge->tape));
 }
-END_TEST
 
 static const enum call_code refusals[] = { CALL_DRAINING, CALL_NOT_FOUND };
 
-START_TEST(sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner)
+TEST_LOOP(
+    sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner, 0, COUNT_OF(refusals))
 {
     uint32_t far = add_sibling(open_lasting());
     struct span call = rig_peer_call_target(&rig, sibling, "f", "[1]", "eu");
@@ -358,10 +351,9 @@ START_TEST(sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner
     ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
     ck_assert(call_error_expects_way(error, &rig.bridges[US].bridge->tape));
 }
-END_TEST
 
 /* The sibling would ask again each second, and each question would be a new call to the partner that refuses. */
-START_TEST(sibling_is_not_told_to_wait_while_a_working_route_refuses)
+TEST_LOOP(sibling_is_not_told_to_wait_while_a_working_route_refuses, 0, 2)
 {
     uint32_t far = add_sibling(open_lasting());
     uint32_t other = rig_far_join(&rig, US, "ap", "ap-1");
@@ -380,9 +372,8 @@ START_TEST(sibling_is_not_told_to_wait_while_a_working_route_refuses)
     ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
     ck_assert(!call_error_expects_way(error, &rig.bridges[US].bridge->tape));
 }
-END_TEST
 
-START_TEST(sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call)
+TEST(sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call)
 {
     static char args[400 * 1024]; /* more than the link's window, so the call stays queued */
     memset(args, ' ', sizeof(args) - 1);
@@ -398,9 +389,8 @@ START_TEST(sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_it
     ck_assert(member_error_did_not_run(rig.bridges[US].bridge->member, error));
     ck_assert(call_error_expects_way(error, &rig.bridges[US].bridge->tape));
 }
-END_TEST
 
-START_TEST(call_waits_while_a_sibling_expects_a_way)
+TEST(call_waits_while_a_sibling_expects_a_way)
 {
     add_sibling(open_lasting());
     command(LINK_VERB_DRAIN);
@@ -414,9 +404,8 @@ START_TEST(call_waits_while_a_sibling_expects_a_way)
     rig_peer_answer(&rig, sibling, again, false, SPAN("{\"details\":{\"executed\":false}}"));
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
-END_TEST
 
-START_TEST(sibling_is_preferred_to_an_open_breaker)
+TEST(sibling_is_preferred_to_an_open_breaker)
 {
     uint32_t far = add_sibling(open_lasting());
     rig.bridges[US].bridge->breakers->config =
@@ -427,9 +416,8 @@ START_TEST(sibling_is_preferred_to_an_open_breaker)
     rig_peer_call(&rig, sibling, "f", "[2]");
     ck_assert(span_is(far_called(far)->args, "[2]"));
 }
-END_TEST
 
-START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
+TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
 {
     add_sibling(open_lasting());
     command(LINK_VERB_DRAIN);
@@ -439,9 +427,8 @@ START_TEST(call_on_a_cached_route_is_handed_over_after_a_drain)
     }
     expect_handed_over(rig_peer_call(&rig, node, "f", "[1]"));
 }
-END_TEST
 
-START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its_grace)
+TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its_grace)
 {
     add_sibling(open_lasting());
     command(LINK_VERB_DRAIN);
@@ -458,7 +445,6 @@ START_TEST(call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its
     expect_near_error("not returned", call, CALL_LINK_DOWN, "us-1", "near");
     ck_assert(member_error_did_not_run(member, rig_peer_answered(&rig, node, call)->error));
 }
-END_TEST
 
 /* The sibling's link breaks and it withdraws its offer. Then our partner's bridge stops for good. */
 static uint32_t
@@ -477,7 +463,7 @@ lose_both_routes(bool sibling_withdraws_first)
 }
 
 /* Row 0: the sibling's session resumes. Row 1: it does not. */
-START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
+TEST_LOOP(call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2)
 {
     lose_both_routes(true);
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -493,10 +479,9 @@ START_TEST(call_waits_for_a_sibling_that_has_left_its_offer_to_us)
         expect_near_error("not resumed", call, CALL_DRAINING, "us-1", "near");
     }
 }
-END_TEST
 
 /* Row 0: the new table has the function. Row 1: it does not. Row 2: it has, and the partner refuses the call. */
-START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
+TEST_LOOP(call_waits_for_that_sibling_while_our_next_session_syncs, 0, 3)
 {
     uint32_t far = lose_both_routes(true);
     rig.bridges[US].bridge->config.live.stale_time_ns = 0;
@@ -524,10 +509,9 @@ START_TEST(call_waits_for_that_sibling_while_our_next_session_syncs)
         expect_near_error("not in the table", call, CALL_NOT_FOUND, "us-1", "near");
     }
 }
-END_TEST
 
 /* Row 0: the partner refuses the call. Row 1: our operator drains the link. */
-START_TEST(call_waits_for_that_sibling_only_in_an_outage)
+TEST_LOOP(call_waits_for_that_sibling_only_in_an_outage, 0, 2)
 {
     uint32_t far = add_sibling(open_lasting());
     rig_peer_offer(&rig, sibling, stale);
@@ -541,10 +525,9 @@ START_TEST(call_waits_for_that_sibling_only_in_an_outage)
     }
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
-END_TEST
 
 /* Both bridges have lost their routes within a second, so neither has withdrawn. Row 0: the sibling holds the call. Row 1: it refuses. */
-START_TEST(call_without_a_route_goes_to_a_sibling_whose_offer_is_stale)
+TEST_LOOP(call_without_a_route_goes_to_a_sibling_whose_offer_is_stale, 0, 2)
 {
     uint32_t far = add_sibling(open_lasting());
     rig_peer_offer(&rig, sibling, stale);
@@ -561,9 +544,8 @@ START_TEST(call_without_a_route_goes_to_a_sibling_whose_offer_is_stale)
     struct span of_sibling = rig_peer_call(&rig, sibling, "f", "[1]");
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, sibling, of_sibling));
 }
-END_TEST
 
-START_TEST(block_does_not_send_a_held_call_to_a_stale_sibling)
+TEST(block_does_not_send_a_held_call_to_a_stale_sibling)
 {
     uint32_t far = add_sibling(open_lasting());
     rig_peer_offer(&rig, sibling, stale);
@@ -574,9 +556,8 @@ START_TEST(block_does_not_send_a_held_call_to_a_stale_sibling)
     ck_assert_ptr_null(rig_peer_called(&rig, sibling));
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
-END_TEST
 
-START_TEST(refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling)
+TEST(refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling)
 {
     uint32_t far = add_sibling(open_lasting());
     rig_peer_offer(&rig, sibling, stale);
@@ -584,17 +565,15 @@ START_TEST(refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling)
     far_replies(far, far_called(far)->call_id, LINK_REPLY_ERROR, CALL_NOT_FOUND, SPAN("no"));
     ck_assert_ptr_nonnull(rig_peer_answered(&rig, node, call));
 }
-END_TEST
 
-START_TEST(call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us)
+TEST(call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us)
 {
     lose_both_routes(false);
     expect_near_error(
         "no route", rig_peer_call(&rig, node, "f", "[1]"), CALL_DRAINING, "us-1", "near");
 }
-END_TEST
 
-START_TEST(call_that_the_operator_or_the_policy_refuses_is_not_handed_over)
+TEST_LOOP(call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3)
 {
     add_sibling(open_lasting());
     if (_i < 2) {
@@ -608,13 +587,12 @@ START_TEST(call_that_the_operator_or_the_policy_refuses_is_not_handed_over)
         "refused", rig_peer_call(&rig, node, "f", "[1]"), CALL_NOT_FOUND, "us-1", "near");
     ck_assert_ptr_null(rig_peer_called(&rig, sibling));
 }
-END_TEST
 
 static const enum call_code far_codes[] = { CALL_DRAINING, CALL_LINK_DOWN, CALL_RATE_LIMITED,
     CALL_OVERLOADED };
 
 /* eu has not connected to this process. The link to ap: row 0 is up, row 1 is broken, row 2 has rejected an import, row 3 has then broken, and row 4 has then lost its table. */
-START_TEST(new_process_hands_over_an_unknown_function_unless_it_has_rejected_one)
+TEST_LOOP(new_process_hands_over_an_unknown_function_unless_it_has_rejected_one, 0, 5)
 {
     static const struct policy_rule_source none[] = { { .id = T("none"),
         .action = POLICY_REJECT } };
@@ -640,9 +618,8 @@ START_TEST(new_process_hands_over_an_unknown_function_unless_it_has_rejected_one
     rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_int_eq(rig_peer_called(&rig, sibling) != NULL, _i < 2);
 }
-END_TEST
 
-START_TEST(only_a_call_that_an_outage_kept_from_running_is_handed_over)
+TEST_LOOP(only_a_call_that_an_outage_kept_from_running_is_handed_over, 0, COUNT_OF(far_codes))
 {
     uint32_t far = add_sibling(open_lasting());
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -656,9 +633,8 @@ START_TEST(only_a_call_that_an_outage_kept_from_running_is_handed_over)
             rig.bridges[US].bridge->member, rig_peer_answered(&rig, node, call)->error));
     }
 }
-END_TEST
 
-START_TEST(call_that_one_node_did_not_run_goes_to_another)
+TEST(call_that_one_node_did_not_run_goes_to_another)
 {
     uint32_t far = open_with_far_eu();
     struct rig_peer *other = rig_peer_join(&rig, US, "ws://us-node:2");
@@ -671,7 +647,6 @@ START_TEST(call_that_one_node_did_not_run_goes_to_another)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
     ck_assert(span_is(frame.reply.body, "3"));
 }
-END_TEST
 
 /* The situations of a call of f. Each row cites its number in docs/concepts/availability.md, "Where a call goes". */
 static const struct {
@@ -754,7 +729,7 @@ set_up_situation(uint32_t row)
     }
 }
 
-START_TEST(the_decision_is_the_first_step_that_applies_and_changes_nothing)
+TEST_LOOP(the_decision_is_the_first_step_that_applies_and_changes_nothing, 0, COUNT_OF(situations))
 {
     static struct bridge before;
     set_up_situation((uint32_t)_i);
@@ -801,10 +776,9 @@ START_TEST(the_decision_is_the_first_step_that_applies_and_changes_nothing)
         "%s: step %d, action %d", situations[_i].name, decision.step, decision.action);
     ck_assert(span_equal(span_from(&before, sizeof(before)), span_from(bridge, sizeof(*bridge))));
 }
-END_TEST
 
 /* Steps 5 and 1: the grace of the partner's last restart is still running. */
-START_TEST(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed)
+TEST_LOOP(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2)
 {
     (void)open_lasting();
     struct bridge *bridge = rig.bridges[US].bridge;
@@ -831,62 +805,4 @@ START_TEST(held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed)
     next_hop_choose(bridge, &call, false, &scratch, &hop);
     arena_destroy(&scratch);
     ck_assert_int_eq(hop.step, _i == 0 ? 5 : 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_siblings");
-    TCase *tcase = tcase_create("bridge_siblings");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, stale_offer_is_withdrawn_only_while_a_sibling_has_it_fresh);
-    tcase_add_loop_test(
-        tcase, held_call_tries_a_restarted_hub_again_when_its_refusal_has_lapsed, 0, 2);
-    tcase_add_loop_test(tcase, offer_of_a_silent_link_is_tagged_before_it_is_withdrawn, 0, 2);
-    tcase_add_test(
-        tcase, sibling_is_told_to_wait_for_the_session_that_replaces_the_one_with_its_call);
-    tcase_add_test(tcase, call_of_a_sibling_is_not_handed_back);
-    tcase_add_loop_test(
-        tcase, stopping_bridge_offers_again_only_while_no_sibling_answers, 0, LEAVE_CASE_COUNT);
-    tcase_add_loop_test(tcase, offer_stays_when_the_sibling_stops_at_the_same_moment, 0, 2);
-    tcase_add_loop_test(tcase, call_waits_for_a_slow_sibling_until_it_is_down, 0, 2);
-    tcase_add_test(tcase, late_withdrawal_does_not_end_in_a_goodbye);
-    tcase_add_test(tcase, offer_outlasts_a_new_offer_of_a_sibling);
-    tcase_add_test(tcase, kept_fallback_offer_keeps_its_load_penalty);
-    tcase_add_loop_test(
-        tcase, offer_outlasts_the_withdrawal_by_a_hub_only_for_servers, 0, LOSS_COUNT);
-    tcase_add_loop_test(
-        tcase, new_process_hands_over_an_unknown_function_unless_it_has_rejected_one, 0, 5);
-    tcase_add_test(tcase, block_does_not_send_a_held_call_to_a_stale_sibling);
-    tcase_add_loop_test(tcase, call_without_a_route_goes_to_a_sibling_whose_offer_is_stale, 0, 2);
-    tcase_add_test(tcase, refusal_by_the_partner_does_not_send_a_call_to_a_stale_sibling);
-    tcase_add_test(tcase, sibling_with_a_target_is_told_that_a_way_is_expected);
-    tcase_add_loop_test(tcase, sibling_is_not_told_to_wait_while_a_working_route_refuses, 0, 2);
-    tcase_add_test(tcase, call_waits_while_a_sibling_expects_a_way);
-    tcase_add_test(tcase, sibling_is_preferred_to_an_open_breaker);
-    tcase_add_loop_test(tcase,
-        sibling_is_told_that_a_way_is_expected_after_a_refusal_by_the_partner, 0,
-        COUNT_OF(refusals));
-    tcase_add_loop_test(tcase, call_waits_for_that_sibling_while_our_next_session_syncs, 0, 3);
-    tcase_add_loop_test(tcase, call_waits_for_that_sibling_only_in_an_outage, 0, 2);
-    tcase_add_loop_test(tcase, call_waits_for_a_sibling_that_has_left_its_offer_to_us, 0, 2);
-    tcase_add_test(tcase, call_does_not_wait_for_a_sibling_that_has_lost_its_route_after_us);
-    tcase_add_test(
-        tcase, call_on_a_cached_route_waits_for_a_restarting_sibling_only_within_its_grace);
-    tcase_add_test(tcase, call_on_a_cached_route_is_handed_over_after_a_drain);
-    tcase_add_loop_test(
-        tcase, call_that_the_operator_or_the_policy_refuses_is_not_handed_over, 0, 3);
-    tcase_add_loop_test(
-        tcase, only_a_call_that_an_outage_kept_from_running_is_handed_over, 0, COUNT_OF(far_codes));
-    tcase_add_test(tcase, call_that_one_node_did_not_run_goes_to_another);
-    tcase_add_loop_test(tcase, the_decision_is_the_first_step_that_applies_and_changes_nothing, 0,
-        COUNT_OF(situations));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,13 +5,13 @@
  */
 #include "bridge/bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/wire/function_share.h"
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define DIGEST "e013e06f712446f093329da4624fa272be4831f0bbbc224b387bdfa087bea81c"
 #define OTHER  "0000000000000000000000000000000000000000000000000000000000000000"
@@ -80,6 +80,8 @@ tear_down(void)
     ck_assert(rig_close(&rig));
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 offer(const char *spec, const char *digest)
 {
@@ -124,7 +126,7 @@ expect_described(struct rig_peer *node, const char *name)
     expect(endpoint.rpc_spec, "secret", false);
 }
 
-START_TEST(a_spec_goes_along_under_each_name)
+TEST(a_spec_goes_along_under_each_name)
 {
     offer(rpc_spec, DIGEST);
     expect_described(eu_node, "us.math.add");
@@ -133,12 +135,11 @@ START_TEST(a_spec_goes_along_under_each_name)
     (void)rig_peer_call(&rig, ap_node, "eu.us.math.add", "[1]");
     ck_assert_ptr_nonnull(rig_peer_called(&rig, us_node));
 }
-END_TEST
 
 #define WITH_NAMESPACE(namespace)                                                                  \
     "{\"identity\":{\"name\":\"math.add\"},\"namespace\":\"" namespace "\"}"
 
-START_TEST(an_explicit_namespace_gets_the_prefixes_of_its_function)
+TEST(an_explicit_namespace_gets_the_prefixes_of_its_function)
 {
     offer(WITH_NAMESPACE("billing"), DIGEST);
     expect(catalog_endpoint(rig_peer_sees(&rig, eu_node, "us.math.add")).rpc_summary,
@@ -150,7 +151,6 @@ START_TEST(an_explicit_namespace_gets_the_prefixes_of_its_function)
     ck_assert_ptr_nonnull(answer);
     expect(answer->result, "\"namespace\":\"us.billing\",\"node_id\"", true);
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -166,7 +166,7 @@ static const struct {
     { "follows from the name", WITH_NAMESPACE("math"), "public.sum", "{\"parameters\"", false },
 };
 
-START_TEST(a_namespace_is_kept_or_its_loss_is_named)
+TEST_LOOP(a_namespace_is_kept_or_its_loss_is_named, 0, COUNT_OF(namespaces))
 {
     struct arena *arena = &rig.wire.arena;
     const struct span name = SPAN("math.add");
@@ -179,9 +179,8 @@ START_TEST(a_namespace_is_kept_or_its_loss_is_named)
     ck_assert_int_eq(function_share_loss(shared, name, new_name) != NULL, namespaces[_i].loses);
     ck_assert_int_eq(function_share_loss(moved, new_name, new_name) != NULL, namespaces[_i].loses);
 }
-END_TEST
 
-START_TEST(a_rule_pins_a_spec)
+TEST(a_rule_pins_a_spec)
 {
     offer("", DIGEST);
     const struct catalog_entry *entry = rig_peer_sees(&rig, eu_node, "us.math.add");
@@ -198,7 +197,6 @@ START_TEST(a_rule_pins_a_spec)
     offer(rpc_spec, "");
     ck_assert_ptr_null(rig_peer_sees(&rig, eu_node, "us.math.add"));
 }
-END_TEST
 
 /* What rpc_describe_local answers, with this spec; NULL: it fails. */
 static void
@@ -222,7 +220,7 @@ asked_to_describe(void)
     return call != NULL && span_is(call->command, "rpc_describe_local") ? call : NULL;
 }
 
-START_TEST(a_server_is_asked_for_the_spec_of_what_it_exports)
+TEST(a_server_is_asked_for_the_spec_of_what_it_exports)
 {
     offer("", DIGEST);
     rig_pass(&rig, SEC_NS);
@@ -240,9 +238,8 @@ START_TEST(a_server_is_asked_for_the_spec_of_what_it_exports)
     rig_pass(&rig, 60 * SEC_NS);
     ck_assert_uint_eq(us_node->call_count, calls);
 }
-END_TEST
 
-START_TEST(a_server_that_connects_after_its_functions_are_known_is_asked)
+TEST(a_server_that_connects_after_its_functions_are_known_is_asked)
 {
     rig.dials_wait = true;
     struct rig_peer *late = rig_peer_absent(&rig, us_node, "ws://us-late:1");
@@ -258,9 +255,8 @@ START_TEST(a_server_that_connects_after_its_functions_are_known_is_asked)
     ck_assert_ptr_nonnull(call);
     ck_assert(span_is(call->command, "rpc_describe_local"));
 }
-END_TEST
 
-START_TEST(nobody_is_asked_in_vain_for_ever)
+TEST_LOOP(nobody_is_asked_in_vain_for_ever, 0, 2)
 {
     offer("", OTHER);
     rig_pass(&rig, SEC_NS);
@@ -270,17 +266,15 @@ START_TEST(nobody_is_asked_in_vain_for_ever)
     ck_assert_uint_eq(us_node->call_count, calls);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, eu_node, "us.math.add"));
 }
-END_TEST
 
-START_TEST(what_no_link_may_have_is_not_asked_for)
+TEST(what_no_link_may_have_is_not_asked_for)
 {
     offer("", "1111111111111111111111111111111111111111111111111111111111111111");
     rig_pass(&rig, 30 * SEC_NS);
     ck_assert_uint_eq(us_node->call_count, 0);
 }
-END_TEST
 
-START_TEST(what_is_no_spec_does_not_go_along)
+TEST_LOOP(what_is_no_spec_does_not_go_along, 0, 4)
 {
     static const char *const specs[] = { "{\"parameters\":5}", "{\"parameters\":[{\"name\":\"\"}]}",
         "{\"parameters\":[{\"name\":\"a\",\"kind\":\"x\"}]}",
@@ -292,39 +286,12 @@ START_TEST(what_is_no_spec_does_not_go_along)
     (void)rig_peer_call(&rig, eu_node, "us.math.add", "[1]");
     ck_assert_ptr_nonnull(rig_peer_called(&rig, us_node));
 }
-END_TEST
 
-START_TEST(a_bridge_has_no_more_to_describe)
+TEST(a_bridge_has_no_more_to_describe)
 {
     const struct span id = rig_peer_call(&rig, us_node, "rpc_describe_local", "[{}]");
     const struct fabric_response *answer = rig_peer_answered(&rig, us_node, id);
     ck_assert_ptr_nonnull(answer);
     ck_assert(answer->success);
     expect(answer->result, "\"items\":[],\"errors\":[]}", true);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_spec");
-    TCase *all_cases = tcase_create("all");
-    tcase_add_checked_fixture(all_cases, set_up, tear_down);
-    tcase_add_test(all_cases, a_spec_goes_along_under_each_name);
-    tcase_add_test(all_cases, an_explicit_namespace_gets_the_prefixes_of_its_function);
-    tcase_add_loop_test(
-        all_cases, a_namespace_is_kept_or_its_loss_is_named, 0, COUNT_OF(namespaces));
-    tcase_add_test(all_cases, a_rule_pins_a_spec);
-    tcase_add_test(all_cases, a_server_is_asked_for_the_spec_of_what_it_exports);
-    tcase_add_test(all_cases, a_server_that_connects_after_its_functions_are_known_is_asked);
-    tcase_add_loop_test(all_cases, nobody_is_asked_in_vain_for_ever, 0, 2);
-    tcase_add_test(all_cases, what_no_link_may_have_is_not_asked_for);
-    tcase_add_loop_test(all_cases, what_is_no_spec_does_not_go_along, 0, 4);
-    tcase_add_test(all_cases, a_bridge_has_no_more_to_describe);
-    suite_add_tcase(suite, all_cases);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

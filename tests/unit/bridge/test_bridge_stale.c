@@ -4,8 +4,11 @@
  * same.
  */
 #include "tests/support/bridge_calls.h"
+#include "tests/support/test.h"
 
 #include <stdlib.h>
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* The node of the cluster says nothing, and is taken for dead after a while. */
 static uint64_t
@@ -28,7 +31,7 @@ own_session(uint32_t far)
     return frame.hello.session;
 }
 
-START_TEST(functions_stay_for_the_stale_time_and_no_longer)
+TEST(functions_stay_for_the_stale_time_and_no_longer)
 {
     cut(open_lasting());
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, node, "f"));
@@ -44,9 +47,8 @@ START_TEST(functions_stay_for_the_stale_time_and_no_longer)
     ck_assert_uint_eq(link_stats().prunes[PRUNE_STALE_TIMEOUT], 1);
     ck_assert_uint_eq(link_stats().stale, 0);
 }
-END_TEST
 
-START_TEST(a_suspension_of_the_machine_counts_as_stale_time)
+TEST(a_suspension_of_the_machine_counts_as_stale_time)
 {
     (void)open_lasting();
     ck_assert_uint_eq(offered(), 1);
@@ -59,9 +61,8 @@ START_TEST(a_suspension_of_the_machine_counts_as_stale_time)
     ck_assert_uint_eq(offered(), 0);
     ck_assert_uint_eq(link_stats().prunes[PRUNE_STALE_TIMEOUT], 1);
 }
-END_TEST
 
-START_TEST(functions_stay_while_the_session_may_go_on_even_if_the_stale_time_is_shorter)
+TEST(functions_stay_while_the_session_may_go_on_even_if_the_stale_time_is_shorter)
 {
     rig.resume_window_ns = WINDOW_NS;
     rig.stale_time_ns = SEC_NS;
@@ -71,9 +72,8 @@ START_TEST(functions_stay_while_the_session_may_go_on_even_if_the_stale_time_is_
     rig_pass(&rig, 1);
     ck_assert_ptr_null(rig_peer_sees(&rig, node, "f"));
 }
-END_TEST
 
-START_TEST(functions_stay_for_their_ttl_and_no_longer)
+TEST(functions_stay_for_their_ttl_and_no_longer)
 {
     uint32_t far = open_lasting();
     rig_far_announce(&rig, far, 3, "eu",
@@ -95,7 +95,6 @@ START_TEST(functions_stay_for_their_ttl_and_no_longer)
     ck_assert_uint_eq(offered(), 0);
     ck_assert_uint_eq(link_stats().prunes[PRUNE_STALE_TIMEOUT], 1);
 }
-END_TEST
 
 static const struct end_case {
     const char *name;
@@ -109,7 +108,7 @@ static const struct end_case {
     { "too many functions", LINK_ERROR_LIMIT, false },
 };
 
-START_TEST(end_for_good_takes_the_functions_along)
+TEST_LOOP(end_for_good_takes_the_functions_along, 0, COUNT_OF(end_cases))
 {
     const struct end_case *c = &end_cases[_i];
     uint32_t far = open_lasting();
@@ -121,9 +120,8 @@ START_TEST(end_for_good_takes_the_functions_along)
     ck_assert_msg((rig_peer_sees(&rig, node, "f") != NULL) == c->stays, "%s", c->name);
     ck_assert_uint_eq(link_stats().prunes[PRUNE_LINK_DOWN], c->stays ? 0 : 1);
 }
-END_TEST
 
-START_TEST(calls_under_way_survive_a_cut)
+TEST(calls_under_way_survive_a_cut)
 {
     uint32_t far = open_lasting();
     uint64_t session = own_session(far);
@@ -147,9 +145,8 @@ START_TEST(calls_under_way_survive_a_cut)
     /* Nothing was announced again. */
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame), 0);
 }
-END_TEST
 
-START_TEST(answers_of_calls_under_way_survive_a_cut)
+TEST(answers_of_calls_under_way_survive_a_cut)
 {
     uint32_t far = open_lasting();
     uint64_t session = own_session(far);
@@ -161,9 +158,8 @@ START_TEST(answers_of_calls_under_way_survive_a_cut)
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REPLY, &frame), 1);
     ck_assert_uint_eq(frame.reply.status, LINK_REPLY_OK);
 }
-END_TEST
 
-START_TEST(calls_end_when_the_session_does_not_go_on)
+TEST(calls_end_when_the_session_does_not_go_on)
 {
     uint32_t far = open_lasting();
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -173,9 +169,8 @@ START_TEST(calls_end_when_the_session_does_not_go_on)
     call = rig_peer_call(&rig, node, "f", "[1]");
     ck_assert_ptr_null(rig_peer_answered(&rig, node, call));
 }
-END_TEST
 
-START_TEST(calls_end_with_the_window)
+TEST(calls_end_with_the_window)
 {
     cut(open_lasting());
     struct span call = rig_peer_call(&rig, node, "f", "[1]");
@@ -184,9 +179,8 @@ START_TEST(calls_end_with_the_window)
     call = rig_peer_call(&rig, node, "f", "[1]");
     expect_near_error("after", call, CALL_LINK_DOWN, "us-1", "near");
 }
-END_TEST
 
-START_TEST(restarted_far_side_takes_its_functions_back)
+TEST(restarted_far_side_takes_its_functions_back)
 {
     uint32_t far = open_lasting();
     rig_far_announce(&rig, far, 3, "eu", (struct rib_route){ .route_id = 2, .name = "g" });
@@ -206,7 +200,6 @@ START_TEST(restarted_far_side_takes_its_functions_back)
     ck_assert_uint_eq(link_stats().stale, 0);
     ck_assert_uint_eq(link_stats().prunes[PRUNE_WITHDRAWN], 1);
 }
-END_TEST
 
 static void
 ping_with(uint32_t far, uint64_t number, struct link_table table)
@@ -218,7 +211,7 @@ ping_with(uint32_t far, uint64_t number, struct link_table table)
     rig_far_send(&rig, far, &ping);
 }
 
-START_TEST(other_table_is_asked_for_again_and_swept)
+TEST(other_table_is_asked_for_again_and_swept)
 {
     uint32_t far = open_lasting();
     struct link_table same = rib_heard_table(bridge_rib(rig.bridges[US].bridge), 0);
@@ -247,9 +240,8 @@ START_TEST(other_table_is_asked_for_again_and_swept)
     ping_with(far, 3, rib_heard_table(bridge_rib(rig.bridges[US].bridge), 0));
     ck_assert_uint_eq(link_stats().diverged_ns, 0);
 }
-END_TEST
 
-START_TEST(table_that_stays_another_is_not_asked_for_all_the_time)
+TEST(table_that_stays_another_is_not_asked_for_all_the_time)
 {
     uint32_t far = open_lasting();
     for (uint64_t i = 1; i <= 60; i++) {
@@ -264,9 +256,8 @@ START_TEST(table_that_stays_another_is_not_asked_for_all_the_time)
     }
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_REFRESH, &frame), 3);
 }
-END_TEST
 
-START_TEST(refresh_of_the_far_side_is_answered_with_everything)
+TEST(refresh_of_the_far_side_is_answered_with_everything)
 {
     uint32_t far = open_lasting();
     uint32_t before = rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame);
@@ -284,9 +275,8 @@ START_TEST(refresh_of_the_far_side_is_answered_with_everything)
     ck_assert_uint_eq(frame.ping.table.routes, 1);
     ck_assert_uint_eq(frame.ping.table.digest, digest);
 }
-END_TEST
 
-START_TEST(neighbour_that_asks_all_the_time_is_told_once_a_second)
+TEST(neighbour_that_asks_all_the_time_is_told_once_a_second)
 {
     uint32_t far = open_lasting();
     uint32_t before = rig_far_heard(&rig, far, LINK_FRAME_ANNOUNCE, &frame);
@@ -302,10 +292,9 @@ START_TEST(neighbour_that_asks_all_the_time_is_told_once_a_second)
     ck_assert_uint_eq(frame.end_of_sync.refresh, 100);
     ck_assert_uint_eq(link_stats().counters.refreshed, 2);
 }
-END_TEST
 
 /* A bridge that has just started does not know its cluster, and says so: not yet. */
-START_TEST(end_of_sync_waits_for_the_cluster_when_the_far_side_keeps_something)
+TEST(end_of_sync_waits_for_the_cluster_when_the_far_side_keeps_something)
 {
     const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, all, 1) } };
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
@@ -322,9 +311,8 @@ START_TEST(end_of_sync_waits_for_the_cluster_when_the_far_side_keeps_something)
     rig_pass(&rig, 1);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 1);
 }
-END_TEST
 
-START_TEST(end_of_sync_does_not_wait_for_ever)
+TEST(end_of_sync_does_not_wait_for_ever)
 {
     const struct rig_link links[] = { { "eu", NULL, rig_policy(&rig, all, 1, all, 1) } };
     rig_add_bridge(&rig, "us", links, COUNT_OF(links));
@@ -334,37 +322,4 @@ START_TEST(end_of_sync_does_not_wait_for_ever)
         &rig, far, "eu", "eu-1", (struct link_hello){ .stale = 1, .keepalive_ns = 60 * SEC_NS });
     rig_pass(&rig, 10 * SEC_NS);
     ck_assert_uint_eq(rig_far_heard(&rig, far, LINK_FRAME_END_OF_SYNC, &frame), 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_stale");
-    TCase *tcase = tcase_create("stale");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, functions_stay_for_the_stale_time_and_no_longer);
-    tcase_add_test(tcase, a_suspension_of_the_machine_counts_as_stale_time);
-    tcase_add_test(tcase, functions_stay_for_their_ttl_and_no_longer);
-    tcase_add_test(
-        tcase, functions_stay_while_the_session_may_go_on_even_if_the_stale_time_is_shorter);
-    tcase_add_loop_test(tcase, end_for_good_takes_the_functions_along, 0, (int)COUNT_OF(end_cases));
-    tcase_add_test(tcase, calls_under_way_survive_a_cut);
-    tcase_add_test(tcase, answers_of_calls_under_way_survive_a_cut);
-    tcase_add_test(tcase, calls_end_when_the_session_does_not_go_on);
-    tcase_add_test(tcase, calls_end_with_the_window);
-    tcase_add_test(tcase, restarted_far_side_takes_its_functions_back);
-    tcase_add_test(tcase, other_table_is_asked_for_again_and_swept);
-    tcase_add_test(tcase, table_that_stays_another_is_not_asked_for_all_the_time);
-    tcase_add_test(tcase, refresh_of_the_far_side_is_answered_with_everything);
-    tcase_add_test(tcase, neighbour_that_asks_all_the_time_is_told_once_a_second);
-    tcase_add_test(tcase, end_of_sync_waits_for_the_cluster_when_the_far_side_keeps_something);
-    tcase_add_test(tcase, end_of_sync_does_not_wait_for_ever);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

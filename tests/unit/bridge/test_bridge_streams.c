@@ -4,8 +4,11 @@
 
 #include "bridge/topics/streams/stream_gaps.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define SIBLING     "ws://us-0:1"
 #define RULE(topic) "{rules: [{id: all, match: {topic: '" topic "'}, action: accept}]}"
@@ -138,7 +141,7 @@ expect_books(uint64_t delivered, uint64_t waiting, enum topic_result result, uin
     ck_assert_uint_eq(books->accepted, delivered + waiting + count);
 }
 
-START_TEST(a_new_term_continues_at_a_closed_checkpoint)
+TEST(a_new_term_continues_at_a_closed_checkpoint)
 {
     open_streams(EXPORTS);
     begin_term(5, true);
@@ -154,7 +157,6 @@ START_TEST(a_new_term_continues_at_a_closed_checkpoint)
     confirm(position_at(TO_EU, '4'), LINK_TERM_OPEN);
     expect_books(4, 0, TOPIC_UNCERTAIN, 0);
 }
-END_TEST
 
 static void
 meet_sibling(void)
@@ -164,7 +166,7 @@ meet_sibling(void)
 }
 
 /* Alone, and beside a sibling. */
-START_TEST(after_an_open_checkpoint_only_unsent_publications_leave)
+TEST_LOOP(after_an_open_checkpoint_only_unsent_publications_leave, 0, 2)
 {
     open_streams(EXPORTS);
     if (_i == 1) {
@@ -180,7 +182,6 @@ START_TEST(after_an_open_checkpoint_only_unsent_publications_leave)
     ck_assert_str_eq(exported(), "1234");
     expect_books(1, 1, TOPIC_UNCERTAIN, 2);
 }
-END_TEST
 
 /* A sibling serves eu. The link to ap shows the positions that it would send. */
 static void
@@ -208,7 +209,7 @@ position_of_sibling(char digit)
     return position;
 }
 
-START_TEST(a_sibling_continues_in_its_own_log)
+TEST(a_sibling_continues_in_its_own_log)
 {
     stand_by();
     publish("1234");
@@ -217,9 +218,8 @@ START_TEST(a_sibling_continues_in_its_own_log)
     ck_assert_str_eq(exported(), "34");
     expect_books(2, 2, TOPIC_UNCERTAIN, 0);
 }
-END_TEST
 
-START_TEST(a_sibling_skips_all_that_a_killed_carrier_may_have_fed)
+TEST(a_sibling_skips_all_that_a_killed_carrier_may_have_fed)
 {
     stand_by();
     publish("123");
@@ -231,10 +231,9 @@ START_TEST(a_sibling_skips_all_that_a_killed_carrier_may_have_fed)
     ck_assert_str_eq(exported(), "5");
     expect_books(1, 1, TOPIC_UNCERTAIN, 3);
 }
-END_TEST
 
 /* The position names "3". In row 0 it arrives late, and in row 1 this bridge has missed it. */
-START_TEST(a_missing_position_holds_its_source_until_the_echo)
+TEST_LOOP(a_missing_position_holds_its_source_until_the_echo, 0, 2)
 {
     stand_by();
     publish("03");
@@ -251,7 +250,6 @@ START_TEST(a_missing_position_holds_its_source_until_the_echo)
     ck_assert_str_eq(exported(), _i == 0 ? "45" : "5");
     expect_books(_i == 0 ? 4 : 2, _i == 0 ? 2 : 1, TOPIC_UNCERTAIN, _i == 0 ? 0 : 1);
 }
-END_TEST
 
 static void
 narrow_policy(void)
@@ -295,7 +293,7 @@ static const struct {
     { wait_too_long, TOPIC_LINK_DOWN },
 };
 
-START_TEST(waiting_publications_that_never_leave_are_counted)
+TEST_LOOP(waiting_publications_that_never_leave_are_counted, 0, COUNT_OF(ends))
 {
     open_streams(EXPORTS);
     begin_term(5, true);
@@ -307,9 +305,8 @@ START_TEST(waiting_publications_that_never_leave_are_counted)
     ck_assert_str_eq(exported(), "");
     expect_books(0, 0, ends[_i].result, 2);
 }
-END_TEST
 
-START_TEST(an_older_checkpoint_confirms_nothing)
+TEST(an_older_checkpoint_confirms_nothing)
 {
     open_streams(EXPORTS);
     told.epoch = 7;
@@ -321,9 +318,8 @@ START_TEST(an_older_checkpoint_confirms_nothing)
     pass(31 * SEC_NS);
     expect_books(0, 0, TOPIC_UNCERTAIN, 1);
 }
-END_TEST
 
-START_TEST(a_carrier_that_has_forgotten_the_epoch_hears_it_again)
+TEST(a_carrier_that_has_forgotten_the_epoch_hears_it_again)
 {
     open_streams(EXPORTS);
     told.epoch = 7;
@@ -337,7 +333,6 @@ START_TEST(a_carrier_that_has_forgotten_the_epoch_hears_it_again)
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_CHECKPOINT, &frame), count + 1);
     ck_assert_uint_eq(frame.checkpoint.epoch, epoch);
 }
-END_TEST
 
 static struct rig_peer *
 join_bridge(void)
@@ -358,7 +353,7 @@ join_bridge(void)
 }
 
 /* In row 0 a sibling sends it, and in row 1 the node relays it for a client. */
-START_TEST(only_a_sibling_can_share_a_checkpoint)
+TEST_LOOP(only_a_sibling_can_share_a_checkpoint, 0, 2)
 {
     open_streams(EXPORTS);
     struct rig_peer *sibling = join_bridge();
@@ -383,9 +378,8 @@ START_TEST(only_a_sibling_can_share_a_checkpoint)
     ck_assert_uint_eq(
         bridge_link_topics(us(), TO_AP)->checkpoints[POLICY_EXPORT]->is.term, _i == 0 ? 5 : 0);
 }
-END_TEST
 
-START_TEST(a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation)
+TEST(a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation)
 {
     open_streams(EXPORTS);
     begin_term(5, true);
@@ -399,7 +393,6 @@ START_TEST(a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation)
     pass(100 * MS_NS);
     ck_assert(rig.conns[far[TO_EU]].closing);
 }
-END_TEST
 
 /* The partner's last delivery was a minute before the start. Returns its time. */
 static struct wall
@@ -449,7 +442,7 @@ says_degraded(void)
     return frame.interest.degraded;
 }
 
-START_TEST(a_new_process_reports_a_gap_since_the_last_delivery)
+TEST(a_new_process_reports_a_gap_since_the_last_delivery)
 {
     open_streams(EXPORTS);
     const struct wall last = confirm_before_start();
@@ -459,10 +452,9 @@ START_TEST(a_new_process_reports_a_gap_since_the_last_delivery)
     ck_assert_int_eq(gap->from.ns, last.ns);
     ck_assert_int_eq(gap->until.ns, us()->topics.joined_at.ns);
 }
-END_TEST
 
 /* In row 0 the term before has begun before the start, and in row 1 after it. */
-START_TEST(a_subscriber_that_has_got_nothing_yet_has_a_gap_too)
+TEST_LOOP(a_subscriber_that_has_got_nothing_yet_has_a_gap_too, 0, 2)
 {
     open_streams(EXPORTS);
     told = (struct link_checkpoint){ .epoch = 1,
@@ -474,10 +466,9 @@ START_TEST(a_subscriber_that_has_got_nothing_yet_has_a_gap_too)
     pass(2 * SEC_NS);
     ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns != 0, _i == 0);
 }
-END_TEST
 
 /* In row 0 the sibling answers the question of a third bridge, and in row 1 ours. */
-START_TEST(a_sibling_closes_a_gap_only_by_its_answer)
+TEST_LOOP(a_sibling_closes_a_gap_only_by_its_answer, 0, 2)
 {
     open_streams(EXPORTS);
     const struct rig_peer *sibling = join_bridge();
@@ -493,9 +484,8 @@ START_TEST(a_sibling_closes_a_gap_only_by_its_answer)
     ck_assert(!says_degraded());
     ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, _i == 0 ? last.ns : 0);
 }
-END_TEST
 
-START_TEST(what_a_restarted_sibling_lacks_is_not_counted_as_delivered)
+TEST(what_a_restarted_sibling_lacks_is_not_counted_as_delivered)
 {
     open_streams(EXPORTS);
     const struct rig_peer *sibling = join_bridge();
@@ -519,10 +509,9 @@ START_TEST(what_a_restarted_sibling_lacks_is_not_counted_as_delivered)
     send_note(sibling, LACKS, 8, 500 * MS_NS);
     ck_assert_uint_eq(count_notes(sibling, COVERED, 8), 1);
 }
-END_TEST
 
 /* In row 0 the sibling's entry is from before our start, and in row 1 it is not. */
-START_TEST(what_the_previous_process_has_left_to_a_sibling_opens_a_gap)
+TEST_LOOP(what_the_previous_process_has_left_to_a_sibling_opens_a_gap, 0, 2)
 {
     open_streams(EXPORTS);
     const struct rig_peer *sibling = join_bridge();
@@ -533,10 +522,9 @@ START_TEST(what_the_previous_process_has_left_to_a_sibling_opens_a_gap)
     pass(2 * SEC_NS);
     ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, _i == 0 ? last.ns : 0);
 }
-END_TEST
 
 /* In row 0 the sibling falls silent, and in row 1 it goes on asking until our own entry is old. */
-START_TEST(a_first_term_waits_for_a_sibling_that_has_older_publications)
+TEST_LOOP(a_first_term_waits_for_a_sibling_that_has_older_publications, 0, 2)
 {
     open_streams(EXPORTS);
     const struct rig_peer *sibling = join_bridge();
@@ -558,10 +546,9 @@ START_TEST(a_first_term_waits_for_a_sibling_that_has_older_publications)
     }
     ck_assert_str_eq(exported(), "1");
 }
-END_TEST
 
 /* One stream has overtaken the others, whose backlog only the sibling has. */
-START_TEST(the_position_of_one_stream_closes_no_gap)
+TEST(the_position_of_one_stream_closes_no_gap)
 {
     open_streams(EXPORTS);
     told = (struct link_checkpoint){ .epoch = 1, .term = 1, .positions = &told_position };
@@ -572,10 +559,9 @@ START_TEST(the_position_of_one_stream_closes_no_gap)
     ck_assert_int_eq(
         bridge_link_topics(us(), TO_EU)->streams.gap.until.ns, us()->topics.joined_at.ns);
 }
-END_TEST
 
 /* A bridge beside a sibling counts no loss before it has heard what the partner wants. */
-START_TEST(publications_that_expire_before_the_first_interest_are_in_the_gap)
+TEST(publications_that_expire_before_the_first_interest_are_in_the_gap)
 {
     open_streams(EXPORTS);
     const struct rig_peer *sibling = join_bridge();
@@ -589,9 +575,8 @@ START_TEST(publications_that_expire_before_the_first_interest_are_in_the_gap)
     pass(2 * SEC_NS);
     ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.until.ns, published.ns);
 }
-END_TEST
 
-START_TEST(a_bridge_that_was_cut_off_reports_a_gap)
+TEST(a_bridge_that_was_cut_off_reports_a_gap)
 {
     open_streams(EXPORTS);
     begin_term(5, true);
@@ -604,9 +589,8 @@ START_TEST(a_bridge_that_was_cut_off_reports_a_gap)
     const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
     ck_assert(gap->cause == GAP_CUT_OFF && gap->from.ns == last.ns && gap->until.ns > last.ns);
 }
-END_TEST
 
-START_TEST(an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got)
+TEST(an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got)
 {
     open_streams(EXPORTS);
     publish("12");
@@ -620,7 +604,6 @@ START_TEST(an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got)
     ck_assert_uint_eq(books->results[TOPIC_LINK_DOWN], 2);
     ck_assert_uint_eq(books->results[TOPIC_NOT_CARRIER], 1);
 }
-END_TEST
 
 /* ---- The carrier ---- */
 
@@ -660,7 +643,7 @@ imports(enum topic_result result)
     return bridge_session_topics(us(), TO_EU)->counters[POLICY_IMPORT].results[result];
 }
 
-START_TEST(the_carrier_confirms_what_was_before_an_answered_fence)
+TEST(the_carrier_confirms_what_was_before_an_answered_fence)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -672,9 +655,8 @@ START_TEST(the_carrier_confirms_what_was_before_an_answered_fence)
     answer_echoes();
     ck_assert_uint_eq(confirmed_stamp(), 2);
 }
-END_TEST
 
-START_TEST(a_position_from_a_clock_that_was_ahead_stops_no_confirmation)
+TEST(a_position_from_a_clock_that_was_ahead_stops_no_confirmation)
 {
     open_streams(IMPORTS);
     told = (struct link_checkpoint){
@@ -687,9 +669,8 @@ START_TEST(a_position_from_a_clock_that_was_ahead_stops_no_confirmation)
     answer_echoes();
     ck_assert_uint_eq(confirmed_stamp(), 1);
 }
-END_TEST
 
-START_TEST(a_carrier_does_not_confirm_the_positions_of_another)
+TEST(a_carrier_does_not_confirm_the_positions_of_another)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -705,9 +686,8 @@ START_TEST(a_carrier_does_not_confirm_the_positions_of_another)
     answer_echoes();
     ck_assert(confirmed_stamp() == 1 && last_checkpoint()->term == term);
 }
-END_TEST
 
-START_TEST(a_full_batch_is_fenced_at_once)
+TEST(a_full_batch_is_fenced_at_once)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -717,7 +697,6 @@ START_TEST(a_full_batch_is_fenced_at_once)
     answer_echoes();
     ck_assert_uint_ge(confirmed_stamp(), 256);
 }
-END_TEST
 
 static void
 import_kept(uint64_t count)
@@ -731,7 +710,7 @@ import_kept(uint64_t count)
     }
 }
 
-START_TEST(kept_publications_wait_for_fences_and_others_do_not)
+TEST(kept_publications_wait_for_fences_and_others_do_not)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -743,9 +722,8 @@ START_TEST(kept_publications_wait_for_fences_and_others_do_not)
     answer_echoes();
     ck_assert_uint_eq(imports(TOPIC_PASSED), 301);
 }
-END_TEST
 
-START_TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
+TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -758,9 +736,8 @@ START_TEST(a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait)
     ck_assert_uint_eq(confirmed_stamp(), LINK_KEPT_UNCONFIRMED_MAX / 2);
     ck_assert_uint_eq(imports(TOPIC_PASSED), LINK_KEPT_UNCONFIRMED_MAX / 2);
 }
-END_TEST
 
-START_TEST(a_term_ends_before_kept_publications_that_nobody_wants_any_more)
+TEST(a_term_ends_before_kept_publications_that_nobody_wants_any_more)
 {
     open_streams(IMPORTS);
     rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
@@ -772,10 +749,9 @@ START_TEST(a_term_ends_before_kept_publications_that_nobody_wants_any_more)
     ck_assert_uint_eq(confirmed_stamp(), 0);
     ck_assert_uint_eq(imports(TOPIC_NO_INTEREST), 0);
 }
-END_TEST
 
 /* The node answers the last fence, or does not. */
-START_TEST(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence)
+TEST_LOOP(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -792,9 +768,8 @@ START_TEST(a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence)
     ck_assert_int_eq(last_checkpoint()->state, LINK_TERM_CLOSED);
     ck_assert_uint_eq(confirmed_stamp(), 1);
 }
-END_TEST
 
-START_TEST(a_new_carrier_continues_at_the_checkpoint_of_its_exporter)
+TEST_LOOP(a_new_carrier_continues_at_the_checkpoint_of_its_exporter, 0, 3)
 {
     enum link_term_state state = (enum link_term_state)_i;
     open_streams(IMPORTS);
@@ -809,10 +784,9 @@ START_TEST(a_new_carrier_continues_at_the_checkpoint_of_its_exporter)
         frame.checkpoint.break_term, state == LINK_TERM_CLOSED ? 2 : frame.checkpoint.term);
     ck_assert_uint_eq(frame.checkpoint.unclosed_term, state == LINK_TERM_CLOSED ? 0 : 5);
 }
-END_TEST
 
 /* The first publications make the bridge remember the topic's verdict. Then the policy is replaced, or its rule's time ends. */
-START_TEST(a_remembered_verdict_ends_with_its_policy_and_its_period)
+TEST_LOOP(a_remembered_verdict_ends_with_its_policy_and_its_period, 0, 2)
 {
     open_streams("topics: {import: {rules: [{id: all, match: {topic: 'a.*'}, action: accept,"
                  " valid: {until: 2026-11-22T08:19:30Z}}]}}\n");
@@ -829,9 +803,8 @@ START_TEST(a_remembered_verdict_ends_with_its_policy_and_its_period)
     ck_assert_uint_eq(imports(TOPIC_PASSED), 3);
     ck_assert_uint_eq(imports(TOPIC_DENIED), 1);
 }
-END_TEST
 
-START_TEST(a_publication_in_transit_needs_the_feature)
+TEST(a_publication_in_transit_needs_the_feature)
 {
     open_streams(IMPORTS);
     become_carrier();
@@ -840,56 +813,11 @@ START_TEST(a_publication_in_transit_needs_the_feature)
             .term = last_checkpoint()->term, .topic = SPAN("a.x"), .path = LIST(T("af")) });
     ck_assert_uint_eq(imports(TOPIC_DENIED), 1);
 }
-END_TEST
 
-START_TEST(a_bridge_without_topic_rules_says_that_it_wants_nothing)
+TEST(a_bridge_without_topic_rules_says_that_it_wants_nothing)
 {
     open_streams("");
     rig_far_interest(&rig, far[TO_EU], (struct link_interest){ .exports = true });
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_INTEREST, &frame), 1);
     ck_assert(frame.interest.knows_subscribers && frame.interest.patterns.count == 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_streams");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_new_term_continues_at_a_closed_checkpoint);
-    tcase_add_test(tcase, a_carrier_that_has_forgotten_the_epoch_hears_it_again);
-    tcase_add_loop_test(tcase, after_an_open_checkpoint_only_unsent_publications_leave, 0, 2);
-    tcase_add_test(tcase, a_sibling_continues_in_its_own_log);
-    tcase_add_test(tcase, a_sibling_skips_all_that_a_killed_carrier_may_have_fed);
-    tcase_add_loop_test(tcase, a_missing_position_holds_its_source_until_the_echo, 0, 2);
-    tcase_add_loop_test(
-        tcase, waiting_publications_that_never_leave_are_counted, 0, COUNT_OF(ends));
-    tcase_add_test(tcase, an_older_checkpoint_confirms_nothing);
-    tcase_add_loop_test(tcase, only_a_sibling_can_share_a_checkpoint, 0, 2);
-    tcase_add_test(tcase, a_stopping_exporter_waits_for_its_nodes_and_for_the_confirmation);
-    tcase_add_test(tcase, a_new_process_reports_a_gap_since_the_last_delivery);
-    tcase_add_test(tcase, the_carrier_confirms_what_was_before_an_answered_fence);
-    tcase_add_loop_test(tcase, a_subscriber_that_has_got_nothing_yet_has_a_gap_too, 0, 2);
-    tcase_add_loop_test(tcase, a_sibling_closes_a_gap_only_by_its_answer, 0, 2);
-    tcase_add_test(tcase, the_position_of_one_stream_closes_no_gap);
-    tcase_add_loop_test(tcase, what_the_previous_process_has_left_to_a_sibling_opens_a_gap, 0, 2);
-    tcase_add_loop_test(tcase, a_first_term_waits_for_a_sibling_that_has_older_publications, 0, 2);
-    tcase_add_test(tcase, what_a_restarted_sibling_lacks_is_not_counted_as_delivered);
-    tcase_add_test(tcase, publications_that_expire_before_the_first_interest_are_in_the_gap);
-    tcase_add_test(tcase, a_bridge_that_was_cut_off_reports_a_gap);
-    tcase_add_test(tcase, an_exporter_that_exits_leaves_a_sibling_only_what_that_has_got);
-    tcase_add_test(tcase, a_position_from_a_clock_that_was_ahead_stops_no_confirmation);
-    tcase_add_test(tcase, a_carrier_does_not_confirm_the_positions_of_another);
-    tcase_add_test(tcase, a_full_batch_is_fenced_at_once);
-    tcase_add_loop_test(tcase, a_remembered_verdict_ends_with_its_policy_and_its_period, 0, 2);
-    tcase_add_test(tcase, a_term_ends_before_kept_publications_that_nobody_wants_any_more);
-    tcase_add_test(tcase, kept_publications_wait_for_fences_and_others_do_not);
-    tcase_add_test(tcase, a_closed_checkpoint_does_not_cover_kept_publications_that_still_wait);
-    tcase_add_loop_test(
-        tcase, a_carrier_that_drains_closes_its_checkpoint_after_a_last_fence, 0, 2);
-    tcase_add_loop_test(tcase, a_new_carrier_continues_at_the_checkpoint_of_its_exporter, 0, 3);
-    tcase_add_test(tcase, a_publication_in_transit_needs_the_feature);
-    tcase_add_test(tcase, a_bridge_without_topic_rules_says_that_it_wants_nothing);
-    return run_suite("bridge_streams", tcase);
 }

@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_topic_queues.c - publications that wait: who is affected by a full queue, where drops count, and a link that drains. */
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_TIMEOUT(120)
+TEST_FIXTURE(set_up, tear_down)
 
 #define ALARM_RULE(more) "      - {id: alarm, match: {topic: 'a.alarm'" more "}, action: accept}\n"
 #define REST_RULE                                                                                  \
@@ -100,7 +104,7 @@ count_at_eu(void)
 
 /* Who is affected. */
 
-START_TEST(full_queue_does_not_affect_the_other_direction)
+TEST_LOOP(full_queue_does_not_affect_the_other_direction, 0, 2)
 {
     enum policy_direction full = (enum policy_direction)_i;
     enum policy_direction other = full == POLICY_EXPORT ? POLICY_IMPORT : POLICY_EXPORT;
@@ -116,9 +120,8 @@ START_TEST(full_queue_does_not_affect_the_other_direction)
                                              : books->waiting + books->results[TOPIC_PASSED],
         8);
 }
-END_TEST
 
-START_TEST(blocked_node_does_not_take_the_queue_of_another)
+TEST(blocked_node_does_not_take_the_queue_of_another)
 {
     open_topics(POLICY(ALARM_RULE("") REST_RULE));
     const struct rig_peer *slow = rig_peer_join(&rig, US, "ws://slow:1");
@@ -136,9 +139,8 @@ START_TEST(blocked_node_does_not_take_the_queue_of_another)
     ck_assert_uint_eq(count_at_node(slow->conn), 3);
     ck_assert_uint_eq(dropped_on_topic(POLICY_IMPORT, "a.bulk"), 1 + 3);
 }
-END_TEST
 
-START_TEST(rule_overtakes_the_full_queue_of_another)
+TEST(rule_overtakes_the_full_queue_of_another)
 {
     open_topics(POLICY(ALARM_RULE("") REST_RULE));
     fill(POLICY_EXPORT);
@@ -151,10 +153,9 @@ START_TEST(rule_overtakes_the_full_queue_of_another)
     ck_assert_uint_eq(dropped_on_topic(POLICY_EXPORT, "a.alarm"), 0);
     ck_assert_uint_eq(dropped_on_topic(POLICY_EXPORT, "a.bulk"), 2);
 }
-END_TEST
 
 /* Row 0 gets the rule by a reload, and row 1 when its validity begins. Row 2 loses it again by a second reload. */
-START_TEST(topic_keeps_its_order_when_it_gets_another_rule)
+TEST_LOOP(topic_keeps_its_order_when_it_gets_another_rule, 0, 3)
 {
     open_topics(_i == 0 ? POLICY(REST_RULE)
                         : POLICY("      - {id: alarm, match: {topic: a.alarm}, action: accept,\n"
@@ -178,7 +179,6 @@ START_TEST(topic_keeps_its_order_when_it_gets_another_rule)
     ck_assert(span_is(frame.publish.payload, "2"));
     ck_assert(span_is(frame.publish.topic, _i == 2 ? "b.alarm" : "a.alarm"));
 }
-END_TEST
 
 /* Counting. */
 
@@ -219,7 +219,7 @@ static const struct {
     { "the node goes", POLICY_IMPORT, lose_node, TOPIC_NODE_DOWN },
 };
 
-START_TEST(drop_from_a_queue_counts_on_its_topic_and_rule)
+TEST_LOOP(drop_from_a_queue_counts_on_its_topic_and_rule, 0, COUNT_OF(losses))
 {
     enum policy_direction direction = losses[_i].direction;
     open_topics(POLICY(ALARM_RULE("") REST_RULE));
@@ -237,9 +237,8 @@ START_TEST(drop_from_a_queue_counts_on_its_topic_and_rule)
     ck_assert_uint_eq(dropped_by_rule(direction, 0), 2);
     ck_assert_uint_eq(dropped_by_rule(direction, 1), 1);
 }
-END_TEST
 
-START_TEST(losses_at_a_blocked_server_count_on_32_topics)
+TEST(losses_at_a_blocked_server_count_on_32_topics)
 {
     char topic[16];
     open_topics(POLICY(REST_RULE));
@@ -255,9 +254,8 @@ START_TEST(losses_at_a_blocked_server_count_on_32_topics)
     ck_assert_uint_eq(dropped_on_topic(POLICY_IMPORT, "a.31"), 2);
     ck_assert_uint_eq(dropped_on_topic(POLICY_IMPORT, "a.32"), 0);
 }
-END_TEST
 
-START_TEST(losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_index)
+TEST(losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_index)
 {
     open_topics(POLICY(REST_RULE));
     add_server("ws://us-server:1");
@@ -277,7 +275,6 @@ START_TEST(losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_inde
     rig_run(&rig);
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_EXPIRED), 0);
 }
-END_TEST
 
 /* Draining. */
 
@@ -311,7 +308,7 @@ begin_slow_call(void)
     return frame.call.call_id;
 }
 
-START_TEST(publications_flow_while_a_call_keeps_a_draining_link_open)
+TEST_LOOP(publications_flow_while_a_call_keeps_a_draining_link_open, 0, COUNT_OF(drains))
 {
     open_topics(POLICY(REST_RULE));
     begin_slow_call();
@@ -325,9 +322,8 @@ START_TEST(publications_flow_while_a_call_keeps_a_draining_link_open)
         ck_assert_uint_eq(count_at_node(node->conn), count);
     }
 }
-END_TEST
 
-START_TEST(publications_do_not_extend_the_time_for_calls)
+TEST(publications_do_not_extend_the_time_for_calls)
 {
     open_topics(POLICY(REST_RULE));
     begin_slow_call();
@@ -340,9 +336,8 @@ START_TEST(publications_do_not_extend_the_time_for_calls)
     ck_assert(rig.bridges[US].finished);
     ck_assert_uint_gt(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 0);
 }
-END_TEST
 
-START_TEST(link_closes_after_its_last_call_although_publications_go_on)
+TEST_LOOP(link_closes_after_its_last_call_although_publications_go_on, 0, 2)
 {
     struct link_frame done = { .type = LINK_FRAME_MARK };
     done.mark = (struct link_mark){ .features = RIG_TOPIC_FEATURES, .calls_done = true };
@@ -365,9 +360,8 @@ START_TEST(link_closes_after_its_last_call_although_publications_go_on)
     rig_far_send(&rig, far[TO_EU], &ack);
     ck_assert(rig.conns[far[TO_EU]].closing);
 }
-END_TEST
 
-START_TEST(quiet_rule_exports_while_a_closing_link_sends_its_backlog)
+TEST_LOOP(quiet_rule_exports_while_a_closing_link_sends_its_backlog, 0, 2)
 {
     struct link_frame done = { .type = LINK_FRAME_MARK };
     done.mark = (struct link_mark){ .features = RIG_TOPIC_FEATURES, .calls_done = true };
@@ -388,26 +382,4 @@ START_TEST(quiet_rule_exports_while_a_closing_link_sends_its_backlog)
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_PASSED), passed + 1);
     pass(2200 * MS_NS);
     ck_assert(rig.conns[far[TO_EU]].closing);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_topic_queues");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, full_queue_does_not_affect_the_other_direction, 0, 2);
-    tcase_add_test(tcase, blocked_node_does_not_take_the_queue_of_another);
-    tcase_add_test(tcase, rule_overtakes_the_full_queue_of_another);
-    tcase_add_loop_test(tcase, topic_keeps_its_order_when_it_gets_another_rule, 0, 3);
-    tcase_add_loop_test(tcase, drop_from_a_queue_counts_on_its_topic_and_rule, 0, COUNT_OF(losses));
-    tcase_add_test(tcase, losses_at_a_blocked_server_count_on_32_topics);
-    tcase_add_test(tcase, losses_at_a_blocked_server_do_not_count_on_the_next_link_of_that_index);
-    tcase_add_loop_test(
-        tcase, publications_flow_while_a_call_keeps_a_draining_link_open, 0, COUNT_OF(drains));
-    tcase_add_test(tcase, publications_do_not_extend_the_time_for_calls);
-    tcase_add_loop_test(tcase, link_closes_after_its_last_call_although_publications_go_on, 0, 2);
-    tcase_add_loop_test(tcase, quiet_rule_exports_while_a_closing_link_sends_its_backlog, 0, 2);
-    return run_suite("bridge_topic_queues", tcase);
 }

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_bridge_topic_terms.c - an exporter that takes over from a sibling repeats no publication. */
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define SIBLING "ws://us-0:1"
 #define EXPORTS "topics: {export: {rules: [{id: all, match: {topic: 'a.*'}, action: accept}]}}\n"
@@ -45,7 +48,7 @@ answer_echo(uint32_t index)
     rig_peer_answer(&rig, node, &node->calls[index], true, SPAN("[]"));
 }
 
-START_TEST(a_new_term_skips_what_a_sibling_may_have_exported)
+TEST(a_new_term_skips_what_a_sibling_may_have_exported)
 {
     open_world(EXPORTS);
     rig_far_interest(
@@ -77,10 +80,9 @@ START_TEST(a_new_term_skips_what_a_sibling_may_have_exported)
     begin_term(12);
     ck_assert_uint_eq(echoes(), 4);
 }
-END_TEST
 
 /* With export rules, and without. */
-START_TEST(a_partner_cannot_flood_a_node_with_echoes)
+TEST_LOOP(a_partner_cannot_flood_a_node_with_echoes, 0, 2)
 {
     open_world(_i == 0 ? EXPORTS : "");
     meet_sibling();
@@ -91,15 +93,4 @@ START_TEST(a_partner_cannot_flood_a_node_with_echoes)
         }
     }
     ck_assert_uint_eq(echoes(), _i == 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_topic_terms");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_new_term_skips_what_a_sibling_may_have_exported);
-    tcase_add_loop_test(tcase, a_partner_cannot_flood_a_node_with_echoes, 0, 2);
-    return run_suite("bridge_topic_terms", tcase);
 }

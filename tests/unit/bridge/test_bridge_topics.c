@@ -3,8 +3,12 @@
 #include "bridge/topics/rules/replies.h"
 #include "core/member/calls/server_pool.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_TIMEOUT(120)
+TEST_FIXTURE(set_up, tear_down)
 
 #define SIDE(replies)                                                                              \
     "    rules:\n"                                                                                 \
@@ -116,7 +120,7 @@ static const struct {
     { "reply to nothing", { .answers = 5 }, TOPIC_LATE_REPLY },
 };
 
-START_TEST(import_has_its_result_and_the_link_goes_on)
+TEST_LOOP(import_has_its_result_and_the_link_goes_on, 0, COUNT_OF(imports))
 {
     open_topics();
     send_in(imports[_i].publish);
@@ -127,7 +131,6 @@ START_TEST(import_has_its_result_and_the_link_goes_on)
     ck_assert_uint_eq(count_got(node->conn), passed + 1);
     ck_assert(span_is(got.published.payload, "2"));
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -143,7 +146,7 @@ static const struct {
         TOPIC_TOO_LARGE },
 };
 
-START_TEST(export_has_its_result)
+TEST_LOOP(export_has_its_result, 0, COUNT_OF(exports))
 {
     open_topics();
     send_out(exports[_i].message);
@@ -151,18 +154,16 @@ START_TEST(export_has_its_result)
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame),
         exports[_i].result == TOPIC_PASSED);
 }
-END_TEST
 
-START_TEST(each_result_has_a_name_and_a_text)
+TEST(each_result_has_a_name_and_a_text)
 {
     for (uint32_t i = 0; i < TOPIC_RESULT_COUNT; i++) {
         ck_assert_uint_gt(strlen(topic_result_name(i)), 0);
         ck_assert_uint_gt(strlen(topic_result_text((enum topic_result)i)), 0);
     }
 }
-END_TEST
 
-START_TEST(rate_is_limited_in_each_direction)
+TEST(rate_is_limited_in_each_direction)
 {
     open_topics();
     for (uint32_t i = 0; i < 3; i++) {
@@ -173,9 +174,8 @@ START_TEST(rate_is_limited_in_each_direction)
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_RATE_LIMITED), 2);
     ck_assert_uint_eq(count_got(node->conn), 1);
 }
-END_TEST
 
-START_TEST(export_without_a_session_is_link_down)
+TEST(export_without_a_session_is_link_down)
 {
     open_topics();
     rig_disconnect(&rig, far[TO_EU], SPAN("reset"));
@@ -186,9 +186,8 @@ START_TEST(export_without_a_session_is_link_down)
     }
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LINK_DOWN), 1);
 }
-END_TEST
 
-START_TEST(interest_of_a_departed_bridge_ends_when_another_one_carries)
+TEST(interest_of_a_departed_bridge_ends_when_another_one_carries)
 {
     rig.max_bridges = 2;
     open_topics();
@@ -201,9 +200,8 @@ START_TEST(interest_of_a_departed_bridge_ends_when_another_one_carries)
     ck_assert_uint_eq(bridge_link_topics(us(), TO_EU)->streams.books.results[TOPIC_NO_INTEREST], 1);
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_NO_INTEREST), 1);
 }
-END_TEST
 
-START_TEST(relayed_and_imported_copies_are_not_exported)
+TEST(relayed_and_imported_copies_are_not_exported)
 {
     open_topics();
     struct fabric_publication copy = { .published.topic = SPAN("a.x") };
@@ -213,9 +211,8 @@ START_TEST(relayed_and_imported_copies_are_not_exported)
     rig_peer_publish(&rig, node, copy);
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_EU], LINK_FRAME_PUBLISH, &frame), 0);
 }
-END_TEST
 
-START_TEST(timestamp_far_ahead_becomes_the_present)
+TEST(timestamp_far_ahead_becomes_the_present)
 {
     open_topics();
     send_in((struct link_publish){ .timestamp = { RIG_EPOCH_NS + 30 * (int64_t)SEC_NS } });
@@ -225,11 +222,10 @@ START_TEST(timestamp_far_ahead_becomes_the_present)
     ck_assert_uint_eq(count_got(node->conn), 2);
     ck_assert_int_eq(got.published.timestamp.ns, rig.now.wall.ns);
 }
-END_TEST
 
 /* Queues. */
 
-START_TEST(queue_to_a_node_keeps_the_order_and_expires)
+TEST(queue_to_a_node_keeps_the_order_and_expires)
 {
     open_topics();
     congest(node->conn, true);
@@ -244,9 +240,8 @@ START_TEST(queue_to_a_node_keeps_the_order_and_expires)
     ck_assert(span_is(got.published.payload, "3"));
     ck_assert_uint_eq(bridge_topics_queued(us(), TO_EU, POLICY_IMPORT), 0);
 }
-END_TEST
 
-START_TEST(queues_are_bounded_and_spare_the_other_link)
+TEST_LOOP(queues_are_bounded_and_spare_the_other_link, 0, 2)
 {
     const size_t size = (size_t)512 * 1024;
     enum policy_direction direction = (enum policy_direction)_i;
@@ -269,9 +264,8 @@ START_TEST(queues_are_bounded_and_spare_the_other_link)
     ck_assert_uint_eq(
         bridge_session_topics(us(), TO_AP)->counters[POLICY_IMPORT].results[TOPIC_PASSED], 1);
 }
-END_TEST
 
-START_TEST(node_that_goes_loses_its_queue)
+TEST(node_that_goes_loses_its_queue)
 {
     open_topics();
     congest(node->conn, true);
@@ -281,9 +275,8 @@ START_TEST(node_that_goes_loses_its_queue)
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_NODE_DOWN), 1);
     ck_assert_uint_eq(bridge_topics_queued(us(), TO_EU, POLICY_IMPORT), 0);
 }
-END_TEST
 
-START_TEST(server_gets_each_link_on_a_connection_of_its_own)
+TEST(server_gets_each_link_on_a_connection_of_its_own)
 {
     open_topics();
     add_server("ws://us-server:1");
@@ -303,9 +296,8 @@ START_TEST(server_gets_each_link_on_a_connection_of_its_own)
     ck_assert(rig.conns[of_eu].closing);
     ck_assert(!rig.conns[server.conn].closing);
 }
-END_TEST
 
-START_TEST(blocked_server_is_not_overtaken_by_a_new_connection)
+TEST(blocked_server_is_not_overtaken_by_a_new_connection)
 {
     open_topics();
     add_server("ws://us-server:1");
@@ -319,9 +311,8 @@ START_TEST(blocked_server_is_not_overtaken_by_a_new_connection)
         ck_assert(!span_equal(rig.dials[i].address, server.url));
     }
 }
-END_TEST
 
-START_TEST(each_node_with_subscribers_gets_one_copy)
+TEST(each_node_with_subscribers_gets_one_copy)
 {
     static const char *const urls[] = { "ws://n1:1", "ws://n2:1", "ws://n3:1", "ws://n4:1",
         "ws://n5:1" };
@@ -336,9 +327,8 @@ START_TEST(each_node_with_subscribers_gets_one_copy)
         ck_assert_uint_eq(count_got(rig.peers[i].conn), 1);
     }
 }
-END_TEST
 
-START_TEST(link_that_is_removed_frees_what_waits_for_it)
+TEST(link_that_is_removed_frees_what_waits_for_it)
 {
     open_topics();
     struct bridge_link_config links[LINK_COUNT] = { [TO_AP] = rig.bridges[US].links[TO_AP] };
@@ -364,7 +354,6 @@ START_TEST(link_that_is_removed_frees_what_waits_for_it)
     send_out((struct pubsub_publish){ .payload = SPAN("1") });
     ck_assert_uint_eq(rig_far_heard(&rig, next, LINK_FRAME_PUBLISH, &frame), 0);
 }
-END_TEST
 
 /* Replies. */
 
@@ -395,7 +384,7 @@ be_asked(void)
     return span_part(topic, 0, topic.size - 2);
 }
 
-START_TEST(token_is_good_only_on_its_link)
+TEST(token_is_good_only_on_its_link)
 {
     open_topics();
     uint64_t token = ask("a.x", ASKING);
@@ -408,18 +397,16 @@ START_TEST(token_is_good_only_on_its_link)
     ck_assert(span_is(got.published.topic, "reply.1"));
     ck_assert(span_is(got.published.headers, "{}"));
 }
-END_TEST
 
-START_TEST(token_of_an_imported_request_takes_no_reply_from_the_link)
+TEST(token_of_an_imported_request_takes_no_reply_from_the_link)
 {
     open_topics();
     send_in((struct link_publish){ .answers = replies_token(us(), be_asked()) });
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_LATE_REPLY), 1);
     ck_assert_uint_eq(count_got(node->conn), 1);
 }
-END_TEST
 
-START_TEST(reply_beyond_the_most_is_late)
+TEST(reply_beyond_the_most_is_late)
 {
     open_topics();
     uint64_t token = ask("a.x", ASKING);
@@ -435,9 +422,8 @@ START_TEST(reply_beyond_the_most_is_late)
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_LATE_REPLY), 1);
     ck_assert_uint_eq(rig_far_heard(&rig, far[TO_AP], LINK_FRAME_PUBLISH, &frame), 1);
 }
-END_TEST
 
-START_TEST(tokens_expire)
+TEST(tokens_expire)
 {
     open_topics();
     uint64_t token = ask("a.x", ASKING);
@@ -452,9 +438,8 @@ START_TEST(tokens_expire)
     ck_assert_uint_eq(us()->topics.unknown_replies, 1);
     ck_assert_uint_eq(us()->topics.replies.count, 0);
 }
-END_TEST
 
-START_TEST(reply_is_judged_by_the_present_rule_of_its_request)
+TEST(reply_is_judged_by_the_present_rule_of_its_request)
 {
     open_topics();
     uint64_t small = ask("a.small", ASKING);
@@ -469,17 +454,15 @@ START_TEST(reply_is_judged_by_the_present_rule_of_its_request)
     ck_assert_uint_eq(count_of(POLICY_EXPORT, TOPIC_DENIED), 1);
     ck_assert_uint_eq(ask("a.x", ASKING), 0);
 }
-END_TEST
 
-START_TEST(reserved_reply_topic_gets_no_token)
+TEST(reserved_reply_topic_gets_no_token)
 {
     open_topics();
     ck_assert_uint_eq(ask("a.x", "{\"reply_to\":\"mpreg.discovery.delta\"}"), 0);
     ck_assert_uint_eq(ask("a.x", "{\"reply_to\":5}"), 0);
 }
-END_TEST
 
-START_TEST(full_link_forgets_its_own_oldest_request)
+TEST(full_link_forgets_its_own_oldest_request)
 {
     open_topics();
     uint64_t other = replies_add(
@@ -495,9 +478,8 @@ START_TEST(full_link_forgets_its_own_oldest_request)
     ck_assert_ptr_nonnull(replies_find(us(), last));
     ck_assert_ptr_nonnull(replies_find(us(), other));
 }
-END_TEST
 
-START_TEST(concurrent_requests_get_replies_above_half_of_memory_max)
+TEST(concurrent_requests_get_replies_above_half_of_memory_max)
 {
     open_topics();
     const size_t size = us()->mem.cap / 2;
@@ -509,7 +491,6 @@ START_TEST(concurrent_requests_get_replies_above_half_of_memory_max)
     mem_give(&us()->mem, ballast, size);
     ck_assert_uint_eq(count_got(node->conn), 1);
 }
-END_TEST
 
 /* The election. */
 
@@ -531,7 +512,7 @@ claim(const struct rig_peer *sibling, const char *instance, bool carries)
         (struct text_list){ tags, carries ? 3 : 2 });
 }
 
-START_TEST(claim_of_an_earlier_process_does_not_count)
+TEST(claim_of_an_earlier_process_does_not_count)
 {
     open_topics();
     struct rig_peer *sibling = add_sibling();
@@ -545,18 +526,16 @@ START_TEST(claim_of_an_earlier_process_does_not_count)
     claim(sibling, "earlier", true);
     ck_assert_uint_eq(term(), 2);
 }
-END_TEST
 
-START_TEST(carrier_stays_beside_an_able_sibling)
+TEST(carrier_stays_beside_an_able_sibling)
 {
     open_topics();
     claim(add_sibling(), SIBLING, false);
     pass(3 * SEC_NS);
     ck_assert_uint_eq(term(), 1);
 }
-END_TEST
 
-START_TEST(stalled_carrier_delivers_nothing_that_has_waited)
+TEST_LOOP(stalled_carrier_delivers_nothing_that_has_waited, 0, 2)
 {
     open_topics();
     if (_i == 1) {
@@ -570,9 +549,8 @@ START_TEST(stalled_carrier_delivers_nothing_that_has_waited)
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_NOT_CARRIER), _i == 1);
     ck_assert_uint_eq(term(), _i == 0);
 }
-END_TEST
 
-START_TEST(interrupted_link_of_a_bridge_with_siblings_needs_few_steps)
+TEST(interrupted_link_of_a_bridge_with_siblings_needs_few_steps)
 {
     rig.resume_window_ns = WINDOW_NS;
     open_topics();
@@ -582,9 +560,8 @@ START_TEST(interrupted_link_of_a_bridge_with_siblings_needs_few_steps)
     rig_pass(&rig, 3 * SEC_NS);
     ck_assert_uint_lt(rig.bridges[US].steps - before, 100);
 }
-END_TEST
 
-START_TEST(each_of_two_links_to_a_federation_is_watched)
+TEST(each_of_two_links_to_a_federation_is_watched)
 {
     static const char *const names[] = { "eu-1", "eu-2" };
     struct policy *policy = load_policy(RULES("true"));
@@ -606,9 +583,8 @@ START_TEST(each_of_two_links_to_a_federation_is_watched)
         ck_assert_uint_ge(rig_far_heard(&rig, far[link], LINK_FRAME_MARK, &frame), marks[link] + 4);
     }
 }
-END_TEST
 
-START_TEST(changes_of_carrier_open_no_further_connections)
+TEST(changes_of_carrier_open_no_further_connections)
 {
     static const char *const names[] = { "eu-1", "eu-2" };
     struct policy *policy = load_policy(RULES("true"));
@@ -643,11 +619,10 @@ START_TEST(changes_of_carrier_open_no_further_connections)
         rig_far_interest(&rig, far[link], (struct link_interest){ .exports = false });
     }
 }
-END_TEST
 
 /* Interest and limits. */
 
-START_TEST(interest_has_the_patterns_of_rules_with_subscribers)
+TEST(interest_has_the_patterns_of_rules_with_subscribers)
 {
     open_topics();
     ck_assert_uint_eq(term(), 1);
@@ -657,9 +632,8 @@ START_TEST(interest_has_the_patterns_of_rules_with_subscribers)
     ck_assert_uint_eq(term(), 1);
     ck_assert_uint_eq(frame.interest.patterns.count, 0);
 }
-END_TEST
 
-START_TEST(first_rules_find_the_subscriptions_that_are_there)
+TEST(first_rules_find_the_subscriptions_that_are_there)
 {
     open_world("");
     rig_peer_subscribe(&rig, node, "s", (struct text_list)LIST(T("a.#")), NO_TEXTS);
@@ -670,9 +644,8 @@ START_TEST(first_rules_find_the_subscriptions_that_are_there)
     send_in((struct link_publish){ .payload = SPAN("1") });
     ck_assert_uint_eq(count_got(node->conn), 1);
 }
-END_TEST
 
-START_TEST(too_many_patterns_become_one_and_the_rules_still_judge)
+TEST(too_many_patterns_become_one_and_the_rules_still_judge)
 {
     static char text[64 * (LINK_INTEREST_COUNT_MAX + 2)];
     size_t size = (size_t)snprintf(text, sizeof(text), "topics:\n  import:\n    rules:\n");
@@ -688,9 +661,8 @@ START_TEST(too_many_patterns_become_one_and_the_rules_still_judge)
     send_in((struct link_publish){ .topic = SPAN("a.x") });
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_DENIED), 1);
 }
-END_TEST
 
-START_TEST(headers_have_a_limit)
+TEST(headers_have_a_limit)
 {
     open_topics();
     for (size_t size = PUBLICATION_HEADERS_MAX; size <= PUBLICATION_HEADERS_MAX + 1; size++) {
@@ -702,9 +674,8 @@ START_TEST(headers_have_a_limit)
         ck_assert_uint_eq(count_of((enum policy_direction)direction, TOPIC_TOO_LARGE), 1);
     }
 }
-END_TEST
 
-START_TEST(publication_above_the_size_of_its_receiver_is_too_large)
+TEST(publication_above_the_size_of_its_receiver_is_too_large)
 {
     rig.far_frame_size_max = LINK_FRAME_SIZE_MIN;
     open_topics();
@@ -713,9 +684,8 @@ START_TEST(publication_above_the_size_of_its_receiver_is_too_large)
     send_in((struct link_publish){ .payload = padded("\"", DIALED_MESSAGE_SIZE_MAX, "\"") });
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_TOO_LARGE), 1);
 }
-END_TEST
 
-START_TEST(payload_with_more_values_than_a_node_scans_is_too_large)
+TEST(payload_with_more_values_than_a_node_scans_is_too_large)
 {
     open_topics();
     buf_reset(&rig.wire.out);
@@ -733,9 +703,8 @@ START_TEST(payload_with_more_values_than_a_node_scans_is_too_large)
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_TOO_LARGE), 1);
     ck_assert_uint_eq(count_of(POLICY_IMPORT, TOPIC_PASSED), 1);
 }
-END_TEST
 
-START_TEST(only_the_most_recent_topics_are_kept)
+TEST(only_the_most_recent_topics_are_kept)
 {
     char topic[16];
     open_topics();
@@ -748,7 +717,6 @@ START_TEST(only_the_most_recent_topics_are_kept)
     ck_assert(span_is(recent.items[0].topic, topic));
     ck_assert_uint_eq(recent.count, TOPICS_RECENT_MAX);
 }
-END_TEST
 
 /* Memory. */
 
@@ -819,7 +787,7 @@ expect_recovery(void)
     ck_assert_uint_eq(bridge_topics_queued(us(), TO_EU, POLICY_EXPORT), 0);
 }
 
-START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
+TEST_LOOP(want_of_memory_passes_nothing_denied_and_ends_with_it, 0, 2 * COUNT_OF(uses))
 {
     uint64_t counted = 0;
     bool was_denied = true;
@@ -847,52 +815,4 @@ START_TEST(want_of_memory_passes_nothing_denied_and_ends_with_it)
     }
     /* With its buffers there, the bridge finds the queue full before an allocation for a publication fails. */
     ck_assert(counted > 0 || _i % 2 == 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("bridge_topics");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, import_has_its_result_and_the_link_goes_on, 0, COUNT_OF(imports));
-    tcase_add_loop_test(tcase, export_has_its_result, 0, COUNT_OF(exports));
-    tcase_add_test(tcase, each_result_has_a_name_and_a_text);
-    tcase_add_test(tcase, rate_is_limited_in_each_direction);
-    tcase_add_test(tcase, export_without_a_session_is_link_down);
-    tcase_add_test(tcase, interest_of_a_departed_bridge_ends_when_another_one_carries);
-    tcase_add_test(tcase, relayed_and_imported_copies_are_not_exported);
-    tcase_add_test(tcase, timestamp_far_ahead_becomes_the_present);
-    tcase_add_test(tcase, queue_to_a_node_keeps_the_order_and_expires);
-    tcase_add_loop_test(tcase, queues_are_bounded_and_spare_the_other_link, 0, 2);
-    tcase_add_test(tcase, node_that_goes_loses_its_queue);
-    tcase_add_test(tcase, server_gets_each_link_on_a_connection_of_its_own);
-    tcase_add_test(tcase, link_that_is_removed_frees_what_waits_for_it);
-    tcase_add_test(tcase, token_is_good_only_on_its_link);
-    tcase_add_test(tcase, token_of_an_imported_request_takes_no_reply_from_the_link);
-    tcase_add_test(tcase, reply_beyond_the_most_is_late);
-    tcase_add_test(tcase, tokens_expire);
-    tcase_add_test(tcase, reply_is_judged_by_the_present_rule_of_its_request);
-    tcase_add_test(tcase, reserved_reply_topic_gets_no_token);
-    tcase_add_test(tcase, full_link_forgets_its_own_oldest_request);
-    tcase_add_test(tcase, concurrent_requests_get_replies_above_half_of_memory_max);
-    tcase_add_test(tcase, claim_of_an_earlier_process_does_not_count);
-    tcase_add_test(tcase, carrier_stays_beside_an_able_sibling);
-    tcase_add_loop_test(tcase, stalled_carrier_delivers_nothing_that_has_waited, 0, 2);
-    tcase_add_test(tcase, interrupted_link_of_a_bridge_with_siblings_needs_few_steps);
-    tcase_add_test(tcase, interest_has_the_patterns_of_rules_with_subscribers);
-    tcase_add_test(tcase, too_many_patterns_become_one_and_the_rules_still_judge);
-    tcase_add_test(tcase, headers_have_a_limit);
-    tcase_add_test(tcase, publication_above_the_size_of_its_receiver_is_too_large);
-    tcase_add_test(tcase, only_the_most_recent_topics_are_kept);
-    tcase_add_loop_test(
-        tcase, want_of_memory_passes_nothing_denied_and_ends_with_it, 0, 2 * COUNT_OF(uses));
-    tcase_add_test(tcase, blocked_server_is_not_overtaken_by_a_new_connection);
-    tcase_add_test(tcase, each_node_with_subscribers_gets_one_copy);
-    tcase_add_test(tcase, first_rules_find_the_subscriptions_that_are_there);
-    tcase_add_test(tcase, payload_with_more_values_than_a_node_scans_is_too_large);
-    tcase_add_test(tcase, each_of_two_links_to_a_federation_is_watched);
-    tcase_add_test(tcase, changes_of_carrier_open_no_further_connections);
-    return run_suite("bridge_topics", tcase);
 }

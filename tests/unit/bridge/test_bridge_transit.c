@@ -5,12 +5,12 @@
  */
 #include "bridge/bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 static struct rig_peer *us_node;
@@ -83,6 +83,8 @@ tear_down(void)
     ck_assert(rig_close(&rig));
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static bool
 ap_sees(const char *name)
 {
@@ -121,7 +123,7 @@ in_flight(void)
     return count;
 }
 
-START_TEST(function_passes_through_only_where_a_rule_says_so)
+TEST(function_passes_through_only_where_a_rule_says_so)
 {
     open_three_bridges(all);
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, eu_node, "us.math.add"));
@@ -144,9 +146,8 @@ START_TEST(function_passes_through_only_where_a_rule_says_so)
     ck_assert(!ap_sees("via-eu.us.math.add"));
     ck_assert_ptr_nonnull(rig_peer_sees(&rig, eu_node, "us.math.add"));
 }
-END_TEST
 
-START_TEST(what_passes_through_tells_its_way_and_has_a_hop_less)
+TEST(what_passes_through_tells_its_way_and_has_a_hop_less)
 {
     open_three_bridges(all_through);
     size_t cursor = 0;
@@ -162,7 +163,6 @@ START_TEST(what_passes_through_tells_its_way_and_has_a_hop_less)
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).import_rejected, 0);
     ck_assert_uint_eq(rig_link_stats(&rig, US, 0).counters.heard_announced, 0);
 }
-END_TEST
 
 /* How many federations what ap has imported has passed. */
 static uint32_t
@@ -177,7 +177,7 @@ way_to_ap(void)
 }
 
 /* Calls go to nodes of eu's own while there are any, whichever of the two was there first. */
-START_TEST(name_of_own_and_of_far_functions_tells_the_way_that_calls_take)
+TEST(name_of_own_and_of_far_functions_tells_the_way_that_calls_take)
 {
     const struct rib_facts sum = { .name = "sum" };
     open_three_bridges(both_as_one);
@@ -193,9 +193,8 @@ START_TEST(name_of_own_and_of_far_functions_tells_the_way_that_calls_take)
     /* All that time it was there. */
     ck_assert_ptr_null(rib_newest_event(bridge_rib(rig.bridges[AP].bridge), RIB_EVENT_PRUNED));
 }
-END_TEST
 
-START_TEST(withdrawal_passes_through_too)
+TEST(withdrawal_passes_through_too)
 {
     open_three_bridges(all_through);
     ck_assert(ap_sees("us.math.add"));
@@ -209,10 +208,9 @@ START_TEST(withdrawal_passes_through_too)
     rig_pass(&rig, 10 * SEC_NS);
     ck_assert(ap_sees("us.math.add"));
 }
-END_TEST
 
 /* us says the same with other tags: ap hears one change, and no gap. */
-START_TEST(change_passes_through_without_a_gap)
+TEST(change_passes_through_without_a_gap)
 {
     open_three_bridges(all_through);
     uint64_t withdrawn = rig_link_stats(&rig, AP, 0).counters.heard_withdrawn;
@@ -223,9 +221,8 @@ START_TEST(change_passes_through_without_a_gap)
     ck_assert(text_list_has(&entry->facts->tags, SPAN("new")));
     ck_assert_uint_le(rig_link_stats(&rig, AP, 0).counters.heard_withdrawn, withdrawn + 1);
 }
-END_TEST
 
-START_TEST(call_and_result_pass_through)
+TEST(call_and_result_pass_through)
 {
     struct span id;
     open_three_bridges(renamed_through);
@@ -243,7 +240,6 @@ START_TEST(call_and_result_pass_through)
     ck_assert_uint_eq(rig_link_stats(&rig, EU, 0).counters.to_link.by_result[CALL_RESULT_OK], 1);
     ck_assert_uint_eq(rig_link_stats(&rig, EU, 1).counters.from_link.by_result[CALL_RESULT_OK], 1);
 }
-END_TEST
 
 static void
 expect_error(struct span id, enum call_code code, const char *part)
@@ -258,7 +254,7 @@ expect_error(struct span id, enum call_code code, const char *part)
     ck_assert_msg(contains(text, part), "no %s in %.*s", part, SPAN_ARGS(text));
 }
 
-START_TEST(failure_of_the_function_passes_through_as_it_is)
+TEST(failure_of_the_function_passes_through_as_it_is)
 {
     struct span id;
     open_three_bridges(all_through);
@@ -268,9 +264,8 @@ START_TEST(failure_of_the_function_passes_through_as_it_is)
     ck_assert(!answer->success);
     ck_assert(span_is(answer->error, "{\"error\":\"zero\"}"));
 }
-END_TEST
 
-START_TEST(error_of_the_last_bridge_names_it)
+TEST(error_of_the_last_bridge_names_it)
 {
     struct span id;
     open_three_bridges(all_through);
@@ -280,9 +275,8 @@ START_TEST(error_of_the_last_bridge_names_it)
     expect_error(id, CALL_REMOTE_FAILED, "us-1: ");
     ck_assert_uint_eq(in_flight(), 0);
 }
-END_TEST
 
-START_TEST(call_ends_when_the_link_it_went_on_over_is_cut)
+TEST(call_ends_when_the_link_it_went_on_over_is_cut)
 {
     struct span id;
     open_three_bridges(all_through);
@@ -293,10 +287,9 @@ START_TEST(call_ends_when_the_link_it_went_on_over_is_cut)
     /* The last bridge is told nothing of it: its node goes on working. */
     ck_assert_uint_eq(in_flight(), rig_link_stats(&rig, US, 0).counters.from_link.in_flight);
 }
-END_TEST
 
 /* The answer that comes then is for nobody. */
-START_TEST(call_is_forgotten_when_the_link_it_came_over_is_cut)
+TEST(call_is_forgotten_when_the_link_it_came_over_is_cut)
 {
     struct span id;
     open_three_bridges(all_through);
@@ -310,9 +303,8 @@ START_TEST(call_is_forgotten_when_the_link_it_came_over_is_cut)
     rig_peer_answer(&rig, us_node, call, true, SPAN("3"));
     ck_assert_uint_eq(in_flight(), 0);
 }
-END_TEST
 
-START_TEST(call_ends_by_its_deadline)
+TEST(call_ends_by_its_deadline)
 {
     struct span id;
     open_three_bridges(all_through);
@@ -321,9 +313,8 @@ START_TEST(call_ends_by_its_deadline)
     expect_error(id, CALL_DEADLINE_EXCEEDED, "");
     ck_assert_uint_eq(in_flight(), 0);
 }
-END_TEST
 
-START_TEST(limits_of_the_rule_that_passes_on_hold)
+TEST(limits_of_the_rule_that_passes_on_hold)
 {
     struct span ids[3];
     open_three_bridges(two_calls_through);
@@ -337,10 +328,9 @@ START_TEST(limits_of_the_rule_that_passes_on_hold)
     ck_assert_ptr_nonnull(call_through(&ids[2], "us.math.add"));
     ck_assert_ptr_null(rig_peer_answered(&rig, ap_node, ids[2]));
 }
-END_TEST
 
 /* Each passes everything on to each: what comes back is refused, and nobody hears a function of its own. */
-START_TEST(triangle_that_passes_everything_on_has_no_loop)
+TEST(triangle_that_passes_everything_on_has_no_loop)
 {
     const struct rig_link us[] = {
         { "eu", "eu", rig_policy(&rig, all_through, 1, all, 1) },
@@ -385,10 +375,9 @@ START_TEST(triangle_that_passes_everything_on_has_no_loop)
     rig_pass(&rig, 20 * SEC_NS);
     ck_assert(!ap_sees("math.add"));
 }
-END_TEST
 
 /* Seven in a row: an advertisement crosses five borders, and wherever it is seen it can be called. */
-START_TEST(what_is_seen_at_the_end_of_its_hops_can_be_called)
+TEST(what_is_seen_at_the_end_of_its_hops_can_be_called)
 {
     static const char *const names[] = { "us", "eu", "ap", "af", "sa", "oc", "an" };
     struct policy *policy = rig_policy(&rig, all_through, 1, all, 1);
@@ -418,9 +407,8 @@ START_TEST(what_is_seen_at_the_end_of_its_hops_can_be_called)
     ck_assert_ptr_nonnull(answer);
     ck_assert(answer->success);
 }
-END_TEST
 
-START_TEST(held_call_goes_on_when_its_route_is_back_before_the_whole_table)
+TEST(held_call_goes_on_when_its_route_is_back_before_the_whole_table)
 {
     const struct rib_route route = { .route_id = 7, .name = "math.add" };
     const struct link_frame restart = { .type = LINK_FRAME_DRAIN, .restart_ns = 10 * SEC_NS };
@@ -448,42 +436,4 @@ START_TEST(held_call_goes_on_when_its_route_is_back_before_the_whole_table)
     rig_far_announce(&rig, us, 1, "us", route);
     rig_pass(&rig, 50 * MS_NS);
     ck_assert_uint_eq(rig_far_heard(&rig, us, LINK_FRAME_CALL, &frame), 1);
-}
-END_TEST
-
-static void
-add_tests(TCase *tcase)
-{
-    tcase_add_test(tcase, function_passes_through_only_where_a_rule_says_so);
-    tcase_add_test(tcase, what_passes_through_tells_its_way_and_has_a_hop_less);
-    tcase_add_test(tcase, name_of_own_and_of_far_functions_tells_the_way_that_calls_take);
-    tcase_add_test(tcase, withdrawal_passes_through_too);
-    tcase_add_test(tcase, change_passes_through_without_a_gap);
-    tcase_add_test(tcase, call_and_result_pass_through);
-    tcase_add_test(tcase, failure_of_the_function_passes_through_as_it_is);
-    tcase_add_test(tcase, error_of_the_last_bridge_names_it);
-    tcase_add_test(tcase, call_ends_when_the_link_it_went_on_over_is_cut);
-    tcase_add_test(tcase, call_is_forgotten_when_the_link_it_came_over_is_cut);
-    tcase_add_test(tcase, call_ends_by_its_deadline);
-    tcase_add_test(tcase, held_call_goes_on_when_its_route_is_back_before_the_whole_table);
-    tcase_add_test(tcase, limits_of_the_rule_that_passes_on_hold);
-    tcase_add_test(tcase, what_is_seen_at_the_end_of_its_hops_can_be_called);
-    tcase_add_test(tcase, triangle_that_passes_everything_on_has_no_loop);
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("bridge_transit");
-    TCase *tcase = tcase_create("transit");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    add_tests(tcase);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

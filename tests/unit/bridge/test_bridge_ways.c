@@ -2,8 +2,11 @@
 /* test_bridge_ways.c - one bridge as the receiver of an origin with two ways, as an exporter on standby, and as a hub. */
 #include "bridge/topics/origins/way_views.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/topic_world.h"
 #include "tests/support/topics_inside.h"
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define RULE(more) "{rules: [{id: all, match: {topic: 'a.*'}, action: accept" more "}]}"
 #define IMPORTS    "topics: {import: " RULE("") "}\n"
@@ -133,7 +136,7 @@ delivered(void)
     return digits;
 }
 
-START_TEST(a_new_way_continues_after_the_last_publication_of_the_former)
+TEST_LOOP(a_new_way_continues_after_the_last_publication_of_the_former, 0, 5)
 {
     static const struct {
         const char *name;
@@ -161,18 +164,16 @@ START_TEST(a_new_way_continues_after_the_last_publication_of_the_former)
         strcmp(delivered(), rows[_i].delivered) == 0, "%s: %s", rows[_i].name, delivered());
     ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, TOPIC_UNCERTAIN), rows[_i].uncertain);
 }
-END_TEST
 
-START_TEST(a_way_on_standby_delivers_nothing)
+TEST(a_way_on_standby_delivers_nothing)
 {
     open_two_ways(IMPORTS);
     import(TO_AP, "1", 5000);
     ck_assert_str_eq(delivered(), "");
     ck_assert_uint_eq(count_of(TO_AP, POLICY_IMPORT, TOPIC_NOT_CARRIER), 1);
 }
-END_TEST
 
-START_TEST(after_an_outage_of_both_ways_the_former_has_time_to_return)
+TEST(after_an_outage_of_both_ways_the_former_has_time_to_return)
 {
     open_two_ways(IMPORTS);
     announce(TO_EU, NULL);
@@ -184,9 +185,8 @@ START_TEST(after_an_outage_of_both_ways_the_former_has_time_to_return)
     wait_ms(3000);
     ck_assert_int_eq(listed(TO_EU, "af").use, LINK_ORIGIN_TAKEN);
 }
-END_TEST
 
-START_TEST(keep_pins_the_way)
+TEST(keep_pins_the_way)
 {
     open_two_ways("topics: {import: " RULE(", keep: {for: 1h}") "}\n");
     announce(TO_EU, NULL);
@@ -197,9 +197,8 @@ START_TEST(keep_pins_the_way)
     uint32_t cursor = 0;
     ck_assert(bridge_next_way(us(), TO_AP, &cursor, &view) && view.state == WAY_BARRED);
 }
-END_TEST
 
-START_TEST(a_hub_with_keep_does_not_displace_a_direct_link)
+TEST(a_hub_with_keep_does_not_displace_a_direct_link)
 {
     open_ways("topics: {import: {rules: [{id: kept, match: {path: {includes: [ap]}}, keep: {for: "
               "1h}, action: accept}, "
@@ -210,9 +209,8 @@ START_TEST(a_hub_with_keep_does_not_displace_a_direct_link)
     ck_assert_int_ne(listed(TO_EU, "eu").use, LINK_ORIGIN_STANDBY);
     ck_assert_int_eq(listed(TO_AP, "eu").use, LINK_ORIGIN_STANDBY);
 }
-END_TEST
 
-START_TEST(a_rule_that_rejects_a_path_excludes_its_way)
+TEST(a_rule_that_rejects_a_path_excludes_its_way)
 {
     open_ways("topics: {import: {rules: [{id: no, match: {path: {includes: [eu]}}, action: "
               "reject}, {id: all, action: accept}]}}\n");
@@ -223,9 +221,8 @@ START_TEST(a_rule_that_rejects_a_path_excludes_its_way)
     wait_ms(3000);
     ck_assert_int_eq(listed(TO_AP, "af").use, LINK_ORIGIN_TAKEN);
 }
-END_TEST
 
-START_TEST(a_way_whose_rule_lacks_the_origin_header_brings_no_forged_one)
+TEST(a_way_whose_rule_lacks_the_origin_header_brings_no_forged_one)
 {
     struct fabric_publication publication = { .published.headers = SPAN_NONE };
     open_two_ways("topics: {import: {rules: [{id: marked, match: {path: {includes: [ap]}}, "
@@ -242,9 +239,8 @@ START_TEST(a_way_whose_rule_lacks_the_origin_header_brings_no_forged_one)
         &rig, rig.conns[node->conn].inbox[rig.conns[node->conn].inbox_count - 1], &publication));
     ck_assert(span_is(publication.published.headers, "{\"from\":\"af\"}"));
 }
-END_TEST
 
-START_TEST(a_sample_without_a_mark_names_a_missing_topic)
+TEST(a_sample_without_a_mark_names_a_missing_topic)
 {
     open_two_ways(IMPORTS);
     wait_ms(31000);
@@ -262,7 +258,6 @@ START_TEST(a_sample_without_a_mark_names_a_missing_topic)
     ck_assert_uint_eq(origin->missing_count, 1);
     ck_assert(span_is(missing->topic, "a.y") && span_is(missing->partner, "ap"));
 }
-END_TEST
 
 /* ---- The exporter and the hub ---- */
 
@@ -311,7 +306,7 @@ exported(uint32_t link)
     return digits;
 }
 
-START_TEST(a_standby_sends_what_follows_the_former_way_or_reports_a_gap)
+TEST_LOOP(a_standby_sends_what_follows_the_former_way_or_reports_a_gap, 0, 4)
 {
     static const struct {
         uint32_t former_end; /* the publication; 0: unknown */
@@ -333,9 +328,8 @@ START_TEST(a_standby_sends_what_follows_the_former_way_or_reports_a_gap)
     const struct stream_gap *gap = &bridge_link_topics(us(), TO_EU)->streams.gap;
     ck_assert_int_eq(gap->from.ns != 0 && gap->cause == GAP_NEW_WAY, rows[_i].has_gap);
 }
-END_TEST
 
-START_TEST(a_standby_is_charged_to_the_rate_when_it_holds)
+TEST(a_standby_is_charged_to_the_rate_when_it_holds)
 {
     open_ways("topics: {export: " RULE(", limits: {rate: 1/s, burst: 1}") "}\n");
     tell_use(TO_EU, "us", LINK_ORIGIN_STANDBY, 0);
@@ -346,9 +340,8 @@ START_TEST(a_standby_is_charged_to_the_rate_when_it_holds)
     tell_use(TO_EU, "us", LINK_ORIGIN_TAKEN, 0);
     ck_assert_str_eq(exported(TO_EU), "123");
 }
-END_TEST
 
-START_TEST(what_a_standby_could_not_hold_is_a_gap)
+TEST(what_a_standby_could_not_hold_is_a_gap)
 {
     open_ways("topics: {export: " RULE(", limits: {rate: 1/s, burst: 1}") "}\n");
     tell_use(TO_EU, "us", LINK_ORIGIN_STANDBY, 0);
@@ -357,9 +350,8 @@ START_TEST(what_a_standby_could_not_hold_is_a_gap)
     tell_use(TO_EU, "us", LINK_ORIGIN_TAKEN, former_end);
     ck_assert_int_eq(bridge_link_topics(us(), TO_EU)->streams.gap.from.ns, (int64_t)former_end);
 }
-END_TEST
 
-START_TEST(a_hub_passes_on_only_what_its_way_allows)
+TEST_LOOP(a_hub_passes_on_only_what_its_way_allows, 0, 5)
 {
     static const struct span af = T("af");
     static const struct span ap = T("ap");
@@ -392,25 +384,4 @@ START_TEST(a_hub_passes_on_only_what_its_way_allows)
     ck_assert_msg(strcmp(exported(TO_AP), rows[_i].exported) == 0, "%s", rows[_i].name);
     ck_assert_str_eq(exported(TO_EU), "");
     ck_assert_str_eq(delivered(), "");
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("ways");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, a_new_way_continues_after_the_last_publication_of_the_former, 0, 5);
-    tcase_add_test(tcase, a_way_on_standby_delivers_nothing);
-    tcase_add_test(tcase, after_an_outage_of_both_ways_the_former_has_time_to_return);
-    tcase_add_test(tcase, keep_pins_the_way);
-    tcase_add_test(tcase, a_hub_with_keep_does_not_displace_a_direct_link);
-    tcase_add_test(tcase, a_rule_that_rejects_a_path_excludes_its_way);
-    tcase_add_test(tcase, a_way_whose_rule_lacks_the_origin_header_brings_no_forged_one);
-    tcase_add_test(tcase, a_sample_without_a_mark_names_a_missing_topic);
-    tcase_add_loop_test(tcase, a_standby_sends_what_follows_the_former_way_or_reports_a_gap, 0, 4);
-    tcase_add_test(tcase, a_standby_is_charged_to_the_rate_when_it_holds);
-    tcase_add_test(tcase, what_a_standby_could_not_hold_is_a_gap);
-    tcase_add_loop_test(tcase, a_hub_passes_on_only_what_its_way_allows, 0, 5);
-    return run_suite("bridge_ways", tcase);
 }

@@ -3,11 +3,11 @@
  * test_prune_reasons.c - each reason of the closed list is one that a bridge gives: what makes it do so, and where it
  * counts. Of what goes over links the rings of events tell as well.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/bridge_peers.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 static struct rig_peer *node;
@@ -72,6 +72,8 @@ tear_down(void)
 {
     ck_assert(rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* An advertisement that says something else than rig_peer_offer(). */
 static void
@@ -282,7 +284,7 @@ count_events(enum prune_reason reason)
     return count;
 }
 
-START_TEST(each_reason_is_given_and_counted)
+TEST_LOOP(each_reason_is_given_and_counted, 0, COUNT_OF(productions))
 {
     const struct production *production = &productions[_i];
     enum prune_reason reason = production->reason;
@@ -302,23 +304,4 @@ START_TEST(each_reason_is_given_and_counted)
     }
     ck_assert_msg(count_events(reason) == on_links, "%s: %lu counted, %lu told", name,
         (unsigned long)on_links, (unsigned long)count_events(reason));
-}
-END_TEST
-
-/* So that no row falls asleep. */
-int
-main(void)
-{
-    Suite *suite = suite_create("prune_reasons");
-    TCase *tcase = tcase_create("reasons");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, each_reason_is_given_and_counted, 0, COUNT_OF(productions));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_sibling_liveness.c - the transitions of a sibling's state, and their times. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/siblings/liveness.h"
+#include "tests/support/test.h"
 
 static struct liveness liveness;
 static struct member_contact contact;
@@ -39,7 +39,9 @@ set_up(void)
     ck_assert_int_eq(receive_at(0), SIBLING_ALIVE);
 }
 
-START_TEST(silence_passes_through_each_state_when_it_is_due)
+TEST_FIXTURE(set_up, NULL)
+
+TEST(silence_passes_through_each_state_when_it_is_due)
 {
     ck_assert_uint_eq(liveness.due.ns, at(3000).ns);
     ck_assert_int_eq(state_at(3000), SIBLING_SUSPECT);
@@ -51,19 +53,17 @@ START_TEST(silence_passes_through_each_state_when_it_is_due)
     ck_assert_int_eq(receive_at(16050), SIBLING_RETURNING);
     ck_assert_int_eq(state_at(16100), SIBLING_ALIVE);
 }
-END_TEST
 
-START_TEST(ignored_calls_do_not_advance_the_takeover)
+TEST(ignored_calls_do_not_advance_the_takeover)
 {
     contact.ignores_calls = true;
     ck_assert_int_eq(state_at(1250), SIBLING_SUSPECT);
     ck_assert_int_eq(state_at(3999), SIBLING_SUSPECT);
     ck_assert_int_eq(state_at(4000), SIBLING_SILENT);
 }
-END_TEST
 
 /* This bridge announces its stop at the row's time, and the STATUS interval becomes 5 s. */
-START_TEST(only_a_message_ends_a_silence)
+TEST_LOOP(only_a_message_ends_a_silence, 0, 3)
 {
     static const uint64_t announced_ms[] = { 2000, 3500, 6000 };
     for (uint64_t ms = 500; ms <= 7000; ms += 500) {
@@ -77,26 +77,23 @@ START_TEST(only_a_message_ends_a_silence)
     ck_assert_int_eq(state_at(8000), SIBLING_RETURNING);
     ck_assert_int_eq(state_at(22000), SIBLING_ALIVE);
 }
-END_TEST
 
-START_TEST(a_stall_of_this_process_takes_nothing_from_a_sibling)
+TEST(a_stall_of_this_process_takes_nothing_from_a_sibling)
 {
     ck_assert_int_eq(state_at(20000), SIBLING_SUSPECT);
     ck_assert(liveness_keeps_work(&liveness));
     ck_assert_int_eq(receive_at(20010), SIBLING_ALIVE);
 }
-END_TEST
 
-START_TEST(a_lost_connection_has_one_second_to_return)
+TEST(a_lost_connection_has_one_second_to_return)
 {
     contact.is_connected = false;
     ck_assert_int_eq(state_at(500), SIBLING_SUSPECT);
     ck_assert_int_eq(state_at(1500), SIBLING_DOWN);
     ck_assert_int_eq(receive_at(2000), SIBLING_ALIVE);
 }
-END_TEST
 
-START_TEST(a_restarting_sibling_keeps_its_work_until_it_exits)
+TEST(a_restarting_sibling_keeps_its_work_until_it_exits)
 {
     contact.is_stopping = contact.is_restarting = true;
     ck_assert_int_eq(receive_at(100), SIBLING_STOPPING);
@@ -106,25 +103,4 @@ START_TEST(a_restarting_sibling_keeps_its_work_until_it_exits)
     ck_assert(!liveness_keeps_work(&liveness));
     contact.is_restarting = false;
     ck_assert_int_eq(state_at(10200), SIBLING_DOWN);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("sibling_liveness");
-    tcase_add_checked_fixture(tcase, set_up, NULL);
-    tcase_add_test(tcase, silence_passes_through_each_state_when_it_is_due);
-    tcase_add_test(tcase, ignored_calls_do_not_advance_the_takeover);
-    tcase_add_loop_test(tcase, only_a_message_ends_a_silence, 0, 3);
-    tcase_add_test(tcase, a_stall_of_this_process_takes_nothing_from_a_sibling);
-    tcase_add_test(tcase, a_lost_connection_has_one_second_to_return);
-    tcase_add_test(tcase, a_restarting_sibling_keeps_its_work_until_it_exits);
-    Suite *suite = suite_create("sibling_liveness");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

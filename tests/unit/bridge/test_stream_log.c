@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_stream_log.c - sets of positions, and a log's victims, cursors and search. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/topics/streams/stream_log.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 enum { BULK = 11, ALARM = 13 };
 
@@ -29,6 +29,8 @@ tear_down(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 advance(uint64_t source, uint64_t stream, uint64_t at)
 {
@@ -36,7 +38,7 @@ advance(uint64_t source, uint64_t stream, uint64_t at)
         positions_advance(&positions, &mem, &(struct link_position){ source, stream, at, at }));
 }
 
-START_TEST(a_position_for_all_streams_replaces_only_older_ones_of_its_source)
+TEST(a_position_for_all_streams_replaces_only_older_ones_of_its_source)
 {
     advance(2, BULK, 1);
     advance(1, BULK, 2);
@@ -49,9 +51,8 @@ START_TEST(a_position_for_all_streams_replaces_only_older_ones_of_its_source)
     positions_prune(&positions, 9, 4);
     ck_assert_uint_eq(positions.count, 2);
 }
-END_TEST
 
-START_TEST(a_full_set_forgets_its_oldest_position)
+TEST(a_full_set_forgets_its_oldest_position)
 {
     for (uint64_t i = 1; i <= LINK_POSITIONS_MAX + 1; i++) {
         advance(5000 - i, BULK, i);
@@ -60,7 +61,6 @@ START_TEST(a_full_set_forgets_its_oldest_position)
     ck_assert_uint_eq(positions.items[0].stamp, LINK_POSITIONS_MAX + 1);
     ck_assert_uint_eq(positions.items[LINK_POSITIONS_MAX - 1].stamp, 2);
 }
-END_TEST
 
 /* Stamps are 10, 20, 30 and so on. */
 static struct stream_entry *
@@ -83,7 +83,7 @@ mark_sent(struct stream_entry *entry)
     stream_log_mark_sent(&stream_log, entry, true);
 }
 
-START_TEST(the_longest_stream_loses_its_oldest_unsent_entry)
+TEST(the_longest_stream_loses_its_oldest_unsent_entry)
 {
     struct stream_entry *alarm = append(1, ALARM, 0);
     struct stream_entry *bulk[5];
@@ -100,7 +100,6 @@ START_TEST(the_longest_stream_loses_its_oldest_unsent_entry)
     mark_sent(bulk[2]);
     ck_assert_ptr_eq(stream_log_victim(&stream_log), bulk[0]);
 }
-END_TEST
 
 static void
 locate(const struct stream_entry *entry, uint64_t stream, uint64_t at, bool needs_own_stamp)
@@ -117,7 +116,7 @@ coverage(const struct stream_entry *entry)
     return stream_log_coverage(&stream_log, entry);
 }
 
-START_TEST(a_position_covers_older_entries_of_its_source_and_stream)
+TEST_LOOP(a_position_covers_older_entries_of_its_source_and_stream, 0, 2)
 {
     const struct stream_entry *other_source = append(2, BULK, 1);
     const struct stream_entry *other_stream = append(1, ALARM, 2);
@@ -131,9 +130,8 @@ START_TEST(a_position_covers_older_entries_of_its_source_and_stream)
     ck_assert_int_eq(coverage(named), STREAM_COVERED);
     ck_assert_int_eq(coverage(newer), STREAM_NOT_COVERED);
 }
-END_TEST
 
-START_TEST(of_equal_publications_the_nearest_in_time_is_meant)
+TEST_LOOP(of_equal_publications_the_nearest_in_time_is_meant, 0, 2)
 {
     const struct stream_entry *first = append(1, BULK, 7);
     const struct stream_entry *second = append(1, BULK, 7);
@@ -142,9 +140,8 @@ START_TEST(of_equal_publications_the_nearest_in_time_is_meant)
     ck_assert_int_eq(coverage(second), _i == 0 ? STREAM_COVERED : STREAM_SEEMS_COVERED);
     ck_assert_int_eq(coverage(third), _i == 0 ? STREAM_NOT_COVERED : STREAM_SEEMS_NEWER);
 }
-END_TEST
 
-START_TEST(a_missing_position_has_a_margin_unless_it_precedes_the_start)
+TEST_LOOP(a_missing_position_has_a_margin_unless_it_precedes_the_start, 0, 2)
 {
     stamp = 5 * SEC_NS;
     stream_log.start_stamp = _i == 0 ? 0 : stamp;
@@ -154,9 +151,8 @@ START_TEST(a_missing_position_has_a_margin_unless_it_precedes_the_start)
     ck_assert(stream_log_locate(&stream_log, &positions, false, &visited));
     ck_assert_int_eq(coverage(entry), _i == 0 ? STREAM_SEEMS_COVERED : STREAM_SEEMS_NEWER);
 }
-END_TEST
 
-START_TEST(a_position_stays_found_when_its_entry_is_gone)
+TEST(a_position_stays_found_when_its_entry_is_gone)
 {
     struct stream_entry *named = append(1, BULK, 1);
     const struct stream_entry *newer = append(1, BULK, 2);
@@ -164,26 +160,4 @@ START_TEST(a_position_stays_found_when_its_entry_is_gone)
     stream_log_remove(&stream_log, named);
     locate(append(2, BULK, 3), BULK, 99999, false);
     ck_assert_int_eq(coverage(newer), STREAM_NOT_COVERED);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("stream_log");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_position_for_all_streams_replaces_only_older_ones_of_its_source);
-    tcase_add_test(tcase, a_full_set_forgets_its_oldest_position);
-    tcase_add_test(tcase, the_longest_stream_loses_its_oldest_unsent_entry);
-    tcase_add_loop_test(tcase, a_position_covers_older_entries_of_its_source_and_stream, 0, 2);
-    tcase_add_loop_test(tcase, of_equal_publications_the_nearest_in_time_is_meant, 0, 2);
-    tcase_add_loop_test(tcase, a_missing_position_has_a_margin_unless_it_precedes_the_start, 0, 2);
-    tcase_add_test(tcase, a_position_stays_found_when_its_entry_is_gone);
-    Suite *suite = suite_create("stream_log");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,12 +2,12 @@
 /* test_command.c - a row of the table reads a command line, and explains it within 80 columns. */
 #include "config/command.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct command_option common[] = {
     { 'o', "output", "KIND", COMMAND_WORD, "table|json", "table or json" },
@@ -45,7 +45,7 @@ static const struct command command = {
     .verbs = verbs,
 };
 
-START_TEST(own_options_come_before_common_ones)
+TEST(own_options_come_before_common_ones)
 {
     char line[][16] = { "prog", "-o", "tap", "--help", "-n3" };
     char *argv[] = { line[0], line[1], line[2], line[3], line[4], NULL };
@@ -61,9 +61,8 @@ START_TEST(own_options_come_before_common_ones)
     ck_assert_ptr_null(options.name);
     ck_assert_str_eq(memory.shorts, "o:n:h"); /* each letter once */
 }
-END_TEST
 
-START_TEST(help_has_columns)
+TEST(help_has_columns)
 {
     static const char want[] = "Usage: prog [OPTION]...\n"
                                "\n"
@@ -96,20 +95,4 @@ START_TEST(help_has_columns)
     ck_assert_int_eq(fclose(out), 0);
     ck_assert_str_eq(text, want);
     free(text);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("command");
-    TCase *all = tcase_create("all");
-    tcase_add_test(all, own_options_come_before_common_ones);
-    tcase_add_test(all, help_has_columns);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

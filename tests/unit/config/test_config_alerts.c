@@ -2,7 +2,6 @@
 /* test_config_alerts.c - rules of alerts: what they mean, what holds without any, and what is wrong with others. */
 #include "config/config_alerts.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "config/config_write.h"
 #include "policy/pattern.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -42,7 +42,9 @@ tear_down(void)
     doc = NULL;
 }
 
-START_TEST(rules_mean_what_they_say)
+TEST_FIXTURE(set_up, tear_down)
+
+TEST(rules_mean_what_they_say)
 {
     load("webhook: {url: 'https://alerts.example/x?y=z', wait: 3s}\n"
          "rules:\n"
@@ -74,9 +76,8 @@ START_TEST(rules_mean_what_they_say)
     ck_assert_uint_eq(rules[4].reason_count, 2);
     ck_assert_uint_eq(rules[5].for_ns, 0);
 }
-END_TEST
 
-START_TEST(without_rules_the_usual_ones_hold)
+TEST(without_rules_the_usual_ones_hold)
 {
     load("webhook: 'http://127.0.0.1:1/'\n");
     yaml_support_expect(&errors, "no rules", "");
@@ -86,9 +87,8 @@ START_TEST(without_rules_the_usual_ones_hold)
     load("false\n");
     ck_assert_uint_eq(alerts.rule_count, 0);
 }
-END_TEST
 
-START_TEST(rules_about_functions_leave_the_default_rules_in_force)
+TEST(rules_about_functions_leave_the_default_rules_in_force)
 {
     load("rules:\n"
          "- {name: a, when: success_rate, limit: 99.5%, functions: ['eu.pay.*', eu.render]}\n"
@@ -100,10 +100,9 @@ START_TEST(rules_about_functions_leave_the_default_rules_in_force)
     ck_assert(pattern_match(&alerts.rules[5].patterns[0], SPAN("eu.pay.charge"), NULL));
     ck_assert_uint_eq(alerts.rules[6].limit_value, 300 * MS_NS);
 }
-END_TEST
 
 /* Also the usual rules, once they are written out. */
-START_TEST(what_is_printed_loads_to_the_same)
+TEST(what_is_printed_loads_to_the_same)
 {
     static const char *const files[] = { "{}", "false",
         "{webhook: 'http://a/$$b', rules: [{name: b, when: availability, limit: 9%}]}",
@@ -122,7 +121,6 @@ START_TEST(what_is_printed_loads_to_the_same)
         ck_assert_str_eq(text[0], text[1]);
     }
 }
-END_TEST
 
 static const struct wrong {
     const char *text;
@@ -165,28 +163,8 @@ static const struct wrong {
                            "server; write https://host/path\n" },
 };
 
-START_TEST(what_is_wrong_is_named)
+TEST_LOOP(what_is_wrong_is_named, 0, COUNT_OF(wrong))
 {
     load(wrong[_i].text);
     yaml_support_expect(&errors, wrong[_i].text, wrong[_i].want);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("config_alerts");
-    TCase *tcase = tcase_create("alerts");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, rules_mean_what_they_say);
-    tcase_add_test(tcase, without_rules_the_usual_ones_hold);
-    tcase_add_test(tcase, rules_about_functions_leave_the_default_rules_in_force);
-    tcase_add_test(tcase, what_is_printed_loads_to_the_same);
-    tcase_add_loop_test(tcase, what_is_wrong_is_named, 0, (int)COUNT_OF(wrong));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

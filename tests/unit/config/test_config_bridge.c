@@ -5,7 +5,6 @@
  */
 #include "config/config_bridge.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +13,7 @@
 
 #include "tests/support/check_failed.h"
 #include "tests/support/config_text.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -74,6 +74,8 @@ tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static struct config_bridge *
 loaded(const char *text)
 {
@@ -128,7 +130,7 @@ static const char whole[] =
     "admin: {listen: 127.0.0.1:9180}\n"
     "memory_max: 256MiB\n";
 
-START_TEST(every_key_reaches_the_engine)
+TEST(every_key_reaches_the_engine)
 {
     struct config_bridge *config = loaded_clean(whole);
     struct bridge_config engine;
@@ -183,9 +185,8 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert(span_is(policy_name(engine.links[0].policy), "far"));
     config_bridge_free(config);
 }
-END_TEST
 
-START_TEST(probes_reach_the_engine)
+TEST(probes_reach_the_engine)
 {
     struct config_bridge *config = loaded_clean(whole);
     struct bridge_config engine;
@@ -207,10 +208,9 @@ START_TEST(probes_reach_the_engine)
     ck_assert_uint_eq(probes[1].ok_after, 2);
     config_bridge_free(config);
 }
-END_TEST
 
 /* As large as they may be, and each byte takes two as JSON. */
-START_TEST(longest_arguments_of_a_probe_are_whole)
+TEST(longest_arguments_of_a_probe_are_whole)
 {
     static const char escape[] = "\\n";
     char text[10000];
@@ -231,9 +231,8 @@ START_TEST(longest_arguments_of_a_probe_are_whole)
     ck_assert_uint_eq(engine.links[0].probes[0].args.size, 2 * 4096 + 4);
     config_bridge_free(config);
 }
-END_TEST
 
-START_TEST(certificates_are_described)
+TEST(certificates_are_described)
 {
     struct config_bridge *config = loaded_clean(whole);
     struct tls_settings settings;
@@ -249,9 +248,8 @@ START_TEST(certificates_are_described)
     ck_assert_uint_eq(config->link_handshakes.burst, 200);
     config_bridge_free(config);
 }
-END_TEST
 
-START_TEST(what_is_printed_loads_to_the_same)
+TEST(what_is_printed_loads_to_the_same)
 {
     struct config_bridge *config = loaded_clean(whole);
     char *first = printed(config);
@@ -263,9 +261,8 @@ START_TEST(what_is_printed_loads_to_the_same)
     free(first);
     free(second);
 }
-END_TEST
 
-START_TEST(a_bridge_without_links_is_good)
+TEST(a_bridge_without_links_is_good)
 {
     struct config_bridge *config =
         loaded("bridge: {name: b, federation: us}\n"
@@ -278,9 +275,8 @@ START_TEST(a_bridge_without_links_is_good)
     ck_assert_uint_eq(engine.link_count, 0);
     config_bridge_free(config);
 }
-END_TEST
 
-START_TEST(links_are_damped_and_functions_not_unless_the_file_says_otherwise)
+TEST(links_are_damped_and_functions_not_unless_the_file_says_otherwise)
 {
     static const char file[] = "bridge: {name: b, federation: us}\n"
                                "cluster: {cluster_id: us, listen: 'ws://127.0.0.1:1'}\n";
@@ -303,7 +299,6 @@ START_TEST(links_are_damped_and_functions_not_unless_the_file_says_otherwise)
     ck_assert(damping_is_on(&engine.live.function_damping));
     config_bridge_free(config);
 }
-END_TEST
 
 /* ---- Wrong files ---- */
 
@@ -471,7 +466,7 @@ with_folder(const char *text)
     return expanded;
 }
 
-START_TEST(wrong_files_are_explained)
+TEST_LOOP(wrong_files_are_explained, 0, COUNT_OF(wrong))
 {
     struct config_bridge *config = loaded(wrong[_i].text);
     char *want = with_folder(wrong[_i].want);
@@ -479,7 +474,6 @@ START_TEST(wrong_files_are_explained)
     yaml_support_expect(&errors, wrong[_i].name, want);
     free(want);
 }
-END_TEST
 
 static const struct wrong warned[] = {
     { "a link without a policy", HEAD TLS BOTH "policies: eu.yaml\n",
@@ -497,7 +491,7 @@ static const struct wrong warned[] = {
         "everything; the first matching rule decides, so move this rule above %s/odd.yaml:3:18\n" },
 };
 
-START_TEST(odd_files_are_warned_of)
+TEST_LOOP(odd_files_are_warned_of, 0, COUNT_OF(warned))
 {
     struct config_bridge *config = loaded(warned[_i].text);
     char *want = with_folder(warned[_i].want);
@@ -506,9 +500,8 @@ START_TEST(odd_files_are_warned_of)
     config_bridge_free(config);
     free(want);
 }
-END_TEST
 
-START_TEST(a_link_without_a_policy_passes_nothing)
+TEST(a_link_without_a_policy_passes_nothing)
 {
     struct config_bridge *config = loaded(HEAD TLS BOTH "policies: eu.yaml\n");
     struct bridge_config engine;
@@ -518,9 +511,8 @@ START_TEST(a_link_without_a_policy_passes_nothing)
     ck_assert_ptr_null(engine.links[1].policy);
     config_bridge_free(config);
 }
-END_TEST
 
-START_TEST(a_key_that_everybody_can_read_is_warned_of)
+TEST(a_key_that_everybody_can_read_is_warned_of)
 {
     char path[128];
     char want[512];
@@ -535,40 +527,12 @@ START_TEST(a_key_that_everybody_can_read_is_warned_of)
     ck_assert_ptr_nonnull(config);
     config_bridge_free(config);
 }
-END_TEST
 
-START_TEST(a_file_that_is_not_there_is_named)
+TEST(a_file_that_is_not_there_is_named)
 {
     char path[128];
     const struct yaml_environment environment = { .lookup = NULL };
     path_of(path, sizeof(path), "none.yaml");
     ck_assert_ptr_null(config_bridge_load(path, CONFIG_LOAD_ALL, &environment, &errors));
     ck_assert_uint_eq(errors.error_count, 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("config_bridge");
-    TCase *tests = tcase_create("config_bridge");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, every_key_reaches_the_engine);
-    tcase_add_test(tests, probes_reach_the_engine);
-    tcase_add_test(tests, longest_arguments_of_a_probe_are_whole);
-    tcase_add_test(tests, certificates_are_described);
-    tcase_add_test(tests, what_is_printed_loads_to_the_same);
-    tcase_add_test(tests, a_bridge_without_links_is_good);
-    tcase_add_test(tests, links_are_damped_and_functions_not_unless_the_file_says_otherwise);
-    tcase_add_loop_test(tests, wrong_files_are_explained, 0, (int)COUNT_OF(wrong));
-    tcase_add_loop_test(tests, odd_files_are_warned_of, 0, (int)COUNT_OF(warned));
-    tcase_add_test(tests, a_link_without_a_policy_passes_nothing);
-    tcase_add_test(tests, a_key_that_everybody_can_read_is_warned_of);
-    tcase_add_test(tests, a_file_that_is_not_there_is_named);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -5,7 +5,6 @@
  */
 #include "config/config_diff.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "config/config_node.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/config_text.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -67,6 +67,8 @@ tear_down(void)
     }
     ck_assert_int_eq(rmdir(folder), 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct yaml_environment environment = { .lookup = yaml_support_lookup };
 
@@ -227,7 +229,7 @@ static const char other_bridge[] =
     "           {name: b, role: read, token_file: c.token}]}\n"
     "log: {level: debug, format: json}\nmemory_max: 2GiB\n";
 
-START_TEST(every_key_of_a_bridge_says_what_a_reload_does_and_is_compared)
+TEST(every_key_of_a_bridge_says_what_a_reload_does_and_is_compared)
 {
     struct config_bridge *before = load_bridge(first_bridge);
     struct config_bridge *after = load_bridge(other_bridge);
@@ -236,7 +238,6 @@ START_TEST(every_key_of_a_bridge_says_what_a_reload_does_and_is_compared)
     config_bridge_free(before);
     config_bridge_free(after);
 }
-END_TEST
 
 static const char first_node[] =
     "node: {cluster_id: us, listen: 'wss://127.0.0.1:9100', seeds: 'ws://127.0.0.1:9101',\n"
@@ -287,7 +288,7 @@ static const char bridging_node[] = "node: {cluster_id: us, listen: 'ws://127.0.
                                     "federation: {mode: bridging, bridges: [{cluster_id: ap, "
                                     "allowed_nodes: 'ws://ap.example:1'}]}\n";
 
-START_TEST(every_key_of_a_node_says_what_a_reload_does_and_is_compared)
+TEST(every_key_of_a_node_says_what_a_reload_does_and_is_compared)
 {
     struct config_node *before = load_node(first_node);
     struct config_node *after = load_node(other_node);
@@ -299,7 +300,6 @@ START_TEST(every_key_of_a_node_says_what_a_reload_does_and_is_compared)
     config_node_free(after);
     config_node_free(bridging);
 }
-END_TEST
 
 static void
 expect_change(size_t index, const char *key, const char *before, const char *after)
@@ -311,7 +311,7 @@ expect_change(size_t index, const char *key, const char *before, const char *aft
     ck_assert_pstr_eq(change->after, after);
 }
 
-START_TEST(a_change_has_its_old_and_its_new_value)
+TEST(a_change_has_its_old_and_its_new_value)
 {
     static const char common[] = "bridge: {name: us-1, federation: us}\n"
                                  "cluster: {cluster_id: us, listen: 'ws://127.0.0.1:9100'}\n"
@@ -337,9 +337,8 @@ START_TEST(a_change_has_its_old_and_its_new_value)
     config_bridge_free(before);
     config_bridge_free(after);
 }
-END_TEST
 
-START_TEST(the_same_file_differs_in_nothing_but_a_token_that_was_replaced)
+TEST(the_same_file_differs_in_nothing_but_a_token_that_was_replaced)
 {
     struct config_bridge *before = load_bridge(first_bridge);
     struct config_bridge *same = load_bridge(first_bridge);
@@ -353,23 +352,4 @@ START_TEST(the_same_file_differs_in_nothing_but_a_token_that_was_replaced)
     config_bridge_free(before);
     config_bridge_free(same);
     config_bridge_free(after);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("config_diff");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, every_key_of_a_bridge_says_what_a_reload_does_and_is_compared);
-    tcase_add_test(all, every_key_of_a_node_says_what_a_reload_does_and_is_compared);
-    tcase_add_test(all, a_change_has_its_old_and_its_new_value);
-    tcase_add_test(all, the_same_file_differs_in_nothing_but_a_token_that_was_replaced);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

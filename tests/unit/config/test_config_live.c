@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_config_live.c - a key that says YAML_LIVE is in the struct that a reload copies, or is known to be applied elsewhere. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/config_bridge.h"
 #include "config/config_node.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct file {
     const struct yaml_shape *shape;
@@ -48,7 +48,7 @@ is_listed(const char *const *names, const char *name)
     return *names != NULL;
 }
 
-START_TEST(each_live_key_is_applied_by_a_reload)
+TEST_LOOP(each_live_key_is_applied_by_a_reload, 0, COUNT_OF(files))
 {
     const struct file *file = &files[_i];
     for (size_t i = 0; i < file->shape->key_count; i++) {
@@ -60,19 +60,4 @@ START_TEST(each_live_key_is_applied_by_a_reload)
             is_applied ? "a reload applies it, but it is not YAML_LIVE"
                        : "it is YAML_LIVE, but its member is not in `live`");
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("config_live");
-    tcase_add_loop_test(tcase, each_live_key_is_applied_by_a_reload, 0, (int)COUNT_OF(files));
-    Suite *suite = suite_create("config_live");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,7 +5,6 @@
  */
 #include "config/config_node.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +14,7 @@
 #include "config/config_write.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/config_text.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -59,6 +59,8 @@ tear_down(void)
     remove_file("ca.pem");
     ck_assert_int_eq(rmdir(folder), 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct config_node *
 loaded(const char *text)
@@ -126,7 +128,7 @@ static const char whole[] =
     "log: {level: debug, format: json}\n"
     "memory_max: 128MiB\n";
 
-START_TEST(every_key_reaches_the_engine)
+TEST(every_key_reaches_the_engine)
 {
     struct config_node *config = loaded_clean(whole);
     struct node_config engine;
@@ -174,9 +176,8 @@ START_TEST(every_key_reaches_the_engine)
     ck_assert_str_eq(port.origins.items[0], "https://app.example");
     config_node_free(config);
 }
-END_TEST
 
-START_TEST(schemes_have_any_case_and_reach_the_cluster_in_lower_case)
+TEST(schemes_have_any_case_and_reach_the_cluster_in_lower_case)
 {
     struct config_node *config = loaded_clean(
         "node: {cluster_id: us, listen: 'WS://127.0.0.1:1', seeds: [Ws://Node-a:2, 'ws://b:3']}");
@@ -187,9 +188,8 @@ START_TEST(schemes_have_any_case_and_reach_the_cluster_in_lower_case)
     ck_assert(span_is(engine.member.seeds.items[1], "ws://b:3"));
     config_node_free(config);
 }
-END_TEST
 
-START_TEST(functions_with_the_same_exec_and_directory_share_a_worker)
+TEST(functions_with_the_same_exec_and_directory_share_a_worker)
 {
     struct config_node *config = loaded_clean(whole);
     struct node_config engine;
@@ -214,9 +214,8 @@ START_TEST(functions_with_the_same_exec_and_directory_share_a_worker)
     ck_assert_str_eq(config->workers[2].directory, "/");
     config_node_free(config);
 }
-END_TEST
 
-START_TEST(ports_get_their_files)
+TEST(ports_get_their_files)
 {
     struct config_node *config = loaded_clean(whole);
     struct ws_tls listen;
@@ -232,9 +231,8 @@ START_TEST(ports_get_their_files)
     ck_assert(!listen.require_client_cert);
     config_node_free(config);
 }
-END_TEST
 
-START_TEST(little_is_needed)
+TEST(little_is_needed)
 {
     struct config_node *config = loaded_clean("node: {cluster_id: us, listen: 'ws://127.0.0.1:1'}");
     struct node_config engine;
@@ -252,7 +250,6 @@ START_TEST(little_is_needed)
     ck_assert_ptr_null(port.dial_tls);
     config_node_free(config);
 }
-END_TEST
 
 /* A function as it is told in full, and one whose spec says that it takes nothing. */
 static const char typed[] =
@@ -279,7 +276,7 @@ static const char typed[] =
     "  - {exec: [python3, f.py]}\n"
     "  - {exec: python3, directory: /}\n";
 
-START_TEST(a_spec_reaches_the_engine)
+TEST(a_spec_reaches_the_engine)
 {
     struct config_node *config = loaded_clean(typed);
     struct node_config engine;
@@ -304,7 +301,6 @@ START_TEST(a_spec_reaches_the_engine)
     ck_assert_str_eq(config->workers[1].directory, "/");
     config_node_free(config);
 }
-END_TEST
 
 static const char *const good_files[] = {
     whole,
@@ -316,7 +312,7 @@ static const char *const good_files[] = {
      "functions: [{name: x, exec: ['/bin/sh', '-c', 'cat; echo \"$${HOME}\"']}]"),
 };
 
-START_TEST(what_is_printed_loads_to_the_same)
+TEST_LOOP(what_is_printed_loads_to_the_same, 0, COUNT_OF(good_files))
 {
     struct config_node *config = loaded_clean(good_files[_i]);
     char *first = printed(config);
@@ -328,9 +324,8 @@ START_TEST(what_is_printed_loads_to_the_same)
     free(first);
     free(second);
 }
-END_TEST
 
-START_TEST(printed_values_are_those_of_the_file)
+TEST(printed_values_are_those_of_the_file)
 {
     struct config_node *config = loaded_clean(good_files[4]);
     char *text = printed(config);
@@ -344,7 +339,6 @@ START_TEST(printed_values_are_those_of_the_file)
     config_node_free(config);
     free(text);
 }
-END_TEST
 
 /* ---- Wrong files ---- */
 
@@ -498,15 +492,14 @@ static const struct wrong {
         "write ${NOWHERE:-default}\n" },
 };
 
-START_TEST(wrong_files_are_explained)
+TEST_LOOP(wrong_files_are_explained, 0, COUNT_OF(wrong))
 {
     struct config_node *config = loaded(wrong[_i].text);
     ck_assert_msg(config == NULL, "%s", wrong[_i].name);
     yaml_support_expect(&errors, wrong[_i].name, wrong[_i].want);
 }
-END_TEST
 
-START_TEST(files_that_are_not_there_are_named)
+TEST(files_that_are_not_there_are_named)
 {
     char want[512];
     struct config_node *config =
@@ -519,7 +512,6 @@ START_TEST(files_that_are_not_there_are_named)
         folder);
     yaml_support_expect(&errors, "files", want);
 }
-END_TEST
 
 static const struct wrong warned[] = {
     { "bridging without anybody", NODE "federation: {mode: bridging}",
@@ -537,14 +529,13 @@ static const struct wrong warned[] = {
         "n.yaml:4:3: warning: node.tls has no effect: neither listen nor a seed is wss://\n" },
 };
 
-START_TEST(odd_files_are_warned_of)
+TEST_LOOP(odd_files_are_warned_of, 0, COUNT_OF(warned))
 {
     struct config_node *config = loaded(warned[_i].text);
     yaml_support_expect(&errors, warned[_i].name, warned[_i].want);
     ck_assert_msg(config != NULL, "%s", warned[_i].name);
     config_node_free(config);
 }
-END_TEST
 
 static const struct token_case {
     const char *name;
@@ -570,7 +561,7 @@ static const struct token_case {
                     38 } },
 };
 
-START_TEST(a_token_is_read_however_it_was_saved)
+TEST_LOOP(a_token_is_read_however_it_was_saved, 0, COUNT_OF(token_cases))
 {
     const struct token_case *c = &token_cases[_i];
     char path[128];
@@ -587,9 +578,8 @@ START_TEST(a_token_is_read_however_it_was_saved)
     config_node_free(config);
     remove_file("token");
 }
-END_TEST
 
-START_TEST(texts_keep_their_quotes_for_other_readers)
+TEST(texts_keep_their_quotes_for_other_readers)
 {
     struct config_node *config = loaded_clean("node: {cluster_id: \"no\", listen: "
                                               "\"ws://127.0.0.1:9101\", tags: [\"010\", a]}\n");
@@ -599,9 +589,8 @@ START_TEST(texts_keep_their_quotes_for_other_readers)
     free(text);
     config_node_free(config);
 }
-END_TEST
 
-START_TEST(too_many_workers_are_refused)
+TEST(too_many_workers_are_refused)
 {
     char *text = NULL;
     size_t size = 0;
@@ -618,9 +607,8 @@ START_TEST(too_many_workers_are_refused)
         "one process\n");
     free(text);
 }
-END_TEST
 
-START_TEST(a_file_is_found_and_its_folder_is_absolute)
+TEST(a_file_is_found_and_its_folder_is_absolute)
 {
     const struct yaml_environment environment = { .lookup = NULL };
     char path[128];
@@ -636,34 +624,4 @@ START_TEST(a_file_is_found_and_its_folder_is_absolute)
     remove_file("n.yaml");
     ck_assert_ptr_null(config_node_load_file(path, &environment, &errors));
     ck_assert_uint_eq(errors.error_count, 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("config_node");
-    TCase *tests = tcase_create("config_node");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, every_key_reaches_the_engine);
-    tcase_add_test(tests, schemes_have_any_case_and_reach_the_cluster_in_lower_case);
-    tcase_add_test(tests, functions_with_the_same_exec_and_directory_share_a_worker);
-    tcase_add_test(tests, a_spec_reaches_the_engine);
-    tcase_add_test(tests, ports_get_their_files);
-    tcase_add_test(tests, little_is_needed);
-    tcase_add_loop_test(tests, what_is_printed_loads_to_the_same, 0, (int)COUNT_OF(good_files));
-    tcase_add_test(tests, printed_values_are_those_of_the_file);
-    tcase_add_loop_test(tests, wrong_files_are_explained, 0, (int)COUNT_OF(wrong));
-    tcase_add_test(tests, files_that_are_not_there_are_named);
-    tcase_add_loop_test(tests, odd_files_are_warned_of, 0, (int)COUNT_OF(warned));
-    tcase_add_test(tests, too_many_workers_are_refused);
-    tcase_add_loop_test(tests, a_token_is_read_however_it_was_saved, 0, (int)COUNT_OF(token_cases));
-    tcase_add_test(tests, texts_keep_their_quotes_for_other_readers);
-    tcase_add_test(tests, a_file_is_found_and_its_folder_is_absolute);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,13 +2,13 @@
 /* test_options.c - command lines are read in order, and what is wrong with them is said. */
 #include "config/options.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define ARGUMENTS_MAX 8
 
@@ -111,7 +111,7 @@ read_line(const struct row *row, char *got, size_t got_size, char *said, size_t 
     ck_assert_int_eq(fclose(file), 0);
 }
 
-START_TEST(lines_are_read)
+TEST_LOOP(lines_are_read, 0, COUNT_OF(rows))
 {
     char got[256] = "";
     char said[512] = "";
@@ -121,9 +121,8 @@ START_TEST(lines_are_read)
     ck_assert_msg(strcmp(said, rows[_i].said) == 0, "%s: said '%s' want '%s'", rows[_i].name, said,
         rows[_i].said);
 }
-END_TEST
 
-START_TEST(the_rest_belongs_to_a_verb)
+TEST(the_rest_belongs_to_a_verb)
 {
     char line[][8] = { "prog", "-h", "verb", "-l", "x" };
     char *argv[] = { line[0], line[1], line[2], line[3], line[4], NULL };
@@ -140,20 +139,4 @@ START_TEST(the_rest_belongs_to_a_verb)
     ck_assert_int_eq(options_next(&inner), 'l');
     ck_assert_str_eq(inner.value, "x");
     ck_assert_int_eq(options_next(&inner), OPTIONS_END);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("options");
-    TCase *tests = tcase_create("options");
-    tcase_add_loop_test(tests, lines_are_read, 0, (int)COUNT_OF(rows));
-    tcase_add_test(tests, the_rest_belongs_to_a_verb);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,12 +2,12 @@
 /* test_policy_diff.c - each key of the policies' table is reported when it comes, changes or goes. */
 #include "config/policy_diff.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "config/policy/policy_yaml_keys.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define DIGEST(digit_) digit_ "000000000000000000000000000000000000000000000000000000000000000"
 
@@ -132,22 +132,7 @@ walk(const struct yaml_shape *shape, const struct place *place)
     return count;
 }
 
-START_TEST(each_key_is_reported)
+TEST(each_key_is_reported)
 {
     ck_assert_uint_gt(walk(&policy_yaml_file_shape, &(struct place){ .path.text = "" }), 150);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_diff");
-    TCase *tcase = tcase_create("policy_diff");
-    tcase_add_test(tcase, each_key_is_reported);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 /* test_reloader.c - a configuration is applied or released, never both, and each end is told. */
 #include "config/reloader.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* A program whose configuration is a number. */
 struct program {
@@ -134,6 +134,8 @@ tear_down(void)
     reloader_free(program.reloader);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 expect_end(const struct reloader_request *request, enum reloader_outcome outcome, int current)
 {
@@ -144,7 +146,7 @@ expect_end(const struct reloader_request *request, enum reloader_outcome outcome
     ck_assert_int_eq(program.current, current);
 }
 
-START_TEST(only_what_nothing_speaks_against_is_applied)
+TEST(only_what_nothing_speaks_against_is_applied)
 {
     const struct reloader_request real = { .author = SPAN("alice") };
     const struct reloader_request dry = { .dry_run = true };
@@ -171,9 +173,8 @@ START_TEST(only_what_nothing_speaks_against_is_applied)
         ck_assert_uint_eq(reloader_status(program.reloader)->counts[i], 1);
     }
 }
-END_TEST
 
-START_TEST(files_that_change_meanwhile_are_read_again)
+TEST(files_that_change_meanwhile_are_read_again)
 {
     const struct reloader_request request = { .author = SPAN("alice") };
     program.later = true;
@@ -190,9 +191,8 @@ START_TEST(files_that_change_meanwhile_are_read_again)
     ck_assert_uint_eq(reloader_status(program.reloader)->counts[RELOADER_APPLIED], 2);
     ck_assert_str_eq(program.announced, "+-+-");
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_applied)
+TEST(without_memory_nothing_is_applied)
 {
     const struct reloader_request request = { .author = SPAN("alice") };
     program.full = true;
@@ -200,9 +200,8 @@ START_TEST(without_memory_nothing_is_applied)
     expect_end(&request, RELOADER_REFUSED, 1);
     ck_assert_int_eq(program.released, 1);
 }
-END_TEST
 
-START_TEST(one_that_is_under_way_is_released_at_the_end)
+TEST(one_that_is_under_way_is_released_at_the_end)
 {
     program.later = true;
     reloader_notify(program.reloader, "signal HUP");
@@ -210,23 +209,4 @@ START_TEST(one_that_is_under_way_is_released_at_the_end)
     tear_down();
     ck_assert_int_eq(program.released, 1);
     set_up();
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("reloader");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, only_what_nothing_speaks_against_is_applied);
-    tcase_add_test(all, files_that_change_meanwhile_are_read_again);
-    tcase_add_test(all, without_memory_nothing_is_applied);
-    tcase_add_test(all, one_that_is_under_way_is_released_at_the_end);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_io.c - the list of actions of one step: order, what is copied, and what memory does not allow. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/io.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct arena arena;
@@ -26,13 +26,15 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(start, stop)
+
 static struct conn_id
 conn_of(uint64_t v)
 {
     return (struct conn_id){ .v = v };
 }
 
-START_TEST(a_connection_is_a_slot_and_a_generation)
+TEST(a_connection_is_a_slot_and_a_generation)
 {
     struct conn_id conn = conn_of(UINT64_C(7) << 32 | 3);
     ck_assert_uint_eq(conn_slot(conn), 3);
@@ -40,9 +42,8 @@ START_TEST(a_connection_is_a_slot_and_a_generation)
     ck_assert(!conn_equal(conn, conn_of(UINT64_C(8) << 32 | 3)));
     ck_assert_uint_eq(CONN_NONE.v, 0);
 }
-END_TEST
 
-START_TEST(actions_keep_their_order_however_many_they_are)
+TEST(actions_keep_their_order_however_many_they_are)
 {
     for (uint64_t i = 0; i < 1000; i++) {
         struct action *action = actions_add(&actions, ACTION_DIAL);
@@ -57,9 +58,8 @@ START_TEST(actions_keep_their_order_however_many_they_are)
         ck_assert_int_eq(actions.list[i].kind, ACTION_DIAL);
     }
 }
-END_TEST
 
-START_TEST(a_send_copies_the_list_of_parts_but_not_what_they_point_to)
+TEST(a_send_copies_the_list_of_parts_but_not_what_they_point_to)
 {
     char text[] = "abc";
     struct span parts[] = { span_from(text, 3), SPAN_NONE, SPAN("def") };
@@ -74,9 +74,8 @@ START_TEST(a_send_copies_the_list_of_parts_but_not_what_they_point_to)
     ck_assert_uint_eq(action->parts[1].size, 0);
     ck_assert(span_is(action->parts[2], "def"));
 }
-END_TEST
 
-START_TEST(a_close_copies_its_reason)
+TEST(a_close_copies_its_reason)
 {
     char reason[] = "because";
     actions_close(&actions, conn_of(4), 1008, span_from(reason, 7));
@@ -85,9 +84,8 @@ START_TEST(a_close_copies_its_reason)
     ck_assert_uint_eq(actions.list[0].code, 1008);
     ck_assert(span_is(actions.list[0].reason, "because"));
 }
-END_TEST
 
-START_TEST(without_memory_an_action_is_lost_and_counted_once)
+TEST(without_memory_an_action_is_lost_and_counted_once)
 {
     mem.cap = 0;
     ck_assert_ptr_null(actions_add(&actions, ACTION_DIAL));
@@ -98,9 +96,8 @@ START_TEST(without_memory_an_action_is_lost_and_counted_once)
     ck_assert_uint_eq(actions.lost, 3);
     ck_assert_uint_eq(actions.count, 0);
 }
-END_TEST
 
-START_TEST(what_was_added_before_memory_ran_out_stays)
+TEST(what_was_added_before_memory_ran_out_stays)
 {
     uint32_t added = 0;
     mem.cap = 2 * ARENA_BLOCK_SIZE;
@@ -114,31 +111,4 @@ START_TEST(what_was_added_before_memory_ran_out_stays)
     for (uint32_t i = 0; i < added; i++) {
         ck_assert_int_eq(actions.list[i].kind, ACTION_FINISHED);
     }
-}
-END_TEST
-
-static Suite *
-io_suite(void)
-{
-    Suite *suite = suite_create("io");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, a_connection_is_a_slot_and_a_generation);
-    tcase_add_test(claims, actions_keep_their_order_however_many_they_are);
-    tcase_add_test(claims, a_send_copies_the_list_of_parts_but_not_what_they_point_to);
-    tcase_add_test(claims, a_close_copies_its_reason);
-    tcase_add_test(claims, without_memory_an_action_is_lost_and_counted_once);
-    tcase_add_test(claims, what_was_added_before_memory_ran_out_stays);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(io_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

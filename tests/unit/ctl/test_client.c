@@ -5,7 +5,6 @@
  */
 #include "ctl/call/client.h"
 
-#include <check.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define ANSWER "{\"r\":{\"f\":1},\"error\":null,\"u\":\"u1\"}"
 
@@ -126,6 +126,8 @@ tear_down(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static enum client_result
 ask(const char *message, uint64_t timeout_ns)
 {
@@ -138,43 +140,38 @@ ask(const char *message, uint64_t timeout_ns)
     return client_ask(&question, &answer, &reason);
 }
 
-START_TEST(a_question_is_answered)
+TEST(a_question_is_answered)
 {
     ck_assert_int_eq(ask("answer", 30 * SEC_NS), CLIENT_OK);
     ck_assert(span_is(buf_span(&answer), ANSWER));
 }
-END_TEST
 
-START_TEST(what_is_no_answer_is_read_over)
+TEST(what_is_no_answer_is_read_over)
 {
     ck_assert_int_eq(ask("noise", 30 * SEC_NS), CLIENT_OK);
     ck_assert(span_is(buf_span(&answer), ANSWER));
 }
-END_TEST
 
-START_TEST(a_far_side_that_closes_says_why)
+TEST(a_far_side_that_closes_says_why)
 {
     ck_assert_int_eq(ask("close", 30 * SEC_NS), CLIENT_CLOSED);
     ck_assert_str_eq(reason.text, "the node closed the connection (1008: not you)");
 }
-END_TEST
 
-START_TEST(silence_ends_with_the_time)
+TEST(silence_ends_with_the_time)
 {
     ck_assert_int_eq(ask("silence", 200 * MS_NS), CLIENT_TIMED_OUT);
     ck_assert_str_eq(reason.text, "no answer in time");
 }
-END_TEST
 
-START_TEST(nobody_is_there)
+TEST(nobody_is_there)
 {
     stop_far();
     ck_assert_int_eq(ask("answer", 30 * SEC_NS), CLIENT_NOT_CONNECTED);
     ck_assert_ptr_nonnull(strstr(reason.text, "refused"));
 }
-END_TEST
 
-START_TEST(a_missing_authority_is_our_own_failure)
+TEST(a_missing_authority_is_our_own_failure)
 {
     struct value_url secure = url;
     const struct ws_tls tls = { .ca_file = "/nowhere/ca.pem" };
@@ -187,9 +184,8 @@ START_TEST(a_missing_authority_is_our_own_failure)
     ck_assert_int_eq(client_ask(&question, &answer, &reason), CLIENT_FAILED);
     ck_assert_ptr_nonnull(strstr(reason.text, "/nowhere/ca.pem"));
 }
-END_TEST
 
-START_TEST(an_answer_without_room_is_our_own_failure)
+TEST(an_answer_without_room_is_our_own_failure)
 {
     struct buf small;
     buf_init(&small, &mem, 8);
@@ -199,27 +195,4 @@ START_TEST(an_answer_without_room_is_our_own_failure)
     ck_assert_int_eq(client_ask(&question, &small, &reason), CLIENT_FAILED);
     ck_assert_ptr_nonnull(strstr(reason.text, "no memory"));
     buf_destroy(&small);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("client");
-    TCase *tests = tcase_create("client");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_question_is_answered);
-    tcase_add_test(tests, what_is_no_answer_is_read_over);
-    tcase_add_test(tests, a_far_side_that_closes_says_why);
-    tcase_add_test(tests, silence_ends_with_the_time);
-    tcase_add_test(tests, nobody_is_there);
-    tcase_add_test(tests, a_missing_authority_is_our_own_failure);
-    tcase_add_test(tests, an_answer_without_room_is_our_own_failure);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_choice.c - what is told of the choice among imports. */
 #include "ctl/common/ctl_explanation.h"
+#include "tests/support/test.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -33,7 +33,7 @@ static const struct choice {
     { "{}", "" },
 };
 
-START_TEST(words_say_which_step_decided)
+TEST_LOOP(words_say_which_step_decided, 0, (int)(sizeof(choices) / sizeof(choices[0])))
 {
     const struct choice *c = &choices[_i];
     char text[128];
@@ -47,21 +47,4 @@ START_TEST(words_say_which_step_decided)
     ctl_choice_write(import, 1, text, sizeof(text));
     ck_assert_str_eq(text, c->words);
     json_decref(import);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ctl_choice");
-    TCase *tcase = tcase_create("choice");
-    tcase_add_loop_test(
-        tcase, words_say_which_step_decided, 0, (int)(sizeof(choices) / sizeof(choices[0])));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_figures.c - which items of /v1/links the tables hide as unused. */
 #include "ctl/show/ctl_figures.h"
+#include "tests/support/test.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +26,7 @@ static const struct item {
         "disabled" },
 };
 
-START_TEST(a_session_without_a_bridge_is_unused)
+TEST_LOOP(a_session_without_a_bridge_is_unused, 0, COUNT_OF(items))
 {
     const struct item *row = &items[_i];
     json_t *link = json_pack("{s:s,s:s,s:b,s:{s:i},s:o*}", "name", row->link, "state", row->state,
@@ -35,20 +35,4 @@ START_TEST(a_session_without_a_bridge_is_unused)
     ck_assert_msg(
         strcmp(ctl_link_state(link), row->shown) == 0, "%s: %s", row->name, ctl_link_state(link));
     json_decref(link);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ctl_figures");
-    TCase *tcase = tcase_create("state");
-    tcase_add_loop_test(tcase, a_session_without_a_bridge_is_unused, 0, COUNT_OF(items));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

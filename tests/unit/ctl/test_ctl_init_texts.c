@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ctl_init_texts.c - the answers come to their places, in words that YAML takes for texts. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "ctl/init/ctl_init.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct buf out;
@@ -22,6 +22,8 @@ tear_down(void)
 {
     buf_destroy(&out);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct ctl_init
 sample(void)
@@ -47,7 +49,7 @@ expect(const char *text, const char *part)
     ck_assert_msg(strstr(text, part) != NULL, "'%s' is not in:\n%s", part, text);
 }
 
-START_TEST(without_an_address_of_the_far_bridge_links_are_accepted)
+TEST(without_an_address_of_the_far_bridge_links_are_accepted)
 {
     struct ctl_init init = sample();
     const char *text = text_of(&init, CTL_INIT_CONFIG);
@@ -58,9 +60,8 @@ START_TEST(without_an_address_of_the_far_bridge_links_are_accepted)
     expect(text_of(&init, CTL_INIT_HANDOVER),
         "mpregctl init --federation eu --far us --connect OUR-HOST:9443\n");
 }
-END_TEST
 
-START_TEST(with_it_the_far_bridge_is_dialed)
+TEST(with_it_the_far_bridge_is_dialed)
 {
     struct ctl_init init = sample();
     init.connect = (struct ctl_init_list){ { "eu.example:9443" }, 1 };
@@ -69,9 +70,8 @@ START_TEST(with_it_the_far_bridge_is_dialed)
     ck_assert_ptr_null(strstr(text, "link_listen"));
     expect(text_of(&init, CTL_INIT_HANDOVER), "mpregctl init --federation eu --far us\n");
 }
-END_TEST
 
-START_TEST(an_address_is_for_all_but_the_admin_interface)
+TEST(an_address_is_for_all_but_the_admin_interface)
 {
     struct ctl_init init = sample();
     init.address = "2001:db8::7";
@@ -83,9 +83,8 @@ START_TEST(an_address_is_for_all_but_the_admin_interface)
     init.address = "127.0.0.2";
     expect(text_of(&init, CTL_INIT_CONFIG), "admin: {listen: '127.0.0.2:9180'");
 }
-END_TEST
 
-START_TEST(names_that_yaml_takes_for_something_else_are_quoted)
+TEST(names_that_yaml_takes_for_something_else_are_quoted)
 {
     struct ctl_init init = sample();
     init.own = "no";
@@ -99,32 +98,11 @@ START_TEST(names_that_yaml_takes_for_something_else_are_quoted)
     expect(text, "policy: no-1.0\nfederation: 'no'\nlinks: '1.0'\n");
     expect(text, "function: \"1.0.**\"");
 }
-END_TEST
 
-START_TEST(the_file_that_is_awaited_says_so_first)
+TEST(the_file_that_is_awaited_says_so_first)
 {
     struct ctl_init init = sample();
     ck_assert_int_eq(strncmp(text_of(&init, CTL_INIT_AWAITED), CTL_INIT_PLACEHOLDER,
                          strlen(CTL_INIT_PLACEHOLDER)),
         0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ctl_init_texts");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, without_an_address_of_the_far_bridge_links_are_accepted);
-    tcase_add_test(all, with_it_the_far_bridge_is_dialed);
-    tcase_add_test(all, an_address_is_for_all_but_the_admin_interface);
-    tcase_add_test(all, names_that_yaml_takes_for_something_else_are_quoted);
-    tcase_add_test(all, the_file_that_is_awaited_says_so_first);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,10 +2,10 @@
 /* test_ctl_policy_differences.c - what a bridge tells, in one order, for people and for programs. */
 #include "ctl/policy/ctl_policy_differences.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* Two links; the bridge lists in the order of its work, and not all. */
 static const char told[] =
@@ -62,7 +62,7 @@ ck_assert_printed(const char *answer_text, const char *want)
     json_decref(answer);
 }
 
-START_TEST(table_is_sorted_by_link_direction_kind_and_function)
+TEST(table_is_sorted_by_link_direction_kind_and_function)
 {
     ck_assert_printed(told,
         "LINK  DIRECTION  CHANGE    FUNCTION  BEFORE  AFTER  RULE BEFORE  RULE AFTER\n"
@@ -74,16 +74,14 @@ START_TEST(table_is_sorted_by_link_direction_kind_and_function)
         "... and 1 more, which the bridge does not list\n"
         "appear 1, vanish 3, change 1, alter 1; 14 functions compared, 10 pass today\n");
 }
-END_TEST
 
-START_TEST(nothing_is_said_in_one_line)
+TEST(nothing_is_said_in_one_line)
 {
     ck_assert_printed(nothing, "no differences; 3 functions compared, 3 pass today\n");
     ck_assert_printed("{}", "no differences; 0 functions compared, 0 pass today\n");
 }
-END_TEST
 
-START_TEST(json_has_a_list_for_each_kind_and_complete_counts)
+TEST(json_has_a_list_for_each_kind_and_complete_counts)
 {
     json_t *answer = parse(told);
     json_t *json = ctl_policy_differences_json(answer);
@@ -105,9 +103,8 @@ START_TEST(json_has_a_list_for_each_kind_and_complete_counts)
     json_decref(json);
     json_decref(answer);
 }
-END_TEST
 
-START_TEST(what_is_only_counted_differs_too)
+TEST(what_is_only_counted_differs_too)
 {
     json_t *none = parse(nothing);
     json_t *counted = parse("{'links': [{'link': 'eu', 'counts': {'vanish': 1}}]}");
@@ -115,22 +112,4 @@ START_TEST(what_is_only_counted_differs_too)
     ck_assert(ctl_policy_differences_any(counted));
     json_decref(counted);
     json_decref(none);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ctl_policy_differences");
-    TCase *tests = tcase_create("ctl_policy_differences");
-    tcase_add_test(tests, table_is_sorted_by_link_direction_kind_and_function);
-    tcase_add_test(tests, nothing_is_said_in_one_line);
-    tcase_add_test(tests, json_has_a_list_for_each_kind_and_complete_counts);
-    tcase_add_test(tests, what_is_only_counted_differs_too);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,9 +2,8 @@
 /* test_ctl_policy_outcome.c - how a change ended, in a word and in a sentence. */
 #include "ctl/policy/ctl_policy_change.h"
 
-#include <check.h>
-
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct row {
     const char *state;
@@ -37,7 +36,7 @@ static const struct row {
     { "idle", "of-a-newer-bridge", CTL_POLICY_UNKNOWN, "unknown", "version 3 is in use" },
 };
 
-START_TEST(each_state_and_outcome_has_its_words)
+TEST_LOOP(each_state_and_outcome_has_its_words, 0, COUNT_OF(rows))
 {
     const struct row *row = &rows[_i];
     json_t *policy = json_pack("{s:i,s:{s:s,s:s,s:f,s:{s:s,s:i,s:i,s:i}}}", "version", 3, "reload",
@@ -52,19 +51,4 @@ START_TEST(each_state_and_outcome_has_its_words)
     ck_assert_str_eq(
         outcome.until.text, row->end == CTL_POLICY_UNCONFIRMED ? "1970-01-01T00:01:41Z" : "");
     json_decref(policy);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ctl_policy_outcome");
-    TCase *tests = tcase_create("ctl_policy_outcome");
-    tcase_add_loop_test(tests, each_state_and_outcome_has_its_words, 0, COUNT_OF(rows));
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

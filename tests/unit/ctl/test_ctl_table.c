@@ -2,13 +2,13 @@
 /* test_ctl_table.c - columns are as wide as their widest text, counted in characters. */
 #include "ctl/common/ctl_table.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
-START_TEST(columns_are_aligned)
+TEST(columns_are_aligned)
 {
     static const char *const heads[] = { "A", "LONG HEAD", "END" };
     static const char *const rows[][3] = {
@@ -34,7 +34,6 @@ START_TEST(columns_are_aligned)
     ck_assert_uint_eq(table.mem.used, 0);
     free(text);
 }
-END_TEST
 
 /* ---- Terminals ---- */
 
@@ -66,7 +65,7 @@ static const struct picture {
         "not shown (--wide):\n  EMPTY,\n  RANK\n" },
 };
 
-START_TEST(a_narrow_terminal_gets_what_matters)
+TEST_LOOP(a_narrow_terminal_gets_what_matters, 0, COUNT_OF(pictures))
 {
     static const char *const heads[] = { "NAME", "STATE", "EMPTY", "RANK", "WHY" };
     static const uint8_t ranks[] = { 0, 0, 1, 2, 0 };
@@ -94,9 +93,8 @@ START_TEST(a_narrow_terminal_gets_what_matters)
     ctl_table_destroy(&table);
     free(text);
 }
-END_TEST
 
-START_TEST(long_texts_of_the_last_column_go_on_below_it)
+TEST(long_texts_of_the_last_column_go_on_below_it)
 {
     static const char *const heads[] = { "A", "WHY" };
     static const char *const row[] = { "x",
@@ -118,7 +116,6 @@ START_TEST(long_texts_of_the_last_column_go_on_below_it)
     ctl_table_destroy(&table);
     free(text);
 }
-END_TEST
 
 static const struct {
     bool clips;
@@ -132,7 +129,7 @@ static const struct {
             "/etc/mp...  1  no rule...\n" },
 };
 
-START_TEST(any_wide_column_is_wrapped_or_clipped)
+TEST_LOOP(any_wide_column_is_wrapped_or_clipped, 0, COUNT_OF(narrowed))
 {
     static const char *const heads[] = { "FILE", "N", "WHY" };
     static const char *const row[] = { "/etc/mpreg/policies/us.yaml", "1", "no rule matches" };
@@ -151,7 +148,6 @@ START_TEST(any_wide_column_is_wrapped_or_clipped)
     ctl_table_destroy(&table);
     free(text);
 }
-END_TEST
 
 static const struct {
     const char *text;
@@ -166,26 +162,7 @@ static const struct {
     { "", CTL_TONE_PLAIN },
 };
 
-START_TEST(states_have_tones)
+TEST_LOOP(states_have_tones, 0, COUNT_OF(states))
 {
     ck_assert_int_eq(ctl_tone_of_state(span_from_text(states[_i].text)), states[_i].tone);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ctl_table");
-    TCase *tests = tcase_create("ctl_table");
-    tcase_add_test(tests, columns_are_aligned);
-    tcase_add_loop_test(tests, a_narrow_terminal_gets_what_matters, 0, (int)COUNT_OF(pictures));
-    tcase_add_test(tests, long_texts_of_the_last_column_go_on_below_it);
-    tcase_add_loop_test(tests, states_have_tones, 0, (int)COUNT_OF(states));
-    tcase_add_loop_test(tests, any_wide_column_is_wrapped_or_clipped, 0, (int)COUNT_OF(narrowed));
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

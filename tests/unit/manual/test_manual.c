@@ -2,11 +2,11 @@
 /* test_manual.c - what a table of commands becomes, in four languages that each have characters of their own. */
 #include "manual/manual.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct command_option common[] = {
     { 'o', "output", "KIND", COMMAND_WORD, "table|json", "table or json" },
@@ -50,6 +50,8 @@ tear_down(void)
     written = NULL;
 }
 
+TEST_FIXTURE(NULL, tear_down)
+
 static void
 write_by(void (*write)(const struct manual *manual, FILE *out))
 {
@@ -67,16 +69,15 @@ expect(const char *part)
     ck_assert_msg(strstr(written, part) != NULL, "'%s' is not in:\n%s", part, written);
 }
 
-START_TEST(a_page_has_no_requests_but_its_own)
+TEST(a_page_has_no_requests_but_its_own)
 {
     write_by(manual_write_page);
     expect(".TH MY\\-PROG 1 ");
     expect(".SS see FILE\n.TP\n\\&.hidden files\nare seen, too\n.PP\na\\eb\n");
     expect("\\fB\\-l\\fR, \\fB\\-\\-link\\fR \\fILINK\\fR\n");
 }
-END_TEST
 
-START_TEST(bash_learns_what_each_command_takes)
+TEST(bash_learns_what_each_command_takes)
 {
     write_by(manual_write_bash);
     expect("    'my-prog see')\n        verbs=''\n        options=' --link -l --stop --output -o'\n"
@@ -84,18 +85,16 @@ START_TEST(bash_learns_what_each_command_takes)
            "        arguments='file' ;;\n");
     expect("complete -F _my_prog my-prog\n");
 }
-END_TEST
 
-START_TEST(zsh_gets_help_without_its_own_signs)
+TEST(zsh_gets_help_without_its_own_signs)
 {
     write_by(manual_write_zsh);
     expect("'*'{-l+,--link=}'[only this one \\[it'\\''s the bridge'\\''s\\]\\: a "
            "name]:LINK:_my_prog_names links'");
     expect("'*'{-o+,--output=}'[table or json]:KIND:(table json)'");
 }
-END_TEST
 
-START_TEST(fish_has_a_line_for_each_option)
+TEST(fish_has_a_line_for_each_option)
 {
     write_by(manual_write_fish);
     expect("complete -c my-prog -n '__my_prog_at \"see\"' -l link -s l -x -a '(__my_prog_names "
@@ -103,9 +102,8 @@ START_TEST(fish_has_a_line_for_each_option)
            "'only this one [it\\'s the bridge\\'s]: a name'\n");
     expect("complete -c my-prog -n '__my_prog_at \"see\"' -l stop -d 'the end'\n");
 }
-END_TEST
 
-START_TEST(words_come_one_by_one)
+TEST(words_come_one_by_one)
 {
     size_t size = 0;
     FILE *out = open_memstream(&written, &size);
@@ -113,24 +111,4 @@ START_TEST(words_come_one_by_one)
     manual_write_words("a|bc", out);
     ck_assert_int_eq(fclose(out), 0);
     ck_assert_str_eq(written, "a bc");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("manual");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, NULL, tear_down);
-    tcase_add_test(all, a_page_has_no_requests_but_its_own);
-    tcase_add_test(all, bash_learns_what_each_command_takes);
-    tcase_add_test(all, zsh_gets_help_without_its_own_signs);
-    tcase_add_test(all, fish_has_a_line_for_each_option);
-    tcase_add_test(all, words_come_one_by_one);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

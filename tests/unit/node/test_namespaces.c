@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_namespaces.c - policies of namespaces: what they allow, what is wrong with them, what is noted; and limits of asking. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include "core/json/json_write.h"
 #include "node/discovery/namespaces.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct arena arena;
@@ -34,6 +34,8 @@ tear_down(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static enum message_result
 change(const char *rules, bool applies, struct namespace_verdict *verdict)
 {
@@ -52,7 +54,7 @@ apply(const char *rules)
     ck_assert(verdict.valid);
 }
 
-START_TEST(the_longest_rule_says_who_sees_a_namespace)
+TEST(the_longest_rule_says_who_sees_a_namespace)
 {
     static const struct {
         const char *name;
@@ -85,9 +87,8 @@ START_TEST(the_longest_rule_says_who_sees_a_namespace)
         ck_assert_int_eq(decision.allowed, decision.reason != NAMESPACE_VIEWER_DENIED);
     }
 }
-END_TEST
 
-START_TEST(owners_alone_may_tell_of_a_namespace)
+TEST(owners_alone_may_tell_of_a_namespace)
 {
     ck_assert_int_eq(namespaces_decide_source(&namespaces, SPAN("pay.card"), SPAN("eu")).reason,
         NAMESPACE_POLICY_DISABLED);
@@ -109,9 +110,8 @@ START_TEST(owners_alone_may_tell_of_a_namespace)
         ck_assert_int_eq(decision.allowed, decision.reason != NAMESPACE_OWNER_DENIED);
     }
 }
-END_TEST
 
-START_TEST(what_is_wrong_with_rules_is_said_and_nothing_changes)
+TEST(what_is_wrong_with_rules_is_said_and_nothing_changes)
 {
     static const struct {
         const char *rules;
@@ -151,9 +151,8 @@ START_TEST(what_is_wrong_with_rules_is_said_and_nothing_changes)
         &namespaces, SPAN("kept"), &(struct namespace_viewer){ SPAN("us"), SPAN("") })
                               .rule);
 }
-END_TEST
 
-START_TEST(a_policy_is_written_as_it_was_read)
+TEST(a_policy_is_written_as_it_was_read)
 {
     static const char rule[] = "{\"namespace\":\"x\",\"owners\":[\"a\"],\"visibility\":[\"b\"],"
                                "\"visibility_tenants\":[\"c\"],"
@@ -175,9 +174,8 @@ START_TEST(a_policy_is_written_as_it_was_read)
     ck_assert_msg(span_is(buf_span(&out), want), "%.*s", (int)out.size, (const char *)out.data);
     buf_destroy(&out);
 }
-END_TEST
 
-START_TEST(one_viewer_asks_as_often_as_all_may)
+TEST(one_viewer_asks_as_often_as_all_may)
 {
     const struct namespace_viewer us = { SPAN("us"), SPAN_NONE };
     const struct namespace_viewer eu = { SPAN("eu"), SPAN_NONE };
@@ -207,7 +205,6 @@ START_TEST(one_viewer_asks_as_often_as_all_may)
     }
     ck_assert_uint_eq(namespaces.askers.count, NAMESPACE_ASKERS_MAX);
 }
-END_TEST
 
 static void
 journal_add(struct backlog *journal, struct span json)
@@ -215,7 +212,7 @@ journal_add(struct backlog *journal, struct span json)
     backlog_keep(journal, &(struct backlog_entry){ .message = json, .size = json.size });
 }
 
-START_TEST(a_journal_keeps_the_last_ones)
+TEST(a_journal_keeps_the_last_ones)
 {
     struct backlog journal;
     backlog_init(&journal, &mem, &namespaces.changes.limits);
@@ -240,25 +237,4 @@ START_TEST(a_journal_keeps_the_last_ones)
     ck_assert_uint_eq(journal.count, 1);
     free(large);
     backlog_destroy(&journal);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("namespaces");
-    TCase *tcase = tcase_create("all");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, the_longest_rule_says_who_sees_a_namespace);
-    tcase_add_test(tcase, owners_alone_may_tell_of_a_namespace);
-    tcase_add_test(tcase, what_is_wrong_with_rules_is_said_and_nothing_changes);
-    tcase_add_test(tcase, a_policy_is_written_as_it_was_read);
-    tcase_add_test(tcase, one_viewer_asks_as_often_as_all_may);
-    tcase_add_test(tcase, a_journal_keeps_the_last_ones);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node.c - clients' requests: levels, references, functions of workers, errors, deadlines, caps. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/expect_text.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define ANSWER(r_, u_)                                                                             \
     "{\"r\":" r_ ",\"error\":null,\"u\":\"" u_                                                     \
@@ -72,6 +72,8 @@ tear_down(void)
 {
     rig_stop(&rig);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const struct {
     const char *name;
@@ -155,7 +157,7 @@ static const struct {
         ANSWER("{\"a\":1}", "u1") },
 };
 
-START_TEST(a_request_that_needs_nobody_else_is_answered_at_once)
+TEST(a_request_that_needs_nobody_else_is_answered_at_once)
 {
     for (size_t i = 0; i < COUNT_OF(answers); i++) {
         rig_ask(&rig, CLIENT, answers[i].cmds, "u1");
@@ -164,9 +166,8 @@ START_TEST(a_request_that_needs_nobody_else_is_answered_at_once)
     ck_assert_uint_eq(node_stats(rig.node).requests, COUNT_OF(answers));
     ck_assert_uint_eq(node_stats(rig.node).requests_open, 0);
 }
-END_TEST
 
-START_TEST(an_unknown_role_is_named_and_the_connection_stays)
+TEST(an_unknown_role_is_named_and_the_connection_stays)
 {
     rig_message(&rig, CLIENT, "{\"role\":\"zzz\",\"u\":\"x\"}");
     expect("with u", rig_sent(&rig, CLIENT),
@@ -176,9 +177,8 @@ START_TEST(an_unknown_role_is_named_and_the_connection_stays)
         ERROR(1004, "Invalid RPC request role: zzz", "null", "unknown"));
     ck_assert_ptr_null(rig_find(&rig, ACTION_CLOSE, CLIENT));
 }
-END_TEST
 
-START_TEST(a_function_of_a_worker_gets_the_bytes_that_came)
+TEST(a_function_of_a_worker_gets_the_bytes_that_came)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"x\",\"fun\":\"add\",\"args\":[1.50, \"\\u00e9\"],\"kwargs\":{\"k\": 0}}]",
@@ -196,9 +196,8 @@ START_TEST(a_function_of_a_worker_gets_the_bytes_that_came)
     ck_assert_uint_eq(node_stats(rig.node).requests_open, 0);
     ck_assert_uint_eq(node_stats(rig.node).calls_local, 1);
 }
-END_TEST
 
-START_TEST(a_function_that_raises_fails_the_request_with_its_words)
+TEST(a_function_that_raises_fails_the_request_with_its_words)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"add\",\"args\":[\"y\"]}]", "u2");
     uint64_t ticket = rig_find(&rig, ACTION_EXECUTE, 0)->ticket;
@@ -207,9 +206,8 @@ START_TEST(a_function_that_raises_fails_the_request_with_its_words)
         "answer", rig_sent(&rig, CLIENT), FAILED("TypeError: can only \\\"add\\\" numbers", "u2"));
     ck_assert_uint_eq(node_stats(rig.node).requests_failed, 1);
 }
-END_TEST
 
-START_TEST(a_function_that_takes_too_long_times_the_request_out)
+TEST(a_function_that_takes_too_long_times_the_request_out)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"add\"}]", "u3");
     uint64_t ticket = rig_find(&rig, ACTION_EXECUTE, 0)->ticket;
@@ -221,9 +219,8 @@ START_TEST(a_function_that_takes_too_long_times_the_request_out)
     rig_result(&rig, ticket, "1");
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
-START_TEST(results_travel_from_level_to_level)
+TEST(results_travel_from_level_to_level)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"s1\",\"fun\":\"add\",\"args\":[4]},"
@@ -243,9 +240,8 @@ START_TEST(results_travel_from_level_to_level)
     rig_result(&rig, third->ticket, "[7]");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"s3\":[7],\"s4\":\"six\"}", "u4"));
 }
-END_TEST
 
-START_TEST(commands_of_one_level_run_at_the_same_time_and_end_in_any_order)
+TEST(commands_of_one_level_run_at_the_same_time_and_end_in_any_order)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"a\",\"fun\":\"add\",\"args\":[1]},{\"name\":\"b\",\"fun\":\"add\","
@@ -259,9 +255,8 @@ START_TEST(commands_of_one_level_run_at_the_same_time_and_end_in_any_order)
     rig_result(&rig, first, "10");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"a\":10,\"b\":20,\"c\":3}", "u5"));
 }
-END_TEST
 
-START_TEST(the_first_failure_fails_the_request_once)
+TEST(the_first_failure_fails_the_request_once)
 {
     rig_ask(
         &rig, CLIENT, "[{\"name\":\"a\",\"fun\":\"add\"},{\"name\":\"b\",\"fun\":\"add\"}]", "u6");
@@ -272,9 +267,8 @@ START_TEST(the_first_failure_fails_the_request_once)
     rig_failure(&rig, second, "ValueError", "too late");
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
-START_TEST(a_slow_call_delays_no_other_on_its_connection)
+TEST(a_slow_call_delays_no_other_on_its_connection)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"slow\",\"fun\":\"add\"}]", "slow");
     uint64_t slow = rig_find(&rig, ACTION_EXECUTE, 0)->ticket;
@@ -286,9 +280,8 @@ START_TEST(a_slow_call_delays_no_other_on_its_connection)
     rig_result(&rig, slow, "1");
     expect("slow", rig_sent(&rig, CLIENT), ANSWER("{\"slow\":1}", "slow"));
 }
-END_TEST
 
-START_TEST(who_leaves_mid_call_leaves_nothing_behind)
+TEST(who_leaves_mid_call_leaves_nothing_behind)
 {
     size_t before = node_stats(rig.node).memory_used;
     rig_ask(&rig, CLIENT,
@@ -304,9 +297,8 @@ START_TEST(who_leaves_mid_call_leaves_nothing_behind)
     size_t after = node_stats(rig.node).memory_used;
     ck_assert_msg(after <= before + 4096, "got %zu want %zu", after, before);
 }
-END_TEST
 
-START_TEST(intermediate_results_and_the_summary_have_the_shape_of_the_reference)
+TEST(intermediate_results_and_the_summary_have_the_shape_of_the_reference)
 {
     rig_message(&rig, CLIENT,
         "{\"role\":\"rpc\",\"cmds\":[{\"name\":\"s1\",\"fun\":\"add\",\"args\":[4]},"
@@ -329,9 +321,8 @@ START_TEST(intermediate_results_and_the_summary_have_the_shape_of_the_reference)
         "\"average_level_time_ms\":0.75,\"parallel_commands_executed\":2,"
         "\"cross_cluster_hops\":0}}");
 }
-END_TEST
 
-START_TEST(too_many_open_requests_are_refused_with_advice)
+TEST(too_many_open_requests_are_refused_with_advice)
 {
     for (uint32_t i = 0; i < NODE_REQUESTS_PER_CLIENT_MAX; i++) {
         rig_ask(&rig, CLIENT, "[{\"name\":\"a\",\"fun\":\"add\"}]", "open");
@@ -346,9 +337,8 @@ START_TEST(too_many_open_requests_are_refused_with_advice)
     rig_ask(&rig, OTHER, "[{\"name\":\"a\",\"fun\":\"add\"}]", "other");
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_EXECUTE, 0));
 }
-END_TEST
 
-START_TEST(results_above_what_a_client_takes_fail_the_request)
+TEST(results_above_what_a_client_takes_fail_the_request)
 {
     static char huge[MESSAGE_SIZE_MAX / 2 + 3];
     memset(huge, 'x', sizeof(huge) - 1);
@@ -363,9 +353,8 @@ START_TEST(results_above_what_a_client_takes_fail_the_request)
     expect("answer", rig_sent(&rig, CLIENT),
         FAILED("the results are larger than an answer may be", "u9"));
 }
-END_TEST
 
-START_TEST(arguments_that_grow_too_large_fail_the_request)
+TEST(arguments_that_grow_too_large_fail_the_request)
 {
     static char huge[MESSAGE_SIZE_MAX / 2 + 3];
     memset(huge, 'x', sizeof(huge) - 1);
@@ -379,7 +368,6 @@ START_TEST(arguments_that_grow_too_large_fail_the_request)
     expect("answer", rig_sent(&rig, CLIENT),
         FAILED("the arguments with their references replaced are too large or too deep", "u9"));
 }
-END_TEST
 
 /* Every request that one client may make; how many of them were refused for want of memory. */
 static uint32_t
@@ -398,7 +386,7 @@ ask_all(size_t memory_max)
     return refused;
 }
 
-START_TEST(without_memory_a_request_is_refused_and_the_node_lives_on)
+TEST(without_memory_a_request_is_refused_and_the_node_lives_on)
 {
     /* A little more than a node needs at rest: tables double, so what is too little is found by trying. */
     size_t at_rest = node_stats(rig.node).memory_peak;
@@ -412,9 +400,8 @@ START_TEST(without_memory_a_request_is_refused_and_the_node_lives_on)
     rig_ask(&rig, CLIENT, "[{\"name\":\"e\",\"fun\":\"echo\",\"args\":[1]}]", "e");
     expect("afterwards", rig_sent(&rig, CLIENT), ANSWER("{\"e\":1}", "e"));
 }
-END_TEST
 
-START_TEST(a_function_with_the_name_of_a_command_is_not_offered)
+TEST(a_function_with_the_name_of_a_command_is_not_offered)
 {
     static const struct node_function twice[] = {
         { .identity = { TEXT("echo"), TEXT("echo"), TEXT("3.0.0"), { 3, 0, 0 }, NULL },
@@ -430,9 +417,8 @@ START_TEST(a_function_with_the_name_of_a_command_is_not_offered)
     rig_ask(&rig, CLIENT, "[{\"name\":\"e\",\"fun\":\"echo\",\"args\":[1]}]", "e");
     expect("echo", rig_sent(&rig, CLIENT), ANSWER("{\"e\":1}", "e"));
 }
-END_TEST
 
-START_TEST(a_node_without_memory_is_not_created)
+TEST(a_node_without_memory_is_not_created)
 {
     struct node_config config = rig_config(functions, COUNT_OF(functions));
     struct log log = rig.log;
@@ -443,37 +429,4 @@ START_TEST(a_node_without_memory_is_not_created)
     }
     config.live.memory_max = 0;
     ck_assert_ptr_null(node_create(&config, (struct hash_key){ 1, 2 }, 3, &log));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node");
-    TCase *tests = tcase_create("requests");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, a_request_that_needs_nobody_else_is_answered_at_once);
-    tcase_add_test(tests, an_unknown_role_is_named_and_the_connection_stays);
-    tcase_add_test(tests, a_function_of_a_worker_gets_the_bytes_that_came);
-    tcase_add_test(tests, a_function_that_raises_fails_the_request_with_its_words);
-    tcase_add_test(tests, a_function_that_takes_too_long_times_the_request_out);
-    tcase_add_test(tests, results_travel_from_level_to_level);
-    tcase_add_test(tests, commands_of_one_level_run_at_the_same_time_and_end_in_any_order);
-    tcase_add_test(tests, the_first_failure_fails_the_request_once);
-    tcase_add_test(tests, a_slow_call_delays_no_other_on_its_connection);
-    tcase_add_test(tests, who_leaves_mid_call_leaves_nothing_behind);
-    tcase_add_test(tests, intermediate_results_and_the_summary_have_the_shape_of_the_reference);
-    tcase_add_test(tests, too_many_open_requests_are_refused_with_advice);
-    tcase_add_test(tests, results_above_what_a_client_takes_fail_the_request);
-    tcase_add_test(tests, arguments_that_grow_too_large_fail_the_request);
-    tcase_add_test(tests, without_memory_a_request_is_refused_and_the_node_lives_on);
-    tcase_add_test(tests, a_function_with_the_name_of_a_command_is_not_offered);
-    tcase_add_test(tests, a_node_without_memory_is_not_created);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

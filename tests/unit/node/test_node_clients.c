@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_clients.c - publish and subscribe of clients. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/expect_text.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define SUBSCRIBER 100u
 #define PUBLISHER  101u
@@ -44,6 +44,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 subscribe(uint64_t conn, const char *id, const char *patterns)
 {
@@ -59,7 +61,7 @@ subscribe(uint64_t conn, const char *id, const char *patterns)
     rig_message(&rig, PUBLISHER,                                                                   \
         "{\"role\":\"pubsub-publish\",\"message\":" MESSAGE(topic_, id_) ",\"u\":\"" id_ "\"}")
 
-START_TEST(a_publication_reaches_who_subscribed_to_its_topic)
+TEST(a_publication_reaches_who_subscribed_to_its_topic)
 {
     subscribe(SUBSCRIBER, "s1",
         "[{\"pattern\":\"user.*.login\",\"exact_match\":false},{\"pattern\":\"user.#\"}]");
@@ -72,9 +74,8 @@ START_TEST(a_publication_reaches_who_subscribed_to_its_topic)
     expect("another topic", rig_sent(&rig, SUBSCRIBER), "");
     expect("still acknowledged", rig_sent(&rig, PUBLISHER), ACK("m2"));
 }
-END_TEST
 
-START_TEST(an_exact_pattern_has_no_wildcards)
+TEST(an_exact_pattern_has_no_wildcards)
 {
     subscribe(SUBSCRIBER, "s1", "[{\"pattern\":\"a.*\",\"exact_match\":true}]");
     PUBLISH("a.b", "m1");
@@ -82,9 +83,8 @@ START_TEST(an_exact_pattern_has_no_wildcards)
     PUBLISH("a.*", "m2");
     expect("the text itself", rig_sent(&rig, SUBSCRIBER), NOTIFICATION("a.*", "m2", "s1"));
 }
-END_TEST
 
-START_TEST(the_publisher_hears_itself_before_the_acknowledgement)
+TEST(the_publisher_hears_itself_before_the_acknowledgement)
 {
     subscribe(PUBLISHER, "own", "[{\"pattern\":\"#\"}]");
     PUBLISH("t", "m1");
@@ -92,9 +92,8 @@ START_TEST(the_publisher_hears_itself_before_the_acknowledgement)
     expect("first", rig.actions[0].text, NOTIFICATION("t", "m1", "own"));
     expect("second", rig.actions[1].text, ACK("m1"));
 }
-END_TEST
 
-START_TEST(a_subscription_ends_when_asked_or_with_its_connection)
+TEST(a_subscription_ends_when_asked_or_with_its_connection)
 {
     subscribe(SUBSCRIBER, "s1", "[{\"pattern\":\"#\"}]");
     rig_message(&rig, SUBSCRIBER,
@@ -112,9 +111,8 @@ START_TEST(a_subscription_ends_when_asked_or_with_its_connection)
     PUBLISH("t", "m2");
     expect("gone", rig_sent(&rig, SUBSCRIBER), "");
 }
-END_TEST
 
-START_TEST(a_subscription_made_again_replaces_the_old_one)
+TEST(a_subscription_made_again_replaces_the_old_one)
 {
     subscribe(SUBSCRIBER, "s1", "[{\"pattern\":\"a\"}]");
     subscribe(SUBSCRIBER, "s1", "[{\"pattern\":\"b\"}]");
@@ -123,9 +121,8 @@ START_TEST(a_subscription_made_again_replaces_the_old_one)
     PUBLISH("b", "m2");
     expect("new", rig_sent(&rig, SUBSCRIBER), NOTIFICATION("b", "m2", "s1"));
 }
-END_TEST
 
-START_TEST(who_does_not_read_is_not_notified)
+TEST(who_does_not_read_is_not_notified)
 {
     subscribe(SUBSCRIBER, "s1", "[{\"pattern\":\"#\"}]");
     rig_event(&rig, EVENT_CONGESTED, SUBSCRIBER);
@@ -135,9 +132,8 @@ START_TEST(who_does_not_read_is_not_notified)
     PUBLISH("t", "m2");
     expect("drained", rig_sent(&rig, SUBSCRIBER), NOTIFICATION("t", "m2", "s1"));
 }
-END_TEST
 
-START_TEST(subscriptions_have_a_cap)
+TEST(subscriptions_have_a_cap)
 {
     char id[16];
     for (uint32_t i = 0; i < NODE_SUBSCRIPTIONS_PER_CLIENT_MAX; i++) {
@@ -148,9 +144,8 @@ START_TEST(subscriptions_have_a_cap)
     subscribe(SUBSCRIBER, "more", "[]");
     expect("one more", rig_sent(&rig, SUBSCRIBER), REFUSAL("more", "too many subscriptions"));
 }
-END_TEST
 
-START_TEST(a_malformed_operation_closes_its_connection)
+TEST(a_malformed_operation_closes_its_connection)
 {
     static const struct {
         const char *name;
@@ -166,27 +161,4 @@ START_TEST(a_malformed_operation_closes_its_connection)
         ck_assert_msg(close != NULL, "%s: the connection stays", rows[i].name);
         ck_assert_uint_eq(close->code, 1007);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_clients");
-    TCase *tests = tcase_create("pubsub");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_publication_reaches_who_subscribed_to_its_topic);
-    tcase_add_test(tests, an_exact_pattern_has_no_wildcards);
-    tcase_add_test(tests, the_publisher_hears_itself_before_the_acknowledgement);
-    tcase_add_test(tests, a_subscription_ends_when_asked_or_with_its_connection);
-    tcase_add_test(tests, a_subscription_made_again_replaces_the_old_one);
-    tcase_add_test(tests, who_does_not_read_is_not_notified);
-    tcase_add_test(tests, subscriptions_have_a_cap);
-    tcase_add_test(tests, a_malformed_operation_closes_its_connection);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_describe.c - rpc_describe fetches the specs of which the catalog has only the digest. */
-#include <check.h>
-
 #include "node/commands/describe.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/node_peers.h"
+#include "tests/support/test.h"
 
 enum { CLIENT = 1, SERVER, ABSENT };
 
@@ -32,6 +31,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 answer(void)
 {
@@ -39,7 +40,7 @@ answer(void)
         rig_json("'success':true,'result':{'items':[{" FUNCTION "'spec':{'doc':1}}]}").text);
 }
 
-START_TEST(a_spec_is_fetched_once)
+TEST(a_spec_is_fetched_once)
 {
     answer();
     ASSERT_SENT(CLIENT, "'spec':{'doc':1},'spec_digest':'d1'}],'errors':[]");
@@ -47,9 +48,8 @@ START_TEST(a_spec_is_fetched_once)
     ASSERT_SENT(CLIENT, "'spec':{'doc':1}");
     ck_assert_uint_eq(rig.count, 1);
 }
-END_TEST
 
-START_TEST(a_node_that_does_not_answer_is_named)
+TEST(a_node_that_does_not_answer_is_named)
 {
     rig_wait(&rig, DESCRIBE_TIMEOUT_NS);
     ASSERT_SENT(CLIENT, "'errors':[{'node_id':'ws://n2:1','cluster_id':'c1','error':'timeout'}]");
@@ -57,42 +57,20 @@ START_TEST(a_node_that_does_not_answer_is_named)
     rig_command(&rig, CLIENT, "rpc_describe", "{'node_id':'ws://n3:1'}");
     ASSERT_SENT(CLIENT, "'error':'unreachable'");
 }
-END_TEST
 
-START_TEST(a_client_may_leave_meanwhile)
+TEST(a_client_may_leave_meanwhile)
 {
     rig_event(&rig, EVENT_CLOSED, CLIENT);
     answer();
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
 static const char *const modest[] = { "{'mode':'catalog'}", "{'detail_level':'summary'}",
     "{'max_nodes':0}" };
 
-START_TEST(nobody_is_asked_unless_the_request_wants_it)
+TEST_LOOP(nobody_is_asked_unless_the_request_wants_it, 0, COUNT_OF(modest))
 {
     rig_command(&rig, CLIENT, "rpc_describe", modest[_i]);
     ASSERT_SENT(CLIENT, "'spec_digest':'d1'");
     ck_assert_uint_eq(rig.count, 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_describe");
-    TCase *all = tcase_create("all");
-    tcase_set_timeout(all, 60);
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_spec_is_fetched_once);
-    tcase_add_test(all, a_node_that_does_not_answer_is_named);
-    tcase_add_test(all, a_client_may_leave_meanwhile);
-    tcase_add_loop_test(all, nobody_is_asked_unless_the_request_wants_it, 0, COUNT_OF(modest));
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

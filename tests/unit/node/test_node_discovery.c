@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_discovery.c - watches, owners of namespaces, and summaries. */
-#include <check.h>
-
 #include "tests/support/check_failed.h"
 #include "tests/support/node_peers.h"
+#include "tests/support/test.h"
 
 enum { CLIENT = 1, WATCHER, NEAR, FOREIGN };
 
@@ -37,6 +36,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 watch(const char *topic)
 {
@@ -52,7 +53,7 @@ apply_rule(const char *members)
     ASSERT_SENT(CLIENT, "'applied':true");
 }
 
-START_TEST(a_watcher_hears_of_changes_but_not_of_refreshes)
+TEST(a_watcher_hears_of_changes_but_not_of_refreshes)
 {
     watch(WATCH_TOPIC);
     for (uint32_t round = 0; round < 2; round++) {
@@ -70,9 +71,8 @@ START_TEST(a_watcher_hears_of_changes_but_not_of_refreshes)
     ASSERT_SENT(WATCHER, "'queues_removed':1");
     ASSERT_SENT(WATCHER, "'node_id':'ws://n3:1'}]");
 }
-END_TEST
 
-START_TEST(the_topic_of_a_namespace_has_only_its_changes)
+TEST(the_topic_of_a_namespace_has_only_its_changes)
 {
     watch(WATCH_TOPIC ".*");
     rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.card");
@@ -82,11 +82,10 @@ START_TEST(the_topic_of_a_namespace_has_only_its_changes)
     ASSERT_SENT(WATCHER, "pay.card");
     ASSERT_SENT(WATCHER, "'namespaces':['mail']");
 }
-END_TEST
 
 static const char *const watched[] = { WATCH_TOPIC, WATCH_TOPIC ".pay" };
 
-START_TEST(a_delta_describes_the_node_of_its_functions_once)
+TEST_LOOP(a_delta_describes_the_node_of_its_functions_once, 0, COUNT_OF(watched))
 {
     watch(watched[_i]);
     rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.card");
@@ -94,9 +93,8 @@ START_TEST(a_delta_describes_the_node_of_its_functions_once)
     rig_wait(&rig, 0);
     ASSERT_SENT(WATCHER, "'functions_added':2,'functions_removed':0,'nodes_added':1");
 }
-END_TEST
 
-START_TEST(a_removal_is_never_overtaken_by_its_addition)
+TEST(a_removal_is_never_overtaken_by_its_addition)
 {
     watch(WATCH_TOPIC);
     rig_tell(&rig, NEAR, NEAR, "c1", "topics", "'subscription_id':'s',");
@@ -105,9 +103,8 @@ START_TEST(a_removal_is_never_overtaken_by_its_addition)
     ck_assert_ptr_nonnull(strstr(rig_find(&rig, ACTION_SEND, WATCHER)->text, "\"topics_added\":1"));
     ASSERT_SENT(WATCHER, "'topics_added':0,'topics_removed':1");
 }
-END_TEST
 
-START_TEST(a_watcher_hears_nothing_of_a_hidden_namespace)
+TEST(a_watcher_hears_nothing_of_a_hidden_namespace)
 {
     apply_rule("'visibility':['c2']");
     watch(WATCH_TOPIC ".#");
@@ -117,11 +114,10 @@ START_TEST(a_watcher_hears_nothing_of_a_hidden_namespace)
     ASSERT_SENT(WATCHER, "'topic':'" WATCH_TOPIC "'");
     ASSERT_NOT_SENT(WATCHER, "'pay'");
 }
-END_TEST
 
 static const char *const owners[] = { "'owners':['c2']", "'owners':['c3']" };
 
-START_TEST(another_cluster_advertises_only_what_it_owns)
+TEST_LOOP(another_cluster_advertises_only_what_it_owns, 0, COUNT_OF(owners))
 {
     apply_rule(owners[_i]);
     rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.own");
@@ -133,9 +129,8 @@ START_TEST(another_cluster_advertises_only_what_it_owns)
     ASSERT_SENT(CLIENT, "pay.own");
     ck_assert_uint_eq(rig_count_with(&rig, CLIENT, "pay.card"), _i == 0);
 }
-END_TEST
 
-START_TEST(summaries_are_exported_kept_and_held_down)
+TEST(summaries_are_exported_kept_and_held_down)
 {
     rig_tell(&rig, FOREIGN, FOREIGN, "c2", "topics", "'patterns':['" SUMMARY_TOPIC ".global'],");
     rig_tell_function(&rig, NEAR, NEAR, "c1", "pay.card");
@@ -153,7 +148,6 @@ START_TEST(summaries_are_exported_kept_and_held_down)
     rig_command(&rig, CLIENT, "namespace_status", "{'namespace':'pay'}");
     ASSERT_SENT(CLIENT, "'summaries_exported':4");
 }
-END_TEST
 
 static const struct {
     const char *rule;
@@ -169,7 +163,7 @@ static const struct {
     { "'cutover_windows':[{'starts_at':2,'allow_summaries':true},{'starts_at':1}]", true },
 };
 
-START_TEST(policy_says_what_is_exported)
+TEST_LOOP(policy_says_what_is_exported, 0, COUNT_OF(exports))
 {
     apply_rule(exports[_i].rule);
     watch(SUMMARY_TOPIC ".global");
@@ -177,9 +171,8 @@ START_TEST(policy_says_what_is_exported)
     rig_wait(&rig, SEC_NS);
     ck_assert_uint_eq(rig_count_with(&rig, WATCHER, "pay.card"), exports[_i].exported);
 }
-END_TEST
 
-START_TEST(a_resolver_keeps_what_a_cluster_says_of_itself_for_its_ttl)
+TEST(a_resolver_keeps_what_a_cluster_says_of_itself_for_its_ttl)
 {
     rig_tell(&rig, FOREIGN, FOREIGN, "c2", "nodes", "");
     rig_relay(&rig, FOREIGN, SUMMARY_TOPIC ".region",
@@ -193,30 +186,4 @@ START_TEST(a_resolver_keeps_what_a_cluster_says_of_itself_for_its_ttl)
     rig_wait(&rig, 3 * SEC_NS);
     rig_command(&rig, CLIENT, "summary_query", "{'scope':'region'}");
     ASSERT_SENT(CLIENT, "'items':[]");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_discovery");
-    TCase *all = tcase_create("all");
-    tcase_set_timeout(all, 60);
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_watcher_hears_of_changes_but_not_of_refreshes);
-    tcase_add_test(all, the_topic_of_a_namespace_has_only_its_changes);
-    tcase_add_test(all, a_removal_is_never_overtaken_by_its_addition);
-    tcase_add_test(all, a_watcher_hears_nothing_of_a_hidden_namespace);
-    tcase_add_loop_test(all, another_cluster_advertises_only_what_it_owns, 0, COUNT_OF(owners));
-    tcase_add_test(all, summaries_are_exported_kept_and_held_down);
-    tcase_add_loop_test(all, policy_says_what_is_exported, 0, COUNT_OF(exports));
-    tcase_add_test(all, a_resolver_keeps_what_a_cluster_says_of_itself_for_its_ttl);
-    tcase_add_loop_test(
-        all, a_delta_describes_the_node_of_its_functions_once, 0, COUNT_OF(watched));
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_extensions.c - what our own members do among themselves: exact calls, deadlines, balancing, restarts. */
-#include <check.h>
-
 #include "node/node_state.h"
 #include "tests/support/node_members.h"
+#include "tests/support/test.h"
 
 #define CLIENT 9u
 
@@ -86,7 +85,9 @@ tear_down(void)
     rig_stop(&rig);
 }
 
-START_TEST(exact_match_is_preferred_also_while_stopping)
+TEST_FIXTURE(set_up, tear_down)
+
+TEST_LOOP(exact_match_is_preferred_also_while_stopping, 0, 2)
 {
     if (_i == 1) {
         rig_event(&rig, EVENT_STOP, 0);
@@ -97,9 +98,8 @@ START_TEST(exact_match_is_preferred_also_while_stopping)
     ck_assert_uint_eq(executed()->worker, 2);
     ck_assert(span_is(executed()->execution->federation, "eu"));
 }
-END_TEST
 
-START_TEST(bridge_gets_neither_a_twin_nor_another_node)
+TEST_LOOP(bridge_gets_neither_a_twin_nor_another_node, 0, 2)
 {
     rig_member(&rig, 2, _i == 0 ? KIND_CURRENT : KIND_RELEASED, "g");
     make_bridge(2);
@@ -114,9 +114,8 @@ START_TEST(bridge_gets_neither_a_twin_nor_another_node)
     call_twin(1, "");
     ck_assert_uint_eq(executed()->worker, 1);
 }
-END_TEST
 
-START_TEST(only_its_caller_cancels_a_call)
+TEST_LOOP(only_its_caller_cancels_a_call, 0, 2)
 {
     rig_member(&rig, 2, KIND_CURRENT, "g");
     call_twin(1, "");
@@ -132,9 +131,8 @@ START_TEST(only_its_caller_cancels_a_call)
     rig_result(&rig, ticket, "1");
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
-START_TEST(client_that_leaves_cancels_only_where_that_is_supported)
+TEST(client_that_leaves_cancels_only_where_that_is_supported)
 {
     rig_member(&rig, 2, KIND_RELEASED, "f");
     (void)call_goes_to(1);
@@ -143,9 +141,8 @@ START_TEST(client_that_leaves_cancels_only_where_that_is_supported)
     ASSERT_SENT(1, FABRIC_TOPIC_CANCEL);
     ASSERT_NOT_SENT(2, FABRIC_TOPIC_CANCEL);
 }
-END_TEST
 
-START_TEST(call_has_the_time_that_its_caller_names)
+TEST_LOOP(call_has_the_time_that_its_caller_names, 0, 2)
 {
     call_twin(1, _i == 0 ? "'timeout_ms':2000" : "'timeout_ms':50000");
     rig_wait(&rig, (_i == 0 ? 2 : 50) * SEC_NS - 1);
@@ -153,9 +150,8 @@ START_TEST(call_has_the_time_that_its_caller_names)
     rig_wait(&rig, 1);
     ck_assert_ptr_nonnull(rig.node->actions.cancellations);
 }
-END_TEST
 
-START_TEST(only_the_called_node_extends_a_request)
+TEST_LOOP(only_the_called_node_extends_a_request, 0, 2)
 {
     char id[64];
     rig_member(&rig, 2, KIND_CURRENT, "g");
@@ -167,9 +163,8 @@ START_TEST(only_the_called_node_extends_a_request)
     rig_answer(&rig, 1, &call, "'success':true,'result':7");
     ck_assert_uint_eq(rig_count_with(&rig, CLIENT, "{'r':7}"), _i == 0);
 }
-END_TEST
 
-START_TEST(equal_nodes_take_turns_and_a_busy_one_is_spared)
+TEST(equal_nodes_take_turns_and_a_busy_one_is_spared)
 {
     rig_member(&rig, 2, KIND_CURRENT, "f");
     rig_member(&rig, 3, KIND_RELEASED, "f");
@@ -179,9 +174,8 @@ START_TEST(equal_nodes_take_turns_and_a_busy_one_is_spared)
         rig_answer(&rig, 2 + i % 2, &call, "'success':true,'result':7");
     }
 }
-END_TEST
 
-START_TEST(node_whose_worker_is_down_is_the_last_choice)
+TEST(node_whose_worker_is_down_is_the_last_choice)
 {
     rig_status(&rig, 1, 1, "i", "'mpreg_bridge':{'unavailable':['f']}");
     (void)call_goes_to(1);
@@ -196,9 +190,8 @@ START_TEST(node_whose_worker_is_down_is_the_last_choice)
     rig_status(&rig, 1, 1, "i", "'mpreg_bridge':{'unavailable':['other']}");
     (void)call_goes_to(1);
 }
-END_TEST
 
-START_TEST(fallback_offer_gets_only_calls_for_its_federation)
+TEST(fallback_offer_gets_only_calls_for_its_federation)
 {
     rig_member(&rig, 2, KIND_CURRENT, "g");
     rig_tell(&rig, 2, 2, RIG_CLUSTER, "functions",
@@ -209,9 +202,8 @@ START_TEST(fallback_offer_gets_only_calls_for_its_federation)
     rig_ask(&rig, CLIENT, rig_json("[{'name':'r','fun':'f','target_cluster':'eu'}]").text, "u");
     ASSERT_SENT(2, "'target_federation':'eu'");
 }
-END_TEST
 
-START_TEST(bridges_are_asked_in_turn_for_a_target_federation)
+TEST(bridges_are_asked_in_turn_for_a_target_federation)
 {
     rig_member(&rig, 2, KIND_CURRENT, "g");
     make_bridge(1);
@@ -226,7 +218,6 @@ START_TEST(bridges_are_asked_in_turn_for_a_target_federation)
     }
     ASSERT_SENT(CLIENT, "Command not found: q");
 }
-END_TEST
 
 static void
 ask_for_target(void)
@@ -235,7 +226,7 @@ ask_for_target(void)
         rig_json("[{'name':'r','fun':'q','args':[4],'target_cluster':'eu'}]").text, "u");
 }
 
-START_TEST(bridge_that_stops_is_not_asked_for_a_target_federation)
+TEST(bridge_that_stops_is_not_asked_for_a_target_federation)
 {
     rig_member(&rig, 2, KIND_CURRENT, "g");
     make_bridge(1);
@@ -244,7 +235,6 @@ START_TEST(bridge_that_stops_is_not_asked_for_a_target_federation)
     ask_for_target();
     ASSERT_SENT(2, "'target_federation':'eu'");
 }
-END_TEST
 
 /* Bridge 1 shows an import of q from eu. Bridge 2 shows none. */
 static void
@@ -258,7 +248,7 @@ show_import_at_first_bridge(void)
         "'tags':['mpreg-bridge:fallback','mpreg-bridge:origin=eu'],");
 }
 
-START_TEST(other_bridges_are_asked_when_a_shown_import_is_gone)
+TEST(other_bridges_are_asked_when_a_shown_import_is_gone)
 {
     show_import_at_first_bridge();
     ask_for_target();
@@ -270,9 +260,8 @@ START_TEST(other_bridges_are_asked_when_a_shown_import_is_gone)
     }
     ASSERT_SENT(2, "'args':[4]");
 }
-END_TEST
 
-START_TEST(silent_bridge_gets_the_call_when_no_other_has_the_function)
+TEST(silent_bridge_gets_the_call_when_no_other_has_the_function)
 {
     show_import_at_first_bridge();
     rig_wait(&rig, 20 * SEC_NS);
@@ -282,9 +271,8 @@ START_TEST(silent_bridge_gets_the_call_when_no_other_has_the_function)
     rig_answer(&rig, 2, &call, "'success':false,'error':{'code':1001}");
     ASSERT_SENT(1, "'args':[4]");
 }
-END_TEST
 
-START_TEST(call_for_a_target_federation_waits_for_the_only_bridge)
+TEST(call_for_a_target_federation_waits_for_the_only_bridge)
 {
     make_bridge(1);
     rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 2000);
@@ -292,9 +280,8 @@ START_TEST(call_for_a_target_federation_waits_for_the_only_bridge)
     ck_assert_uint_eq(rig.count, 0);
     ck_assert_uint_eq(node_stats(rig.node).calls_held, 1);
 }
-END_TEST
 
-START_TEST(outage_at_one_bridge_is_not_hidden_by_one_without_the_function)
+TEST(outage_at_one_bridge_is_not_hidden_by_one_without_the_function)
 {
     rig_member(&rig, 2, KIND_CURRENT, "g");
     make_bridge(1);
@@ -307,27 +294,24 @@ START_TEST(outage_at_one_bridge_is_not_hidden_by_one_without_the_function)
     rig_answer(&rig, 2, &call, "'success':false,'error':{'code':1001}");
     ASSERT_SENT(CLIENT, "'code':2002");
 }
-END_TEST
 
-START_TEST(reference_to_itself_is_found_at_each_offset)
+TEST(reference_to_itself_is_found_at_each_offset)
 {
     for (int offset = 0; offset < 40; offset++) {
         rig_command(&rig, CLIENT, "echo", rig_json("%*s'r'%*s", offset, "", 39 - offset, "").text);
         ASSERT_SENT(CLIENT, "CycleError");
     }
 }
-END_TEST
 
-START_TEST(cluster_map_sends_no_client_to_a_bridge)
+TEST(cluster_map_sends_no_client_to_a_bridge)
 {
     make_bridge(1);
     rig_command(&rig, CLIENT, "cluster_map", "");
     ASSERT_SENT(CLIENT, "'node_id':'ws://n1:1'");
     ASSERT_NOT_SENT(CLIENT, "'advertised_urls':['ws://n1:1']");
 }
-END_TEST
 
-START_TEST(only_a_call_that_did_not_run_goes_elsewhere)
+TEST_LOOP(only_a_call_that_did_not_run_goes_elsewhere, 0, COUNT_OF(errors))
 {
     rig_member(&rig, 2, KIND_CURRENT, "f");
     const struct rig_json call = call_goes_to(1);
@@ -335,9 +319,8 @@ START_TEST(only_a_call_that_did_not_run_goes_elsewhere)
     ck_assert_uint_eq(rig.count, 1);
     ASSERT_SENT(errors[_i].rerouted ? 2 : CLIENT, errors[_i].rerouted ? "'args':[1]" : "'error':'");
 }
-END_TEST
 
-START_TEST(node_leaves_when_its_peers_have_confirmed)
+TEST_LOOP(node_leaves_when_its_peers_have_confirmed, 0, 2)
 {
     rig_event(&rig, EVENT_STOP, 0);
     ASSERT_SENT(1, FABRIC_TOPIC_STOPPING);
@@ -349,9 +332,8 @@ START_TEST(node_leaves_when_its_peers_have_confirmed)
     }
     ASSERT_SENT(1, "GOODBYE");
 }
-END_TEST
 
-START_TEST(close_does_not_overtake_the_last_answers)
+TEST(close_does_not_overtake_the_last_answers)
 {
     rig_wait(&rig, 0);
     rig_dialed(&rig, rig_dial_ticket(&rig), 2, "a");
@@ -363,7 +345,6 @@ START_TEST(close_does_not_overtake_the_last_answers)
     rig_event(&rig, EVENT_CLOSED, 2);
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 1), 1);
 }
-END_TEST
 
 static void
 publish(int payload)
@@ -375,7 +356,7 @@ publish(int payload)
 }
 
 /* In row 0 the bridge returns, and in row 1 its grace ends. */
-START_TEST(publications_wait_for_a_restarting_bridge_once_it_has_asked)
+TEST_LOOP(publications_wait_for_a_restarting_bridge_once_it_has_asked, 0, 2)
 {
     rig_tell(&rig, 1, 1, RIG_CLUSTER, "topics",
         "'subscription_id':'mpreg-bridge:ws://n1:1/exports','patterns':['a'],");
@@ -400,9 +381,8 @@ START_TEST(publications_wait_for_a_restarting_bridge_once_it_has_asked)
     ASSERT_SENT(1, "'payload':72");
     ASSERT_SENT(1, "'payload':73");
 }
-END_TEST
 
-START_TEST(calls_wait_for_an_announced_restart)
+TEST_LOOP(calls_wait_for_an_announced_restart, 0, 2)
 {
     rig_notice(&rig, 1, FABRIC_TOPIC_STOPPING, "stop", 10000);
     ASSERT_SENT(1, FABRIC_TOPIC_CONFIRM);
@@ -423,9 +403,8 @@ START_TEST(calls_wait_for_an_announced_restart)
         ASSERT_SENT(CLIENT, "announced a restart and has not returned");
     }
 }
-END_TEST
 
-START_TEST(held_call_goes_to_a_member_as_soon_as_it_offers_the_function)
+TEST(held_call_goes_to_a_member_as_soon_as_it_offers_the_function)
 {
     rig_event(&rig, EVENT_ACCEPTED, 2);
     rig_status(&rig, 2, 2, "i", KIND_CURRENT);
@@ -435,9 +414,8 @@ START_TEST(held_call_goes_to_a_member_as_soon_as_it_offers_the_function)
     rig_tell_function(&rig, 2, 2, RIG_CLUSTER, "f");
     ASSERT_SENT(2, "'args':[8]");
 }
-END_TEST
 
-START_TEST(only_who_answers_at_its_url_replaces_a_silent_node)
+TEST_LOOP(only_who_answers_at_its_url_replaces_a_silent_node, 0, 2)
 {
     restart_with_seed("ws://n1:1");
     rig_dialed(&rig, rig_dial_ticket(&rig), 1, "a");
@@ -450,9 +428,8 @@ START_TEST(only_who_answers_at_its_url_replaces_a_silent_node)
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 1), _i == 0);
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 3), _i == 1);
 }
-END_TEST
 
-START_TEST(node_that_its_seed_names_dials_all_other_addresses)
+TEST(node_that_its_seed_names_dials_all_other_addresses)
 {
     restart_with_seed("ws://all:1");
     rig_dialed(&rig, rig_dial_ticket(&rig), 1, "10.0.0.1:1");
@@ -473,45 +450,4 @@ START_TEST(node_that_its_seed_names_dials_all_other_addresses)
     ck_assert_uint_eq(rig_count(&rig, ACTION_DIAL, 0), 0);
     ck_assert_uint_eq(node_stats(rig.node).member.connections_by_state[PEER_UP], 2);
     ck_assert_uint_eq(node_stats(rig.node).member.isolation[ISOLATION_OWN_URL], 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_extensions");
-    TCase *tests = tcase_create("extensions");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, exact_match_is_preferred_also_while_stopping, 0, 2);
-    tcase_add_loop_test(tests, bridge_gets_neither_a_twin_nor_another_node, 0, 2);
-    tcase_add_loop_test(tests, only_its_caller_cancels_a_call, 0, 2);
-    tcase_add_test(tests, client_that_leaves_cancels_only_where_that_is_supported);
-    tcase_add_loop_test(tests, call_has_the_time_that_its_caller_names, 0, 2);
-    tcase_add_loop_test(tests, only_the_called_node_extends_a_request, 0, 2);
-    tcase_add_test(tests, equal_nodes_take_turns_and_a_busy_one_is_spared);
-    tcase_add_test(tests, node_whose_worker_is_down_is_the_last_choice);
-    tcase_add_test(tests, fallback_offer_gets_only_calls_for_its_federation);
-    tcase_add_test(tests, bridges_are_asked_in_turn_for_a_target_federation);
-    tcase_add_test(tests, outage_at_one_bridge_is_not_hidden_by_one_without_the_function);
-    tcase_add_test(tests, bridge_that_stops_is_not_asked_for_a_target_federation);
-    tcase_add_test(tests, other_bridges_are_asked_when_a_shown_import_is_gone);
-    tcase_add_test(tests, silent_bridge_gets_the_call_when_no_other_has_the_function);
-    tcase_add_test(tests, call_for_a_target_federation_waits_for_the_only_bridge);
-    tcase_add_test(tests, reference_to_itself_is_found_at_each_offset);
-    tcase_add_test(tests, cluster_map_sends_no_client_to_a_bridge);
-    tcase_add_loop_test(tests, only_a_call_that_did_not_run_goes_elsewhere, 0, COUNT_OF(errors));
-    tcase_add_loop_test(tests, node_leaves_when_its_peers_have_confirmed, 0, 2);
-    tcase_add_test(tests, close_does_not_overtake_the_last_answers);
-    tcase_add_loop_test(tests, publications_wait_for_a_restarting_bridge_once_it_has_asked, 0, 2);
-    tcase_add_loop_test(tests, calls_wait_for_an_announced_restart, 0, 2);
-    tcase_add_test(tests, held_call_goes_to_a_member_as_soon_as_it_offers_the_function);
-    tcase_add_loop_test(tests, only_who_answers_at_its_url_replaces_a_silent_node, 0, 2);
-    tcase_add_test(tests, node_that_its_seed_names_dials_all_other_addresses);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,7 +3,6 @@
  * test_node_extremes.c - what real neighbours and clients may send, and how far one of them can go: one call, or one
  * entry of gossip, is refused, and nobody else notices.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/expect_text.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 /* The reference's encoder writes so many containers in each other. */
 #define REFERENCE_DEPTH 254u
@@ -43,6 +43,8 @@ tear_down(void)
     buf_destroy(&text);
     rig_stop(&rig);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* "[[...]]" */
 static void
@@ -111,7 +113,7 @@ ask_with_args(const char *function, uint32_t depth)
     hear(CLIENT);
 }
 
-START_TEST(arguments_may_be_as_deep_as_any_client_writes_them)
+TEST(arguments_may_be_as_deep_as_any_client_writes_them)
 {
     const uint32_t depths[] = { 63, REFERENCE_DEPTH, JSON_DEPTH_MAX };
     for (size_t i = 0; i < COUNT_OF(depths); i++) {
@@ -125,7 +127,6 @@ START_TEST(arguments_may_be_as_deep_as_any_client_writes_them)
     ask_with_args("far", 100000);
     expect_refusal("far deeper", "too-deep");
 }
-END_TEST
 
 /* The request that `far` got, kept over the next steps. */
 static const char *
@@ -155,7 +156,7 @@ respond(const char *request, const char *result, uint32_t depth)
     hear(PEER);
 }
 
-START_TEST(results_may_be_as_deep_as_any_server_writes_them)
+TEST(results_may_be_as_deep_as_any_server_writes_them)
 {
     const uint32_t depths[] = { 100, REFERENCE_DEPTH, JSON_DEPTH_MAX };
     for (size_t i = 0; i < COUNT_OF(depths); i++) {
@@ -169,10 +170,9 @@ START_TEST(results_may_be_as_deep_as_any_server_writes_them)
     expect_service("deeper", CLIENT);
     expect_service("the other end", PEER);
 }
-END_TEST
 
 /* Its receiver would drop the connection, and every other call on it. */
-START_TEST(numbers_that_no_server_reads_are_not_passed_on)
+TEST(numbers_that_no_server_reads_are_not_passed_on)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\",\"args\":[1e400]}]", "u1");
     ck_assert_ptr_null(rig_find(&rig, ACTION_SEND, PEER));
@@ -185,9 +185,8 @@ START_TEST(numbers_that_no_server_reads_are_not_passed_on)
     expect_part("no number", rig_sent(&rig, CLIENT), "not JSON");
     expect_service("the other end", PEER);
 }
-END_TEST
 
-START_TEST(a_request_may_have_many_commands)
+TEST(a_request_may_have_many_commands)
 {
     buf_add_text(&text, "{\"role\":\"rpc\",\"u\":\"u1\",\"cmds\":[");
     add_items("{\"name\":\"a\",\"fun\":\"echo\",\"args\":[1]}", COMMANDS_MAX);
@@ -200,9 +199,8 @@ START_TEST(a_request_may_have_many_commands)
     hear(CLIENT);
     expect_refusal("one more", "cmds: too_large");
 }
-END_TEST
 
-START_TEST(a_call_may_want_many_resources)
+TEST(a_call_may_want_many_resources)
 {
     const uint32_t counts[] = { 65, CLUSTER_LIST_COUNT_MAX, CLUSTER_LIST_COUNT_MAX + 1 };
     for (size_t i = 0; i < COUNT_OF(counts); i++) {
@@ -218,10 +216,9 @@ START_TEST(a_call_may_want_many_resources)
         }
     }
 }
-END_TEST
 
 /* Nothing is decided by what a STATUS lists. */
-START_TEST(a_node_with_more_of_anything_than_we_show_can_join)
+TEST(a_node_with_more_of_anything_than_we_show_can_join)
 {
     const char *const lists[] = { "funs", "locs", "advertised_urls" };
     for (size_t i = 0; i < COUNT_OF(lists); i++) {
@@ -243,7 +240,6 @@ START_TEST(a_node_with_more_of_anything_than_we_show_can_join)
     ck_assert_uint_eq(
         node_stats(rig.node).member.connections_by_state[PEER_UP], 1 + COUNT_OF(lists));
 }
-END_TEST
 
 static void
 add_function(const char *name, uint32_t tag_count)
@@ -258,7 +254,7 @@ add_function(const char *name, uint32_t tag_count)
     buf_add_text(&text, "]}");
 }
 
-START_TEST(a_function_with_too_many_tags_takes_no_other_along)
+TEST(a_function_with_too_many_tags_takes_no_other_along)
 {
     buf_add_text(&text,
         "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"m\",\"message_type\":"
@@ -277,9 +273,8 @@ START_TEST(a_function_with_too_many_tags_takes_no_other_along)
     ck_assert_uint_eq(node_stats(rig.node).member.rejects[PRUNE_LIMIT_EXCEEDED], 1);
     expect_service("the other end", PEER);
 }
-END_TEST
 
-START_TEST(a_subscription_that_goes_too_far_is_refused_with_a_reason)
+TEST(a_subscription_that_goes_too_far_is_refused_with_a_reason)
 {
     buf_add_text(&text, "{\"role\":\"pubsub-subscribe\",\"u\":\"u1\",\"subscription\":{"
                         "\"subscription_id\":\"s\",\"subscriber\":\"s\",\"created_at\":1,"
@@ -292,27 +287,4 @@ START_TEST(a_subscription_that_goes_too_far_is_refused_with_a_reason)
         "request "
         "cannot be read: patterns: too_large\",\"u\":\"ack_u1\"}");
     expect_service("the client", CLIENT);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_extremes");
-    TCase *tests = tcase_create("extremes");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, arguments_may_be_as_deep_as_any_client_writes_them);
-    tcase_add_test(tests, results_may_be_as_deep_as_any_server_writes_them);
-    tcase_add_test(tests, numbers_that_no_server_reads_are_not_passed_on);
-    tcase_add_test(tests, a_request_may_have_many_commands);
-    tcase_add_test(tests, a_call_may_want_many_resources);
-    tcase_add_test(tests, a_node_with_more_of_anything_than_we_show_can_join);
-    tcase_add_test(tests, a_function_with_too_many_tags_takes_no_other_along);
-    tcase_add_test(tests, a_subscription_that_goes_too_far_is_refused_with_a_reason);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_forward.c - calls into other clusters, and calls that the node forwards for others. */
-#include <check.h>
-
 #include "tests/support/check_failed.h"
 #include "tests/support/node_peers.h"
+#include "tests/support/test.h"
 
 enum { CLIENT = 1, CALLER, NEAR, FOREIGN, DISTANT, STRANGER, SIDE };
 
@@ -32,6 +31,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 call(uint32_t conn, const char *function, const char *headers)
 {
@@ -42,7 +43,7 @@ call(uint32_t conn, const char *function, const char *headers)
         function, conn, headers);
 }
 
-START_TEST(a_call_into_another_cluster_names_that_cluster)
+TEST(a_call_into_another_cluster_names_that_cluster)
 {
     rig_command(&rig, CLIENT, "foreign", "1");
     ASSERT_SENT(FOREIGN, "'target_cluster':'c2','target_node':'ws://n4:1'");
@@ -53,9 +54,8 @@ START_TEST(a_call_into_another_cluster_names_that_cluster)
         &rig, FOREIGN, "ws://n5:1", rig_sent(&rig, FOREIGN), "\"success\":true,\"result\":7");
     ASSERT_SENT(CLIENT, "{'r':7}");
 }
-END_TEST
 
-START_TEST(an_advertisement_travels_as_far_as_a_call)
+TEST(an_advertisement_travels_as_far_as_a_call)
 {
     struct node_config config = rig.config;
     config.member.hops_max = 16;
@@ -64,14 +64,13 @@ START_TEST(an_advertisement_travels_as_far_as_a_call)
     rig_join(&rig, FOREIGN, "c2");
     ASSERT_SENT(FOREIGN, "'ttl':15,'hop_count':0,'max_hops':15");
 }
-END_TEST
 
 static const char *const outcomes[] = {
     "\"success\":true,\"result\":[2.50]",
     "\"success\":false,\"result\":null,\"error\":{\"error\":\"kaboom\"}",
 };
 
-START_TEST(a_forwarded_call_keeps_its_path_and_its_answer_returns)
+TEST_LOOP(a_forwarded_call_keeps_its_path_and_its_answer_returns, 0, COUNT_OF(outcomes))
 {
     call(CALLER, "distant", FROM_CALLER ",'hop_budget':3");
     ASSERT_SENT(FOREIGN, "'args':[1.50]");
@@ -82,7 +81,6 @@ START_TEST(a_forwarded_call_keeps_its_path_and_its_answer_returns)
     ASSERT_SENT(CALLER, outcomes[_i]);
     ck_assert_uint_eq(node_stats(rig.node).forwards[FORWARD_SENT], 1);
 }
-END_TEST
 
 static const struct {
     enum forward_result result;
@@ -102,7 +100,7 @@ static const struct {
     { FORWARD_CONGESTED, "near", FROM_CALLER, "'next_hop_congested'" },
 };
 
-START_TEST(a_call_that_cannot_go_on_is_answered_at_once)
+TEST_LOOP(a_call_that_cannot_go_on_is_answered_at_once, 0, COUNT_OF(refusals))
 {
     rig_event(&rig, EVENT_CONGESTED, NEAR);
     call(CALLER, refusals[_i].function, refusals[_i].headers);
@@ -110,18 +108,16 @@ START_TEST(a_call_that_cannot_go_on_is_answered_at_once)
     ck_assert_uint_eq(rig.count, 1);
     ck_assert_uint_eq(node_stats(rig.node).forwards[refusals[_i].result], 1);
 }
-END_TEST
 
 static const char *const disguises[] = { "'source_cluster':'c1'", "'source_cluster':null" };
 
-START_TEST(a_foreign_call_stays_foreign_whatever_it_claims)
+TEST_LOOP(a_foreign_call_stays_foreign_whatever_it_claims, 0, COUNT_OF(disguises))
 {
     call(FOREIGN, "near", disguises[_i]);
     ASSERT_SENT(NEAR, "'source_cluster':'c2'");
 }
-END_TEST
 
-START_TEST(a_bridge_is_never_the_way_to_another_node)
+TEST(a_bridge_is_never_the_way_to_another_node)
 {
     rig_tell_function(&rig, NEAR, STRANGER, "c1", "hidden");
     call(CALLER, "hidden", FROM_CALLER);
@@ -130,17 +126,15 @@ START_TEST(a_bridge_is_never_the_way_to_another_node)
     call(CALLER, "hidden", FROM_CALLER);
     ASSERT_SENT(CALLER, "no_fabric_path");
 }
-END_TEST
 
-START_TEST(the_caller_hears_when_the_next_node_is_lost)
+TEST(the_caller_hears_when_the_next_node_is_lost)
 {
     call(CALLER, "near", FROM_CALLER);
     rig_event(&rig, EVENT_CLOSED, NEAR);
     ASSERT_SENT(CALLER, "fabric_forward_failed");
 }
-END_TEST
 
-START_TEST(a_forwarded_call_without_an_answer_is_forgotten)
+TEST(a_forwarded_call_without_an_answer_is_forgotten)
 {
     call(CALLER, "near", FROM_CALLER);
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 1);
@@ -148,9 +142,8 @@ START_TEST(a_forwarded_call_without_an_answer_is_forgotten)
     ASSERT_NOT_SENT(CALLER, "rpc-response");
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 0);
 }
-END_TEST
 
-START_TEST(a_call_too_large_for_the_next_connection_is_refused)
+TEST(a_call_too_large_for_the_next_connection_is_refused)
 {
     const struct rig_json head = rig_json(
         "{'role':'fabric-message','payload':{'message_id':'q','topic':'t','message_type':'rpc',"
@@ -163,9 +156,8 @@ START_TEST(a_call_too_large_for_the_next_connection_is_refused)
     ck_assert_uint_eq(node_stats(rig.node).forwards[FORWARD_TOO_LARGE], 1);
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 0);
 }
-END_TEST
 
-START_TEST(one_call_too_many_is_refused)
+TEST(one_call_too_many_is_refused)
 {
     rig_command(&rig, CLIENT, "near", "1");
     for (uint32_t i = 0; i < CALLS_IN_FLIGHT_MAX; i++) {
@@ -174,7 +166,6 @@ START_TEST(one_call_too_many_is_refused)
     ASSERT_SENT(CALLER, "'reason':'too_many_calls'");
     ck_assert_uint_eq(node_stats(rig.node).forwards[FORWARD_OVERLOADED], 1);
 }
-END_TEST
 
 /* Answers that return by another path. */
 
@@ -202,7 +193,7 @@ id_sent(uint32_t conn)
     return id;
 }
 
-START_TEST(a_call_outlives_the_node_that_forwarded_it)
+TEST(a_call_outlives_the_node_that_forwarded_it)
 {
     rig_join(&rig, SIDE, "c4");
     rig_command(&rig, CLIENT, "distant", "1");
@@ -212,28 +203,25 @@ START_TEST(a_call_outlives_the_node_that_forwarded_it)
     answer(SIDE, id.text, TO_US, BY_SIDE);
     ASSERT_SENT(CLIENT, "{'r':7.50}");
 }
-END_TEST
 
-START_TEST(without_another_path_the_call_fails_at_once)
+TEST(without_another_path_the_call_fails_at_once)
 {
     rig_command(&rig, CLIENT, "distant", "1");
     rig_event(&rig, EVENT_CLOSED, FOREIGN);
     ASSERT_SENT(CLIENT, "'error':{");
 }
-END_TEST
 
-START_TEST(the_path_of_a_call_is_no_other_path)
+TEST(the_path_of_a_call_is_no_other_path)
 {
     rig_join(&rig, SIDE, "c4");
     call(SIDE, "distant", "'source_cluster':'c4','routing_path':['ws://n7:1']");
     rig_event(&rig, EVENT_CLOSED, FOREIGN);
     ASSERT_SENT(SIDE, "ConnectionLost");
 }
-END_TEST
 
 static const char *const seen_calls[] = { "foreign", "distant" };
 
-START_TEST(one_id_does_not_reveal_the_next)
+TEST_LOOP(one_id_does_not_reveal_the_next, 0, COUNT_OF(seen_calls))
 {
     rig_join(&rig, SIDE, "c4");
     rig_command(&rig, CLIENT, seen_calls[_i], "1");
@@ -244,9 +232,8 @@ START_TEST(one_id_does_not_reveal_the_next)
     ck_assert_uint_eq(rig.count, 0);
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 2);
 }
-END_TEST
 
-START_TEST(only_the_called_neighbour_answers_for_itself)
+TEST(only_the_called_neighbour_answers_for_itself)
 {
     rig_join(&rig, SIDE, "c4");
     call(CALLER, "foreign", FROM_CALLER);
@@ -254,9 +241,8 @@ START_TEST(only_the_called_neighbour_answers_for_itself)
     ck_assert_uint_eq(rig.count, 0);
     ck_assert_uint_eq(node_stats(rig.node).member.isolation[ISOLATION_FORGED_SENDER], 1);
 }
-END_TEST
 
-START_TEST(a_forwarded_call_keeps_its_id_unless_that_is_taken)
+TEST(a_forwarded_call_keeps_its_id_unless_that_is_taken)
 {
     call(CALLER, "distant", FROM_CALLER);
     ASSERT_SENT(FOREIGN, "'request_id':'q'");
@@ -267,11 +253,10 @@ START_TEST(a_forwarded_call_keeps_its_id_unless_that_is_taken)
     ASSERT_SENT(NEAR, "'request_id':'q'");
     ASSERT_NOT_SENT(CALLER, "rpc-response");
 }
-END_TEST
 
 static const char *const origin_ids[] = { "q", COUNTED_ID };
 
-START_TEST(an_answer_goes_around_a_lost_node_unless_its_id_can_be_guessed)
+TEST_LOOP(an_answer_goes_around_a_lost_node_unless_its_id_can_be_guessed, 0, COUNT_OF(origin_ids))
 {
     rig_join(&rig, SIDE, "c4");
     RIG_SEND(&rig, FOREIGN,
@@ -287,16 +272,14 @@ START_TEST(an_answer_goes_around_a_lost_node_unless_its_id_can_be_guessed)
     ck_assert_uint_eq(rig_count_with(&rig, SIDE, "'result':7.50"), _i == 0);
     ck_assert_uint_eq(node_stats(rig.node).member.answers_rerouted, _i == 0);
 }
-END_TEST
 
-START_TEST(an_answer_for_another_node_is_relayed)
+TEST(an_answer_for_another_node_is_relayed)
 {
     rig_join(&rig, SIDE, "c4");
     answer(SIDE, "q", TO_CALLER, BY_SIDE);
     ASSERT_SENT(CALLER, "'result':7.50");
     ASSERT_SENT(CALLER, "'routing_path':['ws://n5:1','ws://n7:1','" RIG_URL "']");
 }
-END_TEST
 
 static const struct {
     enum isolation_mode mode;
@@ -312,7 +295,7 @@ static const struct {
     { ISOLATION_STRICT, "q", TO_CALLER, "'source_cluster':'c1','routing_path':['ws://n7:1']" },
 };
 
-START_TEST(an_answer_that_must_not_go_on_is_dropped)
+TEST_LOOP(an_answer_that_must_not_go_on_is_dropped, 0, COUNT_OF(strays))
 {
     struct node_config config = rig.config;
     config.member.isolation.mode = strays[_i].mode;
@@ -323,9 +306,8 @@ START_TEST(an_answer_that_must_not_go_on_is_dropped)
     answer(SIDE, strays[_i].id, strays[_i].to, strays[_i].headers);
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
-START_TEST(a_stopping_node_does_not_fail_a_call_that_can_bypass_it)
+TEST(a_stopping_node_does_not_fail_a_call_that_can_bypass_it)
 {
     call(CALLER, "distant", FROM_CALLER);
     call(NEAR, "distant", "'routing_path':['ws://n3:1']");
@@ -334,11 +316,10 @@ START_TEST(a_stopping_node_does_not_fail_a_call_that_can_bypass_it)
     ASSERT_NOT_SENT(CALLER, "ShuttingDown");
     ASSERT_SENT(NEAR, "ShuttingDown");
 }
-END_TEST
 
 static const char *const reaches[] = { "'ttl':0,'max_hops':0", "'ttl':10,'max_hops':5" };
 
-START_TEST(others_hear_at_once_what_was_accepted_and_nothing_else)
+TEST_LOOP(others_hear_at_once_what_was_accepted_and_nothing_else, 0, COUNT_OF(reaches))
 {
     RIG_SEND(&rig, FOREIGN,
         "{'role':'fabric-gossip','payload':{'message_id':'x',%s,'message_type':'catalog_update',"
@@ -349,45 +330,4 @@ START_TEST(others_hear_at_once_what_was_accepted_and_nothing_else)
     ASSERT_SENT(NEAR, "honest");
     ASSERT_NOT_SENT(NEAR, "forged");
     ASSERT_NOT_SENT(FOREIGN, "honest");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_forward");
-    TCase *all = tcase_create("all");
-    tcase_set_timeout(all, 60);
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_call_into_another_cluster_names_that_cluster);
-    tcase_add_loop_test(
-        all, a_forwarded_call_keeps_its_path_and_its_answer_returns, 0, COUNT_OF(outcomes));
-    tcase_add_loop_test(all, a_call_that_cannot_go_on_is_answered_at_once, 0, COUNT_OF(refusals));
-    tcase_add_loop_test(
-        all, a_foreign_call_stays_foreign_whatever_it_claims, 0, COUNT_OF(disguises));
-    tcase_add_test(all, a_bridge_is_never_the_way_to_another_node);
-    tcase_add_test(all, the_caller_hears_when_the_next_node_is_lost);
-    tcase_add_test(all, a_forwarded_call_without_an_answer_is_forgotten);
-    tcase_add_loop_test(
-        all, others_hear_at_once_what_was_accepted_and_nothing_else, 0, COUNT_OF(reaches));
-    tcase_add_test(all, an_advertisement_travels_as_far_as_a_call);
-    tcase_add_test(all, a_call_too_large_for_the_next_connection_is_refused);
-    tcase_add_test(all, one_call_too_many_is_refused);
-    tcase_add_test(all, a_call_outlives_the_node_that_forwarded_it);
-    tcase_add_test(all, without_another_path_the_call_fails_at_once);
-    tcase_add_test(all, the_path_of_a_call_is_no_other_path);
-    tcase_add_loop_test(all, one_id_does_not_reveal_the_next, 0, COUNT_OF(seen_calls));
-    tcase_add_test(all, only_the_called_neighbour_answers_for_itself);
-    tcase_add_test(all, a_forwarded_call_keeps_its_id_unless_that_is_taken);
-    tcase_add_loop_test(all, an_answer_goes_around_a_lost_node_unless_its_id_can_be_guessed, 0,
-        COUNT_OF(origin_ids));
-    tcase_add_test(all, an_answer_for_another_node_is_relayed);
-    tcase_add_loop_test(all, an_answer_that_must_not_go_on_is_dropped, 0, COUNT_OF(strays));
-    tcase_add_test(all, a_stopping_node_does_not_fail_a_call_that_can_bypass_it);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,7 +3,6 @@
  * test_node_held.c - calls whose node is not connected yet: they wait for the connection that is being made, and fail
  * when it fails.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/expect_text.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define ANSWER(r_, u_)                                                                             \
     "{\"r\":" r_ ",\"error\":null,\"u\":\"" u_                                                     \
@@ -66,6 +66,8 @@ tear_down(void)
 {
     rig_stop(&rig);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 expect_nothing_said(const char *name)
@@ -199,7 +201,7 @@ held(void)
 }
 
 /* As it is when nodes are started one after the other: C's function is known before its connection is there. */
-START_TEST(call_is_sent_when_its_node_is_up)
+TEST(call_is_sent_when_its_node_is_up)
 {
     tell_of(FAR);
     ask("u1");
@@ -217,9 +219,8 @@ START_TEST(call_is_sent_when_its_node_is_up)
     ck_assert_uint_eq(held(), 1);
     ck_assert_uint_eq(node_stats(rig.node).requests_failed, 0);
 }
-END_TEST
 
-START_TEST(call_is_sent_when_its_node_comes_by_itself)
+TEST(call_is_sent_when_its_node_comes_by_itself)
 {
     tell_of(FAR);
     (void)await_dial(FAR);
@@ -229,9 +230,8 @@ START_TEST(call_is_sent_when_its_node_comes_by_itself)
     rig_respond(&rig, PEER_2, FAR, call_sent(PEER_2), "\"success\":true,\"result\":7");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
 }
-END_TEST
 
-START_TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
+TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
 {
     rig_meet(&rig, PEER_2, FAR, "far");
     open_dial(await_dial(FAR), PEER_3);
@@ -244,9 +244,8 @@ START_TEST(call_of_a_node_that_was_just_lost_waits_for_its_return)
     rig_respond(&rig, PEER_2, FAR, call_sent(PEER_2), "\"success\":true,\"result\":7");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
 }
-END_TEST
 
-START_TEST(each_call_of_a_node_is_sent_in_its_turn)
+TEST(each_call_of_a_node_is_sent_in_its_turn)
 {
     tell_of(FAR);
     ask("u1");
@@ -272,9 +271,8 @@ START_TEST(each_call_of_a_node_is_sent_in_its_turn)
     }
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 4);
 }
-END_TEST
 
-START_TEST(call_fails_when_the_dial_does)
+TEST(call_fails_when_the_dial_does)
 {
     tell_of(FAR);
     ask("u1");
@@ -286,9 +284,8 @@ START_TEST(call_fails_when_the_dial_does)
     ck_assert_uint_eq(held(), 1);
     ck_assert_uint_eq(node_stats(rig.node).requests_open, 0);
 }
-END_TEST
 
-START_TEST(call_fails_when_its_node_does_not_greet)
+TEST(call_fails_when_its_node_does_not_greet)
 {
     tell_of(FAR);
     ask("u1");
@@ -296,10 +293,9 @@ START_TEST(call_fails_when_its_node_does_not_greet)
     rig_event(&rig, EVENT_CLOSED, PEER_2);
     expect("answer", rig_sent(&rig, CLIENT), UNREACHABLE(FAR, "u1"));
 }
-END_TEST
 
 /* Its functions leave the catalog with it: the client hears all the same what became of the call. */
-START_TEST(call_of_a_lost_node_fails_when_it_is_dead)
+TEST(call_of_a_lost_node_fails_when_it_is_dead)
 {
     rig_meet(&rig, PEER_2, FAR, "far");
     uint64_t first = await_dial(FAR);
@@ -314,9 +310,8 @@ START_TEST(call_of_a_lost_node_fails_when_it_is_dead)
     expect("another", rig_sent(&rig, CLIENT),
         ERROR(1001, "Command not found", "Command not found: far", "u2"));
 }
-END_TEST
 
-START_TEST(one_refusal_ends_the_request_once)
+TEST(one_refusal_ends_the_request_once)
 {
     tell_of(FAR);
     rig_ask(
@@ -327,9 +322,8 @@ START_TEST(one_refusal_ends_the_request_once)
     ck_assert_uint_eq(node_stats(rig.node).requests_failed, 2);
     ck_assert_uint_eq(node_stats(rig.node).requests_open, 0);
 }
-END_TEST
 
-START_TEST(call_waits_no_longer_than_it_says)
+TEST(call_waits_no_longer_than_it_says)
 {
     tell_of(FAR);
     ask("u1");
@@ -344,9 +338,8 @@ START_TEST(call_waits_no_longer_than_it_says)
     ck_assert_uint_eq(rig.now.mono.ns, asked_ns + NODE_CONNECT_NS);
     expect("answer", rig_sent(&rig, CLIENT), UNREACHABLE(FAR, "u1"));
 }
-END_TEST
 
-START_TEST(what_other_nodes_do_gives_a_call_no_more_time)
+TEST(what_other_nodes_do_gives_a_call_no_more_time)
 {
     tell_of(FAR);
     ask("u1");
@@ -361,9 +354,8 @@ START_TEST(what_other_nodes_do_gives_a_call_no_more_time)
     rig_wait(&rig, NODE_CONNECT_NS / 2);
     expect("the second", rig_sent(&rig, CLIENT), UNREACHABLE(FAR, "u2"));
 }
-END_TEST
 
-START_TEST(who_leaves_takes_the_call_along)
+TEST(who_leaves_takes_the_call_along)
 {
     tell_of(FAR);
     uint64_t ticket = await_dial(FAR);
@@ -374,17 +366,15 @@ START_TEST(who_leaves_takes_the_call_along)
     greet(PEER_2, FAR, 0);
     ck_assert_uint_eq(count_calls(PEER_2), 0);
 }
-END_TEST
 
-START_TEST(node_that_is_freed_forgets_the_call)
+TEST(node_that_is_freed_forgets_the_call)
 {
     tell_of(FAR);
     ask("u1");
     ck_assert_uint_eq(node_stats(rig.node).requests_open, 1);
 }
-END_TEST
 
-START_TEST(failure_of_another_command_takes_the_call_along)
+TEST(failure_of_another_command_takes_the_call_along)
 {
     tell_of(FAR);
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"},{\"name\":\"y\",\"fun\":\"nowhere\"}]",
@@ -395,9 +385,8 @@ START_TEST(failure_of_another_command_takes_the_call_along)
     greet(PEER_2, FAR, 0);
     ck_assert_uint_eq(count_calls(PEER_2), 0);
 }
-END_TEST
 
-START_TEST(time_of_the_request_goes_on)
+TEST(time_of_the_request_goes_on)
 {
     struct node_config config = rig_config(functions, COUNT_OF(functions));
     config.request_timeout_ns = 2 * SEC_NS;
@@ -412,10 +401,9 @@ START_TEST(time_of_the_request_goes_on)
     rig_wait(&rig, NODE_CONNECT_NS);
     expect_nothing_said("later");
 }
-END_TEST
 
 /* The other two would be preferred if they were connected. */
-START_TEST(node_that_is_connected_gets_the_call_at_once)
+TEST(node_that_is_connected_gets_the_call_at_once)
 {
     tell_of_function(NEAR, "far");
     rig_meet(&rig, PEER_2, FAR, "far");
@@ -427,9 +415,8 @@ START_TEST(node_that_is_connected_gets_the_call_at_once)
     expect_part("node", call_sent(PEER), "\"target_node\":\"" NEAR "\"");
     ck_assert_uint_eq(held(), 0);
 }
-END_TEST
 
-START_TEST(load_decides_among_the_connected_ones)
+TEST(load_decides_among_the_connected_ones)
 {
     tell_of(FAR);
     rig_meet(&rig, PEER_2, FAR_2, "far");
@@ -443,9 +430,8 @@ START_TEST(load_decides_among_the_connected_ones)
     ck_assert_uint_eq(count_calls(PEER), 1);
     ck_assert_uint_eq(held(), 0);
 }
-END_TEST
 
-START_TEST(we_ourselves_are_connected)
+TEST(we_ourselves_are_connected)
 {
     rig_meet(&rig, PEER_2, FAR, "add");
     rig_event(&rig, EVENT_CLOSED, PEER_2);
@@ -453,9 +439,8 @@ START_TEST(we_ourselves_are_connected)
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_EXECUTE, 0));
     ck_assert_uint_eq(held(), 0);
 }
-END_TEST
 
-START_TEST(whichever_node_comes_first_gets_the_call)
+TEST(whichever_node_comes_first_gets_the_call)
 {
     tell_of(FAR);
     tell_of(FAR_2);
@@ -468,9 +453,8 @@ START_TEST(whichever_node_comes_first_gets_the_call)
     refuse(ticket);
     expect_nothing_said("the other");
 }
-END_TEST
 
-START_TEST(refusal_of_one_node_leaves_the_hope_for_another)
+TEST(refusal_of_one_node_leaves_the_hope_for_another)
 {
     tell_of(FAR);
     tell_of(FAR_2);
@@ -483,10 +467,9 @@ START_TEST(refusal_of_one_node_leaves_the_hope_for_another)
     expect("answer", rig_sent(&rig, CLIENT), UNREACHABLE(FAR, "u1"));
     ck_assert_uint_eq(held(), 1);
 }
-END_TEST
 
 /* Both are known, and the one that would be chosen first is not dialed again for a while. */
-START_TEST(node_that_is_dialed_is_waited_for_though_another_is_away)
+TEST(node_that_is_dialed_is_waited_for_though_another_is_away)
 {
     tell_of(FAR);
     refuse(await_dial(FAR));
@@ -496,9 +479,8 @@ START_TEST(node_that_is_dialed_is_waited_for_though_another_is_away)
     greet(PEER_2, FAR_2, 0);
     ck_assert_uint_eq(count_calls(PEER_2), 1);
 }
-END_TEST
 
-START_TEST(call_that_a_node_does_not_read_waits_for_another)
+TEST(call_that_a_node_does_not_read_waits_for_another)
 {
     tell_of_function(NEAR, "far");
     rig_event(&rig, EVENT_CONGESTED, PEER);
@@ -509,9 +491,8 @@ START_TEST(call_that_a_node_does_not_read_waits_for_another)
     greet(PEER_2, FAR, 0);
     ck_assert_uint_eq(count_calls(PEER_2), 1);
 }
-END_TEST
 
-START_TEST(arguments_of_later_levels_wait_too)
+TEST(arguments_of_later_levels_wait_too)
 {
     tell_of(FAR);
     uint64_t ticket = await_dial(FAR);
@@ -529,9 +510,8 @@ START_TEST(arguments_of_later_levels_wait_too)
     rig_respond(&rig, PEER_2, FAR, second, "\"success\":true,\"result\":8");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"y\":8}", "u1"));
 }
-END_TEST
 
-START_TEST(stop_lets_the_call_be_sent)
+TEST(stop_lets_the_call_be_sent)
 {
     tell_of(FAR);
     uint64_t ticket = await_dial(FAR);
@@ -544,9 +524,8 @@ START_TEST(stop_lets_the_call_be_sent)
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_CLOSE, CLIENT));
 }
-END_TEST
 
-START_TEST(stop_waits_for_the_call_as_long_as_for_others)
+TEST(stop_waits_for_the_call_as_long_as_for_others)
 {
     tell_of(FAR);
     rig_event(&rig, EVENT_TICK, 0);
@@ -563,10 +542,9 @@ START_TEST(stop_waits_for_the_call_as_long_as_for_others)
         ERROR(1003, "RPC execution failed", "this node is shutting down", "u1"));
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_CLOSE, CLIENT));
 }
-END_TEST
 
 /* It was promised when the request was accepted, so nobody else needs to be waited for. */
-START_TEST(stop_leaves_our_own_functions_to_what_is_open)
+TEST(stop_leaves_our_own_functions_to_what_is_open)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"a\",\"fun\":\"add\"},{\"name\":\"b\",\"fun\":\"add\",\"args\":[\"a\"]}]",
@@ -577,9 +555,8 @@ START_TEST(stop_leaves_our_own_functions_to_what_is_open)
     rig_result(&rig, ticket, "1");
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_EXECUTE, 0));
 }
-END_TEST
 
-START_TEST(without_memory_a_call_is_not_held)
+TEST(without_memory_a_call_is_not_held)
 {
     static char cmds[65536];
     struct node_config config = rig_config(functions, COUNT_OF(functions));
@@ -603,45 +580,4 @@ START_TEST(without_memory_a_call_is_not_held)
         ERROR(1003, "RPC execution failed", "out of memory", "u1"));
     ck_assert_uint_gt(open, 0);
     ck_assert_uint_eq(node_stats(rig.node).requests_open, open);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_held");
-    TCase *tests = tcase_create("held");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, call_is_sent_when_its_node_is_up);
-    tcase_add_test(tests, call_is_sent_when_its_node_comes_by_itself);
-    tcase_add_test(tests, call_of_a_node_that_was_just_lost_waits_for_its_return);
-    tcase_add_test(tests, each_call_of_a_node_is_sent_in_its_turn);
-    tcase_add_test(tests, call_fails_when_the_dial_does);
-    tcase_add_test(tests, call_fails_when_its_node_does_not_greet);
-    tcase_add_test(tests, call_of_a_lost_node_fails_when_it_is_dead);
-    tcase_add_test(tests, one_refusal_ends_the_request_once);
-    tcase_add_test(tests, call_waits_no_longer_than_it_says);
-    tcase_add_test(tests, what_other_nodes_do_gives_a_call_no_more_time);
-    tcase_add_test(tests, who_leaves_takes_the_call_along);
-    tcase_add_test(tests, node_that_is_freed_forgets_the_call);
-    tcase_add_test(tests, failure_of_another_command_takes_the_call_along);
-    tcase_add_test(tests, time_of_the_request_goes_on);
-    tcase_add_test(tests, node_that_is_connected_gets_the_call_at_once);
-    tcase_add_test(tests, load_decides_among_the_connected_ones);
-    tcase_add_test(tests, we_ourselves_are_connected);
-    tcase_add_test(tests, whichever_node_comes_first_gets_the_call);
-    tcase_add_test(tests, refusal_of_one_node_leaves_the_hope_for_another);
-    tcase_add_test(tests, node_that_is_dialed_is_waited_for_though_another_is_away);
-    tcase_add_test(tests, call_that_a_node_does_not_read_waits_for_another);
-    tcase_add_test(tests, arguments_of_later_levels_wait_too);
-    tcase_add_test(tests, stop_lets_the_call_be_sent);
-    tcase_add_test(tests, stop_waits_for_the_call_as_long_as_for_others);
-    tcase_add_test(tests, stop_leaves_our_own_functions_to_what_is_open);
-    tcase_add_test(tests, without_memory_a_call_is_not_held);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_peers.c - calls to other nodes and from them, and leaving the cluster. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/expect_text.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define ANSWER(r_, u_)                                                                             \
     "{\"r\":" r_ ",\"error\":null,\"u\":\"" u_                                                     \
@@ -52,6 +52,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* The request that went to the peer, kept over the next step. */
 static const char *
 call_sent(uint64_t conn)
@@ -61,7 +63,7 @@ call_sent(uint64_t conn)
     return kept;
 }
 
-START_TEST(a_function_of_another_node_is_called_there_with_the_bytes_that_came)
+TEST(a_function_of_another_node_is_called_there_with_the_bytes_that_came)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"x\",\"fun\":\"far\",\"args\":[1.50],\"kwargs\":{\"k\": 0},"
@@ -77,9 +79,8 @@ START_TEST(a_function_of_another_node_is_called_there_with_the_bytes_that_came)
     rig_respond(&rig, PEER, FAR, request, "\"success\":true,\"result\": {\"y\": 2.50}");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":{\"y\": 2.50}}", "u1"));
 }
-END_TEST
 
-START_TEST(a_failure_over_there_is_a_value_here)
+TEST(a_failure_over_there_is_a_value_here)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"}]", "u1");
     rig_respond(&rig, PEER, FAR, call_sent(PEER),
@@ -93,9 +94,8 @@ START_TEST(a_failure_over_there_is_a_value_here)
     expect("without one", rig_sent(&rig, CLIENT),
         ANSWER("{\"x\":{\"error\":\"fabric_rpc_failed\",\"command\":\"far\"}}", "u2"));
 }
-END_TEST
 
-START_TEST(remote_results_feed_later_levels)
+TEST(remote_results_feed_later_levels)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"x\",\"fun\":\"far\",\"args\":[1]},"
@@ -107,9 +107,8 @@ START_TEST(remote_results_feed_later_levels)
     rig_respond(&rig, PEER, FAR, second, "\"success\":true,\"result\":8");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"y\":8}", "u1"));
 }
-END_TEST
 
-START_TEST(a_node_that_is_lost_mid_call_is_named_at_once)
+TEST(a_node_that_is_lost_mid_call_is_named_at_once)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"}]", "u1");
     const char *request = call_sent(PEER);
@@ -120,9 +119,8 @@ START_TEST(a_node_that_is_lost_mid_call_is_named_at_once)
     rig_respond(&rig, PEER, FAR, request, "\"success\":true,\"result\":1");
     ck_assert_ptr_null(rig_find(&rig, ACTION_SEND, CLIENT));
 }
-END_TEST
 
-START_TEST(a_node_that_says_nothing_times_the_request_out)
+TEST(a_node_that_says_nothing_times_the_request_out)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"}]", "u1");
     rig_wait(&rig, 29 * SEC_NS);
@@ -132,9 +130,8 @@ START_TEST(a_node_that_says_nothing_times_the_request_out)
         ERROR(1004, "RPC execution timed out after 30.0 seconds",
             "\"The RPC workflow took too long to complete\"", "u1"));
 }
-END_TEST
 
-START_TEST(a_node_that_is_not_connected_is_named_at_once)
+TEST(a_node_that_is_not_connected_is_named_at_once)
 {
     /* It called us, and cannot be dialed. */
     rig_wait(&rig, 0);
@@ -148,9 +145,8 @@ START_TEST(a_node_that_is_not_connected_is_named_at_once)
     expect("answer", rig_sent(&rig, CLIENT),
         FAILED("node " FAR ", which serves far, is not connected to this node right now", "u1"));
 }
-END_TEST
 
-START_TEST(what_cannot_be_sent_to_one_node_goes_to_another)
+TEST(what_cannot_be_sent_to_one_node_goes_to_another)
 {
     rig_meet(&rig, PEER_2, FAR_2, "far");
     rig_event(&rig, EVENT_CLOSED, PEER);
@@ -159,9 +155,8 @@ START_TEST(what_cannot_be_sent_to_one_node_goes_to_another)
     rig_respond(&rig, PEER_2, FAR_2, call_sent(PEER_2), "\"success\":true,\"result\":1");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":1}", "u1"));
 }
-END_TEST
 
-START_TEST(a_node_that_does_not_read_is_sent_no_calls)
+TEST(a_node_that_does_not_read_is_sent_no_calls)
 {
     rig_event(&rig, EVENT_CONGESTED, PEER);
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"}]", "u1");
@@ -171,9 +166,8 @@ START_TEST(a_node_that_does_not_read_is_sent_no_calls)
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"}]", "u2");
     ck_assert_str_ne(call_sent(PEER), "");
 }
-END_TEST
 
-START_TEST(a_call_too_large_for_its_connection_is_refused)
+TEST(a_call_too_large_for_its_connection_is_refused)
 {
     static char cmds[DIALED_MESSAGE_SIZE_MAX + 128];
     size_t at =
@@ -186,9 +180,8 @@ START_TEST(a_call_too_large_for_its_connection_is_refused)
                ", which serves far, takes no call as large as this one on its connection",
             "u1"));
 }
-END_TEST
 
-START_TEST(who_leaves_mid_call_leaves_no_call_behind)
+TEST(who_leaves_mid_call_leaves_no_call_behind)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"}]", "u1");
     const char *request = call_sent(PEER);
@@ -198,9 +191,8 @@ START_TEST(who_leaves_mid_call_leaves_no_call_behind)
     rig_respond(&rig, PEER, FAR, request, "\"success\":true,\"result\":1");
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
-START_TEST(one_failure_takes_back_the_other_calls)
+TEST(one_failure_takes_back_the_other_calls)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"far\"},{\"name\":\"y\",\"fun\":\"nowhere\"}]",
         "u1");
@@ -208,9 +200,8 @@ START_TEST(one_failure_takes_back_the_other_calls)
         ERROR(1001, "Command not found", "\"Command not found: nowhere\"", "u1"));
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 0);
 }
-END_TEST
 
-START_TEST(calls_from_other_nodes_are_served)
+TEST(calls_from_other_nodes_are_served)
 {
     rig_call(&rig, PEER, FAR, "add", "[1, 2]");
     const struct rig_action *run = rig_find(&rig, ACTION_EXECUTE, 0);
@@ -237,9 +228,8 @@ START_TEST(calls_from_other_nodes_are_served)
     expect_part("unknown", rig_sent(&rig, PEER), "\"error\":\"fabric_route_not_found\"");
     ck_assert_uint_eq(node_stats(rig.node).calls_served, 6);
 }
-END_TEST
 
-START_TEST(a_call_meant_for_another_node_is_not_run_here)
+TEST(a_call_meant_for_another_node_is_not_run_here)
 {
     rig_message(&rig, PEER,
         "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"q\",\"topic\":"
@@ -251,9 +241,8 @@ START_TEST(a_call_meant_for_another_node_is_not_run_here)
     ck_assert_ptr_null(rig_find(&rig, ACTION_EXECUTE, 0));
     expect_part("refusal", rig_sent(&rig, PEER), "\"error\":\"fabric_route_not_found\"");
 }
-END_TEST
 
-START_TEST(a_served_call_that_takes_too_long_is_dropped_in_silence)
+TEST(a_served_call_that_takes_too_long_is_dropped_in_silence)
 {
     rig_call(&rig, PEER, FAR, "add", "[]");
     uint64_t ticket = rig_find(&rig, ACTION_EXECUTE, 0)->ticket;
@@ -261,9 +250,8 @@ START_TEST(a_served_call_that_takes_too_long_is_dropped_in_silence)
     rig_result(&rig, ticket, "1");
     ck_assert_uint_eq(rig.count, 0);
 }
-END_TEST
 
-START_TEST(a_stop_lets_what_is_open_end)
+TEST(a_stop_lets_what_is_open_end)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"a\",\"fun\":\"add\"},{\"name\":\"b\",\"fun\":\"add\",\"args\":[\"a\"]}]",
@@ -293,9 +281,8 @@ START_TEST(a_stop_lets_what_is_open_end)
     rig_wait(&rig, SEC_NS);
     ck_assert_ptr_null(rig_find(&rig, ACTION_FINISHED, 0));
 }
-END_TEST
 
-START_TEST(a_stop_waits_no_longer_than_it_says)
+TEST(a_stop_waits_no_longer_than_it_says)
 {
     rig_ask(&rig, CLIENT, "[{\"name\":\"a\",\"fun\":\"add\"}]", "u1");
     rig_call(&rig, PEER, FAR, "add", "[]");
@@ -309,44 +296,11 @@ START_TEST(a_stop_waits_no_longer_than_it_says)
     rig_wait(&rig, NODE_LEAVE_NS);
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_FINISHED, 0));
 }
-END_TEST
 
-START_TEST(a_stop_of_a_lonely_node_ends_at_once)
+TEST(a_stop_of_a_lonely_node_ends_at_once)
 {
     rig_event(&rig, EVENT_CLOSED, CLIENT);
     rig_event(&rig, EVENT_CLOSED, PEER);
     rig_event(&rig, EVENT_STOP, 0);
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_FINISHED, 0));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_peers");
-    TCase *tests = tcase_create("peers");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, a_function_of_another_node_is_called_there_with_the_bytes_that_came);
-    tcase_add_test(tests, a_failure_over_there_is_a_value_here);
-    tcase_add_test(tests, remote_results_feed_later_levels);
-    tcase_add_test(tests, a_node_that_is_lost_mid_call_is_named_at_once);
-    tcase_add_test(tests, a_node_that_says_nothing_times_the_request_out);
-    tcase_add_test(tests, a_node_that_is_not_connected_is_named_at_once);
-    tcase_add_test(tests, what_cannot_be_sent_to_one_node_goes_to_another);
-    tcase_add_test(tests, a_node_that_does_not_read_is_sent_no_calls);
-    tcase_add_test(tests, a_call_too_large_for_its_connection_is_refused);
-    tcase_add_test(tests, who_leaves_mid_call_leaves_no_call_behind);
-    tcase_add_test(tests, one_failure_takes_back_the_other_calls);
-    tcase_add_test(tests, calls_from_other_nodes_are_served);
-    tcase_add_test(tests, a_call_meant_for_another_node_is_not_run_here);
-    tcase_add_test(tests, a_served_call_that_takes_too_long_is_dropped_in_silence);
-    tcase_add_test(tests, a_stop_lets_what_is_open_end);
-    tcase_add_test(tests, a_stop_waits_no_longer_than_it_says);
-    tcase_add_test(tests, a_stop_of_a_lonely_node_ends_at_once);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_pool.c - calls and gossip to a reference server. */
-#include <check.h>
-
 #include "core/member/calls/server_pool.h"
 #include "node/node_state.h"
 #include "tests/support/node_members.h"
+#include "tests/support/test.h"
 
 #define SERVER 1u
 #define CLIENT 2u
@@ -89,8 +88,10 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* The server answers one call a second, and gets two. */
-START_TEST(server_with_a_growing_queue_gets_only_what_it_can_answer)
+TEST(server_with_a_growing_queue_gets_only_what_it_can_answer)
 {
     static struct rig_json sent[100];
     uint32_t started = 0;
@@ -114,9 +115,8 @@ START_TEST(server_with_a_growing_queue_gets_only_what_it_can_answer)
     ck_assert_uint_lt(started, answered + 30);
     ck_assert_uint_eq(stats().pool_refused, COUNT_OF(sent) - started);
 }
-END_TEST
 
-START_TEST(each_open_call_has_a_connection_that_is_used_again)
+TEST(each_open_call_has_a_connection_that_is_used_again)
 {
     const struct rig_json first = call_on_new_connection();
     ASSERT_SENT(POOLED, "'routing_path':[]");
@@ -129,9 +129,8 @@ START_TEST(each_open_call_has_a_connection_that_is_used_again)
     ASSERT_SENT(POOLED, "'args':[3]");
     ck_assert_uint_eq(stats().pool_connections, 2);
 }
-END_TEST
 
-START_TEST(full_pool_queues_and_then_refuses_with_a_reason)
+TEST(full_pool_queues_and_then_refuses_with_a_reason)
 {
     const struct rig_json first = call_on_new_connection();
     for (uint32_t i = 1; i < ALONE; i++) {
@@ -148,9 +147,8 @@ START_TEST(full_pool_queues_and_then_refuses_with_a_reason)
     ck_assert_uint_eq(stats().pool_waiting, 0);
     ck_assert_uint_eq(stats().calls_in_flight, ALONE);
 }
-END_TEST
 
-START_TEST(busy_share_leaves_connections_to_others)
+TEST(busy_share_leaves_connections_to_others)
 {
     const struct rig_json first = call_on_new_connection();
     for (uint32_t i = 0; i < 200; i++) {
@@ -165,9 +163,8 @@ START_TEST(busy_share_leaves_connections_to_others)
     rig_answer(&rig, SERVER, &first, "'success':true,'result':7");
     ASSERT_SENT(POOLED, "'args':[33]");
 }
-END_TEST
 
-START_TEST(congested_node_still_takes_calls_of_a_modest_share)
+TEST(congested_node_still_takes_calls_of_a_modest_share)
 {
     static const uint8_t large[600000];
     rig_member(&rig, 3, KIND_CURRENT, "f");
@@ -179,9 +176,8 @@ START_TEST(congested_node_still_takes_calls_of_a_modest_share)
     ck_assert_uint_eq(
         call_for_share(2, "ws://n3:1", span_from(large, sizeof(large))), MEMBER_CALL_OK);
 }
-END_TEST
 
-START_TEST(abandoned_call_keeps_its_connection_until_it_is_answered)
+TEST(abandoned_call_keeps_its_connection_until_it_is_answered)
 {
     const struct rig_json first = call_on_new_connection();
     rig_command(&rig, CLIENT, "f", "2");
@@ -193,9 +189,8 @@ START_TEST(abandoned_call_keeps_its_connection_until_it_is_answered)
     rig_answer(&rig, SERVER, &first, "'success':true,'result':7");
     ASSERT_SENT(POOLED, "'args':[3]");
 }
-END_TEST
 
-START_TEST(broken_connection_fails_its_own_call)
+TEST(broken_connection_fails_its_own_call)
 {
     (void)call_on_new_connection();
     (void)call_on_new_connection();
@@ -208,9 +203,8 @@ START_TEST(broken_connection_fails_its_own_call)
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, POOLED + 1), 1);
     ck_assert_uint_eq(stats().pool_connections, 0);
 }
-END_TEST
 
-START_TEST(idle_connection_is_closed_before_the_server_does)
+TEST(idle_connection_is_closed_before_the_server_does)
 {
     const struct rig_json first = call_on_new_connection();
     rig_answer(&rig, SERVER, &first, "'success':true,'result':7");
@@ -219,18 +213,16 @@ START_TEST(idle_connection_is_closed_before_the_server_does)
     rig_wait(&rig, 10 * SEC_NS);
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, POOLED), 1);
 }
-END_TEST
 
-START_TEST(server_that_refuses_connections_is_called_on_the_peer_connection)
+TEST(server_that_refuses_connections_is_called_on_the_peer_connection)
 {
     rig_command(&rig, CLIENT, "f", "3");
     rig_dialed(&rig, rig_dial_ticket(&rig), 0, "");
     ASSERT_SENT(SERVER, "'args':[3]");
 }
-END_TEST
 
 /* The dial of the pause still runs, or has failed. */
-START_TEST(pool_grows_at_once_when_its_server_answers_after_a_pause)
+TEST_LOOP(pool_grows_at_once_when_its_server_answers_after_a_pause, 0, 2)
 {
     const struct rig_json first = call_on_new_connection();
     rig_command(&rig, CLIENT, "f", "1");
@@ -244,9 +236,8 @@ START_TEST(pool_grows_at_once_when_its_server_answers_after_a_pause)
     rig_dialed(&rig, rig_dial_ticket(&rig), next_conn, "a");
     ASSERT_SENT(next_conn, "'args':[2]");
 }
-END_TEST
 
-START_TEST(server_gets_summaries_that_it_does_not_flood)
+TEST(server_gets_summaries_that_it_does_not_flood)
 {
     rig_say(&rig, 0, rig_json("{'register':[{'name':'g','spec':{'parameters':[]}}]}").text);
     ASSERT_SENT(SERVER, "'rpc_summary'");
@@ -255,9 +246,8 @@ START_TEST(server_gets_summaries_that_it_does_not_flood)
     rig_call(&rig, SERVER, "ws://n1:1", "rpc_describe_local", "[]");
     ASSERT_SENT(SERVER, "'spec':{");
 }
-END_TEST
 
-START_TEST(large_table_is_refreshed_seldom_and_stays_alive)
+TEST(large_table_is_refreshed_seldom_and_stays_alive)
 {
     uint32_t refreshes = 0;
     for (uint32_t i = 0; i < 200; i++) {
@@ -272,9 +262,8 @@ START_TEST(large_table_is_refreshed_seldom_and_stays_alive)
     }
     ck_assert_uint_eq(refreshes, 3);
 }
-END_TEST
 
-START_TEST(oversized_answer_fails_its_call_only)
+TEST(oversized_answer_fails_its_call_only)
 {
     char id[64];
     rig_read(call_on_new_connection().text, "request_id", id, sizeof(id));
@@ -289,9 +278,8 @@ START_TEST(oversized_answer_fails_its_call_only)
     ASSERT_SENT(CLIENT, "the answer cannot be read");
     ck_assert_uint_eq(rig_count(&rig, ACTION_CLOSE, 0), 0);
 }
-END_TEST
 
-START_TEST(node_serves_cached_routes_for_its_leave_time)
+TEST(node_serves_cached_routes_for_its_leave_time)
 {
     rig_event(&rig, EVENT_STOP, 0);
     ASSERT_SENT(SERVER, "'function_removals':[{");
@@ -300,34 +288,4 @@ START_TEST(node_serves_cached_routes_for_its_leave_time)
     ASSERT_SENT(SERVER, "'result':5");
     rig_wait(&rig, 5 * SEC_NS);
     ASSERT_SENT(SERVER, "GOODBYE");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_pool");
-    TCase *tests = tcase_create("pool");
-    tcase_set_timeout(tests, 60);
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, each_open_call_has_a_connection_that_is_used_again);
-    tcase_add_test(tests, server_with_a_growing_queue_gets_only_what_it_can_answer);
-    tcase_add_test(tests, full_pool_queues_and_then_refuses_with_a_reason);
-    tcase_add_test(tests, busy_share_leaves_connections_to_others);
-    tcase_add_test(tests, congested_node_still_takes_calls_of_a_modest_share);
-    tcase_add_test(tests, abandoned_call_keeps_its_connection_until_it_is_answered);
-    tcase_add_test(tests, broken_connection_fails_its_own_call);
-    tcase_add_test(tests, idle_connection_is_closed_before_the_server_does);
-    tcase_add_test(tests, server_that_refuses_connections_is_called_on_the_peer_connection);
-    tcase_add_loop_test(tests, pool_grows_at_once_when_its_server_answers_after_a_pause, 0, 2);
-    tcase_add_test(tests, server_gets_summaries_that_it_does_not_flood);
-    tcase_add_test(tests, large_table_is_refreshed_seldom_and_stays_alive);
-    tcase_add_test(tests, oversized_answer_fails_its_call_only);
-    tcase_add_test(tests, node_serves_cached_routes_for_its_leave_time);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_reconfigure.c - functions of a running node that come, change and go. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "node/node.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define TEXT(literal_)                                                                             \
     {                                                                                              \
@@ -44,6 +44,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static const struct catalog_entry *
 find(const struct node_function *function)
 {
@@ -55,7 +57,7 @@ find(const struct node_function *function)
     return catalog_find(member_catalog(node_member(rig.node)), &key);
 }
 
-START_TEST(functions_that_go_are_withdrawn_before_others_take_their_ids)
+TEST(functions_that_go_are_withdrawn_before_others_take_their_ids)
 {
     uint64_t count = node_stats(rig.node).functions_local;
     config.functions = after;
@@ -68,9 +70,8 @@ START_TEST(functions_that_go_are_withdrawn_before_others_take_their_ids)
     /* The cluster is told at once. */
     ck_assert_uint_le(node_deadline(rig.node, rig.now).ns, rig.now.mono.ns);
 }
-END_TEST
 
-START_TEST(without_memory_everything_stays)
+TEST(without_memory_everything_stays)
 {
     size_t memory_max = config.live.memory_max;
     config.live.memory_max = node_memory_used(rig.node);
@@ -82,21 +83,4 @@ START_TEST(without_memory_everything_stays)
     ck_assert_ptr_nonnull(find(&before[0]));
     ck_assert_ptr_nonnull(find(&before[1]));
     ck_assert_ptr_null(find(&after[0]));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_reconfigure");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, functions_that_go_are_withdrawn_before_others_take_their_ids);
-    tcase_add_test(all, without_memory_everything_stays);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,7 +3,6 @@
  * test_node_repeat.c - calls that are sent to another node when theirs fails: once, in time, and only of functions that
  * say they may be called twice.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "tests/support/check_failed.h"
 #include "tests/support/expect_text.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define ANSWER(r_, u_)                                                                             \
     "{\"r\":" r_ ",\"error\":null,\"u\":\"" u_                                                     \
@@ -66,6 +66,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* The request that went to the peer in the last step, kept until the next one to the same peer. */
 static const char *
 call_sent(uint64_t conn)
@@ -118,7 +120,7 @@ expect_same_id(const char *first, const char *second)
     expect("request_id", ids[1], ids[0]);
 }
 
-START_TEST(call_of_a_lost_node_goes_to_another_as_it_was)
+TEST(call_of_a_lost_node_goes_to_another_as_it_was)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     ask("u1");
@@ -135,9 +137,8 @@ START_TEST(call_of_a_lost_node_goes_to_another_as_it_was)
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
     ck_assert_uint_eq(node_stats(rig.node).requests_failed, 0);
 }
-END_TEST
 
-START_TEST(each_call_of_a_lost_node_goes_to_another)
+TEST(each_call_of_a_lost_node_goes_to_another)
 {
     ask("u1");
     ask("u2");
@@ -150,9 +151,8 @@ START_TEST(each_call_of_a_lost_node_goes_to_another)
     ck_assert_uint_eq(repeated(), 4);
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 4);
 }
-END_TEST
 
-START_TEST(call_is_repeated_once)
+TEST(call_is_repeated_once)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     rig_meet_tagged(&rig, PEER_3, FAR_3, "far", "idempotent");
@@ -164,7 +164,6 @@ START_TEST(call_is_repeated_once)
     expect("answer", rig_sent(&rig, CLIENT), BROKE(FAR_2, "u1"));
     ck_assert_uint_eq(repeated(), 1);
 }
-END_TEST
 
 static const struct unfit_case {
     const char *name;
@@ -178,7 +177,7 @@ static const struct unfit_case {
     { "no other node with the function", "idempotent", "near", "idempotent" },
 };
 
-START_TEST(what_may_not_be_repeated_fails_as_before)
+TEST_LOOP(what_may_not_be_repeated_fails_as_before, 0, COUNT_OF(unfit_cases))
 {
     const struct unfit_case *c = &unfit_cases[_i];
     rig_event(&rig, EVENT_CLOSED, PEER);
@@ -194,10 +193,9 @@ START_TEST(what_may_not_be_repeated_fails_as_before)
     ck_assert_msg(rig_find(&rig, ACTION_SEND, PEER_2) == NULL, "%s: repeated", c->name);
     ck_assert_uint_eq(repeated(), 0);
 }
-END_TEST
 
 /* The node that would be chosen first is not connected. */
-START_TEST(call_goes_to_a_node_that_can_be_reached)
+TEST(call_goes_to_a_node_that_can_be_reached)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     rig_meet_tagged(&rig, PEER_3, FAR_3, "far", "idempotent");
@@ -206,9 +204,8 @@ START_TEST(call_goes_to_a_node_that_can_be_reached)
     rig_event(&rig, EVENT_CLOSED, PEER);
     ck_assert_str_ne(call_sent(PEER_3), "");
 }
-END_TEST
 
-START_TEST(constraints_of_the_caller_hold_for_the_other_node_too)
+TEST(constraints_of_the_caller_hold_for_the_other_node_too)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     rig_ask(&rig, CLIENT,
@@ -220,12 +217,11 @@ START_TEST(constraints_of_the_caller_hold_for_the_other_node_too)
     expect_part("constraint", second, "\"version_constraint\":\"==1.2.0\"");
     expect_part("resources", second, "\"resources\":[\"gpu\"]");
 }
-END_TEST
 
 static const char *const no_ways[] = { LINK_DOWN,
     "{\"error\":\"this bridge is shutting down\",\"error_type\":\"draining\",\"code\":2010}" };
 
-START_TEST(call_that_a_bridge_has_no_way_for_goes_to_another)
+TEST_LOOP(call_that_a_bridge_has_no_way_for_goes_to_another, 0, COUNT_OF(no_ways))
 {
     char outcome[256];
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
@@ -237,9 +233,8 @@ START_TEST(call_that_a_bridge_has_no_way_for_goes_to_another)
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
     ck_assert_uint_eq(repeated(), 1);
 }
-END_TEST
 
-START_TEST(error_of_the_second_bridge_is_the_answer)
+TEST(error_of_the_second_bridge_is_the_answer)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     ask("u1");
@@ -247,7 +242,6 @@ START_TEST(error_of_the_second_bridge_is_the_answer)
     rig_respond(&rig, PEER_2, FAR_2, call_sent(PEER_2), "\"success\":false,\"error\":" LINK_DOWN);
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":" LINK_DOWN "}", "u1"));
 }
-END_TEST
 
 static const struct failure_case {
     const char *name;
@@ -260,7 +254,7 @@ static const struct failure_case {
     { "a code further inside", "{\"details\":{\"code\":2002}}" },
 };
 
-START_TEST(what_the_function_says_is_the_answer)
+TEST_LOOP(what_the_function_says_is_the_answer, 0, COUNT_OF(failure_cases))
 {
     const struct failure_case *c = &failure_cases[_i];
     char outcome[256];
@@ -273,17 +267,15 @@ START_TEST(what_the_function_says_is_the_answer)
     expect(c->name, rig_sent(&rig, CLIENT), want);
     ck_assert_uint_eq(repeated(), 0);
 }
-END_TEST
 
-START_TEST(error_of_a_bridge_that_has_no_other_is_the_answer)
+TEST(error_of_a_bridge_that_has_no_other_is_the_answer)
 {
     ask("u1");
     rig_respond(&rig, PEER, FAR, call_sent(PEER), "\"success\":false,\"error\":" LINK_DOWN);
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":" LINK_DOWN "}", "u1"));
 }
-END_TEST
 
-START_TEST(repeated_call_has_the_time_that_is_left)
+TEST(repeated_call_has_the_time_that_is_left)
 {
     static const uint64_t conns[] = { PEER, PEER_2 };
     static const char *const urls[] = { FAR, FAR_2 };
@@ -300,9 +292,8 @@ START_TEST(repeated_call_has_the_time_that_is_left)
             "\"The RPC workflow took too long to complete\"", "u1"));
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 0);
 }
-END_TEST
 
-START_TEST(arguments_of_later_levels_are_made_again)
+TEST(arguments_of_later_levels_are_made_again)
 {
     rig_ask(&rig, CLIENT,
         "[{\"name\":\"x\",\"fun\":\"far\",\"args\":[1]},"
@@ -317,9 +308,8 @@ START_TEST(arguments_of_later_levels_are_made_again)
     rig_respond(&rig, PEER_2, FAR_2, second, "\"success\":true,\"result\":8");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"y\":8}", "u1"));
 }
-END_TEST
 
-START_TEST(function_of_our_own_takes_over)
+TEST(function_of_our_own_takes_over)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "own", "idempotent");
     rig_ask(&rig, CLIENT, "[{\"name\":\"x\",\"fun\":\"own\",\"args\":[1.50]}]", "u1");
@@ -332,10 +322,9 @@ START_TEST(function_of_our_own_takes_over)
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
     ck_assert_uint_eq(repeated(), 1);
 }
-END_TEST
 
 /* It was asked, so its answer is no breach; but another one was asked since. */
-START_TEST(late_answer_of_the_first_node_is_for_nobody)
+TEST(late_answer_of_the_first_node_is_for_nobody)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     ask("u1");
@@ -349,10 +338,9 @@ START_TEST(late_answer_of_the_first_node_is_for_nobody)
     rig_respond(&rig, PEER_2, FAR_2, second, "\"success\":true,\"result\":2");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":2}", "u1"));
 }
-END_TEST
 
 /* Frozen, or cut off: no connection breaks, and nothing is heard of it. */
-START_TEST(call_of_a_silent_node_goes_to_another)
+TEST(call_of_a_silent_node_goes_to_another)
 {
     static const uint64_t conns[] = { PEER_2 };
     static const char *const urls[] = { FAR_2 };
@@ -375,9 +363,8 @@ START_TEST(call_of_a_silent_node_goes_to_another)
     rig_respond(&rig, PEER_2, FAR_2, second, "\"success\":true,\"result\":2");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":2}", "u1"));
 }
-END_TEST
 
-START_TEST(node_that_lives_keeps_its_call_however_long)
+TEST(node_that_lives_keeps_its_call_however_long)
 {
     static const uint64_t conns[] = { PEER, PEER_2 };
     static const char *const urls[] = { FAR, FAR_2 };
@@ -389,10 +376,9 @@ START_TEST(node_that_lives_keeps_its_call_however_long)
     rig_respond(&rig, PEER, FAR, request, "\"success\":true,\"result\":7");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
 }
-END_TEST
 
 /* Perhaps it was us who slept. */
-START_TEST(no_call_goes_from_one_silent_node_to_another)
+TEST(no_call_goes_from_one_silent_node_to_another)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     ask("u1");
@@ -402,9 +388,8 @@ START_TEST(no_call_goes_from_one_silent_node_to_another)
     rig_respond(&rig, PEER, FAR, request, "\"success\":true,\"result\":7");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
 }
-END_TEST
 
-START_TEST(silence_says_nothing_about_other_functions)
+TEST(silence_says_nothing_about_other_functions)
 {
     static const uint64_t conns[] = { PEER_2 };
     static const char *const urls[] = { FAR_2 };
@@ -418,9 +403,8 @@ START_TEST(silence_says_nothing_about_other_functions)
     rig_respond(&rig, PEER_3, FAR_3, request, "\"success\":true,\"result\":7");
     expect("answer", rig_sent(&rig, CLIENT), ANSWER("{\"x\":7}", "u1"));
 }
-END_TEST
 
-START_TEST(who_leaves_leaves_no_repeated_call_behind)
+TEST(who_leaves_leaves_no_repeated_call_behind)
 {
     rig_meet_tagged(&rig, PEER_2, FAR_2, "far", "idempotent");
     ask("u1");
@@ -428,40 +412,4 @@ START_TEST(who_leaves_leaves_no_repeated_call_behind)
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 1);
     rig_event(&rig, EVENT_CLOSED, CLIENT);
     ck_assert_uint_eq(node_stats(rig.node).member.calls_in_flight, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_repeat");
-    TCase *tests = tcase_create("repeat");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, call_of_a_lost_node_goes_to_another_as_it_was);
-    tcase_add_test(tests, each_call_of_a_lost_node_goes_to_another);
-    tcase_add_test(tests, call_is_repeated_once);
-    tcase_add_loop_test(tests, what_may_not_be_repeated_fails_as_before, 0, COUNT_OF(unfit_cases));
-    tcase_add_test(tests, call_goes_to_a_node_that_can_be_reached);
-    tcase_add_test(tests, constraints_of_the_caller_hold_for_the_other_node_too);
-    tcase_add_loop_test(
-        tests, call_that_a_bridge_has_no_way_for_goes_to_another, 0, COUNT_OF(no_ways));
-    tcase_add_test(tests, error_of_the_second_bridge_is_the_answer);
-    tcase_add_loop_test(tests, what_the_function_says_is_the_answer, 0, COUNT_OF(failure_cases));
-    tcase_add_test(tests, error_of_a_bridge_that_has_no_other_is_the_answer);
-    tcase_add_test(tests, repeated_call_has_the_time_that_is_left);
-    tcase_add_test(tests, arguments_of_later_levels_are_made_again);
-    tcase_add_test(tests, function_of_our_own_takes_over);
-    tcase_add_test(tests, late_answer_of_the_first_node_is_for_nobody);
-    tcase_add_test(tests, call_of_a_silent_node_goes_to_another);
-    tcase_add_test(tests, node_that_lives_keeps_its_call_however_long);
-    tcase_add_test(tests, no_call_goes_from_one_silent_node_to_another);
-    tcase_add_test(tests, silence_says_nothing_about_other_functions);
-    tcase_add_test(tests, who_leaves_leaves_no_repeated_call_behind);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_replicas.c - a node avoids a replica that fails, but not for its callers' mistakes, and refuses what would come too late. */
-#include <check.h>
-
 #include "core/member/calls/server_pool.h"
 #include "node/node_state.h"
 #include "tests/support/node_members.h"
+#include "tests/support/test.h"
 
 #define CLIENT   100u
 #define REPLICAS 4u
@@ -34,6 +33,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static const struct traffic {
     const char *type;
     uint32_t broken;    /* so many replicas fail each call */
@@ -52,7 +53,7 @@ static const struct traffic {
     { "KeyError", 0, 1, 0, 0 },
 };
 
-START_TEST(only_a_broken_replica_is_ejected)
+TEST_LOOP(only_a_broken_replica_is_ejected, 0, COUNT_OF(traffics))
 {
     static struct rig_json sent[CALLS];
     static uint32_t conns[CALLS];
@@ -83,10 +84,9 @@ START_TEST(only_a_broken_replica_is_ejected)
         breakers_count_open(member_breakers(rig.node->member), 0, rig.now.mono), traffic->broken);
     ck_assert_uint_le(at_broken, traffic->broken * CALLS * 3 / 100);
 }
-END_TEST
 
 /* The worker answers one call a second, and gets two. */
-START_TEST(worker_with_a_growing_queue_gets_only_what_it_can_answer)
+TEST_LOOP(worker_with_a_growing_queue_gets_only_what_it_can_answer, 0, 2)
 {
     uint64_t tickets[200];
     uint32_t started = 0;
@@ -110,22 +110,4 @@ START_TEST(worker_with_a_growing_queue_gets_only_what_it_can_answer)
         }
     }
     ck_assert_uint_lt(started, answered + 30);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_replicas");
-    TCase *tcase = tcase_create("node_replicas");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, only_a_broken_replica_is_ejected, 0, (int)COUNT_OF(traffics));
-    tcase_add_loop_test(tcase, worker_with_a_growing_queue_gets_only_what_it_can_answer, 0, 2);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

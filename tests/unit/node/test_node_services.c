@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_services.c - what functions take, by the file or by their workers' word, and functions that workers register. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "node/node.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/node_rig.h"
+#include "tests/support/test.h"
 
 #define TEXT(literal_)                                                                             \
     {                                                                                              \
@@ -49,6 +49,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static const struct catalog_entry *
 find(const char *name)
 {
@@ -68,7 +70,7 @@ ask(const char *function, const char *args)
 
 #define ck_assert_has(text_, part_) ck_assert_msg(strstr((text_), (part_)) != NULL, "%s", (text_))
 
-START_TEST(a_spec_of_the_file_is_told_to_the_cluster)
+TEST(a_spec_of_the_file_is_told_to_the_cluster)
 {
     const struct function_endpoint endpoint = catalog_endpoint(find("square"));
     ck_assert(span_is(endpoint.scope, "region"));
@@ -81,9 +83,8 @@ START_TEST(a_spec_of_the_file_is_told_to_the_cluster)
     free(spec);
     ck_assert_uint_eq(catalog_endpoint(find("join")).spec_digest.size, 0);
 }
-END_TEST
 
-START_TEST(a_call_that_does_not_fit_never_reaches_the_worker)
+TEST(a_call_that_does_not_fit_never_reaches_the_worker)
 {
     ck_assert_has(
         ask("square", "[\"3\"]"), "TypeError: square() argument 'x' must be int, not str");
@@ -97,9 +98,8 @@ START_TEST(a_call_that_does_not_fit_never_reaches_the_worker)
     ck_assert_has(rig_sent(&rig, PEER), "\"error_type\":\"TypeError\"");
     ck_assert_ptr_null(rig_find(&rig, ACTION_EXECUTE, 0));
 }
-END_TEST
 
-START_TEST(unchecked_types_are_shown_but_not_enforced)
+TEST(unchecked_types_are_shown_but_not_enforced)
 {
     rig_say(&rig, 1,
         "{\"describe\":[{\"name\":\"join\",\"spec\":{\"check_types\":false,"
@@ -109,9 +109,8 @@ START_TEST(unchecked_types_are_shown_but_not_enforced)
     ck_assert_str_eq(ask("join", "[{}]"), "");
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_EXECUTE, 0));
 }
-END_TEST
 
-START_TEST(a_worker_describes_functions_of_the_file)
+TEST(a_worker_describes_functions_of_the_file)
 {
     rig_say(&rig, 1,
         "{\"describe\":[{\"name\":\"join\",\"spec\":{\"parameters\":[{\"name\":\"parts\","
@@ -134,9 +133,8 @@ START_TEST(a_worker_describes_functions_of_the_file)
     node_retire_worker(rig.node, 1);
     ck_assert_str_eq(ask("join", "[1]"), "");
 }
-END_TEST
 
-START_TEST(functions_come_and_go_while_the_node_runs)
+TEST(functions_come_and_go_while_the_node_runs)
 {
     rig_meet(&rig, PEER, OTHER, "far");
     rig_say(&rig, 1,
@@ -166,9 +164,8 @@ START_TEST(functions_come_and_go_while_the_node_runs)
     ck_assert_has(rig_sent(&rig, CLIENT), "{\"r\":8}");
     ck_assert_has(ask("cube", "[2]"), "Command not found");
 }
-END_TEST
 
-START_TEST(what_cannot_be_registered_harms_nothing_else)
+TEST_LOOP(what_cannot_be_registered_harms_nothing_else, 0, 10)
 {
     static const char *const lines[] = {
         "{\"register\":[{\"name\":\"a\",\"version\":\"1.x\"},%s]}",
@@ -196,9 +193,8 @@ START_TEST(what_cannot_be_registered_harms_nothing_else)
     rig_say(&rig, 3, "{\"describe\":[{\"name\":\"good\"}],\"withdraw\":[{},{\"name\":\"none\"}]}");
     ck_assert_uint_eq(node_stats(rig.node).functions_local, count);
 }
-END_TEST
 
-START_TEST(the_file_takes_the_place_of_a_registered_function)
+TEST(the_file_takes_the_place_of_a_registered_function)
 {
     static const struct node_function more[] = {
         FUNCTION("square", .spec = &takes_a_number, .scope = TEXT("region")),
@@ -213,9 +209,8 @@ START_TEST(the_file_takes_the_place_of_a_registered_function)
     rig_step(&rig, &(struct event){ .kind = EVENT_WORKER_ENDED, .worker = 1 });
     ck_assert_ptr_nonnull(find("cube"));
 }
-END_TEST
 
-START_TEST(a_node_that_stops_keeps_what_it_had_promised)
+TEST(a_node_that_stops_keeps_what_it_had_promised)
 {
     rig_say(&rig, 1, "{\"register\":[{\"name\":\"cube\"}]}");
     rig_ask(&rig, CLIENT,
@@ -227,27 +222,4 @@ START_TEST(a_node_that_stops_keeps_what_it_had_promised)
     rig_result(&rig, ticket, "1");
     ck_assert_ptr_nonnull(rig_find(&rig, ACTION_EXECUTE, 0));
     ck_assert_str_eq(rig_find(&rig, ACTION_EXECUTE, 0)->function, "cube");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_services");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_spec_of_the_file_is_told_to_the_cluster);
-    tcase_add_test(all, a_call_that_does_not_fit_never_reaches_the_worker);
-    tcase_add_test(all, a_worker_describes_functions_of_the_file);
-    tcase_add_test(all, functions_come_and_go_while_the_node_runs);
-    tcase_add_loop_test(all, what_cannot_be_registered_harms_nothing_else, 0, 10);
-    tcase_add_test(all, the_file_takes_the_place_of_a_registered_function);
-    tcase_add_test(all, a_node_that_stops_keeps_what_it_had_promised);
-    tcase_add_test(all, unchecked_types_are_shown_but_not_enforced);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

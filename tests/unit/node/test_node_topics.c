@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_node_topics.c - publish and subscribe between nodes, and the backlog. */
-#include <check.h>
-
 #include "tests/support/check_failed.h"
 #include "tests/support/node_peers.h"
+#include "tests/support/test.h"
 
 enum { CLIENT = 1, OTHER_CLIENT, NEAR, SECOND, FOREIGN, DISTANT };
 
@@ -37,6 +36,8 @@ tear_down(void)
     rig_stop(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 publish_with(const char *topic, const char *members)
 {
@@ -59,7 +60,7 @@ advertise(uint32_t conn, uint32_t node, const char *cluster, const char *id, con
         rig_json("'subscription_id':'%s','patterns':['%s'],", id, pattern).text);
 }
 
-START_TEST(a_subscription_is_advertised_until_its_client_leaves)
+TEST(a_subscription_is_advertised_until_its_client_leaves)
 {
     rig_subscribe(&rig, CLIENT, "s", "a.*", "");
     ASSERT_SENT(NEAR, "'subscription_id':'s','patterns':['a.*']");
@@ -70,21 +71,19 @@ START_TEST(a_subscription_is_advertised_until_its_client_leaves)
     ASSERT_SENT(OTHER_CLIENT, "b.*");
     ASSERT_NOT_SENT(OTHER_CLIENT, "a.*");
 }
-END_TEST
 
-START_TEST(a_subscription_is_advertised_again_when_the_clock_is_set)
+TEST(a_subscription_is_advertised_again_when_the_clock_is_set)
 {
     rig_subscribe(&rig, CLIENT, "s", "a.*", "");
     rig.now.wall.ns += (int64_t)(2 * MEMBER_TTL_NS);
     rig_wait(&rig, 0);
     ASSERT_SENT(NEAR, "'subscription_id':'s'");
 }
-END_TEST
 
 static const char *const patterns[] = { "#", "*", "a", "a.#", "a.*", "a.b", "*.b", "a.#.c", "a.b.#",
     "a*", ".*", "a..#" };
 
-START_TEST(the_index_finds_what_the_pattern_matches)
+TEST_LOOP(the_index_finds_what_the_pattern_matches, 0, COUNT_OF(patterns))
 {
     static const char *const topics[] = { "a", "a.b", "a.b.c", "a.c", "ab", "a*", "x.b", ".b", "a.",
         "a..b" };
@@ -95,9 +94,8 @@ START_TEST(the_index_finds_what_the_pattern_matches)
             pubsub_topic_matches(span_from_text(patterns[_i]), span_from_text(topics[i]), false));
     }
 }
-END_TEST
 
-START_TEST(a_node_gets_one_copy_while_it_has_a_subscriber)
+TEST(a_node_gets_one_copy_while_it_has_a_subscriber)
 {
     advertise(NEAR, NEAR, "c1", "s1", "a.*");
     advertise(NEAR, NEAR, "c1", "s2", "a.#");
@@ -113,9 +111,8 @@ START_TEST(a_node_gets_one_copy_while_it_has_a_subscriber)
     publish("a.b");
     ASSERT_NOT_SENT(NEAR, PUBLICATION);
 }
-END_TEST
 
-START_TEST(copies_are_delivered_once_and_relayed_once)
+TEST(copies_are_delivered_once_and_relayed_once)
 {
     rig_subscribe(&rig, CLIENT, "s", "a", "");
     advertise(SECOND, SECOND, "c1", "s", "a");
@@ -133,9 +130,8 @@ START_TEST(copies_are_delivered_once_and_relayed_once)
     rig_relay(&rig, NEAR, "a", "1", "'correlation_id':'y','routing_path':['ws://n3:1']");
     ASSERT_SENT(CLIENT, NOTIFICATION);
 }
-END_TEST
 
-START_TEST(a_foreign_message_stays_foreign_and_a_strict_node_refuses_it)
+TEST(a_foreign_message_stays_foreign_and_a_strict_node_refuses_it)
 {
     advertise(NEAR, NEAR, "c1", "s", "a");
     rig_relay(&rig, FOREIGN, "a", "1", "'correlation_id':'x','source_cluster':'c1'");
@@ -147,7 +143,6 @@ START_TEST(a_foreign_message_stays_foreign_and_a_strict_node_refuses_it)
     ck_assert_uint_eq(rig.count, 0);
     ck_assert_uint_eq(node_stats(rig.node).member.isolation[ISOLATION_FOREIGN_CALL], 1);
 }
-END_TEST
 
 static void
 assert_dropped(enum topics_drop drop)
@@ -158,7 +153,7 @@ assert_dropped(enum topics_drop drop)
 }
 
 /* The subscription of a bridge can outlive its entry in the catalog of nodes. */
-START_TEST(an_absent_bridge_is_no_failure_and_hides_none)
+TEST_LOOP(an_absent_bridge_is_no_failure_and_hides_none, 0, 2)
 {
     enum { BRIDGE = DISTANT + 1 };
     advertise(NEAR, BRIDGE, "c1", "mpreg-bridge:ws://n7:1/exports", "#");
@@ -168,9 +163,8 @@ START_TEST(an_absent_bridge_is_no_failure_and_hides_none)
     publish("b");
     ASSERT_SENT(CLIENT, "'success':false,'error':'not sent to the subscribers on ws://n6");
 }
-END_TEST
 
-START_TEST(the_publisher_hears_of_a_node_that_was_left_out)
+TEST(the_publisher_hears_of_a_node_that_was_left_out)
 {
     enum { DEPTH = JSON_DEPTH_MAX - 2 };
     char deep[2 * DEPTH + 1] = "";
@@ -188,23 +182,21 @@ START_TEST(the_publisher_hears_of_a_node_that_was_left_out)
     publish("a");
     assert_dropped(TOPICS_DROP_SLOW_NODE);
 }
-END_TEST
 
-START_TEST(a_malformed_publication_costs_no_connection)
+TEST(a_malformed_publication_costs_no_connection)
 {
     rig_subscribe(&rig, CLIENT, "s", "a", "");
     rig_relay(&rig, NEAR, "a", "1,'headers':7", "'correlation_id':'x'");
     ck_assert_uint_eq(rig.count, 0);
     ck_assert_uint_eq(node_stats(rig.node).member.malformed, 1);
 }
-END_TEST
 
 static const struct {
     const char *wish;
     uint32_t count;
 } backlogs[] = { { "", 2 }, { "'backlog_seconds':5,", 1 }, { "'get_backlog':false,", 0 } };
 
-START_TEST(the_backlog_follows_the_acknowledgement)
+TEST_LOOP(the_backlog_follows_the_acknowledgement, 0, COUNT_OF(backlogs))
 {
     publish("a.old");
     publish("other");
@@ -214,9 +206,8 @@ START_TEST(the_backlog_follows_the_acknowledgement)
     ck_assert_ptr_nonnull(strstr(rig_find(&rig, ACTION_SEND, OTHER_CLIENT)->text, "pubsub-ack"));
     ck_assert_uint_eq(rig_count_with(&rig, OTHER_CLIENT, NOTIFICATION), backlogs[_i].count);
 }
-END_TEST
 
-START_TEST(the_backlog_is_bounded_in_size_and_age)
+TEST(the_backlog_is_bounded_in_size_and_age)
 {
     publish("a.first");
     for (size_t size = 0; size < BACKLOG_SIZE_MAX; size += 3000) {
@@ -229,31 +220,4 @@ START_TEST(the_backlog_is_bounded_in_size_and_age)
     ASSERT_NOT_SENT(OTHER_CLIENT, "a.first");
     rig_wait(&rig, TOPICS_BACKLOG_NS + 1);
     ck_assert_uint_eq(node_stats(rig.node).topics.backlog_size, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("node_topics");
-    TCase *all = tcase_create("all");
-    tcase_set_timeout(all, 60);
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_subscription_is_advertised_until_its_client_leaves);
-    tcase_add_loop_test(all, the_index_finds_what_the_pattern_matches, 0, COUNT_OF(patterns));
-    tcase_add_test(all, a_node_gets_one_copy_while_it_has_a_subscriber);
-    tcase_add_test(all, copies_are_delivered_once_and_relayed_once);
-    tcase_add_test(all, a_foreign_message_stays_foreign_and_a_strict_node_refuses_it);
-    tcase_add_test(all, the_publisher_hears_of_a_node_that_was_left_out);
-    tcase_add_loop_test(all, an_absent_bridge_is_no_failure_and_hides_none, 0, 2);
-    tcase_add_test(all, a_malformed_publication_costs_no_connection);
-    tcase_add_loop_test(all, the_backlog_follows_the_acknowledgement, 0, COUNT_OF(backlogs));
-    tcase_add_test(all, the_backlog_is_bounded_in_size_and_age);
-    tcase_add_test(all, a_subscription_is_advertised_again_when_the_clock_is_set);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_plan.c - levels of commands, cycles, and references replaced by results. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include "core/limits.h"
 #include "node/request/plan.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static const char *
@@ -43,6 +43,8 @@ tear_down(void)
 {
     ck_assert(wire_destroy(&wire));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct rpc_command
 command(const char *name, const char *args, const char *kwargs)
@@ -100,7 +102,7 @@ static const struct {
         "01120", ".aaa." },
 };
 
-START_TEST(a_level_holds_what_waits_for_the_same)
+TEST(a_level_holds_what_waits_for_the_same)
 {
     for (size_t i = 0; i < COUNT_OF(levelled); i++) {
         struct rpc_command commands[ROW_COMMANDS_MAX];
@@ -133,9 +135,8 @@ START_TEST(a_level_holds_what_waits_for_the_same)
         wire_reset(&wire);
     }
 }
-END_TEST
 
-START_TEST(a_cycle_is_found_and_named)
+TEST(a_cycle_is_found_and_named)
 {
     static const struct {
         const char *name;
@@ -177,16 +178,14 @@ START_TEST(a_cycle_is_found_and_named)
         wire_reset(&wire);
     }
 }
-END_TEST
 
-START_TEST(no_commands_are_no_plan)
+TEST(no_commands_are_no_plan)
 {
     struct plan plan;
     ck_assert_int_eq(plan_make(NULL, 0, &wire.scratch, &plan), PLAN_EMPTY);
 }
-END_TEST
 
-START_TEST(references_are_replaced_and_nothing_else_changes)
+TEST(references_are_replaced_and_nothing_else_changes)
 {
     /* In the order of their names. */
     static const struct {
@@ -243,9 +242,8 @@ START_TEST(references_are_replaced_and_nothing_else_changes)
         wire_reset(&wire);
     }
 }
-END_TEST
 
-START_TEST(what_grows_too_large_or_deep_is_refused)
+TEST(what_grows_too_large_or_deep_is_refused)
 {
     const size_t half = JSON_DEPTH_MAX / 2;
     static char deep[2 * JSON_DEPTH_MAX];
@@ -286,10 +284,9 @@ START_TEST(what_grows_too_large_or_deep_is_refused)
         wire_reset(&wire);
     }
 }
-END_TEST
 
 /* An object of 4096 members, and 2048 references that none of them answers: 2^23 looks. */
-START_TEST(a_search_without_end_is_given_up)
+TEST(a_search_without_end_is_given_up)
 {
     struct buf result;
     struct buf args;
@@ -313,9 +310,8 @@ START_TEST(a_search_without_end_is_given_up)
     buf_destroy(&result);
     buf_destroy(&args);
 }
-END_TEST
 
-START_TEST(too_many_values_are_refused_where_they_would_be_read)
+TEST(too_many_values_are_refused_where_they_would_be_read)
 {
     struct buf args;
     buf_init(&args, &wire.mem, MESSAGE_SIZE_MAX);
@@ -332,9 +328,8 @@ START_TEST(too_many_values_are_refused_where_they_would_be_read)
     ck_assert_int_eq(plan_make(&commands[1], 1, &wire.scratch, &plan), PLAN_OK);
     buf_destroy(&args);
 }
-END_TEST
 
-START_TEST(without_memory_there_is_no_plan)
+TEST(without_memory_there_is_no_plan)
 {
     struct rpc_command commands[] = { command("a", NULL, NULL),
         command("b", "[\"\\u0061\"]", NULL) };
@@ -356,38 +351,12 @@ START_TEST(without_memory_there_is_no_plan)
     }
     ck_assert_uint_gt(refused, 0);
 }
-END_TEST
 
-START_TEST(results_have_names)
+TEST(results_have_names)
 {
     static const enum plan_result results[] = { PLAN_OK, PLAN_EMPTY, PLAN_CYCLE, PLAN_TOO_LARGE,
         PLAN_BAD_VALUE, PLAN_NO_MEMORY };
     for (size_t i = 0; i < COUNT_OF(results); i++) {
         ck_assert_str_ne(plan_result_name(results[i]), "unknown");
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("plan");
-    TCase *tests = tcase_create("plan");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, a_level_holds_what_waits_for_the_same);
-    tcase_add_test(tests, a_cycle_is_found_and_named);
-    tcase_add_test(tests, no_commands_are_no_plan);
-    tcase_add_test(tests, references_are_replaced_and_nothing_else_changes);
-    tcase_add_test(tests, what_grows_too_large_or_deep_is_refused);
-    tcase_add_test(tests, a_search_without_end_is_given_up);
-    tcase_add_test(tests, too_many_values_are_refused_where_they_would_be_read);
-    tcase_add_test(tests, without_memory_there_is_no_plan);
-    tcase_add_test(tests, results_have_names);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

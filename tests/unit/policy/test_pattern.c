@@ -5,7 +5,6 @@
  */
 #include "policy/pattern.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct arena arena;
@@ -30,6 +30,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct pattern
 compiled(const char *text)
@@ -117,7 +119,7 @@ write_captures(const struct pattern_captures *captures, char *text, size_t size)
     }
 }
 
-START_TEST(match_covers_what_the_wildcards_say)
+TEST_LOOP(match_covers_what_the_wildcards_say, 0, COUNT_OF(match_cases))
 {
     const struct match_case *c = &match_cases[_i];
     struct pattern pattern = compiled(c->pattern);
@@ -134,7 +136,6 @@ START_TEST(match_covers_what_the_wildcards_say)
     matches = pattern_match(&pattern, span_from_text(c->name), NULL);
     ck_assert_msg(matches == c->matches, "%s on %s without captures", c->pattern, c->name);
 }
-END_TEST
 
 #define STARS_16 "*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a"
 #define TEXT_32  "abcdefghijklmnopqrstuvwxyz.abcde"
@@ -178,7 +179,7 @@ static const struct compile_case {
     { "one over the longest", TEXT_256 "a", PATTERN_TOO_LONG, PATTERN_TOO_LONG },
 };
 
-START_TEST(compile_judges_the_text)
+TEST_LOOP(compile_judges_the_text, 0, COUNT_OF(compile_cases))
 {
     const struct compile_case *c = &compile_cases[_i];
     struct pattern pattern = { .part_count = 0 };
@@ -194,9 +195,8 @@ START_TEST(compile_judges_the_text)
         pattern_result_name(result), pattern_result_name(c->as_template));
     ck_assert_msg((made.text.size > 0) == (result == PATTERN_OK), "%s: touched", c->name);
 }
-END_TEST
 
-START_TEST(compiled_pattern_outlives_its_source)
+TEST(compiled_pattern_outlives_its_source)
 {
     char source[] = "billing.{op}.v2";
     struct pattern pattern = compiled(source);
@@ -210,9 +210,8 @@ START_TEST(compiled_pattern_outlives_its_source)
     ck_assert(span_is(pattern.suffix, ".v2"));
     ck_assert_uint_eq(pattern.size_min, 12);
 }
-END_TEST
 
-START_TEST(name_above_the_cap_matches_nothing)
+TEST(name_above_the_cap_matches_nothing)
 {
     static uint8_t name[NAME_SIZE_MAX + 1];
     memset(name, 'a', sizeof(name));
@@ -220,10 +219,9 @@ START_TEST(name_above_the_cap_matches_nothing)
     ck_assert(pattern_match(&pattern, span_from(name, NAME_SIZE_MAX), NULL));
     ck_assert(!pattern_match(&pattern, span_from(name, NAME_SIZE_MAX + 1), NULL));
 }
-END_TEST
 
 /* A matcher that tries every division would not live to see the end of this one. */
-START_TEST(hostile_pattern_is_decided_soon)
+TEST(hostile_pattern_is_decided_soon)
 {
     static uint8_t name[NAME_SIZE_MAX];
     memset(name, 'a', sizeof(name));
@@ -234,9 +232,8 @@ START_TEST(hostile_pattern_is_decided_soon)
     ck_assert(pattern_match(&pattern, span_from(name, sizeof(name)), &captures));
     ck_assert_uint_eq(captures.count, 0);
 }
-END_TEST
 
-START_TEST(longest_pattern_has_all_its_captures)
+TEST(longest_pattern_has_all_its_captures)
 {
     struct pattern pattern =
         compiled("0{a}1{b}2{c}3{d}4{e}5{f}6{g}7{h}8{i}9{j}0{k}1{l}2{m}3{n}4{o}5{p}6");
@@ -250,9 +247,8 @@ START_TEST(longest_pattern_has_all_its_captures)
     ck_assert(pattern_find_capture(&pattern, SPAN("")) == NULL);
     ck_assert(pattern_find_capture(&pattern, SPAN("1")) == NULL);
 }
-END_TEST
 
-START_TEST(only_two_stars_alone_are_a_catch_all)
+TEST(only_two_stars_alone_are_a_catch_all)
 {
     static const struct {
         const char *text;
@@ -264,7 +260,6 @@ START_TEST(only_two_stars_alone_are_a_catch_all)
         ck_assert_msg(pattern_is_catch_all(&pattern) == cases[i].catch_all, "%s", cases[i].text);
     }
 }
-END_TEST
 
 static const struct expand_case {
     const char *text;
@@ -279,7 +274,7 @@ static const struct expand_case {
     { "a{none}b", "ab" },
 };
 
-START_TEST(template_is_filled_with_captures)
+TEST_LOOP(template_is_filled_with_captures, 0, COUNT_OF(expand_cases))
 {
     const struct expand_case *c = &expand_cases[_i];
     struct pattern pattern = compiled("{op}.{rest**}/{none**}");
@@ -294,9 +289,8 @@ START_TEST(template_is_filled_with_captures)
         SPAN_ARGS(result), c->result);
     ck_assert_uint_eq(pattern_template_size(&made, &captures), result.size);
 }
-END_TEST
 
-START_TEST(full_memory_is_reported)
+TEST(full_memory_is_reported)
 {
     struct mem none;
     mem_init(&none, 0);
@@ -311,9 +305,8 @@ START_TEST(full_memory_is_reported)
     ck_assert_ptr_null(pattern_template_expand(&made, &captures, &full).data);
     arena_destroy(&full);
 }
-END_TEST
 
-START_TEST(every_result_has_a_name_and_a_text_of_its_own)
+TEST(every_result_has_a_name_and_a_text_of_its_own)
 {
     for (int i = PATTERN_OK; i <= PATTERN_NO_MEMORY; i++) {
         ck_assert_str_ne(pattern_result_name((enum pattern_result)i), "unknown");
@@ -323,31 +316,4 @@ START_TEST(every_result_has_a_name_and_a_text_of_its_own)
                 pattern_result_name((enum pattern_result)j));
         }
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("pattern");
-    TCase *tcase = tcase_create("pattern");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, match_covers_what_the_wildcards_say, 0, (int)COUNT_OF(match_cases));
-    tcase_add_loop_test(tcase, compile_judges_the_text, 0, (int)COUNT_OF(compile_cases));
-    tcase_add_test(tcase, compiled_pattern_outlives_its_source);
-    tcase_add_test(tcase, name_above_the_cap_matches_nothing);
-    tcase_add_test(tcase, hostile_pattern_is_decided_soon);
-    tcase_add_test(tcase, longest_pattern_has_all_its_captures);
-    tcase_add_test(tcase, only_two_stars_alone_are_a_catch_all);
-    tcase_add_loop_test(tcase, template_is_filled_with_captures, 0, (int)COUNT_OF(expand_cases));
-    tcase_add_test(tcase, full_memory_is_reported);
-    tcase_add_test(tcase, every_result_has_a_name_and_a_text_of_its_own);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,12 +4,12 @@
  */
 #include "policy/pattern_search.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct arena arena;
@@ -27,6 +27,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct pattern
 compiled(const char *text)
@@ -64,7 +66,7 @@ static const struct inclusion_case {
     { { "**x" }, "**", "not_included", "y" },
 };
 
-START_TEST(inclusion_is_decided_or_refuted_by_a_name)
+TEST_LOOP(inclusion_is_decided_or_refuted_by_a_name, 0, COUNT_OF(inclusion_cases))
 {
     const struct inclusion_case *c = &inclusion_cases[_i];
     struct pattern whole[3];
@@ -81,7 +83,6 @@ START_TEST(inclusion_is_decided_or_refuted_by_a_name)
     ck_assert_msg(span_is(witness, c->witness), "%s in %s: got '%.*s', want '%s'", c->part,
         c->whole[0], SPAN_ARGS(witness), c->witness);
 }
-END_TEST
 
 static const struct overlap_case {
     const char *a;
@@ -98,7 +99,7 @@ static const struct overlap_case {
     { "a", "ab", NULL },
 };
 
-START_TEST(overlap_is_proven_by_a_name)
+TEST_LOOP(overlap_is_proven_by_a_name, 0, COUNT_OF(overlap_cases))
 {
     const struct overlap_case *c = &overlap_cases[_i];
     struct pattern a = compiled(c->a);
@@ -110,10 +111,9 @@ START_TEST(overlap_is_proven_by_a_name)
     ck_assert_msg(c->witness == NULL || span_is(witness, c->witness), "%s, %s: got '%.*s'", c->a,
         c->b, SPAN_ARGS(witness));
 }
-END_TEST
 
 /* As many wildcards as a pattern may have are decided; hundreds of the longest patterns are too much. */
-START_TEST(only_too_many_states_are_not_decided)
+TEST(only_too_many_states_are_not_decided)
 {
     struct pattern whole = compiled("**a{a}{b}{c}{d}{e}{f}{g}{h}{i}{j}{k}{l}{m}{n}.a");
     struct pattern part = compiled("**{x}.a");
@@ -131,9 +131,8 @@ START_TEST(only_too_many_states_are_not_decided)
     inclusion = pattern_find_outside(many, COUNT_OF(many), &part, &arena, &witness);
     ck_assert_str_eq(pattern_inclusion_name(inclusion), "undecided");
 }
-END_TEST
 
-START_TEST(full_memory_decides_nothing)
+TEST(full_memory_decides_nothing)
 {
     struct pattern pattern = compiled("**");
     struct mem small;
@@ -146,26 +145,4 @@ START_TEST(full_memory_decides_nothing)
     enum pattern_answer overlap = pattern_find_common(&pattern, &pattern, &cramped, &witness);
     ck_assert_str_eq(pattern_overlap_name(overlap), "undecided");
     arena_destroy(&cramped);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("pattern_include");
-    TCase *tcase = tcase_create("pattern_include");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, inclusion_is_decided_or_refuted_by_a_name, 0, (int)COUNT_OF(inclusion_cases));
-    tcase_add_loop_test(tcase, overlap_is_proven_by_a_name, 0, (int)COUNT_OF(overlap_cases));
-    tcase_add_test(tcase, only_too_many_states_are_not_decided);
-    tcase_add_test(tcase, full_memory_decides_nothing);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_pattern_near.c - which names are near misses of a pattern. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "policy/pattern_near.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct {
     const char *pattern;
@@ -29,24 +29,8 @@ static const struct {
     { "vault.**", "", false },
 };
 
-START_TEST(one_slip_is_near_and_another_word_is_not)
+TEST_LOOP(one_slip_is_near_and_another_word_is_not, 0, COUNT_OF(rows))
 {
     bool is_near = pattern_is_near(span_from_text(rows[_i].pattern), span_from_text(rows[_i].name));
     ck_assert_msg(is_near == rows[_i].is_near, "%s, %s", rows[_i].pattern, rows[_i].name);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("pattern_near");
-    TCase *tests = tcase_create("near");
-    tcase_add_loop_test(tests, one_slip_is_near_and_another_word_is_not, 0, (int)COUNT_OF(rows));
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,12 +4,12 @@
  */
 #include "policy/pattern_search.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
+#include "tests/support/test.h"
 
 #define DEMANDS_MAX 4
 
@@ -29,6 +29,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct pattern *
 compiled(const char *text)
@@ -72,7 +74,7 @@ static const struct search_case {
     { "characters of two bytes", { { "\xc3\xa9*\xc3\xa9", "\xc3\xa9", "\xc3\xa9" } }, true, "x" },
 };
 
-START_TEST(text_is_found_or_there_is_none)
+TEST_LOOP(text_is_found_or_there_is_none, 0, COUNT_OF(search_cases))
 {
     const struct search_case *c = &search_cases[_i];
     struct pattern_demand demands[DEMANDS_MAX];
@@ -96,10 +98,9 @@ START_TEST(text_is_found_or_there_is_none)
     ck_assert_msg(
         c->found == NULL || span_is(found, c->found), "%s: got '%.*s'", c->name, SPAN_ARGS(found));
 }
-END_TEST
 
 /* Letters that must come in forty orders at once: each of the ways there is a set of its own. */
-START_TEST(too_many_sets_end_the_search)
+TEST(too_many_sets_end_the_search)
 {
     struct pattern_demand demands[40];
     struct pattern_question question = { .demands = demands, .count = COUNT_OF(demands) };
@@ -111,24 +112,4 @@ START_TEST(too_many_sets_end_the_search)
         demands[i] = (struct pattern_demand){ .pattern = compiled(text) };
     }
     ck_assert_str_eq(pattern_answer_name(pattern_search(&question, &arena, &found)), "search_over");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("pattern_search");
-    TCase *tcase = tcase_create("pattern_search");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_loop_test(tcase, text_is_found_or_there_is_none, 0, (int)COUNT_OF(search_cases));
-    tcase_add_test(tcase, too_many_sets_end_the_search);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,7 +5,6 @@
  */
 #include "policy/policy.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
+#include "tests/support/test.h"
 
 /* SPAN() and a list of them, as initialisers of static things. */
 #define T(literal_)                                                                                \
@@ -42,6 +42,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* eu's charge, version 2.1.0, which came over ap to us. */
 static struct advertisement
@@ -157,7 +159,7 @@ static const struct match_case {
     { "one of two fails", { .functions = LIST(T("**")), .tags.any = LIST(T("beta")) }, false },
 };
 
-START_TEST(rule_matches_when_every_condition_holds)
+TEST_LOOP(rule_matches_when_every_condition_holds, 0, COUNT_OF(match_cases))
 {
     const struct match_case *c = &match_cases[_i];
     struct policy_rule_source rule = c->rule;
@@ -174,9 +176,8 @@ START_TEST(rule_matches_when_every_condition_holds)
         ck_assert_msg(verdict.rule == (c->matches ? 0 : POLICY_NO_RULE), "%s", c->name);
     }
 }
-END_TEST
 
-START_TEST(empty_policy_denies)
+TEST(empty_policy_denies)
 {
     struct policy *policy = created(NULL, 0, POLICY_EXPORT);
     struct advertisement advertisement = sample();
@@ -190,9 +191,8 @@ START_TEST(empty_policy_denies)
     ck_assert(span_is(policy_name(policy), "test"));
     policy_unref(policy);
 }
-END_TEST
 
-START_TEST(first_rule_that_matches_decides)
+TEST(first_rule_that_matches_decides)
 {
     const struct policy_rule_source rules[] = {
         { .id = SPAN("math"), .functions = LIST(SPAN("math.**")), .action = POLICY_ACCEPT },
@@ -222,9 +222,8 @@ START_TEST(first_rule_that_matches_decides)
     ck_assert(span_is(policy_rule_id(policy, POLICY_EXPORT, 2), "yes"));
     policy_unref(policy);
 }
-END_TEST
 
-START_TEST(rule_that_sets_nothing_keeps_everything)
+TEST(rule_that_sets_nothing_keeps_everything)
 {
     const struct policy_rule_source rule = { .id = SPAN("all"), .action = POLICY_ACCEPT };
     struct advertisement advertisement = sample();
@@ -244,7 +243,6 @@ START_TEST(rule_that_sets_nothing_keeps_everything)
     ck_assert_uint_eq(out->preference, 100);
     ck_assert_uint_eq(out->ttl_ns, 120 * SEC_NS);
 }
-END_TEST
 
 static const struct name_case {
     const char *name;
@@ -273,7 +271,7 @@ static const struct name_case {
         "charge.billing.charge", "charge.billing.charge" },
 };
 
-START_TEST(names_are_rewritten)
+TEST_LOOP(names_are_rewritten, 0, COUNT_OF(name_cases))
 {
     const struct name_case *c = &name_cases[_i];
     struct policy_rule_source rule = c->rule;
@@ -289,7 +287,6 @@ START_TEST(names_are_rewritten)
         c->name, SPAN_ARGS(identity->function_id), c->function_id);
     ck_assert(span_is(identity->version_text, "2.1"));
 }
-END_TEST
 
 static void
 expect_list(const char *name, const struct text_list *list, const char *want)
@@ -325,7 +322,7 @@ static const struct list_case {
     { "not ours but alike", POLICY_EXPORT, LIST(T("mpreg-bridge")), { 0 }, { 0 }, "mpreg-bridge" },
 };
 
-START_TEST(tags_are_added_and_removed)
+TEST_LOOP(tags_are_added_and_removed, 0, COUNT_OF(list_cases))
 {
     const struct list_case *c = &list_cases[_i];
     const struct policy_rule_source rule = {
@@ -337,9 +334,8 @@ START_TEST(tags_are_added_and_removed)
     ck_assert_int_eq(verdict.action, POLICY_ACCEPT);
     expect_list(c->name, &verdict.out.tags, c->want);
 }
-END_TEST
 
-START_TEST(resources_are_renamed)
+TEST(resources_are_renamed)
 {
     static const struct policy_rename renames[] = {
         { T("gpu"), T("eu-gpu") },
@@ -361,9 +357,8 @@ START_TEST(resources_are_renamed)
     verdict = judged(&merging, POLICY_EXPORT, &advertisement);
     expect_list("renamed to one that is there", &verdict.out.resources, "ssd");
 }
-END_TEST
 
-START_TEST(numbers_are_set)
+TEST(numbers_are_set)
 {
     struct policy_rule_source rule = { .id = SPAN("r"),
         .action = POLICY_ACCEPT,
@@ -382,9 +377,8 @@ START_TEST(numbers_are_set)
     verdict = judged(&rule, POLICY_IMPORT, &advertisement);
     ck_assert_uint_eq(verdict.out.ttl_ns, 120 * SEC_NS);
 }
-END_TEST
 
-START_TEST(id_may_be_made_of_what_the_id_was)
+TEST(id_may_be_made_of_what_the_id_was)
 {
     const struct policy_rule_source rule = { .id = SPAN("r"),
         .functions = LIST(SPAN("billing.{op}")),
@@ -406,9 +400,8 @@ START_TEST(id_may_be_made_of_what_the_id_was)
     verdict = judged(&mapped, POLICY_EXPORT, &advertisement);
     ck_assert(span_is(verdict.out.identity.function_id, "charge/77"));
 }
-END_TEST
 
-START_TEST(scope_is_set)
+TEST(scope_is_set)
 {
     const struct policy_rule_source rule = { .id = SPAN("r"),
         .scopes = LIST(SPAN("zone")),
@@ -424,10 +417,9 @@ START_TEST(scope_is_set)
     ck_assert(verdict.merge);
     policy_unref(policy);
 }
-END_TEST
 
 /* Rules from 10 to 20 and from 15 on. */
-START_TEST(rules_are_valid_in_their_time_only)
+TEST(rules_are_valid_in_their_time_only)
 {
     const struct policy_rule_source rules[] = {
         { .id = SPAN("a"),
@@ -468,9 +460,8 @@ START_TEST(rules_are_valid_in_their_time_only)
     }
     policy_unref(policy);
 }
-END_TEST
 
-START_TEST(limits_are_kept_as_they_were_given)
+TEST(limits_are_kept_as_they_were_given)
 {
     const struct policy_rule_source rules[] = {
         { .id = SPAN("free"), .action = POLICY_ACCEPT },
@@ -501,9 +492,8 @@ START_TEST(limits_are_kept_as_they_were_given)
     ck_assert_uint_eq(policy_settings(policy)->withdraw_max_percent, 20);
     policy_unref(policy);
 }
-END_TEST
 
-START_TEST(malformed_advertisement_is_denied_by_default)
+TEST(malformed_advertisement_is_denied_by_default)
 {
     static uint8_t longest[NAME_SIZE_MAX + 1];
     memset(longest, 'a', sizeof(longest));
@@ -522,9 +512,8 @@ START_TEST(malformed_advertisement_is_denied_by_default)
     advertisement.identity.name = span_from(longest, NAME_SIZE_MAX);
     ck_assert_int_eq(judged(&rule, POLICY_IMPORT, &advertisement).action, POLICY_ACCEPT);
 }
-END_TEST
 
-START_TEST(name_that_a_template_makes_too_long_is_rejected)
+TEST(name_that_a_template_makes_too_long_is_rejected)
 {
     static uint8_t longest[NAME_SIZE_MAX];
     memset(longest, 'a', sizeof(longest));
@@ -549,9 +538,8 @@ START_TEST(name_that_a_template_makes_too_long_is_rejected)
     ck_assert_uint_gt(verdict.reason.size, 0);
     policy_unref(policy);
 }
-END_TEST
 
-START_TEST(name_that_a_template_makes_empty_is_rejected)
+TEST(name_that_a_template_makes_empty_is_rejected)
 {
     const struct policy_rule_source rules[] = {
         { .id = SPAN("r"),
@@ -571,9 +559,8 @@ START_TEST(name_that_a_template_makes_empty_is_rejected)
         ck_assert_uint_gt(verdict.reason.size, 0);
     }
 }
-END_TEST
 
-START_TEST(more_tags_than_a_function_may_have_are_rejected)
+TEST(more_tags_than_a_function_may_have_are_rejected)
 {
     struct span tags[LIST_COUNT_MAX];
     char texts[LIST_COUNT_MAX][8];
@@ -594,9 +581,8 @@ START_TEST(more_tags_than_a_function_may_have_are_rejected)
     ck_assert(span_is(verdict.rule_id, "r"));
     ck_assert_uint_gt(verdict.reason.size, 0);
 }
-END_TEST
 
-START_TEST(full_arena_rejects)
+TEST(full_arena_rejects)
 {
     const struct policy_rule_source rules[] = {
         { .id = SPAN("renames"),
@@ -622,7 +608,6 @@ START_TEST(full_arena_rejects)
     }
     arena_destroy(&full);
 }
-END_TEST
 
 static const struct policy_rename bad_renames[] = {
     { T("gpu"), T("") },
@@ -688,7 +673,7 @@ static const struct fault_case {
         "" },
 };
 
-START_TEST(create_says_what_is_wrong_and_where)
+TEST_LOOP(create_says_what_is_wrong_and_where, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     const struct policy_rule_source rules[] = { { .id = SPAN("first") }, c->rule };
@@ -710,9 +695,8 @@ START_TEST(create_says_what_is_wrong_and_where)
         policy_unref(policy);
     }
 }
-END_TEST
 
-START_TEST(same_id_may_stand_in_both_directions)
+TEST(same_id_may_stand_in_both_directions)
 {
     const struct policy_rule_source rule = { .id = SPAN("rest") };
     const struct policy_source source = {
@@ -723,7 +707,6 @@ START_TEST(same_id_may_stand_in_both_directions)
     ck_assert_ptr_nonnull(policy);
     policy_unref(policy);
 }
-END_TEST
 
 static const struct policy_rename one_rename[] = { { T("a"), T("b") } };
 
@@ -739,7 +722,7 @@ static const struct policy_rule_source full_rule = {
 };
 
 /* Whatever allocation fails, nothing is left behind. */
-START_TEST(create_without_memory_leaves_nothing)
+TEST(create_without_memory_leaves_nothing)
 {
     struct policy_rule_source rules[64];
     char ids[64][8];
@@ -763,50 +746,10 @@ START_TEST(create_without_memory_leaves_nothing)
         ck_assert_uint_eq(small.used, 0);
     }
 }
-END_TEST
 
-START_TEST(every_result_has_a_name)
+TEST(every_result_has_a_name)
 {
     for (int i = POLICY_OK; i <= POLICY_NO_MEMORY; i++) {
         ck_assert_str_ne(policy_result_name((enum policy_result)i), "unknown");
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy");
-    TCase *tcase = tcase_create("policy");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, rule_matches_when_every_condition_holds, 0, (int)COUNT_OF(match_cases));
-    tcase_add_test(tcase, empty_policy_denies);
-    tcase_add_test(tcase, first_rule_that_matches_decides);
-    tcase_add_test(tcase, rule_that_sets_nothing_keeps_everything);
-    tcase_add_loop_test(tcase, names_are_rewritten, 0, (int)COUNT_OF(name_cases));
-    tcase_add_loop_test(tcase, tags_are_added_and_removed, 0, (int)COUNT_OF(list_cases));
-    tcase_add_test(tcase, resources_are_renamed);
-    tcase_add_test(tcase, numbers_are_set);
-    tcase_add_test(tcase, id_may_be_made_of_what_the_id_was);
-    tcase_add_test(tcase, scope_is_set);
-    tcase_add_test(tcase, rules_are_valid_in_their_time_only);
-    tcase_add_test(tcase, limits_are_kept_as_they_were_given);
-    tcase_add_test(tcase, malformed_advertisement_is_denied_by_default);
-    tcase_add_test(tcase, name_that_a_template_makes_too_long_is_rejected);
-    tcase_add_test(tcase, name_that_a_template_makes_empty_is_rejected);
-    tcase_add_test(tcase, more_tags_than_a_function_may_have_are_rejected);
-    tcase_add_test(tcase, full_arena_rejects);
-    tcase_add_loop_test(tcase, create_says_what_is_wrong_and_where, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, same_id_may_stand_in_both_directions);
-    tcase_add_test(tcase, create_without_memory_leaves_nothing);
-    tcase_add_test(tcase, every_result_has_a_name);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

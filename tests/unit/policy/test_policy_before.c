@@ -5,12 +5,12 @@
  */
 #include "policy/policy_before.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
+#include "tests/support/test.h"
 
 #define MANY      10000u
 #define TEXT_SIZE 48u
@@ -64,7 +64,7 @@ count_rest(struct policy_before *before)
 
 static const char *const forms[] = { "x.svc%u.*", "**.svc%u", "*.svc%u.*", "svc%u.{op}" };
 
-START_TEST(a_rule_is_compared_with_few_others)
+TEST_LOOP(a_rule_is_compared_with_few_others, 0, COUNT_OF(forms))
 {
     static struct policy_before before;
     create(forms[_i]);
@@ -79,9 +79,8 @@ START_TEST(a_rule_is_compared_with_few_others)
     ck_assert_msg(compared <= MANY, "%s: %u", forms[_i], compared);
     destroy();
 }
-END_TEST
 
-START_TEST(rules_before_are_given_in_their_order)
+TEST(rules_before_are_given_in_their_order)
 {
     static struct policy_before before;
     create("x.**");
@@ -94,9 +93,8 @@ START_TEST(rules_before_are_given_in_their_order)
     ck_assert_uint_eq(count_rest(&before), 0);
     destroy();
 }
-END_TEST
 
-START_TEST(without_memory_nothing_begins)
+TEST(without_memory_nothing_begins)
 {
     static struct policy_before before;
     struct policy_rule_view view;
@@ -109,22 +107,4 @@ START_TEST(without_memory_nothing_begins)
     ck_assert(!policy_before_begin(&before, policy, POLICY_EXPORT, 1, &view, &small));
     arena_destroy(&small);
     destroy();
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_before");
-    TCase *tcase = tcase_create("policy_before");
-    tcase_add_loop_test(tcase, a_rule_is_compared_with_few_others, 0, (int)COUNT_OF(forms));
-    tcase_add_test(tcase, rules_before_are_given_in_their_order);
-    tcase_add_test(tcase, without_memory_nothing_begins);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,12 +4,12 @@
  */
 #include "policy/policy_explain.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct arena arena;
@@ -27,6 +27,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define TEXT(text_)                                                                                \
     {                                                                                              \
@@ -111,7 +113,7 @@ static const struct condition_case {
     { "path excludes", { .path_excludes = LIST(bad) }, "path.excludes", "b" },
 };
 
-START_TEST(first_condition_that_fails_is_named)
+TEST_LOOP(first_condition_that_fails_is_named, 0, COUNT_OF(condition_cases))
 {
     const struct condition_case *c = &condition_cases[_i];
     struct policy_source source = { .rules = { &c->rule, NULL }, .rule_count = { 1, 0 } };
@@ -128,9 +130,8 @@ START_TEST(first_condition_that_fails_is_named)
     ck_assert_uint_eq(explanation.rule, matched ? 0 : POLICY_NO_RULE);
     ck_assert_int_eq(explanation.action, matched ? POLICY_ACCEPT : POLICY_REJECT);
 }
-END_TEST
 
-START_TEST(what_is_no_name_is_asked_of_no_rule)
+TEST(what_is_no_name_is_asked_of_no_rule)
 {
     struct policy_rule_source rule = { .action = POLICY_ACCEPT };
     struct policy_source source = { .rules = { &rule, NULL }, .rule_count = { 1, 0 } };
@@ -142,9 +143,8 @@ START_TEST(what_is_no_name_is_asked_of_no_rule)
     ck_assert_uint_eq(explanation.rule, POLICY_NO_RULE);
     ck_assert_int_eq(explanation.action, POLICY_REJECT);
 }
-END_TEST
 
-START_TEST(full_memory_is_told)
+TEST(full_memory_is_told)
 {
     struct policy_rule_source rule = { .functions = LIST(shapes) };
     struct policy_source source = { .rules = { &rule, NULL }, .rule_count = { 1, 0 } };
@@ -156,25 +156,4 @@ START_TEST(full_memory_is_told)
     arena_init(&cramped, &small);
     ck_assert(!policy_explain(&source, POLICY_EXPORT, &advertisement, AT, &cramped, &explanation));
     arena_destroy(&cramped);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_explain");
-    TCase *tcase = tcase_create("policy_explain");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, first_condition_that_fails_is_named, 0, (int)COUNT_OF(condition_cases));
-    tcase_add_test(tcase, what_is_no_name_is_asked_of_no_rule);
-    tcase_add_test(tcase, full_memory_is_told);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,7 +5,6 @@
  */
 #include "policy/policy_index.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/policy_names.h"
+#include "tests/support/test.h"
 
 #define T(literal_)                                                                                \
     {                                                                                              \
@@ -42,6 +42,8 @@ tear_down(void)
 {
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct policy *
 created(const struct policy_rule_source *rules, uint32_t count)
@@ -186,7 +188,7 @@ static const struct asked_case {
         "1 3" },
 };
 
-START_TEST(rules_under_the_keys_it_has_are_asked_in_order)
+TEST_LOOP(rules_under_the_keys_it_has_are_asked_in_order, 0, COUNT_OF(asked_cases))
 {
     const struct asked_case *c = &asked_cases[_i];
     uint32_t count = 0;
@@ -200,7 +202,6 @@ START_TEST(rules_under_the_keys_it_has_are_asked_in_order)
     ck_assert_msg(strcmp(asked, c->asked) == 0, "%s: asked %s, want %s", c->name, asked, c->asked);
     policy_unref(policy);
 }
-END_TEST
 
 /* Rules that differ in one thing only, which is made of `form` and their number. */
 struct many {
@@ -248,7 +249,7 @@ make_many(struct many *many, const struct many_case *c)
     }
 }
 
-START_TEST(of_ten_thousand_rules_one_is_asked)
+TEST_LOOP(of_ten_thousand_rules_one_is_asked, 0, COUNT_OF(many_cases))
 {
     const struct many_case *c = &many_cases[_i];
     struct many *many = malloc(sizeof(*many));
@@ -267,9 +268,8 @@ START_TEST(of_ten_thousand_rules_one_is_asked)
     policy_unref(policy);
     free(many);
 }
-END_TEST
 
-START_TEST(what_cannot_be_told_apart_is_asked_whole)
+TEST(what_cannot_be_told_apart_is_asked_whole)
 {
     struct many *many = malloc(sizeof(*many));
     ck_assert_ptr_nonnull(many);
@@ -282,10 +282,9 @@ START_TEST(what_cannot_be_told_apart_is_asked_whole)
     policy_unref(policy);
     free(many);
 }
-END_TEST
 
 /* More keys than any wire brings: every rule is asked, in order, and nothing is written beside the room there is. */
-START_TEST(with_tags_beyond_all_limits_every_rule_is_asked)
+TEST(with_tags_beyond_all_limits_every_rule_is_asked)
 {
     enum { TAGS = POLICY_SEARCH_KEYS_MAX + 1 };
     static struct span tags[TAGS];
@@ -306,7 +305,6 @@ START_TEST(with_tags_beyond_all_limits_every_rule_is_asked)
     policy_unref(policy);
     free(many);
 }
-END_TEST
 
 static const struct odd_case {
     const char *name;
@@ -319,7 +317,7 @@ static const struct odd_case {
     { "a byte", T("a"), "0 1 3" },
 };
 
-START_TEST(odd_texts_find_what_they_can)
+TEST_LOOP(odd_texts_find_what_they_can, 0, COUNT_OF(odd_cases))
 {
     const struct odd_case *c = &odd_cases[_i];
     const struct policy_rule_source rules[] = {
@@ -336,10 +334,9 @@ START_TEST(odd_texts_find_what_they_can)
     ck_assert_msg(strcmp(asked, c->asked) == 0, "%s: asked %s, want %s", c->name, asked, c->asked);
     policy_unref(policy);
 }
-END_TEST
 
 /* A name that repeats what many rules demand makes their list no longer. */
-START_TEST(a_literal_that_comes_again_is_one_key)
+TEST(a_literal_that_comes_again_is_one_key)
 {
     static char name[NAME_SIZE_MAX + 1];
     struct many *many = malloc(sizeof(*many));
@@ -358,10 +355,9 @@ START_TEST(a_literal_that_comes_again_is_one_key)
     policy_unref(policy);
     free(many);
 }
-END_TEST
 
 /* The longest patterns there are, at both ends of the longest name and of one that is longer still. */
-START_TEST(longest_literals_are_found)
+TEST(longest_literals_are_found)
 {
     static char begins[PATTERN_SIZE_MAX + 1];
     static char ends[PATTERN_SIZE_MAX + 1];
@@ -395,9 +391,8 @@ START_TEST(longest_literals_are_found)
     }
     policy_unref(policy);
 }
-END_TEST
 
-START_TEST(policy_is_one_block_that_fits)
+TEST(policy_is_one_block_that_fits)
 {
     struct many *many = malloc(sizeof(*many));
     ck_assert_ptr_nonnull(many);
@@ -409,10 +404,9 @@ START_TEST(policy_is_one_block_that_fits)
     policy_unref(policy);
     free(many);
 }
-END_TEST
 
 /* With each byte more another piece fits, until all do. */
-START_TEST(without_memory_nothing_is_left_behind)
+TEST(without_memory_nothing_is_left_behind)
 {
     const struct policy_rule_source *rules = asked_cases[COUNT_OF(asked_cases) - 1].rules;
     struct policy_source source = {
@@ -434,30 +428,4 @@ START_TEST(without_memory_nothing_is_left_behind)
     write_asked(policy, &advertisement, asked);
     ck_assert_str_eq(asked, "1 3");
     policy_unref(policy);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_index");
-    TCase *tcase = tcase_create("policy_index");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, rules_under_the_keys_it_has_are_asked_in_order, 0, (int)COUNT_OF(asked_cases));
-    tcase_add_loop_test(tcase, of_ten_thousand_rules_one_is_asked, 0, (int)COUNT_OF(many_cases));
-    tcase_add_test(tcase, what_cannot_be_told_apart_is_asked_whole);
-    tcase_add_test(tcase, with_tags_beyond_all_limits_every_rule_is_asked);
-    tcase_add_loop_test(tcase, odd_texts_find_what_they_can, 0, (int)COUNT_OF(odd_cases));
-    tcase_add_test(tcase, a_literal_that_comes_again_is_one_key);
-    tcase_add_test(tcase, longest_literals_are_found);
-    tcase_add_test(tcase, policy_is_one_block_that_fits);
-    tcase_add_test(tcase, without_memory_nothing_is_left_behind);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

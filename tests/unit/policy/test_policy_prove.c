@@ -4,13 +4,13 @@
  */
 #include "policy/prove/policy_prove.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TEXT_SIZE_MAX ((size_t)512 * 1024)
 
@@ -36,6 +36,8 @@ tear_down(void)
     yaml_errors_destroy(&errors);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 write(const char *format, int number)
@@ -89,17 +91,16 @@ expect_doubt(enum prove_doubt doubt)
 #define HEAD "policy: p\nfederation: us\nlinks: [eu]\n"
 
 /* Whatever comes in gets a name that every node answers by itself. */
-START_TEST(names_that_come_to_nothing)
+TEST(names_that_come_to_nothing)
 {
     buf_add_text(&text,
         HEAD "import:\n  rules:\n    - {id: a, set: {function: echo}, action: accept}\n"
              "assert:\n  - never: {import: {}}\n");
     expect_doubt(PROVE_TOO_MANY_NAMES);
 }
-END_TEST
 
 /* Both halves are always the same, which the shape of the template does not tell. */
-START_TEST(a_rename_that_doubles)
+TEST(a_rename_that_doubles)
 {
     buf_add_text(&text,
         HEAD "import:\n  rules:\n    - {id: a, match: {function: \"{a}\"}, set: {function: "
@@ -107,7 +108,6 @@ START_TEST(a_rename_that_doubles)
              "action: accept}\nassert:\n  - never: {import: {as: {function: x.y}}}\n");
     expect_doubt(PROVE_HARD_TEMPLATE);
 }
-END_TEST
 
 static const char *const crooked[] = {
     "match: {function: \"{a}.{b}\"}, set: {function: \"us.{b}\"}",
@@ -118,7 +118,7 @@ static const char *const crooked[] = {
 };
 
 /* What an earlier rule always takes is never seen by the rename, so it does not matter what that does. */
-START_TEST(what_is_rejected_before_a_rename_needs_no_name)
+TEST_LOOP(what_is_rejected_before_a_rename_needs_no_name, 0, COUNT_OF(crooked))
 {
     buf_add_text(&text, HEAD "export:\n  rules:\n"
                              "    - {id: a, match: {tags: {any: [internal]}}, action: reject}\n"
@@ -129,9 +129,8 @@ START_TEST(what_is_rejected_before_a_rename_needs_no_name)
     ck_assert_msg(
         proof.result == PROVE_HOLDS, "%s: %s", crooked[_i], prove_doubt_text(proof.doubt));
 }
-END_TEST
 
-START_TEST(patterns_with_too_many_states)
+TEST(patterns_with_too_many_states)
 {
     buf_add_text(&text, HEAD "export:\n  rules:\n    - {id: a, match: {function: [\"*\"");
     for (int i = 0; i < 300; i++) {
@@ -143,9 +142,8 @@ START_TEST(patterns_with_too_many_states)
                         "assert:\n  - never: {export: {}}\n");
     expect_doubt(PROVE_HARD_PATTERNS);
 }
-END_TEST
 
-START_TEST(a_name_that_is_too_long)
+TEST(a_name_that_is_too_long)
 {
     buf_add_text(&text, HEAD "import:\n  rules:\n    - {id: a, match: {function: \"**");
     write_run('b', 250);
@@ -156,9 +154,8 @@ START_TEST(a_name_that_is_too_long)
     buf_add_text(&text, "**\"}}}\n");
     expect_doubt(PROVE_LONG_NAME);
 }
-END_TEST
 
-START_TEST(more_tags_than_a_list_has)
+TEST(more_tags_than_a_list_has)
 {
     buf_add_text(&text,
         HEAD "import:\n  rules:\n    - {id: a, match: {tags: {any: [y, z]}}, action: accept}\n"
@@ -167,9 +164,8 @@ START_TEST(more_tags_than_a_list_has)
     buf_add_text(&text, "]}}}\n");
     expect_doubt(PROVE_LONG_LIST);
 }
-END_TEST
 
-START_TEST(more_tags_than_a_list_has_are_demanded_of_nothing)
+TEST(more_tags_than_a_list_has_are_demanded_of_nothing)
 {
     buf_add_text(&text, HEAD "import:\n  rules:\n    - {id: a, action: accept}\n"
                              "assert:\n  - never: {import: {tags: {all: [x");
@@ -177,9 +173,8 @@ START_TEST(more_tags_than_a_list_has_are_demanded_of_nothing)
     buf_add_text(&text, "]}}}\n");
     ck_assert_str_eq(prove_result_name(proof_of_text(&arena).result), "holds");
 }
-END_TEST
 
-START_TEST(too_many_pairs_of_federations)
+TEST(too_many_pairs_of_federations)
 {
     buf_add_text(&text, "policy: p\nfederation: us\nlinks: [eu");
     write_each(", l%d", 250);
@@ -190,10 +185,9 @@ START_TEST(too_many_pairs_of_federations)
         "assert:\n  - never: {import: {origin: \"@far\", path: {excludes: \"@far\"}}}\n");
     expect_doubt(PROVE_TOO_MANY_STEPS);
 }
-END_TEST
 
 /* 250,000 pairs of a name and an id are accepted, each of which would be an example of its own. */
-START_TEST(what_is_rejected_before_is_not_searched_for_behind)
+TEST(what_is_rejected_before_is_not_searched_for_behind)
 {
     buf_add_text(&text, HEAD "export:\n  rules:\n"
                              "    - {id: a, match: {tags: {any: a}}, action: reject}\n"
@@ -206,10 +200,9 @@ START_TEST(what_is_rejected_before_is_not_searched_for_behind)
     struct policy_proof proof = proof_of_text(&arena);
     ck_assert_msg(proof.result == PROVE_HOLDS, "%s", prove_doubt_text(proof.doubt));
 }
-END_TEST
 
 /* Each rule is escaped by a tag or a resource, one choice within the other. */
-START_TEST(choices_that_depend_on_each_other)
+TEST(choices_that_depend_on_each_other)
 {
     buf_add_text(&text, HEAD "export:\n  rules:\n"
                              "    - {id: r, match: {version: \">=9.0.0\"}, action: reject}\n");
@@ -221,9 +214,8 @@ START_TEST(choices_that_depend_on_each_other)
                         "assert:\n  - never: {export: {}}\n");
     ck_assert_str_eq(prove_result_name(proof_of_text(&arena).result), "holds");
 }
-END_TEST
 
-START_TEST(choices_within_too_many_others)
+TEST(choices_within_too_many_others)
 {
     buf_add_text(&text, HEAD "export:\n  rules:\n");
     write_each(
@@ -236,9 +228,8 @@ START_TEST(choices_within_too_many_others)
                         "assert:\n  - never: {export: {}}\n");
     expect_doubt(PROVE_TOO_DEEP);
 }
-END_TEST
 
-START_TEST(without_memory)
+TEST(without_memory)
 {
     struct mem small;
     struct arena cramped;
@@ -255,35 +246,4 @@ START_TEST(without_memory)
         ck_assert_uint_eq(small.used, 0);
         ck_assert_uint_lt(size, (size_t)1024 * 1024);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_prove");
-    TCase *tcase = tcase_create("policy_prove");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, names_that_come_to_nothing);
-    tcase_add_test(tcase, a_rename_that_doubles);
-    tcase_add_loop_test(
-        tcase, what_is_rejected_before_a_rename_needs_no_name, 0, (int)COUNT_OF(crooked));
-    tcase_add_test(tcase, patterns_with_too_many_states);
-    tcase_add_test(tcase, a_name_that_is_too_long);
-    tcase_add_test(tcase, more_tags_than_a_list_has);
-    tcase_add_test(tcase, more_tags_than_a_list_has_are_demanded_of_nothing);
-    tcase_add_test(tcase, too_many_pairs_of_federations);
-    tcase_add_test(tcase, what_is_rejected_before_is_not_searched_for_behind);
-    tcase_add_test(tcase, choices_that_depend_on_each_other);
-    tcase_add_test(tcase, choices_within_too_many_others);
-    tcase_add_test(tcase, without_memory);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

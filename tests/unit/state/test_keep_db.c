@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_keep_db.c - the files of backlogs: what they keep, their size and modes, damage and versions. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "state/keep_db.h"
+#include "tests/support/test.h"
 
 #define KEY        UINT64_C(0xabc)
 #define BLOCK_SIZE 40000u
@@ -42,6 +42,8 @@ tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0);
     ck_assert_int_eq(rmdir(directory), 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 restart(void)
@@ -119,7 +121,7 @@ overwrite(off_t at, uint8_t value, size_t size)
     ck_assert_int_eq(close(descriptor), 0);
 }
 
-START_TEST(a_restart_finds_the_summary_and_the_blocks_in_private_files)
+TEST(a_restart_finds_the_summary_and_the_blocks_in_private_files)
 {
     struct reason reason;
     ck_assert(list(&reason));
@@ -137,9 +139,8 @@ START_TEST(a_restart_finds_the_summary_and_the_blocks_in_private_files)
     ck_assert_uint_eq(result->blocks[0].end, 20);
     ck_assert_uint_eq(read_blocks(0, 50, 1)->block_count, 1);
 }
-END_TEST
 
-START_TEST(deleted_blocks_return_their_space)
+TEST(deleted_blocks_return_their_space)
 {
     const struct store_task trim = { .key = KEY, .summary = SPAN("summary"), .first = 1495 };
     write_blocks(150);
@@ -151,7 +152,6 @@ START_TEST(deleted_blocks_return_their_space)
     ck_assert_int_lt(status_of(path).st_size, 10 * BLOCK_SIZE);
     ck_assert_uint_eq(read_blocks(0, 1500, SIZE_MAX)->block_count, 1);
 }
-END_TEST
 
 /* The number of blocks that can be read. *is_reported becomes true if a read has a fault. */
 static uint32_t
@@ -168,7 +168,7 @@ count_blocks(uint64_t until, bool *is_reported)
 }
 
 /* Each page in turn after the first four, which have no blocks. */
-START_TEST(a_damaged_page_costs_only_its_blocks)
+TEST_LOOP(a_damaged_page_costs_only_its_blocks, 0, 12)
 {
     bool is_reported = false;
     write_blocks(12);
@@ -179,10 +179,9 @@ START_TEST(a_damaged_page_costs_only_its_blocks)
     ck_assert_uint_lt(count, 12);
     ck_assert_uint_ge(count, 9);
 }
-END_TEST
 
 /* The bits are the pages with the header, the map of pointers, the summary and the root of the blocks. */
-START_TEST(damage_in_the_first_pages_costs_no_block)
+TEST_LOOP(damage_in_the_first_pages_costs_no_block, 1, 16)
 {
     struct reason reason;
     write_blocks(12);
@@ -201,9 +200,8 @@ START_TEST(damage_in_the_first_pages_costs_no_block)
     ck_assert_uint_eq(count_blocks(130, &is_reported), 13);
     ck_assert_uint_eq(status_of(path).st_mode & 0777, 0600);
 }
-END_TEST
 
-START_TEST(a_truncated_file_keeps_the_blocks_before_the_cut)
+TEST(a_truncated_file_keeps_the_blocks_before_the_cut)
 {
     struct reason reason;
     bool is_reported = false;
@@ -215,10 +213,9 @@ START_TEST(a_truncated_file_keeps_the_blocks_before_the_cut)
     ck_assert_str_ne(found_fault, "");
     ck_assert_uint_ge(count_blocks(120, &is_reported), 8);
 }
-END_TEST
 
 /* Each seed changes single bytes all over the file, so that the search for rows meets invalid sizes, offsets and page numbers. */
-START_TEST(scattered_damage_returns_no_wrong_block)
+TEST_LOOP(scattered_damage_returns_no_wrong_block, 0, 10)
 {
     struct reason reason;
     bool is_reported = false;
@@ -235,9 +232,8 @@ START_TEST(scattered_damage_returns_no_wrong_block)
     ck_assert_str_ne(found_fault, "");
     ck_assert_uint_ge(count_blocks(120, &is_reported), 1);
 }
-END_TEST
 
-START_TEST(a_file_without_an_intact_row_is_reported_and_removed)
+TEST(a_file_without_an_intact_row_is_reported_and_removed)
 {
     struct reason reason;
     write_blocks(2);
@@ -250,7 +246,6 @@ START_TEST(a_file_without_an_intact_row_is_reported_and_removed)
     ck_assert_str_ne(found_fault, "");
     ck_assert_int_ne(access(path, F_OK), 0);
 }
-END_TEST
 
 /* Remove the file or folder that the fault names as set aside. */
 static void
@@ -264,7 +259,7 @@ remove_aside(const char *fault)
 }
 
 /* A folder stands for any file that cannot be opened, since root may open all others. */
-START_TEST(a_file_that_cannot_be_opened_is_set_aside)
+TEST(a_file_that_cannot_be_opened_is_set_aside)
 {
     struct reason reason;
     ck_assert_int_eq(mkdir(folder, 0700), 0);
@@ -273,9 +268,8 @@ START_TEST(a_file_that_cannot_be_opened_is_set_aside)
     write_blocks(1);
     remove_aside(found_fault);
 }
-END_TEST
 
-START_TEST(a_file_that_appears_after_the_start_is_set_aside)
+TEST(a_file_that_appears_after_the_start_is_set_aside)
 {
     const struct store_task first = { .key = KEY, .erases = true, .sets_aside = true };
     ck_assert_str_eq(keep_db_run(db, &first)->fault.text, "");
@@ -285,9 +279,8 @@ START_TEST(a_file_that_appears_after_the_start_is_set_aside)
     ck_assert(result->is_erased);
     remove_aside(result->fault.text);
 }
-END_TEST
 
-START_TEST(a_file_of_a_newer_version_stops_the_start_and_stays)
+TEST(a_file_of_a_newer_version_stops_the_start_and_stays)
 {
     struct reason reason;
     write_blocks(2);
@@ -296,30 +289,4 @@ START_TEST(a_file_of_a_newer_version_stops_the_start_and_stays)
     ck_assert(!list(&reason));
     ck_assert_ptr_nonnull(strstr(reason.text, "of a newer mpreg-bridge"));
     ck_assert_int_gt(status_of(path).st_size, 2 * BLOCK_SIZE);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("keep_db");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_restart_finds_the_summary_and_the_blocks_in_private_files);
-    tcase_add_test(tcase, deleted_blocks_return_their_space);
-    tcase_add_loop_test(tcase, a_damaged_page_costs_only_its_blocks, 0, 12);
-    tcase_add_loop_test(tcase, damage_in_the_first_pages_costs_no_block, 1, 16);
-    tcase_add_test(tcase, a_truncated_file_keeps_the_blocks_before_the_cut);
-    tcase_add_loop_test(tcase, scattered_damage_returns_no_wrong_block, 0, 10);
-    tcase_add_test(tcase, a_file_without_an_intact_row_is_reported_and_removed);
-    tcase_add_test(tcase, a_file_that_cannot_be_opened_is_set_aside);
-    tcase_add_test(tcase, a_file_that_appears_after_the_start_is_set_aside);
-    tcase_add_test(tcase, a_file_of_a_newer_version_stops_the_start_and_stays);
-    Suite *suite = suite_create("keep_db");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

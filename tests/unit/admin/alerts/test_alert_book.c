@@ -2,10 +2,10 @@
 /* test_alert_book.c - which faults become alerts, and what becomes of them. */
 #include "admin/alerts/alert_book.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };
 static struct alert_book book;
@@ -24,6 +24,8 @@ tear_down(void)
     alert_book_destroy(&book);
     ck_assert_uint_eq(book.mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 pass(uint64_t seconds)
@@ -56,7 +58,7 @@ judge(const char *link, uint64_t for_ns)
     alert_book_end_round(&book, now);
 }
 
-START_TEST(a_fault_fires_when_it_has_lasted)
+TEST(a_fault_fires_when_it_has_lasted)
 {
     judge("eu", 60 * SEC_NS);
     const struct alert *alert = alert_next(&book.now, NULL);
@@ -72,9 +74,8 @@ START_TEST(a_fault_fires_when_it_has_lasted)
     ck_assert_str_eq(alert->id, "link-down:eu:1");
     ck_assert_ptr_null(alert_next(&book.now, alert));
 }
-END_TEST
 
-START_TEST(a_fault_that_ends_early_leaves_no_trace)
+TEST(a_fault_that_ends_early_leaves_no_trace)
 {
     judge("eu", 60 * SEC_NS);
     pass(1);
@@ -87,9 +88,8 @@ START_TEST(a_fault_that_ends_early_leaves_no_trace)
     judge("eu", 60 * SEC_NS);
     ck_assert_int_eq(alert_next(&book.now, NULL)->state, ALERT_PENDING);
 }
-END_TEST
 
-START_TEST(an_alert_is_resolved_when_a_round_does_not_find_it)
+TEST(an_alert_is_resolved_when_a_round_does_not_find_it)
 {
     judge("eu", 0);
     judge("asia", 0);
@@ -101,9 +101,8 @@ START_TEST(an_alert_is_resolved_when_a_round_does_not_find_it)
     judge("eu", 0);
     ck_assert_str_eq(alert_next(&book.now, NULL)->id, "link-down:eu:3");
 }
-END_TEST
 
-START_TEST(an_alert_never_ends_before_it_starts)
+TEST(an_alert_never_ends_before_it_starts)
 {
     judge("eu", 0);
     now.wall.ns -= (int64_t)(600 * SEC_NS);
@@ -116,9 +115,8 @@ START_TEST(an_alert_never_ends_before_it_starts)
     ck_assert_int_eq(past->fired_at.ns, now.wall.ns);
     ck_assert_int_eq(past->began_at.ns, now.wall.ns);
 }
-END_TEST
 
-START_TEST(only_what_fires_can_be_acknowledged)
+TEST(only_what_fires_can_be_acknowledged)
 {
     judge("eu", SEC_NS);
     ck_assert_ptr_null(alert_book_acknowledge(&book, SPAN("link-down:eu:1"), now.wall));
@@ -130,9 +128,8 @@ START_TEST(only_what_fires_can_be_acknowledged)
     judge(NULL, 0);
     ck_assert_ptr_null(alert_book_acknowledge(&book, SPAN("link-down:eu:1"), now.wall));
 }
-END_TEST
 
-START_TEST(the_first_acknowledgement_counts)
+TEST(the_first_acknowledgement_counts)
 {
     judge("eu", 0);
     struct wall first = now.wall;
@@ -141,9 +138,8 @@ START_TEST(the_first_acknowledgement_counts)
     const struct alert *alert = alert_book_acknowledge(&book, SPAN("link-down:eu:1"), now.wall);
     ck_assert_int_eq(alert->acknowledged_at.ns, first.ns);
 }
-END_TEST
 
-START_TEST(the_last_alerts_are_kept)
+TEST(the_last_alerts_are_kept)
 {
     for (uint32_t i = 0; i < ALERTS_PAST_MAX + 5; i++) {
         judge("eu", 0);
@@ -157,9 +153,8 @@ START_TEST(the_last_alerts_are_kept)
     }
     ck_assert_uint_eq(count, ALERTS_PAST_MAX);
 }
-END_TEST
 
-START_TEST(a_fault_without_memory_is_counted)
+TEST(a_fault_without_memory_is_counted)
 {
     const struct alert_fault faults[] = { fault_of("eu", 0), fault_of("asia", 0) };
     alert_book_tell(&book, &faults[0], now);
@@ -168,35 +163,10 @@ START_TEST(a_fault_without_memory_is_counted)
     ck_assert_uint_eq(book.lost, 1);
     ck_assert_str_eq(alert_next(&book.now, NULL)->subject, "eu");
 }
-END_TEST
 
-START_TEST(states_have_names)
+TEST(states_have_names)
 {
     ck_assert_str_eq(alert_state_name(ALERT_PENDING), "pending");
     ck_assert_str_eq(alert_state_name(ALERT_FIRING), "firing");
     ck_assert_str_eq(alert_state_name(ALERT_RESOLVED), "resolved");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("alert_book");
-    TCase *tcase = tcase_create("alerts");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_fault_fires_when_it_has_lasted);
-    tcase_add_test(tcase, a_fault_that_ends_early_leaves_no_trace);
-    tcase_add_test(tcase, an_alert_is_resolved_when_a_round_does_not_find_it);
-    tcase_add_test(tcase, an_alert_never_ends_before_it_starts);
-    tcase_add_test(tcase, only_what_fires_can_be_acknowledged);
-    tcase_add_test(tcase, the_first_acknowledgement_counts);
-    tcase_add_test(tcase, the_last_alerts_are_kept);
-    tcase_add_test(tcase, a_fault_without_memory_is_counted);
-    tcase_add_test(tcase, states_have_names);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

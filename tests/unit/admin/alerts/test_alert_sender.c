@@ -2,13 +2,13 @@
 /* test_alert_sender.c - what a webhook hears of alerts, and when. The server is a function of the test. */
 #include "admin/alerts/alert_sender.h"
 
-#include <check.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct log quiet = { .level = LOG_LEVEL_ERROR };
 static struct alert_book book;
@@ -86,6 +86,8 @@ tear_down(void)
     beside.self = NULL;
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 let_it_end(void)
 {
@@ -135,7 +137,7 @@ text_of(const char *key, size_t alert, const char *group)
     return text == NULL ? "(none)" : text;
 }
 
-START_TEST(what_happens_within_the_waiting_time_is_one_message)
+TEST(what_happens_within_the_waiting_time_is_one_message)
 {
     judge_for(5, "eu", NULL);
     judge_for(5, "eu", "asia");
@@ -157,7 +159,6 @@ START_TEST(what_happens_within_the_waiting_time_is_one_message)
     judge_for(60, "eu", "asia");
     ck_assert_uint_eq(heard_count, 1);
 }
-END_TEST
 
 /* A round that finds `count` links down, from the number `first` on. */
 static void
@@ -176,7 +177,7 @@ judge_many(uint32_t first, uint32_t count)
     judge_for(1, NULL, NULL);
 }
 
-START_TEST(the_webhook_hears_of_more_ends_than_are_kept_for_reading)
+TEST(the_webhook_hears_of_more_ends_than_are_kept_for_reading)
 {
     const uint32_t count = 6 * ALERTS_PAST_MAX;
     for (int i = 0; i < 40; i++) {
@@ -200,9 +201,8 @@ START_TEST(the_webhook_hears_of_more_ends_than_are_kept_for_reading)
     ck_assert_uint_eq(resolved_count, count);
     ck_assert_uint_eq(book.past_count, ALERTS_PAST_MAX);
 }
-END_TEST
 
-START_TEST(ends_that_wait_for_a_dead_webhook_give_way_to_new_alerts)
+TEST(ends_that_wait_for_a_dead_webhook_give_way_to_new_alerts)
 {
     refuses = true;
     for (uint32_t i = 0; i < 20; i++) {
@@ -212,9 +212,8 @@ START_TEST(ends_that_wait_for_a_dead_webhook_give_way_to_new_alerts)
     ck_assert_uint_gt(book.past_count, 3000);
     ck_assert_uint_lt(book.past_count, 19 * 500);
 }
-END_TEST
 
-START_TEST(the_end_is_told_once)
+TEST(the_end_is_told_once)
 {
     judge_for(20, "eu", NULL);
     judge_for(60, NULL, NULL);
@@ -223,9 +222,8 @@ START_TEST(the_end_is_told_once)
     ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
     ck_assert_str_eq(text_of("endsAt", 0, NULL), "1970-01-01T01:23:41Z");
 }
-END_TEST
 
-START_TEST(what_fails_is_sent_again_with_what_happened_meanwhile)
+TEST(what_fails_is_sent_again_with_what_happened_meanwhile)
 {
     refuses = true;
     judge_for(100, "eu", NULL);
@@ -241,9 +239,8 @@ START_TEST(what_fails_is_sent_again_with_what_happened_meanwhile)
     ck_assert_str_eq(text_of("status", 1, NULL), "firing");
     ck_assert_str_eq(sender.fault.text, "");
 }
-END_TEST
 
-START_TEST(what_ends_while_its_message_is_under_way_is_told_by_the_next)
+TEST(what_ends_while_its_message_is_under_way_is_told_by_the_next)
 {
     for (uint32_t i = 0; i < 11; i++) {
         judge("eu", NULL);
@@ -257,9 +254,8 @@ START_TEST(what_ends_while_its_message_is_under_way_is_told_by_the_next)
     ck_assert_uint_eq(heard_count, 2);
     ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
 }
-END_TEST
 
-START_TEST(who_is_named_later_hears_of_what_fires_alone)
+TEST(who_is_named_later_hears_of_what_fires_alone)
 {
     const struct alert_target nobody = { .url = NULL };
     const struct alert_target target = { .url = "http://127.0.0.1:9/hook" };
@@ -273,9 +269,8 @@ START_TEST(who_is_named_later_hears_of_what_fires_alone)
     ck_assert_uint_eq(json_array_size(json_object_get(heard, "alerts")), 1);
     ck_assert_str_eq(text_of("subject", 0, "labels"), "asia");
 }
-END_TEST
 
-START_TEST(another_target_does_not_wait_for_the_pauses_of_the_last)
+TEST(another_target_does_not_wait_for_the_pauses_of_the_last)
 {
     const struct alert_target nobody = { .url = NULL };
     refuses = true;
@@ -288,9 +283,8 @@ START_TEST(another_target_does_not_wait_for_the_pauses_of_the_last)
     judge_for(1, "eu", NULL);
     ck_assert_uint_eq(heard_count, 8);
 }
-END_TEST
 
-START_TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
+TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
 {
     refuses = true;
     judge_for(100, "eu", NULL);
@@ -305,9 +299,8 @@ START_TEST(only_another_ca_file_ends_the_pause_of_the_same_url)
     judge_for(1, "eu", NULL);
     ck_assert_uint_eq(heard_count, 8);
 }
-END_TEST
 
-START_TEST(the_end_of_the_program_gives_up_what_is_under_way)
+TEST(the_end_of_the_program_gives_up_what_is_under_way)
 {
     for (uint32_t i = 0; i < 11; i++) {
         judge("eu", NULL);
@@ -318,7 +311,6 @@ START_TEST(the_end_of_the_program_gives_up_what_is_under_way)
     ck_assert_uint_eq(heard_count, 1);
     ck_assert_uint_eq(sender.sent_count, 0);
 }
-END_TEST
 
 /* Returns the seconds until the next message. */
 static uint32_t
@@ -333,16 +325,15 @@ await_message(const char *link, const char *other)
     return seconds;
 }
 
-START_TEST(the_group_fires_while_one_alert_does)
+TEST(the_group_fires_while_one_alert_does)
 {
     (void)await_message("eu", "ap");
     (void)await_message("eu", NULL);
     ck_assert_str_eq(text_of("status", 0, NULL), "resolved");
     ck_assert_str_eq(json_string_value(json_object_get(heard, "status")), "firing");
 }
-END_TEST
 
-START_TEST(retry_after_is_obeyed_up_to_an_hour)
+TEST(retry_after_is_obeyed_up_to_an_hour)
 {
     refuses = true;
     retry_after_s = 120;
@@ -351,9 +342,8 @@ START_TEST(retry_after_is_obeyed_up_to_an_hour)
     ck_assert_uint_eq(await_message("eu", "ap"), 121);
     ck_assert_uint_eq(await_message("eu", "ap"), 3601);
 }
-END_TEST
 
-START_TEST(alertmanager_is_told_again_each_minute)
+TEST(alertmanager_is_told_again_each_minute)
 {
     sender.target.format = CONFIG_WEBHOOK_ALERTMANAGER;
     (void)await_message("eu", NULL);
@@ -361,9 +351,8 @@ START_TEST(alertmanager_is_told_again_each_minute)
     ck_assert_uint_eq(await_message("eu", NULL), 60);
     ck_assert_uint_eq(json_array_size(heard), 1);
 }
-END_TEST
 
-START_TEST(alertmanager_is_told_again_of_a_restored_alert_that_is_kept)
+TEST(alertmanager_is_told_again_of_a_restored_alert_that_is_kept)
 {
     const struct alert_fault fault = { .rule = SPAN("certificate"),
         .subject = SPAN("eu"),
@@ -378,9 +367,8 @@ START_TEST(alertmanager_is_told_again_of_a_restored_alert_that_is_kept)
     }
     ck_assert_uint_eq(heard_count, 2);
 }
-END_TEST
 
-START_TEST(slack_gets_escaped_text)
+TEST(slack_gets_escaped_text)
 {
     sender.target.format = CONFIG_WEBHOOK_SLACK;
     sender.bridge = SPAN("<!channel> & \"x\"");
@@ -388,34 +376,4 @@ START_TEST(slack_gets_escaped_text)
     const char *text = json_string_value(json_object_get(heard, "text"));
     ck_assert_ptr_eq(strstr(text, "*Firing* "), text);
     ck_assert_ptr_nonnull(strstr(text, " on &lt;!channel&gt; &amp; \"x\" ("));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("alert_sender");
-    TCase *tcase = tcase_create("messages");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, what_happens_within_the_waiting_time_is_one_message);
-    tcase_add_test(tcase, the_end_is_told_once);
-    tcase_add_test(tcase, the_webhook_hears_of_more_ends_than_are_kept_for_reading);
-    tcase_add_test(tcase, ends_that_wait_for_a_dead_webhook_give_way_to_new_alerts);
-    tcase_add_test(tcase, what_fails_is_sent_again_with_what_happened_meanwhile);
-    tcase_add_test(tcase, what_ends_while_its_message_is_under_way_is_told_by_the_next);
-    tcase_add_test(tcase, who_is_named_later_hears_of_what_fires_alone);
-    tcase_add_test(tcase, another_target_does_not_wait_for_the_pauses_of_the_last);
-    tcase_add_test(tcase, only_another_ca_file_ends_the_pause_of_the_same_url);
-    tcase_add_test(tcase, the_end_of_the_program_gives_up_what_is_under_way);
-    tcase_add_test(tcase, the_group_fires_while_one_alert_does);
-    tcase_add_test(tcase, retry_after_is_obeyed_up_to_an_hour);
-    tcase_add_test(tcase, alertmanager_is_told_again_each_minute);
-    tcase_add_test(tcase, alertmanager_is_told_again_of_a_restored_alert_that_is_kept);
-    tcase_add_test(tcase, slack_gets_escaped_text);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

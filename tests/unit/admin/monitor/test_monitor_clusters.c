@@ -2,12 +2,12 @@
 /* test_monitor_clusters.c - how well clusters are by their connections, and what joins them by the paths of functions. */
 #include "admin/monitor/monitor_clusters.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define T(text_)                                                                                   \
     {                                                                                              \
@@ -31,6 +31,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 make(struct monitor_connection *connections, size_t count)
@@ -56,7 +58,7 @@ static const struct {
     { { .is_up = false, .up_ppm = 1000000 }, MONITOR_UNAVAILABLE },
 };
 
-START_TEST(a_cluster_is_as_well_as_its_link)
+TEST_LOOP(a_cluster_is_as_well_as_its_link, 0, COUNT_OF(cases))
 {
     struct monitor_connection link = cases[_i].link;
     link.cluster_id = SPAN("eu");
@@ -69,9 +71,8 @@ START_TEST(a_cluster_is_as_well_as_its_link)
     ck_assert_int_eq(monitor_connection_health(&link), cases[_i].health);
     ck_assert_ptr_null(monitor_clusters_find(&clusters, SPAN("ap")));
 }
-END_TEST
 
-START_TEST(what_the_operator_took_away_does_not_count)
+TEST(what_the_operator_took_away_does_not_count)
 {
     struct monitor_connection links[] = {
         { .cluster_id = T("eu"), .is_retired = true },
@@ -86,10 +87,9 @@ START_TEST(what_the_operator_took_away_does_not_count)
     ck_assert_uint_eq(clusters.score_ppm, 666666);
     ck_assert_int_eq(clusters.health, MONITOR_DEGRADED);
 }
-END_TEST
 
 /* us - eu - ap - sa, and us - af - ap. */
-START_TEST(paths_show_what_joins_clusters_that_are_far_away)
+TEST(paths_show_what_joins_clusters_that_are_far_away)
 {
     struct monitor_connection links[] = {
         { .cluster_id = T("eu"), .is_up = true, .up_ppm = 1000000 },
@@ -114,9 +114,8 @@ START_TEST(paths_show_what_joins_clusters_that_are_far_away)
     }
     ck_assert_int_eq(monitor_graph_clustering(&graph).billionths, 0);
 }
-END_TEST
 
-START_TEST(neighbours_that_know_each_other_are_a_cluster_of_clusters)
+TEST(neighbours_that_know_each_other_are_a_cluster_of_clusters)
 {
     struct monitor_connection links[] = {
         { .cluster_id = T("eu"), .is_up = true, .up_ppm = 1000000 },
@@ -130,9 +129,8 @@ START_TEST(neighbours_that_know_each_other_are_a_cluster_of_clusters)
     ck_assert_int_eq(monitor_graph_clustering(&graph).billionths, MONITOR_BILLION);
     ck_assert_uint_eq(monitor_graph_diameter(&graph), 1);
 }
-END_TEST
 
-START_TEST(the_last_link_of_a_full_bridge_counts)
+TEST(the_last_link_of_a_full_bridge_counts)
 {
     static char names[RIB_LINKS_MAX][16];
     static struct monitor_connection links[RIB_LINKS_MAX];
@@ -155,25 +153,4 @@ START_TEST(the_last_link_of_a_full_bridge_counts)
     ck_assert_uint_eq(graph.count, RIB_LINKS_MAX + 2);
     ck_assert_uint_eq(monitor_graph_diameter(&graph), 3);
     ck_assert_int_eq(monitor_graph_clustering(&graph).billionths, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("monitor_clusters");
-    TCase *tests = tcase_create("clusters");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_loop_test(tests, a_cluster_is_as_well_as_its_link, 0, (int)COUNT_OF(cases));
-    tcase_add_test(tests, what_the_operator_took_away_does_not_count);
-    tcase_add_test(tests, paths_show_what_joins_clusters_that_are_far_away);
-    tcase_add_test(tests, neighbours_that_know_each_other_are_a_cluster_of_clusters);
-    tcase_add_test(tests, the_last_link_of_a_full_bridge_counts);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

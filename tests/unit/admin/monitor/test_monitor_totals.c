@@ -2,10 +2,10 @@
 /* test_monitor_totals.c - what counts that only grow say of the last minutes, the last hour, and the times between. */
 #include "admin/monitor/monitor_totals.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct admin_history history;
 static struct monitor_totals past;
@@ -34,6 +34,8 @@ tear_down(void)
     ck_assert_uint_eq(history.mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* So many calls, each in this bucket; then a slot later it is noted. */
 static void
 pass_with(uint64_t calls, uint64_t failed, uint32_t bucket, uint64_t each_ns)
@@ -54,7 +56,7 @@ expect(struct monitor_number number, double value)
     ck_assert_double_eq_tol((double)number.billionths / (double)MONITOR_BILLION, value, 1e-6);
 }
 
-START_TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
+TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
 {
     pass_with(94, 0, 1, 1 * MS_NS);
     pass_with(6, 5, 7, 100 * MS_NS);
@@ -68,9 +70,8 @@ START_TEST(calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles)
     expect(lately.p95_ms, 100);
     expect(lately.p99_ms, 100);
 }
-END_TEST
 
-START_TEST(without_calls_their_numbers_are_unknown)
+TEST(without_calls_their_numbers_are_unknown)
 {
     pass_with(0, 0, 0, 0);
     const struct monitor_summary lately = monitor_totals_summary(&past, MONITOR_LATELY_NS);
@@ -82,9 +83,8 @@ START_TEST(without_calls_their_numbers_are_unknown)
     const struct monitor_totals unused = { .history = &empty };
     ck_assert(!monitor_totals_summary(&unused, MONITOR_LATELY_NS).metrics[MONITOR_RATE].known);
 }
-END_TEST
 
-START_TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
+TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
 {
     pass_with(10, 0, 0, MS_NS);
     for (uint32_t i = 0; i < 31; i++) {
@@ -93,9 +93,8 @@ START_TEST(what_is_older_than_five_minutes_counts_for_the_hour_only)
     ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 30);
     ck_assert_uint_eq(monitor_totals_summary(&past, 3600 * SEC_NS).ended, 41);
 }
-END_TEST
 
-START_TEST(a_link_that_goes_with_its_counts_is_no_rush_of_calls)
+TEST(a_link_that_goes_with_its_counts_is_no_rush_of_calls)
 {
     pass_with(1000, 10, 1, MS_NS);
     note.calls = (struct monitor_counts){ .ended = 400 };
@@ -104,7 +103,6 @@ START_TEST(a_link_that_goes_with_its_counts_is_no_rush_of_calls)
     pass_with(5, 0, 1, MS_NS);
     ck_assert_uint_eq(monitor_totals_summary(&past, MONITOR_LATELY_NS).ended, 1005);
 }
-END_TEST
 
 static const struct {
     uint64_t first; /* calls in each slot of the first third, and of the last */
@@ -117,7 +115,7 @@ static const struct {
     { 100, 80, MONITOR_FALLING },
 };
 
-START_TEST(a_trend_is_more_than_a_tenth)
+TEST_LOOP(a_trend_is_more_than_a_tenth, 0, COUNT_OF(trends))
 {
     ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_RATE), MONITOR_TREND_UNKNOWN);
     for (uint32_t i = 0; i < 30; i++) {
@@ -127,9 +125,8 @@ START_TEST(a_trend_is_more_than_a_tenth)
     ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_LATENCY), MONITOR_STABLE);
     ck_assert_int_eq(monitor_totals_trend(&past, MONITOR_FAILED), MONITOR_STABLE);
 }
-END_TEST
 
-START_TEST(a_series_has_a_point_for_each_step)
+TEST(a_series_has_a_point_for_each_step)
 {
     struct monitor_series series;
     const struct monitor_range range = { .hours = 1, .step_minutes = 1 };
@@ -145,26 +142,4 @@ START_TEST(a_series_has_a_point_for_each_step)
             i == 0 || series.list[i].at.ns - series.list[i - 1].at.ns == 60 * (int64_t)SEC_NS);
     }
     expect(series.list[1].value, 0.6);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("monitor_totals");
-    TCase *tests = tcase_create("past");
-    tcase_add_checked_fixture(tests, set_up, tear_down);
-    tcase_add_test(tests, calls_of_the_last_minutes_have_a_rate_a_mean_and_percentiles);
-    tcase_add_test(tests, without_calls_their_numbers_are_unknown);
-    tcase_add_test(tests, what_is_older_than_five_minutes_counts_for_the_hour_only);
-    tcase_add_test(tests, a_link_that_goes_with_its_counts_is_no_rush_of_calls);
-    tcase_add_loop_test(tests, a_trend_is_more_than_a_tenth, 0, (int)COUNT_OF(trends));
-    tcase_add_test(tests, a_series_has_a_point_for_each_step);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

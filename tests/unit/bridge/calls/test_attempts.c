@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_attempts.c - whether a call may have run, and whether it may run again, follow from its log. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/calls/attempts.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct {
     const char *name;
@@ -33,7 +33,7 @@ static const struct {
         true, true },
 };
 
-START_TEST(the_log_decides)
+TEST_LOOP(the_log_decides, 0, COUNT_OF(logs))
 {
     struct call_copy copy = { .attempt_count = 0 };
     struct call call = { .copy = &copy };
@@ -44,9 +44,8 @@ START_TEST(the_log_decides)
     ck_assert_msg(
         attempts_allow_another(&call, NULL) == logs[_i].allows_another, "%s", logs[_i].name);
 }
-END_TEST
 
-START_TEST(the_present_attempt_counts_if_the_call_would_leave_it)
+TEST(the_present_attempt_counts_if_the_call_would_leave_it)
 {
     struct call_copy copy = { .attempt_count = 0 };
     struct call call = { .copy = &copy };
@@ -58,9 +57,8 @@ START_TEST(the_present_attempt_counts_if_the_call_would_leave_it)
     ck_assert_msg(
         !attempts_allow_another(&call, &open), "without a copy, nothing can be sent again");
 }
-END_TEST
 
-START_TEST(a_full_log_allows_no_attempt_and_keeps_the_last_run)
+TEST(a_full_log_allows_no_attempt_and_keeps_the_last_run)
 {
     struct call_copy copy = { .attempt_count = 0 };
     struct call call = { .copy = &copy };
@@ -72,21 +70,4 @@ START_TEST(a_full_log_allows_no_attempt_and_keeps_the_last_run)
         attempts_add(&call, &(struct attempt){ .outcome = ATTEMPT_LOST, .repeats = 3 });
         ck_assert(attempts_may_have_run(&call) && !attempts_allow_another(&call, NULL));
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("attempts");
-    TCase *tcase = tcase_create("attempts");
-    tcase_add_loop_test(tcase, the_log_decides, 0, COUNT_OF(logs));
-    tcase_add_test(tcase, the_present_attempt_counts_if_the_call_would_leave_it);
-    tcase_add_test(tcase, a_full_log_allows_no_attempt_and_keeps_the_last_run);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 /* test_call_error.c - the codes of failed calls: on the wire, in an error object, in the counters. */
 #include "bridge/state/call_error.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct code_case {
     const char *name;
@@ -28,7 +28,7 @@ static const struct code_case {
     { "draining", CALL_DRAINING, 2010 },
 };
 
-START_TEST(every_code_has_its_number_name_and_counter)
+TEST_LOOP(every_code_has_its_number_name_and_counter, 0, COUNT_OF(code_cases))
 {
     const struct code_case *c = &code_cases[_i];
     ck_assert_msg((uint16_t)c->code == c->number, "%s: %d", c->name, (int)c->code);
@@ -39,9 +39,8 @@ START_TEST(every_code_has_its_number_name_and_counter)
     ck_assert_uint_gt(index, CALL_RESULT_FAILED);
     ck_assert_str_eq(call_result_name(index), c->name);
 }
-END_TEST
 
-START_TEST(counters_are_one_for_each_way_to_end)
+TEST(counters_are_one_for_each_way_to_end)
 {
     ck_assert_uint_eq(COUNT_OF(code_cases) + 2, CALL_RESULT_COUNT);
     ck_assert_str_eq(call_result_name(CALL_RESULT_OK), "ok");
@@ -52,16 +51,14 @@ START_TEST(counters_are_one_for_each_way_to_end)
         }
     }
 }
-END_TEST
 
-START_TEST(unknown_code_from_afar_is_remote_failed)
+TEST(unknown_code_from_afar_is_remote_failed)
 {
     const uint16_t unknown[] = { 0, 1, 1000, 1002, 1005, 2000, 2011, UINT16_MAX };
     for (size_t i = 0; i < COUNT_OF(unknown); i++) {
         ck_assert_msg(call_code_from_wire(unknown[i]) == CALL_REMOTE_FAILED, "%u", unknown[i]);
     }
 }
-END_TEST
 
 static const struct object_case {
     const char *name;
@@ -99,7 +96,7 @@ static const struct object_case {
         "\"rule\":\"\"}}" },
 };
 
-START_TEST(error_object_says_code_hop_side_reason_and_rule)
+TEST_LOOP(error_object_says_code_hop_side_reason_and_rule, 0, COUNT_OF(object_cases))
 {
     const struct object_case *c = &object_cases[_i];
     struct mem mem;
@@ -112,26 +109,4 @@ START_TEST(error_object_says_code_hop_side_reason_and_rule)
     ck_assert_msg(
         span_is(got, c->want), "%s:\n got %.*s\nwant %s", c->name, SPAN_ARGS(got), c->want);
     buf_destroy(&out);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("call_error");
-    TCase *tcase = tcase_create("call_error");
-
-    tcase_add_loop_test(
-        tcase, every_code_has_its_number_name_and_counter, 0, (int)COUNT_OF(code_cases));
-    tcase_add_test(tcase, counters_are_one_for_each_way_to_end);
-    tcase_add_test(tcase, unknown_code_from_afar_is_remote_failed);
-    tcase_add_loop_test(
-        tcase, error_object_says_code_hop_side_reason_and_rule, 0, (int)COUNT_OF(object_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

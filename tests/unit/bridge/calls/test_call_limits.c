@@ -5,11 +5,11 @@
  */
 #include "bridge/state/call_limits.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 #define POLICIES_MAX 8u
 
@@ -37,6 +37,8 @@ tear_down(void)
     }
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct policy *
 make_policy(const struct policy_rule_source *rules, uint32_t rule_count)
@@ -91,7 +93,7 @@ begin(const char *id, uint32_t generation)
     return limit;
 }
 
-START_TEST(rule_without_limits_has_no_state)
+TEST(rule_without_limits_has_no_state)
 {
     const struct policy_rule_source rules[] = {
         { .id = T("free"), .action = POLICY_ACCEPT },
@@ -111,9 +113,8 @@ START_TEST(rule_without_limits_has_no_state)
     call_limit_release(NULL);
     ck_assert_int_eq(call_limit_check_result(NULL, SIZE_MAX), CALL_LIMIT_OK);
 }
-END_TEST
 
-START_TEST(export_and_import_rules_of_one_id_are_two)
+TEST(export_and_import_rules_of_one_id_are_two)
 {
     use_rule("r", (struct policy_call_limits){ .in_flight = 1 }, 1);
     struct call_limit *out = begin("r", 1);
@@ -126,9 +127,8 @@ START_TEST(export_and_import_rules_of_one_id_are_two)
     call_limit_release(in);
     call_limit_release(out);
 }
-END_TEST
 
-START_TEST(calls_under_way_are_counted_and_bounded)
+TEST(calls_under_way_are_counted_and_bounded)
 {
     use_rule("r", (struct policy_call_limits){ .in_flight = 2 }, 1);
     struct call_limit *first = begin("r", 1);
@@ -144,9 +144,8 @@ START_TEST(calls_under_way_are_counted_and_bounded)
     ck_assert_uint_eq(first->counts[CALL_LIMIT_OK], 3);
     ck_assert_uint_eq(first->counts[CALL_LIMIT_IN_FLIGHT], 1);
 }
-END_TEST
 
-START_TEST(call_that_is_refused_for_something_else_costs_no_token)
+TEST(call_that_is_refused_for_something_else_costs_no_token)
 {
     const struct policy_call_limits allowed = {
         .rate = 2,
@@ -168,9 +167,8 @@ START_TEST(call_that_is_refused_for_something_else_costs_no_token)
     ck_assert_uint_eq(held->counts[CALL_LIMIT_OK], 2);
     ck_assert_uint_eq(held->in_flight, 0);
 }
-END_TEST
 
-START_TEST(sizes_are_bounded_at_the_byte)
+TEST(sizes_are_bounded_at_the_byte)
 {
     use_rule("r", (struct policy_call_limits){ .args_size = 100, .result_size = 200 }, 1);
     struct call_limit *limit;
@@ -181,7 +179,6 @@ START_TEST(sizes_are_bounded_at_the_byte)
     ck_assert_uint_eq(limit->counts[CALL_LIMIT_RESULT], 1);
     call_limit_release(limit);
 }
-END_TEST
 
 static const struct deadline_case {
     const char *name;
@@ -196,7 +193,7 @@ static const struct deadline_case {
     { "the rule's is earlier", 6, 7, 6, 6 },
 };
 
-START_TEST(timeout_of_the_rule_only_shortens)
+TEST_LOOP(timeout_of_the_rule_only_shortens, 0, COUNT_OF(deadline_cases))
 {
     const struct deadline_case *c = &deadline_cases[_i];
     use_rule("r", (struct policy_call_limits){ .in_flight = 9, .timeout_ns = c->rule_ns }, 1);
@@ -211,11 +208,10 @@ START_TEST(timeout_of_the_rule_only_shortens)
     ck_assert_uint_eq(rule_ns, 0);
     call_limit_release(limit);
 }
-END_TEST
 
 /* Replacing the policy. */
 
-START_TEST(rule_of_both_policies_goes_on)
+TEST(rule_of_both_policies_goes_on)
 {
     use_rule("r", (struct policy_call_limits){ .in_flight = 2 }, 1);
     struct call_limit *held = begin("r", 1);
@@ -230,9 +226,8 @@ START_TEST(rule_of_both_policies_goes_on)
     call_limit_release(begin("r", 2));
     ck_assert_uint_eq(limit->in_flight, 0);
 }
-END_TEST
 
-START_TEST(replacing_does_not_fill_a_bucket)
+TEST(replacing_does_not_fill_a_bucket)
 {
     struct policy_call_limits allowed = { .rate = 1, .rate_per_ns = SEC_NS };
     struct call_limit *limit;
@@ -245,9 +240,8 @@ START_TEST(replacing_does_not_fill_a_bucket)
     use_rule("r", allowed, 3);
     call_limit_release(begin("r", 3));
 }
-END_TEST
 
-START_TEST(rule_that_is_gone_still_holds_for_what_it_has_judged)
+TEST(rule_that_is_gone_still_holds_for_what_it_has_judged)
 {
     struct call_limit *limit;
     use_rule("old", (struct policy_call_limits){ .in_flight = 1 }, 1);
@@ -261,9 +255,8 @@ START_TEST(rule_that_is_gone_still_holds_for_what_it_has_judged)
     call_limit_release(held);
     call_limit_release(begin("old", 1));
 }
-END_TEST
 
-START_TEST(policy_that_there_was_no_memory_for_is_as_the_one_before)
+TEST(policy_that_there_was_no_memory_for_is_as_the_one_before)
 {
     struct call_limit *limit;
     use_rule("r", (struct policy_call_limits){ .in_flight = 1 }, 1);
@@ -271,9 +264,8 @@ START_TEST(policy_that_there_was_no_memory_for_is_as_the_one_before)
     ck_assert_int_eq(admit("r", 2, 0, &limit), CALL_LIMIT_IN_FLIGHT);
     call_limit_release(held);
 }
-END_TEST
 
-START_TEST(state_that_nobody_finds_any_more_goes_with_its_last_call)
+TEST(state_that_nobody_finds_any_more_goes_with_its_last_call)
 {
     use_rule("old", (struct policy_call_limits){ .in_flight = 2, .result_size = 10 }, 1);
     struct call_limit *first = begin("old", 1);
@@ -297,9 +289,8 @@ START_TEST(state_that_nobody_finds_any_more_goes_with_its_last_call)
     ck_assert_uint_lt(mem.used, used);
     call_limit_release(other);
 }
-END_TEST
 
-START_TEST(no_policy_is_no_limits)
+TEST(no_policy_is_no_limits)
 {
     use_rule("r", (struct policy_call_limits){ .in_flight = 1 }, 1);
     struct call_limit *held = begin("r", 1);
@@ -308,9 +299,8 @@ START_TEST(no_policy_is_no_limits)
     ck_assert_uint_eq(limits.by_rule.count, 0);
     call_limit_release(held);
 }
-END_TEST
 
-START_TEST(lack_of_memory_changes_nothing_and_there_is_a_way_back)
+TEST(lack_of_memory_changes_nothing_and_there_is_a_way_back)
 {
     static const struct policy_rule_source many[] = {
         { .id = T("a"), .limits.in_flight = 5, .action = POLICY_ACCEPT },
@@ -335,7 +325,6 @@ START_TEST(lack_of_memory_changes_nothing_and_there_is_a_way_back)
     ck_assert_uint_eq(held->in_flight, 1);
     call_limit_release(held);
 }
-END_TEST
 
 /* What people read. */
 
@@ -377,7 +366,7 @@ static const struct burst_case {
         "try again in 0 s" },
 };
 
-START_TEST(text_names_a_burst_below_the_rate)
+TEST_LOOP(text_names_a_burst_below_the_rate, 0, COUNT_OF(burst_cases))
 {
     const struct burst_case *c = &burst_cases[_i];
     use_rule("r", c->allowed, 1);
@@ -391,9 +380,8 @@ START_TEST(text_names_a_burst_below_the_rate)
     buf_destroy(&out);
     call_limit_release(limit);
 }
-END_TEST
 
-START_TEST(text_says_which_limit_and_what_to_do)
+TEST_LOOP(text_says_which_limit_and_what_to_do, 0, COUNT_OF(explain_cases))
 {
     const struct explain_case *c = &explain_cases[_i];
     const struct policy_call_limits allowed = {
@@ -416,9 +404,8 @@ START_TEST(text_says_which_limit_and_what_to_do)
     buf_destroy(&out);
     call_limit_release(limit);
 }
-END_TEST
 
-START_TEST(ok_has_a_name_and_nothing_to_explain)
+TEST(ok_has_a_name_and_nothing_to_explain)
 {
     struct buf out;
     buf_init(&out, &mem, 1024);
@@ -427,38 +414,4 @@ START_TEST(ok_has_a_name_and_nothing_to_explain)
         &out, call_limits_find(&limits, POLICY_EXPORT, SPAN("r")), CALL_LIMIT_OK, 0, start);
     ck_assert_uint_eq(out.size, 0);
     buf_destroy(&out);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("call_limits");
-    TCase *tcase = tcase_create("call_limits");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, rule_without_limits_has_no_state);
-    tcase_add_test(tcase, export_and_import_rules_of_one_id_are_two);
-    tcase_add_test(tcase, calls_under_way_are_counted_and_bounded);
-    tcase_add_test(tcase, call_that_is_refused_for_something_else_costs_no_token);
-    tcase_add_test(tcase, sizes_are_bounded_at_the_byte);
-    tcase_add_loop_test(tcase, timeout_of_the_rule_only_shortens, 0, (int)COUNT_OF(deadline_cases));
-    tcase_add_test(tcase, rule_of_both_policies_goes_on);
-    tcase_add_test(tcase, replacing_does_not_fill_a_bucket);
-    tcase_add_test(tcase, rule_that_is_gone_still_holds_for_what_it_has_judged);
-    tcase_add_test(tcase, policy_that_there_was_no_memory_for_is_as_the_one_before);
-    tcase_add_test(tcase, state_that_nobody_finds_any_more_goes_with_its_last_call);
-    tcase_add_test(tcase, no_policy_is_no_limits);
-    tcase_add_test(tcase, lack_of_memory_changes_nothing_and_there_is_a_way_back);
-    tcase_add_loop_test(
-        tcase, text_says_which_limit_and_what_to_do, 0, (int)COUNT_OF(explain_cases));
-    tcase_add_loop_test(tcase, text_names_a_burst_below_the_rate, 0, COUNT_OF(burst_cases));
-    tcase_add_test(tcase, ok_has_a_name_and_nothing_to_explain);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

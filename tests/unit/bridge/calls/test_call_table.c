@@ -2,11 +2,11 @@
 /* test_call_table.c - open calls: found, due in order, copied, gathered by link, capped. */
 #include "bridge/calls/call_table.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct call_table table;
@@ -24,6 +24,8 @@ tear_down(void)
     call_table_destroy(&table);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct instant
 at(uint64_t ns)
@@ -68,7 +70,7 @@ add_inbound(uint32_t link, uint64_t call_id)
     return call;
 }
 
-START_TEST(call_is_found_by_its_ticket_until_it_ends)
+TEST(call_is_found_by_its_ticket_until_it_ends)
 {
     char function[] = "math.add";
     struct call *call = call_table_add(&table, CALL_FROM_CLUSTER, span_from_text(function), at(5));
@@ -90,9 +92,8 @@ START_TEST(call_is_found_by_its_ticket_until_it_ends)
     /* A number is never used twice. */
     ck_assert_uint_ne(add_outbound(3, 100)->ticket.number, ticket);
 }
-END_TEST
 
-START_TEST(call_from_a_link_is_found_by_link_and_id_until_it_ends)
+TEST(call_from_a_link_is_found_by_link_and_id_until_it_ends)
 {
     struct call *call = add_inbound(2, 77);
     ck_assert_ptr_eq(call_table_find_inbound(&table, 2, 77), &call->first);
@@ -105,9 +106,8 @@ START_TEST(call_from_a_link_is_found_by_link_and_id_until_it_ends)
     other->first.is_gone = true;
     ck_assert_ptr_null(call_table_find_inbound(&table, 3, 77));
 }
-END_TEST
 
-START_TEST(call_goes_on_for_a_further_caller_that_has_a_slot_of_its_own)
+TEST(call_goes_on_for_a_further_caller_that_has_a_slot_of_its_own)
 {
     struct call *call = add_inbound(2, 77);
     struct caller *second = call_table_add_caller(&table, call, 3, at(6));
@@ -130,9 +130,8 @@ START_TEST(call_goes_on_for_a_further_caller_that_has_a_slot_of_its_own)
     ck_assert_ptr_null(call_table_find_inbound(&table, 3, 5));
     ck_assert_uint_eq(table.charged, 0);
 }
-END_TEST
 
-START_TEST(calls_are_due_in_the_order_of_their_deadlines)
+TEST(calls_are_due_in_the_order_of_their_deadlines)
 {
     const uint64_t deadlines[] = { 30, 10, 20, UINT64_MAX };
     for (size_t i = 0; i < COUNT_OF(deadlines); i++) {
@@ -149,9 +148,8 @@ START_TEST(calls_are_due_in_the_order_of_their_deadlines)
     /* One without an end in sight is not due in any lifetime. */
     ck_assert_ptr_null(call_table_due(&table, at(UINT64_C(1) << 62)));
 }
-END_TEST
 
-START_TEST(gathering_takes_all_calls_of_one_link)
+TEST(gathering_takes_all_calls_of_one_link)
 {
     for (uint32_t i = 0; i < 30; i++) {
         ck_assert_ptr_nonnull(add_outbound(i % 3, 100));
@@ -171,9 +169,8 @@ START_TEST(gathering_takes_all_calls_of_one_link)
     ck_assert_uint_eq(counts[CALL_FROM_LINK], 10);
     ck_assert_uint_eq(call_table_count(&table), 40);
 }
-END_TEST
 
-START_TEST(copy_is_independent_and_lives_until_the_next_step)
+TEST(copy_is_independent_and_lives_until_the_next_step)
 {
     char args[] = "[1]";
     const struct call_request request = {
@@ -199,9 +196,8 @@ START_TEST(copy_is_independent_and_lives_until_the_next_step)
     call_table_free_spent(&table);
     ck_assert_uint_lt(mem.used, used);
 }
-END_TEST
 
-START_TEST(held_call_leaves_the_queue_and_its_timer_when_it_ends)
+TEST(held_call_leaves_the_queue_and_its_timer_when_it_ends)
 {
     struct call *later = add_outbound(0, 20);
     struct call *first = add_outbound(0, 10);
@@ -215,9 +211,8 @@ START_TEST(held_call_leaves_the_queue_and_its_timer_when_it_ends)
     call_table_remove(&table, later);
     ck_assert(list_empty(&table.held));
 }
-END_TEST
 
-START_TEST(copy_that_memory_does_not_allow_leaves_nothing_behind)
+TEST(copy_that_memory_does_not_allow_leaves_nothing_behind)
 {
     const struct call_request request = { .message = { .args = SPAN("[]"), .kwargs = SPAN("{}") } };
     struct call *call = add_inbound(2, 77);
@@ -230,9 +225,8 @@ START_TEST(copy_that_memory_does_not_allow_leaves_nothing_behind)
     }
     ck_assert_uint_gt(mem.used, used + sizeof(struct call_copy));
 }
-END_TEST
 
-START_TEST(calls_of_both_directions_share_one_cap)
+TEST(calls_of_both_directions_share_one_cap)
 {
     for (uint32_t i = 0; i < CALLS_IN_FLIGHT_MAX; i++) {
         CHECK((i % 2 == 0 ? add_outbound(0, 100) : add_inbound(0, i)) != NULL);
@@ -242,9 +236,8 @@ START_TEST(calls_of_both_directions_share_one_cap)
     call_table_remove(&table, call_table_due(&table, at(100)));
     ck_assert_ptr_nonnull(add_inbound(0, 1));
 }
-END_TEST
 
-START_TEST(call_that_memory_does_not_allow_leaves_nothing_behind)
+TEST(call_that_memory_does_not_allow_leaves_nothing_behind)
 {
     uint32_t refused = 0;
     for (size_t cap = 0; cap < 2048; cap += 8) {
@@ -262,31 +255,4 @@ START_TEST(call_that_memory_does_not_allow_leaves_nothing_behind)
         set_up();
     }
     ck_assert_uint_gt(refused, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("call_table");
-    TCase *tcase = tcase_create("call_table");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, call_is_found_by_its_ticket_until_it_ends);
-    tcase_add_test(tcase, call_from_a_link_is_found_by_link_and_id_until_it_ends);
-    tcase_add_test(tcase, call_goes_on_for_a_further_caller_that_has_a_slot_of_its_own);
-    tcase_add_test(tcase, calls_are_due_in_the_order_of_their_deadlines);
-    tcase_add_test(tcase, gathering_takes_all_calls_of_one_link);
-    tcase_add_test(tcase, copy_is_independent_and_lives_until_the_next_step);
-    tcase_add_test(tcase, held_call_leaves_the_queue_and_its_timer_when_it_ends);
-    tcase_add_test(tcase, copy_that_memory_does_not_allow_leaves_nothing_behind);
-    tcase_add_test(tcase, calls_of_both_directions_share_one_cap);
-    tcase_add_test(tcase, call_that_memory_does_not_allow_leaves_nothing_behind);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 /* test_repeats.c - calls that come again are known, within bounds of number, bytes and time. */
 #include "bridge/calls/repeats.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct repeats repeats;
@@ -30,6 +30,8 @@ tear_down(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static struct span
 id_of(uint64_t number)
 {
@@ -39,7 +41,7 @@ id_of(uint64_t number)
     return span_from(bytes, sizeof(bytes));
 }
 
-START_TEST(call_is_known_while_it_runs_and_for_a_while_after_its_answer)
+TEST(call_is_known_while_it_runs_and_for_a_while_after_its_answer)
 {
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
     struct repeat *repeat = repeats_begin(&repeats, 0, id_of(1), 77);
@@ -54,17 +56,15 @@ START_TEST(call_is_known_while_it_runs_and_for_a_while_after_its_answer)
     repeats_expire(&repeats, instant_after(start, REPEATS_KEEP_NS));
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
 }
-END_TEST
 
-START_TEST(call_that_was_not_answered_can_be_forgotten)
+TEST(call_that_was_not_answered_can_be_forgotten)
 {
     repeats_forget(&repeats, repeats_begin(&repeats, 0, id_of(1), 77));
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
     ck_assert_ptr_nonnull(repeats_begin(&repeats, 0, id_of(1), 78));
 }
-END_TEST
 
-START_TEST(oldest_answer_makes_room_and_calls_under_way_do_not)
+TEST(oldest_answer_makes_room_and_calls_under_way_do_not)
 {
     for (uint64_t i = 0; i < REPEATS_COUNT_MAX; i++) {
         struct repeat *repeat = repeats_begin(&repeats, 0, id_of(i), i + 1);
@@ -79,18 +79,16 @@ START_TEST(oldest_answer_makes_room_and_calls_under_way_do_not)
     ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(3)));
     ck_assert_uint_eq(repeats.by_id.count, REPEATS_COUNT_MAX);
 }
-END_TEST
 
-START_TEST(nothing_makes_room_for_more_than_may_be_under_way)
+TEST(nothing_makes_room_for_more_than_may_be_under_way)
 {
     for (uint64_t i = 0; i < REPEATS_COUNT_MAX; i++) {
         ck_assert_ptr_nonnull(repeats_begin(&repeats, 0, id_of(i), i + 1));
     }
     ck_assert_ptr_null(repeats_begin(&repeats, 0, id_of(REPEATS_COUNT_MAX), 1));
 }
-END_TEST
 
-START_TEST(answers_are_bounded_in_bytes)
+TEST(answers_are_bounded_in_bytes)
 {
     static uint8_t large[10 * 1024 * 1024];
     const struct link_reply answer = { .body = { large, sizeof(large) } };
@@ -103,9 +101,8 @@ START_TEST(answers_are_bounded_in_bytes)
     ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(2)));
     ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(4)));
 }
-END_TEST
 
-START_TEST(link_that_fills_the_table_leaves_the_answers_of_another)
+TEST_LOOP(link_that_fills_the_table_leaves_the_answers_of_another, 0, 2)
 {
     static uint8_t large[4 * 1024 * 1024];
     const struct link_reply answer = { .body = { large, _i == 0 ? sizeof(large) : 1 } };
@@ -119,9 +116,8 @@ START_TEST(link_that_fills_the_table_leaves_the_answers_of_another)
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
     ck_assert_ptr_nonnull(repeats_find(&repeats, id_of(count)));
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_known)
+TEST(without_memory_nothing_is_known)
 {
     mem.cap = mem.used;
     ck_assert_ptr_null(repeats_begin(&repeats, 0, id_of(1), 1));
@@ -130,27 +126,4 @@ START_TEST(without_memory_nothing_is_known)
     mem.cap = mem.used;
     repeats_answered(&repeats, repeat, &reply, start);
     ck_assert_ptr_null(repeats_find(&repeats, id_of(1)));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("repeats");
-    TCase *tcase = tcase_create("repeats");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, call_is_known_while_it_runs_and_for_a_while_after_its_answer);
-    tcase_add_test(tcase, call_that_was_not_answered_can_be_forgotten);
-    tcase_add_test(tcase, oldest_answer_makes_room_and_calls_under_way_do_not);
-    tcase_add_test(tcase, nothing_makes_room_for_more_than_may_be_under_way);
-    tcase_add_test(tcase, answers_are_bounded_in_bytes);
-    tcase_add_test(tcase, without_memory_nothing_is_known);
-    tcase_add_loop_test(tcase, link_that_fills_the_table_leaves_the_answers_of_another, 0, 2);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

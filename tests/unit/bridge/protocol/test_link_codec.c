@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_codec.c - link frames: every verdict on a frame, and that encoding and decoding agree. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,6 +8,7 @@
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_frames.h"
+#include "tests/support/test.h"
 
 /* The fixed head of a CALL, before texts of varying size. */
 #define LINK_CALL_HEAD_SIZE 32u
@@ -32,6 +32,8 @@ teardown(void)
     buf_destroy(&out);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(setup, teardown)
 
 static struct link_hello
 sample_hello(void)
@@ -154,7 +156,7 @@ static const struct header_case {
         LINK_MISSING_FIELD },
 };
 
-START_TEST(decode_judges_frame)
+TEST_LOOP(decode_judges_frame, 0, COUNT_OF(header_cases))
 {
     const struct header_case *c = &header_cases[_i];
     struct link_frame frame = { .type = LINK_FRAME_CALL, .call = { .call_id = 99 } };
@@ -165,7 +167,6 @@ START_TEST(decode_judges_frame)
     ck_assert_msg(
         untouched == (c->result != LINK_OK), "%s: the frame is filled in on LINK_OK only", c->name);
 }
-END_TEST
 
 /* ---- values that must be refused, in frames that are well-formed otherwise */
 
@@ -222,7 +223,7 @@ static const struct hello_case {
     { "longest name", longest_hello, LINK_OK },
 };
 
-START_TEST(decode_judges_hello_texts)
+TEST_LOOP(decode_judges_hello_texts, 0, COUNT_OF(hello_cases))
 {
     const struct hello_case *c = &hello_cases[_i];
     struct link_hello hello = sample_hello();
@@ -231,10 +232,9 @@ START_TEST(decode_judges_hello_texts)
     link_encode_hello(&out, &hello);
     expect(c->name, decode(&frame), c->result);
 }
-END_TEST
 
 /* HELLO with one field left out: only features and clock may be absent. */
-START_TEST(hello_wants_its_fields)
+TEST_LOOP(hello_wants_its_fields, LINK_TAG_HELLO_VERSION_MIN, LINK_TAG_HELLO_KEEPALIVE + 1)
 {
     uint8_t missing = (uint8_t)_i;
     struct link_hello hello = sample_hello();
@@ -259,9 +259,8 @@ START_TEST(hello_wants_its_fields)
         link_result_name(result));
     buf_destroy(&shorter);
 }
-END_TEST
 
-START_TEST(hello_may_say_how_large_a_frame_may_be)
+TEST(hello_may_say_how_large_a_frame_may_be)
 {
     struct link_hello hello = sample_hello();
     struct link_frame frame;
@@ -273,7 +272,6 @@ START_TEST(hello_may_say_how_large_a_frame_may_be)
     buf_put_u32(&out, out.size - 4, (uint32_t)LINK_FRAME_SIZE_MIN - 1);
     expect("too little to announce in", decode(&frame), LINK_BAD_FIELD);
 }
-END_TEST
 
 static const struct version_case {
     const char *name;
@@ -286,7 +284,7 @@ static const struct version_case {
     { "versions 2 to 1", 2, 1, LINK_BAD_FIELD },
 };
 
-START_TEST(decode_judges_hello_versions)
+TEST_LOOP(decode_judges_hello_versions, 0, COUNT_OF(version_cases))
 {
     const struct version_case *c = &version_cases[_i];
     struct link_hello hello = sample_hello();
@@ -296,7 +294,6 @@ START_TEST(decode_judges_hello_versions)
     out.data[LINK_FRAME_HEADER_SIZE + 17] = c->version_max;
     expect(c->name, decode(&frame), c->result);
 }
-END_TEST
 
 /* ---- advertisements: link_check_advertisement() says beforehand what the far side would say */
 
@@ -402,7 +399,7 @@ static const struct route_case {
     { "zero byte in a tag", spoil_tag, LINK_BAD_FIELD },
 };
 
-START_TEST(check_and_decode_agree_on_advertisement)
+TEST_LOOP(check_and_decode_agree_on_advertisement, 0, COUNT_OF(route_cases))
 {
     const struct route_case *c = &route_cases[_i];
     struct link_route route = sample_route();
@@ -416,9 +413,8 @@ START_TEST(check_and_decode_agree_on_advertisement)
 
     ck_assert(c->result != LINK_OK || link_frames_same_route(&route, &frame.announce.routes[0]));
 }
-END_TEST
 
-START_TEST(empty_scope_arrives_as_zone)
+TEST(empty_scope_arrives_as_zone)
 {
     struct link_route route = sample_route();
     struct link_frame frame;
@@ -428,10 +424,9 @@ START_TEST(empty_scope_arrives_as_zone)
     expect("scope", decode(&frame), LINK_OK);
     ck_assert(span_is(frame.announce.routes[0].advertisement.scope, "zone"));
 }
-END_TEST
 
 /* A batch of `count` routes or ids, by adding to the largest that the encoder makes. */
-START_TEST(batches_over_the_limit_are_refused)
+TEST(batches_over_the_limit_are_refused)
 {
     static struct link_route routes[LINK_BATCH_MAX];
     static uint64_t route_ids[LINK_BATCH_MAX];
@@ -464,7 +459,6 @@ START_TEST(batches_over_the_limit_are_refused)
     buf_put_u32(&out, 0, (uint32_t)(out.size - LINK_FRAME_HEADER_SIZE));
     expect("one id more", decode(&frame), LINK_TOO_LARGE);
 }
-END_TEST
 
 /* ---- CALL and REPLY */
 
@@ -508,7 +502,7 @@ static const struct byte_case call_cases[] = {
     { "a federation too long for the frame", 33, 200, LINK_TRUNCATED },
 };
 
-START_TEST(decode_judges_call)
+TEST_LOOP(decode_judges_call, 0, COUNT_OF(call_cases))
 {
     const struct byte_case *c = &call_cases[_i];
     struct link_frame frame;
@@ -518,7 +512,6 @@ START_TEST(decode_judges_call)
     }
     expect(c->name, decode(&frame), c->result);
 }
-END_TEST
 
 static void
 encode_reply(void)
@@ -547,7 +540,7 @@ static const struct byte_case reply_cases[] = {
     { "a body longer than announced", 19, 15, LINK_TRAILING_BYTES },
 };
 
-START_TEST(decode_judges_reply)
+TEST_LOOP(decode_judges_reply, 0, COUNT_OF(reply_cases))
 {
     const struct byte_case *c = &reply_cases[_i];
     struct link_frame frame;
@@ -557,9 +550,8 @@ START_TEST(decode_judges_reply)
     }
     expect(c->name, decode(&frame), c->result);
 }
-END_TEST
 
-START_TEST(error_reply_without_code_is_refused)
+TEST(error_reply_without_code_is_refused)
 {
     struct link_frame frame;
     encode_reply();
@@ -567,9 +559,8 @@ START_TEST(error_reply_without_code_is_refused)
     out.data[LINK_FRAME_HEADER_SIZE + 11] = 0;
     expect("code 0", decode(&frame), LINK_BAD_FIELD);
 }
-END_TEST
 
-START_TEST(reply_that_is_no_error_has_neither_code_nor_rule)
+TEST(reply_that_is_no_error_has_neither_code_nor_rule)
 {
     struct link_frame frame;
     const struct link_reply reply = {
@@ -581,10 +572,9 @@ START_TEST(reply_that_is_no_error_has_neither_code_nor_rule)
     ck_assert_uint_eq(frame.reply.code, 0);
     ck_assert_uint_eq(frame.reply.rule.size, 0);
 }
-END_TEST
 
 /* Fields of later versions in the heads of CALL and REPLY follow the rule of all fields. */
-START_TEST(heads_carry_fields_of_later_versions)
+TEST_LOOP(heads_carry_fields_of_later_versions, 0, 2)
 {
     static const uint8_t tags[] = { 0x7f, 0xff };
     uint8_t tag = tags[_i];
@@ -606,11 +596,10 @@ START_TEST(heads_carry_fields_of_later_versions)
     ck_assert(want != LINK_OK || span_is(frame.call.args, "[1]"));
     buf_destroy(&longer);
 }
-END_TEST
 
 /* ---- limits of our own */
 
-START_TEST(frame_that_does_not_fit_overflows)
+TEST(frame_that_does_not_fit_overflows)
 {
     uint8_t *huge = calloc(1, LINK_FRAME_SIZE_MAX);
     const struct link_call call = {
@@ -638,9 +627,8 @@ START_TEST(frame_that_does_not_fit_overflows)
     buf_destroy(&small);
     free(huge);
 }
-END_TEST
 
-START_TEST(announce_without_memory_is_refused)
+TEST(announce_without_memory_is_refused)
 {
     const struct link_route route = sample_route();
     const struct link_announce announce = { .sequence = 1, .routes = &route, .route_count = 1 };
@@ -663,9 +651,8 @@ START_TEST(announce_without_memory_is_refused)
     expect("withdraw", link_decode(buf_span(&out), &empty, &frame), LINK_NO_MEMORY);
     arena_destroy(&empty);
 }
-END_TEST
 
-START_TEST(names_are_distinct)
+TEST(names_are_distinct)
 {
     for (int a = LINK_FRAME_READY; a <= LINK_FRAME_ERROR; a++) {
         for (int b = a + 1; b <= LINK_FRAME_ERROR; b++) {
@@ -679,38 +666,4 @@ START_TEST(names_are_distinct)
                 link_result_name((enum link_result)a), link_result_name((enum link_result)b));
         }
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_codec");
-    TCase *tcase = tcase_create("frames");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_loop_test(tcase, decode_judges_frame, 0, (int)COUNT_OF(header_cases));
-    tcase_add_loop_test(tcase, decode_judges_hello_texts, 0, (int)COUNT_OF(hello_cases));
-    tcase_add_test(tcase, hello_may_say_how_large_a_frame_may_be);
-    tcase_add_loop_test(
-        tcase, hello_wants_its_fields, LINK_TAG_HELLO_VERSION_MIN, LINK_TAG_HELLO_KEEPALIVE + 1);
-    tcase_add_loop_test(tcase, decode_judges_hello_versions, 0, (int)COUNT_OF(version_cases));
-    tcase_add_loop_test(
-        tcase, check_and_decode_agree_on_advertisement, 0, (int)COUNT_OF(route_cases));
-    tcase_add_test(tcase, empty_scope_arrives_as_zone);
-    tcase_add_test(tcase, batches_over_the_limit_are_refused);
-    tcase_add_loop_test(tcase, decode_judges_call, 0, (int)COUNT_OF(call_cases));
-    tcase_add_loop_test(tcase, decode_judges_reply, 0, (int)COUNT_OF(reply_cases));
-    tcase_add_test(tcase, error_reply_without_code_is_refused);
-    tcase_add_test(tcase, reply_that_is_no_error_has_neither_code_nor_rule);
-    tcase_add_loop_test(tcase, heads_carry_fields_of_later_versions, 0, 2);
-    tcase_add_test(tcase, frame_that_does_not_fit_overflows);
-    tcase_add_test(tcase, announce_without_memory_is_refused);
-    tcase_add_test(tcase, names_are_distinct);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

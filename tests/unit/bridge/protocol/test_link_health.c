@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_health.c - availability, round trips and clocks of a link, by hand. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/protocol/link_health.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MINUTE_NS (60 * SEC_NS)
 #define HOUR_NS   (60 * MINUTE_NS)
@@ -19,6 +19,8 @@ setup(void)
     /* Where a slot of every window begins, so that what is asked for is exact. */
     now = (struct now){ .mono = { 2 * 24 * MINUTE_NS }, .wall = { INT64_C(1700000000000000000) } };
 }
+
+TEST_FIXTURE(setup, NULL)
 
 static void
 be(bool up, uint64_t duration_ns)
@@ -44,15 +46,14 @@ expect_all(const char *name, uint32_t want)
 
 /* --- availability --- */
 
-START_TEST(before_its_start_a_link_was_never_up)
+TEST(before_its_start_a_link_was_never_up)
 {
     expect_all("not started", 0);
     link_health_note_state(&health, true, now.mono);
     expect_all("just up", 1000000);
 }
-END_TEST
 
-START_TEST(what_never_changes_is_all_or_nothing)
+TEST_LOOP(what_never_changes_is_all_or_nothing, 0, 2)
 {
     be(_i == 1, 7 * SEC_NS);
     expect_all("seven seconds", _i == 1 ? 1000000 : 0);
@@ -61,9 +62,8 @@ START_TEST(what_never_changes_is_all_or_nothing)
     be(_i == 1, 100 * HOUR_NS);
     expect_all("days", _i == 1 ? 1000000 : 0);
 }
-END_TEST
 
-START_TEST(windows_count_from_the_start)
+TEST(windows_count_from_the_start)
 {
     be(false, 10 * SEC_NS);
     be(true, 30 * SEC_NS);
@@ -71,9 +71,8 @@ START_TEST(windows_count_from_the_start)
     be(false, 60 * SEC_NS);
     expect_all("and a cut", 300000);
 }
-END_TEST
 
-START_TEST(the_time_up_is_counted_since_the_start)
+TEST(the_time_up_is_counted_since_the_start)
 {
     ck_assert_uint_eq(link_health_up_ns(&health, now.mono), 0);
     be(false, 10 * SEC_NS);
@@ -83,9 +82,8 @@ START_TEST(the_time_up_is_counted_since_the_start)
     be(true, 5 * SEC_NS);
     ck_assert_uint_eq(link_health_up_ns(&health, now.mono), 35 * SEC_NS);
 }
-END_TEST
 
-START_TEST(an_outage_leaves_the_windows_one_after_the_other)
+TEST(an_outage_leaves_the_windows_one_after_the_other)
 {
     be(true, 48 * HOUR_NS);
     be(false, 60 * SEC_NS);
@@ -103,18 +101,16 @@ START_TEST(an_outage_leaves_the_windows_one_after_the_other)
     be(true, 24 * HOUR_NS);
     expect_ppm("gone", LINK_WINDOW_24_HOURS, 1000000);
 }
-END_TEST
 
-START_TEST(one_outage_is_never_rounded_away)
+TEST(one_outage_is_never_rounded_away)
 {
     be(true, 23 * HOUR_NS);
     be(false, MS_NS);
     be(true, SEC_NS);
     expect_ppm("a millisecond", LINK_WINDOW_24_HOURS, 999999);
 }
-END_TEST
 
-START_TEST(a_link_that_flaps_costs_no_memory_and_counts_right)
+TEST(a_link_that_flaps_costs_no_memory_and_counts_right)
 {
     for (uint32_t i = 0; i < 100000; i++) {
         be(true, 30 * MS_NS);
@@ -122,9 +118,8 @@ START_TEST(a_link_that_flaps_costs_no_memory_and_counts_right)
     }
     expect_all("three quarters", 750000);
 }
-END_TEST
 
-START_TEST(windows_have_names_and_lengths)
+TEST(windows_have_names_and_lengths)
 {
     ck_assert_str_eq(link_window_name(LINK_WINDOW_5_MINUTES), "5m");
     ck_assert_uint_eq(link_window_ns(LINK_WINDOW_5_MINUTES), 5 * MINUTE_NS);
@@ -133,11 +128,10 @@ START_TEST(windows_have_names_and_lengths)
     ck_assert_str_eq(link_window_name(LINK_WINDOW_24_HOURS), "24h");
     ck_assert_uint_eq(link_window_ns(LINK_WINDOW_24_HOURS), 24 * HOUR_NS);
 }
-END_TEST
 
 /* --- round trips --- */
 
-START_TEST(round_trips_count_in_their_bucket)
+TEST(round_trips_count_in_their_bucket)
 {
     static const uint64_t bounds_us[] = LINK_RTT_BUCKETS;
     link_health_note_round_trip(&health, 0);
@@ -151,9 +145,8 @@ START_TEST(round_trips_count_in_their_bucket)
     ck_assert_uint_eq(health.rtt_buckets[LINK_RTT_BUCKET_COUNT], 1);
     ck_assert_uint_eq(health.rtt_count, 2 * LINK_RTT_BUCKET_COUNT + 1);
 }
-END_TEST
 
-START_TEST(smoothing_is_that_of_rfc_6298)
+TEST(smoothing_is_that_of_rfc_6298)
 {
     link_health_note_session(&health);
     link_health_note_round_trip(&health, 80 * MS_NS);
@@ -166,7 +159,6 @@ START_TEST(smoothing_is_that_of_rfc_6298)
     ck_assert_uint_eq(health.rtt_smoothed_ns, 8 * MS_NS);
     ck_assert_uint_eq(health.rtt_sum_ns, 248 * MS_NS);
 }
-END_TEST
 
 static const struct band_step {
     uint64_t rtt_us;
@@ -184,7 +176,7 @@ static const struct band_step {
     { 0, LINK_RTT_BELOW_2_MS },
 };
 
-START_TEST(a_band_is_left_only_when_the_border_is_well_behind)
+TEST(a_band_is_left_only_when_the_border_is_well_behind)
 {
     ck_assert_int_eq(link_health_rtt_band(&health), LINK_RTT_UNKNOWN);
     for (size_t i = 0; i < COUNT_OF(band_steps); i++) {
@@ -195,25 +187,22 @@ START_TEST(a_band_is_left_only_when_the_border_is_well_behind)
             link_rtt_band_name(band_steps[i].band));
     }
 }
-END_TEST
 
-START_TEST(the_first_round_trip_falls_in_its_band)
+TEST_LOOP(the_first_round_trip_falls_in_its_band, 0, 5)
 {
     static const uint64_t rtt_ms[] = { 1, 2, 10, 50, 200 };
     health.rtt_band = LINK_RTT_MORE; /* what is there before the first does not count */
     link_health_note_round_trip(&health, rtt_ms[_i] * MS_NS);
     ck_assert_int_eq(link_health_rtt_band(&health), _i);
 }
-END_TEST
 
-START_TEST(bands_have_names)
+TEST(bands_have_names)
 {
     static const char *const names[] = { "<2ms", "<10ms", "<50ms", "<200ms", ">=200ms", "unknown" };
     for (uint32_t i = 0; i <= LINK_RTT_UNKNOWN; i++) {
         ck_assert_str_eq(link_rtt_band_name((enum link_rtt_band)i), names[i]);
     }
 }
-END_TEST
 
 /* --- the far clock --- */
 
@@ -234,7 +223,7 @@ offset(void)
     return offset_ns;
 }
 
-START_TEST(the_offset_is_measured_in_the_middle)
+TEST(the_offset_is_measured_in_the_middle)
 {
     int64_t none;
     ck_assert(!link_health_clock_offset(&health, &none));
@@ -245,9 +234,8 @@ START_TEST(the_offset_is_measured_in_the_middle)
     ck_assert(!answer(-4 * (int64_t)SEC_NS, 20 * MS_NS, 20 * MS_NS));
     ck_assert_int_eq(offset(), -4 * (int64_t)SEC_NS);
 }
-END_TEST
 
-START_TEST(the_shortest_of_the_last_eight_is_believed)
+TEST(the_shortest_of_the_last_eight_is_believed)
 {
     ck_assert(!answer((int64_t)SEC_NS, 10 * MS_NS, 10 * MS_NS));
     for (uint32_t i = 1; i < LINK_HEALTH_CLOCKS; i++) {
@@ -257,9 +245,8 @@ START_TEST(the_shortest_of_the_last_eight_is_believed)
     ck_assert(!answer((int64_t)SEC_NS, 10 * MS_NS, 600 * MS_NS));
     ck_assert_int_eq(offset(), (int64_t)SEC_NS - 295 * (int64_t)MS_NS);
 }
-END_TEST
 
-START_TEST(clocks_far_apart_are_told_once_until_they_are_near_again)
+TEST(clocks_far_apart_are_told_once_until_they_are_near_again)
 {
     const int64_t second_ns = (int64_t)SEC_NS;
     ck_assert(!answer(5 * second_ns, MS_NS, MS_NS));
@@ -275,7 +262,6 @@ START_TEST(clocks_far_apart_are_told_once_until_they_are_near_again)
     link_health_note_session(&health);
     ck_assert(answer(6 * second_ns, MS_NS, MS_NS));
 }
-END_TEST
 
 static const struct extreme_case {
     int64_t far_ns;
@@ -292,44 +278,11 @@ static const struct extreme_case {
     { 0, UINT64_MAX, INT64_MAX, 0 },
 };
 
-START_TEST(no_clock_is_too_wrong)
+TEST_LOOP(no_clock_is_too_wrong, 0, COUNT_OF(extreme_cases))
 {
     const struct extreme_case *c = &extreme_cases[_i];
     bool due = link_health_note_clock(
         &health, (struct wall){ c->far_ns }, c->rtt_ns, (struct wall){ c->now_ns });
     ck_assert(due == (c->want_ns != 0));
     ck_assert_int_eq(offset(), c->want_ns);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_health");
-    TCase *tcase = tcase_create("link_health");
-    tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, before_its_start_a_link_was_never_up);
-    tcase_add_loop_test(tcase, what_never_changes_is_all_or_nothing, 0, 2);
-    tcase_add_test(tcase, windows_count_from_the_start);
-    tcase_add_test(tcase, the_time_up_is_counted_since_the_start);
-    tcase_add_test(tcase, an_outage_leaves_the_windows_one_after_the_other);
-    tcase_add_test(tcase, one_outage_is_never_rounded_away);
-    tcase_add_test(tcase, a_link_that_flaps_costs_no_memory_and_counts_right);
-    tcase_add_test(tcase, windows_have_names_and_lengths);
-    tcase_add_test(tcase, round_trips_count_in_their_bucket);
-    tcase_add_test(tcase, smoothing_is_that_of_rfc_6298);
-    tcase_add_test(tcase, a_band_is_left_only_when_the_border_is_well_behind);
-    tcase_add_loop_test(tcase, the_first_round_trip_falls_in_its_band, 0, 5);
-    tcase_add_test(tcase, bands_have_names);
-    tcase_add_test(tcase, the_offset_is_measured_in_the_middle);
-    tcase_add_test(tcase, the_shortest_of_the_last_eight_is_believed);
-    tcase_add_test(tcase, clocks_far_apart_are_told_once_until_they_are_near_again);
-    tcase_add_loop_test(tcase, no_clock_is_too_wrong, 0, (int)COUNT_OF(extreme_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

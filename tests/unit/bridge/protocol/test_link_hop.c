@@ -2,12 +2,12 @@
 /* test_link_hop.c - hops of a traced call in one REPLY, one after the other. */
 #include "bridge/protocol/link_codec.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
-START_TEST(hops_are_read_as_they_were_written)
+TEST(hops_are_read_as_they_were_written)
 {
     struct mem mem;
     struct buf out;
@@ -36,20 +36,4 @@ START_TEST(hops_are_read_as_they_were_written)
         ck_assert(!link_hop_next(&cut, &hop));
     }
     buf_destroy(&out);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_hop");
-    TCase *tests = tcase_create("link_hop");
-    tcase_add_test(tests, hops_are_read_as_they_were_written);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 /* test_link_outbox.c - frames that are not acknowledged are kept, in order. */
 #include "bridge/protocol/link_outbox.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct link_outbox outbox;
@@ -34,6 +34,8 @@ tear_down(void)
     reset();
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* A frame whose bytes say its number. */
 static void
@@ -63,7 +65,7 @@ expect_kept(uint64_t first)
     ck_assert_uint_eq(size, outbox.size);
 }
 
-START_TEST(frames_are_kept_until_they_are_acknowledged)
+TEST(frames_are_kept_until_they_are_acknowledged)
 {
     expect_kept(1);
     for (size_t size = 0; size < 10; size++) {
@@ -79,18 +81,16 @@ START_TEST(frames_are_kept_until_they_are_acknowledged)
     add(3);
     expect_kept(11);
 }
-END_TEST
 
-START_TEST(oldest_frames_stay_however_many_follow)
+TEST(oldest_frames_stay_however_many_follow)
 {
     for (int i = 0; i < 1200; i++) {
         add(100);
     }
     expect_kept(1);
 }
-END_TEST
 
-START_TEST(frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it)
+TEST(frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it)
 {
     add(10);
     add(200000);
@@ -99,9 +99,8 @@ START_TEST(frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it)
     link_outbox_acknowledge(&outbox, 2);
     ck_assert_uint_lt(mem.used, 200000);
 }
-END_TEST
 
-START_TEST(little_in_flight_takes_little_memory)
+TEST(little_in_flight_takes_little_memory)
 {
     add(4096);
     for (int i = 0; i < 40; i++) {
@@ -110,9 +109,8 @@ START_TEST(little_in_flight_takes_little_memory)
         ck_assert_uint_lt(mem.used, 3 * ARENA_BLOCK_SIZE);
     }
 }
-END_TEST
 
-START_TEST(without_memory_a_frame_gets_no_number)
+TEST(without_memory_a_frame_gets_no_number)
 {
     mem.cap = 0;
     ck_assert_ptr_null(link_outbox_add(&outbox, 10, early));
@@ -120,9 +118,8 @@ START_TEST(without_memory_a_frame_gets_no_number)
     add(10);
     expect_kept(1);
 }
-END_TEST
 
-START_TEST(only_frames_that_were_taken_are_in_flight)
+TEST(only_frames_that_were_taken_are_in_flight)
 {
     add(10);
     add(20);
@@ -133,9 +130,8 @@ START_TEST(only_frames_that_were_taken_are_in_flight)
     ck_assert_uint_eq(outbox.in_flight, 0);
     ck_assert_uint_eq(link_outbox_take(&outbox)->size, 30);
 }
-END_TEST
 
-START_TEST(reset_starts_from_one)
+TEST(reset_starts_from_one)
 {
     add(10);
     add(10);
@@ -145,9 +141,8 @@ START_TEST(reset_starts_from_one)
     add(10);
     expect_kept(1);
 }
-END_TEST
 
-START_TEST(frame_that_is_sent_again_keeps_its_deadline)
+TEST(frame_that_is_sent_again_keeps_its_deadline)
 {
     add(10);
     link_outbox_take(&outbox);
@@ -155,10 +150,9 @@ START_TEST(frame_that_is_sent_again_keeps_its_deadline)
     ck_assert_uint_eq(link_outbox_take(&outbox)->deadline.ns, early.ns);
     expect_kept(1);
 }
-END_TEST
 
 /* Sizes around that of a chunk, and acknowledgements of all kinds. */
-START_TEST(any_order_of_sending_and_acknowledging_keeps_the_rest)
+TEST_LOOP(any_order_of_sending_and_acknowledging_keeps_the_rest, 0, 20)
 {
     struct prng prng = { .state = (uint64_t)_i + 1 };
     for (int i = 0; i < 300; i++) {
@@ -173,29 +167,4 @@ START_TEST(any_order_of_sending_and_acknowledging_keeps_the_rest)
         }
         expect_kept(outbox.acked + 1);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_outbox");
-    TCase *tcase = tcase_create("outbox");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, frames_are_kept_until_they_are_acknowledged);
-    tcase_add_test(tcase, oldest_frames_stay_however_many_follow);
-    tcase_add_test(tcase, frame_that_is_larger_than_a_chunk_is_kept_with_all_before_it);
-    tcase_add_test(tcase, little_in_flight_takes_little_memory);
-    tcase_add_test(tcase, without_memory_a_frame_gets_no_number);
-    tcase_add_test(tcase, only_frames_that_were_taken_are_in_flight);
-    tcase_add_test(tcase, reset_starts_from_one);
-    tcase_add_test(tcase, frame_that_is_sent_again_keeps_its_deadline);
-    tcase_add_loop_test(tcase, any_order_of_sending_and_acknowledging_keeps_the_rest, 0, 20);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

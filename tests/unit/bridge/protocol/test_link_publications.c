@@ -2,6 +2,7 @@
 /* test_link_publications.c - publications on a link: their order, their queue, and calls beside them. */
 #include "core/limits.h"
 #include "tests/support/link_pair.h"
+#include "tests/support/test.h"
 
 enum { BULK, ALARM };
 
@@ -23,6 +24,8 @@ reset_drops(void)
     memset(drops, 0, sizeof(drops));
     shared_key = 0;
 }
+
+TEST_FIXTURE(reset_drops, pair_close)
 
 static size_t
 queued(void)
@@ -73,7 +76,7 @@ inject(struct span bytes)
     pair_step(FAR, (struct event){ .kind = EVENT_MESSAGE, .bytes = bytes });
 }
 
-START_TEST(all_sizes_keep_their_order_across_a_cut)
+TEST_LOOP(all_sizes_keep_their_order_across_a_cut, 0, 4)
 {
     static const size_t sizes[] = { 2 * MB, 10, 70 * KB, 600, 5 * KB, 1 };
     pair_open(80, 100);
@@ -90,7 +93,6 @@ START_TEST(all_sizes_keep_their_order_across_a_cut)
     pair_pass(10000);
     ck_assert_uint_eq(pair.delivered, pair.published);
 }
-END_TEST
 
 static size_t shared_size;
 
@@ -102,7 +104,7 @@ note_shared(uint64_t key, struct span input, uint8_t *output, size_t room)
     return link_zstd.compress_shared(key, input, output, room);
 }
 
-START_TEST(a_shared_publication_offers_the_compressor_only_what_all_links_send)
+TEST(a_shared_publication_offers_the_compressor_only_what_all_links_send)
 {
     static struct compressor compressor;
     compressor = link_zstd;
@@ -118,9 +120,8 @@ START_TEST(a_shared_publication_offers_the_compressor_only_what_all_links_send)
     ck_assert_uint_eq(shared_size, 4 * KB + strlen("{}"));
     ck_assert_uint_lt(pair_session(NEAR)->stats.traffic.compressed_bytes, 2 * KB);
 }
-END_TEST
 
-START_TEST(a_flood_neither_delays_nor_refuses_calls)
+TEST(a_flood_neither_delays_nor_refuses_calls)
 {
     pair_open(80, 20);
     for (int round = 0; round < 100; round++) {
@@ -135,9 +136,8 @@ START_TEST(a_flood_neither_delays_nor_refuses_calls)
         ck_assert_uint_le(pair.calls[i].took_ns, pair.round_trip_ns * 5 / 2);
     }
 }
-END_TEST
 
-START_TEST(the_queue_is_bounded_and_leaves_room_for_calls)
+TEST_LOOP(the_queue_is_bounded_and_leaves_room_for_calls, 0, 2)
 {
     static const size_t caps[] = { 256 * MB, 16 * MB };
     pair_open(80, 1);
@@ -148,7 +148,6 @@ START_TEST(the_queue_is_bounded_and_leaves_room_for_calls)
     ck_assert_uint_gt(queued(), min_u64(PUBLICATIONS_QUEUE_MAX, caps[_i] / 4) * 3 / 4);
     ck_assert(link_session_has_room(pair_session(NEAR), MB));
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -163,7 +162,7 @@ static const struct {
     { "a long path", 300, 25 * KB, 8 },
 };
 
-START_TEST(alarms_pass_a_full_queue_within_two_and_a_half_round_trips)
+TEST_LOOP(alarms_pass_a_full_queue_within_two_and_a_half_round_trips, 0, COUNT_OF(floods))
 {
     pair_open(floods[_i].round_trip_ms, 2);
     pair_fill(floods[_i].bits);
@@ -177,9 +176,8 @@ START_TEST(alarms_pass_a_full_queue_within_two_and_a_half_round_trips)
     ck_assert_uint_gt(pair.last_delivered, 0);
     ck_assert_uint_eq(drops[ALARM][LINK_DROP_EXPIRED], 0);
 }
-END_TEST
 
-START_TEST(busy_queues_get_equal_shares_of_bytes)
+TEST_LOOP(busy_queues_get_equal_shares_of_bytes, 0, 2)
 {
     static const size_t small_sizes[] = { 2 * KB, 10 * KB };
     pair_open(80, 2);
@@ -196,7 +194,6 @@ START_TEST(busy_queues_get_equal_shares_of_bytes)
     ck_assert_uint_gt(alarm_bytes, bulk_bytes * 9 / 10);
     ck_assert_uint_lt(alarm_bytes, bulk_bytes * 11 / 10);
 }
-END_TEST
 
 static void
 refill(const struct link_topic_owner *owner)
@@ -207,7 +204,7 @@ refill(const struct link_topic_owner *owner)
     }
 }
 
-START_TEST(a_queue_that_is_refilled_one_by_one_fills_the_path)
+TEST(a_queue_that_is_refilled_one_by_one_fills_the_path)
 {
     pair_open(80, 20);
     pair_session(NEAR)->topic_owner.refill = refill;
@@ -217,9 +214,8 @@ START_TEST(a_queue_that_is_refilled_one_by_one_fills_the_path)
     pair_pass(2500);
     ck_assert_uint_eq(pair.delivered, 2000);
 }
-END_TEST
 
-START_TEST(each_direction_has_its_own_bound)
+TEST_LOOP(each_direction_has_its_own_bound, 0, 2)
 {
     static const size_t caps[] = { 256 * MB, 16 * MB };
     size_t bound = min_u64(PUBLICATIONS_QUEUE_MAX, caps[_i] / 4);
@@ -238,9 +234,8 @@ START_TEST(each_direction_has_its_own_bound)
     ck_assert_uint_gt(queued(), bound / 2);
     ck_assert(link_session_has_topic_capacity(session, 100 * KB, 0, 100 * KB));
 }
-END_TEST
 
-START_TEST(publications_are_no_transfers_but_are_flushed)
+TEST(publications_are_no_transfers_but_are_flushed)
 {
     pair_open(80, 2);
     for (int i = 0; i < 100; i++) {
@@ -258,9 +253,8 @@ START_TEST(publications_are_no_transfers_but_are_flushed)
     ck_assert(link_session_is_flushed(pair_session(NEAR)));
     ck_assert_uint_eq(pair.delivered + drops[BULK][LINK_DROP_EXPIRED], 100);
 }
-END_TEST
 
-START_TEST(publications_expire_in_the_queue)
+TEST_LOOP(publications_expire_in_the_queue, 0, 2)
 {
     pair_open(80, 1);
     for (int i = 0; i < 100; i++) {
@@ -279,9 +273,8 @@ START_TEST(publications_expire_in_the_queue)
     pair_pass(3000);
     ck_assert_uint_eq(pair.last_delivered, 101);
 }
-END_TEST
 
-START_TEST(publications_of_a_session_that_ends_are_counted)
+TEST(publications_of_a_session_that_ends_are_counted)
 {
     pair_open(80, 100);
     pair_cut();
@@ -291,9 +284,8 @@ START_TEST(publications_of_a_session_that_ends_are_counted)
     ck_assert(!link_session_is_suspended(pair_session(NEAR)));
     ck_assert_uint_eq(drops[BULK][LINK_DROP_SESSION_ENDED], 1);
 }
-END_TEST
 
-START_TEST(an_unreadable_publication_is_dropped_alone)
+TEST(an_unreadable_publication_is_dropped_alone)
 {
     pair_open(80, 100);
     inject(SPAN("\0\0\0\x08\x13\0\0\0\0\0\0\x09\0\0\0\0"));
@@ -301,9 +293,8 @@ START_TEST(an_unreadable_publication_is_dropped_alone)
     ck_assert_uint_eq(pair_session(FAR)->stats.sequence_received, 1);
     ck_assert(link_session_is_greeted(pair_session(FAR)));
 }
-END_TEST
 
-START_TEST(the_frames_are_refused_unless_agreed)
+TEST_LOOP(the_frames_are_refused_unless_agreed, 0, 7)
 {
     const struct link_frame frames[] = {
         { .type = LINK_FRAME_INTEREST },
@@ -329,35 +320,4 @@ START_TEST(the_frames_are_refused_unless_agreed)
     buf_destroy(&wire);
     ck_assert_int_eq(pair_session(FAR)->state, LINK_DOWN);
     ck_assert_int_eq(pair_session(FAR)->stats.last_error, LINK_ERROR_PROTOCOL);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_publications");
-    TCase *tcase = tcase_create("link_publications");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, reset_drops, pair_close);
-    tcase_add_loop_test(tcase, all_sizes_keep_their_order_across_a_cut, 0, 4);
-    tcase_add_test(tcase, a_shared_publication_offers_the_compressor_only_what_all_links_send);
-    tcase_add_test(tcase, a_flood_neither_delays_nor_refuses_calls);
-    tcase_add_loop_test(tcase, the_queue_is_bounded_and_leaves_room_for_calls, 0, 2);
-    tcase_add_loop_test(
-        tcase, alarms_pass_a_full_queue_within_two_and_a_half_round_trips, 0, COUNT_OF(floods));
-    tcase_add_loop_test(tcase, busy_queues_get_equal_shares_of_bytes, 0, 2);
-    tcase_add_test(tcase, a_queue_that_is_refilled_one_by_one_fills_the_path);
-    tcase_add_loop_test(tcase, each_direction_has_its_own_bound, 0, 2);
-    tcase_add_test(tcase, publications_are_no_transfers_but_are_flushed);
-    tcase_add_loop_test(tcase, publications_expire_in_the_queue, 0, 2);
-    tcase_add_test(tcase, publications_of_a_session_that_ends_are_counted);
-    tcase_add_test(tcase, an_unreadable_publication_is_dropped_alone);
-    tcase_add_loop_test(tcase, the_frames_are_refused_unless_agreed, 0, 7);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_retry.c - the pauses between dials. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/protocol/link_retry.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define DRAWS 2000
 
@@ -24,7 +24,9 @@ setup(void)
     prng.state = 7;
 }
 
-START_TEST(pauses_grow_from_the_base_and_stay_below_the_cap)
+TEST_FIXTURE(setup, NULL)
+
+TEST(pauses_grow_from_the_base_and_stay_below_the_cap)
 {
     uint64_t last_ns = config.base_ns;
     uint64_t longest_ns = 0;
@@ -38,10 +40,9 @@ START_TEST(pauses_grow_from_the_base_and_stay_below_the_cap)
     }
     ck_assert_uint_ge(longest_ns, config.cap_ns * 9 / 10);
 }
-END_TEST
 
 /* A long outage has brought many dialers to the cap: they must not come back in one moment. */
-START_TEST(dialers_at_the_cap_come_back_spread)
+TEST(dialers_at_the_cap_come_back_spread)
 {
     uint32_t in_second[10] = { 0 };
     for (int i = 0; i < DRAWS; i++) {
@@ -53,18 +54,16 @@ START_TEST(dialers_at_the_cap_come_back_spread)
         ck_assert_uint_le(in_second[i], DRAWS / 5);
     }
 }
-END_TEST
 
-START_TEST(base_and_cap_may_be_one)
+TEST(base_and_cap_may_be_one)
 {
     const struct link_retry_config even = { .base_ns = SEC_NS, .cap_ns = SEC_NS };
     link_retry_init(&retry, &even);
     ck_assert_uint_eq(link_retry_pause_ns(&retry, &prng, 0), SEC_NS);
     ck_assert_uint_eq(link_retry_pause_ns(&retry, &prng, 0), SEC_NS);
 }
-END_TEST
 
-START_TEST(only_a_session_that_lasted_makes_pauses_small_again)
+TEST(only_a_session_that_lasted_makes_pauses_small_again)
 {
     uint64_t last_ns = 5 * SEC_NS;
     retry.last_ns = last_ns;
@@ -73,7 +72,6 @@ START_TEST(only_a_session_that_lasted_makes_pauses_small_again)
     link_retry_note_session(&retry, config.stable_ns + 1);
     ck_assert_uint_le(link_retry_pause_ns(&retry, &prng, 0), 3 * config.base_ns);
 }
-END_TEST
 
 static const struct asked_case {
     const char *name;
@@ -86,7 +84,7 @@ static const struct asked_case {
     { "for ever", UINT64_MAX, LINK_RETRY_ASKED_MAX_NS, LINK_RETRY_ASKED_MAX_NS / 2 * 3 },
 };
 
-START_TEST(what_was_asked_is_the_least_and_half_more_the_most)
+TEST_LOOP(what_was_asked_is_the_least_and_half_more_the_most, 0, COUNT_OF(asked_cases))
 {
     const struct asked_case *c = &asked_cases[_i];
     uint64_t shortest_ns = UINT64_MAX;
@@ -104,26 +102,4 @@ START_TEST(what_was_asked_is_the_least_and_half_more_the_most)
     ck_assert_msg(longest_ns <= c->most_ns, "%s: %lu", c->name, (unsigned long)longest_ns);
     ck_assert_msg(longest_ns - shortest_ns > (c->most_ns - c->least_ns) / 10 * 9,
         "%s: from %lu to %lu only", c->name, (unsigned long)shortest_ns, (unsigned long)longest_ns);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_retry");
-    TCase *tcase = tcase_create("link_retry");
-    tcase_add_checked_fixture(tcase, setup, NULL);
-    tcase_add_test(tcase, pauses_grow_from_the_base_and_stay_below_the_cap);
-    tcase_add_test(tcase, dialers_at_the_cap_come_back_spread);
-    tcase_add_test(tcase, base_and_cap_may_be_one);
-    tcase_add_test(tcase, only_a_session_that_lasted_makes_pauses_small_again);
-    tcase_add_loop_test(
-        tcase, what_was_asked_is_the_least_and_half_more_the_most, 0, (int)COUNT_OF(asked_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_scheduler.c - how a session shares, fills and spares a slow path. All times are virtual. */
 #include "tests/support/link_pair.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(NULL, pair_close)
 
 /* A call whose payload is sent by this end. */
 static struct pair_call *
@@ -28,16 +31,15 @@ expect_small_calls(uint32_t seconds, uint64_t within_ms)
     }
 }
 
-START_TEST(small_calls_pass_a_transfer_that_fills_the_path)
+TEST_LOOP(small_calls_pass_a_transfer_that_fills_the_path, 0, 2)
 {
     pair_open(300, 2);
     const struct pair_call *large = transfer(_i, 4 * MB, 0);
     expect_small_calls(20, 550);
     expect_done(large, 17500);
 }
-END_TEST
 
-START_TEST(both_directions_are_filled_at_once)
+TEST(both_directions_are_filled_at_once)
 {
     pair_open(300, 2);
     const struct pair_call *first = transfer(NEAR, 4 * MB, 0);
@@ -47,9 +49,8 @@ START_TEST(both_directions_are_filled_at_once)
     expect_done(first, 18500);
     expect_done(second, 14500);
 }
-END_TEST
 
-START_TEST(transfers_interleave)
+TEST_LOOP(transfers_interleave, 0, 2)
 {
     pair_open(200, 10);
     const struct pair_call *large = transfer(_i, 4 * MB, 0);
@@ -59,9 +60,8 @@ START_TEST(transfers_interleave)
     expect_done(other, 550);
     expect_done(large, 4400);
 }
-END_TEST
 
-START_TEST(small_calls_do_not_starve_a_transfer)
+TEST(small_calls_do_not_starve_a_transfer)
 {
     pair_open(200, 10);
     for (int i = 0; i < 4000; i++) {
@@ -71,9 +71,8 @@ START_TEST(small_calls_do_not_starve_a_transfer)
     pair_pass(3000);
     expect_done(large, 2800);
 }
-END_TEST
 
-START_TEST(window_follows_a_path_that_changes)
+TEST_LOOP(window_follows_a_path_that_changes, 0, 2)
 {
     pair_open(100, 10);
     for (int i = 0; i < 10; i++) {
@@ -88,9 +87,8 @@ START_TEST(window_follows_a_path_that_changes)
     ck_assert_uint_gt(
         pair_session(NEAR)->stats.traffic.message_bytes - before, 5 * pair.rate * 9 / 10);
 }
-END_TEST
 
-START_TEST(window_follows_a_rate_that_falls_a_hundredfold)
+TEST_LOOP(window_follows_a_rate_that_falls_a_hundredfold, 0, 2)
 {
     pair_open(40, 20);
     for (int i = 0; i < 10; i++) {
@@ -103,9 +101,8 @@ START_TEST(window_follows_a_rate_that_falls_a_hundredfold)
     pair_pass(7000);
     expect_small_calls(20, 800);
 }
-END_TEST
 
-START_TEST(queue_of_a_slow_path_does_not_creep_up)
+TEST(queue_of_a_slow_path_does_not_creep_up)
 {
     pair_open(80, 1);
     for (int i = 0; i < 5; i++) {
@@ -115,9 +112,8 @@ START_TEST(queue_of_a_slow_path_does_not_creep_up)
     expect_small_calls(10, 400);
     ck_assert_uint_le(pair_session(NEAR)->sender.path.round_trip_ns, 120 * MS_NS);
 }
-END_TEST
 
-START_TEST(compressor_gets_a_share_of_the_time_on_a_path_with_room)
+TEST(compressor_gets_a_share_of_the_time_on_a_path_with_room)
 {
     pair_open(20, 100000);
     pair_fill(2);
@@ -135,9 +131,8 @@ START_TEST(compressor_gets_a_share_of_the_time_on_a_path_with_room)
     ck_assert_uint_gt(traffic->compressed_bytes, traffic->message_bytes * 2 / 3);
     ck_assert_uint_lt(traffic->compressed_bytes, traffic->message_bytes * 9 / 10);
 }
-END_TEST
 
-START_TEST(full_uplink_does_not_slow_the_downlink)
+TEST_LOOP(full_uplink_does_not_slow_the_downlink, 0, 2)
 {
     pair_open(_i == 0 ? 1 : 40, 20);
     pair.uplink_rate = 32 * KB;
@@ -155,10 +150,9 @@ START_TEST(full_uplink_does_not_slow_the_downlink)
         expect_done(&pair.calls[i], pair.calls[i].result_size > 0 ? 6000 : 10000);
     }
 }
-END_TEST
 
 /* The caller waits for each answer, so the path is never busy. */
-START_TEST(lone_transfer_takes_one_round_trip_on_a_fast_path)
+TEST_LOOP(lone_transfer_takes_one_round_trip_on_a_fast_path, NEAR, FAR + 1)
 {
     pair_open(80, 1000);
     for (int i = 0; i < 4; i++) {
@@ -178,9 +172,8 @@ START_TEST(lone_transfer_takes_one_round_trip_on_a_fast_path)
         expect_done(call, 85);
     }
 }
-END_TEST
 
-START_TEST(path_that_was_slow_for_a_while_does_not_hold_later_bursts_back)
+TEST(path_that_was_slow_for_a_while_does_not_hold_later_bursts_back)
 {
     pair_open(80, 40);
     transfer(NEAR, 4 * MB, 0);
@@ -192,9 +185,8 @@ START_TEST(path_that_was_slow_for_a_while_does_not_hold_later_bursts_back)
     }
     expect_done(&pair.calls[6], 95);
 }
-END_TEST
 
-START_TEST(bandwidth_caps_the_rate)
+TEST(bandwidth_caps_the_rate)
 {
     pair_open(20, 100);
     pair_session(NEAR)->config.bandwidth = 500 * KB;
@@ -203,9 +195,8 @@ START_TEST(bandwidth_caps_the_rate)
     expect_done(large, 4200);
     ck_assert_uint_gt(large->took_ns, 3950 * MS_NS);
 }
-END_TEST
 
-START_TEST(two_sessions_can_share_one_bandwidth)
+TEST(two_sessions_can_share_one_bandwidth)
 {
     static struct instant shared;
     pair_open(20, 100);
@@ -220,9 +211,8 @@ START_TEST(two_sessions_can_share_one_bandwidth)
         ck_assert_uint_gt(pair.calls[end].took_ns, 3500 * MS_NS);
     }
 }
-END_TEST
 
-START_TEST(small_calls_to_a_released_bridge_wait_for_the_socket)
+TEST(small_calls_to_a_released_bridge_wait_for_the_socket)
 {
     pair_open(80, 100);
     pair_session(NEAR)->sender.features = LINK_FEATURE_FRAGMENTS;
@@ -234,9 +224,8 @@ START_TEST(small_calls_to_a_released_bridge_wait_for_the_socket)
     pair_pass(1000);
     expect_done(&pair.calls[999], 1000);
 }
-END_TEST
 
-START_TEST(full_resume_buffer_holds_messages_back)
+TEST(full_resume_buffer_holds_messages_back)
 {
     pair_open(80, 100);
     pair_session(NEAR)->config.resume_buffer_size = 64 * KB;
@@ -247,9 +236,8 @@ START_TEST(full_resume_buffer_holds_messages_back)
     }
     expect_done(large, 4000);
 }
-END_TEST
 
-START_TEST(time_in_the_queue_and_in_transit_counts)
+TEST_LOOP(time_in_the_queue_and_in_transit_counts, 0, 2)
 {
     pair_open(300, 2);
     pair.blocked_until = instant_after(pair.now, 3 * SEC_NS);
@@ -262,9 +250,8 @@ START_TEST(time_in_the_queue_and_in_transit_counts)
     ck_assert_uint_ge(allowed_ms, 9990);
     ck_assert_uint_le(allowed_ms, 10015);
 }
-END_TEST
 
-START_TEST(calls_recover_after_a_clock_has_jumped)
+TEST_LOOP(calls_recover_after_a_clock_has_jumped, 0, 2)
 {
     pair_open(80, 10);
     pair.ends[_i].clock_lead_ns = 3 * SEC_NS;
@@ -273,9 +260,8 @@ START_TEST(calls_recover_after_a_clock_has_jumped)
     pair_pass(200);
     expect_done(call, 100);
 }
-END_TEST
 
-START_TEST(expired_transfer_frees_the_path)
+TEST_LOOP(expired_transfer_frees_the_path, 0, 2)
 {
     pair_open(300, 2);
     const struct pair_call *large = transfer(_i, 4 * MB, 2000);
@@ -286,9 +272,8 @@ START_TEST(expired_transfer_frees_the_path)
     ck_assert_uint_lt(pair_session(_i)->stats.traffic.bytes_sent, 600 * KB);
     ck_assert_uint_eq(pair_session(1 - _i)->assembly.memory, 0);
 }
-END_TEST
 
-START_TEST(cancelled_transfer_frees_the_path)
+TEST_LOOP(cancelled_transfer_frees_the_path, 0, 2)
 {
     pair_open(300, 2);
     const struct pair_call *large = transfer(_i, 4 * MB, 0);
@@ -300,10 +285,9 @@ START_TEST(cancelled_transfer_frees_the_path)
     ck_assert_uint_lt(pair_session(_i)->stats.traffic.bytes_sent, 400 * KB);
     ck_assert_uint_eq(pair_session(1 - _i)->assembly.memory, 0);
 }
-END_TEST
 
 /* A surge may fill the queue first. With a timeout of 30 s that takes a minute to work off, so the second half is measured. */
-START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
+TEST_LOOP(overload_is_refused_unexecuted_and_goodput_stays, 0, 6)
 {
     static const struct {
         size_t size;
@@ -325,9 +309,8 @@ START_TEST(overload_is_refused_unexecuted_and_goodput_stays)
     }
     ck_assert_uint_gt(delivered, pair.rate * 80 * 9 / 10);
 }
-END_TEST
 
-START_TEST(overload_of_a_short_path_is_refused_too)
+TEST_LOOP(overload_of_a_short_path_is_refused_too, 0, 4)
 {
     static const uint64_t mbit[] = { 1, 4, 10, 40 };
     pair_open(1, mbit[_i]);
@@ -340,9 +323,8 @@ START_TEST(overload_of_a_short_path_is_refused_too)
         ck_assert(pair.calls[i].ok || pair.calls[i].code == LINK_CODE_OVERLOADED);
     }
 }
-END_TEST
 
-START_TEST(burst_that_can_be_answered_in_time_is_accepted)
+TEST_LOOP(burst_that_can_be_answered_in_time_is_accepted, 0, 2)
 {
     pair_open(300, 2);
     for (int i = 0; i < 230; i++) {
@@ -354,9 +336,8 @@ START_TEST(burst_that_can_be_answered_in_time_is_accepted)
         expect_done(&pair.calls[i], 20000);
     }
 }
-END_TEST
 
-START_TEST(batch_that_can_finish_in_time_is_no_overload)
+TEST_LOOP(batch_that_can_finish_in_time_is_no_overload, 0, 4)
 {
     const uint32_t seconds = _i < 2 ? 6 : 12;
     pair_open(200, 10);
@@ -369,9 +350,8 @@ START_TEST(batch_that_can_finish_in_time_is_no_overload)
         expect_done(&pair.calls[i], 30000);
     }
 }
-END_TEST
 
-START_TEST(wrong_guess_of_a_result_ends_within_two_seconds)
+TEST(wrong_guess_of_a_result_ends_within_two_seconds)
 {
     pair_open(300, 2);
     transfer(FAR, 4 * MB, 0);
@@ -389,9 +369,8 @@ START_TEST(wrong_guess_of_a_result_ends_within_two_seconds)
         expect_done(&pair.calls[i], 1000);
     }
 }
-END_TEST
 
-START_TEST(old_guess_of_a_result_refuses_no_call)
+TEST(old_guess_of_a_result_refuses_no_call)
 {
     pair_open(300, 2);
     transfer(FAR, 5 * MB, 0);
@@ -400,10 +379,9 @@ START_TEST(old_guess_of_a_result_refuses_no_call)
     pair_pass(1000);
     expect_done(call, 1000);
 }
-END_TEST
 
 /* The call's way has taken half a round trip, and its result needs only the other half. */
-START_TEST(result_with_little_time_left_crosses_a_busy_link)
+TEST_LOOP(result_with_little_time_left_crosses_a_busy_link, 0, 2)
 {
     pair_open(300, 2);
     transfer(FAR, 4 * MB, 0);
@@ -421,9 +399,8 @@ START_TEST(result_with_little_time_left_crosses_a_busy_link)
     pair_perform(FAR);
     ck_assert_uint_eq(pair_session(FAR)->stats.traffic.messages_expired, 0);
 }
-END_TEST
 
-START_TEST(surge_that_fills_the_queue_to_its_deadlines_is_answered)
+TEST_LOOP(surge_that_fills_the_queue_to_its_deadlines_is_answered, NEAR, FAR + 1)
 {
     pair_open(80, 2);
     for (int i = 0; i < 650; i++) {
@@ -435,9 +412,8 @@ START_TEST(surge_that_fills_the_queue_to_its_deadlines_is_answered)
         expect_done(&pair.calls[i], 30000);
     }
 }
-END_TEST
 
-START_TEST(old_rate_of_an_idle_link_refuses_no_call)
+TEST(old_rate_of_an_idle_link_refuses_no_call)
 {
     pair_open(100, 1);
     transfer(NEAR, 500 * KB, 0);
@@ -449,9 +425,8 @@ START_TEST(old_rate_of_an_idle_link_refuses_no_call)
     pair_pass(5000);
     expect_done(call, 5000);
 }
-END_TEST
 
-START_TEST(blackout_fails_no_call)
+TEST_LOOP(blackout_fails_no_call, 0, 2)
 {
     pair_open(80, 100);
     for (int i = 0; i < 4000; i++) {
@@ -468,9 +443,8 @@ START_TEST(blackout_fails_no_call)
         expect_done(&pair.calls[i], 10000);
     }
 }
-END_TEST
 
-START_TEST(silence_shows_within_a_second)
+TEST(silence_shows_within_a_second)
 {
     pair_open(80, 100);
     expect_small_calls(1, 90);
@@ -481,10 +455,9 @@ START_TEST(silence_shows_within_a_second)
     pair_pass(1100);
     ck_assert(!link_session_is_silent(pair_session(NEAR), pair.now));
 }
-END_TEST
 
 /* 0: what we send is held up; 1: what the far side sends is, and arrives late. */
-START_TEST(silence_of_one_direction_shows_although_the_far_side_is_heard)
+TEST_LOOP(silence_of_one_direction_shows_although_the_far_side_is_heard, 0, 2)
 {
     pair_open(80, 100);
     expect_small_calls(1, 90);
@@ -497,9 +470,8 @@ START_TEST(silence_of_one_direction_shows_although_the_far_side_is_heard)
     pair_pass(200);
     ck_assert(!link_session_is_silent(pair_session(NEAR), pair.now));
 }
-END_TEST
 
-START_TEST(bytes_of_an_incomplete_frame_keep_the_connection)
+TEST(bytes_of_an_incomplete_frame_keep_the_connection)
 {
     const struct link_progress progress = { .retransmissions = 3 };
     pair_open(80, 100);
@@ -512,9 +484,8 @@ START_TEST(bytes_of_an_incomplete_frame_keep_the_connection)
     ck_assert(!link_session_is_greeted(pair_session(NEAR)));
     ck_assert_uint_eq(pair_session(FAR)->stats.traffic.retransmissions, 3);
 }
-END_TEST
 
-START_TEST(drain_waits_for_transfers_in_both_directions)
+TEST_LOOP(drain_waits_for_transfers_in_both_directions, 0, 2)
 {
     pair_open(200, 10);
     const struct pair_call *call = CALL(.args_size = MB, .result_size = MB);
@@ -532,9 +503,8 @@ START_TEST(drain_waits_for_transfers_in_both_directions)
     ck_assert(link_session_is_flushed(pair_session(FAR)));
     expect_done(call, 5000);
 }
-END_TEST
 
-START_TEST(announced_restart_is_no_flap_and_is_dialed_promptly)
+TEST_LOOP(announced_restart_is_no_flap_and_is_dialed_promptly, 0, 2)
 {
     const struct span address = SPAN("eu:1");
     pair_open(80, 100);
@@ -553,9 +523,8 @@ START_TEST(announced_restart_is_no_flap_and_is_dialed_promptly)
     ck_assert_uint_le(instant_between(pair.now, pair_session(NEAR)->retry_at),
         _i == 0 ? LINK_RESTART_PAUSE_NS : LINK_UPGRADE_PAUSE_NS);
 }
-END_TEST
 
-START_TEST(other_bridge_replaces_only_a_silent_one)
+TEST_LOOP(other_bridge_replaces_only_a_silent_one, 0, 2)
 {
     pair_open(80, 100);
     pair.blocked_until = instant_after(pair.now, _i == 1 ? 10 * SEC_NS : 0);
@@ -565,9 +534,8 @@ START_TEST(other_bridge_replaces_only_a_silent_one)
                         .identity = { .federation = SPAN("eu"), .bridge = SPAN("eu-2") } });
     ck_assert(conn_equal(pair_session(NEAR)->conn, pair.conn) == (_i == 1));
 }
-END_TEST
 
-START_TEST(any_mix_of_sizes_cuts_and_cancellations_arrives_once)
+TEST_LOOP(any_mix_of_sizes_cuts_and_cancellations_arrives_once, 0, 12)
 {
     struct prng prng = { .state = (uint64_t)_i };
     pair_open(1 + prng_below(&prng, 200), 10 + prng_below(&prng, 100));
@@ -596,58 +564,4 @@ START_TEST(any_mix_of_sizes_cuts_and_cancellations_arrives_once)
     ck_assert_uint_eq(pair_session(NEAR)->stats.sessions, 1);
     ck_assert(
         link_session_is_flushed(pair_session(NEAR)) && link_session_is_flushed(pair_session(FAR)));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_scheduler");
-    TCase *tcase = tcase_create("link_scheduler");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, NULL, pair_close);
-    tcase_add_loop_test(tcase, small_calls_pass_a_transfer_that_fills_the_path, 0, 2);
-    tcase_add_test(tcase, both_directions_are_filled_at_once);
-    tcase_add_loop_test(tcase, transfers_interleave, 0, 2);
-    tcase_add_test(tcase, small_calls_do_not_starve_a_transfer);
-    tcase_add_loop_test(tcase, window_follows_a_path_that_changes, 0, 2);
-    tcase_add_loop_test(tcase, window_follows_a_rate_that_falls_a_hundredfold, 0, 2);
-    tcase_add_test(tcase, queue_of_a_slow_path_does_not_creep_up);
-    tcase_add_test(tcase, compressor_gets_a_share_of_the_time_on_a_path_with_room);
-    tcase_add_loop_test(tcase, full_uplink_does_not_slow_the_downlink, 0, 2);
-    tcase_add_loop_test(tcase, lone_transfer_takes_one_round_trip_on_a_fast_path, NEAR, FAR + 1);
-    tcase_add_test(tcase, path_that_was_slow_for_a_while_does_not_hold_later_bursts_back);
-    tcase_add_loop_test(tcase, batch_that_can_finish_in_time_is_no_overload, 0, 4);
-    tcase_add_test(tcase, wrong_guess_of_a_result_ends_within_two_seconds);
-    tcase_add_loop_test(tcase, overload_of_a_short_path_is_refused_too, 0, 4);
-    tcase_add_test(tcase, old_guess_of_a_result_refuses_no_call);
-    tcase_add_loop_test(
-        tcase, surge_that_fills_the_queue_to_its_deadlines_is_answered, NEAR, FAR + 1);
-    tcase_add_loop_test(tcase, result_with_little_time_left_crosses_a_busy_link, 0, 2);
-    tcase_add_test(tcase, old_rate_of_an_idle_link_refuses_no_call);
-    tcase_add_test(tcase, bandwidth_caps_the_rate);
-    tcase_add_test(tcase, full_resume_buffer_holds_messages_back);
-    tcase_add_loop_test(tcase, time_in_the_queue_and_in_transit_counts, 0, 2);
-    tcase_add_loop_test(tcase, calls_recover_after_a_clock_has_jumped, 0, 2);
-    tcase_add_loop_test(tcase, expired_transfer_frees_the_path, 0, 2);
-    tcase_add_loop_test(tcase, cancelled_transfer_frees_the_path, 0, 2);
-    tcase_add_loop_test(tcase, overload_is_refused_unexecuted_and_goodput_stays, 0, 6);
-    tcase_add_loop_test(tcase, burst_that_can_be_answered_in_time_is_accepted, 0, 2);
-    tcase_add_loop_test(tcase, blackout_fails_no_call, 0, 2);
-    tcase_add_test(tcase, silence_shows_within_a_second);
-    tcase_add_loop_test(tcase, silence_of_one_direction_shows_although_the_far_side_is_heard, 0, 2);
-    tcase_add_test(tcase, bytes_of_an_incomplete_frame_keep_the_connection);
-    tcase_add_loop_test(tcase, drain_waits_for_transfers_in_both_directions, 0, 2);
-    tcase_add_loop_test(tcase, announced_restart_is_no_flap_and_is_dialed_promptly, 0, 2);
-    tcase_add_loop_test(tcase, other_bridge_replaces_only_a_silent_one, 0, 2);
-    tcase_add_loop_test(tcase, any_mix_of_sizes_cuts_and_cancellations_arrives_once, 0, 12);
-    tcase_add_test(tcase, two_sessions_can_share_one_bandwidth);
-    tcase_add_test(tcase, small_calls_to_a_released_bridge_wait_for_the_socket);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

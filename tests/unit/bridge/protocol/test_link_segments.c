@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_segments.c - when messages are compressed, and what a receiver makes of invalid segments. */
 #include "tests/support/link_pair.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(NULL, pair_close)
 
 static const struct {
     uint64_t round_trip_ms;
@@ -48,7 +51,7 @@ expect_protocol_error(void)
     ck_assert_uint_lt(pair.ends[FAR].mem.peak, 2 * MB);
 }
 
-START_TEST(compression_is_used_where_it_helps_and_is_allowed)
+TEST_LOOP(compression_is_used_where_it_helps_and_is_allowed, 0, COUNT_OF(choices))
 {
     pair_open(choices[_i].round_trip_ms, choices[_i].mbit);
     pair_fill(choices[_i].bits);
@@ -65,9 +68,8 @@ START_TEST(compression_is_used_where_it_helps_and_is_allowed)
                                       : traffic->compressed_bytes == traffic->message_bytes);
     }
 }
-END_TEST
 
-START_TEST(calls_share_no_compression_context)
+TEST(calls_share_no_compression_context)
 {
     pair_open(80, 100);
     pair_fill(6);
@@ -78,9 +80,8 @@ START_TEST(calls_share_no_compression_context)
     ck_assert_uint_gt(pair_session(NEAR)->stats.traffic.compressed_bytes, 30 * KB);
     ck_assert_uint_lt(pair_session(NEAR)->stats.traffic.compressed_bytes, 35 * KB);
 }
-END_TEST
 
-START_TEST(block_must_expand_to_the_announced_size)
+TEST_LOOP(block_must_expand_to_the_announced_size, 0, 4)
 {
     const size_t announced[] = { 1000, 1000, MB, LINK_FRAME_SIZE_MAX + LINK_FRAME_HEADER_SIZE + 1 };
     const size_t real[] = { 999, 4 * MB, MB, LINK_BLOCK_SIZE };
@@ -92,9 +93,8 @@ START_TEST(block_must_expand_to_the_announced_size)
     inject_segment(LINK_SEGMENT_BLOCK_END, announced[_i], span_from(block, size));
     expect_protocol_error();
 }
-END_TEST
 
-START_TEST(segment_must_continue_its_message)
+TEST_LOOP(segment_must_continue_its_message, 0, 4)
 {
     pair_open(80, 100);
     inject_segment(
@@ -104,9 +104,8 @@ START_TEST(segment_must_continue_its_message)
         pair_payload(0, _i == 3 ? 51 : 10));
     expect_protocol_error();
 }
-END_TEST
 
-START_TEST(frames_that_were_not_agreed_are_refused)
+TEST_LOOP(frames_that_were_not_agreed_are_refused, 0, 3)
 {
     pair_open(80, 100);
     if (_i == 0) {
@@ -118,18 +117,16 @@ START_TEST(frames_that_were_not_agreed_are_refused)
     }
     expect_protocol_error();
 }
-END_TEST
 
-START_TEST(echo_from_the_future_is_refused)
+TEST(echo_from_the_future_is_refused)
 {
     pair_open(80, 100);
     inject((struct link_frame){
         .type = LINK_FRAME_MARK, .mark = { .is_echo = true, .echoed_ns = 100 * SEC_NS } });
     expect_protocol_error();
 }
-END_TEST
 
-START_TEST(message_beyond_the_memory_share_fails_only_its_call)
+TEST_LOOP(message_beyond_the_memory_share_fails_only_its_call, 0, 4)
 {
     pair_open(80, 100);
     pair_fill(2);
@@ -142,29 +139,4 @@ START_TEST(message_beyond_the_memory_share_fails_only_its_call)
     pair_pass(1000);
     ck_assert_uint_eq(large->code, _i == 3 ? LINK_CODE_REMOTE_FAILED : LINK_CODE_OVERLOADED);
     ck_assert(small->ok);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_segments");
-    TCase *tcase = tcase_create("link_segments");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, NULL, pair_close);
-    tcase_add_loop_test(
-        tcase, compression_is_used_where_it_helps_and_is_allowed, 0, (int)COUNT_OF(choices));
-    tcase_add_test(tcase, calls_share_no_compression_context);
-    tcase_add_loop_test(tcase, block_must_expand_to_the_announced_size, 0, 4);
-    tcase_add_loop_test(tcase, segment_must_continue_its_message, 0, 4);
-    tcase_add_loop_test(tcase, frames_that_were_not_agreed_are_refused, 0, 3);
-    tcase_add_test(tcase, echo_from_the_future_is_refused);
-    tcase_add_loop_test(tcase, message_beyond_the_memory_share_fails_only_its_call, 0, 4);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_session.c - the life of a link: dialing, greeting, frames, keepalive. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "bridge/protocol/link_session.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(setup, teardown)
 
 static const struct span sample_path[] = { { (const uint8_t *)"eu", 2 } };
 
@@ -25,7 +27,7 @@ static const struct link_route sample_route = {
 
 /* ---- dialing */
 
-START_TEST(each_side_says_how_large_a_frame_it_takes)
+TEST(each_side_says_how_large_a_frame_it_takes)
 {
     struct link_session_config config = sample_config();
     config.frame_size_max = (uint32_t)LINK_FRAME_SIZE_MIN;
@@ -45,7 +47,6 @@ START_TEST(each_side_says_how_large_a_frame_it_takes)
     hear(&hello);
     ck_assert_uint_eq(link_session_frame_size_max(&session), LINK_FRAME_SIZE_MAX);
 }
-END_TEST
 
 /* Milliseconds; it is 1000 now, and 0 stands for no dial. */
 static const struct {
@@ -67,7 +68,7 @@ dial_time(uint64_t ms)
     return ms == 0 ? INSTANT_NEVER : (struct instant){ .ns = ms * MS_NS };
 }
 
-START_TEST(a_due_dial_passes_to_a_session_that_waits_for_any_bridge)
+TEST_LOOP(a_due_dial_passes_to_a_session_that_waits_for_any_bridge, 0, COUNT_OF(passed_dials))
 {
     struct link_session own = session;
     struct link_session other = session;
@@ -80,9 +81,8 @@ START_TEST(a_due_dial_passes_to_a_session_that_waits_for_any_bridge)
                       passed == (passed_dials[_i].own != passed_dials[_i].own_after),
         "%s", passed_dials[_i].name);
 }
-END_TEST
 
-START_TEST(start_dials_the_first_address)
+TEST(start_dials_the_first_address)
 {
     start();
     ck_assert_uint_eq(actions.count, 1);
@@ -95,9 +95,8 @@ START_TEST(start_dials_the_first_address)
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
     ck_assert(was_logged("link.connecting"));
 }
-END_TEST
 
-START_TEST(link_without_addresses_waits)
+TEST(link_without_addresses_waits)
 {
     struct link_session_config config = sample_config();
     config.address_count = 0;
@@ -109,9 +108,8 @@ START_TEST(link_without_addresses_waits)
     close_conn(session.conn);
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
-START_TEST(refused_dials_go_on_for_ever_with_jitter)
+TEST(refused_dials_go_on_for_ever_with_jitter)
 {
     uint64_t last_ns = BASE_NS;
     bool varied = false;
@@ -136,9 +134,8 @@ START_TEST(refused_dials_go_on_for_ever_with_jitter)
     ck_assert_str_eq(session.stats.last_reason, "cannot connect: connection refused");
     ck_assert(was_logged("link.refused"));
 }
-END_TEST
 
-START_TEST(dials_that_failed_are_past_when_the_link_is_greeted)
+TEST(dials_that_failed_are_past_when_the_link_is_greeted)
 {
     start();
     refuse("connection refused");
@@ -162,9 +159,8 @@ START_TEST(dials_that_failed_are_past_when_the_link_is_greeted)
     ck_assert_int_eq(session.stats.last_error, LINK_ERROR_SHUTDOWN);
     ck_assert(session.stats.ended_far);
 }
-END_TEST
 
-START_TEST(stable_session_resets_the_pause)
+TEST(stable_session_resets_the_pause)
 {
     start();
     for (int i = 0; i < 20; i++) {
@@ -181,7 +177,6 @@ START_TEST(stable_session_resets_the_pause)
     uint64_t pause_ns = instant_between(now.mono, link_session_deadline(&session));
     ck_assert_uint_le(pause_ns, 3 * BASE_NS);
 }
-END_TEST
 
 static uint64_t
 next_pause_ns(void)
@@ -189,7 +184,7 @@ next_pause_ns(void)
     return instant_between(now.mono, link_session_deadline(&session));
 }
 
-START_TEST(other_address_is_dialed_before_the_pause_of_a_disabled_bridge)
+TEST_LOOP(other_address_is_dialed_before_the_pause_of_a_disabled_bridge, 0, 2)
 {
     const struct link_frame error = { .type = LINK_FRAME_ERROR,
         .error = { .code = LINK_ERROR_DISABLED, .retry_after_ns = 50 * SEC_NS } };
@@ -207,9 +202,8 @@ START_TEST(other_address_is_dialed_before_the_pause_of_a_disabled_bridge)
     }
     ck_assert_uint_ge(next_pause_ns(), 50 * SEC_NS);
 }
-END_TEST
 
-START_TEST(every_address_is_dialed_before_the_pause_of_a_disabled_bridge_that_dialed_us)
+TEST(every_address_is_dialed_before_the_pause_of_a_disabled_bridge_that_dialed_us)
 {
     const struct link_frame error = { .type = LINK_FRAME_ERROR,
         .error = { .code = LINK_ERROR_DISABLED, .retry_after_ns = 50 * SEC_NS } };
@@ -228,9 +222,8 @@ START_TEST(every_address_is_dialed_before_the_pause_of_a_disabled_bridge_that_di
     ck_assert_uint_eq(dialed_addresses, 3);
     ck_assert_uint_ge(next_pause_ns(), 50 * SEC_NS);
 }
-END_TEST
 
-START_TEST(pause_that_the_far_side_asks_for_is_kept_once)
+TEST(pause_that_the_far_side_asks_for_is_kept_once)
 {
     start();
     refuse_for("the other end refused: too many", 20 * SEC_NS);
@@ -252,9 +245,8 @@ START_TEST(pause_that_the_far_side_asks_for_is_kept_once)
     ck_assert_uint_ge(next_pause_ns(), 50 * SEC_NS);
     ck_assert_uint_le(next_pause_ns(), 75 * SEC_NS);
 }
-END_TEST
 
-START_TEST(early_dial_goes_to_the_address_of_the_last_bridge)
+TEST(early_dial_goes_to_the_address_of_the_last_bridge)
 {
     start();
     refuse("connection refused");
@@ -267,9 +259,8 @@ START_TEST(early_dial_goes_to_the_address_of_the_last_bridge)
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
     ck_assert(span_equal(actions.list[0].address, addresses[1]));
 }
-END_TEST
 
-START_TEST(early_dial_waits_for_the_pause_that_the_far_side_asked_for)
+TEST(early_dial_waits_for_the_pause_that_the_far_side_asked_for)
 {
     start();
     refuse_for("the other end refused: too many", 20 * SEC_NS);
@@ -279,9 +270,8 @@ START_TEST(early_dial_waits_for_the_pause_that_the_far_side_asked_for)
     refuse("connection refused");
     ck_assert(link_session_dial_early(&session, &session, now.mono));
 }
-END_TEST
 
-START_TEST(dial_under_way_is_the_only_one)
+TEST(dial_under_way_is_the_only_one)
 {
     start();
     struct conn_id conn = accept();
@@ -295,9 +285,8 @@ START_TEST(dial_under_way_is_the_only_one)
     pass_to_deadline();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
 }
-END_TEST
 
-START_TEST(refused_dial_does_not_touch_the_connection)
+TEST(refused_dial_does_not_touch_the_connection)
 {
     start();
     accept();
@@ -306,9 +295,8 @@ START_TEST(refused_dial_does_not_touch_the_connection)
     expect_state("after the refusal", LINK_SYNCING);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
 }
-END_TEST
 
-START_TEST(dial_without_memory_is_tried_again)
+TEST(dial_without_memory_is_tried_again)
 {
     struct mem none;
     struct arena empty;
@@ -321,11 +309,10 @@ START_TEST(dial_without_memory_is_tried_again)
     pass_to_deadline();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
 }
-END_TEST
 
 /* ---- greeting */
 
-START_TEST(new_connection_is_greeted)
+TEST_LOOP(new_connection_is_greeted, 0, 2)
 {
     struct conn_id conn = { 0 };
     if (_i == 0) {
@@ -357,18 +344,16 @@ START_TEST(new_connection_is_greeted)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_SYNCED);
     ck_assert(was_logged("link.up"));
 }
-END_TEST
 
-START_TEST(sessions_have_different_numbers)
+TEST(sessions_have_different_numbers)
 {
     struct conn_id conn = accept();
     uint64_t first = sent(LINK_FRAME_HELLO, conn)->hello.session;
     conn = accept();
     ck_assert_uint_ne(sent(LINK_FRAME_HELLO, conn)->hello.session, first);
 }
-END_TEST
 
-START_TEST(no_hello_in_time_ends_the_connection)
+TEST(no_hello_in_time_ends_the_connection)
 {
     struct conn_id conn = accept();
     pass(GREETING_NS - 1);
@@ -380,7 +365,6 @@ START_TEST(no_hello_in_time_ends_the_connection)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
     ck_assert_uint_eq(session.stats.flaps, 0);
 }
-END_TEST
 
 static const struct identity_case {
     const char *name;
@@ -400,7 +384,7 @@ static const struct identity_case {
         true },
 };
 
-START_TEST(certificate_must_name_the_federation)
+TEST_LOOP(certificate_must_name_the_federation, 0, COUNT_OF(identity_cases))
 {
     const struct identity_case *c = &identity_cases[_i];
     struct span federation = span_from_text(c->federation);
@@ -414,7 +398,6 @@ START_TEST(certificate_must_name_the_federation)
     bool waits = link_session_deadline(&session).ns != INSTANT_NEVER.ns;
     ck_assert_msg(waits == c->dialed, "%s: a dial that failed is tried again", c->name);
 }
-END_TEST
 
 static const struct hello_case {
     const char *name;
@@ -432,7 +415,7 @@ static const struct hello_case {
     { "another bridge", 1, 1, "eu", "eu-2", LINK_ERROR_IDENTITY },
 };
 
-START_TEST(hello_is_judged)
+TEST_LOOP(hello_is_judged, 0, COUNT_OF(hello_cases))
 {
     const struct hello_case *c = &hello_cases[_i];
     struct link_frame frame = sample_hello();
@@ -452,9 +435,8 @@ START_TEST(hello_is_judged)
     ck_assert_int_eq(session.stats.last_error, (int)c->error);
     ck_assert_uint_eq(session.stats.frames_refused, 1);
 }
-END_TEST
 
-START_TEST(only_hello_and_error_may_come_while_greeting)
+TEST_LOOP(only_hello_and_error_may_come_while_greeting, LINK_FRAME_READY, LINK_FRAME_ERROR + 1)
 {
     static const uint64_t route_ids[] = { 1 };
     enum link_frame_type type = (enum link_frame_type)_i;
@@ -479,7 +461,6 @@ START_TEST(only_hello_and_error_may_come_while_greeting)
     expect_state(link_frame_type_name(type), LINK_DOWN);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
 }
-END_TEST
 
 /* ---- frames of a greeted session */
 
@@ -508,7 +489,7 @@ static const struct fault_case {
         LINK_ERROR_SEQUENCE },
 };
 
-START_TEST(faults_end_the_session)
+TEST_LOOP(faults_end_the_session, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     bring_up();
@@ -522,9 +503,8 @@ START_TEST(faults_end_the_session)
     ck_assert_uint_eq(session.stats.flaps, 1);
     ck_assert(was_logged("link.down"));
 }
-END_TEST
 
-START_TEST(bytes_that_are_no_frame_end_the_session)
+TEST(bytes_that_are_no_frame_end_the_session)
 {
     bring_up();
     struct conn_id conn = session.conn;
@@ -532,9 +512,8 @@ START_TEST(bytes_that_are_no_frame_end_the_session)
     expect_told("type 99", conn, LINK_ERROR_PROTOCOL);
     ck_assert_str_eq(session.stats.last_reason, "an invalid frame: unknown type");
 }
-END_TEST
 
-START_TEST(sequence_must_be_without_gap_or_repetition)
+TEST_LOOP(sequence_must_be_without_gap_or_repetition, 0, 3)
 {
     static const uint64_t wrong[] = { 1, 3, UINT64_MAX };
     bring_up();
@@ -544,9 +523,8 @@ START_TEST(sequence_must_be_without_gap_or_repetition)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
     ck_assert_int_eq(delivery.error, LINK_ERROR_SEQUENCE);
 }
-END_TEST
 
-START_TEST(acknowledged_after_so_many)
+TEST(acknowledged_after_so_many)
 {
     bring_up();
     for (uint64_t sequence = 2; sequence <= 1 + 2 * LINK_ACK_EVERY; sequence++) {
@@ -559,9 +537,8 @@ START_TEST(acknowledged_after_so_many)
         ck_assert(ack == NULL || ack->sequence == sequence);
     }
 }
-END_TEST
 
-START_TEST(the_rest_is_acknowledged_at_the_keepalive)
+TEST(the_rest_is_acknowledged_at_the_keepalive)
 {
     bring_up();
     hear_sequence(LINK_FRAME_WITHDRAW, 2);
@@ -571,18 +548,16 @@ START_TEST(the_rest_is_acknowledged_at_the_keepalive)
     pass_to_deadline();
     ck_assert_ptr_null(sent(LINK_FRAME_ACK, session.conn));
 }
-END_TEST
 
-START_TEST(end_of_sync_is_acknowledged_at_once)
+TEST(end_of_sync_is_acknowledged_at_once)
 {
     accept();
     hear_hello();
     hear_sequence(LINK_FRAME_END_OF_SYNC, 1);
     ck_assert_uint_eq(sent(LINK_FRAME_ACK, session.conn)->sequence, 1);
 }
-END_TEST
 
-START_TEST(acknowledgements_are_counted_and_never_fall)
+TEST(acknowledgements_are_counted_and_never_fall)
 {
     bring_up();
     ck_assert_uint_eq(send_numbered(), 1);
@@ -595,9 +570,8 @@ START_TEST(acknowledgements_are_counted_and_never_fall)
     hear_sequence(LINK_FRAME_ACK, 1);
     expect_told("fallen", conn, LINK_ERROR_SEQUENCE);
 }
-END_TEST
 
-START_TEST(each_session_counts_from_one)
+TEST(each_session_counts_from_one)
 {
     bring_up();
     ck_assert_uint_eq(send_numbered(), 1);
@@ -608,9 +582,8 @@ START_TEST(each_session_counts_from_one)
     hear_sequence(LINK_FRAME_END_OF_SYNC, 1);
     expect_state("synced anew", LINK_UP);
 }
-END_TEST
 
-START_TEST(calls_and_replies_are_delivered)
+TEST(calls_and_replies_are_delivered)
 {
     const struct link_frame call = {
         .type = LINK_FRAME_CALL,
@@ -626,9 +599,8 @@ START_TEST(calls_and_replies_are_delivered)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_REPLY);
     ck_assert_uint_eq(delivery.frame.reply.call_id, 4);
 }
-END_TEST
 
-START_TEST(announcements_are_delivered)
+TEST(announcements_are_delivered)
 {
     const struct link_frame announce = {
         .type = LINK_FRAME_ANNOUNCE,
@@ -641,9 +613,8 @@ START_TEST(announcements_are_delivered)
     ck_assert_uint_eq(delivery.frame.announce.route_count, 1);
     ck_assert_uint_eq(session.stats.sequence_received, 1);
 }
-END_TEST
 
-START_TEST(frame_without_memory_ends_the_session)
+TEST(frame_without_memory_ends_the_session)
 {
     bring_up();
     buf_reset(&wire);
@@ -666,11 +637,10 @@ START_TEST(frame_without_memory_ends_the_session)
     ck_assert_uint_ge(actions.lost, 1);
     actions_begin(&actions, &arena);
 }
-END_TEST
 
 /* ---- keepalive */
 
-START_TEST(ping_is_answered)
+TEST(ping_is_answered)
 {
     bring_up();
     hear_ping(LINK_FRAME_PING, 12345);
@@ -678,9 +648,8 @@ START_TEST(ping_is_answered)
     ck_assert_uint_eq(pong.number, 12345);
     ck_assert_int_eq(pong.clock.ns, now.wall.ns);
 }
-END_TEST
 
-START_TEST(pong_measures_the_round_trip)
+TEST(pong_measures_the_round_trip)
 {
     bring_up();
     ck_assert_uint_eq(session.stats.rtt_ns, 0);
@@ -690,9 +659,8 @@ START_TEST(pong_measures_the_round_trip)
     hear_ping(LINK_FRAME_PONG, number);
     ck_assert_uint_eq(session.stats.rtt_ns, 25 * MS_NS);
 }
-END_TEST
 
-START_TEST(late_pong_measures_from_the_first_ping)
+TEST(late_pong_measures_from_the_first_ping)
 {
     bring_up();
     pass_to_deadline();
@@ -706,9 +674,8 @@ START_TEST(late_pong_measures_from_the_first_ping)
     ck_assert_uint_eq(session.stats.rtt_ns, KEEPALIVE_NS + SEC_NS);
     expect_state("the second pong", LINK_UP);
 }
-END_TEST
 
-START_TEST(clock_of_the_far_side_is_measured_and_told_once)
+TEST(clock_of_the_far_side_is_measured_and_told_once)
 {
     int64_t offset_ns = 0;
     bring_up();
@@ -727,9 +694,8 @@ START_TEST(clock_of_the_far_side_is_measured_and_told_once)
     ck_assert_int_eq(offset_ns, 60 * (int64_t)SEC_NS);
     ck_assert_uint_eq(session.stats.health.rtt_smoothed_ns, 20 * MS_NS);
 }
-END_TEST
 
-START_TEST(far_side_without_a_clock_is_not_measured)
+TEST(far_side_without_a_clock_is_not_measured)
 {
     int64_t offset_ns = 0;
     bring_up();
@@ -738,7 +704,6 @@ START_TEST(far_side_without_a_clock_is_not_measured)
     ck_assert_uint_eq(session.stats.health.rtt_count, 1);
     ck_assert(!link_health_clock_offset(&session.stats.health, &offset_ns));
 }
-END_TEST
 
 static const struct silence_case {
     const char *name;
@@ -754,7 +719,7 @@ static const struct silence_case {
     { "both are too slow", UINT64_MAX, UINT64_MAX, 3 * LINK_KEEPALIVE_MAX_NS },
 };
 
-START_TEST(silence_is_death)
+TEST_LOOP(silence_is_death, 0, COUNT_OF(silence_cases))
 {
     const struct silence_case *c = &silence_cases[_i];
     struct link_session_config config = sample_config();
@@ -774,9 +739,8 @@ START_TEST(silence_is_death)
     expect_told(c->name, conn, LINK_ERROR_SILENT);
     ck_assert_int_eq(delivery.error, LINK_ERROR_SILENT);
 }
-END_TEST
 
-START_TEST(any_frame_is_a_sign_of_life)
+TEST(any_frame_is_a_sign_of_life)
 {
     bring_up();
     for (int i = 0; i < 50; i++) {
@@ -786,74 +750,4 @@ START_TEST(any_frame_is_a_sign_of_life)
         ck_assert_uint_eq(session.stats.heard_at.ns, now.mono.ns);
     }
     expect_state("pinged", LINK_UP);
-}
-END_TEST
-
-static void
-add_greeting_tests(Suite *suite)
-{
-    TCase *tcase = make_case(suite, "dial and greet");
-    tcase_add_test(tcase, start_dials_the_first_address);
-    tcase_add_loop_test(tcase, a_due_dial_passes_to_a_session_that_waits_for_any_bridge, 0,
-        (int)COUNT_OF(passed_dials));
-    tcase_add_test(tcase, each_side_says_how_large_a_frame_it_takes);
-    tcase_add_test(tcase, link_without_addresses_waits);
-    tcase_add_test(tcase, refused_dials_go_on_for_ever_with_jitter);
-    tcase_add_test(tcase, dials_that_failed_are_past_when_the_link_is_greeted);
-    tcase_add_test(tcase, stable_session_resets_the_pause);
-    tcase_add_loop_test(tcase, other_address_is_dialed_before_the_pause_of_a_disabled_bridge, 0, 2);
-    tcase_add_test(
-        tcase, every_address_is_dialed_before_the_pause_of_a_disabled_bridge_that_dialed_us);
-    tcase_add_test(tcase, pause_that_the_far_side_asks_for_is_kept_once);
-    tcase_add_test(tcase, early_dial_goes_to_the_address_of_the_last_bridge);
-    tcase_add_test(tcase, early_dial_waits_for_the_pause_that_the_far_side_asked_for);
-    tcase_add_test(tcase, dial_under_way_is_the_only_one);
-    tcase_add_test(tcase, refused_dial_does_not_touch_the_connection);
-    tcase_add_test(tcase, dial_without_memory_is_tried_again);
-    tcase_add_loop_test(tcase, new_connection_is_greeted, 0, 2);
-    tcase_add_test(tcase, sessions_have_different_numbers);
-    tcase_add_test(tcase, no_hello_in_time_ends_the_connection);
-    tcase_add_loop_test(
-        tcase, certificate_must_name_the_federation, 0, (int)COUNT_OF(identity_cases));
-    tcase_add_loop_test(tcase, hello_is_judged, 0, (int)COUNT_OF(hello_cases));
-    tcase_add_loop_test(tcase, only_hello_and_error_may_come_while_greeting, LINK_FRAME_READY,
-        LINK_FRAME_ERROR + 1);
-}
-
-static void
-add_frame_tests(Suite *suite)
-{
-    TCase *tcase = make_case(suite, "frames");
-    tcase_add_loop_test(tcase, faults_end_the_session, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, bytes_that_are_no_frame_end_the_session);
-    tcase_add_loop_test(tcase, sequence_must_be_without_gap_or_repetition, 0, 3);
-    tcase_add_test(tcase, acknowledged_after_so_many);
-    tcase_add_test(tcase, the_rest_is_acknowledged_at_the_keepalive);
-    tcase_add_test(tcase, end_of_sync_is_acknowledged_at_once);
-    tcase_add_test(tcase, acknowledgements_are_counted_and_never_fall);
-    tcase_add_test(tcase, each_session_counts_from_one);
-    tcase_add_test(tcase, calls_and_replies_are_delivered);
-    tcase_add_test(tcase, announcements_are_delivered);
-    tcase_add_test(tcase, frame_without_memory_ends_the_session);
-    tcase_add_test(tcase, ping_is_answered);
-    tcase_add_test(tcase, pong_measures_the_round_trip);
-    tcase_add_test(tcase, late_pong_measures_from_the_first_ping);
-    tcase_add_test(tcase, clock_of_the_far_side_is_measured_and_told_once);
-    tcase_add_test(tcase, far_side_without_a_clock_is_not_measured);
-    tcase_add_loop_test(tcase, silence_is_death, 0, (int)COUNT_OF(silence_cases));
-    tcase_add_test(tcase, any_frame_is_a_sign_of_life);
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_session");
-    add_greeting_tests(suite);
-    add_frame_tests(suite);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

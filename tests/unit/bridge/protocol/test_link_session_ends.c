@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_session_ends.c - how a link ends: replaced, closed, failed, stopped, drained. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "bridge/protocol/link_session.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(setup, teardown)
 
 /* ---- a newer connection */
 
-START_TEST(newer_connection_of_the_bridge_replaces_at_once)
+TEST_LOOP(newer_connection_of_the_bridge_replaces_at_once, 0, 2)
 {
     /* The order of the names, here lower and higher than the far side's, decides crossings only. */
     static const char *const own[] = { "ap", "us" };
@@ -32,9 +34,8 @@ START_TEST(newer_connection_of_the_bridge_replaces_at_once)
     hear_hello();
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_GREETED);
 }
-END_TEST
 
-START_TEST(newer_connection_replaces_one_that_has_not_greeted)
+TEST(newer_connection_replaces_one_that_has_not_greeted)
 {
     struct conn_id old = accept();
     struct conn_id newer = accept_from(SPAN("eu"), SPAN("eu-2"));
@@ -42,9 +43,8 @@ START_TEST(newer_connection_replaces_one_that_has_not_greeted)
     ck_assert(conn_equal(session.conn, newer));
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
 }
-END_TEST
 
-START_TEST(other_bridge_is_refused_while_the_link_is_held)
+TEST(other_bridge_is_refused_while_the_link_is_held)
 {
     bring_up();
     struct conn_id held = session.conn;
@@ -57,7 +57,6 @@ START_TEST(other_bridge_is_refused_while_the_link_is_held)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
     ck_assert_int_eq(session.stats.last_error, LINK_ERROR_NONE);
 }
-END_TEST
 
 static const struct crossing_case {
     const char *name;
@@ -81,7 +80,7 @@ static const struct crossing_case {
     { "higher, theirs is old", "us", false, true, LINK_CROSSING_NS, false },
 };
 
-START_TEST(crossing_dials_leave_one_connection)
+TEST_LOOP(crossing_dials_leave_one_connection, 0, COUNT_OF(crossing_cases))
 {
     const struct crossing_case *c = &crossing_cases[_i];
     struct link_session_config config = sample_config();
@@ -109,11 +108,10 @@ START_TEST(crossing_dials_leave_one_connection)
     ck_assert_msg((delivery.kind == LINK_DELIVERS_DOWN) == (replaced && c->greeted),
         "%s: DOWN when a greeted one was replaced", c->name);
 }
-END_TEST
 
 /* ---- ends */
 
-START_TEST(closed_connection_ends_the_session)
+TEST(closed_connection_ends_the_session)
 {
     bring_up();
     close_conn(session.conn);
@@ -125,9 +123,8 @@ START_TEST(closed_connection_ends_the_session)
     pass_to_deadline();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
 }
-END_TEST
 
-START_TEST(connection_that_closes_ungreeted_was_no_session)
+TEST(connection_that_closes_ungreeted_was_no_session)
 {
     struct conn_id conn = accept();
     close_conn(conn);
@@ -136,9 +133,8 @@ START_TEST(connection_that_closes_ungreeted_was_no_session)
     ck_assert_uint_eq(session.stats.flaps, 0);
     ck_assert(was_logged("link.refused"));
 }
-END_TEST
 
-START_TEST(error_of_the_far_side_ends_the_session)
+TEST_LOOP(error_of_the_far_side_ends_the_session, 0, LINK_ERROR_LIMIT + 2)
 {
     const struct link_frame error = {
         .type = LINK_FRAME_ERROR,
@@ -154,9 +150,8 @@ START_TEST(error_of_the_far_side_ends_the_session)
     ck_assert_int_eq(delivery.error, want);
     ck_assert(span_is(delivery.reason, "the far side says: maintenance"));
 }
-END_TEST
 
-START_TEST(error_without_a_text_is_told_by_its_name)
+TEST(error_without_a_text_is_told_by_its_name)
 {
     const struct link_frame error = { .type = LINK_FRAME_ERROR,
         .error = { .code = LINK_ERROR_NOT_WANTED } };
@@ -165,9 +160,8 @@ START_TEST(error_without_a_text_is_told_by_its_name)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
     ck_assert_str_eq(session.stats.last_reason, "the far side says: not_wanted");
 }
-END_TEST
 
-START_TEST(reason_is_printable_and_cut)
+TEST(reason_is_printable_and_cut)
 {
     uint8_t reason[300];
     memset(reason, 'x', sizeof(reason));
@@ -181,9 +175,8 @@ START_TEST(reason_is_printable_and_cut)
     ck_assert_int_eq(strncmp(text, "a?[2J?\xc3\xa9?x", 10), 0);
     ck_assert_uint_eq(strlen(text), sizeof(session.stats.last_reason) - 1);
 }
-END_TEST
 
-START_TEST(fail_ends_the_session)
+TEST(fail_ends_the_session)
 {
     begin_step();
     link_session_fail(&session, LINK_ERROR_PROTOCOL, SPAN("x"), now, &actions, &delivery);
@@ -200,9 +193,8 @@ START_TEST(fail_ends_the_session)
     ck_assert(span_is(delivery.reason, "unknown route"));
     ck_assert_uint_ne(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
-START_TEST(stop_says_goodbye_and_dials_no_more)
+TEST(stop_says_goodbye_and_dials_no_more)
 {
     bring_up();
     struct conn_id conn = session.conn;
@@ -222,9 +214,8 @@ START_TEST(stop_says_goodbye_and_dials_no_more)
     start();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 1);
 }
-END_TEST
 
-START_TEST(stop_outlives_the_dial_under_way)
+TEST(stop_outlives_the_dial_under_way)
 {
     start();
     begin_step();
@@ -238,9 +229,8 @@ START_TEST(stop_outlives_the_dial_under_way)
     expect_told("opened too late", conn, LINK_ERROR_SHUTDOWN);
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
-START_TEST(a_dial_that_fails_later_is_not_why_it_was_stopped)
+TEST(a_dial_that_fails_later_is_not_why_it_was_stopped)
 {
     start();
     begin_step();
@@ -249,11 +239,10 @@ START_TEST(a_dial_that_fails_later_is_not_why_it_was_stopped)
     ck_assert_str_eq(session.stats.last_reason, "stopped by this side");
     ck_assert_uint_eq(link_session_deadline(&session).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
 /* ---- draining */
 
-START_TEST(time_in_which_we_do_not_listen_is_not_silence)
+TEST(time_in_which_we_do_not_listen_is_not_silence)
 {
     bring_up();
     begin_step();
@@ -272,9 +261,8 @@ START_TEST(time_in_which_we_do_not_listen_is_not_silence)
     expect_state("silent", LINK_DOWN);
     ck_assert_int_eq(delivery.error, LINK_ERROR_SILENT);
 }
-END_TEST
 
-START_TEST(drain_is_said_once_and_stops_new_calls)
+TEST(drain_is_said_once_and_stops_new_calls)
 {
     begin_step();
     link_session_drain(&session, &actions);
@@ -289,9 +277,8 @@ START_TEST(drain_is_said_once_and_stops_new_calls)
     link_session_drain(&session, &actions);
     ck_assert_uint_eq(actions.count, 0);
 }
-END_TEST
 
-START_TEST(far_drain_is_delivered)
+TEST(far_drain_is_delivered)
 {
     const struct link_frame drain = { .type = LINK_FRAME_DRAIN };
     accept();
@@ -311,9 +298,8 @@ START_TEST(far_drain_is_delivered)
     hear(&drain);
     expect_told("a second DRAIN", conn, LINK_ERROR_PROTOCOL);
 }
-END_TEST
 
-START_TEST(next_session_does_not_drain)
+TEST(next_session_does_not_drain)
 {
     bring_up();
     begin_step();
@@ -322,11 +308,10 @@ START_TEST(next_session_does_not_drain)
     hear_hello();
     ck_assert(link_session_carries_calls(&session));
 }
-END_TEST
 
 /* ---- whose events */
 
-START_TEST(events_of_others_are_not_heard)
+TEST_LOOP(events_of_others_are_not_heard, 0, 9)
 {
     start();
     bring_up();
@@ -342,9 +327,8 @@ START_TEST(events_of_others_are_not_heard)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_NOTHING);
     ck_assert_uint_ne(session.dial_ticket, 0);
 }
-END_TEST
 
-START_TEST(own_events_are_known)
+TEST(own_events_are_known)
 {
     struct event event = { .kind = EVENT_CLOSED };
     ck_assert(!link_session_owns(&session, &event));
@@ -364,9 +348,8 @@ START_TEST(own_events_are_known)
     step(&event);
     expect_state("congested", LINK_GREETING);
 }
-END_TEST
 
-START_TEST(names_are_distinct)
+TEST(names_are_distinct)
 {
     for (int a = LINK_DOWN; a <= LINK_DRAINING; a++) {
         for (int b = a + 1; b <= LINK_DRAINING; b++) {
@@ -380,45 +363,4 @@ START_TEST(names_are_distinct)
                 link_error_code_name((enum link_error_code)b));
         }
     }
-}
-END_TEST
-
-static void
-add_end_tests(Suite *suite)
-{
-    TCase *tcase = make_case(suite, "replace and end");
-    tcase_add_loop_test(tcase, newer_connection_of_the_bridge_replaces_at_once, 0, 2);
-    tcase_add_test(tcase, newer_connection_replaces_one_that_has_not_greeted);
-    tcase_add_test(tcase, other_bridge_is_refused_while_the_link_is_held);
-    tcase_add_loop_test(
-        tcase, crossing_dials_leave_one_connection, 0, (int)COUNT_OF(crossing_cases));
-    tcase_add_test(tcase, closed_connection_ends_the_session);
-    tcase_add_test(tcase, connection_that_closes_ungreeted_was_no_session);
-    tcase_add_loop_test(tcase, error_of_the_far_side_ends_the_session, 0, LINK_ERROR_LIMIT + 2);
-    tcase_add_test(tcase, error_without_a_text_is_told_by_its_name);
-    tcase_add_test(tcase, reason_is_printable_and_cut);
-    tcase_add_test(tcase, fail_ends_the_session);
-    tcase_add_test(tcase, stop_says_goodbye_and_dials_no_more);
-    tcase_add_test(tcase, stop_outlives_the_dial_under_way);
-    tcase_add_test(tcase, a_dial_that_fails_later_is_not_why_it_was_stopped);
-    tcase_add_test(tcase, time_in_which_we_do_not_listen_is_not_silence);
-    tcase_add_test(tcase, drain_is_said_once_and_stops_new_calls);
-    tcase_add_test(tcase, far_drain_is_delivered);
-    tcase_add_test(tcase, next_session_does_not_drain);
-    tcase_add_loop_test(tcase, events_of_others_are_not_heard, 0, 9);
-    tcase_add_test(tcase, own_events_are_known);
-    tcase_add_test(tcase, names_are_distinct);
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_session_ends");
-    add_end_tests(suite);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

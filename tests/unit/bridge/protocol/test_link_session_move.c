@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_session_move.c - a session goes over to a new connection: at once, on request, or because it is cut off. */
 #include "tests/support/link_world.h"
+#include "tests/support/test.h"
 
 static void
 set_up(void)
@@ -12,6 +13,8 @@ set_up(void)
     renew(&config);
     begin_step();
 }
+
+TEST_FIXTURE(set_up, teardown)
 
 static struct conn_id
 dial_and_bring_up(void)
@@ -35,7 +38,7 @@ expect_dial_of(struct span address)
     }
 }
 
-START_TEST(who_has_dialed_dials_again_and_the_session_resumes)
+TEST(who_has_dialed_dials_again_and_the_session_resumes)
 {
     struct conn_id old = dial_and_bring_up();
     uint64_t number = session.number;
@@ -62,9 +65,8 @@ START_TEST(who_has_dialed_dials_again_and_the_session_resumes)
     ck_assert_uint_eq(session.stats.flaps, 0);
     ck_assert(!was_logged("link.down"));
 }
-END_TEST
 
-START_TEST(a_move_that_comes_to_nothing_is_a_cut_after_a_while)
+TEST(a_move_that_comes_to_nothing_is_a_cut_after_a_while)
 {
     (void)dial_and_bring_up();
     (void)accept();
@@ -80,9 +82,8 @@ START_TEST(a_move_that_comes_to_nothing_is_a_cut_after_a_while)
     ck_assert_int_ne(link_session_shown_state(&session), LINK_UP);
     ck_assert(was_logged("link.down"));
 }
-END_TEST
 
-START_TEST(a_session_that_is_new_after_a_move_is_a_flap)
+TEST(a_session_that_is_new_after_a_move_is_a_flap)
 {
     (void)dial_and_bring_up();
     (void)accept();
@@ -91,9 +92,8 @@ START_TEST(a_session_that_is_new_after_a_move_is_a_flap)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_GREETED);
     ck_assert_uint_eq(session.stats.flaps, 1);
 }
-END_TEST
 
-START_TEST(a_connection_that_is_being_made_is_replaced_too)
+TEST(a_connection_that_is_being_made_is_replaced_too)
 {
     /* The first time while it is dialed, the second time while it greets. */
     start();
@@ -115,7 +115,6 @@ START_TEST(a_connection_that_is_being_made_is_replaced_too)
     tick();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
 }
-END_TEST
 
 static void
 measure_round_trip(uint64_t rtt_ns)
@@ -126,7 +125,7 @@ measure_round_trip(uint64_t rtt_ns)
     ck_assert_uint_eq(session.stats.rtt_ns, rtt_ns);
 }
 
-START_TEST(the_far_side_is_as_far_away_as_before)
+TEST(the_far_side_is_as_far_away_as_before)
 {
     (void)dial_and_bring_up();
     measure_round_trip(100 * MS_NS);
@@ -140,9 +139,8 @@ START_TEST(the_far_side_is_as_far_away_as_before)
     measure_round_trip(MS_NS);
     ck_assert_int_eq(link_health_rtt_band(&session.stats.health), LINK_RTT_BELOW_200_MS);
 }
-END_TEST
 
-START_TEST(a_dial_that_fails_is_repeated_and_costs_nothing)
+TEST(a_dial_that_fails_is_repeated_and_costs_nothing)
 {
     (void)dial_and_bring_up();
     link_session_move(&session);
@@ -158,9 +156,8 @@ START_TEST(a_dial_that_fails_is_repeated_and_costs_nothing)
     tick();
     expect_dial_of(addresses[0]);
 }
-END_TEST
 
-START_TEST(who_was_dialed_asks_and_then_cuts_off)
+TEST(who_was_dialed_asks_and_then_cuts_off)
 {
     bring_up();
     struct conn_id conn = session.conn;
@@ -177,9 +174,8 @@ START_TEST(who_was_dialed_asks_and_then_cuts_off)
     expect_told("a far side that does not know the request", conn, LINK_ERROR_REPLACED);
     ck_assert(link_session_is_suspended(&session));
 }
-END_TEST
 
-START_TEST(a_request_is_heard_by_who_has_dialed_and_not_too_often)
+TEST(a_request_is_heard_by_who_has_dialed_and_not_too_often)
 {
     struct link_frame ping = { .type = LINK_FRAME_PING, .ping = { .number = 1, .move = true } };
     (void)dial_and_bring_up();
@@ -194,9 +190,8 @@ START_TEST(a_request_is_heard_by_who_has_dialed_and_not_too_often)
     tick();
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
 }
-END_TEST
 
-START_TEST(a_session_that_cannot_resume_stays)
+TEST(a_session_that_cannot_resume_stays)
 {
     const struct link_session_config config = sample_config();
     renew(&config);
@@ -206,9 +201,8 @@ START_TEST(a_session_that_cannot_resume_stays)
     ck_assert_uint_eq(count_actions(ACTION_DIAL), 0);
     expect_state("without a window", LINK_UP);
 }
-END_TEST
 
-START_TEST(a_full_buffer_does_not_delay_a_move)
+TEST(a_full_buffer_does_not_delay_a_move)
 {
     (void)dial_and_bring_up();
     while (session.sender.outbox.size <= session.config.resume_buffer_size) {
@@ -218,7 +212,6 @@ START_TEST(a_full_buffer_does_not_delay_a_move)
     tick();
     expect_dial_of(addresses[0]);
 }
-END_TEST
 
 static void
 reload_addresses(const struct span *list, uint32_t count)
@@ -239,7 +232,7 @@ expect_resume_over_the_dial(void)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_RESUMED);
 }
 
-START_TEST(after_a_cut_the_address_of_the_session_is_dialed_first)
+TEST(after_a_cut_the_address_of_the_session_is_dialed_first)
 {
     close_conn(dial_and_bring_up());
     pass_to_deadline();
@@ -254,10 +247,9 @@ START_TEST(after_a_cut_the_address_of_the_session_is_dialed_first)
     (void)open_to(SPAN("eu"), SPAN("eu-2"));
     expect_state("the alternative", LINK_GREETING);
 }
-END_TEST
 
 /* 0: a move follows the reload; 1: a cut does; 2: the cut comes first. */
-START_TEST(a_reload_that_reorders_the_addresses_keeps_that_of_the_session)
+TEST_LOOP(a_reload_that_reorders_the_addresses_keeps_that_of_the_session, 0, 3)
 {
     const struct span reordered[] = { addresses[1], SPAN("eu-3.example:9443"), addresses[0] };
     struct conn_id conn = dial_and_bring_up();
@@ -273,10 +265,9 @@ START_TEST(a_reload_that_reorders_the_addresses_keeps_that_of_the_session)
     pass_to_deadline();
     expect_dial_of(addresses[0]);
 }
-END_TEST
 
 /* 0: the second address leads to its bridge; 1: none does. */
-START_TEST(a_session_that_was_dialed_looks_for_its_bridge_at_each_address)
+TEST_LOOP(a_session_that_was_dialed_looks_for_its_bridge_at_each_address, 0, 2)
 {
     bring_up();
     close_conn(session.conn);
@@ -293,9 +284,8 @@ START_TEST(a_session_that_was_dialed_looks_for_its_bridge_at_each_address)
         expect_state("the last address", LINK_GREETING);
     }
 }
-END_TEST
 
-START_TEST(who_has_lost_its_addresses_moves_like_one_that_was_dialed)
+TEST(who_has_lost_its_addresses_moves_like_one_that_was_dialed)
 {
     struct link_frame ping = { .type = LINK_FRAME_PING, .ping = { .number = 1, .move = true } };
     struct conn_id conn = dial_and_bring_up();
@@ -314,35 +304,4 @@ START_TEST(who_has_lost_its_addresses_moves_like_one_that_was_dialed)
     tick();
     expect_told("its own renewal", conn, LINK_ERROR_REPLACED);
     ck_assert(link_session_is_suspended(&session));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_session_move");
-    TCase *tcase = tcase_create("move");
-    tcase_add_checked_fixture(tcase, set_up, teardown);
-    tcase_add_test(tcase, who_has_dialed_dials_again_and_the_session_resumes);
-    tcase_add_test(tcase, a_move_that_comes_to_nothing_is_a_cut_after_a_while);
-    tcase_add_test(tcase, a_session_that_is_new_after_a_move_is_a_flap);
-    tcase_add_test(tcase, a_connection_that_is_being_made_is_replaced_too);
-    tcase_add_test(tcase, the_far_side_is_as_far_away_as_before);
-    tcase_add_test(tcase, a_dial_that_fails_is_repeated_and_costs_nothing);
-    tcase_add_test(tcase, who_was_dialed_asks_and_then_cuts_off);
-    tcase_add_test(tcase, a_request_is_heard_by_who_has_dialed_and_not_too_often);
-    tcase_add_test(tcase, a_session_that_cannot_resume_stays);
-    tcase_add_test(tcase, a_full_buffer_does_not_delay_a_move);
-    tcase_add_test(tcase, after_a_cut_the_address_of_the_session_is_dialed_first);
-    tcase_add_loop_test(
-        tcase, a_reload_that_reorders_the_addresses_keeps_that_of_the_session, 0, 3);
-    tcase_add_loop_test(
-        tcase, a_session_that_was_dialed_looks_for_its_bridge_at_each_address, 0, 2);
-    tcase_add_test(tcase, who_has_lost_its_addresses_moves_like_one_that_was_dialed);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_session_mtu.c - connections without progress, and the segment size of the next dial. */
 #include "tests/support/link_world.h"
+#include "tests/support/test.h"
+
+TEST_FIXTURE(setup, teardown)
 
 #define FEATURES (LINK_FEATURE_SEGMENTS | LINK_FEATURE_LARGE_BATCHES)
 
@@ -102,7 +105,7 @@ stall_handshake(void)
         .stalled = true });
 }
 
-START_TEST(stalls_are_flaps_and_the_link_fails_until_it_makes_progress)
+TEST(stalls_are_flaps_and_the_link_fails_until_it_makes_progress)
 {
     begin_with(0);
     EXPECT_DIALS(0, 0);
@@ -117,9 +120,8 @@ START_TEST(stalls_are_flaps_and_the_link_fails_until_it_makes_progress)
     ck_assert(!link_session_is_silent(&session, now.mono));
     ck_assert(session.stats.mss_guessed && was_logged("link.mtu"));
 }
-END_TEST
 
-START_TEST(sizes_go_down_from_the_configured_one_and_then_begin_again)
+TEST(sizes_go_down_from_the_configured_one_and_then_begin_again)
 {
     begin_with(0);
     EXPECT_DIALS(0, 0, 0, 1200, 536, 0, 1200);
@@ -129,9 +131,8 @@ START_TEST(sizes_go_down_from_the_configured_one_and_then_begin_again)
     EXPECT_DIALS(400, 400, 400, 400, 400);
     ck_assert(!session.stats.mss_guessed);
 }
-END_TEST
 
-START_TEST(outages_with_progress_between_them_are_no_stalls)
+TEST(outages_with_progress_between_them_are_no_stalls)
 {
     begin_with(0);
     for (int i = 0; i < 5; i++) {
@@ -141,9 +142,8 @@ START_TEST(outages_with_progress_between_them_are_no_stalls)
     ck_assert_uint_eq(session.stats.flaps, 0);
     ck_assert(!was_logged("link.stalled"));
 }
-END_TEST
 
-START_TEST(a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall)
+TEST_LOOP(a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall, 0, 2)
 {
     begin_with(0);
     far_features = _i == 0 ? LINK_FEATURE_SEGMENTS : LINK_FEATURE_FRAGMENTS;
@@ -154,9 +154,8 @@ START_TEST(a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall)
         far_received = _i == 0 ? send_numbered() : 0;
     }
 }
-END_TEST
 
-START_TEST(a_far_side_that_is_heard_but_hears_nothing_is_dialed_again)
+TEST(a_far_side_that_is_heard_but_hears_nothing_is_dialed_again)
 {
     begin_with(0);
     EXPECT_DIALS(0);
@@ -172,9 +171,8 @@ START_TEST(a_far_side_that_is_heard_but_hears_nothing_is_dialed_again)
     }
     ck_assert_uint_eq(session.stats.dials, 2);
 }
-END_TEST
 
-START_TEST(a_guess_ends_with_an_old_connection_or_a_new_setting)
+TEST_LOOP(a_guess_ends_with_an_old_connection_or_a_new_setting, 0, 2)
 {
     const struct link_session_config changed = config_with(1300);
     begin_with(0);
@@ -191,9 +189,8 @@ START_TEST(a_guess_ends_with_an_old_connection_or_a_new_setting)
     EXPECT_DIALS(_i == 0 ? 0 : 1300);
     ck_assert(!session.stats.mss_guessed);
 }
-END_TEST
 
-START_TEST(a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_connection)
+TEST_LOOP(a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_connection, 0, 2)
 {
     bool is_hole = _i == 0;
     begin_with(0);
@@ -214,9 +211,8 @@ START_TEST(a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_
     ck_assert_uint_eq(session.stats.flaps, 0);
     ck_assert_uint_eq(await_dial(), is_hole ? 1200 : 0);
 }
-END_TEST
 
-START_TEST(a_hole_below_the_size_of_tunnels_costs_one_stalled_handshake)
+TEST(a_hole_below_the_size_of_tunnels_costs_one_stalled_handshake)
 {
     begin_with(0);
     stall_handshake();
@@ -228,7 +224,6 @@ START_TEST(a_hole_below_the_size_of_tunnels_costs_one_stalled_handshake)
     ck_assert(session.stats.mss_guessed && session.stats.mss == 536);
     ck_assert_uint_eq(await_dial(), 536);
 }
-END_TEST
 
 static void
 report_socket(struct event report)
@@ -238,7 +233,7 @@ report_socket(struct event report)
     tick();
 }
 
-START_TEST(an_outdated_socket_is_replaced_once_a_minute_at_most)
+TEST(an_outdated_socket_is_replaced_once_a_minute_at_most)
 {
     const struct link_progress outdated = {
         .replaces_bbr = true, .round_trip_us = 20000, .queue_us = 180000
@@ -260,28 +255,4 @@ START_TEST(an_outdated_socket_is_replaced_once_a_minute_at_most)
         hear_mark(true);
     }
     ck_assert_uint_eq(session.stats.flaps, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_session_mtu");
-    TCase *tcase = make_case(suite, "mtu");
-    tcase_add_test(tcase, stalls_are_flaps_and_the_link_fails_until_it_makes_progress);
-    tcase_add_test(tcase, sizes_go_down_from_the_configured_one_and_then_begin_again);
-    tcase_add_test(tcase, outages_with_progress_between_them_are_no_stalls);
-    tcase_add_loop_test(
-        tcase, a_far_side_that_reads_slowly_or_has_no_segments_does_not_stall, 0, 2);
-    tcase_add_test(tcase, a_far_side_that_is_heard_but_hears_nothing_is_dialed_again);
-    tcase_add_loop_test(tcase, a_guess_ends_with_an_old_connection_or_a_new_setting, 0, 2);
-    tcase_add_loop_test(tcase,
-        a_stalled_handshake_is_a_black_hole_only_if_it_repeats_beside_a_live_connection, 0, 2);
-    tcase_add_test(tcase, a_hole_below_the_size_of_tunnels_costs_one_stalled_handshake);
-    tcase_add_test(tcase, an_outdated_socket_is_replaced_once_a_minute_at_most);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

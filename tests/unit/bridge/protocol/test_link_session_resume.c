@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_session_resume.c - a session goes on over another connection, or it does not, and both ends know. */
 #include "tests/support/link_world.h"
+#include "tests/support/test.h"
 
 #define WINDOW_NS (20 * SEC_NS)
 
@@ -19,6 +20,8 @@ set_up(void)
     renew(&config);
     begin_step();
 }
+
+TEST_FIXTURE(set_up, teardown)
 
 static void
 bring_up_and_cut(void)
@@ -53,7 +56,7 @@ come_back(uint64_t received)
     hear(&hello);
 }
 
-START_TEST(session_goes_on_where_it_was)
+TEST(session_goes_on_where_it_was)
 {
     bring_up_and_cut();
     pass(WINDOW_NS - 1);
@@ -71,9 +74,8 @@ START_TEST(session_goes_on_where_it_was)
     hear_sequence(LINK_FRAME_WITHDRAW, 2);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_WITHDRAW);
 }
-END_TEST
 
-START_TEST(session_that_was_syncing_still_is)
+TEST(session_that_was_syncing_still_is)
 {
     accept();
     hear_hello();
@@ -84,9 +86,8 @@ START_TEST(session_that_was_syncing_still_is)
     hear_sequence(LINK_FRAME_END_OF_SYNC, 1);
     expect_state("synced", LINK_UP);
 }
-END_TEST
 
-START_TEST(what_did_not_arrive_is_sent_again_in_order_and_once)
+TEST(what_did_not_arrive_is_sent_again_in_order_and_once)
 {
     bring_up();
     own_number = session.number;
@@ -106,9 +107,8 @@ START_TEST(what_did_not_arrive_is_sent_again_in_order_and_once)
     hear_sequence(LINK_FRAME_ACK, 7);
     expect_state("acknowledged", LINK_UP);
 }
-END_TEST
 
-START_TEST(call_that_waited_has_less_time)
+TEST(call_that_waited_has_less_time)
 {
     const struct link_call call = {
         .call_id = 9,
@@ -136,7 +136,6 @@ START_TEST(call_that_waited_has_less_time)
     come_back(0);
     ck_assert_uint_eq(last_sent(LINK_FRAME_CALL, session.conn)->call.timeout_ms, 1000);
 }
-END_TEST
 
 static const struct new_case {
     const char *name;
@@ -150,7 +149,7 @@ static const struct new_case {
     { "the partner starts anew", 6, false, false },
 };
 
-START_TEST(otherwise_a_new_session_begins)
+TEST_LOOP(otherwise_a_new_session_begins, 0, COUNT_OF(new_cases))
 {
     const struct new_case *c = &new_cases[_i];
     bring_up_and_cut();
@@ -168,9 +167,8 @@ START_TEST(otherwise_a_new_session_begins)
     expect_state(c->name, LINK_UP);
     ck_assert_uint_eq(session.stats.resumes, 0);
 }
-END_TEST
 
-START_TEST(session_is_over_when_its_window_is)
+TEST(session_is_over_when_its_window_is)
 {
     bring_up_and_cut();
     pass(WINDOW_NS);
@@ -181,9 +179,8 @@ START_TEST(session_is_over_when_its_window_is)
     accept();
     ck_assert_uint_eq(sent(LINK_FRAME_HELLO, session.conn)->hello.resume, 0);
 }
-END_TEST
 
-START_TEST(window_that_ends_while_an_offer_is_out_waits_for_its_answer)
+TEST(window_that_ends_while_an_offer_is_out_waits_for_its_answer)
 {
     bring_up_and_cut();
     pass(WINDOW_NS - 1);
@@ -195,9 +192,8 @@ START_TEST(window_that_ends_while_an_offer_is_out_waits_for_its_answer)
     hear(&hello);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_RESUMED);
 }
-END_TEST
 
-START_TEST(other_bridge_of_the_federation_begins_anew)
+TEST(other_bridge_of_the_federation_begins_anew)
 {
     bring_up_and_cut();
     accept_from(SPAN("eu"), SPAN("eu-2"));
@@ -207,9 +203,8 @@ START_TEST(other_bridge_of_the_federation_begins_anew)
     hear(&hello);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_GREETED);
 }
-END_TEST
 
-START_TEST(refusal_as_disabled_ends_the_session_only_if_it_is_of_the_same_bridge)
+TEST(refusal_as_disabled_ends_the_session_only_if_it_is_of_the_same_bridge)
 {
     const struct link_frame error = {
         .type = LINK_FRAME_ERROR,
@@ -224,9 +219,8 @@ START_TEST(refusal_as_disabled_ends_the_session_only_if_it_is_of_the_same_bridge
     ck_assert(!link_session_is_suspended(&session));
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
 }
-END_TEST
 
-START_TEST(other_process_of_the_same_name_cannot_resume)
+TEST(other_process_of_the_same_name_cannot_resume)
 {
     bring_up_and_cut();
     send_numbered();
@@ -237,9 +231,8 @@ START_TEST(other_process_of_the_same_name_cannot_resume)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_GREETED);
     ck_assert_uint_eq(count_sent(LINK_FRAME_REPLY, session.conn), 0);
 }
-END_TEST
 
-START_TEST(frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop)
+TEST(frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop)
 {
     static uint8_t args[100000];
     const struct link_call call = {
@@ -262,9 +255,8 @@ START_TEST(frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop)
     ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.args.size, 0);
     ck_assert_uint_eq(sent(LINK_FRAME_CALL, session.conn)->call.timeout_ms, 0);
 }
-END_TEST
 
-START_TEST(newer_connection_takes_a_half_open_session_over)
+TEST(newer_connection_takes_a_half_open_session_over)
 {
     bring_up();
     own_number = session.number;
@@ -277,7 +269,6 @@ START_TEST(newer_connection_takes_a_half_open_session_over)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_RESUMED);
     expect_state("taken over", LINK_UP);
 }
-END_TEST
 
 static const struct final_case {
     const char *name;
@@ -294,7 +285,7 @@ static const struct final_case {
     { "disabled", LINK_ERROR_DISABLED, LINK_DELIVERS_DOWN },
 };
 
-START_TEST(only_a_cut_is_survived)
+TEST_LOOP(only_a_cut_is_survived, 0, COUNT_OF(final_cases))
 {
     const struct final_case *c = &final_cases[_i];
     const struct link_frame error = {
@@ -307,9 +298,8 @@ START_TEST(only_a_cut_is_survived)
     ck_assert_msg(link_session_is_suspended(&session) == goes_on, "%s", c->name);
     ck_assert_int_eq(delivery.kind, c->kind);
 }
-END_TEST
 
-START_TEST(session_that_drains_does_not_go_on)
+TEST(session_that_drains_does_not_go_on)
 {
     bring_up();
     link_session_drain(&session, &actions);
@@ -321,9 +311,8 @@ START_TEST(session_that_drains_does_not_go_on)
     close_conn(session.conn);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
 }
-END_TEST
 
-START_TEST(full_buffer_forgets_no_frame)
+TEST(full_buffer_forgets_no_frame)
 {
     bring_up();
     own_number = session.number;
@@ -334,9 +323,8 @@ START_TEST(full_buffer_forgets_no_frame)
     come_back(0);
     ck_assert_uint_eq(count_sent(LINK_FRAME_REPLY, session.conn), 300);
 }
-END_TEST
 
-START_TEST(calls_wait_in_half_of_the_room)
+TEST(calls_wait_in_half_of_the_room)
 {
     bring_up_and_cut();
     ck_assert(link_session_carries_calls(&session));
@@ -346,7 +334,6 @@ START_TEST(calls_wait_in_half_of_the_room)
     ck_assert(!link_session_carries_calls(&session));
     ck_assert(link_session_has_room(&session, 1000));
 }
-END_TEST
 
 static const struct wrong_case {
     const char *name;
@@ -357,7 +344,7 @@ static const struct wrong_case {
     { "most", UINT64_MAX },
 };
 
-START_TEST(number_that_cannot_be_ends_the_session)
+TEST_LOOP(number_that_cannot_be_ends_the_session, 0, COUNT_OF(wrong_cases))
 {
     const struct wrong_case *c = &wrong_cases[_i];
     bring_up();
@@ -374,9 +361,8 @@ START_TEST(number_that_cannot_be_ends_the_session)
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
     ck_assert(!link_session_is_suspended(&session));
 }
-END_TEST
 
-START_TEST(overflow_while_an_offer_is_out_ends_the_session)
+TEST(overflow_while_an_offer_is_out_ends_the_session)
 {
     bring_up_and_cut();
     struct conn_id conn = accept();
@@ -389,47 +375,10 @@ START_TEST(overflow_while_an_offer_is_out_ends_the_session)
     expect_told("overflow", conn, LINK_ERROR_OVERLOADED);
     ck_assert_int_eq(delivery.kind, LINK_DELIVERS_DOWN);
 }
-END_TEST
 
-START_TEST(stop_forgets_a_suspended_session)
+TEST(stop_forgets_a_suspended_session)
 {
     bring_up_and_cut();
     link_session_stop(&session, LINK_ERROR_SHUTDOWN, SPAN("stopped"), &actions);
     ck_assert(!link_session_is_suspended(&session));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_session_resume");
-    TCase *tcase = tcase_create("resume");
-    tcase_add_checked_fixture(tcase, set_up, teardown);
-    tcase_add_test(tcase, session_goes_on_where_it_was);
-    tcase_add_test(tcase, session_that_was_syncing_still_is);
-    tcase_add_test(tcase, what_did_not_arrive_is_sent_again_in_order_and_once);
-    tcase_add_test(tcase, call_that_waited_has_less_time);
-    tcase_add_loop_test(tcase, otherwise_a_new_session_begins, 0, (int)COUNT_OF(new_cases));
-    tcase_add_test(tcase, session_is_over_when_its_window_is);
-    tcase_add_test(tcase, window_that_ends_while_an_offer_is_out_waits_for_its_answer);
-    tcase_add_test(tcase, other_bridge_of_the_federation_begins_anew);
-    tcase_add_test(tcase, newer_connection_takes_a_half_open_session_over);
-    tcase_add_loop_test(tcase, only_a_cut_is_survived, 0, (int)COUNT_OF(final_cases));
-    tcase_add_test(tcase, session_that_drains_does_not_go_on);
-    tcase_add_test(tcase, full_buffer_forgets_no_frame);
-    tcase_add_test(tcase, calls_wait_in_half_of_the_room);
-    tcase_add_loop_test(
-        tcase, number_that_cannot_be_ends_the_session, 0, (int)COUNT_OF(wrong_cases));
-    tcase_add_test(tcase, overflow_while_an_offer_is_out_ends_the_session);
-    tcase_add_test(tcase, stop_forgets_a_suspended_session);
-    tcase_add_test(tcase, refusal_as_disabled_ends_the_session_only_if_it_is_of_the_same_bridge);
-    tcase_add_test(tcase, other_process_of_the_same_name_cannot_resume);
-    tcase_add_test(tcase, frame_that_outlasts_the_hold_time_of_a_released_bridge_does_not_loop);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,11 +2,11 @@
 /* test_probe.c - when a probe calls, and what its results mean. */
 #include "bridge/protocol/probe.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct probe_config config = {
     .every_ns = 10 * SEC_NS,
@@ -25,6 +25,8 @@ set_up(void)
     probe_init(&probe, &config, now);
 }
 
+TEST_FIXTURE(set_up, NULL)
+
 static enum probe_change
 ends(enum probe_result result)
 {
@@ -34,7 +36,7 @@ ends(enum probe_result result)
     return probe_end(&probe, &config, result, now);
 }
 
-START_TEST(calls_begin_an_interval_apart_and_one_at_a_time)
+TEST(calls_begin_an_interval_apart_and_one_at_a_time)
 {
     ck_assert_uint_eq(probe_deadline(&probe).ns, 1010 * SEC_NS);
     now.ns = 1010 * SEC_NS;
@@ -46,7 +48,6 @@ START_TEST(calls_begin_an_interval_apart_and_one_at_a_time)
     ck_assert_uint_eq(probe.last_ns, SEC_NS);
     ck_assert_uint_eq(probe.ended_at.ns, 1011 * SEC_NS);
 }
-END_TEST
 
 /* Each letter is a result, k is ok; F and R stand where it fails and recovers. */
 static const struct history {
@@ -74,7 +75,7 @@ result_of(char letter)
     ck_abort();
 }
 
-START_TEST(results_in_a_row_change_what_is_thought_of_it)
+TEST_LOOP(results_in_a_row_change_what_is_thought_of_it, 0, COUNT_OF(histories))
 {
     static const char marks[] = ".FR";
     const struct history *history = &histories[_i];
@@ -88,9 +89,8 @@ START_TEST(results_in_a_row_change_what_is_thought_of_it)
     ck_assert_msg(probe.failing == failing, "%s", history->name);
     ck_assert_uint_eq(probe_count(&probe), strlen(history->results));
 }
-END_TEST
 
-START_TEST(results_are_counted_and_have_names)
+TEST(results_are_counted_and_have_names)
 {
     static const char *const names[] = { "ok", "failed", "timeout", "absent", "link_down" };
     for (uint32_t i = 0; i < PROBE_RESULT_COUNT; i++) {
@@ -101,23 +101,4 @@ START_TEST(results_are_counted_and_have_names)
         ck_assert_str_eq(probe_result_name(result), names[i]);
     }
     ck_assert_uint_eq(probe_count(&probe), PROBE_RESULT_COUNT);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("probe");
-    TCase *tests = tcase_create("probe");
-    tcase_add_checked_fixture(tests, set_up, NULL);
-    tcase_add_test(tests, calls_begin_an_interval_apart_and_one_at_a_time);
-    tcase_add_loop_test(
-        tests, results_in_a_row_change_what_is_thought_of_it, 0, COUNT_OF(histories));
-    tcase_add_test(tests, results_are_counted_and_have_names);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

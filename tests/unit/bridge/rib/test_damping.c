@@ -2,10 +2,10 @@
 /* test_damping.c - a penalty grows with flaps, halves with time, suppresses and lets go again. */
 #include "bridge/rib/damping.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MINUTE_NS (60 * SEC_NS)
 
@@ -53,7 +53,7 @@ static const struct decay_case {
     { UINT64_C(100000000) * SEC_NS, 0 },
 };
 
-START_TEST(penalty_halves_every_half_life)
+TEST_LOOP(penalty_halves_every_half_life, 0, COUNT_OF(decay_cases))
 {
     const struct decay_case *c = &decay_cases[_i];
     struct damping damping = { .scaled = 0 };
@@ -62,9 +62,8 @@ START_TEST(penalty_halves_every_half_life)
     uint32_t off = got > c->penalty ? got - c->penalty : c->penalty - got;
     ck_assert_msg(off <= c->penalty / 1000 + 1, "got %u, want %u within 0.1 %%", got, c->penalty);
 }
-END_TEST
 
-START_TEST(suppressed_from_the_threshold_on_until_it_has_fallen_to_reuse)
+TEST(suppressed_from_the_threshold_on_until_it_has_fallen_to_reuse)
 {
     struct damping damping = { .scaled = 0 };
     flap_times(&damping, 2, at(0));
@@ -79,9 +78,8 @@ START_TEST(suppressed_from_the_threshold_on_until_it_has_fallen_to_reuse)
     ck_assert(!damping_is_suppressed(&damping, reuse_at));
     ck_assert_uint_eq(damping_penalty(&damping, &config, reuse_at), config.reuse);
 }
-END_TEST
 
-START_TEST(flap_while_suppressed_prolongs_and_one_afterwards_does_not_suppress_by_itself)
+TEST(flap_while_suppressed_prolongs_and_one_afterwards_does_not_suppress_by_itself)
 {
     struct damping damping = { .scaled = 0 };
     flap_times(&damping, 3, at(0));
@@ -93,9 +91,8 @@ START_TEST(flap_while_suppressed_prolongs_and_one_afterwards_does_not_suppress_b
     ck_assert(!damping_is_suppressed(&damping, at(2 * MINUTE_NS)));
     ck_assert_uint_eq(damping_penalty(&damping, &config, at(2 * MINUTE_NS)), 2000);
 }
-END_TEST
 
-START_TEST(change_adds_half_of_a_flap_and_resets_nothing)
+TEST(change_adds_half_of_a_flap_and_resets_nothing)
 {
     struct damping damping = { .scaled = 0 };
     flap_times(&damping, 2, at(0));
@@ -104,9 +101,8 @@ START_TEST(change_adds_half_of_a_flap_and_resets_nothing)
     damping_flap(&damping, &config, DAMPING_CHANGE, at(0));
     ck_assert(damping_is_suppressed(&damping, at(0)));
 }
-END_TEST
 
-START_TEST(nothing_is_suppressed_longer_than_max_suppress_after_its_last_flap)
+TEST(nothing_is_suppressed_longer_than_max_suppress_after_its_last_flap)
 {
     struct damping damping = { .scaled = 0 };
     ck_assert_uint_eq(damping_ceiling(&config), 32000);
@@ -114,7 +110,6 @@ START_TEST(nothing_is_suppressed_longer_than_max_suppress_after_its_last_flap)
     ck_assert_uint_eq(damping_penalty(&damping, &config, at(0)), 32000);
     ck_assert_uint_eq(damping_reuse_at(&damping).ns, at(5 * MINUTE_NS).ns);
 }
-END_TEST
 
 static const struct ceiling_case {
     const char *name;
@@ -130,16 +125,15 @@ static const struct ceiling_case {
         DAMPING_PENALTY_MAX },
 };
 
-START_TEST(ceiling_is_what_falls_to_reuse_in_max_suppress)
+TEST_LOOP(ceiling_is_what_falls_to_reuse_in_max_suppress, 0, COUNT_OF(ceiling_cases))
 {
     const struct ceiling_case *c = &ceiling_cases[_i];
     uint32_t got = damping_ceiling(&c->config);
     uint32_t off = got > c->ceiling ? got - c->ceiling : c->ceiling - got;
     ck_assert_msg(off <= c->ceiling / 1000, "%s: got %u, want %u", c->name, got, c->ceiling);
 }
-END_TEST
 
-START_TEST(forgotten_when_it_has_fallen_below_half_of_reuse)
+TEST(forgotten_when_it_has_fallen_below_half_of_reuse)
 {
     struct damping damping = { .scaled = 0 };
     flap_times(&damping, 4, at(0));
@@ -149,9 +143,8 @@ START_TEST(forgotten_when_it_has_fallen_below_half_of_reuse)
     damping = (struct damping){ .scaled = 0 };
     ck_assert(instant_reached(damping_forget_at(&damping, &config), at(0)));
 }
-END_TEST
 
-START_TEST(off_suppresses_nothing)
+TEST(off_suppresses_nothing)
 {
     const struct damping_config off = DAMPING_OFF;
     struct damping damping = { .scaled = 0 };
@@ -162,28 +155,4 @@ START_TEST(off_suppresses_nothing)
     ck_assert(!damping_is_suppressed(&damping, at(0)));
     ck_assert_uint_eq(damping_penalty(&damping, &off, at(0)), 0);
     ck_assert(instant_reached(damping_forget_at(&damping, &off), at(0)));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("damping");
-    TCase *tcase = tcase_create("damping");
-    suite_add_tcase(suite, tcase);
-    tcase_add_loop_test(tcase, penalty_halves_every_half_life, 0, COUNT_OF(decay_cases));
-    tcase_add_test(tcase, suppressed_from_the_threshold_on_until_it_has_fallen_to_reuse);
-    tcase_add_test(
-        tcase, flap_while_suppressed_prolongs_and_one_afterwards_does_not_suppress_by_itself);
-    tcase_add_test(tcase, change_adds_half_of_a_flap_and_resets_nothing);
-    tcase_add_test(tcase, nothing_is_suppressed_longer_than_max_suppress_after_its_last_flap);
-    tcase_add_loop_test(
-        tcase, ceiling_is_what_falls_to_reuse_in_max_suppress, 0, COUNT_OF(ceiling_cases));
-    tcase_add_test(tcase, forgotten_when_it_has_fallen_below_half_of_reuse);
-    tcase_add_test(tcase, off_suppresses_nothing);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

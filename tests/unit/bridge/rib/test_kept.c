@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_kept.c - one block of attributes of each kind, whatever differs makes another, and nothing is left behind. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/rib/kept.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct kept_table table;
@@ -23,6 +23,8 @@ stop(void)
     kept_table_destroy(&table);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(start, stop)
 
 static const struct span two[] = { T("a"), T("b") };
 static const struct span two_turned[] = { T("b"), T("a") };
@@ -54,7 +56,7 @@ keep(const struct advertisement *from)
     return kept;
 }
 
-START_TEST(a_view_is_what_was_kept)
+TEST(a_view_is_what_was_kept)
 {
     const struct advertisement from = advertisement_of("math.add");
     struct kept kept = keep(&from);
@@ -75,9 +77,8 @@ START_TEST(a_view_is_what_was_kept)
     ck_assert_ptr_null(kept.identity);
     kept_drop(&table, &kept);
 }
-END_TEST
 
-START_TEST(what_only_differs_in_its_name_shares_attributes)
+TEST(what_only_differs_in_its_name_shares_attributes)
 {
     const struct advertisement one = advertisement_of("math.add");
     const struct advertisement other = advertisement_of("math.sub");
@@ -90,9 +91,8 @@ START_TEST(what_only_differs_in_its_name_shares_attributes)
     ck_assert(span_is(kept_attributes(&b)->scope, "zone"));
     kept_drop(&table, &b);
 }
-END_TEST
 
-START_TEST(a_view_that_is_kept_shares_all)
+TEST(a_view_that_is_kept_shares_all)
 {
     const struct advertisement from = advertisement_of("math.add");
     struct kept a = keep(&from);
@@ -104,9 +104,8 @@ START_TEST(a_view_that_is_kept_shares_all)
     kept_drop(&table, &a);
     kept_drop(&table, &b);
 }
-END_TEST
 
-START_TEST(whatever_differs_makes_others)
+TEST(whatever_differs_makes_others)
 {
     const struct advertisement from = advertisement_of("math.add");
     struct advertisement others[11];
@@ -132,10 +131,9 @@ START_TEST(whatever_differs_makes_others)
     }
     kept_drop(&table, &first);
 }
-END_TEST
 
 /* The n-th request for memory is refused, for each n. */
-START_TEST(without_memory_nothing_is_kept)
+TEST(without_memory_nothing_is_kept)
 {
     const struct advertisement from = advertisement_of("math.add");
     struct kept kept = { .identity = NULL };
@@ -150,25 +148,4 @@ START_TEST(without_memory_nothing_is_kept)
     }
     ck_assert_uint_gt(refused, 3);
     kept_drop(&table, &kept);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("kept");
-    TCase *tcase = tcase_create("kept");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, a_view_is_what_was_kept);
-    tcase_add_test(tcase, what_only_differs_in_its_name_shares_attributes);
-    tcase_add_test(tcase, a_view_that_is_kept_shares_all);
-    tcase_add_test(tcase, whatever_differs_makes_others);
-    tcase_add_test(tcase, without_memory_nothing_is_kept);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

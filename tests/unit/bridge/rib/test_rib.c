@@ -5,13 +5,13 @@
  */
 #include "bridge/rib/rib.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 static struct rib_rig rig;
 
@@ -27,6 +27,8 @@ tear_down(void)
 {
     ck_assert(rib_rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Link 0 with these export rules. */
 static void
@@ -77,7 +79,7 @@ expect_denied(const char *name, enum prune_reason reason)
         prune_reason_name(denied.reason), prune_reason_name(reason));
 }
 
-START_TEST(link_without_a_policy_exports_nothing)
+TEST(link_without_a_policy_exports_nothing)
 {
     rib_rig_open(&rig, 1);
     rib_rig_add(&rig, (struct rib_facts){ .name = "math.add" });
@@ -87,9 +89,8 @@ START_TEST(link_without_a_policy_exports_nothing)
     ck_assert_uint_eq(rib_counts(rig.rib)->services, 1);
     expect_denied("math.add", PRUNE_POLICY_REJECTED);
 }
-END_TEST
 
-START_TEST(only_what_policy_accepts_is_exported_and_as_it_says)
+TEST(only_what_policy_accepts_is_exported_and_as_it_says)
 {
     open_with(renaming, COUNT_OF(renaming));
     rib_rig_add(&rig, (struct rib_facts){ .name = "math.add", .tags = LIST(T("public")) });
@@ -120,9 +121,8 @@ START_TEST(only_what_policy_accepts_is_exported_and_as_it_says)
     ck_assert(span_is(denied.rule_id, "broken"));
     ck_assert(span_is(denied.rule_reason, "does not work"));
 }
-END_TEST
 
-START_TEST(what_a_bridge_imported_is_never_exported)
+TEST(what_a_bridge_imported_is_never_exported)
 {
     const struct text_list tags = LIST(T("public"), T("mpreg-bridge:origin=eu"));
     open_accepting_all();
@@ -140,9 +140,8 @@ START_TEST(what_a_bridge_imported_is_never_exported)
     rib_rig_remove(&rig, (struct rib_facts){ .name = "eu.math.add", .tags = tags });
     ck_assert_uint_eq(rib_counts(rig.rib)->services, 1);
 }
-END_TEST
 
-START_TEST(command_that_every_node_answers_by_itself_is_passed_over)
+TEST(command_that_every_node_answers_by_itself_is_passed_over)
 {
     open_accepting_all();
     rib_rig_add(&rig, (struct rib_facts){ .name = "list_peers" });
@@ -150,9 +149,8 @@ START_TEST(command_that_every_node_answers_by_itself_is_passed_over)
     ck_assert_ptr_null(rib_next_export(rig.rib, 0));
     rib_rig_remove(&rig, (struct rib_facts){ .name = "list_peers" });
 }
-END_TEST
 
-START_TEST(two_nodes_with_one_function_are_one_export_until_both_are_gone)
+TEST(two_nodes_with_one_function_are_one_export_until_both_are_gone)
 {
     const struct rib_facts first = { .node = "ws://n1:1", .name = "math.add" };
     const struct rib_facts second = { .node = "ws://n2:1", .name = "math.add" };
@@ -175,9 +173,8 @@ START_TEST(two_nodes_with_one_function_are_one_export_until_both_are_gone)
     ck_assert_uint_eq(rig.sent_count, 1);
     expect_sent(0, route_id, true);
 }
-END_TEST
 
-START_TEST(new_tags_of_the_only_provider_are_announced_under_the_same_route)
+TEST(new_tags_of_the_only_provider_are_announced_under_the_same_route)
 {
     const struct rib_facts old = { .name = "math.add", .tags = LIST(T("public")) };
     const struct rib_facts new = { .name = "math.add", .tags = LIST(T("public"), T("fast")) };
@@ -198,9 +195,8 @@ START_TEST(new_tags_of_the_only_provider_are_announced_under_the_same_route)
     rib_rig_flush(&rig, 0);
     expect_sent(0, route_id, true);
 }
-END_TEST
 
-START_TEST(new_tags_of_one_of_two_providers_keep_the_route_up)
+TEST(new_tags_of_one_of_two_providers_keep_the_route_up)
 {
     const struct rib_facts first = { .node = "ws://n1:1", .name = "f", .tags = LIST(T("a")) };
     const struct rib_facts second = { .node = "ws://n2:1", .name = "f", .tags = LIST(T("a")) };
@@ -232,9 +228,8 @@ START_TEST(new_tags_of_one_of_two_providers_keep_the_route_up)
     ck_assert(rib_export_includes(rig.rib, exported, &endpoints[0]));
     ck_assert(!rib_export_includes(rig.rib, exported, &endpoints[1]));
 }
-END_TEST
 
-START_TEST(tags_that_policy_denies_withdraw_the_route)
+TEST(tags_that_policy_denies_withdraw_the_route)
 {
     const struct rib_facts public = { .name = "math.add" };
     const struct rib_facts internal = { .name = "math.add", .tags = LIST(T("internal")) };
@@ -256,7 +251,6 @@ START_TEST(tags_that_policy_denies_withdraw_the_route)
     ck_assert(!rig.sent[0].withdrawn);
     ck_assert_uint_eq(rig.sent[0].route_id, route_id);
 }
-END_TEST
 
 static const struct conflict_case {
     const char *name;
@@ -287,7 +281,8 @@ static const struct conflict_case {
         { .name = "a.add", .resources = LIST(T("gpu")) }, false, 0 },
 };
 
-START_TEST(second_function_under_an_exported_name_is_denied_until_the_first_goes)
+TEST_LOOP(second_function_under_an_exported_name_is_denied_until_the_first_goes, 0,
+    COUNT_OF(conflict_cases))
 {
     const struct conflict_case *c = &conflict_cases[_i];
     struct policy_rule_source rule = c->rule;
@@ -321,9 +316,8 @@ START_TEST(second_function_under_an_exported_name_is_denied_until_the_first_goes
     ck_assert_ptr_nonnull(exported);
     ck_assert(span_is(rib_export_source_name(exported), c->second.name));
 }
-END_TEST
 
-START_TEST(denied_function_that_goes_does_not_come_back_when_the_name_is_free)
+TEST(denied_function_that_goes_does_not_come_back_when_the_name_is_free)
 {
     const struct policy_rule_source rule = {
         .id = T("r"),
@@ -344,7 +338,6 @@ START_TEST(denied_function_that_goes_does_not_come_back_when_the_name_is_free)
     ck_assert_ptr_nonnull(exported);
     ck_assert(span_is(rib_export_source_name(exported), "c.add"));
 }
-END_TEST
 
 static const struct unfit_case {
     const char *name;
@@ -357,7 +350,7 @@ static const struct unfit_case {
     { "a control character in the name", { .name = "f\n" }, PRUNE_POLICY_REJECTED },
 };
 
-START_TEST(advertisement_that_a_link_cannot_carry_is_denied)
+TEST_LOOP(advertisement_that_a_link_cannot_carry_is_denied, 0, COUNT_OF(unfit_cases))
 {
     const struct unfit_case *c = &unfit_cases[_i];
     open_accepting_all();
@@ -367,9 +360,8 @@ START_TEST(advertisement_that_a_link_cannot_carry_is_denied)
     rib_rig_remove(&rig, c->facts);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->denied, 0);
 }
-END_TEST
 
-START_TEST(name_that_policy_makes_too_long_is_a_limit)
+TEST(name_that_policy_makes_too_long_is_a_limit)
 {
     char name[NAME_SIZE_MAX + 1];
     memset(name, 'x', NAME_SIZE_MAX);
@@ -385,9 +377,8 @@ START_TEST(name_that_policy_makes_too_long_is_a_limit)
     expect_denied(name, PRUNE_LIMIT_EXCEEDED);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->rejects[PRUNE_LIMIT_EXCEEDED], 1);
 }
-END_TEST
 
-START_TEST(every_link_has_its_own_policy_and_route_ids)
+TEST(every_link_has_its_own_policy_and_route_ids)
 {
     static const struct policy_rule_source all = RULE_ALL;
     rig.owned[0] = rib_rig_policy(&rig.mem, &all, 1, NULL, 0);
@@ -409,9 +400,8 @@ START_TEST(every_link_has_its_own_policy_and_route_ids)
     ck_assert_ptr_nonnull(rib_find_export(rig.rib, 0, only_0));
     ck_assert_ptr_null(rib_find_export(rig.rib, 1, only_0));
 }
-END_TEST
 
-START_TEST(route_is_found_only_while_it_is_announced)
+TEST(route_is_found_only_while_it_is_announced)
 {
     const struct rib_facts facts = { .name = "f" };
     open_accepting_all();
@@ -426,9 +416,8 @@ START_TEST(route_is_found_only_while_it_is_announced)
     ck_assert_ptr_eq(rib_find_export(rig.rib, 0, waiting->route_id), waiting);
     ck_assert_ptr_null(rib_find_export(rig.rib, 0, UINT64_MAX));
 }
-END_TEST
 
-START_TEST(route_that_was_never_announced_is_not_withdrawn)
+TEST(route_that_was_never_announced_is_not_withdrawn)
 {
     const struct rib_facts facts = { .name = "f" };
     open_accepting_all();
@@ -436,9 +425,8 @@ START_TEST(route_that_was_never_announced_is_not_withdrawn)
     rib_rig_remove(&rig, facts);
     ck_assert_ptr_null(rib_next_export(rig.rib, 0));
 }
-END_TEST
 
-START_TEST(next_session_is_told_everything_and_no_old_withdrawals)
+TEST(next_session_is_told_everything_and_no_old_withdrawals)
 {
     open_accepting_all();
     rib_rig_add(&rig, (struct rib_facts){ .name = "f" });
@@ -458,9 +446,8 @@ START_TEST(next_session_is_told_everything_and_no_old_withdrawals)
     expect_sent(0, g_id, false);
     ck_assert_ptr_nonnull(rib_find_export(rig.rib, 0, g_id));
 }
-END_TEST
 
-START_TEST(function_that_comes_back_before_its_withdrawal_is_announced_once_more)
+TEST(function_that_comes_back_before_its_withdrawal_is_announced_once_more)
 {
     const struct rib_facts facts = { .name = "f" };
     open_accepting_all();
@@ -474,9 +461,8 @@ START_TEST(function_that_comes_back_before_its_withdrawal_is_announced_once_more
     expect_sent(0, route_id, false);
     ck_assert_uint_eq(rib_announced_table(rig.rib, 0).routes, 1);
 }
-END_TEST
 
-START_TEST(removal_of_what_was_never_there_changes_nothing)
+TEST(removal_of_what_was_never_there_changes_nothing)
 {
     open_accepting_all();
     rib_rig_add(&rig, (struct rib_facts){ .name = "f" });
@@ -486,10 +472,9 @@ START_TEST(removal_of_what_was_never_there_changes_nothing)
     ck_assert_uint_eq(rib_counts(rig.rib)->services, 1);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->exports, 1);
 }
-END_TEST
 
 /* Every amount of memory, from too little to enough: the RIB may know less, and never breaks. */
-START_TEST(lack_of_memory_costs_routes_but_nothing_else)
+TEST(lack_of_memory_costs_routes_but_nothing_else)
 {
     const struct rib_facts facts[] = {
         { .name = "f", .tags = LIST(T("a")) },
@@ -530,12 +515,11 @@ START_TEST(lack_of_memory_costs_routes_but_nothing_else)
     set_up();
     rib_rig_open(&rig, 0);
 }
-END_TEST
 
 /* So many that the indexes of exports have just grown, and would take a chunk for whatever else comes. */
 #define EXPORTS_AT_GROWTH 57u
 
-START_TEST(export_changes_where_it_is_without_memory_for_its_indexes)
+TEST(export_changes_where_it_is_without_memory_for_its_indexes)
 {
     const struct rib_facts first = { .name = "f0" };
     const struct rib_facts second = { .node = "ws://n2:1", .name = "f0", .tags = LIST(T("a")) };
@@ -567,9 +551,8 @@ START_TEST(export_changes_where_it_is_without_memory_for_its_indexes)
     set_up();
     rib_rig_open(&rig, 0);
 }
-END_TEST
 
-START_TEST(rib_is_not_created_without_memory)
+TEST(rib_is_not_created_without_memory)
 {
     for (size_t cap = 0; cap < 4096; cap += 512) {
         mem_init(&rig.mem, cap);
@@ -577,45 +560,4 @@ START_TEST(rib_is_not_created_without_memory)
         ck_assert_ptr_null(rig.rib);
         ck_assert_uint_eq(rig.mem.used, 0);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib");
-    TCase *tcase = tcase_create("exports");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, link_without_a_policy_exports_nothing);
-    tcase_add_test(tcase, only_what_policy_accepts_is_exported_and_as_it_says);
-    tcase_add_test(tcase, what_a_bridge_imported_is_never_exported);
-    tcase_add_test(tcase, command_that_every_node_answers_by_itself_is_passed_over);
-    tcase_add_test(tcase, two_nodes_with_one_function_are_one_export_until_both_are_gone);
-    tcase_add_test(tcase, new_tags_of_the_only_provider_are_announced_under_the_same_route);
-    tcase_add_test(tcase, new_tags_of_one_of_two_providers_keep_the_route_up);
-    tcase_add_test(tcase, tags_that_policy_denies_withdraw_the_route);
-    tcase_add_loop_test(tcase,
-        second_function_under_an_exported_name_is_denied_until_the_first_goes, 0,
-        (int)COUNT_OF(conflict_cases));
-    tcase_add_test(tcase, denied_function_that_goes_does_not_come_back_when_the_name_is_free);
-    tcase_add_loop_test(
-        tcase, advertisement_that_a_link_cannot_carry_is_denied, 0, (int)COUNT_OF(unfit_cases));
-    tcase_add_test(tcase, name_that_policy_makes_too_long_is_a_limit);
-    tcase_add_test(tcase, every_link_has_its_own_policy_and_route_ids);
-    tcase_add_test(tcase, route_is_found_only_while_it_is_announced);
-    tcase_add_test(tcase, route_that_was_never_announced_is_not_withdrawn);
-    tcase_add_test(tcase, next_session_is_told_everything_and_no_old_withdrawals);
-    tcase_add_test(tcase, function_that_comes_back_before_its_withdrawal_is_announced_once_more);
-    tcase_add_test(tcase, removal_of_what_was_never_there_changes_nothing);
-    tcase_add_test(tcase, lack_of_memory_costs_routes_but_nothing_else);
-    tcase_add_test(tcase, export_changes_where_it_is_without_memory_for_its_indexes);
-    tcase_add_test(tcase, rib_is_not_created_without_memory);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

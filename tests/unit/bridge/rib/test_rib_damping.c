@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_rib_damping.c - functions that come and go over a link: what is held against them, and for how long. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -8,6 +7,7 @@
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 #define MINUTE_NS (60 * SEC_NS)
 
@@ -50,6 +50,8 @@ tear_down(void)
 {
     ck_assert(rib_rig_close(&rig));
 }
+
+TEST_FIXTURE(NULL, tear_down)
 
 static const struct rib_import *
 come(uint64_t route_id, const char *name)
@@ -101,7 +103,7 @@ flap(uint64_t route_id, const char *name, uint32_t times)
     }
 }
 
-START_TEST(function_that_flaps_is_held_back_and_comes_again_by_itself)
+TEST(function_that_flaps_is_held_back_and_comes_again_by_itself)
 {
     open_with(damping, 0);
     flap(1, "f", 2);
@@ -131,9 +133,8 @@ START_TEST(function_that_flaps_is_held_back_and_comes_again_by_itself)
     ck_assert_uint_eq(damped_count(), 0);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers_made, 1);
 }
-END_TEST
 
-START_TEST(change_is_half_a_flap_and_does_not_reset_the_penalty)
+TEST(change_is_half_a_flap_and_does_not_reset_the_penalty)
 {
     open_with(damping, 0);
     flap(1, "f", 1);
@@ -157,9 +158,8 @@ START_TEST(change_is_half_a_flap_and_does_not_reset_the_penalty)
     ck_assert_uint_gt(rib_damped_until(rig.rib, import).ns, until.ns);
     (void)rib_rig_settle(&rig);
 }
-END_TEST
 
-START_TEST(lifetime_that_passes_and_doubt_that_comes_are_no_changes)
+TEST(lifetime_that_passes_and_doubt_that_comes_are_no_changes)
 {
     open_with(damping, 0);
     struct link_route route =
@@ -171,7 +171,6 @@ START_TEST(lifetime_that_passes_and_doubt_that_comes_are_no_changes)
     }
     (void)rib_rig_settle(&rig);
 }
-END_TEST
 
 static const struct no_flap_case {
     const char *name;
@@ -182,7 +181,7 @@ static const struct no_flap_case {
     { "our operator", PRUNE_OPERATOR },
 };
 
-START_TEST(what_the_far_side_did_not_take_back_is_no_flap)
+TEST_LOOP(what_the_far_side_did_not_take_back_is_no_flap, 0, COUNT_OF(no_flap_cases))
 {
     const struct no_flap_case *c = &no_flap_cases[_i];
     open_with(damping, MINUTE_NS);
@@ -192,9 +191,8 @@ START_TEST(what_the_far_side_did_not_take_back_is_no_flap)
         (void)rib_rig_settle(&rig);
     }
 }
-END_TEST
 
-START_TEST(withdrawal_by_the_end_of_sync_is_a_flap)
+TEST(withdrawal_by_the_end_of_sync_is_a_flap)
 {
     open_with(damping, 0);
     for (uint32_t i = 0; i < 3; i++) {
@@ -205,9 +203,8 @@ START_TEST(withdrawal_by_the_end_of_sync_is_a_flap)
     }
     ck_assert(is_damped(come(1, "f")));
 }
-END_TEST
 
-START_TEST(what_a_rule_rejects_does_not_flap)
+TEST(what_a_rule_rejects_does_not_flap)
 {
     open_with(damping, MINUTE_NS);
     rib_rig_replace(&rig, 0, rib_rig_policy(&rig.mem, NULL, 0, NULL, 0));
@@ -217,9 +214,8 @@ START_TEST(what_a_rule_rejects_does_not_flap)
     pass(0);
     ck_assert_int_eq(find(1)->state, RIB_IMPORT_CANDIDATE);
 }
-END_TEST
 
-START_TEST(another_policy_lets_nothing_through_that_flaps)
+TEST(another_policy_lets_nothing_through_that_flaps)
 {
     open_with(damping, 0);
     flap(1, "f", 3);
@@ -237,9 +233,8 @@ START_TEST(another_policy_lets_nothing_through_that_flaps)
     pass(5 * MINUTE_NS);
     ck_assert_int_eq(find(1)->reason, PRUNE_POLICY_REJECTED);
 }
-END_TEST
 
-START_TEST(functions_and_links_have_penalties_of_their_own)
+TEST(functions_and_links_have_penalties_of_their_own)
 {
     open_with(damping, 0);
     flap(1, "f", 5);
@@ -250,9 +245,8 @@ START_TEST(functions_and_links_have_penalties_of_their_own)
     ck_assert_int_eq(other->state, RIB_IMPORT_CANDIDATE);
     pass(0);
 }
-END_TEST
 
-START_TEST(held_down_until_its_withdrawal_is_long_enough_ago)
+TEST(held_down_until_its_withdrawal_is_long_enough_ago)
 {
     open_with(DAMPING_OFF, 10 * SEC_NS);
     come(1, "f");
@@ -269,9 +263,8 @@ START_TEST(held_down_until_its_withdrawal_is_long_enough_ago)
     pass(10 * SEC_NS);
     ck_assert_int_eq(come(1, "f")->state, RIB_IMPORT_CANDIDATE);
 }
-END_TEST
 
-START_TEST(withdrawal_while_held_down_counts_again)
+TEST(withdrawal_while_held_down_counts_again)
 {
     open_with(DAMPING_OFF, 10 * SEC_NS);
     come(1, "f");
@@ -284,9 +277,8 @@ START_TEST(withdrawal_while_held_down_counts_again)
     pass(SEC_NS);
     ck_assert_int_eq(find(1)->state, RIB_IMPORT_CANDIDATE);
 }
-END_TEST
 
-START_TEST(forgotten_below_half_of_reuse)
+TEST(forgotten_below_half_of_reuse)
 {
     open_with(damping, 0);
     flap(1, "f", 1);
@@ -296,9 +288,8 @@ START_TEST(forgotten_below_half_of_reuse)
     ck_assert_uint_lt(rig.mem.used, used);
     ck_assert_uint_eq(rib_damping_deadline(rig.rib).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
-START_TEST(flaps_of_functions_that_are_gone_are_forgotten_from_the_oldest_on)
+TEST(flaps_of_functions_that_are_gone_are_forgotten_from_the_oldest_on)
 {
     open_with(damping, 0);
     char name[16];
@@ -311,9 +302,8 @@ START_TEST(flaps_of_functions_that_are_gone_are_forgotten_from_the_oldest_on)
     ck_assert_int_eq(come(1, "first")->state, RIB_IMPORT_CANDIDATE);
     ck_assert(is_damped(come(2, "second")));
 }
-END_TEST
 
-START_TEST(what_is_over_is_worked_off_in_pieces)
+TEST(what_is_over_is_worked_off_in_pieces)
 {
     open_with(damping, 0);
     char name[16];
@@ -332,9 +322,8 @@ START_TEST(what_is_over_is_worked_off_in_pieces)
     ck_assert_uint_eq(damped_count(), 0);
     pass(0);
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_held_against_it)
+TEST(without_memory_nothing_is_held_against_it)
 {
     open_with(damping, 0);
     come(1, "f");
@@ -344,34 +333,4 @@ START_TEST(without_memory_nothing_is_held_against_it)
     ck_assert_uint_eq(rib_damping_deadline(rig.rib).ns, INSTANT_NEVER.ns);
     flap(1, "f", 2);
     ck_assert_int_eq(come(1, "f")->state, RIB_IMPORT_CANDIDATE);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_damping");
-    TCase *tcase = tcase_create("functions");
-    suite_add_tcase(suite, tcase);
-    tcase_add_checked_fixture(tcase, NULL, tear_down);
-    tcase_add_test(tcase, function_that_flaps_is_held_back_and_comes_again_by_itself);
-    tcase_add_test(tcase, change_is_half_a_flap_and_does_not_reset_the_penalty);
-    tcase_add_test(tcase, lifetime_that_passes_and_doubt_that_comes_are_no_changes);
-    tcase_add_loop_test(
-        tcase, what_the_far_side_did_not_take_back_is_no_flap, 0, COUNT_OF(no_flap_cases));
-    tcase_add_test(tcase, withdrawal_by_the_end_of_sync_is_a_flap);
-    tcase_add_test(tcase, what_a_rule_rejects_does_not_flap);
-    tcase_add_test(tcase, another_policy_lets_nothing_through_that_flaps);
-    tcase_add_test(tcase, functions_and_links_have_penalties_of_their_own);
-    tcase_add_test(tcase, held_down_until_its_withdrawal_is_long_enough_ago);
-    tcase_add_test(tcase, withdrawal_while_held_down_counts_again);
-    tcase_add_test(tcase, forgotten_below_half_of_reuse);
-    tcase_add_test(tcase, flaps_of_functions_that_are_gone_are_forgotten_from_the_oldest_on);
-    tcase_add_test(tcase, what_is_over_is_worked_off_in_pieces);
-    tcase_add_test(tcase, without_memory_nothing_is_held_against_it);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,10 +2,10 @@
 /* test_rib_decide.c - each step of the decision decides, and only when those before it are even. */
 #include "bridge/rib/rib_decide.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TEXT(text_)                                                                                \
     {                                                                                              \
@@ -54,7 +54,7 @@ static const struct decide_case {
         { 100, RIB_FRESH, 1, 1, 1, TEXT("b"), TEXT("1"), 0, UINT64_MAX }, 8 },
 };
 
-START_TEST(first_step_that_is_not_even_decides)
+TEST_LOOP(first_step_that_is_not_even_decides, 0, COUNT_OF(decide_cases))
 {
     const struct decide_case *c = &decide_cases[_i];
     struct rib_rank a = c->a;
@@ -67,40 +67,19 @@ START_TEST(first_step_that_is_not_even_decides)
     ck_assert_msg(
         step == c->step && !a_wins, "%s, turned round: step %u, b wins %d", c->name, step, a_wins);
 }
-END_TEST
 
-START_TEST(import_is_even_only_with_itself)
+TEST(import_is_even_only_with_itself)
 {
     struct rib_rank a = decide_cases[0].a;
     bool a_wins;
     ck_assert_uint_eq(rib_decide(&a, &a, &a_wins), 0);
 }
-END_TEST
 
-START_TEST(steps_have_names)
+TEST(steps_have_names)
 {
     ck_assert_str_eq(rib_decision_name(0), "only");
     ck_assert_str_eq(rib_decision_name(1), "preference");
     ck_assert_str_eq(rib_decision_name(RIB_DECIDE_BETTER), "round_trip");
     ck_assert_str_eq(rib_decision_name(RIB_DECIDE_STEPS), "route");
     ck_assert_str_eq(rib_decision_name(RIB_DECIDE_STEPS + 1), "unknown");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_decide");
-    TCase *tcase = tcase_create("rib_decide");
-
-    tcase_add_loop_test(tcase, first_step_that_is_not_even_decides, 0, (int)COUNT_OF(decide_cases));
-    tcase_add_test(tcase, import_is_even_only_with_itself);
-    tcase_add_test(tcase, steps_have_names);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_rib_hear.c - what is fresh, what is stale, what goes with a sweep, and what both ends add up to. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/rib/rib_decide.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 static struct rib_rig rig;
 
@@ -26,6 +26,8 @@ tear_down(void)
 {
     ck_assert(rib_rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 work(void)
@@ -56,7 +58,7 @@ find(uint32_t link, uint64_t route_id)
     return NULL;
 }
 
-START_TEST(what_came_over_a_link_is_stale_while_it_is_down)
+TEST(what_came_over_a_link_is_stale_while_it_is_down)
 {
     learn(0, 1, "f");
     work();
@@ -70,9 +72,8 @@ START_TEST(what_came_over_a_link_is_stale_while_it_is_down)
     ck_assert_uint_eq(rib_stale_count(rig.rib, 0), 0);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->prunes[PRUNE_LINK_DOWN], 0);
 }
-END_TEST
 
-START_TEST(new_session_confirms_what_it_announces_and_sweeps_the_rest)
+TEST(new_session_confirms_what_it_announces_and_sweeps_the_rest)
 {
     learn(0, 1, "f");
     learn(0, 2, "g");
@@ -95,9 +96,8 @@ START_TEST(new_session_confirms_what_it_announces_and_sweeps_the_rest)
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->prunes[PRUNE_WITHDRAWN], 1);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers_made, 3);
 }
-END_TEST
 
-START_TEST(refresh_makes_nothing_stale)
+TEST(refresh_makes_nothing_stale)
 {
     learn(0, 1, "f");
     learn(0, 2, "g");
@@ -111,9 +111,8 @@ START_TEST(refresh_makes_nothing_stale)
     ck_assert_ptr_null(find(0, 1));
     ck_assert_ptr_nonnull(find(0, 2));
 }
-END_TEST
 
-START_TEST(fresh_comes_before_stale_and_hands_back)
+TEST(fresh_comes_before_stale_and_hands_back)
 {
     learn(0, 1, "f");
     learn(1, 1, "f");
@@ -137,10 +136,9 @@ START_TEST(fresh_comes_before_stale_and_hands_back)
     work();
     ck_assert_ptr_eq(first->offer->made, first);
 }
-END_TEST
 
 /* What is to go is not stale any more, and not gone yet. */
-START_TEST(what_is_announced_before_the_sweep_comes_by_is_chosen_again)
+TEST(what_is_announced_before_the_sweep_comes_by_is_chosen_again)
 {
     learn(0, 1, "f");
     learn(1, 1, "f");
@@ -155,9 +153,8 @@ START_TEST(what_is_announced_before_the_sweep_comes_by_is_chosen_again)
     ck_assert_ptr_eq(find(0, 1), first);
     ck_assert_ptr_eq(first->offer->made, first);
 }
-END_TEST
 
-START_TEST(damped_link_is_the_last_choice_of_those_that_are_there)
+TEST(damped_link_is_the_last_choice_of_those_that_are_there)
 {
     learn(0, 1, "f");
     learn(0, 2, "alone");
@@ -178,9 +175,8 @@ START_TEST(damped_link_is_the_last_choice_of_those_that_are_there)
     work();
     ck_assert_uint_eq(find(0, 1)->offer->made->session, 0);
 }
-END_TEST
 
-START_TEST(nearer_far_side_and_lower_name_win)
+TEST(nearer_far_side_and_lower_name_win)
 {
     rib_describe_session(rig.rib, 0, SPAN("eu-2"), 0);
     rib_describe_session(rig.rib, 1, SPAN("eu-1"), 0);
@@ -195,7 +191,6 @@ START_TEST(nearer_far_side_and_lower_name_win)
     ck_assert_str_eq(
         rib_decision_name(rib_offer_decided_by(rig.rib, find(0, 1)->offer)), "round_trip");
 }
-END_TEST
 
 static void
 set_seconds(uint64_t seconds)
@@ -231,7 +226,7 @@ end_of_sync(void)
     rib_sweep(rig.rib, 0, PRUNE_WITHDRAWN);
 }
 
-START_TEST(lifetimes_count_from_when_nobody_vouches)
+TEST(lifetimes_count_from_when_nobody_vouches)
 {
     set_seconds(100);
     learn_for_seconds(1, "f", 10);
@@ -258,9 +253,8 @@ START_TEST(lifetimes_count_from_when_nobody_vouches)
     ck_assert(rib_expiry_deadline(rig.rib, 0).ns == INSTANT_NEVER.ns);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->prunes[PRUNE_TTL_EXPIRED], 2);
 }
-END_TEST
 
-START_TEST(nothing_expires_when_somebody_vouches_again)
+TEST(nothing_expires_when_somebody_vouches_again)
 {
     void (*const vouchings[])(void) = { resume, end_of_sync };
     for (size_t i = 0; i < COUNT_OF(vouchings); i++) {
@@ -274,10 +268,9 @@ START_TEST(nothing_expires_when_somebody_vouches_again)
         ck_assert_ptr_nonnull(find(0, 1));
     }
 }
-END_TEST
 
 /* A neighbour may give each function a lifetime of its own. */
-START_TEST(lifetimes_are_looked_at_once_a_second)
+TEST(lifetimes_are_looked_at_once_a_second)
 {
     char name[16];
     for (uint64_t i = 1; i <= 100; i++) {
@@ -296,9 +289,8 @@ START_TEST(lifetimes_are_looked_at_once_a_second)
     look_at_lifetimes();
     ck_assert_uint_eq(rib_import_count(rig.rib, 0), 0);
 }
-END_TEST
 
-START_TEST(policy_may_shorten_the_lifetime_of_what_is_stale)
+TEST(policy_may_shorten_the_lifetime_of_what_is_stale)
 {
     const struct policy_rule_source shorter = {
         .id = T("shorter"),
@@ -315,9 +307,8 @@ START_TEST(policy_may_shorten_the_lifetime_of_what_is_stale)
     look_at_lifetimes();
     ck_assert_ptr_null(find(0, 1));
 }
-END_TEST
 
-START_TEST(walks_go_on_in_pieces_while_the_table_changes)
+TEST(walks_go_on_in_pieces_while_the_table_changes)
 {
     char name[16];
     for (uint64_t i = 0; i < 100; i++) {
@@ -341,10 +332,9 @@ START_TEST(walks_go_on_in_pieces_while_the_table_changes)
     rib_rig_drop(&rig, 0, PRUNE_OPERATOR);
     rib_rig_settle(&rig);
 }
-END_TEST
 
 /* The last import of the list is judged again while the sweep is at it. */
-START_TEST(sweep_misses_nothing_that_is_judged_again)
+TEST(sweep_misses_nothing_that_is_judged_again)
 {
     const struct policy_rule_source tagged = {
         .id = T("tagged"),
@@ -360,9 +350,8 @@ START_TEST(sweep_misses_nothing_that_is_judged_again)
     work();
     ck_assert_uint_eq(rib_import_count(rig.rib, 0), 0);
 }
-END_TEST
 
-START_TEST(heard_table_is_the_sum_of_what_is_there)
+TEST(heard_table_is_the_sum_of_what_is_there)
 {
     learn(0, 1, "f");
     learn(0, 2, "g");
@@ -378,34 +367,4 @@ START_TEST(heard_table_is_the_sum_of_what_is_there)
     table = rib_heard_table(rig.rib, 0);
     ck_assert_uint_eq(table.routes, 0);
     ck_assert_uint_eq(table.digest, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_hear");
-    TCase *tcase = tcase_create("hear");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, what_came_over_a_link_is_stale_while_it_is_down);
-    tcase_add_test(tcase, new_session_confirms_what_it_announces_and_sweeps_the_rest);
-    tcase_add_test(tcase, refresh_makes_nothing_stale);
-    tcase_add_test(tcase, fresh_comes_before_stale_and_hands_back);
-    tcase_add_test(tcase, what_is_announced_before_the_sweep_comes_by_is_chosen_again);
-    tcase_add_test(tcase, damped_link_is_the_last_choice_of_those_that_are_there);
-    tcase_add_test(tcase, nearer_far_side_and_lower_name_win);
-    tcase_add_test(tcase, lifetimes_count_from_when_nobody_vouches);
-    tcase_add_test(tcase, nothing_expires_when_somebody_vouches_again);
-    tcase_add_test(tcase, lifetimes_are_looked_at_once_a_second);
-    tcase_add_test(tcase, policy_may_shorten_the_lifetime_of_what_is_stale);
-    tcase_add_test(tcase, walks_go_on_in_pieces_while_the_table_changes);
-    tcase_add_test(tcase, sweep_misses_nothing_that_is_judged_again);
-    tcase_add_test(tcase, heard_table_is_the_sum_of_what_is_there);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,7 +3,6 @@
  * test_rib_import.c - from the links to the cluster: what is let in, as what, and which of several
  * imports serves a name.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -11,6 +10,7 @@
 #include "core/limits.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 static struct rib_rig rig;
 
@@ -49,6 +49,8 @@ tear_down(void)
     ck_assert(rib_rig_close(&rig));
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 open_renaming(void)
 {
@@ -68,7 +70,7 @@ settle_one(enum rib_offer_state state)
     return offer;
 }
 
-START_TEST(accepted_import_becomes_an_offer_as_policy_says)
+TEST(accepted_import_becomes_an_offer_as_policy_says)
 {
     open_renaming();
     const struct rib_import *import = rib_rig_learn(
@@ -94,7 +96,6 @@ START_TEST(accepted_import_becomes_an_offer_as_policy_says)
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->imports_accepted, 1);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 1);
 }
-END_TEST
 
 static struct span many_tags[LIST_COUNT_MAX];
 static char long_origin[NAME_SIZE_MAX + 1];
@@ -124,7 +125,7 @@ static const struct refusal_case {
         PRUNE_INVALID },
 };
 
-START_TEST(what_may_not_come_in_is_kept_as_rejected_with_its_reason)
+TEST_LOOP(what_may_not_come_in_is_kept_as_rejected_with_its_reason, 0, COUNT_OF(refusal_cases))
 {
     const struct refusal_case *c = &refusal_cases[_i];
     struct rib_route route = c->route;
@@ -142,9 +143,8 @@ START_TEST(what_may_not_come_in_is_kept_as_rejected_with_its_reason)
     /* What was never in the cluster was not pruned from it. */
     ck_assert_uint_eq(rib_link_counts(rig.rib, c->link)->prunes[PRUNE_WITHDRAWN], 0);
 }
-END_TEST
 
-START_TEST(route_without_a_hop_or_a_path_is_refused)
+TEST(route_without_a_hop_or_a_path_is_refused)
 {
     struct link_route route = rib_rig_route(&rig, 0, (struct rib_route){ .name = "f" });
     route.advertisement.hops_left = 0;
@@ -154,9 +154,8 @@ START_TEST(route_without_a_hop_or_a_path_is_refused)
     ck_assert_int_eq(rib_learn(rig.rib, 0, &route)->reason, PRUNE_INVALID);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->imports_rejected, 1);
 }
-END_TEST
 
-START_TEST(rule_that_rejects_is_named)
+TEST(rule_that_rejects_is_named)
 {
     open_renaming();
     const struct rib_import *import =
@@ -166,10 +165,9 @@ START_TEST(rule_that_rejects_is_named)
     ck_assert(span_is(rib_import_rule_id(rig.rib, import), "broken"));
     ck_assert(span_is(import->rule_reason, "does not work"));
 }
-END_TEST
 
 /* Everybody in our cluster must be able to read what we offer, our own tag included. */
-START_TEST(import_that_would_not_fit_in_the_cluster_with_its_origin_tag_is_a_limit)
+TEST(import_that_would_not_fit_in_the_cluster_with_its_origin_tag_is_a_limit)
 {
     for (size_t i = 0; i < LIST_COUNT_MAX; i++) {
         static char texts[LIST_COUNT_MAX][4];
@@ -192,9 +190,8 @@ START_TEST(import_that_would_not_fit_in_the_cluster_with_its_origin_tag_is_a_lim
     ck_assert_int_eq(import->state, RIB_IMPORT_REJECTED);
     ck_assert_int_eq(import->reason, PRUNE_LIMIT_EXCEEDED);
 }
-END_TEST
 
-START_TEST(local_provider_hides_an_import_until_it_goes)
+TEST(local_provider_hides_an_import_until_it_goes)
 {
     const struct rib_facts local = { .name = "f" };
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
@@ -220,9 +217,8 @@ START_TEST(local_provider_hides_an_import_until_it_goes)
     ck_assert_ptr_nonnull(offer->chosen);
     settle_one(RIB_OFFER_MADE);
 }
-END_TEST
 
-START_TEST(import_of_a_name_served_here_waits_and_leaves_without_a_trace)
+TEST(import_of_a_name_served_here_waits_and_leaves_without_a_trace)
 {
     rib_rig_add(&rig, (struct rib_facts){ .name = "f" });
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
@@ -232,9 +228,8 @@ START_TEST(import_of_a_name_served_here_waits_and_leaves_without_a_trace)
     rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 0);
 }
-END_TEST
 
-START_TEST(best_of_several_imports_serves_the_name)
+TEST(best_of_several_imports_serves_the_name)
 {
     const struct text_list far_path = LIST(T("af"), T("ap"));
     rib_rig_learn(&rig, 1,
@@ -261,9 +256,8 @@ START_TEST(best_of_several_imports_serves_the_name)
     settle_one(RIB_OFFER_MADE);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->prunes[PRUNE_LINK_DOWN], 1);
 }
-END_TEST
 
-START_TEST(other_versions_and_resources_are_other_offers)
+TEST(other_versions_and_resources_are_other_offers)
 {
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 2, .name = "f", .version = "2.0.0" });
@@ -278,9 +272,8 @@ START_TEST(other_versions_and_resources_are_other_offers)
     ck_assert_uint_eq(rib_counts(rig.rib)->fallbacks, 2);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 3);
 }
-END_TEST
 
-START_TEST(route_that_comes_again_replaces_what_it_was)
+TEST(route_that_comes_again_replaces_what_it_was)
 {
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
     const struct rib_offer *offer = settle_one(RIB_OFFER_MADE);
@@ -314,7 +307,6 @@ START_TEST(route_that_comes_again_replaces_what_it_was)
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->imports_accepted, 0);
     ck_assert_uint_eq(rib_link_counts(rig.rib, 0)->imports_rejected, 1);
 }
-END_TEST
 
 static const struct waiting_case {
     const char *name;
@@ -324,7 +316,7 @@ static const struct waiting_case {
     { "no room", RIB_OFFER_NO_ROOM },
 };
 
-START_TEST(what_went_is_kept_with_its_reason_rule_and_age)
+TEST(what_went_is_kept_with_its_reason_rule_and_age)
 {
     open_renaming();
     rib_set_time(rig.rib, (struct now){ .mono = { 10 }, .wall = { 1000 } });
@@ -363,9 +355,8 @@ START_TEST(what_went_is_kept_with_its_reason_rule_and_age)
     ck_assert_ptr_eq(rib_newest_event(rig.rib, RIB_EVENT_PRUNED), next);
     ck_assert_uint_eq(rib_last_event(rig.rib), next->number);
 }
-END_TEST
 
-START_TEST(what_had_its_place_taken_is_told_as_superseded)
+TEST(what_had_its_place_taken_is_told_as_superseded)
 {
     const uint64_t *prunes[] = { rib_link_counts(rig.rib, 0)->prunes,
         rib_link_counts(rig.rib, 1)->prunes };
@@ -402,9 +393,8 @@ START_TEST(what_had_its_place_taken_is_told_as_superseded)
     ck_assert_ptr_null(rib_next_offer(rig.rib));
     ck_assert_uint_eq(prunes[1][PRUNE_SUPERSEDED], 2);
 }
-END_TEST
 
-START_TEST(offer_that_could_not_be_made_waits_until_it_is_retried)
+TEST_LOOP(offer_that_could_not_be_made_waits_until_it_is_retried, 0, COUNT_OF(waiting_cases))
 {
     const struct waiting_case *c = &waiting_cases[_i];
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
@@ -424,9 +414,8 @@ START_TEST(offer_that_could_not_be_made_waits_until_it_is_retried)
     rib_retry_offers(rig.rib);
     ck_assert_msg(rib_next_offer(rig.rib) == NULL, "%s: retried although made", c->name);
 }
-END_TEST
 
-START_TEST(offer_that_waits_is_not_retried_while_the_cluster_serves_its_name)
+TEST(offer_that_waits_is_not_retried_while_the_cluster_serves_its_name)
 {
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
     settle_one(RIB_OFFER_CONFLICT);
@@ -437,9 +426,8 @@ START_TEST(offer_that_waits_is_not_retried_while_the_cluster_serves_its_name)
     rib_retry_offers(rig.rib);
     settle_one(RIB_OFFER_MADE);
 }
-END_TEST
 
-START_TEST(offer_that_waits_goes_with_its_last_import)
+TEST(offer_that_waits_goes_with_its_last_import)
 {
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
     settle_one(RIB_OFFER_CONFLICT);
@@ -448,9 +436,8 @@ START_TEST(offer_that_waits_goes_with_its_last_import)
     ck_assert_ptr_null(rib_next_offer(rig.rib));
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 0);
 }
-END_TEST
 
-START_TEST(what_is_not_known_cannot_be_unlearnt)
+TEST(what_is_not_known_cannot_be_unlearnt)
 {
     rib_rig_learn(&rig, 0, (struct rib_route){ .route_id = 1, .name = "f" });
     ck_assert(!rib_unlearn(rig.rib, 0, 2, PRUNE_WITHDRAWN));
@@ -458,9 +445,8 @@ START_TEST(what_is_not_known_cannot_be_unlearnt)
     ck_assert(rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN));
     ck_assert(!rib_unlearn(rig.rib, 0, 1, PRUNE_WITHDRAWN));
 }
-END_TEST
 
-START_TEST(lost_link_takes_exactly_its_own_imports_along)
+TEST(lost_link_takes_exactly_its_own_imports_along)
 {
     enum { ROUTES = 300 };
     char name[16];
@@ -486,9 +472,8 @@ START_TEST(lost_link_takes_exactly_its_own_imports_along)
     rib_rig_settle(&rig);
     ck_assert_uint_eq(rib_counts(rig.rib)->offers, 0);
 }
-END_TEST
 
-START_TEST(lack_of_memory_is_counted_as_a_limit_and_breaks_nothing)
+TEST(lack_of_memory_is_counted_as_a_limit_and_breaks_nothing)
 {
     bool refused = false;
     bool enough = false;
@@ -519,12 +504,11 @@ START_TEST(lack_of_memory_is_counted_as_a_limit_and_breaks_nothing)
     ck_assert(refused);
     ck_assert(enough);
 }
-END_TEST
 
 /* So many that the index has just grown, and would take a chunk for whatever else comes. */
 #define ROUTES_AT_GROWTH 57u
 
-START_TEST(what_is_known_changes_where_it_is_without_memory_for_its_index)
+TEST(what_is_known_changes_where_it_is_without_memory_for_its_index)
 {
     bool refused = false;
     bool changed = false;
@@ -552,42 +536,4 @@ START_TEST(what_is_known_changes_where_it_is_without_memory_for_its_index)
         set_up();
     }
     ck_assert(refused && changed);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_import");
-    TCase *tcase = tcase_create("imports");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, accepted_import_becomes_an_offer_as_policy_says);
-    tcase_add_loop_test(tcase, what_may_not_come_in_is_kept_as_rejected_with_its_reason, 0,
-        (int)COUNT_OF(refusal_cases));
-    tcase_add_test(tcase, route_without_a_hop_or_a_path_is_refused);
-    tcase_add_test(tcase, rule_that_rejects_is_named);
-    tcase_add_test(tcase, import_that_would_not_fit_in_the_cluster_with_its_origin_tag_is_a_limit);
-    tcase_add_test(tcase, local_provider_hides_an_import_until_it_goes);
-    tcase_add_test(tcase, import_of_a_name_served_here_waits_and_leaves_without_a_trace);
-    tcase_add_test(tcase, best_of_several_imports_serves_the_name);
-    tcase_add_test(tcase, other_versions_and_resources_are_other_offers);
-    tcase_add_test(tcase, route_that_comes_again_replaces_what_it_was);
-    tcase_add_test(tcase, what_went_is_kept_with_its_reason_rule_and_age);
-    tcase_add_test(tcase, what_had_its_place_taken_is_told_as_superseded);
-    tcase_add_loop_test(tcase, offer_that_could_not_be_made_waits_until_it_is_retried, 0,
-        (int)COUNT_OF(waiting_cases));
-    tcase_add_test(tcase, offer_that_waits_is_not_retried_while_the_cluster_serves_its_name);
-    tcase_add_test(tcase, offer_that_waits_goes_with_its_last_import);
-    tcase_add_test(tcase, what_is_not_known_cannot_be_unlearnt);
-    tcase_add_test(tcase, lost_link_takes_exactly_its_own_imports_along);
-    tcase_add_test(tcase, lack_of_memory_is_counted_as_a_limit_and_breaks_nothing);
-    tcase_add_test(tcase, what_is_known_changes_where_it_is_without_memory_for_its_index);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_rib_pace.c - how often a link is told of one function. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/rib/rib.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 #define INTERVAL_NS (5 * SEC_NS)
 
@@ -48,6 +48,8 @@ tear_down(void)
     ck_assert(rib_rig_close(&rig));
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* How many advertisements and withdrawals are sent now. */
 static uint32_t
 sent(void)
@@ -62,7 +64,7 @@ left_ns(void)
     return instant_between(now.mono, rib_announcing_deadline(rig.rib, 0));
 }
 
-START_TEST(changes_wait_and_only_the_newest_is_told)
+TEST(changes_wait_and_only_the_newest_is_told)
 {
     pass(2 * SEC_NS);
     rib_rig_change(&rig, plain, tagged);
@@ -85,9 +87,8 @@ START_TEST(changes_wait_and_only_the_newest_is_told)
     ck_assert_uint_eq(sent(), 0);
     ck_assert_uint_eq(left_ns(), INTERVAL_NS);
 }
-END_TEST
 
-START_TEST(change_after_the_interval_and_another_function_go_at_once)
+TEST(change_after_the_interval_and_another_function_go_at_once)
 {
     rib_rig_add(&rig, other);
     ck_assert_uint_eq(sent(), 1);
@@ -95,9 +96,8 @@ START_TEST(change_after_the_interval_and_another_function_go_at_once)
     rib_rig_change(&rig, plain, tagged);
     ck_assert_uint_eq(sent(), 1);
 }
-END_TEST
 
-START_TEST(what_was_told_first_may_be_told_first)
+TEST(what_was_told_first_may_be_told_first)
 {
     pass(2 * SEC_NS);
     rib_rig_add(&rig, other);
@@ -110,9 +110,8 @@ START_TEST(what_was_told_first_may_be_told_first)
     ck_assert_uint_eq(sent(), 1);
     ck_assert_uint_eq(left_ns(), 2 * SEC_NS);
 }
-END_TEST
 
-START_TEST(withdrawal_does_not_wait_and_takes_along_what_waits)
+TEST(withdrawal_does_not_wait_and_takes_along_what_waits)
 {
     rib_rig_change(&rig, plain, tagged);
     ck_assert_uint_eq(sent(), 0);
@@ -123,9 +122,8 @@ START_TEST(withdrawal_does_not_wait_and_takes_along_what_waits)
     ck_assert_uint_eq(sent(), 0);
     ck_assert_uint_eq(rib_announcing_deadline(rig.rib, 0).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
-START_TEST(what_comes_again_after_its_withdrawal_waits_too)
+TEST(what_comes_again_after_its_withdrawal_waits_too)
 {
     const struct rib_export *exported = rib_rig_export(&rig, 0, "f");
     uint64_t route_id = exported->route_id;
@@ -150,9 +148,8 @@ START_TEST(what_comes_again_after_its_withdrawal_waits_too)
     ck_assert_uint_eq(rig.sent[0].route_id, route_id);
     ck_assert_ptr_nonnull(rib_find_export(rig.rib, 0, route_id));
 }
-END_TEST
 
-START_TEST(what_was_withdrawn_is_forgotten_after_the_interval)
+TEST(what_was_withdrawn_is_forgotten_after_the_interval)
 {
     size_t used = rig.mem.used;
     rib_rig_add(&rig, other);
@@ -165,9 +162,8 @@ START_TEST(what_was_withdrawn_is_forgotten_after_the_interval)
     rib_rig_add(&rig, other);
     ck_assert_uint_eq(sent(), 1);
 }
-END_TEST
 
-START_TEST(refresh_and_a_new_session_tell_all_at_once)
+TEST(refresh_and_a_new_session_tell_all_at_once)
 {
     rib_rig_change(&rig, plain, tagged);
     ck_assert_uint_eq(sent(), 0);
@@ -186,9 +182,8 @@ START_TEST(refresh_and_a_new_session_tell_all_at_once)
     rib_announce_again(rig.rib, 0);
     ck_assert_uint_eq(sent(), 1);
 }
-END_TEST
 
-START_TEST(withdrawal_that_was_not_sent_yet_is_no_news)
+TEST(withdrawal_that_was_not_sent_yet_is_no_news)
 {
     pass(SEC_NS);
     rib_rig_remove(&rig, plain);
@@ -198,27 +193,4 @@ START_TEST(withdrawal_that_was_not_sent_yet_is_no_news)
     ck_assert_ptr_nonnull(rib_find_export(rig.rib, 0, exported->route_id));
     pass(4 * SEC_NS);
     ck_assert_uint_eq(sent(), 1);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_pace");
-    TCase *tcase = tcase_create("pace");
-    suite_add_tcase(suite, tcase);
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, changes_wait_and_only_the_newest_is_told);
-    tcase_add_test(tcase, change_after_the_interval_and_another_function_go_at_once);
-    tcase_add_test(tcase, what_was_told_first_may_be_told_first);
-    tcase_add_test(tcase, withdrawal_does_not_wait_and_takes_along_what_waits);
-    tcase_add_test(tcase, what_comes_again_after_its_withdrawal_waits_too);
-    tcase_add_test(tcase, what_was_withdrawn_is_forgotten_after_the_interval);
-    tcase_add_test(tcase, refresh_and_a_new_session_tell_all_at_once);
-    tcase_add_test(tcase, withdrawal_that_was_not_sent_yet_is_no_news);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

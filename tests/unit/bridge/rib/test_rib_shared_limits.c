@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_rib_shared_limits.c - links to several bridges of a federation have one table limit, in which a function counts once. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 #define BRIDGES   3u
 #define FUNCTIONS 6u
@@ -65,7 +65,7 @@ offers(void)
     return rib_counts(rig.rib)->offers;
 }
 
-START_TEST(further_bridges_with_the_same_functions_take_no_room)
+TEST(further_bridges_with_the_same_functions_take_no_room)
 {
     begin(2);
     for (uint32_t bridge = 0; bridge < BRIDGES; bridge++) {
@@ -79,9 +79,8 @@ START_TEST(further_bridges_with_the_same_functions_take_no_room)
     ck_assert(!is_let_in(1, 2));
     ck_assert(rib_rig_close(&rig));
 }
-END_TEST
 
-START_TEST(a_further_bridge_brings_no_further_functions)
+TEST(a_further_bridge_brings_no_further_functions)
 {
     begin(2);
     ck_assert(is_let_in(0, 0) && is_let_in(1, 1));
@@ -92,9 +91,8 @@ START_TEST(a_further_bridge_brings_no_further_functions)
     ck_assert(is_let_in(BRIDGES, 3) && is_let_in(BRIDGES, 4));
     ck_assert(rib_rig_close(&rig));
 }
-END_TEST
 
-START_TEST(the_route_id_of_another_function_does_not_get_past_the_limit)
+TEST_LOOP(the_route_id_of_another_function_does_not_get_past_the_limit, 0, 3)
 {
     const struct rib_route others[] = { { .route_id = 1, .name = "b" },
         { .route_id = 1, .name = "a", .version = "2.0.0" },
@@ -104,9 +102,8 @@ START_TEST(the_route_id_of_another_function_does_not_get_past_the_limit)
     ck_assert_int_eq(rib_rig_learn(&rig, id_of(1), others[_i])->state, RIB_IMPORT_REJECTED);
     ck_assert(rib_rig_close(&rig));
 }
-END_TEST
 
-START_TEST(a_lower_limit_leaves_the_same_functions_on_all_links)
+TEST(a_lower_limit_leaves_the_same_functions_on_all_links)
 {
     begin(FUNCTIONS);
     for (uint32_t i = 0; i < BRIDGES * FUNCTIONS; i++) {
@@ -119,9 +116,8 @@ START_TEST(a_lower_limit_leaves_the_same_functions_on_all_links)
     }
     ck_assert(rib_rig_close(&rig));
 }
-END_TEST
 
-START_TEST(a_link_that_is_used_anew_leaves_the_count_right)
+TEST(a_link_that_is_used_anew_leaves_the_count_right)
 {
     begin(1);
     ck_assert(is_let_in(0, 0) && is_let_in(1, 0));
@@ -138,9 +134,8 @@ START_TEST(a_link_that_is_used_anew_leaves_the_count_right)
     ck_assert(!is_let_in(1, 1));
     ck_assert(rib_rig_close(&rig));
 }
-END_TEST
 
-START_TEST(calls_take_turns_whatever_the_round_trips)
+TEST(calls_take_turns_whatever_the_round_trips)
 {
     uint32_t used = 0;
     begin(1);
@@ -161,9 +156,8 @@ START_TEST(calls_take_turns_whatever_the_round_trips)
     ck_assert_uint_eq(used, (1u << BRIDGES) - 1);
     ck_assert(rib_rig_close(&rig));
 }
-END_TEST
 
-START_TEST(any_history_offers_as_many_functions_as_the_limit_allows)
+TEST(any_history_offers_as_many_functions_as_the_limit_allows)
 {
     struct prng prng = { .state = 1 };
     uint32_t announced_by[FUNCTIONS] = { 0 };
@@ -192,25 +186,4 @@ START_TEST(any_history_offers_as_many_functions_as_the_limit_allows)
         ck_assert_int_eq(rib_over_limit(rig.rib, 0, POLICY_LIMIT_FUNCTIONS), distinct > max);
     }
     ck_assert(rib_rig_close(&rig));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_shared_limits");
-    TCase *tcase = tcase_create("limits");
-    tcase_add_test(tcase, further_bridges_with_the_same_functions_take_no_room);
-    tcase_add_test(tcase, a_further_bridge_brings_no_further_functions);
-    tcase_add_loop_test(tcase, the_route_id_of_another_function_does_not_get_past_the_limit, 0, 3);
-    tcase_add_test(tcase, a_lower_limit_leaves_the_same_functions_on_all_links);
-    tcase_add_test(tcase, a_link_that_is_used_anew_leaves_the_count_right);
-    tcase_add_test(tcase, calls_take_turns_whatever_the_round_trips);
-    tcase_add_test(tcase, any_history_offers_as_many_functions_as_the_limit_allows);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_rib_transit.c - what one link brings and another one is told: its way, and whether somebody doubts it. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "bridge/rib/rib.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 enum { EU, AP, AF };
 
@@ -40,6 +40,8 @@ tear_down(void)
 {
     ck_assert(rib_rig_close(&rig));
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* What af is told; eu and ap are told nothing. */
 static void
@@ -88,7 +90,7 @@ way(const char *name)
     return rib_export_out(exported).path.count;
 }
 
-START_TEST(what_came_over_a_doubted_link_is_told_so)
+TEST(what_came_over_a_doubted_link_is_told_so)
 {
     open_three_links(all_through);
     come(EU, (struct rib_route){ .route_id = 1, .name = "f" });
@@ -110,9 +112,8 @@ START_TEST(what_came_over_a_doubted_link_is_told_so)
     ck_assert_uint_eq(rib_rig_export(&rig, AF, "f")->route_id, route_id);
     ck_assert_ptr_null(rib_newest_event(rig.rib, RIB_EVENT_PRUNED));
 }
-END_TEST
 
-START_TEST(what_somebody_before_us_doubts_is_told_so_and_comes_last)
+TEST(what_somebody_before_us_doubts_is_told_so_and_comes_last)
 {
     open_three_links(all_through);
     come(EU, (struct rib_route){ .route_id = 1, .name = "f", .doubted = true });
@@ -124,9 +125,8 @@ START_TEST(what_somebody_before_us_doubts_is_told_so_and_comes_last)
     ck_assert(!is_told_doubted("f"));
     ck_assert_uint_eq(way("f"), 3);
 }
-END_TEST
 
-START_TEST(own_functions_are_doubted_by_nobody)
+TEST(own_functions_are_doubted_by_nobody)
 {
     open_three_links(all_through);
     rib_rig_add(&rig, (struct rib_facts){ .name = "f" });
@@ -134,9 +134,8 @@ START_TEST(own_functions_are_doubted_by_nobody)
     ck_assert_uint_eq(told(), 1);
     ck_assert(!is_told_doubted("f"));
 }
-END_TEST
 
-START_TEST(what_is_stale_is_told_as_long_as_it_was)
+TEST(what_is_stale_is_told_as_long_as_it_was)
 {
     open_three_links(all_through);
     come(EU, (struct rib_route){ .route_id = 1, .name = "f" });
@@ -147,9 +146,8 @@ START_TEST(what_is_stale_is_told_as_long_as_it_was)
     rib_mark_resumed(rig.rib, EU);
     ck_assert_uint_eq(told(), 0);
 }
-END_TEST
 
-START_TEST(what_is_stale_is_not_told_anew)
+TEST(what_is_stale_is_not_told_anew)
 {
     open_three_links(all_through);
     come(EU, (struct rib_route){ .route_id = 1, .name = "f" });
@@ -169,9 +167,8 @@ START_TEST(what_is_stale_is_not_told_anew)
     ck_assert_uint_eq(told(), 1);
     ck_assert_uint_eq(way("f"), 2);
 }
-END_TEST
 
-START_TEST(broken_path_is_not_replaced_by_another_broken_one)
+TEST(broken_path_is_not_replaced_by_another_broken_one)
 {
     struct rib_route longer = { .route_id = 1, .name = "f", .origin = T("sa"), .path = sa_ap };
     open_three_links(all_through);
@@ -193,10 +190,9 @@ START_TEST(broken_path_is_not_replaced_by_another_broken_one)
     ck_assert_uint_eq(told(), 1);
     ck_assert_uint_eq(way("f"), 2);
 }
-END_TEST
 
 /* Whichever came first. */
-START_TEST(better_of_those_that_are_told_as_one_is_announced)
+TEST(better_of_those_that_are_told_as_one_is_announced)
 {
     open_three_links(all_as_one);
     come(AP, (struct rib_route){ .route_id = 1, .name = "g", .origin = T("sa"), .path = sa_ap });
@@ -219,38 +215,12 @@ START_TEST(better_of_those_that_are_told_as_one_is_announced)
     ck_assert_uint_eq(way("one"), 1);
     ck_assert(!is_told_doubted("one"));
 }
-END_TEST
 
-START_TEST(who_is_on_the_way_is_told_nothing)
+TEST(who_is_on_the_way_is_told_nothing)
 {
     open_three_links(all_through);
     come(EU, (struct rib_route){ .route_id = 1, .name = "f", .origin = T("af"), .path = af_eu });
     ck_assert_uint_eq(told(), 0);
     come(AP, (struct rib_route){ .route_id = 1, .name = "g", .origin = T("sa"), .path = sa_af_ap });
     ck_assert_uint_eq(told(), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rib_transit");
-    TCase *tcase = tcase_create("rib_transit");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, what_came_over_a_doubted_link_is_told_so);
-    tcase_add_test(tcase, what_somebody_before_us_doubts_is_told_so_and_comes_last);
-    tcase_add_test(tcase, own_functions_are_doubted_by_nobody);
-    tcase_add_test(tcase, what_is_stale_is_told_as_long_as_it_was);
-    tcase_add_test(tcase, what_is_stale_is_not_told_anew);
-    tcase_add_test(tcase, broken_path_is_not_replaced_by_another_broken_one);
-    tcase_add_test(tcase, better_of_those_that_are_told_as_one_is_announced);
-    tcase_add_test(tcase, who_is_on_the_way_is_told_nothing);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

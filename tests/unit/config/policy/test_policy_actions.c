@@ -2,13 +2,13 @@
 /* test_policy_actions.c - each row of the table of actions works from the file to the compiled rule. */
 #include "policy/policy_actions.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define FILE_SIZE 512
 
@@ -46,6 +46,8 @@ tear_down(void)
     yaml_errors_destroy(&errors);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Each case is one action in the rules of one subject. */
 static int
@@ -91,7 +93,8 @@ load(int test, bool accepts)
         "p.yaml", span_from_text(text), &yaml_process_environment, &mem, &errors);
 }
 
-START_TEST(rule_has_this_action_and_no_other_if_its_subject_allows_it)
+TEST_LOOP(rule_has_this_action_and_no_other_if_its_subject_allows_it, 0,
+    POLICY_ACTION_COUNT *POLICY_SUBJECT_COUNT)
 {
     const struct policy_action_row *row = &policy_action_rows[action_of(_i)];
     load(_i, true);
@@ -113,10 +116,9 @@ START_TEST(rule_has_this_action_and_no_other_if_its_subject_allows_it)
             "%s with %s", each->key, row->key);
     }
 }
-END_TEST
 
 /* The compiled policy outlives the file, so it must not point to a text of the file. */
-START_TEST(compiler_copies_the_text_of_the_action)
+TEST_LOOP(compiler_copies_the_text_of_the_action, 0, POLICY_ACTION_COUNT *POLICY_SUBJECT_COUNT)
 {
     const struct policy_action_row *row = &policy_action_rows[action_of(_i)];
     const enum policy_direction direction = examples[action_of(_i)].direction;
@@ -136,9 +138,8 @@ START_TEST(compiler_copies_the_text_of_the_action)
         ck_assert(span_equal(*copy, *text) && copy->data != text->data);
     }
 }
-END_TEST
 
-START_TEST(rejecting_rule_may_not_have_the_action)
+TEST_LOOP(rejecting_rule_may_not_have_the_action, 0, POLICY_ACTION_COUNT *POLICY_SUBJECT_COUNT)
 {
     load(_i, false);
     ck_assert_ptr_null(loaded);
@@ -148,9 +149,8 @@ START_TEST(rejecting_rule_may_not_have_the_action)
     ck_assert_msg((strstr(message, "not allowed in a rejecting rule") != NULL) == is_allowed(_i),
         "%s", message);
 }
-END_TEST
 
-START_TEST(reference_has_a_row_for_the_action)
+TEST_LOOP(reference_has_a_row_for_the_action, 0, POLICY_ACTION_COUNT)
 {
     char start[FILE_SIZE];
     char line[FILE_SIZE];
@@ -163,27 +163,4 @@ START_TEST(reference_has_a_row_for_the_action)
     }
     (void)fclose(page);
     ck_assert_msg(found, "docs/reference/policy.md has no row that begins with %s", start);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_actions");
-    TCase *tcase = tcase_create("policy_actions");
-    const int cases = POLICY_ACTION_COUNT * POLICY_SUBJECT_COUNT;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(
-        tcase, rule_has_this_action_and_no_other_if_its_subject_allows_it, 0, cases);
-    tcase_add_loop_test(tcase, compiler_copies_the_text_of_the_action, 0, cases);
-    tcase_add_loop_test(tcase, rejecting_rule_may_not_have_the_action, 0, cases);
-    tcase_add_loop_test(tcase, reference_has_a_row_for_the_action, 0, POLICY_ACTION_COUNT);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

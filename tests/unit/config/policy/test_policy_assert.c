@@ -5,13 +5,13 @@
  */
 #include "config/policy/policy_assert.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static bool
 policy_assert_holds(const struct policy_yaml *loaded, struct wall since, struct mem *mem)
@@ -48,6 +48,8 @@ tear_down(void)
     yaml_errors_destroy(&errors);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct policy_yaml *
 loaded_from(const char *head, const char *rules, const char *assert)
@@ -204,7 +206,7 @@ static const struct assert_case {
         "never: {export: {tags: \"@secret\"}}", "holds" },
 };
 
-START_TEST(asserts_are_proved_or_broken)
+TEST_LOOP(asserts_are_proved_or_broken, 0, COUNT_OF(assert_cases))
 {
     const struct assert_case *c = &assert_cases[_i];
     struct policy_yaml *loaded = loaded_from(c->head, c->rules, c->assert);
@@ -214,7 +216,6 @@ START_TEST(asserts_are_proved_or_broken)
     ck_assert_msg(strcmp(got, c->judged) == 0, "%s: got '%s', want '%s'", c->name, got, c->judged);
     policy_yaml_free(loaded);
 }
-END_TEST
 
 static const struct fault_case {
     const char *assert;
@@ -237,7 +238,7 @@ static const struct fault_case {
     { "often: {export: {}}", "unknown key 'often' in this assert" },
 };
 
-START_TEST(asserts_that_make_no_sense_are_refused)
+TEST_LOOP(asserts_that_make_no_sense_are_refused, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     ck_assert_ptr_null(loaded_from(EXPORT, ACCEPT_ALL, c->assert));
@@ -247,9 +248,8 @@ START_TEST(asserts_that_make_no_sense_are_refused)
     }
     ck_assert_msg(found, "%s: got '%s'", c->assert, errors.list[0].message);
 }
-END_TEST
 
-START_TEST(an_assert_is_called_as_it_is_written)
+TEST(an_assert_is_called_as_it_is_written)
 {
     struct policy_yaml *loaded = loaded_from(EXPORT, ACCEPT_ALL,
         "never: {export: {tags: [ internal ], 'function': a.b }}\n  - {name: "
@@ -263,9 +263,8 @@ START_TEST(an_assert_is_called_as_it_is_written)
     ck_assert_uint_eq(loaded->asserts[1].place.line, 9);
     policy_yaml_free(loaded);
 }
-END_TEST
 
-START_TEST(long_asserts_have_their_beginning_for_a_name)
+TEST(long_asserts_have_their_beginning_for_a_name)
 {
     char assert[TEXT_SIZE_MAX - 512] = "never: {export: {tags: [";
     size_t size = strlen(assert);
@@ -279,9 +278,8 @@ START_TEST(long_asserts_have_their_beginning_for_a_name)
     ck_assert_uint_lt(loaded->asserts[0].name.size, 1025);
     policy_yaml_free(loaded);
 }
-END_TEST
 
-START_TEST(without_memory_nothing_holds)
+TEST(without_memory_nothing_holds)
 {
     struct policy_yaml *loaded =
         loaded_from(EXPORT, RULE("r", "function: a", "reject"), "never: {export: {function: a}}");
@@ -291,27 +289,4 @@ START_TEST(without_memory_nothing_holds)
     ck_assert(!policy_assert_holds(loaded, AT, &small));
     ck_assert_uint_eq(small.used, 0);
     policy_yaml_free(loaded);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_assert");
-    TCase *tcase = tcase_create("policy_assert");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, asserts_are_proved_or_broken, 0, (int)COUNT_OF(assert_cases));
-    tcase_add_loop_test(
-        tcase, asserts_that_make_no_sense_are_refused, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, an_assert_is_called_as_it_is_written);
-    tcase_add_test(tcase, long_asserts_have_their_beginning_for_a_name);
-    tcase_add_test(tcase, without_memory_nothing_holds);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -6,7 +6,6 @@
  */
 #include "policy/policy_condition.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +15,7 @@
 #include "policy/policy_include.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TEXT_SIZE 256
 #define FILE_SIZE 2048
@@ -42,6 +42,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 load(const char *text)
@@ -145,7 +147,7 @@ deciding_rule(const struct advertisement *in)
     return verdict.rule;
 }
 
-START_TEST(comparison_fits_the_attribute)
+TEST_LOOP(comparison_fits_the_attribute, 0, POLICY_CONDITION_ROW_COUNT)
 {
     const struct policy_condition_row *row = &policy_condition_rows[_i];
     const struct policy_attribute_row *attribute = row->attribute;
@@ -153,9 +155,8 @@ START_TEST(comparison_fits_the_attribute)
     ck_assert(row->comparison != POLICY_MAX_HOPS || attribute->id == POLICY_ATTRIBUTE_PATH);
     ck_assert(row->comparison != POLICY_HAS_ALL || attribute->is_list);
 }
-END_TEST
 
-START_TEST(loader_sets_this_condition_and_no_other)
+TEST_LOOP(loader_sets_this_condition_and_no_other, 0, POLICY_CONDITION_ROW_COUNT)
 {
     load_row(&policy_condition_rows[_i]);
     for (int i = 0; i < POLICY_CONDITION_ROW_COUNT; i++) {
@@ -166,17 +167,15 @@ START_TEST(loader_sets_this_condition_and_no_other)
         ck_assert_msg(is_set == (i == _i), "%s", policy_condition_name(row->id));
     }
 }
-END_TEST
 
-START_TEST(condition_decides_the_verdict)
+TEST_LOOP(condition_decides_the_verdict, 0, POLICY_CONDITION_ROW_COUNT)
 {
     load_row(&policy_condition_rows[_i]);
     ck_assert_uint_eq(deciding_rule(&loaded->tests[TEST_GOOD].in), RULE_FIRST);
     ck_assert_uint_eq(deciding_rule(&loaded->tests[TEST_BAD].in), RULE_REST);
 }
-END_TEST
 
-START_TEST(explainer_names_the_condition)
+TEST_LOOP(explainer_names_the_condition, 0, POLICY_CONDITION_ROW_COUNT)
 {
     const struct policy_condition_row *row = &policy_condition_rows[_i];
     struct policy_explanation good;
@@ -190,9 +189,8 @@ START_TEST(explainer_names_the_condition)
     ck_assert_str_eq(
         policy_condition_name(bad.steps[RULE_FIRST].failed_on), policy_condition_name(row->id));
 }
-END_TEST
 
-START_TEST(rule_shadows_its_copy_but_not_a_rule_without_the_condition)
+TEST_LOOP(rule_shadows_its_copy_but_not_a_rule_without_the_condition, 0, POLICY_CONDITION_ROW_COUNT)
 {
     struct policy_rule_view views[RULE_REST + 1];
     load_row(&policy_condition_rows[_i]);
@@ -209,9 +207,8 @@ START_TEST(rule_shadows_its_copy_but_not_a_rule_without_the_condition)
     ck_assert_uint_eq(errors.count, 1);
     ck_assert_ptr_nonnull(strstr(errors.list[0].message, "rule 'first' before it"));
 }
-END_TEST
 
-START_TEST(condition_on_the_route_limits_route_freedom)
+TEST_LOOP(condition_on_the_route_limits_route_freedom, 0, POLICY_CONDITION_ROW_COUNT)
 {
     const struct policy_condition_row *row = &policy_condition_rows[_i];
     enum policy_attribute attribute = row->attribute->id;
@@ -221,9 +218,8 @@ START_TEST(condition_on_the_route_limits_route_freedom)
     load_row(row);
     ck_assert_int_eq(policy_settings(loaded->policy)->route_freedom, want);
 }
-END_TEST
 
-START_TEST(prover_can_satisfy_and_violate_the_condition)
+TEST_LOOP(prover_can_satisfy_and_violate_the_condition, 0, POLICY_CONDITION_ROW_COUNT)
 {
     load_row(&policy_condition_rows[_i]);
     const struct policy_proof *proofs = policy_assert_prove(loaded, AT, &arena);
@@ -234,10 +230,9 @@ START_TEST(prover_can_satisfy_and_violate_the_condition)
     ck_assert_int_eq(proofs[ASSERT_NOTHING].result, PROVE_BROKEN);
     ck_assert_uint_eq(deciding_rule(&proofs[ASSERT_NOTHING].in), RULE_FIRST);
 }
-END_TEST
 
 /* Any other attribute that `set` changes needs a case in prove_require(). */
-START_TEST(rules_rewrite_only_attributes_that_the_prover_follows)
+TEST_LOOP(rules_rewrite_only_attributes_that_the_prover_follows, 0, POLICY_ATTRIBUTE_COUNT)
 {
     const struct policy_attribute_row *attribute = &policy_attributes[_i];
     char text[FILE_SIZE];
@@ -265,9 +260,8 @@ START_TEST(rules_rewrite_only_attributes_that_the_prover_follows)
                        attribute->id == POLICY_ATTRIBUTE_SCOPE;
     ck_assert_msg(text_list_equal(&before, &after) != is_followed, "%s", attribute->key);
 }
-END_TEST
 
-START_TEST(version_condition_that_always_holds_shadows_a_rule_without_one)
+TEST(version_condition_that_always_holds_shadows_a_rule_without_one)
 {
     struct policy_rule_source rules[] = { { .version = SPAN(">=0.0.0") }, { .line = 0 } };
     struct policy_rule_view views[COUNT_OF(rules)];
@@ -275,32 +269,4 @@ START_TEST(version_condition_that_always_holds_shadows_a_rule_without_one)
         ck_assert(policy_rule_view_init(&rules[i], POLICY_IMPORT, &arena, &views[i]));
     }
     ck_assert(policy_rule_includes(&views[0], &views[1], &arena));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_conditions");
-    TCase *tcase = tcase_create("policy_conditions");
-    const int rows = POLICY_CONDITION_ROW_COUNT;
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, comparison_fits_the_attribute, 0, rows);
-    tcase_add_loop_test(tcase, loader_sets_this_condition_and_no_other, 0, rows);
-    tcase_add_loop_test(tcase, condition_decides_the_verdict, 0, rows);
-    tcase_add_loop_test(tcase, explainer_names_the_condition, 0, rows);
-    tcase_add_loop_test(tcase, rule_shadows_its_copy_but_not_a_rule_without_the_condition, 0, rows);
-    tcase_add_loop_test(tcase, condition_on_the_route_limits_route_freedom, 0, rows);
-    tcase_add_loop_test(tcase, prover_can_satisfy_and_violate_the_condition, 0, rows);
-    tcase_add_loop_test(
-        tcase, rules_rewrite_only_attributes_that_the_prover_follows, 0, POLICY_ATTRIBUTE_COUNT);
-    tcase_add_test(tcase, version_condition_that_always_holds_shadows_a_rule_without_one);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,12 +5,12 @@
  */
 #include "config/policy/policy_files.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define FILES_MAX     4
 #define TEXT_SIZE_MAX 4096
@@ -42,6 +42,8 @@ tear_down(void)
     yaml_errors_destroy(&errors);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static void
 load(const char *const texts[FILES_MAX])
@@ -154,7 +156,7 @@ static const struct way_case {
         "us-eu-ap: nothing\n" },
 };
 
-START_TEST(ways_are_found_or_there_are_none)
+TEST_LOOP(ways_are_found_or_there_are_none, 0, COUNT_OF(way_cases))
 {
     const struct way_case *c = &way_cases[_i];
     struct policy_tour tour = { .network = &files.network,
@@ -165,9 +167,8 @@ START_TEST(ways_are_found_or_there_are_none)
     ck_assert(policy_network_tour(&tour, SPAN("us")));
     ck_assert_msg(strcmp(told, c->ways) == 0, "%s:\n got: %s\nwant: %s", c->name, told, c->ways);
 }
-END_TEST
 
-START_TEST(too_many_chains_are_not_all_looked_at)
+TEST(too_many_chains_are_not_all_looked_at)
 {
     struct policy_tour tour = { .network = &files.network,
         .arena = &arena,
@@ -183,7 +184,6 @@ START_TEST(too_many_chains_are_not_all_looked_at)
     }
     ck_assert_uint_eq(lines, 1);
 }
-END_TEST
 
 static const struct only_case {
     const char *only;
@@ -196,7 +196,7 @@ static const struct only_case {
     { "only: ap", AP("function: \"eu.**\""), "broken, broken" },
 };
 
-START_TEST(an_export_reaches_whom_others_pass_it_on_to)
+TEST_LOOP(an_export_reaches_whom_others_pass_it_on_to, 0, COUNT_OF(only_cases))
 {
     const struct only_case *c = &only_cases[_i];
     char us[TEXT_SIZE_MAX];
@@ -215,9 +215,8 @@ START_TEST(an_export_reaches_whom_others_pass_it_on_to)
     }
     ck_assert_str_eq(told, c->judged);
 }
-END_TEST
 
-START_TEST(who_passes_on_is_warned_of)
+TEST(who_passes_on_is_warned_of)
 {
     /* The far side of eu's other link need not be among the files. */
     load((const char *const[FILES_MAX]){ US, EU(TRANSIT) });
@@ -230,9 +229,8 @@ START_TEST(who_passes_on_is_warned_of)
     ck_assert_str_eq(errors.list[0].place.file, "us.yaml");
     ck_assert_uint_eq(errors.list[0].place.line, 6);
 }
-END_TEST
 
-START_TEST(who_passes_on_as_an_only_says_is_not)
+TEST(who_passes_on_as_an_only_says_is_not)
 {
     load((const char *const[FILES_MAX]){ US "assert:\n  - only: [eu, ap]\n", EU(TRANSIT) });
     policy_files_lint(&files, &arena, &errors);
@@ -244,9 +242,8 @@ START_TEST(who_passes_on_as_an_only_says_is_not)
     policy_files_lint(&files, &arena, &errors);
     ck_assert_uint_eq(errors.warning_count, 1);
 }
-END_TEST
 
-START_TEST(who_passes_on_only_his_own_is_not)
+TEST(who_passes_on_only_his_own_is_not)
 {
     load((const char *const[FILES_MAX]){
         US, EU("    - {id: own, action: accept}\n"), AP("function: \"**\"") });
@@ -254,17 +251,15 @@ START_TEST(who_passes_on_only_his_own_is_not)
     policy_files_lint(&files, &arena, &errors);
     ck_assert_uint_eq(errors.warning_count, before);
 }
-END_TEST
 
-START_TEST(files_of_nobody_are_left_out)
+TEST(files_of_nobody_are_left_out)
 {
     load((const char *const[FILES_MAX]){ US, "policy: x\nlinks: [us]\n" });
     ck_assert_uint_eq(files.network.member_count, 1);
 }
-END_TEST
 
 /* As many rules on each side as there are tries for, none of which can be seen at a glance to be in vain. */
-START_TEST(too_much_is_undecided)
+TEST(too_much_is_undecided)
 {
     static char texts[2][TEXT_SIZE_MAX * 64];
     for (size_t i = 0; i < 2; i++) {
@@ -286,31 +281,4 @@ START_TEST(too_much_is_undecided)
     policy_network_prove(&files.network, &chain, &arena, &passage);
     ck_assert_str_eq(policy_passing_name(passage.passing), "undecided");
     ck_assert_int_ne(passage.doubt, PROVE_SURE);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_files");
-    TCase *tcase = tcase_create("policy_files");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_set_timeout(tcase, 60);
-    tcase_add_loop_test(tcase, ways_are_found_or_there_are_none, 0, (int)COUNT_OF(way_cases));
-    tcase_add_test(tcase, too_many_chains_are_not_all_looked_at);
-    tcase_add_loop_test(
-        tcase, an_export_reaches_whom_others_pass_it_on_to, 0, (int)COUNT_OF(only_cases));
-    tcase_add_test(tcase, who_passes_on_is_warned_of);
-    tcase_add_test(tcase, who_passes_on_as_an_only_says_is_not);
-    tcase_add_test(tcase, who_passes_on_only_his_own_is_not);
-    tcase_add_test(tcase, files_of_nobody_are_left_out);
-    tcase_add_test(tcase, too_much_is_undecided);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

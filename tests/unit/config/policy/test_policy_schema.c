@@ -3,13 +3,13 @@
  * test_policy_schema.c - policies/schema.json, by which editors complete and check, has every key that the loader
  * knows, and no other.
  */
-#include <check.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml_keys.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static json_t *schema;
 
@@ -124,28 +124,11 @@ expect_shape(const struct yaml_shape *shape, const json_t *object, const char *p
     }
 }
 
-START_TEST(schema_and_loader_know_the_same_keys)
+TEST(schema_and_loader_know_the_same_keys)
 {
     json_error_t error;
     schema = json_load_file("policies/schema.json", JSON_REJECT_DUPLICATES, &error);
     ck_assert_msg(schema != NULL, "line %d: %s", error.line, error.text);
     expect_shape(&policy_yaml_file_shape, schema, "policy");
     json_decref(schema);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_schema");
-    TCase *tcase = tcase_create("policy_schema");
-
-    tcase_add_test(tcase, schema_and_loader_know_the_same_keys);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,13 +4,13 @@
  */
 #include "config/policy/policy_test.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct arena arena;
@@ -31,6 +31,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static const char rules[] =
     "policy: us-eu\n"
@@ -117,7 +119,7 @@ load(const char *test)
     return loaded;
 }
 
-START_TEST(each_expectation_counts)
+TEST_LOOP(each_expectation_counts, 0, COUNT_OF(test_cases))
 {
     const struct test_case *c = &test_cases[_i];
     struct policy_yaml *loaded = load(c->test);
@@ -138,9 +140,8 @@ START_TEST(each_expectation_counts)
     ck_assert_msg(outcome.rule == c->rule, "%s: rule %u, want %u", c->name, outcome.rule, c->rule);
     policy_yaml_free(loaded);
 }
-END_TEST
 
-START_TEST(full_memory_is_told)
+TEST(full_memory_is_told)
 {
     struct policy_yaml *loaded = load(CHARGE ", expect: {tags: [c]}");
     struct mem small;
@@ -152,7 +153,6 @@ START_TEST(full_memory_is_told)
     arena_destroy(&cramped);
     policy_yaml_free(loaded);
 }
-END_TEST
 
 static const struct example_case {
     const char *file;
@@ -161,7 +161,7 @@ static const struct example_case {
     { "policies/eu-us.yaml" },
 };
 
-START_TEST(examples_pass_their_tests_which_hit_every_rule)
+TEST_LOOP(examples_pass_their_tests_which_hit_every_rule, 0, COUNT_OF(example_cases))
 {
     const char *file = example_cases[_i].file;
     static const struct yaml_environment nothing = { .lookup = NULL };
@@ -184,25 +184,4 @@ START_TEST(examples_pass_their_tests_which_hit_every_rule)
         }
     }
     policy_yaml_free(loaded);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_test");
-    TCase *tcase = tcase_create("policy_test");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, each_expectation_counts, 0, (int)COUNT_OF(test_cases));
-    tcase_add_test(tcase, full_memory_is_told);
-    tcase_add_loop_test(
-        tcase, examples_pass_their_tests_which_hit_every_rule, 0, (int)COUNT_OF(example_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,12 +5,12 @@
  */
 #include "config/policy/policy_yaml.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MESSAGES_SIZE 8192
 
@@ -33,6 +33,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* What a user would see, all lines. */
 static void
@@ -139,7 +141,7 @@ static const char whole[] =
     "  rules:\n"
     "    - {id: all, set: {cost: 0, preference: 0}, action: accept}\n";
 
-START_TEST(every_key_reaches_the_policy)
+TEST(every_key_reaches_the_policy)
 {
     struct policy_yaml *file = loaded_clean(whole);
     ck_assert(span_is(policy_name(file->policy), "us-eu"));
@@ -169,10 +171,9 @@ START_TEST(every_key_reaches_the_policy)
     ck_assert_uint_eq(verdict.out.ttl_ns, 120 * SEC_NS);
     policy_yaml_free(file);
 }
-END_TEST
 
 /* One condition after the other is broken; each time the next rule decides. */
-START_TEST(every_condition_counts)
+TEST(every_condition_counts)
 {
     static const struct span tpu[] = { TAG("gpu"), TAG("tpu") };
     static const struct span far_path[] = { TAG("us"), TAG("af"), TAG("af") };
@@ -201,9 +202,8 @@ START_TEST(every_condition_counts)
     }
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(definitions_stand_for_their_texts)
+TEST(definitions_stand_for_their_texts)
 {
     struct policy_yaml *file =
         loaded_clean("policy: p\nlinks: [eu]\n"
@@ -231,7 +231,6 @@ START_TEST(definitions_stand_for_their_texts)
     ck_assert_int_eq(judged(file, POLICY_EXPORT, &far).action, POLICY_REJECT);
     policy_yaml_free(file);
 }
-END_TEST
 
 static void
 write_file(const char *folder, const char *name, const char *text, char *written)
@@ -243,7 +242,7 @@ write_file(const char *folder, const char *name, const char *text, char *written
     ck_assert_int_eq(fclose(out), 0);
 }
 
-START_TEST(included_rules_and_tests_stand_before_the_files_own)
+TEST(included_rules_and_tests_stand_before_the_files_own)
 {
     char folder[] = "/tmp/policy-XXXXXX";
     char first[128];
@@ -293,9 +292,8 @@ START_TEST(included_rules_and_tests_stand_before_the_files_own)
     }
     ck_assert_int_eq(remove(first) + remove(second) + remove(own) + remove(folder), 0);
 }
-END_TEST
 
-START_TEST(policy_without_rules_denies)
+TEST(policy_without_rules_denies)
 {
     struct policy_yaml *file = loaded_clean("policy: empty\nlinks: eu\nexport: {rules: []}\n");
     struct advertisement advertisement = advertised("a");
@@ -303,9 +301,8 @@ START_TEST(policy_without_rules_denies)
     ck_assert_uint_eq(judged(file, POLICY_IMPORT, &advertisement).rule, POLICY_NO_RULE);
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(taken_policy_outlives_the_file)
+TEST(taken_policy_outlives_the_file)
 {
     struct policy_yaml *file = loaded_clean(whole);
     struct policy *policy = policy_ref(file->policy);
@@ -314,7 +311,6 @@ START_TEST(taken_policy_outlives_the_file)
     policy_unref(policy);
     policy_yaml_free(NULL);
 }
-END_TEST
 
 #define HEAD "policy: p\nlinks: [eu]\nexport:\n  rules:\n"
 
@@ -605,7 +601,7 @@ expect_messages(const char *name, char *got, const char *want)
     }
 }
 
-START_TEST(all_faults_are_said_at_their_place)
+TEST_LOOP(all_faults_are_said_at_their_place, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     struct policy_yaml *file = loaded(c->text);
@@ -617,19 +613,17 @@ START_TEST(all_faults_are_said_at_their_place)
     ck_assert_msg((errors.error_count == 0) == c->loads, "%s", c->name);
     policy_yaml_free(file);
 }
-END_TEST
 
 /* Errors of a file that was loaded before into the same list are not this file's. */
-START_TEST(errors_of_another_file_do_not_count)
+TEST(errors_of_another_file_do_not_count)
 {
     ck_assert_ptr_null(loaded("policy: p\n"));
     struct policy_yaml *file = loaded("policy: p\nlinks: eu\n");
     ck_assert_ptr_nonnull(file);
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(full_memory_is_an_error)
+TEST(full_memory_is_an_error)
 {
     struct mem small;
     mem_init(&small, 1024);
@@ -640,14 +634,12 @@ START_TEST(full_memory_is_an_error)
     ck_assert_uint_eq(small.used, 0);
     ck_assert_ptr_nonnull(strstr(errors.list[0].message, "memory"));
 }
-END_TEST
 
-START_TEST(file_that_is_not_there_is_an_error)
+TEST(file_that_is_not_there_is_an_error)
 {
     ck_assert_ptr_null(policy_yaml_load_file("policies/none.yaml", &environment, &mem, &errors));
     ck_assert_uint_eq(errors.error_count, 1);
 }
-END_TEST
 
 static const struct example_case {
     const char *file;
@@ -658,7 +650,7 @@ static const struct example_case {
     { "policies/eu-us.yaml", "eu", "us" },
 };
 
-START_TEST(examples_do_what_they_say)
+TEST_LOOP(examples_do_what_they_say, 0, COUNT_OF(example_cases))
 {
     const struct example_case *c = &example_cases[_i];
     struct policy_yaml *file = policy_yaml_load_file(c->file, &environment, &mem, &errors);
@@ -693,32 +685,4 @@ START_TEST(examples_do_what_they_say)
     advertisement.tags.count = 0;
     ck_assert_int_eq(judged(file, POLICY_EXPORT, &advertisement).action, POLICY_REJECT);
     policy_yaml_free(file);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_yaml");
-    TCase *tcase = tcase_create("policy_yaml");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, every_key_reaches_the_policy);
-    tcase_add_test(tcase, every_condition_counts);
-    tcase_add_test(tcase, definitions_stand_for_their_texts);
-    tcase_add_test(tcase, included_rules_and_tests_stand_before_the_files_own);
-    tcase_add_test(tcase, policy_without_rules_denies);
-    tcase_add_test(tcase, taken_policy_outlives_the_file);
-    tcase_add_loop_test(tcase, all_faults_are_said_at_their_place, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, errors_of_another_file_do_not_count);
-    tcase_add_test(tcase, full_memory_is_an_error);
-    tcase_add_test(tcase, file_that_is_not_there_is_an_error);
-    tcase_add_loop_test(tcase, examples_do_what_they_say, 0, (int)COUNT_OF(example_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

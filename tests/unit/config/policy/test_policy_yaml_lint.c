@@ -2,12 +2,12 @@
 /*
  * test_policy_yaml_lint.c - what is hardly meant is said, and what may well be meant is not.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MESSAGES_SIZE 8192
 #define HEAD          "policy: p\nlinks: [eu]\nimport:\n  rules:\n"
@@ -252,25 +252,22 @@ expect_lint(const char *head, const struct lint_case *c)
     ck_assert_uint_eq(mem.used, 0);
 }
 
-START_TEST(what_is_hardly_meant_is_said_and_nothing_else)
+TEST_LOOP(what_is_hardly_meant_is_said_and_nothing_else, 0, COUNT_OF(lint_cases))
 {
     expect_lint(HEAD, &lint_cases[_i]);
 }
-END_TEST
 
-START_TEST(exports_have_transit_and_one_name_for_one_service)
+TEST_LOOP(exports_have_transit_and_one_name_for_one_service, 0, COUNT_OF(export_cases))
 {
     expect_lint(EXPORT_HEAD, &export_cases[_i]);
 }
-END_TEST
 
-START_TEST(who_knows_its_federation_knows_others)
+TEST(who_knows_its_federation_knows_others)
 {
     expect_lint(OF_US, &case_of_us);
 }
-END_TEST
 
-START_TEST(full_memory_is_said)
+TEST(full_memory_is_said)
 {
     static struct yaml_errors errors;
     struct mem mem;
@@ -286,26 +283,4 @@ START_TEST(full_memory_is_said)
     ck_assert_uint_eq(small.used, 0);
     policy_yaml_free(loaded);
     yaml_errors_destroy(&errors);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_yaml_lint");
-    TCase *tcase = tcase_create("policy_yaml_lint");
-
-    tcase_add_loop_test(
-        tcase, what_is_hardly_meant_is_said_and_nothing_else, 0, (int)COUNT_OF(lint_cases));
-    tcase_add_loop_test(
-        tcase, exports_have_transit_and_one_name_for_one_service, 0, (int)COUNT_OF(export_cases));
-    tcase_add_test(tcase, who_knows_its_federation_knows_others);
-    tcase_add_test(tcase, full_memory_is_said);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,12 +2,12 @@
 /* test_policy_yaml_renames.c - rules that could make one name are found by its ends, and no others are looked at. */
 #include "config/policy/policy_yaml_renames.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MANY      10000u
 #define TEXT_SIZE 128u
@@ -28,6 +28,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* A rule that makes names by `template`; "" keeps them. */
 static void
@@ -63,7 +65,7 @@ static const struct {
     { "us.a.y", false, "0 2 5 6 7 8 10" },
 };
 
-START_TEST(those_that_could_make_one_name_are_found_in_order)
+TEST(those_that_could_make_one_name_are_found_in_order)
 {
     struct policy_rule_view views[COUNT_OF(views_of)];
     struct policy_renames renames;
@@ -83,11 +85,10 @@ START_TEST(those_that_could_make_one_name_are_found_in_order)
             "%u: got %s, want %s", i, found, views_of[i].found);
     }
 }
-END_TEST
 
 static const char *const forms[] = { "us.svc%u.{x}", "{x}.svc%u", "us.{x}.svc%u.eu", "svc%u" };
 
-START_TEST(of_ten_thousand_few_are_looked_at)
+TEST_LOOP(of_ten_thousand_few_are_looked_at, 0, COUNT_OF(forms))
 {
     struct policy_rule_view *views = arena_take(&arena, MANY * sizeof(*views));
     struct policy_renames renames;
@@ -104,22 +105,4 @@ START_TEST(of_ten_thousand_few_are_looked_at)
     }
     /* Each itself. */
     ck_assert_msg(found == MANY, "%s: %u", forms[_i], found);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_yaml_renames");
-    TCase *tcase = tcase_create("policy_yaml_renames");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, those_that_could_make_one_name_are_found_in_order);
-    tcase_add_loop_test(tcase, of_ten_thousand_few_are_looked_at, 0, (int)COUNT_OF(forms));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

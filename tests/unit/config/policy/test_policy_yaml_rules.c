@@ -3,13 +3,13 @@
  * test_policy_yaml_rules.c - the keys of a policy file about times, transit, names in common, limits, federations
  * and the guard of a reload: what they become, and what is said where they make no sense.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 #define HEAD   "policy: p\nlinks: [eu]\n"
@@ -36,6 +36,8 @@ tear_down(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static struct policy_yaml *
 loaded(const char *text)
@@ -69,7 +71,7 @@ later(uint64_t delay_ns)
     return wall_after(AT, delay_ns);
 }
 
-START_TEST(a_rule_is_valid_within_its_times)
+TEST(a_rule_is_valid_within_its_times)
 {
     struct policy_yaml *file = loaded_clean(
         EXPORT "    - {id: a, match: {function: a}, valid: {from: 2026-12-01, until: "
@@ -87,9 +89,8 @@ START_TEST(a_rule_is_valid_within_its_times)
     ck_assert(span_is(judged(file, POLICY_EXPORT, &a, later(31 * day_ns)).rule_id, "c"));
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(what_passes_through_needs_transit)
+TEST(what_passes_through_needs_transit)
 {
     static const struct span path[] = { { (const uint8_t *)"ap", 2 },
         { (const uint8_t *)"us", 2 } };
@@ -105,9 +106,8 @@ START_TEST(what_passes_through_needs_transit)
     ck_assert(span_is(judged(file, POLICY_EXPORT, &advertisement, AT).rule_id, "through"));
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(rewrites_reach_the_policy)
+TEST(rewrites_reach_the_policy)
 {
     struct policy_yaml *file = loaded_clean(EXPORT
         "    - id: a\n"
@@ -125,9 +125,8 @@ START_TEST(rewrites_reach_the_policy)
     ck_assert(span_is(verdict.out.scope, "global"));
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(limits_reach_the_policy)
+TEST(limits_reach_the_policy)
 {
     struct policy_yaml *file = loaded_clean(EXPORT
         "    - id: a\n"
@@ -172,9 +171,8 @@ START_TEST(limits_reach_the_policy)
     ck_assert_str_eq(policy_report_name(policy_settings(file->policy)->report), "names");
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(settings_have_defaults)
+TEST(settings_have_defaults)
 {
     struct policy_yaml *file = loaded_clean(HEAD "import: {limits: {functions: {max: 5}}}\n");
     const struct policy_table_limit *table = policy_settings(file->policy)->import_limits.table;
@@ -189,9 +187,8 @@ START_TEST(settings_have_defaults)
     ck_assert_uint_eq(file->link_federation_places[0].line, 0);
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(federations_and_the_guard_reach_the_policy)
+TEST(federations_and_the_guard_reach_the_policy)
 {
     struct policy_yaml *file = loaded_clean("policy: p\nfederation: us\nlinks: [eu-a, ap]\n"
                                             "link_federations: {eu-a: eu}\n"
@@ -207,9 +204,8 @@ START_TEST(federations_and_the_guard_reach_the_policy)
     ck_assert_uint_eq(policy_settings(file->policy)->withdraw_max_percent, 0);
     policy_yaml_free(file);
 }
-END_TEST
 
-START_TEST(a_test_asks_about_its_moment_and_expects_a_scope)
+TEST(a_test_asks_about_its_moment_and_expects_a_scope)
 {
     struct policy_yaml *file = loaded_clean(EXPORT
         "    - {id: a, valid: {from: 2027-01-01}, set: {scope: local}, action: accept}\n"
@@ -231,7 +227,6 @@ START_TEST(a_test_asks_about_its_moment_and_expects_a_scope)
     }
     policy_yaml_free(file);
 }
-END_TEST
 
 #define ALL_LIMITS "(allowed: rate, burst, in_flight, timeout, args, result)\n"
 #define UNITS      "(allowed: ns, us, ms, s, m, h, d)\n"
@@ -402,16 +397,15 @@ static const struct fault_case {
         "action: accept\n" },
 };
 
-START_TEST(what_makes_no_sense_is_said_at_its_place)
+TEST_LOOP(what_makes_no_sense_is_said_at_its_place, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     struct policy_yaml *file = loaded(c->text);
     yaml_support_expect(&errors, c->name, c->messages);
     ck_assert_ptr_null(file);
 }
-END_TEST
 
-START_TEST(captures_of_ids_may_be_used)
+TEST(captures_of_ids_may_be_used)
 {
     policy_yaml_free(loaded_clean(
         EXPORT "    - id: a\n"
@@ -421,9 +415,8 @@ START_TEST(captures_of_ids_may_be_used)
                "    - {id: b, match: {function_id: \"{y**}\"}, set: {function_id: "
                "\"us.{y}\"}, action: accept}\n"));
 }
-END_TEST
 
-START_TEST(included_files_have_no_settings)
+TEST(included_files_have_no_settings)
 {
     char folder[] = "/tmp/policy-XXXXXX";
     char path[64];
@@ -445,32 +438,4 @@ START_TEST(included_files_have_no_settings)
         path, path);
     yaml_support_expect(&errors, "included", want);
     ck_assert_int_eq(remove(path) + remove(folder), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_yaml_rules");
-    TCase *tcase = tcase_create("policy_yaml_rules");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_rule_is_valid_within_its_times);
-    tcase_add_test(tcase, what_passes_through_needs_transit);
-    tcase_add_test(tcase, rewrites_reach_the_policy);
-    tcase_add_test(tcase, limits_reach_the_policy);
-    tcase_add_test(tcase, settings_have_defaults);
-    tcase_add_test(tcase, federations_and_the_guard_reach_the_policy);
-    tcase_add_test(tcase, a_test_asks_about_its_moment_and_expects_a_scope);
-    tcase_add_loop_test(
-        tcase, what_makes_no_sense_is_said_at_its_place, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, captures_of_ids_may_be_used);
-    tcase_add_test(tcase, included_files_have_no_settings);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

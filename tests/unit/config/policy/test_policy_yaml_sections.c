@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_policy_yaml_sections.c - the keys of topics and services reach the verdicts that a bridge asks for. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "config/policy/policy_file.h"
 #include "tests/support/at.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define HEAD "policy: p\nlinks: eu\n"
 
@@ -49,6 +49,8 @@ tear_down(void)
     ck_assert_uint_eq(policy_files_sweep(&files), 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static struct policy_file *
 load(const char *text)
 {
@@ -90,7 +92,7 @@ static const struct {
     { POLICY_SERVICES, POLICY_EXPORT, "db.shop", "default", NULL, false },
 };
 
-START_TEST(a_compacted_file_judges_names)
+TEST_LOOP(a_compacted_file_judges_names, 0, COUNT_OF(verdicts))
 {
     struct policy_file *file = load(sections);
     struct policy_verdict verdict;
@@ -106,9 +108,8 @@ START_TEST(a_compacted_file_judges_names)
                   : span_is(verdict.out.identity.name, verdicts[_i].becomes));
     ck_assert_int_eq(verdict.replies, verdicts[_i].replies);
 }
-END_TEST
 
-START_TEST(a_policy_without_rules_for_them_has_no_sections)
+TEST(a_policy_without_rules_for_them_has_no_sections)
 {
     const struct policy *policy = load(HEAD
         "export: {rules: [{id: all, action: accept}]}\ntopics:\n  export:\n    rules:\nservices:\n")
@@ -122,7 +123,6 @@ START_TEST(a_policy_without_rules_for_them_has_no_sections)
         POLICY_EVALUATED);
     ck_assert_int_eq(verdict.action, POLICY_REJECT);
 }
-END_TEST
 
 static const char hub[] = HEAD
     "topics:\n"
@@ -147,7 +147,7 @@ static const struct {
     { { "us", "x" }, "not-x", { false, false, false } },
 };
 
-START_TEST(topic_passes_in_transit_only_by_a_rule_for_its_path)
+TEST_LOOP(topic_passes_in_transit_only_by_a_rule_for_its_path, 0, COUNT_OF(routes))
 {
     const struct policy *topics = policy_section(load(hub)->loaded->policy, POLICY_TOPICS);
     struct span items[3];
@@ -168,9 +168,8 @@ START_TEST(topic_passes_in_transit_only_by_a_rule_for_its_path)
     ck_assert(policy_settings(topics)->passes_through);
     ck_assert(span_is(policy_rule_origin_header(topics, 0), "from"));
 }
-END_TEST
 
-START_TEST(limits_and_periods_are_kept)
+TEST(limits_and_periods_are_kept)
 {
     const struct policy *policy = load(sections)->loaded->policy;
     const struct policy *topics = policy_section(policy, POLICY_TOPICS);
@@ -181,7 +180,6 @@ START_TEST(limits_and_periods_are_kept)
     ck_assert_int_lt(policy_period(topics, AT).until.ns, INT64_MAX);
     ck_assert_int_eq(policy_period(policy, AT).until.ns, policy_period(topics, AT).until.ns);
 }
-END_TEST
 
 /* By export rule and enum policy_topic_side. */
 static const char *const subscriptions[][2][2] = {
@@ -192,7 +190,7 @@ static const char *const subscriptions[][2][2] = {
     { { "#" }, { "#" } },
 };
 
-START_TEST(patterns_widen_to_subscriptions)
+TEST_LOOP(patterns_widen_to_subscriptions, 0, 2 * (int)COUNT_OF(subscriptions))
 {
     const struct policy *topics = policy_section(load(sections)->loaded->policy, POLICY_TOPICS);
     const char *const *wanted = subscriptions[_i / 2][_i % 2];
@@ -204,36 +202,12 @@ START_TEST(patterns_widen_to_subscriptions)
         ck_assert_msg(span_is(got.items[i], wanted[i]), "%.*s", SPAN_ARGS(got.items[i]));
     }
 }
-END_TEST
 
-START_TEST(the_hash_of_the_rules_covers_both_sections)
+TEST(the_hash_of_the_rules_covers_both_sections)
 {
     uint64_t none = load(HEAD)->rules_hash;
     uint64_t topics = load(HEAD "topics: {export: {rules: [{id: a, action: accept}]}}")->rules_hash;
     uint64_t services =
         load(HEAD "services: {export: {rules: [{id: a, action: accept}]}}")->rules_hash;
     ck_assert(none != topics && none != services && topics != services);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("policy_yaml_sections");
-    TCase *tcase = tcase_create("policy_yaml_sections");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, a_compacted_file_judges_names, 0, (int)COUNT_OF(verdicts));
-    tcase_add_test(tcase, a_policy_without_rules_for_them_has_no_sections);
-    tcase_add_loop_test(
-        tcase, topic_passes_in_transit_only_by_a_rule_for_its_path, 0, (int)COUNT_OF(routes));
-    tcase_add_test(tcase, limits_and_periods_are_kept);
-    tcase_add_loop_test(
-        tcase, patterns_widen_to_subscriptions, 0, 2 * (int)COUNT_OF(subscriptions));
-    tcase_add_test(tcase, the_hash_of_the_rules_covers_both_sections);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

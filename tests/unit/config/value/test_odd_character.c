@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_odd_character.c - slips are found, and names in any script are not. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "config/value/odd_character.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const char *
 odd_kind_name(enum odd_kind kind)
@@ -88,7 +88,7 @@ static const struct odd_case {
     { "a mistake behind what may be meant", "vаult\u200b", ODD_INVISIBLE, 0x200b, 6, 0 },
 };
 
-START_TEST(first_odd_character_is_found)
+TEST_LOOP(first_odd_character_is_found, 0, COUNT_OF(cases))
 {
     const struct odd_case *c = &cases[_i];
     struct odd_character odd = odd_character_find(span_from_text(c->text));
@@ -97,9 +97,8 @@ START_TEST(first_odd_character_is_found)
         "%s: got %s U+%04X at %u like '%c'", c->name, odd_kind_name(odd.kind), odd.code_point,
         odd.position, odd.looks_like);
 }
-END_TEST
 
-START_TEST(each_kind_has_a_name_and_a_case)
+TEST(each_kind_has_a_name_and_a_case)
 {
     bool seen[ODD_STRAIGHT_QUOTES + 1] = { false };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
@@ -112,31 +111,12 @@ START_TEST(each_kind_has_a_name_and_a_case)
             kind >= ODD_INVISIBLE && kind <= ODD_PUNCTUATION);
     }
 }
-END_TEST
 
-START_TEST(what_nothing_is_seen_of_is_known)
+TEST(what_nothing_is_seen_of_is_known)
 {
     ck_assert(odd_is_unseen(0xa0));
     ck_assert(odd_is_unseen(0x200b));
     ck_assert(!odd_is_unseen(' '));
     ck_assert(!odd_is_unseen(0xe9));
     ck_assert(!odd_is_unseen(0x201c));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("odd_character");
-    TCase *tcase = tcase_create("odd_character");
-    tcase_add_loop_test(tcase, first_odd_character_is_found, 0, (int)COUNT_OF(cases));
-    tcase_add_test(tcase, each_kind_has_a_name_and_a_case);
-    tcase_add_test(tcase, what_nothing_is_seen_of_is_known);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

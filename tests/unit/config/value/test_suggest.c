@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_suggest.c - what is near, what is not, and which of several is nearest. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/value/suggest.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* 64 letters: one more than is compared letter by letter. */
 #define LONG "abcdefghabcdefghabcdefghabcdefghabcdefghabcdefghabcdefghabcdefgh"
@@ -42,7 +42,7 @@ static const struct suggest_case {
     { "long, other beginning", LONG, { "x" LONG }, NULL },
 };
 
-START_TEST(nearest_name_is_suggested)
+TEST_LOOP(nearest_name_is_suggested, 0, COUNT_OF(cases))
 {
     const struct suggest_case *c = &cases[_i];
     struct suggest suggest;
@@ -53,20 +53,4 @@ START_TEST(nearest_name_is_suggested)
     const char *got = suggest.best == NULL ? "(none)" : suggest.best;
     const char *want = c->best == NULL ? "(none)" : c->best;
     ck_assert_msg(strcmp(got, want) == 0, "%s: got %s, want %s", c->name, got, want);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("suggest");
-    TCase *tcase = tcase_create("suggest");
-    tcase_add_loop_test(tcase, nearest_name_is_suggested, 0, (int)COUNT_OF(cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

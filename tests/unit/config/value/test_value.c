@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_value.c - every reader with what it takes and refuses, and the words for each refusal. */
-#include <check.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include "base/instant.h"
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/value_names.h"
 
 #define LABEL_63 "a23456789-b23456789-c23456789-d23456789-e23456789-f23456789-g23"
@@ -95,7 +95,7 @@ read_quantity(enum value_kind kind, const char *text, uint64_t *value)
     return kind == VALUE_SIZE ? value_read_size(text, value) : value_read_duration(text, value);
 }
 
-START_TEST(quantity_is_exact_or_refused)
+TEST_LOOP(quantity_is_exact_or_refused, 0, COUNT_OF(quantity_cases))
 {
     const struct quantity_case *c = &quantity_cases[_i];
     uint64_t untouched = 4711;
@@ -106,9 +106,8 @@ START_TEST(quantity_is_exact_or_refused)
     uint64_t want = result == VALUE_OK ? c->value : untouched;
     ck_assert_msg(value == want, "%s: got %" PRIu64 ", want %" PRIu64, c->name, value, want);
 }
-END_TEST
 
-START_TEST(written_quantity_reads_the_same)
+TEST(written_quantity_reads_the_same)
 {
     static const uint64_t values[] = { 0, 1, 999, 1000, 1024, 1500 * MS_NS, 60 * SEC_NS,
         90 * SEC_NS, 86400 * SEC_NS, 1048576, 3000000, UINT64_C(1) << 40, INT64_MAX };
@@ -123,7 +122,6 @@ START_TEST(written_quantity_reads_the_same)
             written.text, got, want);
     }
 }
-END_TEST
 
 static const struct write_case {
     enum value_kind kind;
@@ -141,12 +139,11 @@ static const struct write_case {
     { VALUE_SIZE, 1001, "1001B" },
 };
 
-START_TEST(quantity_is_written_in_its_largest_unit)
+TEST_LOOP(quantity_is_written_in_its_largest_unit, 0, COUNT_OF(write_cases))
 {
     const struct write_case *c = &write_cases[_i];
     ck_assert_str_eq(value_write(c->kind, c->value).text, c->text);
 }
-END_TEST
 
 static const struct boolean_case {
     const char *text;
@@ -163,7 +160,7 @@ static const struct boolean_case {
     { "", VALUE_MALFORMED, false },
 };
 
-START_TEST(boolean_has_two_words)
+TEST_LOOP(boolean_has_two_words, 0, COUNT_OF(boolean_cases))
 {
     const struct boolean_case *c = &boolean_cases[_i];
     bool value = !c->value;
@@ -172,7 +169,6 @@ START_TEST(boolean_has_two_words)
         value_result_name(c->result));
     ck_assert(value == (result == VALUE_OK ? c->value : !c->value));
 }
-END_TEST
 
 static const struct rate_case {
     const char *text;
@@ -193,7 +189,7 @@ static const struct rate_case {
     { "99999999999999999999/s", VALUE_TOO_LARGE, 0, 0 },
 };
 
-START_TEST(rate_is_a_count_and_a_period)
+TEST_LOOP(rate_is_a_count_and_a_period, 0, COUNT_OF(rate_cases))
 {
     const struct rate_case *c = &rate_cases[_i];
     struct rate rate = { 0 };
@@ -203,9 +199,8 @@ START_TEST(rate_is_a_count_and_a_period)
     ck_assert_uint_eq(rate.count, c->count);
     ck_assert_uint_eq(rate.period_ns, c->period_ns);
 }
-END_TEST
 
-START_TEST(written_rate_reads_the_same)
+TEST(written_rate_reads_the_same)
 {
     for (size_t i = 0; i < COUNT_OF(rate_cases); i++) {
         const struct rate_case *c = &rate_cases[i];
@@ -215,7 +210,6 @@ START_TEST(written_rate_reads_the_same)
         }
     }
 }
-END_TEST
 
 static const struct percent_case {
     const char *text;
@@ -236,7 +230,7 @@ static const struct percent_case {
     { "%", VALUE_MALFORMED, 0 },
 };
 
-START_TEST(percentage_is_whole_and_at_most_a_hundred)
+TEST_LOOP(percentage_is_whole_and_at_most_a_hundred, 0, COUNT_OF(percent_cases))
 {
     const struct percent_case *c = &percent_cases[_i];
     uint32_t percent = 4711;
@@ -245,7 +239,6 @@ START_TEST(percentage_is_whole_and_at_most_a_hundred)
         value_result_name(c->result));
     ck_assert_uint_eq(percent, result == VALUE_OK ? c->percent : 4711);
 }
-END_TEST
 
 static const struct address_case {
     const char *name;
@@ -294,7 +287,7 @@ static const struct address_case {
     { "text after the port", "a:80/", VALUE_BAD_PORT, "", 0, false },
 };
 
-START_TEST(address_is_host_and_port)
+TEST_LOOP(address_is_host_and_port, 0, COUNT_OF(address_cases))
 {
     const struct address_case *c = &address_cases[_i];
     struct value_address address = { .host = "" };
@@ -305,7 +298,6 @@ START_TEST(address_is_host_and_port)
     ck_assert_uint_eq(address.port, c->port);
     ck_assert(address.is_ipv6 == c->is_ipv6);
 }
-END_TEST
 
 static const struct url_case {
     const char *text;
@@ -333,7 +325,7 @@ static const struct url_case {
     { "ws://::1:9101", VALUE_NO_BRACKETS, false, "" },
 };
 
-START_TEST(url_is_scheme_host_and_port)
+TEST_LOOP(url_is_scheme_host_and_port, 0, COUNT_OF(url_cases))
 {
     const struct url_case *c = &url_cases[_i];
     struct value_url url = { .text = NULL };
@@ -344,7 +336,6 @@ START_TEST(url_is_scheme_host_and_port)
     ck_assert(url.secure == c->secure);
     ck_assert_str_eq(url.address.host, c->host);
 }
-END_TEST
 
 #define A_60 "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
@@ -436,16 +427,15 @@ static const struct explain_case {
         "(allowed: true, false)" },
 };
 
-START_TEST(refusal_says_what_to_write)
+TEST_LOOP(refusal_says_what_to_write, 0, COUNT_OF(explain_cases))
 {
     const struct explain_case *c = &explain_cases[_i];
     struct value_words words = value_explain(c->kind, c->result, c->text);
     ck_assert_str_eq(words.message, c->message);
     ck_assert_str_eq(words.hint, c->hint);
 }
-END_TEST
 
-START_TEST(every_refusal_fits_its_words)
+TEST(every_refusal_fits_its_words)
 {
     char digits[300];
     memset(digits, '9', sizeof(digits));
@@ -459,9 +449,8 @@ START_TEST(every_refusal_fits_its_words)
         }
     }
 }
-END_TEST
 
-START_TEST(quote_cuts_between_characters)
+TEST(quote_cuts_between_characters)
 {
     ck_assert_str_eq(value_quote("").text, "''");
     ck_assert_str_eq(value_quote(A_60 "abcd").text, "'" A_60 "abcd'");
@@ -469,9 +458,8 @@ START_TEST(quote_cuts_between_characters)
     ck_assert_str_eq(value_quote(A_60 "abc\xc3\xa9").text, "'" A_60 "abc'...");
     ck_assert_str_eq(value_quote("caf\xe9").text, "'caf'...");
 }
-END_TEST
 
-START_TEST(every_result_has_a_name)
+TEST(every_result_has_a_name)
 {
     for (int a = VALUE_OK; a <= VALUE_NOT_BARE; a++) {
         ck_assert_str_ne(value_result_name((enum value_result)a), "unknown");
@@ -480,34 +468,4 @@ START_TEST(every_result_has_a_name)
                 value_result_name((enum value_result)a), value_result_name((enum value_result)b));
         }
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("value");
-    TCase *tcase = tcase_create("value");
-    tcase_add_loop_test(tcase, quantity_is_exact_or_refused, 0, (int)COUNT_OF(quantity_cases));
-    tcase_add_test(tcase, written_quantity_reads_the_same);
-    tcase_add_loop_test(
-        tcase, quantity_is_written_in_its_largest_unit, 0, (int)COUNT_OF(write_cases));
-    tcase_add_loop_test(tcase, boolean_has_two_words, 0, (int)COUNT_OF(boolean_cases));
-    tcase_add_loop_test(tcase, rate_is_a_count_and_a_period, 0, (int)COUNT_OF(rate_cases));
-    tcase_add_test(tcase, written_rate_reads_the_same);
-    tcase_add_loop_test(
-        tcase, percentage_is_whole_and_at_most_a_hundred, 0, (int)COUNT_OF(percent_cases));
-    tcase_add_loop_test(tcase, address_is_host_and_port, 0, (int)COUNT_OF(address_cases));
-    tcase_add_loop_test(tcase, url_is_scheme_host_and_port, 0, (int)COUNT_OF(url_cases));
-    tcase_add_loop_test(tcase, refusal_says_what_to_write, 0, (int)COUNT_OF(explain_cases));
-    tcase_add_test(tcase, every_refusal_fits_its_words);
-    tcase_add_test(tcase, quote_cuts_between_characters);
-    tcase_add_test(tcase, every_result_has_a_name);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

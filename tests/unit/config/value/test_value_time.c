@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_value_time.c - times: what is read of them, what is refused and why, and that they are written back. */
-#include <check.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/value/value.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/value_names.h"
 
 #define SECONDS(seconds_) (INT64_C(seconds_) * (int64_t)SEC_NS)
@@ -67,7 +67,7 @@ static const struct time_case {
     { "an offset of minute 60", "2026-12-01T08:00:00-01:60", VALUE_BAD_CLOCK, 0 },
 };
 
-START_TEST(time_is_exact_or_refused)
+TEST_LOOP(time_is_exact_or_refused, 0, COUNT_OF(time_cases))
 {
     const struct time_case *c = &time_cases[_i];
     struct wall time = { .ns = -4711 };
@@ -77,9 +77,8 @@ START_TEST(time_is_exact_or_refused)
         value_result_name(c->result));
     ck_assert_msg(time.ns == want, "%s: got %" PRId64 ", want %" PRId64, c->name, time.ns, want);
 }
-END_TEST
 
-START_TEST(written_time_reads_the_same)
+TEST(written_time_reads_the_same)
 {
     static const int64_t some[] = { 0, 1, SECONDS(1) - 1, SECONDS(951782400),
         SECONDS(1796083200) + 500000000, SECONDS(4107542399), SECONDS(9214646400) - 1 };
@@ -90,10 +89,9 @@ START_TEST(written_time_reads_the_same)
             "%s: got %" PRId64, written.text, time.ns);
     }
 }
-END_TEST
 
 /* Each day of 291 years, one after the other. */
-START_TEST(no_day_is_left_out)
+TEST(no_day_is_left_out)
 {
     char before[40] = "";
     for (int64_t day = 0; day < SECONDS(9214646400) / SECONDS(86400); day++) {
@@ -105,33 +103,12 @@ START_TEST(no_day_is_left_out)
         memcpy(before, written.text, sizeof(written.text));
     }
 }
-END_TEST
 
-START_TEST(time_is_written_in_utc)
+TEST(time_is_written_in_utc)
 {
     ck_assert_str_eq(value_write_time((struct wall){ .ns = 0 }).text, "1970-01-01T00:00:00Z");
     ck_assert_str_eq(value_write_time((struct wall){ .ns = SECONDS(1796083200) + 50 }).text,
         "2026-12-01T00:00:00.00000005Z");
     ck_assert_str_eq(
         value_write_time((struct wall){ .ns = SECONDS(4107542399) }).text, "2100-02-28T23:59:59Z");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("value_time");
-    TCase *tcase = tcase_create("value_time");
-
-    tcase_add_loop_test(tcase, time_is_exact_or_refused, 0, (int)COUNT_OF(time_cases));
-    tcase_add_test(tcase, written_time_reads_the_same);
-    tcase_add_test(tcase, no_day_is_left_out);
-    tcase_add_test(tcase, time_is_written_in_utc);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml.c - what becomes a tree, where its nodes are, and what is said about all the rest. */
-#include <check.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -23,6 +23,8 @@ stop(void)
 {
     yaml_errors_destroy(&errors);
 }
+
+TEST_FIXTURE(start, stop)
 
 static const struct yaml_environment nothing = { .lookup = NULL };
 
@@ -45,7 +47,7 @@ expect_node(const struct yaml_node *node, enum yaml_kind kind, uint32_t line, ui
         yaml_path(node).text, (int)node->kind, node->line, node->column, (int)kind, line, column);
 }
 
-START_TEST(every_node_knows_its_place)
+TEST(every_node_knows_its_place)
 {
     struct yaml_doc *doc = load("# first\n"
                                 "node:\n"
@@ -79,9 +81,8 @@ START_TEST(every_node_knows_its_place)
     ck_assert_str_eq(yaml_doc_name(doc), "t.yaml");
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(nodes_are_linked_in_order)
+TEST(nodes_are_linked_in_order)
 {
     struct yaml_doc *doc = load("{b: 1, a: [x, y, z]}");
     const struct yaml_node *root = yaml_doc_root(doc);
@@ -104,9 +105,8 @@ START_TEST(nodes_are_linked_in_order)
     }
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(nothing_is_found_where_nothing_is)
+TEST(nothing_is_found_where_nothing_is)
 {
     struct yaml_doc *doc = load("{a: [x]}");
     const struct yaml_node *root = yaml_doc_root(doc);
@@ -119,7 +119,6 @@ START_TEST(nothing_is_found_where_nothing_is)
     ck_assert_ptr_null(yaml_item(NULL, 0));
     yaml_doc_free(doc);
 }
-END_TEST
 
 static const struct scalar_case {
     const char *name;
@@ -149,7 +148,7 @@ static const struct scalar_case {
     { "dollar sign", "a: $$x", "$x", false, false },
 };
 
-START_TEST(scalar_keeps_its_text)
+TEST_LOOP(scalar_keeps_its_text, 0, COUNT_OF(scalar_cases))
 {
     const struct scalar_case *c = &scalar_cases[_i];
     struct yaml_doc *doc = load(c->text);
@@ -161,25 +160,22 @@ START_TEST(scalar_keeps_its_text)
     ck_assert_msg(node->no_value == c->no_value, "%s: no_value %d", c->name, node->no_value);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(key_is_never_replaced)
+TEST(key_is_never_replaced)
 {
     struct yaml_doc *doc = load("${HOST}: x\n$: y\n");
     ck_assert_ptr_nonnull(yaml_find(yaml_doc_root(doc), "${HOST}"));
     ck_assert_ptr_nonnull(yaml_find(yaml_doc_root(doc), "$"));
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(byte_order_mark_moves_no_column)
+TEST(byte_order_mark_moves_no_column)
 {
     struct yaml_doc *doc = load("\xef\xbb\xbf"
                                 "a: x");
     expect_node(yaml_find(yaml_doc_root(doc), "a"), YAML_SCALAR, 1, 4);
     yaml_doc_free(doc);
 }
-END_TEST
 
 static const struct utf16_case {
     const char *name;
@@ -190,7 +186,7 @@ static const struct utf16_case {
     { "big end first", { (const uint8_t *)"\xfe\xff\0{\0a\0:\0 \0\xe9\xd8\x34\xdd\x1e\0}", 18 } },
 };
 
-START_TEST(utf16_is_read)
+TEST_LOOP(utf16_is_read, 0, COUNT_OF(utf16_cases))
 {
     const struct utf16_case *c = &utf16_cases[_i];
     struct yaml_doc *doc = yaml_load_text("t.yaml", c->text, NULL, &errors);
@@ -198,9 +194,8 @@ START_TEST(utf16_is_read)
     ck_assert_str_eq(yaml_find(yaml_doc_root(doc), "a")->text, "\u00e9\U0001d11e");
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(half_characters_of_utf16_are_replaced)
+TEST(half_characters_of_utf16_are_replaced)
 {
     const struct span halves = { (const uint8_t *)"\xff\xfe\x34\xd8x\0\x1e\xdd\x34\xd8z", 11 };
     struct yaml_doc *doc = yaml_load_text("t.yaml", halves, NULL, &errors);
@@ -208,7 +203,6 @@ START_TEST(half_characters_of_utf16_are_replaced)
     ck_assert_str_eq(yaml_doc_root(doc)->text, "\ufffdx\ufffd\ufffd\ufffd");
     yaml_doc_free(doc);
 }
-END_TEST
 
 #define LOOK  "check the indentation, and look for a quote or bracket that is not closed\n"
 #define QUOTE "if this is part of a text, put the text in quotes; otherwise check the indentation\n"
@@ -309,7 +303,7 @@ static const struct bad_case {
         "${NEITHER:-default}\n" },
 };
 
-START_TEST(every_fault_has_its_place)
+TEST_LOOP(every_fault_has_its_place, 0, COUNT_OF(bad_cases))
 {
     const struct bad_case *c = &bad_cases[_i];
     struct yaml_doc *doc = yaml_support_load(c->text, &errors);
@@ -317,9 +311,8 @@ START_TEST(every_fault_has_its_place)
     ck_assert_msg((doc != NULL) == c->loaded, "%s: loaded %d", c->name, doc != NULL);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(faulty_nodes_are_marked)
+TEST(faulty_nodes_are_marked)
 {
     struct yaml_doc *doc =
         yaml_support_load("a: 1\nb: *x\na: 2\n[c]: 3\nd: ${NONE}\ne: x\n", &errors);
@@ -332,7 +325,6 @@ START_TEST(faulty_nodes_are_marked)
     ck_assert_str_eq(yaml_find(yaml_doc_root(doc), "a")->text, "1");
     yaml_doc_free(doc);
 }
-END_TEST
 
 /* `count` times `part`, with `head` before and `tail` after; to be freed. */
 static char *
@@ -377,7 +369,7 @@ static const struct limit_case {
         "t.yaml: the file is too large; 8MiB are allowed\n" },
 };
 
-START_TEST(limits_are_exact)
+TEST_LOOP(limits_are_exact, 0, COUNT_OF(limit_cases))
 {
     const struct limit_case *c = &limit_cases[_i];
     char *text = repeat(c->head, c->part, c->count, c->tail);
@@ -386,7 +378,6 @@ START_TEST(limits_are_exact)
     yaml_doc_free(doc);
     free(text);
 }
-END_TEST
 
 /* A variable of 60 KiB, used in every scalar. */
 static const char *
@@ -396,7 +387,7 @@ lookup_long(void *host, const char *name)
     return host;
 }
 
-START_TEST(memory_has_a_cap)
+TEST(memory_has_a_cap)
 {
     char *value = repeat("", "x", 60000, "");
     char *text = repeat("[", "'${X}',", 5000, "]");
@@ -407,9 +398,8 @@ START_TEST(memory_has_a_cap)
     free(text);
     free(value);
 }
-END_TEST
 
-START_TEST(file_is_loaded)
+TEST(file_is_loaded)
 {
     char path[] = "/tmp/test_yaml_XXXXXX";
     int file = mkstemp(path);
@@ -426,9 +416,8 @@ START_TEST(file_is_loaded)
     yaml_doc_free(doc);
     ck_assert_int_eq(unlink(path), 0);
 }
-END_TEST
 
-START_TEST(file_that_cannot_be_read_says_why)
+TEST(file_that_cannot_be_read_says_why)
 {
     ck_assert_ptr_null(yaml_load_file("/nowhere/node.yaml", &nothing, &errors));
     ck_assert_ptr_null(yaml_load_file("/", &nothing, &errors));
@@ -436,17 +425,15 @@ START_TEST(file_that_cannot_be_read_says_why)
         "/: the file cannot be read: Is a directory\n"
         "/nowhere/node.yaml: the file cannot be read: No such file or directory\n");
 }
-END_TEST
 
-START_TEST(endless_file_is_too_large)
+TEST(endless_file_is_too_large)
 {
     ck_assert_ptr_null(yaml_load_file("/dev/zero", &nothing, &errors));
     yaml_support_expect(
         &errors, "/dev/zero", "/dev/zero: the file is too large; 8MiB are allowed\n");
 }
-END_TEST
 
-START_TEST(process_environment_is_that_of_the_process)
+TEST(process_environment_is_that_of_the_process)
 {
     const struct yaml_environment *environment = &yaml_process_environment;
     const char *path = getenv("PATH");
@@ -455,9 +442,8 @@ START_TEST(process_environment_is_that_of_the_process)
     ck_assert_str_eq(got, path);
     ck_assert_ptr_null(environment->lookup(environment->host, "NO_SUCH_VARIABLE_AT_ALL"));
 }
-END_TEST
 
-START_TEST(path_names_a_node)
+TEST(path_names_a_node)
 {
     struct yaml_doc *doc = load("federation: {bridges: [{cluster_id: eu}, {allowed: [x, y]}]}");
     const struct yaml_node *root = yaml_doc_root(doc);
@@ -470,9 +456,8 @@ START_TEST(path_names_a_node)
     ck_assert_str_eq(yaml_path(yaml_item(allowed, 1)).text, "federation.bridges[1].allowed[1]");
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(long_path_loses_its_beginning)
+TEST(long_path_loses_its_beginning)
 {
     char *text = repeat("", "{abcdefghij: ", 40, "x}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}}");
     struct yaml_doc *doc = load(text);
@@ -486,9 +471,8 @@ START_TEST(long_path_loses_its_beginning)
     yaml_doc_free(doc);
     free(text);
 }
-END_TEST
 
-START_TEST(kind_has_words)
+TEST(kind_has_words)
 {
     struct yaml_doc *doc = load("[x, ~, [], {}]");
     static const char *const words[] = { "a text", "no value", "a list", "a mapping" };
@@ -497,46 +481,8 @@ START_TEST(kind_has_words)
     }
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(freeing_nothing_is_allowed)
+TEST(freeing_nothing_is_allowed)
 {
     yaml_doc_free(NULL);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml");
-    TCase *tcase = tcase_create("yaml");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, every_node_knows_its_place);
-    tcase_add_test(tcase, nodes_are_linked_in_order);
-    tcase_add_test(tcase, nothing_is_found_where_nothing_is);
-    tcase_add_loop_test(tcase, scalar_keeps_its_text, 0, (int)COUNT_OF(scalar_cases));
-    tcase_add_test(tcase, key_is_never_replaced);
-    tcase_add_test(tcase, byte_order_mark_moves_no_column);
-    tcase_add_loop_test(tcase, utf16_is_read, 0, (int)COUNT_OF(utf16_cases));
-    tcase_add_test(tcase, half_characters_of_utf16_are_replaced);
-    tcase_add_loop_test(tcase, every_fault_has_its_place, 0, (int)COUNT_OF(bad_cases));
-    tcase_add_test(tcase, faulty_nodes_are_marked);
-    tcase_add_loop_test(tcase, limits_are_exact, 0, (int)COUNT_OF(limit_cases));
-    tcase_add_test(tcase, memory_has_a_cap);
-    tcase_add_test(tcase, file_is_loaded);
-    tcase_add_test(tcase, file_that_cannot_be_read_says_why);
-    tcase_add_test(tcase, endless_file_is_too_large);
-    tcase_add_test(tcase, process_environment_is_that_of_the_process);
-    tcase_add_test(tcase, path_names_a_node);
-    tcase_add_test(tcase, long_path_loses_its_beginning);
-    tcase_add_test(tcase, kind_has_words);
-    tcase_add_test(tcase, freeing_nothing_is_allowed);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml_errors.c - what is kept, in which order it is printed, and that it is safe to print. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -21,20 +21,21 @@ stop(void)
     yaml_errors_destroy(&errors);
 }
 
+TEST_FIXTURE(start, stop)
+
 static struct yaml_place
 place(const char *file, uint32_t line, uint32_t column)
 {
     return (struct yaml_place){ .file = file, .line = line, .column = column };
 }
 
-START_TEST(nothing_wrong_prints_nothing)
+TEST(nothing_wrong_prints_nothing)
 {
     yaml_support_expect(&errors, "empty", "");
     ck_assert_uint_eq(errors.error_count, 0);
 }
-END_TEST
 
-START_TEST(entry_has_its_parts)
+TEST(entry_has_its_parts)
 {
     yaml_errors_add(&errors, YAML_WARNING, place("a.yaml", 3, 5), "rule %d never matches", 7);
     yaml_errors_hint(&errors, "did you mean '%s'? ", "x");
@@ -52,9 +53,8 @@ START_TEST(entry_has_its_parts)
     yaml_support_expect(&errors, "warning",
         "a.yaml:3:5: warning: rule 7 never matches; did you mean 'x'? (allowed: x)\n");
 }
-END_TEST
 
-START_TEST(entries_are_printed_by_place_then_arrival)
+TEST(entries_are_printed_by_place_then_arrival)
 {
     yaml_errors_add(&errors, YAML_ERROR, place("b.yaml", 1, 1), "sixth");
     yaml_errors_add(&errors, YAML_ERROR, place("a.yaml", 10, 1), "fifth");
@@ -70,9 +70,8 @@ START_TEST(entries_are_printed_by_place_then_arrival)
         "a.yaml:10:1: fifth\n"
         "b.yaml:1:1: sixth\n");
 }
-END_TEST
 
-START_TEST(hint_without_entry_is_ignored)
+TEST(hint_without_entry_is_ignored)
 {
     yaml_errors_hint(&errors, "nobody");
     yaml_errors_add(&errors, YAML_ERROR, place("a.yaml", 1, 1), "one");
@@ -80,7 +79,6 @@ START_TEST(hint_without_entry_is_ignored)
     yaml_errors_hint(&errors, "after sorting");
     yaml_support_expect(&errors, "no hint", "a.yaml:1:1: one\n");
 }
-END_TEST
 
 static void
 fill(enum yaml_severity severity, uint32_t count)
@@ -90,7 +88,7 @@ fill(enum yaml_severity severity, uint32_t count)
     }
 }
 
-START_TEST(entries_above_the_cap_are_counted)
+TEST(entries_above_the_cap_are_counted)
 {
     fill(YAML_ERROR, YAML_ERRORS_MAX + 23);
     yaml_errors_hint(&errors, "for an entry that was not kept");
@@ -102,9 +100,8 @@ START_TEST(entries_above_the_cap_are_counted)
     ck_assert_ptr_nonnull(strstr(printed, "a.yaml:100:1: entry 99\n... and 23 more\n"));
     free(printed);
 }
-END_TEST
 
-START_TEST(error_takes_the_place_of_the_newest_warning)
+TEST(error_takes_the_place_of_the_newest_warning)
 {
     fill(YAML_WARNING, YAML_ERRORS_MAX);
     yaml_errors_add(&errors, YAML_ERROR, place("a.yaml", 500, 1), "the error");
@@ -120,7 +117,6 @@ START_TEST(error_takes_the_place_of_the_newest_warning)
         printed, ":99:1: warning: entry 98\na.yaml:500:1: the error; its hint\n... and 2 more\n"));
     free(printed);
 }
-END_TEST
 
 static const struct safe_case {
     const char *name;
@@ -140,7 +136,7 @@ static const struct safe_case {
     { "cut character", "\xe2\x82", "\\xe2\\x82" },
 };
 
-START_TEST(text_is_safe_to_print)
+TEST_LOOP(text_is_safe_to_print, 0, COUNT_OF(safe_cases))
 {
     const struct safe_case *c = &safe_cases[_i];
     yaml_errors_add(&errors, YAML_ERROR, place(c->text, 1, 1), "%s", c->text);
@@ -150,9 +146,8 @@ START_TEST(text_is_safe_to_print)
     ck_assert_str_eq(errors.list[0].place.file, c->safe);
     ck_assert_str_eq(errors.list[0].hint, c->safe);
 }
-END_TEST
 
-START_TEST(long_text_is_cut)
+TEST(long_text_is_cut)
 {
     char text[4 * YAML_ERROR_TEXT_SIZE_MAX];
     memset(text, 'a', sizeof(text));
@@ -166,28 +161,4 @@ START_TEST(long_text_is_cut)
         ck_assert_uint_eq(strlen(texts[i]), YAML_ERROR_TEXT_SIZE_MAX);
         ck_assert_str_eq(&texts[i][YAML_ERROR_TEXT_SIZE_MAX - 4], "a...");
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml_errors");
-    TCase *tcase = tcase_create("yaml_errors");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, nothing_wrong_prints_nothing);
-    tcase_add_test(tcase, entry_has_its_parts);
-    tcase_add_test(tcase, entries_are_printed_by_place_then_arrival);
-    tcase_add_test(tcase, hint_without_entry_is_ignored);
-    tcase_add_test(tcase, entries_above_the_cap_are_counted);
-    tcase_add_test(tcase, error_takes_the_place_of_the_newest_warning);
-    tcase_add_loop_test(tcase, text_is_safe_to_print, 0, (int)COUNT_OF(safe_cases));
-    tcase_add_test(tcase, long_text_is_cut);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

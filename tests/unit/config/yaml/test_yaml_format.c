@@ -4,12 +4,12 @@
  */
 #include "config/yaml/yaml_format.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "config/policy/policy_yaml.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct buf out;
@@ -30,6 +30,8 @@ tear_down(void)
     buf_destroy(&out);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 #define LONG "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 
@@ -71,7 +73,7 @@ static const struct form_case {
         "\n" },
 };
 
-START_TEST(what_says_the_same_is_written_alike)
+TEST_LOOP(what_says_the_same_is_written_alike, 0, COUNT_OF(form_cases))
 {
     const struct form_case *c = &form_cases[_i];
     bool formatted = policy_format("p.yaml", span_from_text(c->text), &out, &errors);
@@ -79,9 +81,8 @@ START_TEST(what_says_the_same_is_written_alike)
     ck_assert_msg(span_is(buf_span(&out), c->form), "%s: got\n%.*swant\n%s", c->name,
         SPAN_ARGS(buf_span(&out)), c->form);
 }
-END_TEST
 
-START_TEST(what_does_not_fit_is_an_error)
+TEST(what_does_not_fit_is_an_error)
 {
     struct buf small;
     buf_init(&small, &mem, 4);
@@ -91,7 +92,6 @@ START_TEST(what_does_not_fit_is_an_error)
     ck_assert_uint_eq(errors.error_count, 2);
     buf_destroy(&small);
 }
-END_TEST
 
 static const struct comment_case {
     const char *name;
@@ -116,7 +116,7 @@ static const struct comment_case {
     { "an empty text", "", 0, 0 },
 };
 
-START_TEST(every_comment_is_found)
+TEST_LOOP(every_comment_is_found, 0, COUNT_OF(comment_cases))
 {
     const struct comment_case *c = &comment_cases[_i];
     struct yaml_comments found = yaml_find_comments(span_from_text(c->text));
@@ -124,9 +124,8 @@ START_TEST(every_comment_is_found)
         "%s: got %zu in line %u, want %zu in line %u", c->name, found.count, found.line, c->count,
         c->line);
 }
-END_TEST
 
-START_TEST(comments_of_utf16_are_found)
+TEST(comments_of_utf16_are_found)
 {
     const struct span text = { (const uint8_t *)"\xff\xfe"
                                                 "a\0:\0 \0b\0\n\0#\0c\0",
@@ -134,25 +133,4 @@ START_TEST(comments_of_utf16_are_found)
     struct yaml_comments found = yaml_find_comments(text);
     ck_assert_uint_eq(found.count, 1);
     ck_assert_uint_eq(found.line, 2);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml_format");
-    TCase *tcase = tcase_create("yaml_format");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_loop_test(tcase, what_says_the_same_is_written_alike, 0, (int)COUNT_OF(form_cases));
-    tcase_add_test(tcase, what_does_not_fit_is_an_error);
-    tcase_add_loop_test(tcase, every_comment_is_found, 0, (int)COUNT_OF(comment_cases));
-    tcase_add_test(tcase, comments_of_utf16_are_found);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

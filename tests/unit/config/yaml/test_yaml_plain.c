@@ -2,11 +2,11 @@
 /* test_yaml_plain.c - what YAML 1.1 and 1.2 find by its form. */
 #include "config/yaml/yaml_format.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const char *const others[] = { "", "~", "null", "NULL", "true", "False", "yes", "No", "on",
     "OFF", "y", "N", "0", "010", "-7", "+7", "1_000", "1.10", "3.", ".5", "1e3", "1.5E-3", "0x1F",
@@ -16,30 +16,12 @@ static const char *const texts[] = { "norway", "none", "yesterday", "2.1.0", "12
     "64MiB", "0xyz", "1e", "e3", "eu-1", "2026-12", "2026-12-010", "20261-12-01", "a", "+a",
     "caf\xc3\xa9", "-", "1-2" };
 
-START_TEST(other_types_are_found_by_their_form)
+TEST_LOOP(other_types_are_found_by_their_form, 0, COUNT_OF(others))
 {
     ck_assert_msg(!yaml_is_text_when_plain(span_from_text(others[_i])), "%s", others[_i]);
 }
-END_TEST
 
-START_TEST(texts_are_texts)
+TEST_LOOP(texts_are_texts, 0, COUNT_OF(texts))
 {
     ck_assert_msg(yaml_is_text_when_plain(span_from_text(texts[_i])), "%s", texts[_i]);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml_plain");
-    TCase *tcase = tcase_create("yaml_plain");
-    tcase_add_loop_test(tcase, other_types_are_found_by_their_form, 0, (int)COUNT_OF(others));
-    tcase_add_loop_test(tcase, texts_are_texts, 0, (int)COUNT_OF(texts));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml_read.c - every reader and every kind of key: what is read, and each refusal word by word. */
-#include <check.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_shapes.h"
 #include "tests/support/yaml_support.h"
 
@@ -24,6 +24,8 @@ stop(void)
 {
     yaml_errors_destroy(&errors);
 }
+
+TEST_FIXTURE(start, stop)
 
 static struct yaml_doc *
 read_sample(const char *text)
@@ -52,7 +54,7 @@ read_sample(const char *text)
     "  - {cluster_id: ap, limits: {burst: 1}}\n"                                                   \
     "anything: [1, {x: y}]\n"
 
-START_TEST(every_type_of_key_is_read)
+TEST(every_type_of_key_is_read)
 {
     struct yaml_doc *doc = read_sample(WHOLE);
     yaml_support_expect(&errors, "whole", "");
@@ -82,9 +84,8 @@ START_TEST(every_type_of_key_is_read)
     ck_assert_ptr_eq(sample.anything, yaml_find(sample.yaml, "anything"));
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(every_number_is_read)
+TEST(every_number_is_read)
 {
     struct yaml_doc *doc = read_sample(WHOLE);
     ck_assert_ptr_eq(sample.limits.yaml, yaml_find(sample.yaml, "limits"));
@@ -99,9 +100,8 @@ START_TEST(every_number_is_read)
     ck_assert_int_eq(sample.limits.until.ns, INT64_C(1796083200) * (int64_t)SEC_NS);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(groups_are_read_with_what_is_in_them)
+TEST(groups_are_read_with_what_is_in_them)
 {
     struct yaml_doc *doc = read_sample(WHOLE);
     ck_assert_uint_eq(sample.bridge_count, 2);
@@ -119,9 +119,8 @@ START_TEST(groups_are_read_with_what_is_in_them)
     ck_assert_uint_eq(sample.bridges[1].limits.timeout_ns, 5 * SEC_NS);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(keys_that_are_not_there_have_their_defaults)
+TEST(keys_that_are_not_there_have_their_defaults)
 {
     struct yaml_doc *doc = read_sample("{cluster_id: us, listen: 'ws://a:1'}");
     yaml_support_expect(&errors, "defaults", "");
@@ -145,9 +144,8 @@ START_TEST(keys_that_are_not_there_have_their_defaults)
     ck_assert_uint_eq(sample.limits.size, 0);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(refused_value_leaves_the_default)
+TEST(refused_value_leaves_the_default)
 {
     struct yaml_doc *doc =
         read_sample("{cluster_id: us, listen: x, mode: no, tags: [a, []], limits: {burst: 0}}");
@@ -158,9 +156,8 @@ START_TEST(refused_value_leaves_the_default)
     ck_assert_uint_eq(sample.limits.burst, 10);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(empty_list_is_a_list)
+TEST(empty_list_is_a_list)
 {
     struct yaml_doc *doc = read_sample(
         "{cluster_id: us, listen: 'ws://a:1', tags: [], function: [], rename: {}, bridges: []}");
@@ -171,7 +168,6 @@ START_TEST(empty_list_is_a_list)
     ck_assert_uint_eq(sample.bridge_count, 0);
     yaml_doc_free(doc);
 }
-END_TEST
 
 #define ALL_KEYS                                                                                   \
     "(allowed: cluster_id, reason, listen, admin, accept, mode, tags, function, connect, rename, " \
@@ -323,15 +319,14 @@ static const struct bad_case {
         "or [ in quotes\n" },
 };
 
-START_TEST(every_refusal_says_what_is_allowed)
+TEST_LOOP(every_refusal_says_what_is_allowed, 0, COUNT_OF(bad_cases))
 {
     const struct bad_case *c = &bad_cases[_i];
     yaml_doc_free(read_sample(c->text));
     yaml_support_expect(&errors, c->name, c->want);
 }
-END_TEST
 
-START_TEST(many_faults_are_counted)
+TEST(many_faults_are_counted)
 {
     char text[8192] = GIVEN;
     for (size_t size = strlen(text), i = 0; i < 150; i++) {
@@ -342,7 +337,6 @@ START_TEST(many_faults_are_counted)
     ck_assert_uint_eq(errors.count, YAML_ERRORS_MAX);
     ck_assert_uint_eq(errors.more, 50);
 }
-END_TEST
 
 /* ---- The readers of single values, as a loader without a table would call them ---- */
 
@@ -354,7 +348,7 @@ load_list(const char *text)
     return doc;
 }
 
-START_TEST(single_values_are_read)
+TEST(single_values_are_read)
 {
     struct yaml_doc *doc =
         load_list("[x, 'true', '7', \"1.5s\", 4KiB, 5/h, 'a:1', 'wss://b:2', open]");
@@ -395,9 +389,8 @@ START_TEST(single_values_are_read)
     ck_assert_int_eq(choice, SAMPLE_OPEN);
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(refused_single_value_is_not_touched)
+TEST(refused_single_value_is_not_touched)
 {
     struct yaml_doc *doc = load_list("[[], x, 7, 7s, 7KiB]");
     const struct yaml_node *root = yaml_doc_root(doc);
@@ -430,9 +423,8 @@ START_TEST(refused_single_value_is_not_touched)
         "t.yaml:1:16: [4]: '7KiB' is out of range (allowed: 8B to 9B)\n");
     yaml_doc_free(doc);
 }
-END_TEST
 
-START_TEST(loader_can_say_more_at_a_value)
+TEST(loader_can_say_more_at_a_value)
 {
     struct yaml_doc *doc = read_sample(GIVEN "tags: [a, b, a]\n");
     const struct yaml_node *tags = yaml_find(sample.yaml, "tags");
@@ -440,31 +432,4 @@ START_TEST(loader_can_say_more_at_a_value)
         "tag '%s' is given twice", sample.tags[2]);
     yaml_support_expect(&errors, "more", "t.yaml:3:14: warning: tag 'a' is given twice\n");
     yaml_doc_free(doc);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml_read");
-    TCase *tcase = tcase_create("yaml_read");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, every_type_of_key_is_read);
-    tcase_add_test(tcase, every_number_is_read);
-    tcase_add_test(tcase, groups_are_read_with_what_is_in_them);
-    tcase_add_test(tcase, keys_that_are_not_there_have_their_defaults);
-    tcase_add_test(tcase, refused_value_leaves_the_default);
-    tcase_add_test(tcase, empty_list_is_a_list);
-    tcase_add_loop_test(tcase, every_refusal_says_what_is_allowed, 0, (int)COUNT_OF(bad_cases));
-    tcase_add_test(tcase, many_faults_are_counted);
-    tcase_add_test(tcase, single_values_are_read);
-    tcase_add_test(tcase, refused_single_value_is_not_touched);
-    tcase_add_test(tcase, loader_can_say_more_at_a_value);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

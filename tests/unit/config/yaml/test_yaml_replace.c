@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml_replace.c - variables in scalars. The environment is that of yaml_support.h. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "config/yaml/yaml_load.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 static struct yaml_errors errors;
@@ -28,6 +28,8 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
     yaml_errors_destroy(&errors);
 }
+
+TEST_FIXTURE(start, stop)
 
 static bool
 replace(const char *text)
@@ -59,7 +61,7 @@ static const struct good_case {
     { "brace after the variable", "${PORT}}", "9443}" },
 };
 
-START_TEST(variables_are_replaced)
+TEST_LOOP(variables_are_replaced, 0, COUNT_OF(good_cases))
 {
     const struct good_case *c = &good_cases[_i];
     bool good = replace(c->text);
@@ -68,7 +70,6 @@ START_TEST(variables_are_replaced)
     ck_assert_msg(span_is(buf_span(&out), c->want), "%s: got %.*s, want %s", c->name,
         SPAN_ARGS(buf_span(&out)), c->want);
 }
-END_TEST
 
 #define NAME_32 "ABCDEFGHIJKLMNOPQRSTUVWXYZ012345"
 
@@ -113,15 +114,14 @@ static const struct bad_case {
         "dollar sign\n" },
 };
 
-START_TEST(each_fault_is_reported)
+TEST_LOOP(each_fault_is_reported, 0, COUNT_OF(bad_cases))
 {
     const struct bad_case *c = &bad_cases[_i];
     ck_assert_msg(!replace(c->text), "%s", c->name);
     yaml_support_expect(&errors, c->name, c->want);
 }
-END_TEST
 
-START_TEST(without_environment_everything_is_undefined)
+TEST(without_environment_everything_is_undefined)
 {
     struct yaml_environment nothing = { .lookup = NULL };
     struct yaml_place place = { .file = "t.yaml", .line = 1, .column = 1 };
@@ -129,32 +129,11 @@ START_TEST(without_environment_everything_is_undefined)
     ck_assert(yaml_replace_variables(SPAN("${PATH:-x}"), &nothing, place, &errors, &out));
     ck_assert(span_is(buf_span(&out), "x"));
 }
-END_TEST
 
-START_TEST(long_value_overflows_its_cap)
+TEST(long_value_overflows_its_cap)
 {
     buf_destroy(&out);
     buf_init(&out, &mem, 11);
     ck_assert(replace("${HOST}"));
     ck_assert(out.overflowed);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml_replace");
-    TCase *tcase = tcase_create("yaml_replace");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, variables_are_replaced, 0, (int)COUNT_OF(good_cases));
-    tcase_add_loop_test(tcase, each_fault_is_reported, 0, (int)COUNT_OF(bad_cases));
-    tcase_add_test(tcase, without_environment_everything_is_undefined);
-    tcase_add_test(tcase, long_value_overflows_its_cap);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

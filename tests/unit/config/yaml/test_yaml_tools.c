@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_yaml_tools.c - YAML and JSON as tools write them: aliases, merge keys, surrogate pairs, empty keys. */
-#include <check.h>
-
 #include "config/yaml/yaml_format.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/yaml_support.h"
 
 #define TEN(x_)  "[" x_ "," x_ "," x_ "," x_ "," x_ "," x_ "," x_ "," x_ "," x_ "," x_ "]\n"
@@ -43,7 +42,7 @@ static const struct {
     { "depth", "a: &a " DEEP("x") "b: " DEEP("*a"), NULL, "expand to too much" },
 };
 
-START_TEST(generated_files_are_read_or_refused)
+TEST_LOOP(generated_files_are_read_or_refused, 0, COUNT_OF(cases))
 {
     static struct yaml_errors errors;
     static const char *const may_be_empty[] = { "list.empty", NULL };
@@ -67,19 +66,4 @@ START_TEST(generated_files_are_read_or_refused)
     buf_destroy(&line);
     yaml_doc_free(doc);
     yaml_errors_destroy(&errors);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("yaml_tools");
-    TCase *tcase = tcase_create("all");
-    tcase_add_loop_test(tcase, generated_files_are_read_or_refused, 0, COUNT_OF(cases));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_json_read.c - reading a scanned document: texts, numbers, wanted members. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/json/json_scan.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct json_tape tape;
@@ -26,6 +26,8 @@ stop(void)
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(start, stop)
 
 static struct json_doc
 scan_ok(struct span text)
@@ -65,7 +67,7 @@ static const struct text_case {
 #undef TEXT
 };
 
-START_TEST(text_is_decoded)
+TEST_LOOP(text_is_decoded, 0, COUNT_OF(text_cases))
 {
     const struct text_case *c = &text_cases[_i];
     struct json_doc doc = scan_ok(span_from_text(c->json));
@@ -74,9 +76,8 @@ START_TEST(text_is_decoded)
     ck_assert_msg(span_equal(got, c->want), "%s: got %.*s", c->name, SPAN_ARGS(got));
     ck_assert_msg(json_text_is(&doc, 0, c->want), "%s: is not itself", c->name);
 }
-END_TEST
 
-START_TEST(text_differs_from_all_but_itself)
+TEST(text_differs_from_all_but_itself)
 {
     struct json_doc doc = scan_ok(SPAN("[\"gpu\",\"g\\u0070u\",\"\\ud83d\\ude00\",1]"));
     static const char *const others[] = { "", "g", "gp", "gpux", "gpv", "Gpu" };
@@ -88,9 +89,8 @@ START_TEST(text_differs_from_all_but_itself)
     ck_assert(!json_text_is(&doc, 3, SPAN("\xf0\x9f\x98")));
     ck_assert(!json_text_is(&doc, 4, SPAN("1")));
 }
-END_TEST
 
-START_TEST(text_borrows_what_has_no_escape)
+TEST(text_borrows_what_has_no_escape)
 {
     struct span text = SPAN("\"plain\"");
     struct json_doc doc = scan_ok(text);
@@ -98,15 +98,13 @@ START_TEST(text_borrows_what_has_no_escape)
     ck_assert_ptr_eq(json_read_text(&doc, 0, &arena).data, &text.data[1]);
     ck_assert_uint_eq(mem.used, used);
 }
-END_TEST
 
-START_TEST(decoding_without_memory_is_null)
+TEST(decoding_without_memory_is_null)
 {
     struct json_doc doc = scan_ok(SPAN("\"a\\n\""));
     mem.cap = mem.used;
     ck_assert_ptr_null(json_read_text(&doc, 0, &arena).data);
 }
-END_TEST
 
 static const struct number_case {
     const char *json;
@@ -158,7 +156,7 @@ static const struct number_case {
     { "[1]", false, 0, false, 0 },
 };
 
-START_TEST(numbers_are_exact)
+TEST_LOOP(numbers_are_exact, 0, COUNT_OF(number_cases))
 {
     const struct number_case *c = &number_cases[_i];
     struct json_doc doc = scan_ok(span_from_text(c->json));
@@ -172,9 +170,8 @@ START_TEST(numbers_are_exact)
         c->json, (long long)integer);
     ck_assert_msg(is_time == c->is_time && ns == want_ns, "%s: %lld ns", c->json, (long long)ns);
 }
-END_TEST
 
-START_TEST(numbers_beyond_a_double_are_known)
+TEST(numbers_beyond_a_double_are_known)
 {
     static const struct {
         const char *text;
@@ -205,9 +202,8 @@ START_TEST(numbers_beyond_a_double_are_known)
     ck_assert(json_number_is_too_large(span_from_text(digits)));
     ck_assert(!json_number_is_too_large(span_from_text(&digits[1])));
 }
-END_TEST
 
-START_TEST(pick_finds_wanted_members)
+TEST(pick_finds_wanted_members)
 {
     struct json_doc doc =
         scan_ok(SPAN("[{\"x\":[{\"b\":0}],\"a\":1,\"\\u0062\":{\"c\":2},\"y\":null,\"y\":null}]"));
@@ -224,9 +220,8 @@ START_TEST(pick_finds_wanted_members)
     ck_assert(span_is(json_raw(&doc, b), "{\"c\":2}"));
     ck_assert_uint_eq(c, 0);
 }
-END_TEST
 
-START_TEST(pick_wants_an_object)
+TEST(pick_wants_an_object)
 {
     struct json_doc doc = scan_ok(SPAN("[1]"));
     uint32_t a = 99;
@@ -235,9 +230,8 @@ START_TEST(pick_wants_an_object)
     ck_assert_uint_eq(a, 0);
     ck_assert_int_eq(json_pick(&doc, 1, wants, 1, NULL), JSON_PICK_NOT_OBJECT);
 }
-END_TEST
 
-START_TEST(pick_refuses_a_wanted_key_twice)
+TEST(pick_refuses_a_wanted_key_twice)
 {
     struct json_doc doc = scan_ok(SPAN("{\"a\":1,\"role\":2,\"\\u0072ole\":3}"));
     uint32_t role = 0;
@@ -246,35 +240,4 @@ START_TEST(pick_refuses_a_wanted_key_twice)
     ck_assert_int_eq(json_pick(&doc, 0, wants, 1, &which), JSON_PICK_DUPLICATE);
     ck_assert(span_is(which, "role"));
     ck_assert_int_eq(json_pick(&doc, 0, wants, 1, NULL), JSON_PICK_DUPLICATE);
-}
-END_TEST
-
-static TCase *
-read_tests(void)
-{
-    TCase *tcase = tcase_create("read");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, text_is_decoded, 0, (int)COUNT_OF(text_cases));
-    tcase_add_test(tcase, text_differs_from_all_but_itself);
-    tcase_add_test(tcase, text_borrows_what_has_no_escape);
-    tcase_add_test(tcase, decoding_without_memory_is_null);
-    tcase_add_loop_test(tcase, numbers_are_exact, 0, (int)COUNT_OF(number_cases));
-    tcase_add_test(tcase, numbers_beyond_a_double_are_known);
-    tcase_add_test(tcase, pick_finds_wanted_members);
-    tcase_add_test(tcase, pick_wants_an_object);
-    tcase_add_test(tcase, pick_refuses_a_wanted_key_twice);
-    return tcase;
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("json_read");
-    suite_add_tcase(suite, read_tests());
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

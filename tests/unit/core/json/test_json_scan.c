@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_json_scan.c - what is JSON and what is not, and the tokens of what is. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/json/json_scan.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct json_tape tape;
@@ -23,6 +23,8 @@ stop(void)
     json_tape_destroy(&tape);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(start, stop)
 
 /* A copy at the end of its allocation, so that sanitizers see every read behind it. */
 static struct span
@@ -88,7 +90,7 @@ static const char *const accepted[] = {
     "\"\xf0\x90\x80\x80\xf4\x8f\xbf\xbf\"",
 };
 
-START_TEST(json_is_accepted)
+TEST_LOOP(json_is_accepted, 0, COUNT_OF(accepted))
 {
     struct span text = tight_copy(span_from_text(accepted[_i]));
     struct json_doc doc = scan_ok(text);
@@ -96,10 +98,9 @@ START_TEST(json_is_accepted)
     ck_assert_uint_eq(doc.tokens[0].after, doc.count);
     free_copy(text);
 }
-END_TEST
 
 /* Every beginning of a document that is not a number is no document. */
-START_TEST(cut_documents_are_refused)
+TEST_LOOP(cut_documents_are_refused, 0, 4)
 {
     static const char *const documents[] = {
         "{\"a\":[true,false,null,-1.5e+3,\"x\\n\\ud800\\udc00\xf0\x9f\x98\x80\"],\"b\":{}}",
@@ -119,7 +120,6 @@ START_TEST(cut_documents_are_refused)
         free_copy(text);
     }
 }
-END_TEST
 
 static const struct refused_case {
     const char *name;
@@ -208,7 +208,7 @@ static const struct refused_case {
 #undef REFUSED
 };
 
-START_TEST(what_is_not_json_is_refused_where_it_ends)
+TEST_LOOP(what_is_not_json_is_refused_where_it_ends, 0, COUNT_OF(refused_cases))
 {
     const struct refused_case *c = &refused_cases[_i];
     struct span text = tight_copy(c->text);
@@ -223,9 +223,8 @@ START_TEST(what_is_not_json_is_refused_where_it_ends)
     ck_assert_int_eq(json_scan(text, NULL, 0, &tape, &doc, NULL), c->result);
     free_copy(text);
 }
-END_TEST
 
-START_TEST(depth_is_bounded)
+TEST(depth_is_bounded)
 {
     char text[2 * (JSON_DEPTH_MAX + 1)];
     for (size_t depth = JSON_DEPTH_MAX; depth <= JSON_DEPTH_MAX + 1; depth++) {
@@ -238,7 +237,6 @@ START_TEST(depth_is_bounded)
         ck_assert_uint_eq(error.at, want == JSON_OK ? 0 : JSON_DEPTH_MAX);
     }
 }
-END_TEST
 
 /* "[0,0,...,0]" with `items` items; to be freed. */
 static struct span
@@ -255,7 +253,7 @@ many_items(size_t items)
     return span_from(text, 2 * items + 1);
 }
 
-START_TEST(value_count_is_bounded)
+TEST(value_count_is_bounded)
 {
     for (size_t items = JSON_TOKENS_MAX - 1; items <= JSON_TOKENS_MAX; items++) {
         struct span text = many_items(items);
@@ -268,9 +266,8 @@ START_TEST(value_count_is_bounded)
     }
     ck_assert_uint_le(mem.peak, JSON_TOKENS_MAX * sizeof(struct json_token));
 }
-END_TEST
 
-START_TEST(large_document_does_not_keep_the_tape_large)
+TEST(large_document_does_not_keep_the_tape_large)
 {
     struct span text = many_items(JSON_TOKENS_MAX / 2);
     scan_ok(text);
@@ -279,9 +276,8 @@ START_TEST(large_document_does_not_keep_the_tape_large)
     ck_assert_uint_lt(mem.used, large / 100);
     free_copy(text);
 }
-END_TEST
 
-START_TEST(text_beyond_32_bits_is_too_many)
+TEST(text_beyond_32_bits_is_too_many)
 {
     struct json_doc doc;
     struct json_error error = { 0 };
@@ -290,9 +286,8 @@ START_TEST(text_beyond_32_bits_is_too_many)
     ck_assert_int_eq(json_scan(text, NULL, 0, &tape, &doc, &error), JSON_TOO_MANY);
     ck_assert_int_eq(error.result, JSON_TOO_MANY);
 }
-END_TEST
 
-START_TEST(scan_without_memory_says_so)
+TEST(scan_without_memory_says_so)
 {
     struct json_doc doc;
     struct json_error error = { 0 };
@@ -306,9 +301,8 @@ START_TEST(scan_without_memory_says_so)
     ck_assert_int_eq(json_scan(text, NULL, 0, &tape, &doc, &error), JSON_OK);
     free_copy(text);
 }
-END_TEST
 
-START_TEST(every_result_has_a_name)
+TEST(every_result_has_a_name)
 {
     static const enum json_result results[] = { JSON_OK, JSON_SYNTAX, JSON_BAD_UTF8,
         JSON_BAD_ESCAPE, JSON_TOO_DEEP, JSON_TOO_MANY, JSON_BIG_NUMBER, JSON_NO_MEMORY };
@@ -319,7 +313,6 @@ START_TEST(every_result_has_a_name)
         }
     }
 }
-END_TEST
 
 static void
 check_token(const struct json_doc *doc, uint32_t index, enum json_kind kind, const char *raw,
@@ -334,7 +327,7 @@ check_token(const struct json_doc *doc, uint32_t index, enum json_kind kind, con
         doc->tokens[index].after, after);
 }
 
-START_TEST(tokens_follow_the_text)
+TEST(tokens_follow_the_text)
 {
     struct json_doc doc =
         scan_ok(SPAN(" {\"a\": [1, -2.5e1, []], \"b\\n\":{\"c\":null}, \"d\":true,\"e\":false} "));
@@ -354,9 +347,8 @@ START_TEST(tokens_follow_the_text)
     ck_assert(!doc.tokens[1].escaped);
     ck_assert(doc.tokens[6].escaped);
 }
-END_TEST
 
-START_TEST(walking_visits_members_and_items)
+TEST(walking_visits_members_and_items)
 {
     struct json_doc doc = scan_ok(SPAN("{\"a\":[[1],2,{}],\"b\":{},\"c\":3}"));
     static const char *const keys[] = { "a", "b", "c" };
@@ -378,7 +370,6 @@ START_TEST(walking_visits_members_and_items)
         ck_abort_msg("an empty object has no item %u", item);
     }
 }
-END_TEST
 
 static const struct span opaque_keys[] = { { (const uint8_t *)"args", 4 },
     { (const uint8_t *)"kwargs", 6 } };
@@ -402,7 +393,7 @@ static const struct opaque_case {
     { "next item after an opaque one", "[{\"args\":[1]},{\"b\":[2]}]", 8, 3 },
 };
 
-START_TEST(opaque_values_have_one_token)
+TEST_LOOP(opaque_values_have_one_token, 0, COUNT_OF(opaque_cases))
 {
     const struct opaque_case *c = &opaque_cases[_i];
     struct span text = span_from_text(c->text);
@@ -418,9 +409,8 @@ START_TEST(opaque_values_have_one_token)
         ck_assert_msg(!want || json_raw(&doc, i).size >= 2, "%s: size", c->name);
     }
 }
-END_TEST
 
-START_TEST(opaque_values_are_validated)
+TEST(opaque_values_are_validated)
 {
     static const char *const texts[] = { "{\"args\":[1,]}", "{\"args\":[\"\\x\"]}",
         "{\"args\":{\"a\" 1}}", "{\"args\":[}", "{\"args\":[\"\xff\"]}", "{\"args\":[1" };
@@ -435,10 +425,9 @@ START_TEST(opaque_values_are_validated)
         ck_assert_uint_eq(opaque.at, whole.at);
     }
 }
-END_TEST
 
 /* The same value is taken, however it is wrapped. */
-START_TEST(depth_of_an_opaque_value_is_its_own)
+TEST(depth_of_an_opaque_value_is_its_own)
 {
     static const struct span args = { (const uint8_t *)"args", 4 };
     const char before[] = "{\"payload\":{\"payload\":{\"args\":";
@@ -455,7 +444,6 @@ START_TEST(depth_of_an_opaque_value_is_its_own)
         ck_assert_int_eq(json_scan(whole, &args, 1, &tape, &doc, NULL), want);
     }
 }
-END_TEST
 
 static const struct {
     const char *text;
@@ -476,7 +464,7 @@ static const struct {
     { "{\"args\":[NaN],\"u\":NaN}", JSON_SYNTAX },
 };
 
-START_TEST(what_is_around_a_bad_value_can_be_read)
+TEST_LOOP(what_is_around_a_bad_value_can_be_read, 0, COUNT_OF(salvaged))
 {
     static const struct span args = { (const uint8_t *)"args", 4 };
     struct span text = tight_copy(span_from_text(salvaged[_i].text));
@@ -493,9 +481,8 @@ START_TEST(what_is_around_a_bad_value_can_be_read)
     }
     free_copy(text);
 }
-END_TEST
 
-START_TEST(opaque_values_cost_no_tokens)
+TEST(opaque_values_cost_no_tokens)
 {
     uint8_t *text = malloc(2 * (size_t)JSON_TOKENS_MAX + 64);
     ck_assert_ptr_nonnull(text);
@@ -511,9 +498,8 @@ START_TEST(opaque_values_cost_no_tokens)
     free_copy(items);
     free(text);
 }
-END_TEST
 
-START_TEST(tape_is_reused)
+TEST(tape_is_reused)
 {
     scan_ok(SPAN("[1,2,3]"));
     size_t used = mem.used;
@@ -522,44 +508,4 @@ START_TEST(tape_is_reused)
         ck_assert_uint_eq(doc.count, 3);
     }
     ck_assert_uint_eq(mem.used, used);
-}
-END_TEST
-
-static TCase *
-scan_tests(void)
-{
-    TCase *tcase = tcase_create("scan");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, json_is_accepted, 0, (int)COUNT_OF(accepted));
-    tcase_add_loop_test(tcase, cut_documents_are_refused, 0, 4);
-    tcase_add_loop_test(
-        tcase, what_is_not_json_is_refused_where_it_ends, 0, (int)COUNT_OF(refused_cases));
-    tcase_add_test(tcase, depth_is_bounded);
-    tcase_add_test(tcase, value_count_is_bounded);
-    tcase_add_test(tcase, large_document_does_not_keep_the_tape_large);
-    tcase_add_test(tcase, text_beyond_32_bits_is_too_many);
-    tcase_add_test(tcase, scan_without_memory_says_so);
-    tcase_add_test(tcase, every_result_has_a_name);
-    tcase_add_test(tcase, tokens_follow_the_text);
-    tcase_add_test(tcase, walking_visits_members_and_items);
-    tcase_add_loop_test(tcase, opaque_values_have_one_token, 0, (int)COUNT_OF(opaque_cases));
-    tcase_add_test(tcase, opaque_values_are_validated);
-    tcase_add_test(tcase, depth_of_an_opaque_value_is_its_own);
-    tcase_add_loop_test(tcase, what_is_around_a_bad_value_can_be_read, 0, (int)COUNT_OF(salvaged));
-    tcase_add_test(tcase, opaque_values_cost_no_tokens);
-    tcase_add_test(tcase, tape_is_reused);
-    return tcase;
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("json_scan");
-    suite_add_tcase(suite, scan_tests());
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_json_write.c - commas, escapes and numbers, byte for byte. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/json/json_scan.h"
 #include "core/json/json_write.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct buf buf;
@@ -26,6 +26,8 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(start, stop)
+
 static void
 check_text(const char *name, const char *want)
 {
@@ -34,7 +36,7 @@ check_text(const char *name, const char *want)
         SPAN_ARGS(buf_span(&buf)), want);
 }
 
-START_TEST(commas_stand_between_items_only)
+TEST(commas_stand_between_items_only)
 {
     json_begin_object(&writer);
     json_write_key(&writer, "a");
@@ -65,14 +67,12 @@ START_TEST(commas_stand_between_items_only)
         "{\"a\":[1,-2,{},[],true,false,null],\"b\":\"x\",\"c\":[ 1 ],\"d\":0.000000001,"
         "\"e\":{\"f\":null}}");
 }
-END_TEST
 
-START_TEST(single_value_is_a_document)
+TEST(single_value_is_a_document)
 {
     json_write_text(&writer, "");
     check_text("empty string", "\"\"");
 }
-END_TEST
 
 static const struct string_case {
     const char *name;
@@ -98,15 +98,14 @@ static const struct string_case {
 #undef STRING
 };
 
-START_TEST(strings_are_escaped)
+TEST_LOOP(strings_are_escaped, 0, COUNT_OF(string_cases))
 {
     const struct string_case *c = &string_cases[_i];
     json_write_string(&writer, c->text);
     check_text(c->name, c->want);
 }
-END_TEST
 
-START_TEST(keys_are_escaped)
+TEST_LOOP(keys_are_escaped, 0, COUNT_OF(string_cases))
 {
     const struct string_case *c = &string_cases[_i];
     json_begin_object(&writer);
@@ -117,9 +116,8 @@ START_TEST(keys_are_escaped)
     ck_assert_msg(span_is(span_part(whole, 1, whole.size - 7), c->want), "%s: got %.*s", c->name,
         SPAN_ARGS(whole));
 }
-END_TEST
 
-START_TEST(any_bytes_give_valid_json)
+TEST(any_bytes_give_valid_json)
 {
     struct json_tape tape;
     struct json_doc doc;
@@ -136,7 +134,6 @@ START_TEST(any_bytes_give_valid_json)
     }
     json_tape_destroy(&tape);
 }
-END_TEST
 
 static const struct seconds_case {
     int64_t ns;
@@ -155,7 +152,7 @@ static const struct seconds_case {
     { INT64_MIN, "-9223372036.854775808" },
 };
 
-START_TEST(seconds_are_exact_and_read_back)
+TEST_LOOP(seconds_are_exact_and_read_back, 0, COUNT_OF(seconds_cases))
 {
     const struct seconds_case *c = &seconds_cases[_i];
     struct json_tape tape;
@@ -169,9 +166,8 @@ START_TEST(seconds_are_exact_and_read_back)
     ck_assert_int_eq(ns, c->ns);
     json_tape_destroy(&tape);
 }
-END_TEST
 
-START_TEST(integers_reach_their_limits)
+TEST(integers_reach_their_limits)
 {
     json_begin_array(&writer);
     json_write_u64(&writer, 0);
@@ -182,9 +178,8 @@ START_TEST(integers_reach_their_limits)
     json_end_array(&writer);
     check_text("integers", "[0,18446744073709551615,9223372036854775807,-9223372036854775808,0]");
 }
-END_TEST
 
-START_TEST(overflow_is_seen_at_the_end)
+TEST(overflow_is_seen_at_the_end)
 {
     buf.size_max = 8;
     json_begin_array(&writer);
@@ -194,37 +189,11 @@ START_TEST(overflow_is_seen_at_the_end)
     ck_assert(buf.overflowed);
     ck_assert_uint_le(buf.size, 8);
 }
-END_TEST
 
-START_TEST(no_memory_is_an_overflow)
+TEST(no_memory_is_an_overflow)
 {
     mem.cap = 0;
     json_write_seconds(&writer, 5);
     ck_assert(buf.overflowed);
     ck_assert_uint_eq(buf.size, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("json_write");
-    TCase *tcase = tcase_create("write");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, commas_stand_between_items_only);
-    tcase_add_test(tcase, single_value_is_a_document);
-    tcase_add_loop_test(tcase, strings_are_escaped, 0, (int)COUNT_OF(string_cases));
-    tcase_add_loop_test(tcase, keys_are_escaped, 0, (int)COUNT_OF(string_cases));
-    tcase_add_test(tcase, any_bytes_give_valid_json);
-    tcase_add_loop_test(tcase, seconds_are_exact_and_read_back, 0, (int)COUNT_OF(seconds_cases));
-    tcase_add_test(tcase, integers_reach_their_limits);
-    tcase_add_test(tcase, overflow_is_seen_at_the_end);
-    tcase_add_test(tcase, no_memory_is_an_overflow);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

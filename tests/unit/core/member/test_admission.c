@@ -2,12 +2,12 @@
 /* test_admission.c - a provider with a queue keeps answering under overload, and one that is only slow is never refused. */
 #include "core/member/calls/admission.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
 #include "base/span.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define CALLS_MAX   20000u
 #define THREADS_MAX 9999u
@@ -68,6 +68,8 @@ set_up(void)
     memset(&world, 0, sizeof(world));
     world.prng.state = 7;
 }
+
+TEST_FIXTURE(set_up, NULL)
 
 static struct instant
 at(uint32_t ms)
@@ -167,7 +169,7 @@ finish_calls(uint32_t step_ms)
     }
 }
 
-START_TEST(only_a_queue_that_would_outlast_the_call_refuses_it)
+TEST_LOOP(only_a_queue_that_would_outlast_the_call_refuses_it, 0, COUNT_OF(loads))
 {
     const struct load *load = &loads[_i];
     uint32_t refused = apply_load(load);
@@ -183,7 +185,6 @@ START_TEST(only_a_queue_that_would_outlast_the_call_refuses_it)
     }
     ck_assert(admission_allows(&world.admission, 1, at(world.now_ms + 1), at(world.now_ms)));
 }
-END_TEST
 
 /* The last of each history is a load that the provider can serve. All its calls are admitted, from `grace_ms` on. */
 static const struct history {
@@ -235,7 +236,8 @@ static const struct history {
         0 },
 };
 
-START_TEST(a_load_that_the_provider_can_serve_is_admitted_whatever_came_before)
+TEST_LOOP(
+    a_load_that_the_provider_can_serve_is_admitted_whatever_came_before, 0, COUNT_OF(histories))
 {
     const struct history *history = &histories[_i];
     const struct load *last = &history->loads[history->loads[2].threads > 0 ? 2 : 1];
@@ -248,9 +250,8 @@ START_TEST(a_load_that_the_provider_can_serve_is_admitted_whatever_came_before)
     uint32_t refused = apply_load(last);
     ck_assert_msg(refused == 0, "%s: %u refused", history->name, refused);
 }
-END_TEST
 
-START_TEST(slow_function_with_stragglers_takes_ten_times_the_calls)
+TEST_LOOP(slow_function_with_stragglers_takes_ten_times_the_calls, 0, 2)
 {
     struct load load = { "", THREADS_MAX, _i == 0 ? 15000 : 23000, 0, 1000, 30000, 120000, false,
         false };
@@ -260,10 +261,9 @@ START_TEST(slow_function_with_stragglers_takes_ten_times_the_calls)
     apply_load(&load);
     ck_assert_uint_eq(world.refused, 0);
 }
-END_TEST
 
 /* The provider is overloaded, and then ten times as fast. 0: it is idle for a while; 1: it gets a few single calls. */
-START_TEST(recovered_provider_takes_a_batch)
+TEST_LOOP(recovered_provider_takes_a_batch, 0, 2)
 {
     apply_load(&(struct load){ "", 4, 400, 0, 50, 2000, 6000, false, true });
     ck_assert_uint_gt(world.refused, 0);
@@ -275,19 +275,17 @@ START_TEST(recovered_provider_takes_a_batch)
     }
     ck_assert_uint_eq(apply_load(&(struct load){ "", 4, 40, 0, 1, 2000, 150, false, false }), 0);
 }
-END_TEST
 
-START_TEST(calls_that_jump_the_queue_do_not_hide_it)
+TEST_LOOP(calls_that_jump_the_queue_do_not_hide_it, 0, 3)
 {
     const struct load load = { "", 1, 50, 0, 12, 2000, 60000, false, true };
     world.jumper_every = 25U << _i;
     apply_load(&load);
     ck_assert_uint_ge(world.answered, 1200 * 9 / 10);
 }
-END_TEST
 
 /* Every tenth or fifth call is answered at once: 0 and 1 with a result, 2 and 3 with an error; 4: every second, with an error. */
-START_TEST(frequent_jumpers_do_not_hide_the_queue)
+TEST_LOOP(frequent_jumpers_do_not_hide_the_queue, 0, 5)
 {
     const struct load load = { "", 1, 50, 0, 12, 2000, 60000, false, true };
     world.jumper_every = _i == 4 ? 2 : 10U >> (_i % 2);
@@ -296,9 +294,8 @@ START_TEST(frequent_jumpers_do_not_hide_the_queue)
     uint32_t jumpers = world.jumpers_fail ? 0 : world.count / world.jumper_every;
     ck_assert_uint_ge(world.answered - jumpers, 1200 * 9 / 10);
 }
-END_TEST
 
-START_TEST(slow_provider_that_stops_expired_calls_keeps_answering)
+TEST_LOOP(slow_provider_that_stops_expired_calls_keeps_answering, 0, 3)
 {
     static const uint32_t work_ms[] = { 650, 900, 1200 };
     /* Above half the timeout no call can wait, so the provider is idle between two calls. */
@@ -308,10 +305,9 @@ START_TEST(slow_provider_that_stops_expired_calls_keeps_answering)
     apply_load(&load);
     ck_assert_uint_ge(world.answered, load.lasts_ms / load.work_ms * percent_of_capacity[_i] / 100);
 }
-END_TEST
 
 /* A server that runs expired calls has a backlog, and a batch then expires in the bridge's pool. */
-START_TEST(calls_that_never_reached_the_provider_are_not_its_queue)
+TEST_LOOP(calls_that_never_reached_the_provider_are_not_its_queue, 0, 2)
 {
     apply_load(&(struct load){ "", 1, 50, 0, 12, 2000, 20000, false, true });
     finish_calls(STEP_MS);
@@ -327,10 +323,9 @@ START_TEST(calls_that_never_reached_the_provider_are_not_its_queue)
     }
     ck_assert(admission_allows(&world.admission, 1, deadline, now) == (_i == 0));
 }
-END_TEST
 
 /* 100 calls wait in the bridge's pool. The first half expires there, and then the next one is answered. */
-START_TEST(calls_that_expired_before_the_front_do_not_shorten_its_queue)
+TEST(calls_that_expired_before_the_front_do_not_shorten_its_queue)
 {
     struct admission_pass passes[100];
     for (size_t i = 0; i < COUNT_OF(passes); i++) {
@@ -344,9 +339,8 @@ START_TEST(calls_that_expired_before_the_front_do_not_shorten_its_queue)
     admission_note_answer(&passes[50], true, at(2100));
     ck_assert_uint_eq(provider_queue_length(provider, 2000 * MS_NS, at(2100)), 49);
 }
-END_TEST
 
-START_TEST(hasty_caller_does_not_make_a_slow_function_look_stalled)
+TEST(hasty_caller_does_not_make_a_slow_function_look_stalled)
 {
     world.stops_expired = true;
     apply_load(&(struct load){ "", THREADS_MAX, 9000, 0, 9000, 30000, 90000, true, false });
@@ -355,10 +349,9 @@ START_TEST(hasty_caller_does_not_make_a_slow_function_look_stalled)
     apply_load(&(struct load){ "", THREADS_MAX, 9000, 0, 1, 30000, 60, true, false });
     ck_assert_uint_eq(world.refused, 0);
 }
-END_TEST
 
 /* Every fourth or third call hits a cache. The others come at twice or four times the capacity, which is 1,000 calls. */
-START_TEST(cache_hits_are_weighed_against_the_queue)
+TEST_LOOP(cache_hits_are_weighed_against_the_queue, 0, 2)
 {
     const struct load load = { "", 1, 120, 0, _i == 0 ? 45 : 20, 2000, 120000, false, true };
     world.jumper_every = _i == 0 ? 4 : 3;
@@ -366,10 +359,9 @@ START_TEST(cache_hits_are_weighed_against_the_queue)
     uint32_t hits = load.lasts_ms / load.every_ms / world.jumper_every;
     ck_assert_uint_ge(world.answered, _i == 0 ? 1333 * 9 / 10 : hits * 9 / 10);
 }
-END_TEST
 
 /* Half of the calls outlast the timeout. _i is the seed. */
-START_TEST(function_without_a_queue_is_not_locked_out_by_its_stragglers)
+TEST_LOOP(function_without_a_queue_is_not_locked_out_by_its_stragglers, 0, 12)
 {
     const struct load load = { "", THREADS_MAX, 1000, 4000, 167, 3000, 180000, true, false };
     world.prng.state = (uint64_t)_i;
@@ -377,19 +369,17 @@ START_TEST(function_without_a_queue_is_not_locked_out_by_its_stragglers)
     apply_load(&load);
     ck_assert_uint_le(world.refused, world.count / 100);
 }
-END_TEST
 
 /* Six threads, and a function of four fifths of its timeout. 0: the worker stops expired calls; 1: it only skips them. */
-START_TEST(very_slow_function_keeps_answering)
+TEST_LOOP(very_slow_function_keeps_answering, 0, 2)
 {
     const struct load load = { "", 6, 2400, 0, 200, 3000, 300000, true, true };
     world.stops_expired = _i == 0;
     apply_load(&load);
     ck_assert_uint_ge(world.answered, 750 * 2 / 5);
 }
-END_TEST
 
-START_TEST(slow_function_is_admitted_again_after_a_hang)
+TEST(slow_function_is_admitted_again_after_a_hang)
 {
     struct load load = { "", THREADS_MAX, 1200, 0, 10, 2000, 20000, true, false };
     world.stops_expired = true;
@@ -399,17 +389,15 @@ START_TEST(slow_function_is_admitted_again_after_a_hang)
     apply_load(&load);
     ck_assert_uint_eq(apply_load(&load), 0);
 }
-END_TEST
 
-START_TEST(a_few_stragglers_end_no_limit)
+TEST(a_few_stragglers_end_no_limit)
 {
     world.hanger_every = 10;
     apply_load(&(struct load){ "", 1, 20, 0, 10, 2000, 120000, true, true });
     ck_assert_uint_ge(world.answered, 6000 * 9 / 10);
 }
-END_TEST
 
-START_TEST(hasty_caller_ends_no_limit_for_the_others)
+TEST(hasty_caller_ends_no_limit_for_the_others)
 {
     world.stops_expired = true;
     for (uint32_t ms = 0; ms < 300000; ms += 50) {
@@ -422,38 +410,4 @@ START_TEST(hasty_caller_ends_no_limit_for_the_others)
         pass_time(50);
     }
     ck_assert_uint_ge(world.answered, 238 * 85 / 100);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("admission");
-    TCase *tcase = tcase_create("admission");
-    tcase_add_checked_fixture(tcase, set_up, NULL);
-    tcase_add_loop_test(tcase, a_load_that_the_provider_can_serve_is_admitted_whatever_came_before,
-        0, (int)COUNT_OF(histories));
-    tcase_add_loop_test(
-        tcase, only_a_queue_that_would_outlast_the_call_refuses_it, 0, (int)COUNT_OF(loads));
-    tcase_add_loop_test(tcase, slow_function_with_stragglers_takes_ten_times_the_calls, 0, 2);
-    tcase_add_loop_test(tcase, calls_that_jump_the_queue_do_not_hide_it, 0, 3);
-    tcase_add_loop_test(tcase, frequent_jumpers_do_not_hide_the_queue, 0, 5);
-    tcase_add_loop_test(tcase, slow_provider_that_stops_expired_calls_keeps_answering, 0, 3);
-    tcase_add_loop_test(tcase, calls_that_never_reached_the_provider_are_not_its_queue, 0, 2);
-    tcase_add_test(tcase, calls_that_expired_before_the_front_do_not_shorten_its_queue);
-    tcase_add_test(tcase, hasty_caller_does_not_make_a_slow_function_look_stalled);
-    tcase_add_loop_test(tcase, cache_hits_are_weighed_against_the_queue, 0, 2);
-    tcase_add_loop_test(tcase, function_without_a_queue_is_not_locked_out_by_its_stragglers, 0, 12);
-    tcase_add_loop_test(tcase, very_slow_function_keeps_answering, 0, 2);
-    tcase_add_test(tcase, slow_function_is_admitted_again_after_a_hang);
-    tcase_add_test(tcase, a_few_stragglers_end_no_limit);
-    tcase_add_test(tcase, hasty_caller_ends_no_limit_for_the_others);
-    tcase_add_loop_test(tcase, recovered_provider_takes_a_batch, 0, 2);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_calls.c - calls that wait: found by id and ticket, due in time, lost with their connection. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/limits.h"
 #include "core/member/calls/calls.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct prng prng;
@@ -27,6 +27,8 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(start, stop)
+
 static struct waiting_call *
 add(uint64_t ticket, uint64_t conn, uint64_t deadline_ns)
 {
@@ -34,7 +36,7 @@ add(uint64_t ticket, uint64_t conn, uint64_t deadline_ns)
     return calls_add(&calls, ticket, id, (struct instant){ deadline_ns });
 }
 
-START_TEST(a_call_is_found_by_the_id_that_travels)
+TEST(a_call_is_found_by_the_id_that_travels)
 {
     struct waiting_call *a = add(10, 1, 100);
     struct waiting_call *b = add(11, 1, 50);
@@ -51,9 +53,8 @@ START_TEST(a_call_is_found_by_the_id_that_travels)
     ck_assert_ptr_null(calls_find_ticket(&calls, 10));
     ck_assert_uint_eq(calls_count(&calls), 1);
 }
-END_TEST
 
-START_TEST(a_call_that_is_sent_again_keeps_its_id)
+TEST(a_call_that_is_sent_again_keeps_its_id)
 {
     uint8_t first_id[CALLS_ID_SIZE];
     uint8_t second_id[CALLS_ID_SIZE];
@@ -65,9 +66,8 @@ START_TEST(a_call_that_is_sent_again_keeps_its_id)
     ck_assert_int_eq(memcmp(first_id, second_id, sizeof(first_id)), 0);
     ck_assert_ptr_eq(calls_find(&calls, span_from(first_id, sizeof(first_id))), second);
 }
-END_TEST
 
-START_TEST(ids_of_others_and_broken_ids_are_nobodys)
+TEST(ids_of_others_and_broken_ids_are_nobodys)
 {
     uint8_t id[CALLS_ID_SIZE];
     calls_write_id(&calls, add(1, 1, 100), id);
@@ -91,9 +91,8 @@ START_TEST(ids_of_others_and_broken_ids_are_nobodys)
     ck_assert_ptr_null(calls_find(&others, whole));
     calls_destroy(&others);
 }
-END_TEST
 
-START_TEST(calls_are_due_in_the_order_of_their_deadlines)
+TEST(calls_are_due_in_the_order_of_their_deadlines)
 {
     ck_assert_uint_eq(calls_deadline(&calls).ns, INSTANT_NEVER.ns);
     ck_assert_ptr_null(calls_due(&calls, INSTANT_NEVER));
@@ -110,9 +109,8 @@ START_TEST(calls_are_due_in_the_order_of_their_deadlines)
     calls_end(&calls, late);
     ck_assert_ptr_null(calls_due(&calls, (struct instant){ INT64_MAX - 1 }));
 }
-END_TEST
 
-START_TEST(a_connections_calls_are_gathered_and_no_others)
+TEST(a_connections_calls_are_gathered_and_no_others)
 {
     for (uint64_t i = 1; i <= 100; i++) {
         ck_assert_ptr_nonnull(add(i, i % 3 + 1, 100));
@@ -130,9 +128,8 @@ START_TEST(a_connections_calls_are_gathered_and_no_others)
     ck_assert_uint_eq(count, 34);
     ck_assert_uint_eq(calls_count(&calls), 66);
 }
-END_TEST
 
-START_TEST(a_gathered_call_may_end_before_its_turn)
+TEST(a_gathered_call_may_end_before_its_turn)
 {
     struct waiting_call *a = add(1, 7, 100);
     ck_assert_ptr_nonnull(add(2, 7, 100));
@@ -144,9 +141,8 @@ START_TEST(a_gathered_call_may_end_before_its_turn)
     calls_end(&calls, CONTAINER_OF(gathered.next, struct waiting_call, gathered));
     ck_assert(list_empty(&gathered));
 }
-END_TEST
 
-START_TEST(no_more_than_the_cap_wait)
+TEST(no_more_than_the_cap_wait)
 {
     for (uint64_t i = 1; i <= CALLS_IN_FLIGHT_MAX; i++) {
         ck_assert_ptr_nonnull(add(i, 1, i));
@@ -155,9 +151,8 @@ START_TEST(no_more_than_the_cap_wait)
     calls_end(&calls, calls_find_ticket(&calls, 17));
     ck_assert_ptr_nonnull(add(CALLS_IN_FLIGHT_MAX + 1, 1, 1));
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_half_added)
+TEST(without_memory_nothing_is_half_added)
 {
     /* Every request for memory on the way fails once, for each of the first calls. */
     for (uint64_t ticket = 1; ticket <= 40; ticket++) {
@@ -179,33 +174,4 @@ START_TEST(without_memory_nothing_is_half_added)
         count++;
     }
     ck_assert_uint_eq(count, 40);
-}
-END_TEST
-
-static Suite *
-calls_suite(void)
-{
-    Suite *suite = suite_create("calls");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, a_call_is_found_by_the_id_that_travels);
-    tcase_add_test(claims, a_call_that_is_sent_again_keeps_its_id);
-    tcase_add_test(claims, ids_of_others_and_broken_ids_are_nobodys);
-    tcase_add_test(claims, calls_are_due_in_the_order_of_their_deadlines);
-    tcase_add_test(claims, a_connections_calls_are_gathered_and_no_others);
-    tcase_add_test(claims, a_gathered_call_may_end_before_its_turn);
-    tcase_add_test(claims, no_more_than_the_cap_wait);
-    tcase_add_test(claims, without_memory_nothing_is_half_added);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(calls_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_catalog.c - what a cluster advertises: newer wins, time ends, the dead stay dead, memory may fail. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/member/catalog/catalog.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* The id that `name` has, or an empty span when nobody advertises it. */
 static struct span
@@ -76,6 +76,8 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(start, stop)
+
 static struct instant
 at(int64_t ns)
 {
@@ -138,7 +140,7 @@ put_node(const char *node, int64_t advertised_at)
             catalog_result_name(got_result_), catalog_result_name(want_));                         \
     } while (0)
 
-START_TEST(an_update_needs_to_be_newer)
+TEST(an_update_needs_to_be_newer)
 {
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
     ck_assert_result(put("f", "n1", NOW), CATALOG_STALE);
@@ -154,9 +156,8 @@ START_TEST(an_update_needs_to_be_newer)
     ck_assert_uint_eq(heard.count[CATALOG_CHANGED], 0);
     ck_assert_uint_eq(catalog_count(catalog), 1);
 }
-END_TEST
 
-START_TEST(other_contents_change_the_entry_and_keep_its_context)
+TEST(other_contents_change_the_entry_and_keep_its_context)
 {
     int context = 0;
     struct function_endpoint endpoint = endpoint_of("f", "n1", NOW);
@@ -203,9 +204,8 @@ START_TEST(other_contents_change_the_entry_and_keep_its_context)
     }
     ck_assert_uint_eq(heard.count[CATALOG_REMOVED], 0);
 }
-END_TEST
 
-START_TEST(a_key_is_cluster_node_identity_and_set_of_resources)
+TEST(a_key_is_cluster_node_identity_and_set_of_resources)
 {
     const struct span ab[] = { SPAN("a"), SPAN("b") };
     const struct span ba[] = { SPAN("b"), SPAN("a") };
@@ -239,9 +239,8 @@ START_TEST(a_key_is_cluster_node_identity_and_set_of_resources)
     ck_assert_uint_eq(catalog_prunes(catalog)[PRUNE_WITHDRAWN], 1);
     ck_assert_uint_eq(catalog_count(catalog), 0);
 }
-END_TEST
 
-START_TEST(a_name_has_one_id_and_an_id_one_name)
+TEST(a_name_has_one_id_and_an_id_one_name)
 {
     struct function_endpoint endpoint = endpoint_of("f", "n1", NOW);
     ck_assert_result(catalog_put(catalog, &endpoint, &at_now), CATALOG_OK);
@@ -259,9 +258,8 @@ START_TEST(a_name_has_one_id_and_an_id_one_name)
     ck_assert_result(catalog_put(catalog, &other, &at_now), CATALOG_OK);
     ck_assert(span_is(id_of(catalog, SPAN("g")), "f"));
 }
-END_TEST
 
-START_TEST(time_ends_an_entry_and_frees_its_name)
+TEST(time_ends_an_entry_and_frees_its_name)
 {
     ck_assert_uint_eq(catalog_deadline(catalog).ns, INSTANT_NEVER.ns);
     ck_assert_result(put("f", "n1", NOW - 120 * SECOND - 1), CATALOG_EXPIRED);
@@ -279,9 +277,8 @@ START_TEST(time_ends_an_entry_and_frees_its_name)
     other.key.identity.function_id = SPAN("another");
     ck_assert_result(catalog_put(catalog, &other, &at_now), CATALOG_OK);
 }
-END_TEST
 
-START_TEST(a_refresh_moves_the_end)
+TEST(a_refresh_moves_the_end)
 {
     const struct catalog_hearing later = { .at = { NOW + 50 * SECOND }, .clock = { NOW } };
     struct function_endpoint endpoint = endpoint_of("f", "n1", NOW);
@@ -293,7 +290,6 @@ START_TEST(a_refresh_moves_the_end)
     catalog_expire(catalog, at(NOW + 170 * SECOND + 1));
     ck_assert_uint_eq(catalog_count(catalog), 0);
 }
-END_TEST
 
 /* By the advertiser's clock; `left_ns` of the monotonic one, -1: it is over. */
 static const struct life_case {
@@ -315,7 +311,7 @@ static const struct life_case {
     { "of a clock that shows another year", 100, 50, NOW * 1000, -1 },
 };
 
-START_TEST(what_is_left_of_the_ttl_counts_from_the_hearing)
+TEST_LOOP(what_is_left_of_the_ttl_counts_from_the_hearing, 0, COUNT_OF(life_cases))
 {
     const struct life_case *c = &life_cases[_i];
     const struct catalog_hearing hearing = { .at = { NOW }, .clock = { c->clock } };
@@ -337,9 +333,8 @@ START_TEST(what_is_left_of_the_ttl_counts_from_the_hearing)
     ck_assert(catalog_entry_alive(entry, last) && !catalog_entry_alive(entry, over));
     ck_assert(catalog_node_alive(known, last) && !catalog_node_alive(known, over));
 }
-END_TEST
 
-START_TEST(a_ttl_without_end_has_none)
+TEST(a_ttl_without_end_has_none)
 {
     struct function_endpoint forever = endpoint_of("forever", "n3", NOW);
     forever.ttl_ns = UINT64_MAX;
@@ -348,9 +343,8 @@ START_TEST(a_ttl_without_end_has_none)
     ck_assert_uint_eq(catalog_count(catalog), 1);
     ck_assert_uint_eq(catalog_deadline(catalog).ns, INSTANT_NEVER.ns);
 }
-END_TEST
 
-START_TEST(repeating_what_ran_out_of_time_does_not_bring_it_back)
+TEST(repeating_what_ran_out_of_time_does_not_bring_it_back)
 {
     /* Its clock was far ahead: by that alone it would have no age for an hour. */
     const int64_t said_at = NOW + 3600 * SECOND;
@@ -362,9 +356,8 @@ START_TEST(repeating_what_ran_out_of_time_does_not_bring_it_back)
     ck_assert_result(put_node("n1", said_at), CATALOG_STALE);
     ck_assert_result(put("f", "n1", said_at + 1), CATALOG_OK);
 }
-END_TEST
 
-START_TEST(after_its_clock_was_set_back_a_nodes_own_word_counts)
+TEST(after_its_clock_was_set_back_a_nodes_own_word_counts)
 {
     const struct catalog_hearing itself = { .at = { NOW }, .clock = { NOW }, .first_hand = true };
     ck_assert_result(put("f", "n1", NOW + 180 * SECOND), CATALOG_OK);
@@ -384,9 +377,8 @@ START_TEST(after_its_clock_was_set_back_a_nodes_own_word_counts)
     ck_assert_result(catalog_put(catalog, &endpoint, &at_now), CATALOG_STALE);
     ck_assert_result(catalog_put(catalog, &endpoint, &itself), CATALOG_OK);
 }
-END_TEST
 
-START_TEST(a_removed_nodes_functions_go_with_its_reason)
+TEST(a_removed_nodes_functions_go_with_its_reason)
 {
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
     ck_assert_result(put("g", "n1", NOW), CATALOG_OK);
@@ -406,9 +398,8 @@ START_TEST(a_removed_nodes_functions_go_with_its_reason)
     size_t cursor = 0;
     ck_assert_ptr_null(catalog_next_node(catalog, &cursor));
 }
-END_TEST
 
-START_TEST(gossip_under_way_does_not_raise_the_dead)
+TEST(gossip_under_way_does_not_raise_the_dead)
 {
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
     ck_assert_result(put_node("n1", NOW - 5), CATALOG_OK);
@@ -422,9 +413,8 @@ START_TEST(gossip_under_way_does_not_raise_the_dead)
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
     ck_assert_result(put_node("n1", NOW), CATALOG_OK);
 }
-END_TEST
 
-START_TEST(a_newer_descriptor_raises_a_node_too)
+TEST(a_newer_descriptor_raises_a_node_too)
 {
     ck_assert_result(put_node("n1", NOW), CATALOG_OK);
     catalog_remove_node(catalog, SPAN("n1"), PRUNE_NODE_DEAD, at(NOW));
@@ -435,9 +425,8 @@ START_TEST(a_newer_descriptor_raises_a_node_too)
     catalog_expire(catalog, at(NOW + 120 * SECOND + 1));
     ck_assert_uint_eq(catalog_node_count(catalog), 0);
 }
-END_TEST
 
-START_TEST(a_tombstone_ends)
+TEST(a_tombstone_ends)
 {
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
     catalog_remove_node(catalog, SPAN("n1"), PRUNE_NODE_DEAD, at(NOW));
@@ -449,9 +438,8 @@ START_TEST(a_tombstone_ends)
     ck_assert_ptr_null(catalog_find_node(catalog, SPAN("n1")));
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
 }
-END_TEST
 
-START_TEST(a_descriptor_is_replaced_by_newer_ones_and_outlives_nothing)
+TEST(a_descriptor_is_replaced_by_newer_ones_and_outlives_nothing)
 {
     ck_assert_result(put_node("n1", NOW), CATALOG_OK);
     ck_assert_result(put_node("n1", NOW), CATALOG_STALE);
@@ -477,9 +465,8 @@ START_TEST(a_descriptor_is_replaced_by_newer_ones_and_outlives_nothing)
     ck_assert_ptr_nonnull(catalog_next_of_node(node, NULL));
     ck_assert_uint_eq(heard.count[CATALOG_REMOVED], 0);
 }
-END_TEST
 
-START_TEST(an_empty_descriptor_is_one)
+TEST(an_empty_descriptor_is_one)
 {
     const struct node_descriptor nothing = {
         .key = { .node_id = SPAN("n1") }, .advertised_at = { NOW }, .ttl_ns = SEC_NS
@@ -487,9 +474,8 @@ START_TEST(an_empty_descriptor_is_one)
     ck_assert_result(catalog_put_node(catalog, &nothing, &at_now), CATALOG_OK);
     ck_assert_uint_eq(catalog_node_count(catalog), 1);
 }
-END_TEST
 
-START_TEST(the_caps_hold)
+TEST(the_caps_hold)
 {
     stop();
     start_with(2, 2);
@@ -508,9 +494,8 @@ START_TEST(the_caps_hold)
     ck_assert_result(put("c", "n3", NOW), CATALOG_FULL);
     ck_assert_result(put("c", "n2", NOW), CATALOG_OK);
 }
-END_TEST
 
-START_TEST(what_is_in_is_found_by_name_and_by_node)
+TEST(what_is_in_is_found_by_name_and_by_node)
 {
     ck_assert_result(put("f", "n1", NOW), CATALOG_OK);
     ck_assert_result(put("f", "n2", NOW), CATALOG_OK);
@@ -544,7 +529,6 @@ START_TEST(what_is_in_is_found_by_name_and_by_node)
     ck_assert_result(catalog_remove(catalog, &endpoint.key, PRUNE_OPERATOR), CATALOG_OK);
     ck_assert_uint_eq(catalog_count(catalog), 2);
 }
-END_TEST
 
 /* One try with `spare` bytes more than what is used; everything in must stay as it was when it fails. */
 static enum catalog_result
@@ -568,7 +552,7 @@ try_with(size_t spare, const struct function_endpoint *endpoint,
     return result;
 }
 
-START_TEST(without_memory_nothing_is_half_applied)
+TEST(without_memory_nothing_is_half_applied)
 {
     static const char *const names[] = { "a", "b", "c", "d", "e", "f", "g", "h", "i", "j" };
     for (size_t i = 0; i < 2 * COUNT_OF(names); i++) {
@@ -589,9 +573,8 @@ START_TEST(without_memory_nothing_is_half_applied)
         ck_assert_result(result, CATALOG_OK);
     }
 }
-END_TEST
 
-START_TEST(without_memory_a_descriptor_stays_what_it_was)
+TEST(without_memory_a_descriptor_stays_what_it_was)
 {
     for (int64_t i = 0; i < 20; i++) {
         char node[] = { (char)('a' + i % 10), '\0' };
@@ -614,9 +597,8 @@ START_TEST(without_memory_a_descriptor_stays_what_it_was)
         ck_assert_result(result, CATALOG_OK);
     }
 }
-END_TEST
 
-START_TEST(without_memory_a_tombstone_keeps_its_time)
+TEST(without_memory_a_tombstone_keeps_its_time)
 {
     ck_assert_result(put_node("n1", NOW), CATALOG_OK);
     catalog_remove_node(catalog, SPAN("n1"), PRUNE_NODE_DEAD, at(NOW));
@@ -624,9 +606,8 @@ START_TEST(without_memory_a_tombstone_keeps_its_time)
     ck_assert_result(try_with(0, NULL, &newer), CATALOG_FULL);
     ck_assert_uint_eq(catalog_deadline(catalog).ns, NOW + CATALOG_TOMBSTONE_NS + 1);
 }
-END_TEST
 
-START_TEST(without_memory_there_is_no_catalog)
+TEST(without_memory_there_is_no_catalog)
 {
     struct mem small;
     const struct catalog_config config = { .mem = &small, .function_count_max = 1 };
@@ -635,58 +616,12 @@ START_TEST(without_memory_there_is_no_catalog)
     ck_assert_uint_eq(small.used, 0);
     catalog_free(NULL);
 }
-END_TEST
 
-START_TEST(results_have_names)
+TEST(results_have_names)
 {
     static const char *const names[] = { "ok", "refreshed", "stale", "expired", "id_conflict",
         "full", "unknown" };
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         ck_assert_str_eq(catalog_result_name((enum catalog_result)i), names[i]);
     }
-}
-END_TEST
-
-static Suite *
-catalog_suite(void)
-{
-    Suite *suite = suite_create("catalog");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, an_update_needs_to_be_newer);
-    tcase_add_test(claims, other_contents_change_the_entry_and_keep_its_context);
-    tcase_add_test(claims, a_key_is_cluster_node_identity_and_set_of_resources);
-    tcase_add_test(claims, a_name_has_one_id_and_an_id_one_name);
-    tcase_add_test(claims, time_ends_an_entry_and_frees_its_name);
-    tcase_add_test(claims, a_refresh_moves_the_end);
-    tcase_add_test(claims, a_ttl_without_end_has_none);
-    tcase_add_test(claims, repeating_what_ran_out_of_time_does_not_bring_it_back);
-    tcase_add_test(claims, after_its_clock_was_set_back_a_nodes_own_word_counts);
-    tcase_add_loop_test(
-        claims, what_is_left_of_the_ttl_counts_from_the_hearing, 0, (int)COUNT_OF(life_cases));
-    tcase_add_test(claims, a_removed_nodes_functions_go_with_its_reason);
-    tcase_add_test(claims, gossip_under_way_does_not_raise_the_dead);
-    tcase_add_test(claims, a_newer_descriptor_raises_a_node_too);
-    tcase_add_test(claims, a_tombstone_ends);
-    tcase_add_test(claims, a_descriptor_is_replaced_by_newer_ones_and_outlives_nothing);
-    tcase_add_test(claims, an_empty_descriptor_is_one);
-    tcase_add_test(claims, the_caps_hold);
-    tcase_add_test(claims, what_is_in_is_found_by_name_and_by_node);
-    tcase_add_test(claims, without_memory_nothing_is_half_applied);
-    tcase_add_test(claims, without_memory_a_descriptor_stays_what_it_was);
-    tcase_add_test(claims, without_memory_a_tombstone_keeps_its_time);
-    tcase_add_test(claims, without_memory_there_is_no_catalog);
-    tcase_add_test(claims, results_have_names);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(catalog_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_catalog_select.c - which of the endpoints that serve a name gets the call. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "core/member/catalog/catalog.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define SECOND ((int64_t)SEC_NS)
 #define NOW    (1000 * SECOND)
@@ -33,6 +33,8 @@ stop(void)
     catalog_free(catalog);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(start, stop)
 
 static uint64_t
 load_of(void *owner, struct span node_id)
@@ -87,7 +89,7 @@ put_one(
     ck_assert_int_eq(catalog_put(catalog, &endpoint, &hearing), CATALOG_OK);
 }
 
-START_TEST(the_call_goes_where_the_reference_would_send_it)
+TEST(the_call_goes_where_the_reference_would_send_it)
 {
     const struct span gpu[] = { SPAN("gpu"), SPAN("big") };
     const struct text_list all = { gpu, 2 };
@@ -130,9 +132,8 @@ START_TEST(the_call_goes_where_the_reference_would_send_it)
     ck_assert_str_eq(selected(&any, NOW + 120 * SECOND), "b 10.0.0");
     ck_assert_str_eq(selected(&any, NOW + 120 * SECOND + 1), "none");
 }
-END_TEST
 
-START_TEST(a_filter_has_the_last_word)
+TEST(a_filter_has_the_last_word)
 {
     char unwanted[] = "b";
     const struct text_list none = { NULL, 0 };
@@ -143,27 +144,4 @@ START_TEST(a_filter_has_the_last_word)
     ck_assert_str_eq(selected(&query, NOW), "none");
     put_one("c1", "c", "1.0.0", &none);
     ck_assert_str_eq(selected(&query, NOW), "c 1.0.0");
-}
-END_TEST
-
-static Suite *
-catalog_select_suite(void)
-{
-    Suite *suite = suite_create("catalog_select");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, the_call_goes_where_the_reference_would_send_it);
-    tcase_add_test(claims, a_filter_has_the_last_word);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(catalog_select_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

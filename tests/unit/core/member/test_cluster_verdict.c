@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_cluster_verdict.c - a bridge checks its members, and defers only to a sibling that can do more. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER  "ws://server:1"
 #define SIBLING "ws://sibling:1"
@@ -150,6 +150,8 @@ tear_down(void)
     rig_destroy(&rig);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 expect(enum member_check_result result, enum cluster_verdict verdict)
 {
@@ -162,16 +164,15 @@ expect(enum member_check_result result, enum cluster_verdict verdict)
     ck_assert_int_eq(cluster_verdict(rig.member), verdict);
 }
 
-START_TEST(an_only_bridge_sends_one_echo_in_five_seconds)
+TEST(an_only_bridge_sends_one_echo_in_five_seconds)
 {
     server_dials();
     run(60 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
     ck_assert_uint_eq(world.echo_count, 12);
 }
-END_TEST
 
-START_TEST(a_server_that_cannot_dial_is_invited_until_it_can)
+TEST(a_server_that_cannot_dial_is_invited_until_it_can)
 {
     run(12 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
@@ -183,9 +184,8 @@ START_TEST(a_server_that_cannot_dial_is_invited_until_it_can)
     run(8 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
 }
-END_TEST
 
-START_TEST(a_server_need_not_dial_in_a_large_cluster_or_without_offers)
+TEST_LOOP(a_server_need_not_dial_in_a_large_cluster_or_without_offers, 0, 2)
 {
     if (_i == 0) {
         world.peer_count = 20;
@@ -196,9 +196,8 @@ START_TEST(a_server_need_not_dial_in_a_large_cluster_or_without_offers)
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
     ck_assert_uint_eq(world.invitation_count, 0);
 }
-END_TEST
 
-START_TEST(a_server_that_lacks_the_offers_is_unusable_until_it_has_them)
+TEST_LOOP(a_server_that_lacks_the_offers_is_unusable_until_it_has_them, 0, 2)
 {
     server_dials();
     world.listing = _i == 0 ? "{\"items\":[]}" : "{\"generated_at\":1}";
@@ -210,9 +209,8 @@ START_TEST(a_server_that_lacks_the_offers_is_unusable_until_it_has_them)
     run(20 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
 }
-END_TEST
 
-START_TEST(a_server_that_lacks_the_subscription_is_unusable_with_and_without_offers)
+TEST_LOOP(a_server_that_lacks_the_subscription_is_unusable_with_and_without_offers, 0, 2)
 {
     server_dials();
     if (_i == 1) {
@@ -226,9 +224,8 @@ START_TEST(a_server_that_lacks_the_subscription_is_unusable_with_and_without_off
     run(20 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
 }
-END_TEST
 
-START_TEST(offers_that_a_namespace_policy_hides_are_not_missed)
+TEST(offers_that_a_namespace_policy_hides_are_not_missed)
 {
     server_dials();
     world.listing = "{\"items\":[]}";
@@ -238,9 +235,8 @@ START_TEST(offers_that_a_namespace_policy_hides_are_not_missed)
         expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
     }
 }
-END_TEST
 
-START_TEST(a_silent_path_is_worse_than_a_siblings_faulty_member)
+TEST(a_silent_path_is_worse_than_a_siblings_faulty_member)
 {
     add_sibling();
     world.sibling_members = 0;
@@ -250,9 +246,8 @@ START_TEST(a_silent_path_is_worse_than_a_siblings_faulty_member)
     run(4 * SEC_NS);
     expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
 }
-END_TEST
 
-START_TEST(a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling)
+TEST_LOOP(a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling, 0, 2)
 {
     add_sibling();
     struct conn_id inbound = world.answers_on;
@@ -264,9 +259,8 @@ START_TEST(a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling)
     run(2 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
 }
-END_TEST
 
-START_TEST(a_server_that_is_silent_for_both_bridges_moves_nothing)
+TEST_LOOP(a_server_that_is_silent_for_both_bridges_moves_nothing, 0, 10)
 {
     add_sibling();
     run((uint64_t)_i * STEP_NS);
@@ -276,9 +270,8 @@ START_TEST(a_server_that_is_silent_for_both_bridges_moves_nothing)
     ck_assert(!run(10 * SEC_NS));
     expect(MEMBER_CHECK_SILENT, CLUSTER_SILENT);
 }
-END_TEST
 
-START_TEST(a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing)
+TEST(a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing)
 {
     add_sibling();
     struct conn_id inbound = world.answers_on;
@@ -296,9 +289,8 @@ START_TEST(a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing)
     run(2 * SEC_NS);
     expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
 }
-END_TEST
 
-START_TEST(siblings_hear_of_a_late_answer_for_ten_seconds)
+TEST(siblings_hear_of_a_late_answer_for_ten_seconds)
 {
     add_sibling();
     struct conn_id inbound = world.answers_on;
@@ -313,9 +305,8 @@ START_TEST(siblings_hear_of_a_late_answer_for_ten_seconds)
     run(3 * SEC_NS);
     ck_assert_uint_eq(world.slow_report_count, 0);
 }
-END_TEST
 
-START_TEST(a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers)
+TEST(a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers)
 {
     add_sibling();
     world.sibling_members = 2;
@@ -324,9 +315,8 @@ START_TEST(a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers)
     run(4 * SEC_NS);
     expect(MEMBER_CHECK_PASSED, CLUSTER_USABLE);
 }
-END_TEST
 
-START_TEST(a_server_that_cannot_be_dialed_is_left_to_a_sibling)
+TEST(a_server_that_cannot_be_dialed_is_left_to_a_sibling)
 {
     add_sibling();
     rig_end(&rig, world.dialed);
@@ -340,9 +330,8 @@ START_TEST(a_server_that_cannot_be_dialed_is_left_to_a_sibling)
     run(SEC_NS);
     expect(MEMBER_CHECK_NOT_DIALED, CLUSTER_USABLE);
 }
-END_TEST
 
-START_TEST(a_silent_connection_that_closes_does_not_make_its_server_usable)
+TEST(a_silent_connection_that_closes_does_not_make_its_server_usable)
 {
     add_sibling();
     struct conn_id inbound = world.answers_on;
@@ -353,9 +342,8 @@ START_TEST(a_silent_connection_that_closes_does_not_make_its_server_usable)
     run(2 * SEC_NS);
     expect(MEMBER_CHECK_NOT_DIALED, CLUSTER_DEFERRED);
 }
-END_TEST
 
-START_TEST(a_server_that_stalls_for_the_sibling_too_does_not_end_a_deferral)
+TEST(a_server_that_stalls_for_the_sibling_too_does_not_end_a_deferral)
 {
     add_sibling();
     world.answers_on = CONN_NONE;
@@ -364,9 +352,8 @@ START_TEST(a_server_that_stalls_for_the_sibling_too_does_not_end_a_deferral)
     run(10 * SEC_NS);
     expect(MEMBER_CHECK_SILENT, CLUSTER_DEFERRED);
 }
-END_TEST
 
-START_TEST(a_stall_of_the_bridge_makes_no_member_silent)
+TEST(a_stall_of_the_bridge_makes_no_member_silent)
 {
     add_sibling();
     struct conn_id inbound = world.answers_on;
@@ -378,9 +365,8 @@ START_TEST(a_stall_of_the_bridge_makes_no_member_silent)
     world.answers_on = inbound;
     ck_assert(!run(5 * SEC_NS));
 }
-END_TEST
 
-START_TEST(only_new_descriptors_show_that_a_lost_member_runs)
+TEST(only_new_descriptors_show_that_a_lost_member_runs)
 {
     add_sibling();
     rig_end(&rig, world.answers_on);
@@ -394,9 +380,8 @@ START_TEST(only_new_descriptors_show_that_a_lost_member_runs)
     run(31 * SEC_NS);
     expect(MEMBER_CHECK_ABSENT, CLUSTER_DEFERRED);
 }
-END_TEST
 
-START_TEST(the_announcements_of_one_start_do_not_show_that_a_member_still_runs)
+TEST(the_announcements_of_one_start_do_not_show_that_a_member_still_runs)
 {
     add_sibling();
     rig_end(&rig, world.answers_on);
@@ -407,39 +392,4 @@ START_TEST(the_announcements_of_one_start_do_not_show_that_a_member_still_runs)
         run(SEC_NS);
     }
     expect(MEMBER_CHECK_ABSENT, CLUSTER_DEFERRED);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("cluster_verdict");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, an_only_bridge_sends_one_echo_in_five_seconds);
-    tcase_add_test(tcase, a_server_that_cannot_dial_is_invited_until_it_can);
-    tcase_add_loop_test(tcase, a_server_need_not_dial_in_a_large_cluster_or_without_offers, 0, 2);
-    tcase_add_loop_test(tcase, a_server_that_lacks_the_offers_is_unusable_until_it_has_them, 0, 2);
-    tcase_add_loop_test(
-        tcase, a_server_that_lacks_the_subscription_is_unusable_with_and_without_offers, 0, 2);
-    tcase_add_test(tcase, offers_that_a_namespace_policy_hides_are_not_missed);
-    tcase_add_test(tcase, a_silent_path_is_worse_than_a_siblings_faulty_member);
-    tcase_add_loop_test(
-        tcase, a_silent_path_defers_within_four_seconds_also_to_a_silent_sibling, 0, 2);
-    tcase_add_loop_test(tcase, a_server_that_is_silent_for_both_bridges_moves_nothing, 0, 10);
-    tcase_add_test(tcase, a_server_that_is_slow_for_both_bridges_in_turn_moves_nothing);
-    tcase_add_test(tcase, siblings_hear_of_a_late_answer_for_ten_seconds);
-    tcase_add_test(tcase, a_part_of_the_cluster_is_left_only_to_a_sibling_that_answers);
-    tcase_add_test(tcase, a_server_that_cannot_be_dialed_is_left_to_a_sibling);
-    tcase_add_test(tcase, a_silent_connection_that_closes_does_not_make_its_server_usable);
-    tcase_add_test(tcase, a_server_that_stalls_for_the_sibling_too_does_not_end_a_deferral);
-    tcase_add_test(tcase, a_stall_of_the_bridge_makes_no_member_silent);
-    tcase_add_test(tcase, only_new_descriptors_show_that_a_lost_member_runs);
-    tcase_add_test(tcase, the_announcements_of_one_start_do_not_show_that_a_member_still_runs);
-    Suite *suite = suite_create("cluster_verdict");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

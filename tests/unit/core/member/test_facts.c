@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_facts.c - one block of each kind, whatever differs makes another, and nothing is left behind. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/member/catalog/facts.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct facts_table table;
@@ -22,6 +22,8 @@ stop(void)
     facts_table_destroy(&table);
     ck_assert_uint_eq(mem.used, 0);
 }
+
+TEST_FIXTURE(start, stop)
 
 static struct function_endpoint
 endpoint_of(const char *name)
@@ -42,7 +44,7 @@ endpoint_of(const char *name)
     };
 }
 
-START_TEST(they_are_what_was_said)
+TEST(they_are_what_was_said)
 {
     const struct function_endpoint endpoint = endpoint_of("f");
     struct facts *facts = facts_hold(&table, &endpoint);
@@ -57,9 +59,8 @@ START_TEST(they_are_what_was_said)
     ck_assert(span_is(facts->spec_digest, "d"));
     facts_release(&table, facts);
 }
-END_TEST
 
-START_TEST(functions_that_say_the_same_share_them)
+TEST(functions_that_say_the_same_share_them)
 {
     const struct function_endpoint f = endpoint_of("f");
     const struct function_endpoint g = endpoint_of("g");
@@ -72,9 +73,8 @@ START_TEST(functions_that_say_the_same_share_them)
     ck_assert(span_is(second->scope, "zone"));
     facts_release(&table, second);
 }
-END_TEST
 
-START_TEST(whatever_differs_makes_others)
+TEST(whatever_differs_makes_others)
 {
     const struct function_endpoint endpoint = endpoint_of("f");
     struct function_endpoint others[7];
@@ -96,9 +96,8 @@ START_TEST(whatever_differs_makes_others)
     }
     facts_release(&table, first);
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_held)
+TEST(without_memory_nothing_is_held)
 {
     const struct function_endpoint endpoint = endpoint_of("f");
     struct facts *facts = NULL;
@@ -111,24 +110,4 @@ START_TEST(without_memory_nothing_is_held)
     }
     ck_assert_uint_gt(refused, 1);
     facts_release(&table, facts);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("facts");
-    TCase *tcase = tcase_create("facts");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, they_are_what_was_said);
-    tcase_add_test(tcase, functions_that_say_the_same_share_them);
-    tcase_add_test(tcase, whatever_differs_makes_others);
-    tcase_add_test(tcase, without_memory_nothing_is_held);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_feeds.c - the connection of a feed to an MPREG server: congestion, failures and idleness. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/member/topics/feeds.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER "ws://server:1"
 #define STATUS_OF_SERVER                                                                           \
@@ -100,15 +100,16 @@ stop(void)
     ck_assert_uint_eq(account.queued_size, 0);
 }
 
-START_TEST(a_server_is_fed_on_a_connection_of_its_own_and_relays_nothing)
+TEST_FIXTURE(start, stop)
+
+TEST(a_server_is_fed_on_a_connection_of_its_own_and_relays_nothing)
 {
     ck_assert_uint_eq(rig_count(&rig, peer, "\"first\""), 0);
     ck_assert_ptr_nonnull(strstr(rig_last(&rig, own, "\"first\"")->text,
         "\"routing_path\":[],\"federation_path\":[\"c1\"],\"hop_budget\":-1"));
 }
-END_TEST
 
-START_TEST(congestion_queues_within_the_allowance_and_expires)
+TEST(congestion_queues_within_the_allowance_and_expires)
 {
     tell(EVENT_CONGESTED, NULL);
     ck_assert_int_eq(publish("\"old\"", true), MEMBER_CALL_OK);
@@ -120,9 +121,8 @@ START_TEST(congestion_queues_within_the_allowance_and_expires)
     ck_assert_uint_eq(rig_count(&rig, own, "\"new\""), 1);
     ck_assert_uint_eq(expired, 1);
 }
-END_TEST
 
-START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
+TEST_LOOP(a_blocked_server_gets_time_to_deliver_what_it_has_read, 0, 2)
 {
     run_seconds(6);
     answer_fence();
@@ -138,9 +138,8 @@ START_TEST(a_blocked_server_gets_time_to_deliver_what_it_has_read)
     run_seconds(6);
     ck_assert_uint_eq(rig_count(&rig, rig_open_identified(&rig, SERVER), "\"later\""), 1);
 }
-END_TEST
 
-START_TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
+TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
 {
     tell(EVENT_CLOSED, "reset");
     ck_assert_int_eq(publish("\"later\"", true), MEMBER_CALL_OK);
@@ -149,9 +148,8 @@ START_TEST(another_close_and_a_refused_dial_are_followed_by_a_dial)
     ck_assert_ptr_null(rig_dial(&rig, SERVER));
     ck_assert_uint_eq(rig_count(&rig, rig_open_identified(&rig, SERVER), "\"later\""), 1);
 }
-END_TEST
 
-START_TEST(a_fence_follows_the_queue_and_confirms_only_what_was_before_it)
+TEST(a_fence_follows_the_queue_and_confirms_only_what_was_before_it)
 {
     tell(EVENT_CONGESTED, NULL);
     ck_assert_int_eq(publish("\"queued\"", true), MEMBER_CALL_OK);
@@ -168,34 +166,11 @@ START_TEST(a_fence_follows_the_queue_and_confirms_only_what_was_before_it)
     ck_assert(feeds_are_fenced(&account));
     ck_assert_uint_eq(unconfirmed, 1);
 }
-END_TEST
 
-START_TEST(an_idle_connection_closes_before_the_server_would_close_it)
+TEST(an_idle_connection_closes_before_the_server_would_close_it)
 {
     run_seconds(40);
     ck_assert(!rig_conn(&rig, own)->closing);
     run_seconds(15);
     ck_assert(rig_conn(&rig, own)->closing);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("feeds");
-    TCase *tcase = tcase_create("feeds");
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, a_server_is_fed_on_a_connection_of_its_own_and_relays_nothing);
-    tcase_add_test(tcase, congestion_queues_within_the_allowance_and_expires);
-    tcase_add_loop_test(tcase, a_blocked_server_gets_time_to_deliver_what_it_has_read, 0, 2);
-    tcase_add_test(tcase, another_close_and_a_refused_dial_are_followed_by_a_dial);
-    tcase_add_test(tcase, a_fence_follows_the_queue_and_confirms_only_what_was_before_it);
-    tcase_add_test(tcase, an_idle_connection_closes_before_the_server_would_close_it);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_isolation.c - who may be a peer in each mode, and the words for who may not. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/member/peers/isolation.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct span listed_nodes[] = { { (const uint8_t *)"ws://eu:1", 9 } };
 static const struct span listed_clusters[] = { { (const uint8_t *)"ally", 4 } };
@@ -28,7 +28,7 @@ rules_of(enum isolation_mode mode)
     };
 }
 
-START_TEST(each_mode_admits_whom_it_says)
+TEST(each_mode_admits_whom_it_says)
 {
     static const struct {
         const char *name;
@@ -61,9 +61,8 @@ START_TEST(each_mode_admits_whom_it_says)
             isolation_reason_name(got), isolation_reason_name(rows[i].want));
     }
 }
-END_TEST
 
-START_TEST(transit_lets_bridging_neighbours_vouch_for_others)
+TEST(transit_lets_bridging_neighbours_vouch_for_others)
 {
     static const enum isolation_mode modes[] = { ISOLATION_STRICT, ISOLATION_BRIDGING,
         ISOLATION_OPEN };
@@ -91,17 +90,15 @@ START_TEST(transit_lets_bridging_neighbours_vouch_for_others)
         ck_assert_int_eq(isolation_judge(&rules, cluster, SPAN("ws://x:1")), peer);
     }
 }
-END_TEST
 
-START_TEST(bridging_without_lists_is_strict)
+TEST(bridging_without_lists_is_strict)
 {
     const struct isolation_rules rules = { .mode = ISOLATION_BRIDGING, .cluster_id = SPAN("us") };
     ck_assert_int_eq(isolation_judge(&rules, SPAN("us"), SPAN("ws://a:1")), ISOLATION_NONE);
     ck_assert_int_eq(isolation_judge(&rules, SPAN("eu"), SPAN("ws://a:1")), ISOLATION_NOT_ALLOWED);
 }
-END_TEST
 
-START_TEST(refusals_speak_the_references_words)
+TEST(refusals_speak_the_references_words)
 {
     static const struct {
         enum isolation_reason reason;
@@ -128,9 +125,8 @@ START_TEST(refusals_speak_the_references_words)
     buf_destroy(&text);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(every_reason_has_its_own_name_and_a_hint_that_fits_a_close_frame)
+TEST(every_reason_has_its_own_name_and_a_hint_that_fits_a_close_frame)
 {
     for (int i = 0; i < ISOLATION_REASON_COUNT; i++) {
         const char *name = isolation_reason_name((enum isolation_reason)i);
@@ -144,38 +140,11 @@ START_TEST(every_reason_has_its_own_name_and_a_hint_that_fits_a_close_frame)
         }
     }
 }
-END_TEST
 
-START_TEST(only_ordinary_lateness_is_no_breach)
+TEST(only_ordinary_lateness_is_no_breach)
 {
     for (int i = 0; i < ISOLATION_REASON_COUNT; i++) {
         bool ordinary = i == ISOLATION_NONE || i == ISOLATION_DEPARTED;
         ck_assert_int_eq(isolation_is_breach((enum isolation_reason)i), !ordinary);
     }
-}
-END_TEST
-
-static Suite *
-isolation_suite(void)
-{
-    Suite *suite = suite_create("isolation");
-    TCase *claims = tcase_create("claims");
-    tcase_add_test(claims, each_mode_admits_whom_it_says);
-    tcase_add_test(claims, bridging_without_lists_is_strict);
-    tcase_add_test(claims, transit_lets_bridging_neighbours_vouch_for_others);
-    tcase_add_test(claims, only_ordinary_lateness_is_no_breach);
-    tcase_add_test(claims, refusals_speak_the_references_words);
-    tcase_add_test(claims, every_reason_has_its_own_name_and_a_hint_that_fits_a_close_frame);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(isolation_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_items.c - topics, queues, services and caches: ours and others', told, kept fresh, taken back. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -29,6 +29,8 @@ stop(void)
 {
     rig_destroy(&rig);
 }
+
+TEST_FIXTURE(start, stop)
 
 static const char *
 life(const char *node, const char *cluster, int64_t offset_ns)
@@ -113,7 +115,7 @@ static const struct kind_case {
         { .kind = ITEM_CACHE_PROFILE } },
 };
 
-START_TEST(each_kind_comes_and_goes)
+TEST_LOOP(each_kind_comes_and_goes, 0, COUNT_OF(kind_cases))
 {
     const struct kind_case *c = &kind_cases[_i];
     const struct items *items = member_items(rig.member);
@@ -147,9 +149,8 @@ START_TEST(each_kind_comes_and_goes)
     const char *ours = c->kind == ITEM_TOPIC ? c->removal : item_kind_removal_key(c->kind);
     ck_assert_uint_ge(rig_count(&rig, CONN_NONE, ours), 2);
 }
-END_TEST
 
-START_TEST(who_comes_hears_of_all_of_them)
+TEST(who_comes_hears_of_all_of_them)
 {
     rig_gossip(&rig, a, A, topic("theirs", A, 0));
     for (uint32_t i = 0; i < 3 * GOSSIP_BATCH_COUNT; i++) {
@@ -165,9 +166,8 @@ START_TEST(who_comes_hears_of_all_of_them)
         ck_assert_uint_eq(rig_count(&rig, c, rig_text(&rig, "\"own%03u.\"", i)), 1);
     }
 }
-END_TEST
 
-START_TEST(ours_are_kept_fresh_and_mended)
+TEST(ours_are_kept_fresh_and_mended)
 {
     ck_assert_int_eq(subscribe("mine"), ITEMS_OK);
     run(4 * MEMBER_TTL_NS);
@@ -190,9 +190,8 @@ START_TEST(ours_are_kept_fresh_and_mended)
     rig_perform(&rig);
     ck_assert_uint_eq(rig_count(&rig, b, "\"topic_removals\":[\"mine\"]"), 1);
 }
-END_TEST
 
-START_TEST(ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye)
+TEST(ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye)
 {
     const uint32_t batches = 7; /* more than a step sends */
     for (uint32_t i = 0; i < batches * GOSSIP_BATCH_COUNT; i++) {
@@ -207,9 +206,8 @@ START_TEST(ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye)
     rig_perform(&rig);
     ck_assert_uint_eq(rig_count(&rig, b, "\"topic_removals\":[\"own"), batches);
 }
-END_TEST
 
-START_TEST(nobody_says_more_than_it_may)
+TEST(nobody_says_more_than_it_may)
 {
     static const struct {
         const char *name;
@@ -249,10 +247,9 @@ START_TEST(nobody_says_more_than_it_may)
     rig_gossip(&rig, a, A, old);
     ck_assert(!knows(topic_key("b2", B)));
 }
-END_TEST
 
 /* A server answers a listing, relays gossip and announces removals in any order, and on two connections. */
-START_TEST(a_removed_item_returns_only_with_a_newer_advertisement)
+TEST_LOOP(a_removed_item_returns_only_with_a_newer_advertisement, 0, 4)
 {
     static const struct {
         const char *name;
@@ -276,9 +273,8 @@ START_TEST(a_removed_item_returns_only_with_a_newer_advertisement)
     rig_gossip(&rig, b, B, topic("s", B, MS_NS));
     ck_assert(knows(topic_key("older", B)) && knows(topic_key("s", B)));
 }
-END_TEST
 
-START_TEST(only_the_latest_removals_are_remembered)
+TEST(only_the_latest_removals_are_remembered)
 {
     for (uint32_t i = 0; i <= TOMBSTONES_MAX; i++) {
         char id[16];
@@ -291,18 +287,16 @@ START_TEST(only_the_latest_removals_are_remembered)
     rig_gossip(&rig, b, B, topic(kept, B, -(int64_t)SEC_NS));
     ck_assert(knows(topic_key("s0", B)) && !knows(topic_key(kept, B)));
 }
-END_TEST
 
-START_TEST(a_removal_from_before_a_clock_was_set_back_hides_nothing)
+TEST(a_removal_from_before_a_clock_was_set_back_hides_nothing)
 {
     rig_gossip(&rig, b, B, topic("s", B, 60 * SEC_NS));
     rig_gossip(&rig, b, B, "\"topic_removals\":[\"s\"]");
     rig_gossip(&rig, b, B, topic("s", B, 0));
     ck_assert(knows(topic_key("s", B)));
 }
-END_TEST
 
-START_TEST(they_go_with_their_node_and_their_time)
+TEST(they_go_with_their_node_and_their_time)
 {
     rig_gossip(&rig, b, B, topic("b", B, 0));
     rig_gossip(&rig, a, A, topic("x", X, 0));
@@ -318,9 +312,8 @@ START_TEST(they_go_with_their_node_and_their_time)
     rig_run(&rig, 122 * SEC_NS);
     ck_assert(!knows(topic_key("late", X)));
 }
-END_TEST
 
-START_TEST(bad_items_of_our_own_change_nothing)
+TEST(bad_items_of_our_own_change_nothing)
 {
     static const struct {
         enum item_kind kind;
@@ -355,7 +348,6 @@ START_TEST(bad_items_of_our_own_change_nothing)
     rig.mem.cap = SIZE_MAX;
     unsubscribe("s");
 }
-END_TEST
 
 /* The table alone. */
 
@@ -365,7 +357,7 @@ at(uint64_t ns)
     return (struct instant){ .ns = ns };
 }
 
-START_TEST(the_table_is_bounded_for_all_and_for_each_node)
+TEST(the_table_is_bounded_for_all_and_for_each_node)
 {
     struct mem mem;
     mem_init(&mem, SIZE_MAX);
@@ -400,42 +392,12 @@ START_TEST(the_table_is_bounded_for_all_and_for_each_node)
     items_free(items);
     ck_assert_uint_eq(mem.used, 0);
 }
-END_TEST
 
-START_TEST(results_have_names)
+TEST(results_have_names)
 {
     static const char *const names[] = { "ok", "stale", "expired", "full", "unknown", "invalid",
         "too_large" };
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         ck_assert_str_eq(items_result_name((enum items_result)i), names[i]);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("items");
-    TCase *tcase = tcase_create("items");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, each_kind_comes_and_goes, 0, (int)COUNT_OF(kind_cases));
-    tcase_add_test(tcase, who_comes_hears_of_all_of_them);
-    tcase_add_test(tcase, ours_are_kept_fresh_and_mended);
-    tcase_add_test(tcase, ours_are_refreshed_in_batches_and_all_withdrawn_before_a_goodbye);
-    tcase_add_test(tcase, nobody_says_more_than_it_may);
-    tcase_add_loop_test(tcase, a_removed_item_returns_only_with_a_newer_advertisement, 0, 4);
-    tcase_add_test(tcase, only_the_latest_removals_are_remembered);
-    tcase_add_test(tcase, a_removal_from_before_a_clock_was_set_back_hides_nothing);
-    tcase_add_test(tcase, they_go_with_their_node_and_their_time);
-    tcase_add_test(tcase, bad_items_of_our_own_change_nothing);
-    tcase_add_test(tcase, the_table_is_bounded_for_all_and_for_each_node);
-    tcase_add_test(tcase, results_have_names);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

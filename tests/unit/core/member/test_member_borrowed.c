@@ -3,11 +3,11 @@
  * test_member_borrowed.c - the connection that a real server opens for a call and never reads
  * (cluster-protocol.md 6.3): what is heard on it counts for the node it names, and nothing is ever sent there.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -54,6 +54,8 @@ stop(void)
     ck_assert_uint_eq(rig_count(&rig, borrowed, ""), 0);
     rig_destroy(&rig);
 }
+
+TEST_FIXTURE(start, stop)
 
 static void
 check_no_alarm(void)
@@ -105,14 +107,13 @@ answer_call(void)
     rig_perform(&rig);
 }
 
-START_TEST(a_call_is_answered_where_hands_were_shaken)
+TEST(a_call_is_answered_where_hands_were_shaken)
 {
     answer_call();
     ck_assert_uint_eq(rig_count(&rig, b, "rpc-response"), 1);
     ck_assert_uint_eq(rig.sent_count, 1);
     check_no_alarm();
 }
-END_TEST
 
 /* Calls B, and has the answer come on this connection in this node's name. */
 static void
@@ -141,7 +142,7 @@ call_and_answer(uint64_t ticket, struct conn_id conn, const char *responder)
         id, id, responder, id);
 }
 
-START_TEST(an_answer_may_come_on_it)
+TEST(an_answer_may_come_on_it)
 {
     call_and_answer(7, borrowed, B);
     ck_assert_uint_eq(rig.answer_count, 1);
@@ -150,9 +151,8 @@ START_TEST(an_answer_may_come_on_it)
     ck_assert_str_eq(rig.answers[0].body, "42");
     check_no_alarm();
 }
-END_TEST
 
-START_TEST(an_answer_in_another_name_is_refused)
+TEST(an_answer_in_another_name_is_refused)
 {
     call_and_answer(7, borrowed, A);
     ck_assert_uint_eq(rig.answer_count, 0);
@@ -161,9 +161,8 @@ START_TEST(an_answer_in_another_name_is_refused)
     ck_assert_uint_eq(rig_count(&rig, borrowed, "\"code\":1003"), 1);
     rig_forget(&rig);
 }
-END_TEST
 
-START_TEST(what_is_no_call_or_cannot_be_read_is_left)
+TEST(what_is_no_call_or_cannot_be_read_is_left)
 {
     rig_hear(&rig, borrowed,
         "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"p1\",\"topic\":\"news\","
@@ -175,9 +174,8 @@ START_TEST(what_is_no_call_or_cannot_be_read_is_left)
     ck_assert_uint_eq(member_stats(rig.member).malformed, 1);
     check_no_alarm();
 }
-END_TEST
 
-START_TEST(an_unreadable_first_call_is_answered_and_keeps_its_connection)
+TEST(an_unreadable_first_call_is_answered_and_keeps_its_connection)
 {
     struct conn_id fresh = rig_accept(&rig);
     rig_hear(&rig, fresh,
@@ -191,9 +189,8 @@ START_TEST(an_unreadable_first_call_is_answered_and_keeps_its_connection)
     request(fresh);
     ck_assert_uint_eq(rig.call_count, 2);
 }
-END_TEST
 
-START_TEST(its_gossip_is_believed_and_passed_on)
+TEST(its_gossip_is_believed_and_passed_on)
 {
     gossip(functions("b.f", B));
     gossip(functions("x.f", X));
@@ -204,9 +201,8 @@ START_TEST(its_gossip_is_believed_and_passed_on)
     ck_assert_uint_eq(rig.sent_count, 2);
     check_no_alarm();
 }
-END_TEST
 
-START_TEST(each_entry_is_judged_as_on_the_nodes_own_connection)
+TEST(each_entry_is_judged_as_on_the_nodes_own_connection)
 {
     rig_gossip(&rig, a, A, functions("a.f", A));
     rig_forget(&rig);
@@ -218,14 +214,13 @@ START_TEST(each_entry_is_judged_as_on_the_nodes_own_connection)
     ck_assert_uint_eq(rig.sent_count, 0);
     ck_assert(!rig_conn(&rig, borrowed)->closing);
 }
-END_TEST
 
 #define OWN_ENTRY "\"cluster_id\":\"" RIG_CLUSTER "\",\"node_id\":\"" B "\""
 #define SERVICE                                                                                    \
     "{" OWN_ENTRY ",\"namespace\":\"ns\",\"name\":\"web\",\"protocol\":\"tcp\",\"port\":80}"
 
 /* A server sends its first STATUS there only with its next heartbeat, and never repeats a removal. */
-START_TEST(its_nodes_removals_count_before_the_first_status)
+TEST(its_nodes_removals_count_before_the_first_status)
 {
     const struct items *items = member_items(rig.member);
     gossip(functions("b.f", B));
@@ -239,9 +234,8 @@ START_TEST(its_nodes_removals_count_before_the_first_status)
     ck_assert_ptr_null(rig_entry(&rig, "b.f", B));
     check_no_alarm();
 }
-END_TEST
 
-START_TEST(it_removes_nothing_of_its_nodes_next_process)
+TEST(it_removes_nothing_of_its_nodes_next_process)
 {
     rig_end(&rig, b);
     b = rig_open(&rig, B);
@@ -251,9 +245,8 @@ START_TEST(it_removes_nothing_of_its_nodes_next_process)
     ck_assert_ptr_nonnull(rig_entry(&rig, "b.f", B));
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_ISOLATION], 1);
 }
-END_TEST
 
-START_TEST(its_status_counts_and_nothing_is_ever_sent_to_it)
+TEST(its_status_counts_and_nothing_is_ever_sent_to_it)
 {
     rig_offer(&rig, "own.f", NULL);
     live_on(borrowed);
@@ -271,9 +264,8 @@ START_TEST(its_status_counts_and_nothing_is_ever_sent_to_it)
     ck_assert(!member_connected(rig.member, SPAN(B)));
     check_no_alarm();
 }
-END_TEST
 
-START_TEST(while_the_node_is_away_nothing_on_it_counts)
+TEST(while_the_node_is_away_nothing_on_it_counts)
 {
     rig_end(&rig, b);
     rig_forget(&rig);
@@ -294,7 +286,6 @@ START_TEST(while_the_node_is_away_nothing_on_it_counts)
     ck_assert_uint_eq(rig.call_count, 2);
     check_no_alarm();
 }
-END_TEST
 
 static void
 say_goodbye(const char *instance)
@@ -306,7 +297,7 @@ say_goodbye(const char *instance)
         instance);
 }
 
-START_TEST(a_node_that_stops_says_goodbye_on_it)
+TEST(a_node_that_stops_says_goodbye_on_it)
 {
     gossip(functions("b.f", B));
     say_goodbye(B);
@@ -326,9 +317,8 @@ START_TEST(a_node_that_stops_says_goodbye_on_it)
     ck_assert_uint_eq(rig_count(&rig, again, "Peer is marked departed"), 1);
     check_no_alarm();
 }
-END_TEST
 
-START_TEST(a_goodbye_that_does_not_name_the_instance_evicts_nobody)
+TEST(a_goodbye_that_does_not_name_the_instance_evicts_nobody)
 {
     static const char *const instances[] = { "", "another" };
     gossip(functions("b.f", B));
@@ -345,9 +335,8 @@ START_TEST(a_goodbye_that_does_not_name_the_instance_evicts_nobody)
         request(borrowed);
     }
 }
-END_TEST
 
-START_TEST(it_ends_when_it_is_silent)
+TEST(it_ends_when_it_is_silent)
 {
     for (int i = 0; i < 12; i++) {
         rig_run(&rig, 5 * SEC_NS);
@@ -355,39 +344,4 @@ START_TEST(it_ends_when_it_is_silent)
     }
     ck_assert(rig_conn(&rig, borrowed)->closing);
     ck_assert(!rig_conn(&rig, b)->closing);
-}
-END_TEST
-
-static Suite *
-borrowed_suite(void)
-{
-    Suite *suite = suite_create("member_borrowed");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, a_call_is_answered_where_hands_were_shaken);
-    tcase_add_test(claims, an_answer_may_come_on_it);
-    tcase_add_test(claims, an_unreadable_first_call_is_answered_and_keeps_its_connection);
-    tcase_add_test(claims, an_answer_in_another_name_is_refused);
-    tcase_add_test(claims, what_is_no_call_or_cannot_be_read_is_left);
-    tcase_add_test(claims, its_gossip_is_believed_and_passed_on);
-    tcase_add_test(claims, each_entry_is_judged_as_on_the_nodes_own_connection);
-    tcase_add_test(claims, its_nodes_removals_count_before_the_first_status);
-    tcase_add_test(claims, it_removes_nothing_of_its_nodes_next_process);
-    tcase_add_test(claims, its_status_counts_and_nothing_is_ever_sent_to_it);
-    tcase_add_test(claims, while_the_node_is_away_nothing_on_it_counts);
-    tcase_add_test(claims, a_node_that_stops_says_goodbye_on_it);
-    tcase_add_test(claims, a_goodbye_that_does_not_name_the_instance_evicts_nobody);
-    tcase_add_test(claims, it_ends_when_it_is_silent);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(borrowed_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_calls.c - calls between nodes: each ends once, and answers find the right way back. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -33,6 +33,8 @@ stop(void)
 {
     rig_destroy(&rig);
 }
+
+TEST_FIXTURE(start, stop)
 
 /* Calls out. */
 
@@ -93,7 +95,7 @@ check_answer(size_t index, uint64_t ticket, enum member_outcome outcome, const c
     ck_assert_uint_eq(member_stats(rig.member).calls_in_flight, 0);
 }
 
-START_TEST(a_call_says_what_the_reference_wants_to_hear)
+TEST(a_call_says_what_the_reference_wants_to_hear)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     ck_assert_uint_eq(rig.sent_count, 1);
@@ -108,9 +110,8 @@ START_TEST(a_call_says_what_the_reference_wants_to_hear)
     }
     ck_assert_uint_eq(member_stats(rig.member).calls_in_flight, 1);
 }
-END_TEST
 
-START_TEST(a_call_is_answered_once)
+TEST(a_call_is_answered_once)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     const char *id = id_of(b);
@@ -120,17 +121,15 @@ START_TEST(a_call_is_answered_once)
     rig_run(&rig, 30 * SEC_NS);
     ck_assert_uint_eq(rig.answer_count, 1);
 }
-END_TEST
 
-START_TEST(a_failure_brings_its_error)
+TEST(a_failure_brings_its_error)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     respond(b, id_of(b), "\"success\":false,\"error\":{\"error\":\"kaboom\"}");
     check_answer(0, 7, MEMBER_FAILED, "{\"error\":\"kaboom\"}");
 }
-END_TEST
 
-START_TEST(a_call_times_out_at_its_deadline)
+TEST(a_call_times_out_at_its_deadline)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     const char *id = id_of(b);
@@ -141,9 +140,8 @@ START_TEST(a_call_times_out_at_its_deadline)
     respond(b, id, "\"success\":true,\"result\":2");
     ck_assert_uint_eq(rig.answer_count, 1);
 }
-END_TEST
 
-START_TEST(a_call_is_lost_with_its_connection_and_no_other_is)
+TEST(a_call_is_lost_with_its_connection_and_no_other_is)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     ck_assert_int_eq(call(8, A), MEMBER_CALL_OK);
@@ -158,9 +156,8 @@ START_TEST(a_call_is_lost_with_its_connection_and_no_other_is)
     rig_end(&rig, a);
     ck_assert_uint_eq(rig.answers[1].ticket, 8);
 }
-END_TEST
 
-START_TEST(a_cancelled_call_ends_in_silence)
+TEST(a_cancelled_call_ends_in_silence)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     const char *id = id_of(b);
@@ -172,9 +169,8 @@ START_TEST(a_cancelled_call_ends_in_silence)
     rig_run(&rig, 20 * SEC_NS);
     ck_assert_uint_eq(rig.answer_count, 0);
 }
-END_TEST
 
-START_TEST(only_who_was_asked_answers)
+TEST(only_who_was_asked_answers)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     const char *id = id_of(b);
@@ -186,18 +182,16 @@ START_TEST(only_who_was_asked_answers)
     respond(b_in, id, "\"success\":true,\"result\":2");
     check_answer(0, 7, MEMBER_ANSWERED, "2");
 }
-END_TEST
 
-START_TEST(answers_to_nothing_are_dropped)
+TEST(answers_to_nothing_are_dropped)
 {
     respond(a, "0000000000000000-0000000000000001", "\"success\":true,\"result\":2");
     respond(a, "no id of ours", "\"success\":false");
     ck_assert_uint_eq(rig.answer_count, 0);
     ck_assert(!rig_conn(&rig, a)->closing);
 }
-END_TEST
 
-START_TEST(an_unreachable_or_congested_node_is_told_at_once)
+TEST(an_unreachable_or_congested_node_is_told_at_once)
 {
     ck_assert_int_eq(call(1, "ws://x:1"), MEMBER_CALL_NOT_CONNECTED);
     ck_assert_int_eq(call(1, RIG_URL), MEMBER_CALL_NOT_CONNECTED);
@@ -208,9 +202,8 @@ START_TEST(an_unreachable_or_congested_node_is_told_at_once)
     ck_assert_int_eq(call(1, B), MEMBER_CALL_OK);
     ck_assert_uint_eq(member_stats(rig.member).calls_in_flight, 1);
 }
-END_TEST
 
-START_TEST(silence_of_a_node_ends_with_whatever_it_says_on_any_connection)
+TEST(silence_of_a_node_ends_with_whatever_it_says_on_any_connection)
 {
     respond(a, "no id of ours", "\"success\":false");
     ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A)), 0);
@@ -225,9 +218,8 @@ START_TEST(silence_of_a_node_ends_with_whatever_it_says_on_any_connection)
     rig_end(&rig, a);
     ck_assert_uint_eq(member_silence_ns(rig.member, SPAN(A)), UINT64_MAX);
 }
-END_TEST
 
-START_TEST(arguments_must_not_cost_us_a_connection_that_the_other_dialed)
+TEST(arguments_must_not_cost_us_a_connection_that_the_other_dialed)
 {
     static char args[DIALED_MESSAGE_SIZE_MAX + 3];
     memset(args, 'x', sizeof(args));
@@ -250,9 +242,8 @@ START_TEST(arguments_must_not_cost_us_a_connection_that_the_other_dialed)
         MEMBER_CALL_TOO_LARGE);
     ck_assert_uint_eq(member_stats(rig.member).calls_in_flight, 3);
 }
-END_TEST
 
-START_TEST(without_memory_a_call_is_not_half_made)
+TEST(without_memory_a_call_is_not_half_made)
 {
     for (size_t spare = 0;; spare += 16) {
         ck_assert_uint_lt(spare, 1 << 20);
@@ -271,7 +262,6 @@ START_TEST(without_memory_a_call_is_not_half_made)
         ck_assert_uint_eq(member_stats(rig.member).calls_in_flight, 0);
     }
 }
-END_TEST
 
 /* To other clusters. F is in eu and tells of X, which is in af, and of Y in our own cluster. */
 
@@ -299,7 +289,7 @@ open_to_others(void)
     return f;
 }
 
-START_TEST(a_call_finds_its_way_to_other_clusters)
+TEST(a_call_finds_its_way_to_other_clusters)
 {
     struct conn_id f = open_to_others();
     ck_assert_ptr_null(rig_dial(&rig, X)); /* it could be no peer */
@@ -328,9 +318,8 @@ START_TEST(a_call_finds_its_way_to_other_clusters)
     const struct node_key to = { .cluster_id = far.target_cluster, .node_id = far.target_node };
     ck_assert_int_eq(member_way_to(rig.member, &to, NULL), MEMBER_WAY_NONE);
 }
-END_TEST
 
-START_TEST(a_call_of_others_goes_on_while_it_may)
+TEST(a_call_of_others_goes_on_while_it_may)
 {
     static const struct {
         const char *name;
@@ -374,7 +363,6 @@ START_TEST(a_call_of_others_goes_on_while_it_may)
         ck_assert_msg(way == rows[i].way, "%s: %d", rows[i].name, (int)way);
     }
 }
-END_TEST
 
 /* Calls in. */
 
@@ -405,7 +393,7 @@ answer(size_t index, bool success, struct span body)
     rig_perform(&rig);
 }
 
-START_TEST(a_call_reaches_the_offer_that_it_means)
+TEST(a_call_reaches_the_offer_that_it_means)
 {
     int context = 0;
     ck_assert_int_eq(rig_offer(&rig, "own.f", &context), CATALOG_OK);
@@ -432,9 +420,8 @@ START_TEST(a_call_reaches_the_offer_that_it_means)
         ck_assert_uint_eq(got->deadline.ns, rig.now.mono.ns + 30 * SEC_NS);
     }
 }
-END_TEST
 
-START_TEST(an_answer_goes_over_the_connection_that_we_dialed)
+TEST(an_answer_goes_over_the_connection_that_we_dialed)
 {
     static const struct {
         const char *name;
@@ -457,9 +444,8 @@ START_TEST(an_answer_goes_over_the_connection_that_we_dialed)
         ck_assert_uint_eq(rig_count(&rig, way, "\"correlation_id\":\"r1\""), 1);
     }
 }
-END_TEST
 
-START_TEST(an_answer_takes_the_way_that_is_left)
+TEST(an_answer_takes_the_way_that_is_left)
 {
     request_from(b, B, "c1", REPLY_TO(B));
     rig_end(&rig, b);
@@ -476,18 +462,16 @@ START_TEST(an_answer_takes_the_way_that_is_left)
     answer(2, true, SPAN("1"));
     ck_assert_uint_eq(rig.sent_count, 0);
 }
-END_TEST
 
-START_TEST(who_wants_no_answer_gets_none)
+TEST(who_wants_no_answer_gets_none)
 {
     request_from(a, A, "c1", "");
     rig_forget(&rig);
     answer(0, true, SPAN("1"));
     ck_assert_uint_eq(rig.sent_count, 0);
 }
-END_TEST
 
-START_TEST(a_call_of_another_cluster_is_not_executed)
+TEST(a_call_of_another_cluster_is_not_executed)
 {
     request_from(a, "ws://x:1", "c2", REPLY_TO("ws://x:1"));
     ck_assert_uint_eq(rig.call_count, 0);
@@ -496,9 +480,8 @@ START_TEST(a_call_of_another_cluster_is_not_executed)
     ck_assert_uint_eq(rig_count(&rig, a, "\"error_type\":\"IsolationError\""), 1);
     ck_assert(!rig_conn(&rig, a)->closing);
 }
-END_TEST
 
-START_TEST(a_call_that_cannot_be_read_is_answered)
+TEST(a_call_that_cannot_be_read_is_answered)
 {
     request_from(a, A, "c1", REPLY_TO(A) ",\"version_constraint\":\"new\"");
     ck_assert_uint_eq(rig.call_count, 0);
@@ -508,9 +491,8 @@ START_TEST(a_call_that_cannot_be_read_is_answered)
         rig_count(&rig, a, "the call cannot be read: version_constraint: bad_value"), 1);
     ck_assert(!rig_conn(&rig, a)->closing);
 }
-END_TEST
 
-START_TEST(an_answer_that_cannot_be_read_ends_its_call)
+TEST(an_answer_that_cannot_be_read_ends_its_call)
 {
     ck_assert_int_eq(call(7, B), MEMBER_CALL_OK);
     respond(b, id_of(b), "\"success\":1");
@@ -518,9 +500,8 @@ START_TEST(an_answer_that_cannot_be_read_ends_its_call)
         "{\"error\":\"the answer cannot be read: success: bad_type\",\"command\":\"\","
         "\"error_type\":\"ValueError\"}");
 }
-END_TEST
 
-START_TEST(an_error_is_told_with_function_and_kind)
+TEST(an_error_is_told_with_function_and_kind)
 {
     request_from(a, A, "c1", REPLY_TO(A));
     struct member_back *back = rig.calls[0].back;
@@ -533,9 +514,8 @@ START_TEST(an_error_is_told_with_function_and_kind)
                           "\\\"broke\\\"\",\"command\":\"own.f\",\"error_type\":\"ValueError\"}"),
         1);
 }
-END_TEST
 
-START_TEST(a_result_too_large_for_the_way_back_becomes_an_error)
+TEST(a_result_too_large_for_the_way_back_becomes_an_error)
 {
     static char body[3 * DIALED_MESSAGE_SIZE_MAX];
     memset(body, 'x', sizeof(body));
@@ -568,18 +548,16 @@ START_TEST(a_result_too_large_for_the_way_back_becomes_an_error)
     ck_assert_uint_eq(rig_count(&rig, b, "\"success\":true"), 1);
     ck_assert_uint_gt(rig.sent[0].size, DIALED_MESSAGE_SIZE_MAX);
 }
-END_TEST
 
-START_TEST(what_is_owed_may_be_dropped_or_left)
+TEST(what_is_owed_may_be_dropped_or_left)
 {
     request_from(a, A, "c1", REPLY_TO(A));
     request_from(a, A, "c1", REPLY_TO(A));
     member_drop(rig.member, rig.calls[0].back);
     /* The other one goes with the member. */
 }
-END_TEST
 
-START_TEST(a_path_as_long_as_can_be_is_answered)
+TEST(a_path_as_long_as_can_be_is_answered)
 {
     char path[PATH_COUNT_MAX * 16 + 16] = "";
     for (unsigned i = 1; i <= PATH_COUNT_MAX; i++) {
@@ -597,9 +575,8 @@ START_TEST(a_path_as_long_as_can_be_is_answered)
     answer(0, true, SPAN("1"));
     ck_assert_uint_eq(rig_count(&rig, a, "\"" A "\",\"" RIG_URL "\"]"), 1);
 }
-END_TEST
 
-START_TEST(calls_go_to_the_node_with_the_least_load)
+TEST(calls_go_to_the_node_with_the_least_load)
 {
     rig_gossip(&rig, a, A,
         rig_text(&rig, "\"functions\":[%s,%s]", rig_function(&rig, "f", A, RIG_CLUSTER, 0),
@@ -618,54 +595,4 @@ START_TEST(calls_go_to_the_node_with_the_least_load)
     entry = member_select(rig.member, &query);
     ck_assert(span_is(catalog_endpoint(entry).key.node_id, RIG_URL));
     ck_assert_ptr_eq(member_find_offer(rig.member, &query), &context);
-}
-END_TEST
-
-static Suite *
-calls_suite(void)
-{
-    Suite *suite = suite_create("member_calls");
-    TCase *out = tcase_create("out");
-    tcase_add_checked_fixture(out, start, stop);
-    tcase_add_test(out, a_call_says_what_the_reference_wants_to_hear);
-    tcase_add_test(out, a_call_is_answered_once);
-    tcase_add_test(out, a_failure_brings_its_error);
-    tcase_add_test(out, a_call_times_out_at_its_deadline);
-    tcase_add_test(out, a_call_is_lost_with_its_connection_and_no_other_is);
-    tcase_add_test(out, a_cancelled_call_ends_in_silence);
-    tcase_add_test(out, only_who_was_asked_answers);
-    tcase_add_test(out, answers_to_nothing_are_dropped);
-    tcase_add_test(out, an_unreachable_or_congested_node_is_told_at_once);
-    tcase_add_test(out, silence_of_a_node_ends_with_whatever_it_says_on_any_connection);
-    tcase_add_test(out, arguments_must_not_cost_us_a_connection_that_the_other_dialed);
-    tcase_add_test(out, without_memory_a_call_is_not_half_made);
-    tcase_add_test(out, a_call_finds_its_way_to_other_clusters);
-    tcase_add_test(out, a_call_of_others_goes_on_while_it_may);
-    tcase_add_test(out, calls_go_to_the_node_with_the_least_load);
-    suite_add_tcase(suite, out);
-    TCase *in = tcase_create("in");
-    tcase_add_checked_fixture(in, start, stop);
-    tcase_add_test(in, a_call_reaches_the_offer_that_it_means);
-    tcase_add_test(in, an_answer_goes_over_the_connection_that_we_dialed);
-    tcase_add_test(in, an_answer_takes_the_way_that_is_left);
-    tcase_add_test(in, who_wants_no_answer_gets_none);
-    tcase_add_test(in, a_call_of_another_cluster_is_not_executed);
-    tcase_add_test(in, a_call_that_cannot_be_read_is_answered);
-    tcase_add_test(in, an_answer_that_cannot_be_read_ends_its_call);
-    tcase_add_test(in, an_error_is_told_with_function_and_kind);
-    tcase_add_test(in, a_result_too_large_for_the_way_back_becomes_an_error);
-    tcase_add_test(in, what_is_owed_may_be_dropped_or_left);
-    tcase_add_test(in, a_path_as_long_as_can_be_is_answered);
-    suite_add_tcase(suite, in);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(calls_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_clock.c - wall clocks that are wrong or are set, here and at others: no function is lost by it. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -57,6 +57,8 @@ stop(void)
 {
     rig_destroy(&rig);
 }
+
+TEST_FIXTURE(start, stop)
 
 /* A STATUS that shows the node's clock: so far ahead of ours. */
 static void
@@ -133,7 +135,7 @@ freeze(uint64_t duration_ns)
 }
 
 /* A has frozen during our own pause. _i: whether a second pause follows at once. */
-START_TEST(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs)
+TEST_LOOP(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs, 0, 2)
 {
     connect_pair();
     freeze(20 * SEC_NS);
@@ -153,19 +155,17 @@ START_TEST(messages_that_waited_during_our_pause_do_not_show_that_a_node_runs)
     answer_status(pair.to_a);
     ck_assert(is_chosen(A));
 }
-END_TEST
 
-START_TEST(a_node_that_froze_before_our_pause_gets_none_of_the_calls_that_waited)
+TEST(a_node_that_froze_before_our_pause_gets_none_of_the_calls_that_waited)
 {
     connect_pair();
     freeze(20 * SEC_NS);
     hear_b();
     ck_assert(is_chosen(B));
 }
-END_TEST
 
 /* B answers late, and A at once. */
-START_TEST(an_open_breaker_keeps_its_effect_right_after_a_pause)
+TEST(an_open_breaker_keeps_its_effect_right_after_a_pause)
 {
     connect_pair();
     freeze(20 * SEC_NS);
@@ -182,10 +182,9 @@ START_TEST(an_open_breaker_keeps_its_effect_right_after_a_pause)
     answer_status(pair.to_a);
     ck_assert(is_chosen(B));
 }
-END_TEST
 
 /* A is busy with a long function after the first pause. Row 1: it has frozen during that pause, which was long. */
-START_TEST(a_later_short_pause_changes_no_verdict)
+TEST_LOOP(a_later_short_pause_changes_no_verdict, 0, 2)
 {
     connect_pair();
     freeze((_i == 0 ? 7 : 20) * SEC_NS);
@@ -200,9 +199,8 @@ START_TEST(a_later_short_pause_changes_no_verdict)
     hear_b();
     ck_assert(is_chosen(_i == 0 ? A : B));
 }
-END_TEST
 
-START_TEST(a_changed_status_of_an_idle_member_is_no_pause)
+TEST(a_changed_status_of_an_idle_member_is_no_pause)
 {
     struct conn_id dialed = rig_peer_out(&rig, A);
     rig_run(&rig, SEC_NS);
@@ -215,7 +213,6 @@ START_TEST(a_changed_status_of_an_idle_member_is_no_pause)
     rig_run(&rig, SEC_NS);
     ck_assert_uint_eq(rig_count(&rig, dialed, "\"what\":\"STATUS\""), 1);
 }
-END_TEST
 
 /* A STATUS every 20 s. */
 static void
@@ -229,7 +226,7 @@ run_with_a(uint64_t duration_ns, int64_t offset_ns)
 
 static const int64_t steps_s[] = { 2, 180, -180, 3600, -3600, 31536000, -2 * 31536000 };
 
-START_TEST(a_step_of_our_clock_ends_nothing_and_is_said_once)
+TEST_LOOP(a_step_of_our_clock_ends_nothing_and_is_said_once, 0, COUNT_OF(steps_s))
 {
     int64_t step_s = steps_s[_i];
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
@@ -254,9 +251,8 @@ START_TEST(a_step_of_our_clock_ends_nothing_and_is_said_once)
     ck_assert(is_selected("a.f"));
     ck_assert_uint_eq(told.steps, 1);
 }
-END_TEST
 
-START_TEST(after_a_step_of_our_clock_news_are_as_young_as_before)
+TEST_LOOP(after_a_step_of_our_clock_news_are_as_young_as_before, 0, COUNT_OF(steps_s))
 {
     int64_t step_ns = steps_s[_i] * SECOND;
     show_clock(a, A, 0);
@@ -269,9 +265,8 @@ START_TEST(after_a_step_of_our_clock_news_are_as_young_as_before)
     run_with_a(40 * SEC_NS, -step_ns);
     ck_assert_ptr_null(rig_entry(&rig, "a.f", A));
 }
-END_TEST
 
-START_TEST(a_clock_that_runs_evenly_has_no_step)
+TEST(a_clock_that_runs_evenly_has_no_step)
 {
     for (int i = 0; i < 50; i++) {
         rig.now.wall.ns += SECOND / 2; /* fast, but not set */
@@ -280,9 +275,8 @@ START_TEST(a_clock_that_runs_evenly_has_no_step)
     ck_assert_uint_eq(told.steps, 0);
     ck_assert_uint_eq(member_stats(rig.member).clock_steps, 0);
 }
-END_TEST
 
-START_TEST(a_node_whose_clock_is_wrong_is_believed_by_its_own)
+TEST_LOOP(a_node_whose_clock_is_wrong_is_believed_by_its_own, 0, COUNT_OF(steps_s))
 {
     int64_t offset_ns = steps_s[_i] * SECOND;
     show_clock(a, A, offset_ns);
@@ -295,18 +289,16 @@ START_TEST(a_node_whose_clock_is_wrong_is_believed_by_its_own)
     run_with_a(100 * SEC_NS, offset_ns);
     ck_assert_ptr_null(rig_entry(&rig, "a.new", A));
 }
-END_TEST
 
-START_TEST(nobodys_clock_makes_entries_of_others_younger)
+TEST(nobodys_clock_makes_entries_of_others_younger)
 {
     show_clock(a, A, -1000 * SECOND);
     tell("x.f", X, -1000 * SECOND);
     ck_assert_ptr_null(rig_entry(&rig, "x.f", X));
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_TTL_EXPIRED], 2);
 }
-END_TEST
 
-START_TEST(who_differs_is_named_once_until_it_changes)
+TEST(who_differs_is_named_once_until_it_changes)
 {
     static const struct {
         int64_t offset_s;
@@ -327,18 +319,16 @@ START_TEST(who_differs_is_named_once_until_it_changes)
         ck_assert_int_le(llabs(node.clock_offset_ns - rows[i].offset_s * SECOND), 1000);
     }
 }
-END_TEST
 
-START_TEST(a_status_that_was_long_on_its_way_is_no_clock_behind)
+TEST(a_status_that_was_long_on_its_way_is_no_clock_behind)
 {
     show_clock(a, A, 0);
     show_clock(a, A, -30 * SECOND);
     show_clock(a, A, 0);
     ck_assert_uint_eq(told.offsets, 0);
 }
-END_TEST
 
-START_TEST(statuses_that_waited_during_our_pause_are_no_clock_behind)
+TEST(statuses_that_waited_during_our_pause_are_no_clock_behind)
 {
     show_clock(a, A, 0);
     show_clock(a, A, 0);
@@ -348,10 +338,9 @@ START_TEST(statuses_that_waited_during_our_pause_are_no_clock_behind)
     }
     ck_assert_uint_eq(told.offsets, 0);
 }
-END_TEST
 
 /* Row 1: the GOODBYE has waited during our pause, so its sender may be back. */
-START_TEST(an_old_goodbye_does_not_keep_us_from_dialing)
+TEST_LOOP(an_old_goodbye_does_not_keep_us_from_dialing, 0, 2)
 {
     tell("f", A, 0);
     struct conn_id dialed = rig_peer_out(&rig, A);
@@ -372,9 +361,8 @@ START_TEST(an_old_goodbye_does_not_keep_us_from_dialing)
     ck_assert_int_ge(last_dial, _i * 40);
     ck_assert_int_le(last_dial, _i * 104);
 }
-END_TEST
 
-START_TEST(after_a_suspension_nothing_that_is_over_is_used)
+TEST(after_a_suspension_nothing_that_is_over_is_used)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
     tell("a.f", A, 0);
@@ -393,42 +381,4 @@ START_TEST(after_a_suspension_nothing_that_is_over_is_used)
     a = rig_peer_in(&rig, A);
     tell("a.f", A, 0);
     ck_assert(is_selected("a.f"));
-}
-END_TEST
-
-static Suite *
-member_clock_suite(void)
-{
-    Suite *suite = suite_create("member_clock");
-    TCase *claims = tcase_create("claims");
-    int steps = (int)COUNT_OF(steps_s);
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_loop_test(claims, a_step_of_our_clock_ends_nothing_and_is_said_once, 0, steps);
-    tcase_add_loop_test(claims, after_a_step_of_our_clock_news_are_as_young_as_before, 0, steps);
-    tcase_add_loop_test(
-        claims, messages_that_waited_during_our_pause_do_not_show_that_a_node_runs, 0, 2);
-    tcase_add_test(claims, a_node_that_froze_before_our_pause_gets_none_of_the_calls_that_waited);
-    tcase_add_test(claims, an_open_breaker_keeps_its_effect_right_after_a_pause);
-    tcase_add_loop_test(claims, a_later_short_pause_changes_no_verdict, 0, 2);
-    tcase_add_test(claims, a_changed_status_of_an_idle_member_is_no_pause);
-    tcase_add_test(claims, a_clock_that_runs_evenly_has_no_step);
-    tcase_add_loop_test(claims, a_node_whose_clock_is_wrong_is_believed_by_its_own, 0, steps);
-    tcase_add_test(claims, nobodys_clock_makes_entries_of_others_younger);
-    tcase_add_test(claims, who_differs_is_named_once_until_it_changes);
-    tcase_add_test(claims, a_status_that_was_long_on_its_way_is_no_clock_behind);
-    tcase_add_test(claims, statuses_that_waited_during_our_pause_are_no_clock_behind);
-    tcase_add_loop_test(claims, an_old_goodbye_does_not_keep_us_from_dialing, 0, 2);
-    tcase_add_test(claims, after_a_suspension_nothing_that_is_over_is_used);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(member_clock_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

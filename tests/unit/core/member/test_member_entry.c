@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_entry.c - how a bridge finds its servers: seeds, load balancers, wildcard ids and remembered members. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/member/member_state.h"
@@ -9,6 +8,7 @@
 #include "core/wire/self_query.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define FIRST    "ws://first:1"
 #define SECOND   "ws://second:1"
@@ -49,6 +49,8 @@ stop(void)
 {
     rig_destroy(&rig);
 }
+
+TEST_FIXTURE(NULL, stop)
 
 static struct conn_id
 greet(struct conn_id conn, const char *id)
@@ -125,7 +127,7 @@ count_known(void)
 
 /* ---- Seeds ---- */
 
-START_TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
+TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
 {
     start(FIRST);
     for (uint32_t i = 0; i < 300; i++) {
@@ -134,9 +136,8 @@ START_TEST(a_seed_where_nobody_answers_is_dialed_often_forever)
         ck_assert_ptr_nonnull(rig_dial(&rig, FIRST));
     }
 }
-END_TEST
 
-START_TEST(a_seed_by_another_name_rests_while_its_member_has_our_connection)
+TEST(a_seed_by_another_name_rests_while_its_member_has_our_connection)
 {
     start(BALANCER);
     struct conn_id dialed = meet(BALANCER, FIRST);
@@ -146,9 +147,8 @@ START_TEST(a_seed_by_another_name_rests_while_its_member_has_our_connection)
     rig_end(&rig, dialed);
     (void)rig_await_dial(&rig, BALANCER);
 }
-END_TEST
 
-START_TEST(a_seed_and_the_member_with_its_url_share_one_dial)
+TEST(a_seed_and_the_member_with_its_url_share_one_dial)
 {
     start(FIRST);
     rig_end(&rig, meet(FIRST, FIRST));
@@ -158,9 +158,8 @@ START_TEST(a_seed_and_the_member_with_its_url_share_one_dial)
         rig_run(&rig, SEC_NS);
     }
 }
-END_TEST
 
-START_TEST(a_seed_is_dialed_after_its_goodbye_and_stays_listed_as_lost)
+TEST(a_seed_is_dialed_after_its_goodbye_and_stays_listed_as_lost)
 {
     struct member_node node;
     size_t cursor = 0;
@@ -179,11 +178,10 @@ START_TEST(a_seed_is_dialed_after_its_goodbye_and_stays_listed_as_lost)
     ck_assert(member_next_node(rig.member, &cursor, rig.now, &node));
     ck_assert(span_is(node.dial_error, "connection refused"));
 }
-END_TEST
 
 /* ---- Further connections ---- */
 
-START_TEST(a_connection_that_reaches_another_server_carries_nothing)
+TEST(a_connection_that_reaches_another_server_carries_nothing)
 {
     start(BALANCER);
     (void)meet(BALANCER, FIRST);
@@ -194,9 +192,8 @@ START_TEST(a_connection_that_reaches_another_server_carries_nothing)
     ck_assert(!carries_publication(other));
     ck_assert(carries_publication(reach(BALANCER, FIRST)));
 }
-END_TEST
 
-START_TEST(a_connection_that_reaches_another_cluster_carries_nothing)
+TEST(a_connection_that_reaches_another_cluster_carries_nothing)
 {
     start(FIRST);
     (void)meet(FIRST, FIRST);
@@ -206,9 +203,8 @@ START_TEST(a_connection_that_reaches_another_cluster_carries_nothing)
     ck_assert(rig_conn(&rig, conn)->closing);
     ck_assert(!carries_publication(conn));
 }
-END_TEST
 
-START_TEST(a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while)
+TEST(a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while)
 {
     start(BALANCER);
     (void)meet(BALANCER, FIRST);
@@ -221,10 +217,9 @@ START_TEST(a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while)
     ck_assert_ptr_null(rig_dial(&rig, BALANCER));
     ck_assert(carries_publication(reach(FIRST, FIRST)));
 }
-END_TEST
 
 /* The seed is a name of the first server, and so a candidate for the second. */
-START_TEST(a_server_is_dialed_at_its_own_address_again_after_a_stall)
+TEST(a_server_is_dialed_at_its_own_address_again_after_a_stall)
 {
     start(BALANCER);
     describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
@@ -236,9 +231,8 @@ START_TEST(a_server_is_dialed_at_its_own_address_again_after_a_stall)
     }
     ck_assert(carries_publication(reach(SECOND, SECOND)));
 }
-END_TEST
 
-START_TEST(a_seed_gets_no_status_while_its_server_withholds_its_id)
+TEST(a_seed_gets_no_status_while_its_server_withholds_its_id)
 {
     start(BALANCER);
     describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
@@ -248,9 +242,8 @@ START_TEST(a_seed_gets_no_status_while_its_server_withholds_its_id)
     ck_assert(rig_conn(&rig, conn)->closing);
     ck_assert_uint_eq(rig_count(&rig, conn, "STATUS"), 0);
 }
-END_TEST
 
-START_TEST(a_server_whose_address_a_stranger_had_is_stored_again)
+TEST(a_server_whose_address_a_stranger_had_is_stored_again)
 {
     start(FIRST);
     rig_end(&rig, meet(FIRST, FIRST));
@@ -261,9 +254,8 @@ START_TEST(a_server_whose_address_a_stranger_had_is_stored_again)
     (void)meet(FIRST, FIRST);
     ck_assert_uint_eq(count_known(), 1);
 }
-END_TEST
 
-START_TEST(a_former_seed_that_the_server_advertises_is_stored)
+TEST(a_former_seed_that_the_server_advertises_is_stored)
 {
     struct member_known known;
     size_t cursor = 0;
@@ -273,9 +265,8 @@ START_TEST(a_former_seed_that_the_server_advertises_is_stored)
     ck_assert(member_next_known(rig.member, &cursor, &known));
     ck_assert(span_is(known.address, BALANCER));
 }
-END_TEST
 
-START_TEST(a_server_that_withholds_its_id_is_trusted_only_at_its_own_address)
+TEST_LOOP(a_server_that_withholds_its_id_is_trusted_only_at_its_own_address, 0, 2)
 {
     const char *address = _i == 0 ? FIRST : BALANCER;
     start(BALANCER);
@@ -288,9 +279,8 @@ START_TEST(a_server_that_withholds_its_id_is_trusted_only_at_its_own_address)
     rig_hear(&rig, conn, "{\"r\":null,\"error\":{\"code\":429},\"u\":\"u\"}");
     ck_assert(carries_publication(conn) == (_i == 0));
 }
-END_TEST
 
-START_TEST(a_connection_whose_query_has_no_answer_is_closed_and_stays_unused)
+TEST(a_connection_whose_query_has_no_answer_is_closed_and_stays_unused)
 {
     start(FIRST);
     (void)meet(FIRST, FIRST);
@@ -303,7 +293,6 @@ START_TEST(a_connection_whose_query_has_no_answer_is_closed_and_stays_unused)
     rig_end(&rig, conn);
     ck_assert(carries_publication(reach(FIRST, FIRST)));
 }
-END_TEST
 
 static void
 dial_for_calls(struct conn_id peer)
@@ -326,7 +315,8 @@ static const struct {
     { "ws://0.0.0.0:1", "ws://0.0.0.0:1", "ws://0.0.0.0:1", 1 },
 };
 
-START_TEST(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_the_same_id)
+TEST_LOOP(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_the_same_id, 0,
+    COUNT_OF(call_dials))
 {
     const char *id = call_dials[_i].id;
     start(call_dials[_i].peer_address);
@@ -337,9 +327,8 @@ START_TEST(a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_
     struct conn_id conn = rig_open(&rig, call_dials[_i].address);
     ck_assert_uint_eq(rig_count(&rig, conn, SELF_QUERY_COMMAND), call_dials[_i].query_count);
 }
-END_TEST
 
-START_TEST(after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goes_on)
+TEST(after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goes_on)
 {
     start(FIRST);
     struct conn_id peer = meet(FIRST, FIRST);
@@ -356,9 +345,8 @@ START_TEST(after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goe
         rig_refuse(&rig, "ws://other:1");
     }
 }
-END_TEST
 
-START_TEST(a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descriptor_arrives)
+TEST(a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descriptor_arrives)
 {
     configure("wss://front:443");
     rig.config.dials_tls = true;
@@ -367,9 +355,8 @@ START_TEST(a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descr
     ck_assert_ptr_null(rig_dial(&rig, FIRST));
     ck_assert_ptr_nonnull(rig_dial(&rig, "wss://front:443"));
 }
-END_TEST
 
-START_TEST(a_tls_seed_of_another_server_does_not_displace_the_plain_address_in_use)
+TEST(a_tls_seed_of_another_server_does_not_displace_the_plain_address_in_use)
 {
     configure("wss://front:443");
     rig.config.dials_tls = true;
@@ -380,11 +367,10 @@ START_TEST(a_tls_seed_of_another_server_does_not_displace_the_plain_address_in_u
     dial_for_calls(meet(SECOND, SECOND));
     ck_assert_ptr_nonnull(rig_dial(&rig, SECOND));
 }
-END_TEST
 
 /* ---- Peer connections ---- */
 
-START_TEST(a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address)
+TEST(a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address)
 {
     start(BALANCER);
     describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
@@ -397,9 +383,9 @@ START_TEST(a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_add
     ck_assert_ptr_null(rig_dial(&rig, BALANCER));
     ck_assert_uint_eq(rig_count(&rig, reach(BALANCER, SECOND), "STATUS"), 1);
 }
-END_TEST
 
-START_TEST(two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing)
+TEST_LOOP(
+    two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing, 1, ADDRESSES_ROUND_DIALS)
 {
     const char *third = "ws://third:1";
     start(BALANCER);
@@ -421,9 +407,8 @@ START_TEST(two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing)
     ck_assert_ptr_null(rig_dial(&rig, SECOND));
     ck_assert_ptr_null(rig_dial(&rig, third));
 }
-END_TEST
 
-START_TEST(a_stored_address_does_not_keep_the_balancer_from_being_repeated)
+TEST(a_stored_address_does_not_keep_the_balancer_from_being_repeated)
 {
     configure(BALANCER);
     rig.member = rig_create(&rig);
@@ -432,9 +417,8 @@ START_TEST(a_stored_address_does_not_keep_the_balancer_from_being_repeated)
     const struct roster_node *node = roster_find(&rig.member->roster, SPAN(SECOND));
     ck_assert(!addresses_find(&node->addresses, SPAN(SECOND))->has_answered);
 }
-END_TEST
 
-START_TEST(a_server_behind_the_balancer_is_found_without_a_second_status_to_another)
+TEST(a_server_behind_the_balancer_is_found_without_a_second_status_to_another)
 {
     start(BALANCER);
     describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
@@ -447,9 +431,8 @@ START_TEST(a_server_behind_the_balancer_is_found_without_a_second_status_to_anot
     (void)greet(second, SECOND);
     ck_assert(member_connected(rig.member, SPAN(SECOND)));
 }
-END_TEST
 
-START_TEST(a_dead_server_is_not_looked_for_at_the_balancer)
+TEST(a_dead_server_is_not_looked_for_at_the_balancer)
 {
     start(BALANCER);
     describe(meet(BALANCER, FIRST), FIRST, SECOND, NULL);
@@ -463,9 +446,8 @@ START_TEST(a_dead_server_is_not_looked_for_at_the_balancer)
     const struct catalog_node *listed = catalog_find_node(member_catalog(rig.member), SPAN(SECOND));
     ck_assert(listed == NULL || !listed->described);
 }
-END_TEST
 
-START_TEST(of_two_young_connections_to_a_server_the_newer_stays)
+TEST_LOOP(of_two_young_connections_to_a_server_the_newer_stays, 0, 2)
 {
     configure(BALANCER);
     seeds[1] = SPAN(FIRST);
@@ -483,7 +465,6 @@ START_TEST(of_two_young_connections_to_a_server_the_newer_stays)
     ck_assert_uint_eq(rig_count(&rig, _i == 0 ? newer : older, "STATUS"), 1);
     ck_assert(member_connected(rig.member, SPAN(FIRST)));
 }
-END_TEST
 
 static const struct {
     const char *name;
@@ -502,7 +483,7 @@ static const struct {
         { "ws://first:2", "ws://:::2" } },
 };
 
-START_TEST(the_addresses_of_a_descriptor_are_dialed_in_turn)
+TEST_LOOP(the_addresses_of_a_descriptor_are_dialed_in_turn, 0, COUNT_OF(orders))
 {
     configure(FIRST);
     rig.config.dials_tls = orders[_i].dials_tls;
@@ -520,9 +501,9 @@ START_TEST(the_addresses_of_a_descriptor_are_dialed_in_turn)
         }
     }
 }
-END_TEST
 
-START_TEST(a_server_that_dials_in_before_its_descriptor_is_dialed_at_the_addresses_of_its_status)
+TEST_LOOP(a_server_that_dials_in_before_its_descriptor_is_dialed_at_the_addresses_of_its_status, 0,
+    COUNT_OF(orders))
 {
     configure(FIRST);
     rig.config.dials_tls = orders[_i].dials_tls;
@@ -542,7 +523,6 @@ START_TEST(a_server_that_dials_in_before_its_descriptor_is_dialed_at_the_address
         rig_refuse(&rig, *address);
     }
 }
-END_TEST
 
 /* ---- Remembered members ---- */
 
@@ -555,7 +535,7 @@ start_remembering(void)
     rig_step(&rig, &(struct event){ .kind = EVENT_START });
 }
 
-START_TEST(a_remembered_member_is_dialed_while_the_seed_is_silent)
+TEST(a_remembered_member_is_dialed_while_the_seed_is_silent)
 {
     struct member_known known;
     size_t cursor = 0;
@@ -572,9 +552,8 @@ START_TEST(a_remembered_member_is_dialed_while_the_seed_is_silent)
     ck_assert(member_next_known(rig.member, &cursor, &known));
     ck_assert(span_is(known.address, SECOND));
 }
-END_TEST
 
-START_TEST(remembered_members_are_forgotten_when_the_seed_answers)
+TEST(remembered_members_are_forgotten_when_the_seed_answers)
 {
     start_remembering();
     (void)meet(FIRST, FIRST);
@@ -582,9 +561,8 @@ START_TEST(remembered_members_are_forgotten_when_the_seed_answers)
     ck_assert_ptr_null(rig_dial(&rig, SECOND));
     ck_assert_uint_eq(count_known(), 1);
 }
-END_TEST
 
-START_TEST(a_remembered_address_of_another_cluster_is_forgotten)
+TEST_LOOP(a_remembered_address_of_another_cluster_is_forgotten, 0, 2)
 {
     start_remembering();
     struct conn_id conn = rig_open(&rig, SECOND);
@@ -600,11 +578,10 @@ START_TEST(a_remembered_address_of_another_cluster_is_forgotten)
     ck_assert_ptr_null(rig_dial(&rig, SECOND));
     ck_assert_uint_eq(count_known(), 0);
 }
-END_TEST
 
 /* ---- MPREG's own federation ---- */
 
-START_TEST(a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop)
+TEST(a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop)
 {
     size_t cursor = 0;
     start(FIRST);
@@ -618,59 +595,4 @@ START_TEST(a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop)
     cursor = 0;
     ck_assert_ptr_null(foreign_clusters_next(
         clusters, &cursor, instant_after(rig.now.mono, FOREIGN_CLUSTER_LIFE_NS)));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("member_entry");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, NULL, stop);
-    tcase_add_test(claims, a_seed_where_nobody_answers_is_dialed_often_forever);
-    tcase_add_test(claims, a_seed_by_another_name_rests_while_its_member_has_our_connection);
-    tcase_add_test(claims, a_seed_and_the_member_with_its_url_share_one_dial);
-    tcase_add_test(claims, a_seed_is_dialed_after_its_goodbye_and_stays_listed_as_lost);
-    tcase_add_test(claims, a_connection_that_reaches_another_server_carries_nothing);
-    tcase_add_test(claims, a_connection_that_reaches_another_cluster_carries_nothing);
-    tcase_add_test(claims, a_balancer_that_never_leads_to_the_server_is_given_up_for_a_while);
-    tcase_add_loop_test(
-        claims, a_server_that_withholds_its_id_is_trusted_only_at_its_own_address, 0, 2);
-    tcase_add_test(claims, a_connection_whose_query_has_no_answer_is_closed_and_stays_unused);
-    tcase_add_test(
-        claims, a_server_behind_the_balancer_is_found_without_a_second_status_to_another);
-    tcase_add_loop_test(claims,
-        a_connection_for_calls_asks_unless_the_peer_connection_was_dialed_at_the_same_id, 0,
-        (int)COUNT_OF(call_dials));
-    tcase_add_test(
-        claims, a_balancer_is_dialed_again_at_once_for_a_server_that_has_no_other_address);
-    tcase_add_loop_test(claims, two_servers_that_the_balancer_lacks_do_not_keep_each_other_dialing,
-        1, ADDRESSES_ROUND_DIALS);
-    tcase_add_test(claims, a_stored_address_does_not_keep_the_balancer_from_being_repeated);
-    tcase_add_test(claims, a_server_is_dialed_at_its_own_address_again_after_a_stall);
-    tcase_add_test(
-        claims, a_server_that_was_met_over_tls_is_not_dialed_without_before_its_descriptor_arrives);
-    tcase_add_test(claims, a_tls_seed_of_another_server_does_not_displace_the_plain_address_in_use);
-    tcase_add_test(
-        claims, after_a_stall_a_dial_begins_where_the_peer_connection_is_and_then_goes_on);
-    tcase_add_test(claims, a_seed_gets_no_status_while_its_server_withholds_its_id);
-    tcase_add_test(claims, a_server_whose_address_a_stranger_had_is_stored_again);
-    tcase_add_test(claims, a_former_seed_that_the_server_advertises_is_stored);
-    tcase_add_test(claims, a_dead_server_is_not_looked_for_at_the_balancer);
-    tcase_add_loop_test(claims, of_two_young_connections_to_a_server_the_newer_stays, 0, 2);
-    tcase_add_loop_test(
-        claims, the_addresses_of_a_descriptor_are_dialed_in_turn, 0, (int)COUNT_OF(orders));
-    tcase_add_loop_test(claims,
-        a_server_that_dials_in_before_its_descriptor_is_dialed_at_the_addresses_of_its_status, 0,
-        (int)COUNT_OF(orders));
-    tcase_add_test(claims, a_remembered_member_is_dialed_while_the_seed_is_silent);
-    tcase_add_test(claims, remembered_members_are_forgotten_when_the_seed_answers);
-    tcase_add_loop_test(claims, a_remembered_address_of_another_cluster_is_forgotten, 0, 2);
-    tcase_add_test(claims, a_cluster_whose_entries_are_relayed_is_recorded_until_they_stop);
-    suite_add_tcase(suite, claims);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_gossip.c - whom the member believes what, and what it passes on to whom. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -37,6 +37,8 @@ stop(void)
     rig_destroy(&rig);
 }
 
+TEST_FIXTURE(start, stop)
+
 /* Everybody says something, so that nobody counts as silent. */
 static void
 keep_alive(void)
@@ -63,7 +65,7 @@ gossip_with(const char *name, const char *id, const char *members)
         id, members, functions(name, X, 0));
 }
 
-START_TEST(news_travel_once_and_neither_back_nor_to_who_has_them)
+TEST(news_travel_once_and_neither_back_nor_to_who_has_them)
 {
     static const struct {
         const char *name;
@@ -100,9 +102,8 @@ START_TEST(news_travel_once_and_neither_back_nor_to_who_has_them)
     ck_assert_ptr_nonnull(rig_entry(&rig, "x.new", X));
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 0);
 }
-END_TEST
 
-START_TEST(what_is_passed_on_says_who_passed_it_on)
+TEST(what_is_passed_on_says_who_passed_it_on)
 {
     rig_hear(&rig, a,
         "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"the-id\",\"message_type\":"
@@ -121,7 +122,6 @@ START_TEST(what_is_passed_on_says_who_passed_it_on)
     }
     ck_assert_uint_eq(member_stats(rig.member).gossip_passed_on, 2);
 }
-END_TEST
 
 #define SENT_TO_ALL "\"sent_to\":[\"" A "\",\"" B "\",\"" C "\"]"
 
@@ -135,7 +135,7 @@ hear_sent_to(const char *name, const char *urls)
     ck_assert_ptr_nonnull(rig_entry(&rig, name, X));
 }
 
-START_TEST(only_peers_that_the_sender_lacks_get_a_copy)
+TEST(only_peers_that_the_sender_lacks_get_a_copy)
 {
     hear_sent_to("x.f", "\"" RIG_URL "\",\"" B "\",\"" C "\"");
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 0);
@@ -143,17 +143,15 @@ START_TEST(only_peers_that_the_sender_lacks_get_a_copy)
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 1);
     ck_assert_uint_eq(rig_count(&rig, c, SENT_TO_ALL), 1);
 }
-END_TEST
 
-START_TEST(own_gossip_names_its_recipients)
+TEST(own_gossip_names_its_recipients)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", NULL), CATALOG_OK);
     rig_flush(&rig);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, SENT_TO_ALL), 3);
 }
-END_TEST
 
-START_TEST(what_changes_nothing_does_not_travel)
+TEST(what_changes_nothing_does_not_travel)
 {
     const char *same = rig_text(&rig, "%s", functions("x.f", X, 0));
     rig_gossip(&rig, a, A, same);
@@ -170,9 +168,8 @@ START_TEST(what_changes_nothing_does_not_travel)
     ck_assert_uint_eq(rig_count(&rig, b, ""), 3);
     ck_assert_ptr_null(rig_entry(&rig, "x.f", X));
 }
-END_TEST
 
-START_TEST(gossip_that_means_nothing_to_us_travels_once)
+TEST(gossip_that_means_nothing_to_us_travels_once)
 {
     static const char route[] = "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"r1\","
                                 "\"message_type\":\"route_advertisement\",\"sender_id\":\"" A
@@ -183,9 +180,8 @@ START_TEST(gossip_that_means_nothing_to_us_travels_once)
     ck_assert_uint_eq(rig_count(&rig, c, "route_advertisement"), 1);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 2);
 }
-END_TEST
 
-START_TEST(gossip_too_large_for_a_connection_is_not_passed_on_there)
+TEST(gossip_too_large_for_a_connection_is_not_passed_on_there)
 {
     static char filler[DIALED_MESSAGE_SIZE_MAX + 1];
     memset(filler, 'x', sizeof(filler) - 1);
@@ -199,9 +195,8 @@ START_TEST(gossip_too_large_for_a_connection_is_not_passed_on_there)
     ck_assert_uint_eq(rig_count(&rig, c, "x.f"), 1);
     ck_assert_uint_eq(rig_count(&rig, c, "sent_to"), 0);
 }
-END_TEST
 
-START_TEST(entries_of_other_clusters_stay_outside)
+TEST(entries_of_other_clusters_stay_outside)
 {
     rig_gossip(&rig, a, A,
         rig_text(&rig, "\"functions\":[%s,%s,%s],\"nodes\":[%s]",
@@ -215,9 +210,8 @@ START_TEST(entries_of_other_clusters_stay_outside)
     rig_run(&rig, SEC_NS);
     ck_assert_ptr_null(rig_dial(&rig, "ws://foreign:1"));
 }
-END_TEST
 
-START_TEST(what_is_not_let_in_is_counted)
+TEST(what_is_not_let_in_is_counted)
 {
     rig_gossip(&rig, a, A, functions("x.f", X, 0));
     rig_gossip(&rig, a, A, functions("x.old", X, -121 * (int64_t)SEC_NS));
@@ -232,14 +226,13 @@ START_TEST(what_is_not_let_in_is_counted)
     ck_assert_uint_eq(stats.rejects[PRUNE_FUNCTION_ID_CONFLICT], 1);
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 1);
 }
-END_TEST
 
 #define LONG_VERSION_FUNCTION                                                                      \
     "{\"identity\":{\"name\":\"x\",\"function_id\":\"x\",\"version\":\"1.0."                       \
     "12345678901234567890\"},"                                                                     \
     "\"node_id\":\"" X "\",\"cluster_id\":\"c1\"}"
 
-START_TEST(a_bad_entry_costs_only_itself_and_is_not_passed_on)
+TEST(a_bad_entry_costs_only_itself_and_is_not_passed_on)
 {
     const struct skipped *skipped = member_skipped(rig.member);
     rig_gossip(&rig, a, A,
@@ -255,9 +248,8 @@ START_TEST(a_bad_entry_costs_only_itself_and_is_not_passed_on)
     ck_assert(span_is(entry->is.name, "x") && span_is(entry->is.node.node_id, X));
     ck_assert_str_eq(entry->is.fault.key, "version");
 }
-END_TEST
 
-START_TEST(a_skipped_entry_is_listed_once_until_it_goes)
+TEST(a_skipped_entry_is_listed_once_until_it_goes)
 {
     const struct skipped *skipped = member_skipped(rig.member);
     rig_gossip(&rig, a, A, "\"functions\":[" LONG_VERSION_FUNCTION "," LONG_VERSION_FUNCTION "]");
@@ -273,9 +265,8 @@ START_TEST(a_skipped_entry_is_listed_once_until_it_goes)
     rig_run(&rig, SKIPPED_LIFETIME_NS + MEMBER_STATUS_NS);
     ck_assert_uint_eq(skipped->count, 0);
 }
-END_TEST
 
-START_TEST(a_bridge_relays_only_descriptors_and_has_no_region)
+TEST(a_bridge_relays_only_descriptors_and_has_no_region)
 {
     const struct span capability = SPAN(MEMBER_CAPABILITY_BRIDGE);
     rig_destroy(&rig);
@@ -302,9 +293,8 @@ START_TEST(a_bridge_relays_only_descriptors_and_has_no_region)
     ck_assert_uint_eq(rig_count(&rig, c, X), 1);
     ck_assert_ptr_nonnull(rig_last(&rig, c, "\"identity\":{\"name\":\"own.f\""));
 }
-END_TEST
 
-START_TEST(no_unreadable_message_closes_a_members_connection)
+TEST(no_unreadable_message_closes_a_members_connection)
 {
     static const char *const messages[] = {
         "nonsense", "[]", "{\"role\":\"rpc\",\"u\":\"u\"}",
@@ -318,9 +308,8 @@ START_TEST(no_unreadable_message_closes_a_members_connection)
     ck_assert(!rig_conn(&rig, a)->closing);
     ck_assert_uint_eq(member_stats(rig.member).malformed, COUNT_OF(messages) + 1);
 }
-END_TEST
 
-START_TEST(entries_live_for_what_is_left_of_their_time)
+TEST(entries_live_for_what_is_left_of_their_time)
 {
     rig_gossip(&rig, a, A, functions("x.now", X, 0));
     rig_gossip(&rig, a, A, functions("x.behind", X, -100 * (int64_t)SEC_NS));
@@ -338,7 +327,6 @@ START_TEST(entries_live_for_what_is_left_of_their_time)
     ck_assert_ptr_null(rig_entry(&rig, "x.ahead", X));
     ck_assert_uint_eq(catalog_prunes(member_catalog(rig.member))[PRUNE_TTL_EXPIRED], 3);
 }
-END_TEST
 
 /* Our own. */
 
@@ -366,7 +354,7 @@ outlive_former_life(void)
     rig_forget(&rig);
 }
 
-START_TEST(nobody_but_we_changes_what_is_ours)
+TEST(nobody_but_we_changes_what_is_ours)
 {
     outlive_former_life();
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
@@ -401,9 +389,8 @@ START_TEST(nobody_but_we_changes_what_is_ours)
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 1);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 0);
 }
-END_TEST
 
-START_TEST(our_descriptor_is_mended_at_once)
+TEST(our_descriptor_is_mended_at_once)
 {
     static const char *const deltas[] = { "\"node_removals\":[{\"node_id\":\"" RIG_URL "\"}]",
         "\"nodes\":[{\"node_id\":\"" RIG_URL "\",\"cluster_id\":\"c1\",\"region\":\"hell\"}]" };
@@ -419,9 +406,8 @@ START_TEST(our_descriptor_is_mended_at_once)
     const struct catalog_node *self = catalog_find_node(member_catalog(rig.member), SPAN(RIG_URL));
     ck_assert_uint_eq(self->descriptor.region.size, 0);
 }
-END_TEST
 
-START_TEST(what_became_of_our_former_life_is_mended_and_no_lie)
+TEST(what_became_of_our_former_life_is_mended_and_no_lie)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
     rig_flush(&rig);
@@ -442,9 +428,8 @@ START_TEST(what_became_of_our_former_life_is_mended_and_no_lie)
     ck_assert_uint_eq(member_stats(rig.member).outdated_own_entries, 2);
     ck_assert_uint_eq(rig_isolated(&rig, ISOLATION_FORGED_OWN_ENTRY), 0);
 }
-END_TEST
 
-START_TEST(an_echo_of_our_own_news_is_no_lie)
+TEST(an_echo_of_our_own_news_is_no_lie)
 {
     ck_assert_int_eq(rig_offer(&rig, "own.f", &rig), CATALOG_OK);
     ck_assert_int_eq(rig_offer(&rig, "own.g", &rig), CATALOG_OK);
@@ -468,11 +453,10 @@ START_TEST(an_echo_of_our_own_news_is_no_lie)
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ""), 0);
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 1);
 }
-END_TEST
 
 /* Others'. */
 
-START_TEST(nobody_takes_back_what_a_connected_node_offers)
+TEST(nobody_takes_back_what_a_connected_node_offers)
 {
     rig_gossip(&rig, b, B,
         rig_text(
@@ -498,9 +482,8 @@ START_TEST(nobody_takes_back_what_a_connected_node_offers)
     ck_assert_uint_eq(catalog_node_count(member_catalog(rig.member)), 1);
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_ISOLATION], 2);
 }
-END_TEST
 
-START_TEST(a_withdrawal_that_came_round_is_no_lie)
+TEST(a_withdrawal_that_came_round_is_no_lie)
 {
     rig_gossip(&rig, b, B, functions("b.f", B, 0));
     const char *removal =
@@ -509,10 +492,9 @@ START_TEST(a_withdrawal_that_came_round_is_no_lie)
     rig_gossip(&rig, a, A, removal);
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_ISOLATION], 0);
 }
-END_TEST
 
 /* What b advertised goes round by a, slower than b's own withdrawal. */
-START_TEST(what_a_connected_node_took_back_does_not_come_back_by_others)
+TEST(what_a_connected_node_took_back_does_not_come_back_by_others)
 {
     const char *advertised = rig_text(&rig, "%s", functions("b.f", B, 0));
     rig_gossip(&rig, b, B, advertised);
@@ -531,7 +513,6 @@ START_TEST(what_a_connected_node_took_back_does_not_come_back_by_others)
     rig_gossip(&rig, b, B, advertised);
     ck_assert_ptr_nonnull(rig_entry(&rig, "b.f", B));
 }
-END_TEST
 
 /* b's connection ends and a dial fails. Then `instance` answers at its URL, and describes itself. */
 static void
@@ -547,7 +528,7 @@ lose_b_and_meet(const char *instance)
     rig_gossip(&rig, b, B, rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, B, RIG_CLUSTER, 0)));
 }
 
-START_TEST(a_function_returns_with_its_process_and_not_with_a_successor)
+TEST_LOOP(a_function_returns_with_its_process_and_not_with_a_successor, 0, 2)
 {
     bool is_same_process = _i == 0;
     char old[1024];
@@ -562,9 +543,8 @@ START_TEST(a_function_returns_with_its_process_and_not_with_a_successor)
     rig_gossip(&rig, b, B, functions("b.old", B, 0));
     ck_assert_ptr_nonnull(rig_entry(&rig, "b.old", B));
 }
-END_TEST
 
-START_TEST(learnt_nodes_are_dialed_where_they_say)
+TEST(learnt_nodes_are_dialed_where_they_say)
 {
     rig_gossip(&rig, a, A,
         rig_text(&rig, "\"nodes\":[{\"node_id\":\"" X "\",\"cluster_id\":\"c1\",\"ttl_seconds\":20,"
@@ -585,9 +565,8 @@ START_TEST(learnt_nodes_are_dialed_where_they_say)
     ck_assert_ptr_null(rig_dial(&rig, "wss://inner:99"));
     ck_assert_uint_ge(dials + 8, rig.dial_count);
 }
-END_TEST
 
-START_TEST(a_seed_is_dialed_where_the_configuration_says)
+TEST(a_seed_is_dialed_where_the_configuration_says)
 {
     static const struct span seeds[] = { { (const uint8_t *)X, sizeof(X) - 1 } };
     stop();
@@ -603,9 +582,8 @@ START_TEST(a_seed_is_dialed_where_the_configuration_says)
     (void)rig_await_dial(&rig, X);
     ck_assert_ptr_null(rig_dial(&rig, "ws://elsewhere:99"));
 }
-END_TEST
 
-START_TEST(a_snapshot_is_told_in_pieces_that_everybody_takes)
+TEST(a_snapshot_is_told_in_pieces_that_everybody_takes)
 {
     static char filler[60001];
     memset(filler, 'x', sizeof(filler) - 1);
@@ -628,9 +606,8 @@ START_TEST(a_snapshot_is_told_in_pieces_that_everybody_takes)
         ck_assert_uint_eq(rig_count(&rig, conn, rig_text(&rig, "\"name\":\"x.f%d\"", i)), 1);
     }
 }
-END_TEST
 
-START_TEST(an_entry_too_large_to_tell_harms_no_other)
+TEST(an_entry_too_large_to_tell_harms_no_other)
 {
     static char filler[DIALED_MESSAGE_SIZE_MAX + 1];
     memset(filler, 'x', sizeof(filler) - 1);
@@ -648,9 +625,8 @@ START_TEST(an_entry_too_large_to_tell_harms_no_other)
     ck_assert_uint_eq(rig_count(&rig, conn, "x.big"), 0);
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_LIMIT_EXCEEDED], 1);
 }
-END_TEST
 
-START_TEST(a_node_whose_url_nobody_can_dial_is_only_listed)
+TEST(a_node_whose_url_nobody_can_dial_is_only_listed)
 {
     static char url[PEER_TEXT_MAX + 2];
     memset(url, 'x', PEER_TEXT_MAX + 1);
@@ -659,9 +635,8 @@ START_TEST(a_node_whose_url_nobody_can_dial_is_only_listed)
     rig_run(&rig, SEC_NS);
     ck_assert_ptr_null(rig_dial(&rig, url));
 }
-END_TEST
 
-START_TEST(the_catalogs_cap_is_counted)
+TEST(the_catalogs_cap_is_counted)
 {
     stop();
     rig_init(&rig);
@@ -673,53 +648,4 @@ START_TEST(the_catalogs_cap_is_counted)
     }
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 2);
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_LIMIT_EXCEEDED], 2);
-}
-END_TEST
-
-static Suite *
-gossip_suite(void)
-{
-    Suite *suite = suite_create("member_gossip");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, news_travel_once_and_neither_back_nor_to_who_has_them);
-    tcase_add_test(claims, only_peers_that_the_sender_lacks_get_a_copy);
-    tcase_add_test(claims, own_gossip_names_its_recipients);
-    tcase_add_test(claims, what_is_passed_on_says_who_passed_it_on);
-    tcase_add_test(claims, what_changes_nothing_does_not_travel);
-    tcase_add_test(claims, gossip_that_means_nothing_to_us_travels_once);
-    tcase_add_test(claims, gossip_too_large_for_a_connection_is_not_passed_on_there);
-    tcase_add_test(claims, entries_of_other_clusters_stay_outside);
-    tcase_add_test(claims, what_is_not_let_in_is_counted);
-    tcase_add_test(claims, a_bad_entry_costs_only_itself_and_is_not_passed_on);
-    tcase_add_test(claims, a_skipped_entry_is_listed_once_until_it_goes);
-    tcase_add_test(claims, a_bridge_relays_only_descriptors_and_has_no_region);
-    tcase_add_test(claims, no_unreadable_message_closes_a_members_connection);
-    tcase_add_test(claims, entries_live_for_what_is_left_of_their_time);
-    tcase_add_test(claims, nobody_but_we_changes_what_is_ours);
-    tcase_add_test(claims, our_descriptor_is_mended_at_once);
-    tcase_add_test(claims, what_became_of_our_former_life_is_mended_and_no_lie);
-    tcase_add_test(claims, an_echo_of_our_own_news_is_no_lie);
-    tcase_add_test(claims, nobody_takes_back_what_a_connected_node_offers);
-    tcase_add_test(claims, a_withdrawal_that_came_round_is_no_lie);
-    tcase_add_test(claims, what_a_connected_node_took_back_does_not_come_back_by_others);
-    tcase_add_loop_test(claims, a_function_returns_with_its_process_and_not_with_a_successor, 0, 2);
-    tcase_add_test(claims, learnt_nodes_are_dialed_where_they_say);
-    tcase_add_test(claims, a_seed_is_dialed_where_the_configuration_says);
-    tcase_add_test(claims, a_snapshot_is_told_in_pieces_that_everybody_takes);
-    tcase_add_test(claims, an_entry_too_large_to_tell_harms_no_other);
-    tcase_add_test(claims, a_node_whose_url_nobody_can_dial_is_only_listed);
-    tcase_add_test(claims, the_catalogs_cap_is_counted);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(gossip_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

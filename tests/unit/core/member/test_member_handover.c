@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_handover.c - what a member hands to its next process, and what that process does with it. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/limits.h"
 #include "core/member/server/handover_note.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER "ws://server:1"
 #define NODE   "ws://node:1"
@@ -108,7 +108,7 @@ start_and_inherit(struct span note)
 #define NOTE_READ     "\0\0\x0d" SERVER "one"
 #define NOTE_BORROWED "\1\0\x0d" SERVER
 
-START_TEST(new_calls_of_a_server_go_to_the_next_process)
+TEST(new_calls_of_a_server_go_to_the_next_process)
 {
     struct conn_id conn = start_beside_server();
     struct conn_id node = rig_peer_in(&rig, NODE);
@@ -125,10 +125,9 @@ START_TEST(new_calls_of_a_server_go_to_the_next_process)
     ck_assert(span_is(action->parts[0], call_of(SERVER)));
     rig_destroy(&rig);
 }
-END_TEST
 
 /* A server that has seen a close frame drops its unread messages as soon as it fails to send one. */
-START_TEST(after_a_goodbye_the_server_closes_first)
+TEST(after_a_goodbye_the_server_closes_first)
 {
     rig_init(&rig);
     rig_start(&rig);
@@ -148,9 +147,8 @@ START_TEST(after_a_goodbye_the_server_closes_first)
     ck_assert(member_gone(rig.member));
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_borrowed_connection_is_noted_as_such)
+TEST(a_borrowed_connection_is_noted_as_such)
 {
     (void)start_beside_server();
     announce(60 * SEC_NS);
@@ -162,9 +160,8 @@ START_TEST(a_borrowed_connection_is_noted_as_such)
     ck_assert_uint_eq(action->timeout_ns, 20 * SEC_NS);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_stop_for_good_hands_nothing_over)
+TEST(a_stop_for_good_hands_nothing_over)
 {
     struct conn_id conn = start_beside_server();
     announce(0);
@@ -173,9 +170,8 @@ START_TEST(a_stop_for_good_hands_nothing_over)
     ck_assert_ptr_null(leave(conn));
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_call_that_its_server_has_given_up_is_left_out)
+TEST(a_call_that_its_server_has_given_up_is_left_out)
 {
     struct conn_id conn = start_beside_server();
     announce(10 * SEC_NS);
@@ -185,9 +181,8 @@ START_TEST(a_call_that_its_server_has_given_up_is_left_out)
     ck_assert_uint_eq(leave(conn)->part_count, 1);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(calls_beyond_the_limit_are_taken_at_once)
+TEST(calls_beyond_the_limit_are_taken_at_once)
 {
     const size_t size = DEFERRED_SIZE_MAX / 8;
     struct conn_id conn = start_beside_server();
@@ -204,9 +199,8 @@ START_TEST(calls_beyond_the_limit_are_taken_at_once)
     ck_assert_uint_eq(leave(conn)->part_count, 8);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(an_inherited_connection_is_read_once_the_server_is_dialed)
+TEST_LOOP(an_inherited_connection_is_read_once_the_server_is_dialed, 0, 2)
 {
     bool borrowed = _i == 1;
     struct conn_id conn = start_and_inherit(borrowed ? SPAN(NOTE_BORROWED) : SPAN(NOTE_READ));
@@ -220,18 +214,16 @@ START_TEST(an_inherited_connection_is_read_once_the_server_is_dialed)
     ck_assert_uint_eq(rig_count(&rig, conn, ""), !borrowed);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(an_inherited_connection_of_a_replaced_server_is_closed)
+TEST(an_inherited_connection_of_a_replaced_server_is_closed)
 {
     struct conn_id conn = start_and_inherit(SPAN(NOTE_READ));
     answer_dial(RIG_CLUSTER, "two");
     ck_assert(rig_conn(&rig, conn)->closing && !rig_conn(&rig, conn)->resumed);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(an_inherited_connection_of_a_foreign_server_is_never_read)
+TEST(an_inherited_connection_of_a_foreign_server_is_never_read)
 {
     struct conn_id conn = start_and_inherit(SPAN(NOTE_READ));
     answer_dial("foreign", "one");
@@ -239,47 +231,19 @@ START_TEST(an_inherited_connection_of_a_foreign_server_is_never_read)
     ck_assert(rig_conn(&rig, conn)->closing && !rig_conn(&rig, conn)->resumed);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(an_inherited_connection_that_was_not_read_yet_is_passed_on)
+TEST(an_inherited_connection_that_was_not_read_yet_is_passed_on)
 {
     struct conn_id conn = start_and_inherit(SPAN(NOTE_BORROWED));
     announce(10 * SEC_NS);
     expect_note(leave(conn), true, "");
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_malformed_note_closes_the_connection)
+TEST_LOOP(a_malformed_note_closes_the_connection, 0, 3)
 {
     const struct span notes[] = { SPAN("\0"), SPAN("\0\0\0one"), SPAN("\0\0\x0e" SERVER) };
     struct conn_id conn = start_and_inherit(notes[_i]);
     ck_assert(rig_conn(&rig, conn)->closing);
     rig_destroy(&rig);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("member_handover");
-    TCase *tcase = tcase_create("handover");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, new_calls_of_a_server_go_to_the_next_process);
-    tcase_add_test(tcase, after_a_goodbye_the_server_closes_first);
-    tcase_add_test(tcase, a_borrowed_connection_is_noted_as_such);
-    tcase_add_test(tcase, a_stop_for_good_hands_nothing_over);
-    tcase_add_test(tcase, a_call_that_its_server_has_given_up_is_left_out);
-    tcase_add_test(tcase, calls_beyond_the_limit_are_taken_at_once);
-    tcase_add_loop_test(tcase, an_inherited_connection_is_read_once_the_server_is_dialed, 0, 2);
-    tcase_add_test(tcase, an_inherited_connection_of_a_replaced_server_is_closed);
-    tcase_add_test(tcase, an_inherited_connection_of_a_foreign_server_is_never_read);
-    tcase_add_test(tcase, an_inherited_connection_that_was_not_read_yet_is_passed_on);
-    tcase_add_loop_test(tcase, a_malformed_note_closes_the_connection, 0, 3);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

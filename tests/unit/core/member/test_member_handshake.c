@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_handshake.c - who is let in and who is not: the reference's loopholes are shut. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -34,6 +34,8 @@ stop(void)
     rig_destroy(&rig);
 }
 
+TEST_FIXTURE(start, stop)
+
 static uint64_t
 in_state(enum peer_state state)
 {
@@ -58,7 +60,7 @@ check_refused(const char *name, struct conn_id conn, enum isolation_reason reaso
     ck_assert_msg(strstr(sent->text, message) != NULL, "%s: sent %s", name, sent->text);
 }
 
-START_TEST(who_dials_us_gets_status_acknowledgement_and_snapshot)
+TEST(who_dials_us_gets_status_acknowledgement_and_snapshot)
 {
     ck_assert_int_eq(rig_offer(&rig, "math.add", NULL), CATALOG_OK);
     rig_flush(&rig);
@@ -80,9 +82,10 @@ START_TEST(who_dials_us_gets_status_acknowledgement_and_snapshot)
     ck_assert_uint_eq(rig_count(&rig, conn, ""), 1);
     ck_assert_uint_eq(rig_count(&rig, conn, "{\"r\":\"STATUS\""), 1);
 }
-END_TEST
 
-START_TEST(whom_we_dial_hears_status_at_once_and_the_catalog_only_after_its_own)
+TEST_FIXTURE(start_with_seed, stop)
+
+TEST(whom_we_dial_hears_status_at_once_and_the_catalog_only_after_its_own)
 {
     ck_assert_int_eq(rig_offer(&rig, "math.add", NULL), CATALOG_OK);
     ck_assert(!member_ready(rig.member));
@@ -106,7 +109,8 @@ START_TEST(whom_we_dial_hears_status_at_once_and_the_catalog_only_after_its_own)
     rig_status(&rig, conn, A, RIG_CLUSTER, "i1");
     ck_assert_uint_eq(rig_count(&rig, conn, ""), 0);
 }
-END_TEST
+
+TEST_FIXTURE(start, stop)
 
 /* First messages of strangers. */
 static const struct {
@@ -162,7 +166,7 @@ static const struct {
         ISOLATION_OWN_URL, 1008, "give each node its own" },
 };
 
-START_TEST(strangers_learn_nothing_and_do_nothing)
+TEST(strangers_learn_nothing_and_do_nothing)
 {
     for (size_t i = 0; i < COUNT_OF(strangers); i++) {
         stop();
@@ -188,9 +192,8 @@ START_TEST(strangers_learn_nothing_and_do_nothing)
         ck_assert_uint_eq(in_state(PEER_CLOSING), 0);
     }
 }
-END_TEST
 
-START_TEST(bridging_refuses_whom_no_rule_names)
+TEST(bridging_refuses_whom_no_rule_names)
 {
     static const struct span allowed[] = { { (const uint8_t *)"ally", 4 } };
     stop();
@@ -216,9 +219,10 @@ START_TEST(bridging_refuses_whom_no_rule_names)
     ck_assert_uint_eq(rig_isolated(&rig, ISOLATION_FOREIGN_ENTRY), 2);
     ck_assert_uint_eq(member_stats(rig.member).rejects[PRUNE_ISOLATION], 2);
 }
-END_TEST
 
-START_TEST(a_seed_of_another_cluster_is_left)
+TEST_FIXTURE(start_with_seed, stop)
+
+TEST(a_seed_of_another_cluster_is_left)
 {
     struct conn_id conn = rig_open(&rig, A);
     rig_forget(&rig);
@@ -232,9 +236,10 @@ START_TEST(a_seed_of_another_cluster_is_left)
     (void)rig_await_dial(&rig, A);
     ck_assert_uint_ge(rig.now.mono.ns, before_ns + MEMBER_DIAL_BASE_NS);
 }
-END_TEST
 
-START_TEST(a_peer_that_turns_into_another_goes)
+TEST_FIXTURE(start, stop)
+
+TEST(a_peer_that_turns_into_another_goes)
 {
     static const struct {
         const char *name;
@@ -277,9 +282,8 @@ START_TEST(a_peer_that_turns_into_another_goes)
         ck_assert_uint_eq(in_state(PEER_UP), 1);
     }
 }
-END_TEST
 
-START_TEST(a_client_is_no_peer)
+TEST(a_client_is_no_peer)
 {
     struct conn_id conn = rig_accept(&rig);
     rig_hear(
@@ -294,9 +298,8 @@ START_TEST(a_client_is_no_peer)
     rig_end(&rig, conn);
     ck_assert_uint_eq(rig.client_gone_count, 1);
 }
-END_TEST
 
-START_TEST(nonsense_closes_the_connection)
+TEST(nonsense_closes_the_connection)
 {
     static const char *const messages[] = { "", "nonsense", "[]", "{\"role\":\"server\"}",
         "{\"role\":\"server\",\"u\":\"x\",\"server\":{\"what\":\"STATUS\"}}",
@@ -311,18 +314,16 @@ START_TEST(nonsense_closes_the_connection)
         ck_assert_uint_eq(rig_count(&rig, conn, ""), 0);
     }
 }
-END_TEST
 
-START_TEST(a_peers_bad_fabric_message_is_only_dropped)
+TEST(a_peers_bad_fabric_message_is_only_dropped)
 {
     struct conn_id conn = rig_peer_in(&rig, A);
     rig_hear(&rig, conn, "{\"role\":\"fabric-message\",\"payload\":{}}");
     ck_assert(!rig_conn(&rig, conn)->closing);
     ck_assert_uint_eq(member_stats(rig.member).malformed, 1);
 }
-END_TEST
 
-START_TEST(an_impostor_that_came_first_goes_when_the_node_itself_answers)
+TEST(an_impostor_that_came_first_goes_when_the_node_itself_answers)
 {
     struct conn_id first = rig_accept(&rig);
     rig_status(&rig, first, A, RIG_CLUSTER, "impostor");
@@ -342,9 +343,10 @@ START_TEST(an_impostor_that_came_first_goes_when_the_node_itself_answers)
     rig_end(&rig, second);
     ck_assert_ptr_null(rig_dial(&rig, A));
 }
-END_TEST
 
-START_TEST(an_impostor_that_comes_later_is_refused)
+TEST_FIXTURE(start_with_seed, stop)
+
+TEST(an_impostor_that_comes_later_is_refused)
 {
     struct conn_id conn = rig_peer_out(&rig, A);
     static const char *const instances[] = { "impostor", "" };
@@ -361,10 +363,9 @@ START_TEST(an_impostor_that_comes_later_is_refused)
     struct conn_id own = rig_peer_in(&rig, A);
     ck_assert(!rig_conn(&rig, own)->closing);
 }
-END_TEST
 
 /* Row 1: the first process is alive and takes its URL back. Then the next claim waits. */
-START_TEST(each_replacement_of_a_node_is_checked_at_once)
+TEST_LOOP(each_replacement_of_a_node_is_checked_at_once, 0, 2)
 {
     struct conn_id old = rig_peer_out(&rig, A);
     const char *const instances[] = { "second", _i == 0 ? "third" : A };
@@ -382,9 +383,10 @@ START_TEST(each_replacement_of_a_node_is_checked_at_once)
     rig_run(&rig, 10 * MS_NS);
     ck_assert_int_eq(rig_dial(&rig, A) != NULL, _i == 0);
 }
-END_TEST
 
-START_TEST(no_more_connections_than_the_cap)
+TEST_FIXTURE(start, stop)
+
+TEST(no_more_connections_than_the_cap)
 {
     for (uint32_t i = 0; i < MEMBER_CONNECTIONS_MAX; i++) {
         ck_assert(!rig_conn(&rig, rig_accept(&rig))->closing);
@@ -396,9 +398,8 @@ START_TEST(no_more_connections_than_the_cap)
     rig_end(&rig, rig.conns[5].conn);
     ck_assert(!rig_conn(&rig, rig_accept(&rig))->closing);
 }
-END_TEST
 
-START_TEST(no_more_nodes_than_the_cap)
+TEST(no_more_nodes_than_the_cap)
 {
     for (uint32_t i = 0; i < MEMBER_NODES_MAX; i++) {
         (void)rig_peer_in(&rig, rig_text(&rig, "ws://n%u:1", i));
@@ -409,9 +410,8 @@ START_TEST(no_more_nodes_than_the_cap)
     ck_assert_uint_eq(rig_conn(&rig, conn)->code, 1013);
     ck_assert(rig_conn(&rig, conn)->closing);
 }
-END_TEST
 
-START_TEST(nothing_to_wait_for_is_ready)
+TEST(nothing_to_wait_for_is_ready)
 {
     static const struct span own[] = { { (const uint8_t *)RIG_URL, sizeof(RIG_URL) - 1 } };
     ck_assert(member_ready(rig.member));
@@ -422,44 +422,4 @@ START_TEST(nothing_to_wait_for_is_ready)
     ck_assert(member_ready(rig.member));
     rig_run(&rig, SEC_NS);
     ck_assert_uint_eq(rig.dial_count, 0);
-}
-END_TEST
-
-static Suite *
-handshake_suite(void)
-{
-    Suite *suite = suite_create("member_handshake");
-    TCase *alone = tcase_create("alone");
-    tcase_set_timeout(alone, 60);
-    tcase_add_checked_fixture(alone, start, stop);
-    tcase_add_test(alone, who_dials_us_gets_status_acknowledgement_and_snapshot);
-    tcase_add_test(alone, strangers_learn_nothing_and_do_nothing);
-    tcase_add_test(alone, bridging_refuses_whom_no_rule_names);
-    tcase_add_test(alone, a_peer_that_turns_into_another_goes);
-    tcase_add_test(alone, a_client_is_no_peer);
-    tcase_add_test(alone, nonsense_closes_the_connection);
-    tcase_add_test(alone, a_peers_bad_fabric_message_is_only_dropped);
-    tcase_add_test(alone, an_impostor_that_came_first_goes_when_the_node_itself_answers);
-    tcase_add_test(alone, no_more_connections_than_the_cap);
-    tcase_add_test(alone, no_more_nodes_than_the_cap);
-    tcase_add_test(alone, nothing_to_wait_for_is_ready);
-    suite_add_tcase(suite, alone);
-    TCase *seeded = tcase_create("seeded");
-    tcase_add_checked_fixture(seeded, start_with_seed, stop);
-    tcase_add_test(seeded, whom_we_dial_hears_status_at_once_and_the_catalog_only_after_its_own);
-    tcase_add_test(seeded, a_seed_of_another_cluster_is_left);
-    tcase_add_test(seeded, an_impostor_that_comes_later_is_refused);
-    tcase_add_loop_test(seeded, each_replacement_of_a_node_is_checked_at_once, 0, 2);
-    suite_add_tcase(suite, seeded);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(handshake_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_invitation.c - a server holds a bridge's descriptor only until it has dialed, and other members find bridges through it. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/minmax.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER  "ws://server:1"
 #define SIBLING "ws://sibling:1"
@@ -54,7 +54,9 @@ tear_down(void)
     rig_destroy(&rig);
 }
 
-START_TEST(a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in)
+TEST_FIXTURE(NULL, tear_down)
+
+TEST(a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in)
 {
     start(true);
     rig_end(&rig, dialed);
@@ -63,9 +65,8 @@ START_TEST(a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in)
     rig_run(&rig, SEC_NS + 10 * MS_NS);
     ck_assert_ptr_nonnull(rig_dial(&rig, SERVER));
 }
-END_TEST
 
-START_TEST(the_invitation_has_expired_and_is_not_relayed)
+TEST(the_invitation_has_expired_and_is_not_relayed)
 {
     start(true);
     ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
@@ -77,9 +78,8 @@ START_TEST(the_invitation_has_expired_and_is_not_relayed)
     ck_assert_ptr_nonnull(strstr(text, "\"ttl\":0"));
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 0);
 }
-END_TEST
 
-START_TEST(it_ends_with_the_dial_and_returns_when_that_closes)
+TEST(it_ends_with_the_dial_and_returns_when_that_closes)
 {
     start(true);
     rig_forget(&rig);
@@ -92,9 +92,8 @@ START_TEST(it_ends_with_the_dial_and_returns_when_that_closes)
     rig_end(&rig, inbound);
     ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
 }
-END_TEST
 
-START_TEST(it_ends_if_the_server_never_dials)
+TEST(it_ends_if_the_server_never_dials)
 {
     start(true);
     rig_run(&rig, 25 * SEC_NS);
@@ -103,9 +102,8 @@ START_TEST(it_ends_if_the_server_never_dials)
     ck_assert_uint_gt(rig_count(&rig, dialed, REMOVAL), 0);
     ck_assert_uint_eq(rig_count(&rig, dialed, DESCRIPTOR), 1);
 }
-END_TEST
 
-START_TEST(a_node_stays_a_member)
+TEST(a_node_stays_a_member)
 {
     start(false);
     (void)server_dials();
@@ -113,9 +111,8 @@ START_TEST(a_node_stays_a_member)
     ck_assert_uint_gt(rig_count(&rig, dialed, DESCRIPTOR), 1);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
 }
-END_TEST
 
-START_TEST(a_bridge_entry_is_dialed_and_is_no_subscription)
+TEST_LOOP(a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2)
 {
     start(_i == 0);
     rig_gossip(&rig, dialed, SERVER,
@@ -131,9 +128,8 @@ START_TEST(a_bridge_entry_is_dialed_and_is_no_subscription)
     ck_assert_uint_eq(rig_count(&rig, inbound, BRIDGE_ENTRY_PREFIX SIBLING), 1);
     ck_assert_uint_eq(rig_count(&rig, inbound, "\"capabilities\":[\"" MEMBER_CAPABILITY_BRIDGE), 0);
 }
-END_TEST
 
-START_TEST(a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry)
+TEST(a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry)
 {
     start(true);
     rig_gossip(&rig, dialed, SERVER,
@@ -142,10 +138,9 @@ START_TEST(a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry)
         "\",\"patterns\":[],\"tags\":[\"" MEMBER_CAPABILITY_BRIDGE "\"],\"ttl_seconds\":120}]");
     ck_assert(!member_is_bridge(rig.member, SPAN(SERVER)));
 }
-END_TEST
 
 /* A server relays a message of hop 0 before it reads the replies behind it. */
-START_TEST(only_the_first_bridge_entry_is_relayed_at_once)
+TEST(only_the_first_bridge_entry_is_relayed_at_once)
 {
     start(true);
     ck_assert_ptr_nonnull(strstr(
@@ -156,9 +151,8 @@ START_TEST(only_the_first_bridge_entry_is_relayed_at_once)
     ck_assert_uint_gt(rig_count(&rig, dialed, "\"hop_count\":1,\"max_hops\":6"), 1);
     ck_assert_uint_eq(rig_count(&rig, dialed, "\"hop_count\":0,\"max_hops\":5"), 0);
 }
-END_TEST
 
-START_TEST(a_removal_is_relayed_in_the_background)
+TEST(a_removal_is_relayed_in_the_background)
 {
     start(true);
     const struct function_key key = rig_function_key("f", RIG_URL, RIG_CLUSTER);
@@ -170,9 +164,8 @@ START_TEST(a_removal_is_relayed_in_the_background)
     ck_assert_ptr_nonnull(
         strstr(rig_last(&rig, dialed, "\"function_removals\":[{")->text, "\"hop_count\":1,"));
 }
-END_TEST
 
-START_TEST(a_restarted_bridge_reuses_no_sequence_number)
+TEST(a_restarted_bridge_reuses_no_sequence_number)
 {
     start(true);
     const char *text = rig_last(&rig, dialed, BRIDGE_ENTRY_PREFIX)->text;
@@ -180,7 +173,6 @@ START_TEST(a_restarted_bridge_reuses_no_sequence_number)
         strtoll(strstr(text, "\"sequence_number\":") + strlen("\"sequence_number\":"), NULL, 10);
     ck_assert_int_gt(number, RIG_EPOCH_NS / (int64_t)MS_NS);
 }
-END_TEST
 
 #define OTHER "ws://other:1"
 
@@ -230,7 +222,7 @@ shows_other(void)
     return is_shown;
 }
 
-START_TEST(a_bridge_without_servers_keeps_dialing_the_last_one)
+TEST(a_bridge_without_servers_keeps_dialing_the_last_one)
 {
     start(true);
     struct conn_id conn = meet_other();
@@ -243,9 +235,8 @@ START_TEST(a_bridge_without_servers_keeps_dialing_the_last_one)
     rig_run(&rig, 20 * SEC_NS);
     ck_assert_ptr_null(rig_dial(&rig, OTHER));
 }
-END_TEST
 
-START_TEST(a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time)
+TEST_LOOP(a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time, 0, 2)
 {
     start(true);
     struct conn_id conn = meet_other();
@@ -257,9 +248,8 @@ START_TEST(a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time)
     ck_assert(!shows_other());
     ck_assert_uint_ge(refuse_other_for(40 * SEC_NS), 30 * SEC_NS);
 }
-END_TEST
 
-START_TEST(an_address_that_another_cluster_has_taken_is_not_dialed_again)
+TEST_LOOP(an_address_that_another_cluster_has_taken_is_not_dialed_again, 0, 2)
 {
     start(true);
     rig_end(&rig, meet_other());
@@ -272,9 +262,8 @@ START_TEST(an_address_that_another_cluster_has_taken_is_not_dialed_again)
     rig_end(&rig, conn);
     ck_assert_uint_ge(refuse_other_for(40 * SEC_NS), 40 * SEC_NS);
 }
-END_TEST
 
-START_TEST(nodes_get_the_descriptor_beside_servers)
+TEST(nodes_get_the_descriptor_beside_servers)
 {
     start(true);
     struct conn_id node = rig_peer_in(&rig, "ws://node:1");
@@ -283,9 +272,8 @@ START_TEST(nodes_get_the_descriptor_beside_servers)
     ck_assert_uint_gt(rig_count(&rig, node, DESCRIPTOR), 0);
     ck_assert_uint_eq(rig_count(&rig, node, REMOVAL), 0);
 }
-END_TEST
 
-START_TEST(a_server_of_another_cluster_is_told_to_forget_the_bridge)
+TEST(a_server_of_another_cluster_is_told_to_forget_the_bridge)
 {
     start(true);
     struct conn_id foreign = rig_accept(&rig);
@@ -293,44 +281,11 @@ START_TEST(a_server_of_another_cluster_is_told_to_forget_the_bridge)
     ck_assert_uint_eq(rig_count(&rig, foreign, REMOVAL), 1);
     ck_assert(rig_conn(&rig, foreign)->closing);
 }
-END_TEST
 
-START_TEST(status_names_only_our_own_url)
+TEST(status_names_only_our_own_url)
 {
     start(true);
     rig_run(&rig, 6 * SEC_NS);
     ck_assert_uint_gt(rig_count(&rig, dialed, "advertised_urls"), 0);
     ck_assert_uint_eq(rig_count(&rig, dialed, "\"advertised_urls\":[\"" SERVER), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("member_invitation");
-    tcase_add_checked_fixture(tcase, NULL, tear_down);
-    tcase_add_test(tcase, the_invitation_has_expired_and_is_not_relayed);
-    tcase_add_test(tcase, it_ends_with_the_dial_and_returns_when_that_closes);
-    tcase_add_test(tcase, it_ends_if_the_server_never_dials);
-    tcase_add_test(tcase, a_node_stays_a_member);
-    tcase_add_test(tcase, a_young_dial_starts_again_after_a_second_if_its_server_has_dialed_in);
-    tcase_add_test(tcase, a_removal_is_relayed_in_the_background);
-    tcase_add_test(tcase, a_restarted_bridge_reuses_no_sequence_number);
-    tcase_add_test(tcase, only_the_first_bridge_entry_is_relayed_at_once);
-    tcase_add_loop_test(tcase, a_bridge_entry_is_dialed_and_is_no_subscription, 0, 2);
-    tcase_add_test(tcase, a_subscription_with_the_id_of_another_bridge_is_no_bridge_entry);
-    tcase_add_test(tcase, a_bridge_without_servers_keeps_dialing_the_last_one);
-    tcase_add_loop_test(
-        tcase, a_server_that_has_died_or_said_goodbye_is_dialed_for_a_limited_time, 0, 2);
-    tcase_add_loop_test(tcase, an_address_that_another_cluster_has_taken_is_not_dialed_again, 0, 2);
-    tcase_add_test(tcase, nodes_get_the_descriptor_beside_servers);
-    tcase_add_test(tcase, a_server_of_another_cluster_is_told_to_forget_the_bridge);
-    tcase_add_test(tcase, status_names_only_our_own_url);
-    Suite *suite = suite_create("member_invitation");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

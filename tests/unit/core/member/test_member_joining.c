@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_joining.c - members that join a cluster at the same moment find each other. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER  "ws://server:1"
 #define SIBLING "ws://sibling:1"
@@ -31,6 +31,8 @@ stop(void)
     rig_destroy(&rig);
 }
 
+TEST_FIXTURE(join, stop)
+
 static void
 relay_own_descriptor(int64_t offset_ns)
 {
@@ -38,7 +40,7 @@ relay_own_descriptor(int64_t offset_ns)
         rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, RIG_URL, RIG_CLUSTER, offset_ns)));
 }
 
-START_TEST(the_first_peer_gets_a_descriptor_that_it_may_relay)
+TEST(the_first_peer_gets_a_descriptor_that_it_may_relay)
 {
     const struct rig_sent *sent = rig_last(&rig, server, "\"nodes\":[{");
     ck_assert_ptr_nonnull(sent);
@@ -47,9 +49,8 @@ START_TEST(the_first_peer_gets_a_descriptor_that_it_may_relay)
     (void)rig_peer_in(&rig, SIBLING);
     ck_assert_uint_eq(rig_count(&rig, server, "\"nodes\":[{"), 0);
 }
-END_TEST
 
-START_TEST(bridges_are_known_when_the_descriptor_of_this_process_has_come_back)
+TEST(bridges_are_known_when_the_descriptor_of_this_process_has_come_back)
 {
     ck_assert(!member_has_met_bridges(rig.member));
     relay_own_descriptor(-(int64_t)(10 * SEC_NS));
@@ -57,9 +58,8 @@ START_TEST(bridges_are_known_when_the_descriptor_of_this_process_has_come_back)
     relay_own_descriptor(0);
     ck_assert(member_has_met_bridges(rig.member));
 }
-END_TEST
 
-START_TEST(a_known_bridge_is_awaited_until_it_connects_or_a_dial_fails)
+TEST_LOOP(a_known_bridge_is_awaited_until_it_connects_or_a_dial_fails, 0, 2)
 {
     rig_gossip(&rig, server, SERVER,
         "\"nodes\":[{\"node_id\":\"" SIBLING "\",\"cluster_id\":\"" RIG_CLUSTER
@@ -73,9 +73,8 @@ START_TEST(a_known_bridge_is_awaited_until_it_connects_or_a_dial_fails)
     }
     ck_assert(member_has_met_bridges(rig.member));
 }
-END_TEST
 
-START_TEST(a_snapshot_names_the_bridges_before_all_other_members)
+TEST(a_snapshot_names_the_bridges_before_all_other_members)
 {
     for (unsigned i = 0; i < 2 * GOSSIP_BATCH_COUNT; i++) {
         rig_gossip(&rig, server, SERVER,
@@ -95,23 +94,4 @@ START_TEST(a_snapshot_names_the_bridges_before_all_other_members)
     for (unsigned i = 0; i < 2 * GOSSIP_BATCH_COUNT; i += 10) {
         ck_assert_ptr_nonnull(strstr(rig.sent[first].text, rig_text(&rig, "ws://bridge%u:1", i)));
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("member_joining");
-    TCase *tcase = tcase_create("joining");
-    tcase_add_checked_fixture(tcase, join, stop);
-    tcase_add_test(tcase, the_first_peer_gets_a_descriptor_that_it_may_relay);
-    tcase_add_test(tcase, bridges_are_known_when_the_descriptor_of_this_process_has_come_back);
-    tcase_add_loop_test(tcase, a_known_bridge_is_awaited_until_it_connects_or_a_dial_fails, 0, 2);
-    tcase_add_test(tcase, a_snapshot_names_the_bridges_before_all_other_members);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_liveness.c - who is dialed, who is lost, who said goodbye, and who is dead. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define A "ws://a:1"
 #define B "ws://b:1"
@@ -34,13 +34,15 @@ stop(void)
     rig_destroy(&rig);
 }
 
+TEST_FIXTURE(start, stop)
+
 static uint64_t
 in_state(enum peer_state state)
 {
     return member_stats(rig.member).connections_by_state[state];
 }
 
-START_TEST(a_departed_node_stays_out_for_the_grace_period)
+TEST(a_departed_node_stays_out_for_the_grace_period)
 {
     struct conn_id in = rig_peer_in(&rig, A);
     struct conn_id old = rig_peer_in(&rig, A);
@@ -84,9 +86,8 @@ START_TEST(a_departed_node_stays_out_for_the_grace_period)
             rig_function(&rig, "a.g", A, RIG_CLUSTER, -10 * (int64_t)SEC_NS)));
     ck_assert_ptr_nonnull(rig_entry(&rig, "a.f", A));
 }
-END_TEST
 
-START_TEST(the_same_instance_comes_back_after_the_grace_period)
+TEST(the_same_instance_comes_back_after_the_grace_period)
 {
     struct conn_id in = rig_peer_in(&rig, A);
     rig_goodbye(&rig, in, A, RIG_CLUSTER);
@@ -96,9 +97,8 @@ START_TEST(the_same_instance_comes_back_after_the_grace_period)
     (void)rig_peer_in(&rig, A);
     ck_assert_uint_eq(in_state(PEER_UP), 1);
 }
-END_TEST
 
-START_TEST(during_the_grace_period_nobody_brings_the_departed_back)
+TEST(during_the_grace_period_nobody_brings_the_departed_back)
 {
     struct conn_id b = rig_peer_in(&rig, B);
     struct conn_id a = rig_peer_in(&rig, A);
@@ -113,9 +113,8 @@ START_TEST(during_the_grace_period_nobody_brings_the_departed_back)
         rig_text(&rig, "\"functions\":[%s]", rig_function(&rig, "a.f", A, RIG_CLUSTER, SEC_NS)));
     ck_assert_ptr_nonnull(rig_entry(&rig, "a.f", A));
 }
-END_TEST
 
-START_TEST(nobody_where_a_node_was_up_means_it_is_dead)
+TEST(nobody_where_a_node_was_up_means_it_is_dead)
 {
     /* Neither a seed nor described: only its connection spoke for it. */
     struct conn_id in = rig_peer_in(&rig, B);
@@ -142,9 +141,8 @@ START_TEST(nobody_where_a_node_was_up_means_it_is_dead)
         rig_text(&rig, "\"functions\":[%s]", rig_function(&rig, "b.f", B, RIG_CLUSTER, 0)));
     ck_assert_ptr_nonnull(rig_entry(&rig, "b.f", B));
 }
-END_TEST
 
-START_TEST(one_that_opens_and_does_not_greet_is_dead_as_well)
+TEST(one_that_opens_and_does_not_greet_is_dead_as_well)
 {
     struct conn_id in = rig_peer_in(&rig, B);
     rig_gossip(&rig, in, B,
@@ -158,9 +156,8 @@ START_TEST(one_that_opens_and_does_not_greet_is_dead_as_well)
     rig_run(&rig, 20 * SEC_NS);
     ck_assert_ptr_null(rig_dial(&rig, B));
 }
-END_TEST
 
-START_TEST(a_closing_connection_stands_for_nobody)
+TEST(a_closing_connection_stands_for_nobody)
 {
     struct conn_id in = rig_peer_in(&rig, A);
     struct conn_id out = rig_peer_out(&rig, A);
@@ -176,9 +173,10 @@ START_TEST(a_closing_connection_stands_for_nobody)
     ck_assert(!node.dialed_up);
     ck_assert(node.inbound_up);
 }
-END_TEST
 
-START_TEST(a_node_that_answers_again_at_once_loses_nothing)
+TEST_FIXTURE(start_with_seed, stop)
+
+TEST(a_node_that_answers_again_at_once_loses_nothing)
 {
     struct conn_id out = rig_peer_out(&rig, A);
     rig_gossip(&rig, out, A,
@@ -192,7 +190,6 @@ START_TEST(a_node_that_answers_again_at_once_loses_nothing)
     ck_assert_ptr_nonnull(rig_entry(&rig, "a.f", A));
     ck_assert(!rig_conn(&rig, in)->closing);
 }
-END_TEST
 
 static bool
 connecting(const char *url)
@@ -200,7 +197,7 @@ connecting(const char *url)
     return member_connecting(rig.member, span_from_text(url));
 }
 
-START_TEST(node_is_connecting_until_it_is_up_or_a_dial_failed)
+TEST(node_is_connecting_until_it_is_up_or_a_dial_failed)
 {
     struct conn_id b = rig_peer_in(&rig, B);
     ck_assert(!connecting(B));
@@ -222,9 +219,8 @@ START_TEST(node_is_connecting_until_it_is_up_or_a_dial_failed)
     ck_assert_uint_eq(rig.dial_failed_count, 1);
     ck_assert(!connecting("ws://c:1"));
 }
-END_TEST
 
-START_TEST(dial_that_opens_and_does_not_greet_failed)
+TEST(dial_that_opens_and_does_not_greet_failed)
 {
     ck_assert(connecting(A));
     struct conn_id greeting = rig_open(&rig, A);
@@ -233,9 +229,8 @@ START_TEST(dial_that_opens_and_does_not_greet_failed)
     ck_assert(!connecting(A));
     ck_assert_uint_eq(rig.dial_failed_count, 1);
 }
-END_TEST
 
-START_TEST(who_leaves_connects_to_nobody)
+TEST(who_leaves_connects_to_nobody)
 {
     struct conn_id a = rig_peer_out(&rig, A);
     rig_end(&rig, a);
@@ -249,7 +244,6 @@ START_TEST(who_leaves_connects_to_nobody)
     (void)rig_open(&rig, A);
     ck_assert_uint_eq(rig.dial_failed_count, 1);
 }
-END_TEST
 
 static void
 count_unreachable(void *host, enum log_level level, const char *name,
@@ -261,7 +255,7 @@ count_unreachable(void *host, enum log_level level, const char *name,
     *count += strcmp(name, "seed.unreachable") == 0 && level == LOG_LEVEL_WARN;
 }
 
-START_TEST(seed_where_nobody_answers_is_shown_until_somebody_does)
+TEST(seed_where_nobody_answers_is_shown_until_somebody_does)
 {
     uint32_t warnings = 0;
     rig.log =
@@ -283,9 +277,8 @@ START_TEST(seed_where_nobody_answers_is_shown_until_somebody_does)
     cursor = 0;
     ck_assert(!member_next_missing_seed(rig.member, &cursor, &seed));
 }
-END_TEST
 
-START_TEST(seed_that_was_away_is_dialed_at_once_when_somebody_has_met_it)
+TEST(seed_that_was_away_is_dialed_at_once_when_somebody_has_met_it)
 {
     for (uint32_t i = 0; i < 20; i++) {
         rig_refuse(&rig, A);
@@ -303,9 +296,8 @@ START_TEST(seed_that_was_away_is_dialed_at_once_when_somebody_has_met_it)
         &rig, b, B, rig_text(&rig, "\"nodes\":[%s]", rig_node(&rig, A, RIG_CLUSTER, SEC_NS)));
     ck_assert(!connecting(A));
 }
-END_TEST
 
-START_TEST(silence_closes_a_peer_but_not_a_client)
+TEST(silence_closes_a_peer_but_not_a_client)
 {
     struct conn_id client = rig_accept(&rig);
     rig_hear(&rig, client, "{\"role\":\"rpc\",\"u\":\"u1\",\"cmds\":[]}");
@@ -318,9 +310,8 @@ START_TEST(silence_closes_a_peer_but_not_a_client)
     ck_assert(rig_conn(&rig, in)->closing);
     ck_assert(!rig_conn(&rig, client)->closing);
 }
-END_TEST
 
-START_TEST(nodes_are_shown_with_what_their_status_said)
+TEST(nodes_are_shown_with_what_their_status_said)
 {
     struct conn_id in = rig_peer_in(&rig, B);
     rig_hear(&rig, in,
@@ -348,9 +339,8 @@ START_TEST(nodes_are_shown_with_what_their_status_said)
     ck_assert(!node.inbound_up);
     ck_assert_int_eq(node.lost_at.ns, rig.now.wall.ns);
 }
-END_TEST
 
-START_TEST(a_seed_by_another_name_is_dialed_only_while_the_node_behind_it_is_away)
+TEST(a_seed_by_another_name_is_dialed_only_while_the_node_behind_it_is_away)
 {
     struct conn_id conn = rig_open(&rig, A);
     rig_status(&rig, conn, B, RIG_CLUSTER, "i1");
@@ -371,44 +361,4 @@ START_TEST(a_seed_by_another_name_is_dialed_only_while_the_node_behind_it_is_awa
     rig_end(&rig, second);
     rig_run(&rig, 30 * SEC_NS);
     ck_assert_ptr_null(rig_dial(&rig, A));
-}
-END_TEST
-
-static Suite *
-liveness_suite(void)
-{
-    Suite *suite = suite_create("member_liveness");
-    TCase *alone = tcase_create("alone");
-    tcase_add_checked_fixture(alone, start, stop);
-    tcase_add_test(alone, a_departed_node_stays_out_for_the_grace_period);
-    tcase_add_test(alone, the_same_instance_comes_back_after_the_grace_period);
-    tcase_add_test(alone, during_the_grace_period_nobody_brings_the_departed_back);
-    tcase_add_test(alone, nobody_where_a_node_was_up_means_it_is_dead);
-    tcase_add_test(alone, one_that_opens_and_does_not_greet_is_dead_as_well);
-    tcase_add_test(alone, a_closing_connection_stands_for_nobody);
-    suite_add_tcase(suite, alone);
-    TCase *with_seed = tcase_create("seeded");
-    tcase_add_checked_fixture(with_seed, start_with_seed, stop);
-    tcase_add_test(with_seed, a_node_that_answers_again_at_once_loses_nothing);
-    tcase_add_test(with_seed, node_is_connecting_until_it_is_up_or_a_dial_failed);
-    tcase_add_test(with_seed, dial_that_opens_and_does_not_greet_failed);
-    tcase_add_test(with_seed, who_leaves_connects_to_nobody);
-    tcase_add_test(with_seed, seed_where_nobody_answers_is_shown_until_somebody_does);
-    tcase_add_test(with_seed, seed_that_was_away_is_dialed_at_once_when_somebody_has_met_it);
-    tcase_add_test(with_seed, silence_closes_a_peer_but_not_a_client);
-    tcase_add_test(with_seed, nodes_are_shown_with_what_their_status_said);
-    tcase_add_test(
-        with_seed, a_seed_by_another_name_is_dialed_only_while_the_node_behind_it_is_away);
-    suite_add_tcase(suite, with_seed);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(liveness_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

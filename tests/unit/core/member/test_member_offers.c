@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_offers.c - what this process offers is told, kept fresh, taken back; memory may fail at any point. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/delta.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 #define A "ws://a:1"
@@ -29,6 +29,8 @@ stop(void)
     rig_destroy(&rig);
     ck_assert(wire_destroy(&wire));
 }
+
+TEST_FIXTURE(start, stop)
 
 /* Whether it is a catalog_update; *travels tells whether receivers pass it on. */
 static bool
@@ -76,7 +78,7 @@ run_with(struct conn_id a, uint64_t delay_ns)
     }
 }
 
-START_TEST(an_offer_is_told_to_each_peer_once)
+TEST(an_offer_is_told_to_each_peer_once)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     struct conn_id b_in = rig_peer_in(&rig, B);
@@ -123,9 +125,8 @@ START_TEST(an_offer_is_told_to_each_peer_once)
     ck_assert_uint_eq(delta.functions[0].tags.count, 0);
     ck_assert_int_gt(delta.functions[0].advertised_at.ns, rig.now.wall.ns);
 }
-END_TEST
 
-START_TEST(many_offers_go_in_small_batches_none_twice)
+TEST(many_offers_go_in_small_batches_none_twice)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     rig_forget(&rig);
@@ -155,7 +156,6 @@ START_TEST(many_offers_go_in_small_batches_none_twice)
     }
     ck_assert_uint_eq(count, 2500);
 }
-END_TEST
 
 /* What this connection was told since the last rig_forget(). */
 struct told {
@@ -193,7 +193,7 @@ told_to(struct conn_id conn)
     return told;
 }
 
-START_TEST(a_newcomer_gets_everything_in_small_batches)
+TEST(a_newcomer_gets_everything_in_small_batches)
 {
     offer_many(180);
     struct conn_id b = rig_peer_in(&rig, B);
@@ -209,9 +209,8 @@ START_TEST(a_newcomer_gets_everything_in_small_batches)
     rig_run(&rig, 0);
     ck_assert_uint_eq(told_to(a).functions, 180);
 }
-END_TEST
 
-START_TEST(large_catalog_is_told_in_pieces)
+TEST(large_catalog_is_told_in_pieces)
 {
     offer_many(1000);
     rig_run(&rig, 0);
@@ -234,9 +233,8 @@ START_TEST(large_catalog_is_told_in_pieces)
     ck_assert_uint_eq(told_to(b).functions, 1000);
     ck_assert_uint_gt(member_deadline(rig.member, rig.now).ns, rig.now.mono.ns);
 }
-END_TEST
 
-START_TEST(newcomer_that_is_slow_gets_the_rest_when_it_can_take_it)
+TEST(newcomer_that_is_slow_gets_the_rest_when_it_can_take_it)
 {
     offer_many(1000);
     rig_run(&rig, 0);
@@ -252,10 +250,9 @@ START_TEST(newcomer_that_is_slow_gets_the_rest_when_it_can_take_it)
     rig_run(&rig, 0);
     ck_assert_uint_eq(told_to(a).functions, 1000);
 }
-END_TEST
 
 /* Also twice: what came while it was told of what had come before. */
-START_TEST(node_that_is_slow_hears_of_functions_when_it_can_take_it)
+TEST(node_that_is_slow_hears_of_functions_when_it_can_take_it)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     struct conn_id b = rig_peer_in(&rig, B);
@@ -291,9 +288,8 @@ START_TEST(node_that_is_slow_hears_of_functions_when_it_can_take_it)
     ck_assert_uint_eq(news_of(a).functions, 1);
     ck_assert_uint_eq(news_of(b).functions, 1);
 }
-END_TEST
 
-START_TEST(newcomer_that_goes_before_it_was_told_everything_leaves_nothing)
+TEST(newcomer_that_goes_before_it_was_told_everything_leaves_nothing)
 {
     offer_many(1000);
     rig_run(&rig, 0);
@@ -304,9 +300,8 @@ START_TEST(newcomer_that_goes_before_it_was_told_everything_leaves_nothing)
     /* This one is told until the member itself goes. */
     (void)rig_peer_in(&rig, B);
 }
-END_TEST
 
-START_TEST(what_is_taken_back_meanwhile_is_not_told)
+TEST(what_is_taken_back_meanwhile_is_not_told)
 {
     offer_many(1000);
     rig_run(&rig, 0);
@@ -320,9 +315,8 @@ START_TEST(what_is_taken_back_meanwhile_is_not_told)
     ck_assert_uint_eq(news_of(a).functions, 1000 - 2 * GOSSIP_BATCH_COUNT - 10);
     ck_assert_uint_eq(news_of(a).removals, 10);
 }
-END_TEST
 
-START_TEST(with_nobody_up_nothing_is_sent_and_nothing_spins)
+TEST(with_nobody_up_nothing_is_sent_and_nothing_spins)
 {
     offer_many(3000);
     rig_flush(&rig);
@@ -332,9 +326,8 @@ START_TEST(with_nobody_up_nothing_is_sent_and_nothing_spins)
     ck_assert_uint_eq(rig.sent_count, 0);
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 3000);
 }
-END_TEST
 
-START_TEST(each_refresh_is_strictly_newer_and_in_time)
+TEST(each_refresh_is_strictly_newer_and_in_time)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     ck_assert_int_eq(rig_offer(&rig, "own.f", NULL), CATALOG_OK);
@@ -368,9 +361,8 @@ START_TEST(each_refresh_is_strictly_newer_and_in_time)
     ck_assert_uint_ge(count, 600 / 50);
     ck_assert_uint_le(count, 600 / 30 + 1);
 }
-END_TEST
 
-START_TEST(a_few_functions_are_refreshed_in_one_message)
+TEST(a_few_functions_are_refreshed_in_one_message)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     for (int i = 0; i < 20; i++) {
@@ -387,9 +379,8 @@ START_TEST(a_few_functions_are_refreshed_in_one_message)
     ck_assert(decode(rig_last(&rig, a, "\"name\":\"own.f"), &travels));
     ck_assert_uint_eq(delta.function_count, 20);
 }
-END_TEST
 
-START_TEST(a_withdrawal_is_told_before_the_offer_that_follows_it)
+TEST(a_withdrawal_is_told_before_the_offer_that_follows_it)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     ck_assert_int_eq(rig_offer(&rig, "own.f", NULL), CATALOG_OK);
@@ -419,9 +410,8 @@ START_TEST(a_withdrawal_is_told_before_the_offer_that_follows_it)
     ck_assert(decode(&rig.sent[1], &travels));
     ck_assert_uint_eq(delta.function_count, 1);
 }
-END_TEST
 
-START_TEST(an_offer_may_not_take_a_name_or_an_id)
+TEST(an_offer_may_not_take_a_name_or_an_id)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     rig_gossip(&rig, a, A,
@@ -433,9 +423,8 @@ START_TEST(an_offer_may_not_take_a_name_or_an_id)
     rig_run(&rig, 60 * SEC_NS);
     ck_assert_uint_eq(rig_count(&rig, a, "\"name\":\"id\""), 0);
 }
-END_TEST
 
-START_TEST(offers_outlive_a_jump_of_the_wall_clock)
+TEST(offers_outlive_a_jump_of_the_wall_clock)
 {
     static const struct {
         const char *name;
@@ -458,9 +447,8 @@ START_TEST(offers_outlive_a_jump_of_the_wall_clock)
         ck_assert_uint_eq(catalog_node_count(member_catalog(rig.member)), 1);
     }
 }
-END_TEST
 
-START_TEST(retiring_takes_everything_back)
+TEST(retiring_takes_everything_back)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     offer_many(120);
@@ -481,7 +469,6 @@ START_TEST(retiring_takes_everything_back)
     ck_assert(!rig_conn(&rig, a)->closing);
     rig_run(&rig, 100 * SEC_NS);
 }
-END_TEST
 
 static void
 leave(void)
@@ -491,7 +478,7 @@ leave(void)
     rig_perform(&rig);
 }
 
-START_TEST(who_leaves_takes_back_says_goodbye_and_closes)
+TEST(who_leaves_takes_back_says_goodbye_and_closes)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     struct conn_id b = rig_peer_in(&rig, B);
@@ -536,9 +523,8 @@ START_TEST(who_leaves_takes_back_says_goodbye_and_closes)
     ck_assert_uint_eq(rig_conn(&rig, late)->code, 1013);
     ck_assert_uint_eq(rig.sent_count, 0);
 }
-END_TEST
 
-START_TEST(a_dial_that_succeeds_after_leaving_is_closed)
+TEST(a_dial_that_succeeds_after_leaving_is_closed)
 {
     static const struct span seeds[] = { { (const uint8_t *)A, sizeof(A) - 1 } };
     stop();
@@ -553,9 +539,8 @@ START_TEST(a_dial_that_succeeds_after_leaving_is_closed)
     rig_end(&rig, conn);
     ck_assert(member_gone(rig.member));
 }
-END_TEST
 
-START_TEST(an_offer_made_too_late_is_told_to_nobody_and_leaves_nothing)
+TEST(an_offer_made_too_late_is_told_to_nobody_and_leaves_nothing)
 {
     struct conn_id a = rig_peer_in(&rig, A);
     leave();
@@ -566,11 +551,10 @@ START_TEST(an_offer_made_too_late_is_told_to_nobody_and_leaves_nothing)
     ck_assert_ptr_nonnull(rig_entry(&rig, "own.f", RIG_URL));
     ck_assert_uint_eq(rig_count(&rig, a, ""), 0);
 }
-END_TEST
 
 /* Memory. */
 
-START_TEST(without_memory_there_is_no_member)
+TEST(without_memory_there_is_no_member)
 {
     struct rig small;
     for (size_t cap = 0;; cap += 4096) {
@@ -587,9 +571,8 @@ START_TEST(without_memory_there_is_no_member)
     ck_assert_uint_eq(small.mem.used, 0);
     member_free(NULL);
 }
-END_TEST
 
-START_TEST(without_memory_an_offer_is_not_half_made)
+TEST(without_memory_an_offer_is_not_half_made)
 {
     for (uint32_t i = 0; i < 40; i++) {
         const char *name = rig_text(&rig, "own.f%u", i);
@@ -609,7 +592,6 @@ START_TEST(without_memory_an_offer_is_not_half_made)
     rig_run(&rig, 100 * SEC_NS);
     ck_assert_uint_eq(catalog_count(member_catalog(rig.member)), 40);
 }
-END_TEST
 
 /* A day in the life of a member, that goes on whatever it does. */
 static void
@@ -648,7 +630,7 @@ live(void)
     leave();
 }
 
-START_TEST(a_member_lives_with_little_memory_and_gives_all_back)
+TEST(a_member_lives_with_little_memory_and_gives_all_back)
 {
     stop();
     wire_init(&wire);
@@ -665,47 +647,4 @@ START_TEST(a_member_lives_with_little_memory_and_gives_all_back)
     rig_init(&rig);
     rig_start(&rig);
     ck_assert_uint_gt(peak, 0);
-}
-END_TEST
-
-static Suite *
-offers_suite(void)
-{
-    Suite *suite = suite_create("member_offers");
-    TCase *claims = tcase_create("claims");
-    tcase_set_timeout(claims, 60);
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, an_offer_is_told_to_each_peer_once);
-    tcase_add_test(claims, many_offers_go_in_small_batches_none_twice);
-    tcase_add_test(claims, a_newcomer_gets_everything_in_small_batches);
-    tcase_add_test(claims, large_catalog_is_told_in_pieces);
-    tcase_add_test(claims, newcomer_that_is_slow_gets_the_rest_when_it_can_take_it);
-    tcase_add_test(claims, node_that_is_slow_hears_of_functions_when_it_can_take_it);
-    tcase_add_test(claims, newcomer_that_goes_before_it_was_told_everything_leaves_nothing);
-    tcase_add_test(claims, what_is_taken_back_meanwhile_is_not_told);
-    tcase_add_test(claims, with_nobody_up_nothing_is_sent_and_nothing_spins);
-    tcase_add_test(claims, a_few_functions_are_refreshed_in_one_message);
-    tcase_add_test(claims, each_refresh_is_strictly_newer_and_in_time);
-    tcase_add_test(claims, a_withdrawal_is_told_before_the_offer_that_follows_it);
-    tcase_add_test(claims, an_offer_may_not_take_a_name_or_an_id);
-    tcase_add_test(claims, offers_outlive_a_jump_of_the_wall_clock);
-    tcase_add_test(claims, retiring_takes_everything_back);
-    tcase_add_test(claims, who_leaves_takes_back_says_goodbye_and_closes);
-    tcase_add_test(claims, a_dial_that_succeeds_after_leaving_is_closed);
-    tcase_add_test(claims, an_offer_made_too_late_is_told_to_nobody_and_leaves_nothing);
-    tcase_add_test(claims, without_memory_there_is_no_member);
-    tcase_add_test(claims, without_memory_an_offer_is_not_half_made);
-    tcase_add_test(claims, a_member_lives_with_little_memory_and_gives_all_back);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(offers_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

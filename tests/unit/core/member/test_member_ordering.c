@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_ordering.c - a removal is repeated once a server has read the advertisements on its own connection. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER "ws://server:1"
 #define SERVER_STATUS                                                                              \
@@ -94,7 +94,9 @@ tear_down(void)
     rig_destroy(&rig);
 }
 
-START_TEST(a_removal_is_repeated_after_the_echo_and_later_ones_are_not)
+TEST_FIXTURE(NULL, tear_down)
+
+TEST_LOOP(a_removal_is_repeated_after_the_echo_and_later_ones_are_not, 0, 2)
 {
     start(_i == 1);
     rig_run(&rig, SEC_NS);
@@ -106,16 +108,14 @@ START_TEST(a_removal_is_repeated_after_the_echo_and_later_ones_are_not)
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 2);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ECHO_ID), 0);
 }
-END_TEST
 
-START_TEST(a_function_that_has_returned_is_not_removed_again)
+TEST(a_function_that_has_returned_is_not_removed_again)
 {
     start(false);
     offer("a");
     answer_echo(echo_number);
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, REMOVAL), 0);
 }
-END_TEST
 
 static void
 relay_removal(const char *name)
@@ -125,7 +125,7 @@ relay_removal(const char *name)
     rig_run(&rig, 100 * MS_NS);
 }
 
-START_TEST(a_late_echo_of_a_removal_is_corrected_twice)
+TEST(a_late_echo_of_a_removal_is_corrected_twice)
 {
     start(false);
     offer("a");
@@ -137,17 +137,15 @@ START_TEST(a_late_echo_of_a_removal_is_corrected_twice)
     rig_run(&rig, 5 * SEC_NS);
     ck_assert_uint_eq(rig_count(&rig, dialed, OFFER_OF_A), 1);
 }
-END_TEST
 
-START_TEST(a_removal_is_repeated_when_the_connection_closes)
+TEST(a_removal_is_repeated_when_the_connection_closes)
 {
     start(false);
     rig_end(&rig, inbound);
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
 }
-END_TEST
 
-START_TEST(a_removal_is_repeated_if_no_echo_comes)
+TEST(a_removal_is_repeated_if_no_echo_comes)
 {
     start(false);
     for (uint32_t i = 0; i < 8; i++) {
@@ -157,9 +155,8 @@ START_TEST(a_removal_is_repeated_if_no_echo_comes)
     }
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
 }
-END_TEST
 
-START_TEST(an_earlier_echo_does_not_confirm_later_advertisements)
+TEST(an_earlier_echo_does_not_confirm_later_advertisements)
 {
     start(false);
     unsigned long long first = echo_number;
@@ -175,33 +172,10 @@ START_TEST(an_earlier_echo_does_not_confirm_later_advertisements)
     answer_echo(echo_number);
     ck_assert_uint_eq(rig_count(&rig, dialed, REMOVAL), 1);
 }
-END_TEST
 
-START_TEST(a_pending_repetition_is_freed)
+TEST(a_pending_repetition_is_freed)
 {
     start(false);
     withdraw("b");
     ck_assert_uint_eq(rig_count(&rig, CONN_NONE, ECHO_ID), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    TCase *tcase = tcase_create("member_ordering");
-    tcase_add_checked_fixture(tcase, NULL, tear_down);
-    tcase_add_loop_test(tcase, a_removal_is_repeated_after_the_echo_and_later_ones_are_not, 0, 2);
-    tcase_add_test(tcase, a_function_that_has_returned_is_not_removed_again);
-    tcase_add_test(tcase, a_late_echo_of_a_removal_is_corrected_twice);
-    tcase_add_test(tcase, a_removal_is_repeated_when_the_connection_closes);
-    tcase_add_test(tcase, a_removal_is_repeated_if_no_echo_comes);
-    tcase_add_test(tcase, an_earlier_echo_does_not_confirm_later_advertisements);
-    tcase_add_test(tcase, a_pending_repetition_is_freed);
-    Suite *suite = suite_create("member_ordering");
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_member_stale_dial.c - a server gets a GOODBYE for our own URL only if it is proven to send to another process. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include "core/member/member_state.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/member_rig.h"
+#include "tests/support/test.h"
 
 #define SERVER "ws://server:1"
 #define STATUS_OF_SERVER                                                                           \
@@ -66,7 +66,7 @@ goodbyes(void)
     return rig_count(&rig, dialed, "GOODBYE");
 }
 
-START_TEST(a_server_that_sends_its_snapshot_is_not_probed)
+TEST(a_server_that_sends_its_snapshot_is_not_probed)
 {
     start(false);
     send_snapshot();
@@ -74,9 +74,8 @@ START_TEST(a_server_that_sends_its_snapshot_is_not_probed)
     ck_assert_uint_eq(rig_count(&rig, dialed, "echos"), 0);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_slow_server_gets_no_goodbye)
+TEST(a_slow_server_gets_no_goodbye)
 {
     start(false);
     rig_run(&rig, 20 * SEC_NS);
@@ -87,9 +86,8 @@ START_TEST(a_slow_server_gets_no_goodbye)
     ck_assert_uint_eq(goodbyes(), 0);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_server_that_has_just_dialed_us_gets_no_goodbye)
+TEST(a_server_that_has_just_dialed_us_gets_no_goodbye)
 {
     start(false);
     probe_in_vain();
@@ -97,9 +95,8 @@ START_TEST(a_server_that_has_just_dialed_us_gets_no_goodbye)
     ck_assert_uint_eq(goodbyes(), 0);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_lost_snapshot_is_fetched_with_a_new_connection)
+TEST(a_lost_snapshot_is_fetched_with_a_new_connection)
 {
     start(false);
     struct conn_id first = dialed;
@@ -111,9 +108,8 @@ START_TEST(a_lost_snapshot_is_fetched_with_a_new_connection)
     ck_assert(rig_conn(&rig, first)->closing && !rig_conn(&rig, dialed)->closing);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
+TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
 {
     start(true);
     probe_in_vain();
@@ -128,7 +124,6 @@ START_TEST(a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye)
     ck_assert_uint_eq(rig_count(&rig, dialed, "\"functions\":[{"), 1);
     rig_destroy(&rig);
 }
-END_TEST
 
 static const char *
 bridge_entry(const char *url, const char *cluster)
@@ -152,7 +147,7 @@ listing(const char *items)
     return rig_text(&rig, "{\"catalog_query\":{\"items\":[%s]}}", items);
 }
 
-START_TEST(a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere)
+TEST(a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere)
 {
     start(true);
     probe_in_vain();
@@ -169,7 +164,6 @@ START_TEST(a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere)
     rig_await_dial(&rig, "ws://sibling:1");
     rig_destroy(&rig);
 }
-END_TEST
 
 static const struct {
     const char *result;
@@ -194,7 +188,7 @@ count_rejections(void *host, enum log_level level, const char *name, const struc
     rig_on_log(host, level, name, fields, field_count);
 }
 
-START_TEST(an_answer_without_our_own_entry_is_no_list_of_bridges)
+TEST_LOOP(an_answer_without_our_own_entry_is_no_list_of_bridges, 0, COUNT_OF(query_answers))
 {
     start(true);
     probe_in_vain();
@@ -209,10 +203,9 @@ START_TEST(an_answer_without_our_own_entry_is_no_list_of_bridges)
     ck_assert_uint_eq(rejections, 1);
     rig_destroy(&rig);
 }
-END_TEST
 
 /* A discovery resolver caches its answers by the query's arguments. */
-START_TEST(a_later_query_has_other_arguments)
+TEST(a_later_query_has_other_arguments)
 {
     char queries[2][1024];
     for (uint64_t i = 0; i < COUNT_OF(queries); i++) {
@@ -230,9 +223,8 @@ START_TEST(a_later_query_has_other_arguments)
     }
     ck_assert_str_ne(queries[0], queries[1]);
 }
-END_TEST
 
-START_TEST(a_list_with_the_entry_of_the_replaced_process_is_outdated)
+TEST(a_list_with_the_entry_of_the_replaced_process_is_outdated)
 {
     start(true);
     const char *before_start = rig_seconds(&rig, -(int64_t)SEC_NS);
@@ -244,9 +236,8 @@ START_TEST(a_list_with_the_entry_of_the_replaced_process_is_outdated)
     ck_assert(!member_has_bridge_list(rig.member));
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_bridge_with_offers_asks_for_bridges_beside_its_goodbye)
+TEST(a_bridge_with_offers_asks_for_bridges_beside_its_goodbye)
 {
     start(true);
     rig_offer(&rig, "own.f", &rig);
@@ -257,9 +248,8 @@ START_TEST(a_bridge_with_offers_asks_for_bridges_beside_its_goodbye)
     ck_assert(member_has_bridge_list(rig.member));
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_node_neither_requests_nor_accepts_a_list_of_bridges)
+TEST(a_node_neither_requests_nor_accepts_a_list_of_bridges)
 {
     start(false);
     answer_query(listing(bridge_entry(RIG_URL, RIG_CLUSTER)), "null");
@@ -269,9 +259,8 @@ START_TEST(a_node_neither_requests_nor_accepts_a_list_of_bridges)
     ck_assert_uint_eq(rig_count(&rig, dialed, "catalog_query"), 0);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(subscriptions_are_repeated_after_the_goodbye)
+TEST(subscriptions_are_repeated_after_the_goodbye)
 {
     start(false);
     const struct span members = SPAN("{\"subscription_id\":\"own-s\",\"patterns\":[\"x.#\"]}");
@@ -282,9 +271,8 @@ START_TEST(subscriptions_are_repeated_after_the_goodbye)
     ck_assert_uint_eq(rig_count(&rig, dialed, "own-s"), 1);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(a_second_goodbye_waits_for_a_minute)
+TEST(a_second_goodbye_waits_for_a_minute)
 {
     start(false);
     probe_in_vain();
@@ -296,9 +284,8 @@ START_TEST(a_second_goodbye_waits_for_a_minute)
     ck_assert_uint_eq(goodbyes(), 0);
     rig_destroy(&rig);
 }
-END_TEST
 
-START_TEST(only_the_refusal_for_another_process_contests_our_url)
+TEST_LOOP(only_the_refusal_for_another_process_contests_our_url, 0, 2)
 {
     const enum isolation_reason reasons[] = { ISOLATION_URL_TAKEN, ISOLATION_OWN_URL };
     start(true);
@@ -314,7 +301,6 @@ START_TEST(only_the_refusal_for_another_process_contests_our_url)
     ck_assert(!member_is_url_contested(rig.member));
     rig_destroy(&rig);
 }
-END_TEST
 
 /* The server dials in while a dial of ours has been open for `open_ms`. */
 static const struct {
@@ -328,7 +314,7 @@ static const struct {
     { "a dial that checks a doubted connection", 1500, true, false },
 };
 
-START_TEST(a_hanging_dial_is_repeated_when_its_server_dials_in)
+TEST_LOOP(a_hanging_dial_is_repeated_when_its_server_dials_in, 0, COUNT_OF(open_dials))
 {
     start(false);
     send_snapshot();
@@ -347,35 +333,4 @@ START_TEST(a_hanging_dial_is_repeated_when_its_server_dials_in)
         (rig_dial(&rig, SERVER) != NULL) == open_dials[_i].dials_again && node->dialer.ticket != 0,
         "%s", open_dials[_i].name);
     rig_destroy(&rig);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("member_stale_dial");
-    TCase *tcase = tcase_create("stale_dial");
-    tcase_add_test(tcase, a_server_that_sends_its_snapshot_is_not_probed);
-    tcase_add_test(tcase, a_slow_server_gets_no_goodbye);
-    tcase_add_test(tcase, a_server_that_has_just_dialed_us_gets_no_goodbye);
-    tcase_add_test(tcase, a_lost_snapshot_is_fetched_with_a_new_connection);
-    tcase_add_test(tcase, a_bridge_waits_for_an_offer_and_repeats_it_after_the_goodbye);
-    tcase_add_test(tcase, a_bridge_learns_its_siblings_from_a_server_that_sends_elsewhere);
-    tcase_add_loop_test(tcase, an_answer_without_our_own_entry_is_no_list_of_bridges, 0,
-        (int)COUNT_OF(query_answers));
-    tcase_add_test(tcase, a_later_query_has_other_arguments);
-    tcase_add_test(tcase, a_list_with_the_entry_of_the_replaced_process_is_outdated);
-    tcase_add_test(tcase, a_bridge_with_offers_asks_for_bridges_beside_its_goodbye);
-    tcase_add_test(tcase, a_node_neither_requests_nor_accepts_a_list_of_bridges);
-    tcase_add_test(tcase, subscriptions_are_repeated_after_the_goodbye);
-    tcase_add_test(tcase, a_second_goodbye_waits_for_a_minute);
-    tcase_add_loop_test(tcase, only_the_refusal_for_another_process_contests_our_url, 0, 2);
-    tcase_add_loop_test(
-        tcase, a_hanging_dial_is_repeated_when_its_server_dials_in, 0, (int)COUNT_OF(open_dials));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

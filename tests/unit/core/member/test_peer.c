@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_peer.c - what the next message may do, for every state and kind of message. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/member/peers/peer.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define OWN_URL "ws://own:1"
 #define URL     "ws://a:1"
@@ -126,7 +126,7 @@ check_rows(const struct row *rows, size_t count, const struct isolation_rules *r
 
 #define REFUSED(reason_) PEER_REFUSED, (reason_), PEER_CLOSING
 
-START_TEST(the_first_message_decides)
+TEST(the_first_message_decides)
 {
     static const struct row rows[] = {
         { "STATUS", PEER_FRESH, false, { .kind = ENVELOPE_STATUS, URL, "c1", "i1" }, PEER_WELCOME,
@@ -189,9 +189,8 @@ START_TEST(the_first_message_decides)
     };
     check_rows(rows, COUNT_OF(rows), &strict);
 }
-END_TEST
 
-START_TEST(whom_we_dialed_must_say_who_it_is)
+TEST(whom_we_dialed_must_say_who_it_is)
 {
     static const struct row rows[] = {
         { "STATUS", PEER_GREETING, true, { .kind = ENVELOPE_STATUS, URL, "c1", "i1" }, PEER_MET,
@@ -228,9 +227,8 @@ START_TEST(whom_we_dialed_must_say_who_it_is)
     };
     check_rows(rows, COUNT_OF(rows), &strict);
 }
-END_TEST
 
-START_TEST(a_peer_stays_who_it_said_it_is)
+TEST(a_peer_stays_who_it_said_it_is)
 {
     static const struct row rows[] = {
         { "STATUS", PEER_UP, false, { .kind = ENVELOPE_STATUS, URL, "c1", "i1" }, PEER_HEARTBEAT,
@@ -276,9 +274,8 @@ START_TEST(a_peer_stays_who_it_said_it_is)
     };
     check_rows(rows, COUNT_OF(rows), &strict);
 }
-END_TEST
 
-START_TEST(a_client_never_becomes_a_peer)
+TEST(a_client_never_becomes_a_peer)
 {
     static const struct row rows[] = {
         { "STATUS", PEER_CLIENT, false, { .kind = ENVELOPE_STATUS, URL, "c1", "i1" },
@@ -300,11 +297,10 @@ START_TEST(a_client_never_becomes_a_peer)
     };
     check_rows(rows, COUNT_OF(rows), &strict);
 }
-END_TEST
 
 #define STAYS_BORROWED(verdict_) (verdict_), ISOLATION_NONE, PEER_BORROWED
 
-START_TEST(a_borrowed_connection_speaks_for_one_live_node_only)
+TEST(a_borrowed_connection_speaks_for_one_live_node_only)
 {
     static const struct row rows[] = {
         { "a further call", PEER_BORROWED, false,
@@ -348,9 +344,8 @@ START_TEST(a_borrowed_connection_speaks_for_one_live_node_only)
     };
     check_rows(rows, COUNT_OF(rows), &strict);
 }
-END_TEST
 
-START_TEST(a_borrowed_connection_says_status_and_goodbye_of_the_instance_that_is_up)
+TEST(a_borrowed_connection_says_status_and_goodbye_of_the_instance_that_is_up)
 {
     static const struct row rows[] = {
         { "STATUS", PEER_BORROWED, false,
@@ -407,9 +402,8 @@ START_TEST(a_borrowed_connection_says_status_and_goodbye_of_the_instance_that_is
     };
     check_rows(rows, COUNT_OF(rows), &strict);
 }
-END_TEST
 
-START_TEST(bridging_lets_no_ally_borrow)
+TEST(bridging_lets_no_ally_borrow)
 {
     static const struct row rows[] = {
         { "an ally's STATUS", PEER_BORROWED, false,
@@ -425,9 +419,8 @@ START_TEST(bridging_lets_no_ally_borrow)
     };
     check_rows(rows, COUNT_OF(rows), &bridging);
 }
-END_TEST
 
-START_TEST(a_borrowed_connection_speaks_for_the_instance_that_was_up_when_it_began)
+TEST(a_borrowed_connection_speaks_for_the_instance_that_was_up_when_it_began)
 {
     struct peer peer = peer_in(PEER_BORROWED, false);
     enum isolation_reason reason;
@@ -449,9 +442,8 @@ START_TEST(a_borrowed_connection_speaks_for_the_instance_that_was_up_when_it_beg
     ck_assert(peer_is_itself(&up, SPAN(URL)));
     ck_assert(!peer_is_itself(&up, SPAN("ws://b:1")));
 }
-END_TEST
 
-START_TEST(bridging_admits_allies_and_only_them)
+TEST(bridging_admits_allies_and_only_them)
 {
     static const struct row rows[] = {
         { "an ally's STATUS", PEER_FRESH, false, { .kind = ENVELOPE_STATUS, URL, "ally", "i1" },
@@ -477,9 +469,8 @@ START_TEST(bridging_admits_allies_and_only_them)
     };
     check_rows(rows, COUNT_OF(rows), &bridging);
 }
-END_TEST
 
-START_TEST(on_a_closing_connection_nothing_happens)
+TEST(on_a_closing_connection_nothing_happens)
 {
     for (int kind = 0; kind <= ENVELOPE_OTHER_ROLE; kind++) {
         struct peer peer = peer_in(PEER_CLOSING, false);
@@ -489,9 +480,8 @@ START_TEST(on_a_closing_connection_nothing_happens)
         ck_assert_int_eq(peer.state, PEER_CLOSING);
     }
 }
-END_TEST
 
-START_TEST(texts_that_are_too_long_are_nobodys)
+TEST(texts_that_are_too_long_are_nobodys)
 {
     char text[PEER_TEXT_MAX + 2];
     memset(text, 'x', sizeof(text));
@@ -515,9 +505,8 @@ START_TEST(texts_that_are_too_long_are_nobodys)
     ck_assert(!peer_text_set(&kept, span_from(text, PEER_TEXT_MAX + 1)));
     ck_assert(span_is(peer_text_span(&kept), "kept"));
 }
-END_TEST
 
-START_TEST(states_have_names)
+TEST(states_have_names)
 {
     static const char *const names[] = { "fresh", "greeting", "client", "up", "borrowed",
         "closing" };
@@ -525,37 +514,4 @@ START_TEST(states_have_names)
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         ck_assert_str_eq(peer_state_name((enum peer_state)i), names[i]);
     }
-}
-END_TEST
-
-static Suite *
-peer_suite(void)
-{
-    Suite *suite = suite_create("peer");
-    TCase *claims = tcase_create("claims");
-    tcase_add_test(claims, the_first_message_decides);
-    tcase_add_test(claims, whom_we_dialed_must_say_who_it_is);
-    tcase_add_test(claims, a_peer_stays_who_it_said_it_is);
-    tcase_add_test(claims, a_client_never_becomes_a_peer);
-    tcase_add_test(claims, a_borrowed_connection_speaks_for_one_live_node_only);
-    tcase_add_test(
-        claims, a_borrowed_connection_says_status_and_goodbye_of_the_instance_that_is_up);
-    tcase_add_test(claims, bridging_lets_no_ally_borrow);
-    tcase_add_test(claims, a_borrowed_connection_speaks_for_the_instance_that_was_up_when_it_began);
-    tcase_add_test(claims, bridging_admits_allies_and_only_them);
-    tcase_add_test(claims, on_a_closing_connection_nothing_happens);
-    tcase_add_test(claims, texts_that_are_too_long_are_nobodys);
-    tcase_add_test(claims, states_have_names);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(peer_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_roster.c - members: when they are dialed, how often, and until when they are kept. test_member_entry.c has the seeds. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +7,7 @@
 #include "core/member/member.h"
 #include "core/member/peers/roster.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 static struct roster roster;
@@ -28,6 +28,8 @@ stop(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(start, stop)
+
 static struct instant
 at(uint64_t ns)
 {
@@ -40,7 +42,7 @@ set(struct peer_text *text, const char *value)
     ck_assert(peer_text_set(text, span_from_text(value)));
 }
 
-START_TEST(a_node_is_one_however_often_it_is_wanted)
+TEST(a_node_is_one_however_often_it_is_wanted)
 {
     struct roster_node *node = roster_ensure(&roster, SPAN("ws://a:1"));
     ck_assert_ptr_nonnull(node);
@@ -50,9 +52,8 @@ START_TEST(a_node_is_one_however_often_it_is_wanted)
     ck_assert(span_is(peer_text_span(&addresses_best(&node->addresses)->url), "ws://a:1"));
     ck_assert_uint_eq(roster.count, 1);
 }
-END_TEST
 
-START_TEST(urls_that_are_empty_or_too_long_are_no_nodes)
+TEST(urls_that_are_empty_or_too_long_are_no_nodes)
 {
     uint8_t text[PEER_TEXT_MAX + 1];
     memset(text, 'x', sizeof(text));
@@ -60,9 +61,8 @@ START_TEST(urls_that_are_empty_or_too_long_are_no_nodes)
     ck_assert_ptr_null(roster_ensure(&roster, span_from(text, PEER_TEXT_MAX + 1)));
     ck_assert_ptr_nonnull(roster_ensure(&roster, span_from(text, PEER_TEXT_MAX)));
 }
-END_TEST
 
-START_TEST(no_more_nodes_than_the_cap)
+TEST(no_more_nodes_than_the_cap)
 {
     for (uint32_t i = 0; i < MEMBER_NODES_MAX; i++) {
         ck_assert_ptr_nonnull(roster_ensure(&roster, span_from(&i, sizeof(i))));
@@ -72,9 +72,8 @@ START_TEST(no_more_nodes_than_the_cap)
     roster_forget_if_idle(&roster, roster_find(&roster, span_from(&first, sizeof(first))), at(1));
     ck_assert_ptr_nonnull(roster_ensure(&roster, SPAN("ws://one:1")));
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_half_added)
+TEST(without_memory_nothing_is_half_added)
 {
     for (uint32_t i = 0; i < 40; i++) {
         struct roster_node *node = NULL;
@@ -87,9 +86,8 @@ START_TEST(without_memory_nothing_is_half_added)
         }
     }
 }
-END_TEST
 
-START_TEST(only_who_has_a_reason_is_remembered)
+TEST(only_who_has_a_reason_is_remembered)
 {
     static const struct {
         const char *name;
@@ -122,14 +120,13 @@ START_TEST(only_who_has_a_reason_is_remembered)
         roster_init(&roster, &mem, (struct hash_key){ 1, 2 });
     }
 }
-END_TEST
 
 #define LISTED           .listing = ROSTER_LISTED
 #define PRESENCE(state_) .presence.state = (state_)
 #define DUE(ns_)         .dialer.at = { (ns_) }
 #define DIALING          .dialer.state = DIALER_CONNECTING, .dialer.ticket = 9
 
-START_TEST(who_is_dialed_when_and_expected_to_be_connected_soon)
+TEST(who_is_dialed_when_and_expected_to_be_connected_soon)
 {
     static const struct {
         const char *name;
@@ -162,9 +159,8 @@ START_TEST(who_is_dialed_when_and_expected_to_be_connected_soon)
         ck_assert_msg(expected == rows[i].expected, "%s: got %d", rows[i].name, expected);
     }
 }
-END_TEST
 
-START_TEST(short_lived_connections_delay_the_next_dial_until_one_lasts)
+TEST(short_lived_connections_delay_the_next_dial_until_one_lasts)
 {
     struct dialer dialer = { .state = DIALER_CONNECTED };
     dialer_disconnect(&dialer, 0, at(0));
@@ -178,9 +174,8 @@ START_TEST(short_lived_connections_delay_the_next_dial_until_one_lasts)
     dialer_disconnect(&dialer, 10 * SEC_NS, at(10 * SEC_NS));
     ck_assert_uint_eq(dialer.at.ns, 10 * SEC_NS);
 }
-END_TEST
 
-START_TEST(pauses_grow_up_to_the_cap_and_start_again_after_a_success)
+TEST(pauses_grow_up_to_the_cap_and_start_again_after_a_success)
 {
     struct dialer dialer = { .state = DIALER_WAITING };
     uint64_t most = 0;
@@ -198,9 +193,8 @@ START_TEST(pauses_grow_up_to_the_cap_and_start_again_after_a_success)
     dialer_fail(&dialer, MEMBER_DIAL_CAP_NS, &prng, at(0));
     ck_assert_uint_lt(dialer.pause_ns, 3 * MEMBER_DIAL_BASE_NS);
 }
-END_TEST
 
-START_TEST(who_becomes_known_is_dialed_as_if_for_the_first_time)
+TEST(who_becomes_known_is_dialed_as_if_for_the_first_time)
 {
     struct dialer dialer = { .state = DIALER_WAITING };
     for (uint32_t i = 0; i < 20; i++) {
@@ -215,9 +209,8 @@ START_TEST(who_becomes_known_is_dialed_as_if_for_the_first_time)
     dialer_reset(&dialer, at(1001));
     ck_assert_uint_eq(dialer.at.ns, 5);
 }
-END_TEST
 
-START_TEST(a_departed_instance_stays_out_and_a_new_one_comes_in)
+TEST(a_departed_instance_stays_out_and_a_new_one_comes_in)
 {
     struct presence presence = { .state = PRESENCE_CONNECTED };
     struct peer_text instance;
@@ -230,10 +223,9 @@ START_TEST(a_departed_instance_stays_out_and_a_new_one_comes_in)
     presence_connect(&presence);
     ck_assert(!presence_is_departed(&presence, SPAN("i1"), at(0)));
 }
-END_TEST
 
 /* Each letter of `results` is that of one dial to the best address, and `dialed` has those addresses and the next. */
-START_TEST(addresses_are_tried_in_the_order_of_what_has_worked)
+TEST(addresses_are_tried_in_the_order_of_what_has_worked)
 {
     static const struct address_candidate candidates[] = {
         { { (const uint8_t *)"a", 1 }, false },
@@ -270,9 +262,8 @@ START_TEST(addresses_are_tried_in_the_order_of_what_has_worked)
         }
     }
 }
-END_TEST
 
-START_TEST(an_address_that_never_answers_delays_little_while_another_works)
+TEST(an_address_that_never_answers_delays_little_while_another_works)
 {
     const struct address_candidate candidates[] = { { SPAN("own"), false },
         { SPAN("seed"), true } };
@@ -285,9 +276,8 @@ START_TEST(an_address_that_never_answers_delays_little_while_another_works)
     addresses_note(&addresses, SPAN("seed"), ADDRESS_REACHED_OTHER, SPAN_NONE);
     ck_assert_uint_eq(addresses_dial_timeout_ns(&addresses, &addresses.items[0]), SEC_NS);
 }
-END_TEST
 
-START_TEST(our_own_connection_is_preferred)
+TEST(our_own_connection_is_preferred)
 {
     struct roster_node node = { .dialed = { 0 } };
     ck_assert_uint_eq(roster_connection(&node).v, 0);
@@ -296,9 +286,8 @@ START_TEST(our_own_connection_is_preferred)
     node.dialed = (struct conn_id){ 3 };
     ck_assert_uint_eq(roster_connection(&node).v, 3);
 }
-END_TEST
 
-START_TEST(load_is_the_references_score)
+TEST(load_is_the_references_score)
 {
     const struct instant now = { 100 * SEC_NS };
     static const struct {
@@ -325,39 +314,4 @@ START_TEST(load_is_the_references_score)
         uint64_t got = roster_load(&node, now);
         ck_assert_msg(got == rows[i].want, "%s: got %llu", rows[i].name, (unsigned long long)got);
     }
-}
-END_TEST
-
-static Suite *
-roster_suite(void)
-{
-    Suite *suite = suite_create("roster");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, stop);
-    tcase_add_test(claims, a_node_is_one_however_often_it_is_wanted);
-    tcase_add_test(claims, urls_that_are_empty_or_too_long_are_no_nodes);
-    tcase_add_test(claims, no_more_nodes_than_the_cap);
-    tcase_add_test(claims, without_memory_nothing_is_half_added);
-    tcase_add_test(claims, only_who_has_a_reason_is_remembered);
-    tcase_add_test(claims, who_is_dialed_when_and_expected_to_be_connected_soon);
-    tcase_add_test(claims, short_lived_connections_delay_the_next_dial_until_one_lasts);
-    tcase_add_test(claims, addresses_are_tried_in_the_order_of_what_has_worked);
-    tcase_add_test(claims, pauses_grow_up_to_the_cap_and_start_again_after_a_success);
-    tcase_add_test(claims, who_becomes_known_is_dialed_as_if_for_the_first_time);
-    tcase_add_test(claims, a_departed_instance_stays_out_and_a_new_one_comes_in);
-    tcase_add_test(claims, an_address_that_never_answers_delays_little_while_another_works);
-    tcase_add_test(claims, our_own_connection_is_preferred);
-    tcase_add_test(claims, load_is_the_references_score);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(roster_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

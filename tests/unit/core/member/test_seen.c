@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_seen.c - each id is new once, and the memory of ids is bounded. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/member/gossip/seen.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static struct seen seen;
 
@@ -14,13 +14,15 @@ start(void)
     seen_init(&seen, (struct hash_key){ 1, 2 });
 }
 
+TEST_FIXTURE(start, NULL)
+
 static bool
 add_number(uint64_t number)
 {
     return seen_add(&seen, span_from(&number, sizeof(number)));
 }
 
-START_TEST(an_id_is_new_once)
+TEST(an_id_is_new_once)
 {
     ck_assert(seen_add(&seen, SPAN("a")));
     ck_assert(!seen_add(&seen, SPAN("a")));
@@ -29,9 +31,8 @@ START_TEST(an_id_is_new_once)
     ck_assert(!seen_add(&seen, SPAN("")));
     ck_assert(!seen_add(&seen, SPAN("b")));
 }
-END_TEST
 
-START_TEST(half_of_the_limit_is_always_remembered)
+TEST(half_of_the_limit_is_always_remembered)
 {
     for (uint64_t i = 0; i < 5 * GOSSIP_SEEN_MAX; i++) {
         ck_assert_msg(add_number(i), "%llu looks old", (unsigned long long)i);
@@ -40,37 +41,12 @@ START_TEST(half_of_the_limit_is_always_remembered)
             (unsigned long long)i);
     }
 }
-END_TEST
 
-START_TEST(old_ids_are_forgotten)
+TEST(old_ids_are_forgotten)
 {
     ck_assert(add_number(0));
     for (uint64_t i = 1; i <= GOSSIP_SEEN_MAX; i++) {
         ck_assert(add_number(i));
     }
     ck_assert(add_number(0));
-}
-END_TEST
-
-static Suite *
-seen_suite(void)
-{
-    Suite *suite = suite_create("seen");
-    TCase *claims = tcase_create("claims");
-    tcase_add_checked_fixture(claims, start, NULL);
-    tcase_add_test(claims, an_id_is_new_once);
-    tcase_add_test(claims, half_of_the_limit_is_always_remembered);
-    tcase_add_test(claims, old_ids_are_forgotten);
-    suite_add_tcase(suite, claims);
-    return suite;
-}
-
-int
-main(void)
-{
-    SRunner *runner = srunner_create(seen_suite());
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_delta.c - catalog updates: functions, nodes, their keys, and the address to dial. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/json/json_write.h"
 #include "core/wire/delta.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -21,6 +21,8 @@ stop(void)
 {
     ck_assert(wire_destroy(&wire));
 }
+
+TEST_FIXTURE(start, stop)
 
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
@@ -48,7 +50,7 @@ best_url(const struct node_descriptor *node)
     return node->endpoint_urls.count > 0 ? node->endpoint_urls.items[0] : node->key.node_id;
 }
 
-START_TEST(absent_payload_is_an_empty_delta)
+TEST_LOOP(absent_payload_is_an_empty_delta, 0, 2)
 {
     static const char *const messages[] = {
         "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"m\",\"message_type\":"
@@ -62,9 +64,8 @@ START_TEST(absent_payload_is_an_empty_delta)
     ck_assert_int_eq(delta.sent_at.ns, received_at.ns);
     ck_assert(!delta.has_sent_at);
 }
-END_TEST
 
-START_TEST(function_needs_no_more_than_its_identity)
+TEST(function_needs_no_more_than_its_identity)
 {
     struct delta delta;
     ck_assert_int_eq(decode(SPAN(UPDATE("\"functions\":[{" IDENTITY "}]")), &delta), MESSAGE_OK);
@@ -80,7 +81,6 @@ START_TEST(function_needs_no_more_than_its_identity)
     ck_assert_uint_eq(endpoint->key.node_id.size, 0);
     ck_assert_uint_eq(endpoint->rpc_summary.size, 0);
 }
-END_TEST
 
 static const char full_update[] = UPDATE(
     "\"update_id\":\"u1\",\"cluster_id\":\"c1\",\"sent_at\":4.5,\"functions\":[{\"identity\":"
@@ -105,7 +105,7 @@ static const char full_update[] = UPDATE(
     "\"advertised_at\":4.25,\"ttl_seconds\":120.0,\"region\":\"eu\"}],\"node_removals\":["
     "{\"cluster_id\":\"c1\",\"node_id\":\"ws://n2:1\"}]");
 
-START_TEST(delta_comes_back_as_it_was_written)
+TEST(delta_comes_back_as_it_was_written)
 {
     struct delta delta;
     ck_assert_int_eq(decode(span_from_text(full_update), &delta), MESSAGE_OK);
@@ -130,7 +130,6 @@ START_TEST(delta_comes_back_as_it_was_written)
     ck_assert_msg(span_equal(buf_span(&wire.out), raw), "got %.*s\nwant %.*s",
         SPAN_ARGS(buf_span(&wire.out)), SPAN_ARGS(raw));
 }
-END_TEST
 
 static const struct scope_case {
     const char *written;
@@ -147,7 +146,7 @@ static const struct scope_case {
     { "null", "zone" },
 };
 
-START_TEST(scope_is_one_of_four)
+TEST_LOOP(scope_is_one_of_four, 0, COUNT_OF(scope_cases))
 {
     struct delta delta;
     buf_add_text(&wire.out, "{\"role\":\"fabric-gossip\",\"payload\":{\"message_id\":\"m\","
@@ -158,7 +157,6 @@ START_TEST(scope_is_one_of_four)
     ck_assert_int_eq(decode(buf_span(&wire.out), &delta), MESSAGE_OK);
     ck_assert_span(delta.nodes[0].scope, scope_cases[_i].read);
 }
-END_TEST
 
 #define INTERNAL(protocol_, port_)                                                                 \
     "{\"connection_type\":\"internal\",\"protocol\":\"" protocol_                                  \
@@ -197,7 +195,7 @@ static const struct dial_case {
     { "nothing to dial", "[{\"connection_type\":\"internal\"}]", "id" },
 };
 
-START_TEST(best_websocket_endpoint_is_dialed)
+TEST_LOOP(best_websocket_endpoint_is_dialed, 0, COUNT_OF(dial_cases))
 {
     const struct dial_case *c = &dial_cases[_i];
     struct delta delta;
@@ -210,7 +208,6 @@ START_TEST(best_websocket_endpoint_is_dialed)
     ck_assert_msg(span_is(best_url(&delta.nodes[0]), c->url), "%s: got %.*s", c->name,
         SPAN_ARGS(best_url(&delta.nodes[0])));
 }
-END_TEST
 
 static const struct fault_case {
     const char *json;
@@ -255,7 +252,7 @@ static const struct fault_case {
     { UPDATE("\"caches\":[{\"role\":\"king\"}]"), MESSAGE_BAD_VALUE, "role" },
 };
 
-START_TEST(a_bad_entry_is_skipped_with_its_fault)
+TEST_LOOP(a_bad_entry_is_skipped_with_its_fault, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     struct delta delta;
@@ -265,7 +262,6 @@ START_TEST(a_bad_entry_is_skipped_with_its_fault)
     ck_assert_int_eq(delta.skipped[0].fault.result, c->result);
     ck_assert_str_eq(delta.skipped[0].fault.key, c->key);
 }
-END_TEST
 
 static const struct fault_case message_faults[] = {
     { UPDATE("\"functions\":{}"), MESSAGE_BAD_TYPE, "functions" },
@@ -273,16 +269,15 @@ static const struct fault_case message_faults[] = {
     { UPDATE("\"topics\":{}"), MESSAGE_BAD_TYPE, "topics" },
 };
 
-START_TEST(a_fault_outside_the_entries_spoils_the_message)
+TEST_LOOP(a_fault_outside_the_entries_spoils_the_message, 0, COUNT_OF(message_faults))
 {
     const struct fault_case *c = &message_faults[_i];
     struct delta delta;
     ck_assert_int_eq(decode(span_from_text(c->json), &delta), c->result);
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
-START_TEST(times_beyond_64_bits_saturate)
+TEST(times_beyond_64_bits_saturate)
 {
     struct delta delta;
     ck_assert_int_eq(decode(SPAN(UPDATE("\"functions\":[{" IDENTITY
@@ -293,7 +288,6 @@ START_TEST(times_beyond_64_bits_saturate)
     ck_assert_int_eq(delta.functions[0].advertised_at.ns, -INT64_MAX);
     ck_assert_uint_eq(delta.functions[0].ttl_ns, INT64_MAX);
 }
-END_TEST
 
 /* Decode `head`, then `count` texts, then the end of a list in an entry. */
 static void
@@ -310,16 +304,15 @@ decode_long_list(const char *head, uint32_t count, struct delta *delta)
     ck_assert_int_eq(decode(buf_span(&wire.out), delta), MESSAGE_OK);
 }
 
-START_TEST(a_node_with_too_many_resources_is_still_described)
+TEST(a_node_with_too_many_resources_is_still_described)
 {
     struct delta delta;
     decode_long_list("\"nodes\":[{\"node_id\":\"n\",\"resources\":[", 5000, &delta);
     ck_assert_uint_eq(delta.node_count, 1);
     ck_assert_uint_eq(delta.nodes[0].resources.count, CLUSTER_LIST_COUNT_MAX);
 }
-END_TEST
 
-START_TEST(a_subscription_keeps_all_its_patterns)
+TEST(a_subscription_keeps_all_its_patterns)
 {
     struct delta delta;
     struct text_list patterns;
@@ -328,9 +321,8 @@ START_TEST(a_subscription_keeps_all_its_patterns)
     ck_assert(item_read_list(&delta.items[0], "patterns", &wire.scratch, &patterns));
     ck_assert_uint_eq(patterns.count, 5000);
 }
-END_TEST
 
-START_TEST(the_content_of_a_publication_needs_one_token)
+TEST(the_content_of_a_publication_needs_one_token)
 {
     buf_add_text(
         &wire.out, "{\"role\":\"fabric-message\",\"payload\":{\"payload\":{\"payload\":[0");
@@ -341,9 +333,8 @@ START_TEST(the_content_of_a_publication_needs_one_token)
     ck_assert_int_eq(wire_scan(&wire, buf_span(&wire.out)), MESSAGE_OK);
     ck_assert_uint_eq(wire.envelope.doc.count, 9);
 }
-END_TEST
 
-START_TEST(a_function_with_too_many_tags_is_left_out)
+TEST(a_function_with_too_many_tags_is_left_out)
 {
     struct delta delta;
     for (uint32_t count = CLUSTER_LIST_COUNT_MAX; count <= CLUSTER_LIST_COUNT_MAX + 1; count++) {
@@ -365,9 +356,8 @@ START_TEST(a_function_with_too_many_tags_is_left_out)
     }
     ck_assert_str_eq(delta.skipped[0].fault.key, "tags");
 }
-END_TEST
 
-START_TEST(without_memory_nothing_is_half_done)
+TEST(without_memory_nothing_is_half_done)
 {
     struct delta delta;
     struct gossip gossip;
@@ -384,9 +374,8 @@ START_TEST(without_memory_nothing_is_half_done)
         MESSAGE_NO_MEMORY);
     ck_assert_str_eq(wire.fault.key, "functions");
 }
-END_TEST
 
-START_TEST(ttl_beyond_the_wire_is_written_as_the_largest)
+TEST(ttl_beyond_the_wire_is_written_as_the_largest)
 {
     struct function_endpoint endpoint = { .ttl_ns = UINT64_MAX };
     struct json_writer writer = json_write_into(&wire.out);
@@ -396,9 +385,8 @@ START_TEST(ttl_beyond_the_wire_is_written_as_the_largest)
         "\"node_id\":\"\",\"cluster_id\":\"\",\"scope\":\"\",\"tags\":[],\"advertised_at\":0.0,"
         "\"ttl_seconds\":9223372036.854775807}");
 }
-END_TEST
 
-START_TEST(node_without_endpoints_has_an_empty_list)
+TEST(node_without_endpoints_has_an_empty_list)
 {
     const struct node_descriptor node = { .key = { SPAN("c"), SPAN("n") }, .scope = SPAN("zone") };
     struct json_writer writer = json_write_into(&wire.out);
@@ -407,38 +395,4 @@ START_TEST(node_without_endpoints_has_an_empty_list)
         "{\"node_id\":\"n\",\"cluster_id\":\"c\",\"scope\":\"zone\",\"resources\":[],"
         "\"capabilities\":[],\"transport_endpoints\":[],\"tags\":[],\"advertised_at\":0.0,"
         "\"ttl_seconds\":0.0}");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("delta");
-    TCase *tcase = tcase_create("delta");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, absent_payload_is_an_empty_delta, 0, 2);
-    tcase_add_test(tcase, function_needs_no_more_than_its_identity);
-    tcase_add_test(tcase, delta_comes_back_as_it_was_written);
-    tcase_add_loop_test(tcase, scope_is_one_of_four, 0, (int)COUNT_OF(scope_cases));
-    tcase_add_loop_test(tcase, best_websocket_endpoint_is_dialed, 0, (int)COUNT_OF(dial_cases));
-    tcase_add_loop_test(
-        tcase, a_bad_entry_is_skipped_with_its_fault, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_loop_test(
-        tcase, a_fault_outside_the_entries_spoils_the_message, 0, (int)COUNT_OF(message_faults));
-    tcase_add_test(tcase, times_beyond_64_bits_saturate);
-    tcase_add_test(tcase, a_node_with_too_many_resources_is_still_described);
-    tcase_add_test(tcase, a_subscription_keeps_all_its_patterns);
-    tcase_add_test(tcase, the_content_of_a_publication_needs_one_token);
-    tcase_add_test(tcase, a_function_with_too_many_tags_is_left_out);
-    tcase_add_test(tcase, without_memory_nothing_is_half_done);
-    tcase_add_test(tcase, ttl_beyond_the_wire_is_written_as_the_largest);
-    tcase_add_test(tcase, node_without_endpoints_has_an_empty_list);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_envelope.c - what a message is, why it is refused, and the plain answers. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/envelope.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/envelope_names.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -21,6 +21,8 @@ stop(void)
 {
     ck_assert(wire_destroy(&wire));
 }
+
+TEST_FIXTURE(start, stop)
 
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
@@ -64,7 +66,7 @@ static const struct kind_case {
     { "{\"role\":\"zzz\",\"error\":{}}", ENVELOPE_OTHER_ROLE, "zzz", "" },
 };
 
-START_TEST(scan_tells_the_kind)
+TEST_LOOP(scan_tells_the_kind, 0, COUNT_OF(kind_cases))
 {
     const struct kind_case *c = &kind_cases[_i];
     enum message_result result = wire_scan(&wire, span_from_text(c->json));
@@ -79,7 +81,6 @@ START_TEST(scan_tells_the_kind)
                     c->kind == ENVELOPE_GOSSIP || c->kind == ENVELOPE_FABRIC;
     ck_assert_int_eq(envelope->body != 0, has_body);
 }
-END_TEST
 
 static const struct fault_case {
     const char *json;
@@ -115,7 +116,7 @@ static const struct fault_case {
     { "{\"role\":\"fabric-message\",\"payload\":1}", MESSAGE_NOT_OBJECT, "payload" },
 };
 
-START_TEST(scan_refuses_what_the_reference_closes_on)
+TEST_LOOP(scan_refuses_what_the_reference_closes_on, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     wire.envelope.body = 99;
@@ -126,7 +127,6 @@ START_TEST(scan_refuses_what_the_reference_closes_on)
     ck_assert_str_eq(wire.fault.key, c->key);
     ck_assert_uint_eq(wire.envelope.body, 99);
 }
-END_TEST
 
 static struct span
 long_member(const char *head, size_t size, const char *tail)
@@ -140,7 +140,7 @@ long_member(const char *head, size_t size, const char *tail)
     return buf_span(&wire.out);
 }
 
-START_TEST(names_beyond_the_cap_are_refused_where_they_are_used)
+TEST(names_beyond_the_cap_are_refused_where_they_are_used)
 {
     ck_assert_int_eq(
         wire_scan(&wire, long_member("{\"role\":\"", NAME_SIZE_MAX, "\"}")), MESSAGE_OK);
@@ -156,9 +156,8 @@ START_TEST(names_beyond_the_cap_are_refused_where_they_are_used)
     ck_assert_int_eq(
         wire_scan(&wire, long_member("{\"r\":1,\"u\":\"", NAME_SIZE_MAX + 1, "\"}")), MESSAGE_OK);
 }
-END_TEST
 
-START_TEST(document_of_too_many_values_is_too_large)
+TEST(document_of_too_many_values_is_too_large)
 {
     struct buf *out = &wire.out;
     buf_add_text(out, "{\"a\":[1");
@@ -170,9 +169,8 @@ START_TEST(document_of_too_many_values_is_too_large)
     ck_assert_int_eq(wire_scan(&wire, buf_span(out)), MESSAGE_TOO_LARGE);
     ck_assert_str_eq(wire.fault.key, "");
 }
-END_TEST
 
-START_TEST(without_memory_scan_says_so)
+TEST_LOOP(without_memory_scan_says_so, 0, 3)
 {
     static const char *const messages[] = {
         "{\"role\":\"rpc\",\"u\":\"\\t\"}",
@@ -191,7 +189,6 @@ START_TEST(without_memory_scan_says_so)
     ck_assert_int_eq(wire_scan(&wire, message), MESSAGE_NO_MEMORY);
     ck_assert_str_ne(wire.fault.key, "");
 }
-END_TEST
 
 static struct answer
 decode_answer(struct span message)
@@ -203,7 +200,7 @@ decode_answer(struct span message)
     return answer;
 }
 
-START_TEST(answer_comes_back_as_it_was_written)
+TEST(answer_comes_back_as_it_was_written)
 {
     answer_encode(&wire.out, SPAN("{\"add\":5}"), SPAN("u\"1"));
     ck_assert_span(buf_span(&wire.out),
@@ -215,9 +212,8 @@ START_TEST(answer_comes_back_as_it_was_written)
     ck_assert(!answer.failed);
     ck_assert_int_eq(answer.error_code, 0);
 }
-END_TEST
 
-START_TEST(error_comes_back_as_it_was_written)
+TEST(error_comes_back_as_it_was_written)
 {
     answer_encode_error(
         &wire.out, 1001, SPAN("Command not found"), SPAN("\"Command not found: x\""), SPAN("7"));
@@ -232,18 +228,16 @@ START_TEST(error_comes_back_as_it_was_written)
     ck_assert_span(answer.error_details, "\"Command not found: x\"");
     ck_assert_span(answer.r, "null");
 }
-END_TEST
 
-START_TEST(error_without_details_has_null)
+TEST(error_without_details_has_null)
 {
     answer_encode_error(&wire.out, 1004, SPAN(""), SPAN_NONE, SPAN("7"));
     struct answer answer = decode_answer(buf_span(&wire.out));
     ck_assert(answer.failed);
     ck_assert_uint_eq(answer.error_details.size, 0);
 }
-END_TEST
 
-START_TEST(answer_may_lack_nearly_everything)
+TEST(answer_may_lack_nearly_everything)
 {
     struct answer answer = decode_answer(SPAN("{\"error\":{}}"));
     ck_assert(answer.failed);
@@ -251,7 +245,6 @@ START_TEST(answer_may_lack_nearly_everything)
     ck_assert_uint_eq(answer.u.size, 0);
     ck_assert_int_eq(answer.error_code, 0);
 }
-END_TEST
 
 static const struct fault_case answer_faults[] = {
     { "{\"r\":1,\"error\":\"no\"}", MESSAGE_NOT_OBJECT, "error" },
@@ -261,7 +254,7 @@ static const struct fault_case answer_faults[] = {
     { "{\"r\":1,\"error\":{\"code\":1,\"code\":2}}", MESSAGE_DUPLICATE_KEY, "code" },
 };
 
-START_TEST(ill_typed_error_is_refused)
+TEST_LOOP(ill_typed_error_is_refused, 0, COUNT_OF(answer_faults))
 {
     const struct fault_case *c = &answer_faults[_i];
     struct answer answer;
@@ -269,42 +262,12 @@ START_TEST(ill_typed_error_is_refused)
     ck_assert_int_eq(answer_decode(&wire.envelope, &wire.scratch, &answer, &wire.fault), c->result);
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
-START_TEST(every_kind_has_a_name)
+TEST(every_kind_has_a_name)
 {
     static const char *const names[] = { "status", "goodbye", "rpc", "gossip", "fabric", "publish",
         "subscribe", "unsubscribe", "consensus", "notice", "response", "other_role" };
     for (int i = 0; i <= ENVELOPE_OTHER_ROLE; i++) {
         ck_assert_str_eq(envelope_kind_name((enum envelope_kind)i), names[i]);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("envelope");
-    TCase *tcase = tcase_create("envelope");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_loop_test(tcase, scan_tells_the_kind, 0, (int)COUNT_OF(kind_cases));
-    tcase_add_loop_test(
-        tcase, scan_refuses_what_the_reference_closes_on, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, names_beyond_the_cap_are_refused_where_they_are_used);
-    tcase_add_test(tcase, document_of_too_many_values_is_too_large);
-    tcase_add_loop_test(tcase, without_memory_scan_says_so, 0, 3);
-    tcase_add_test(tcase, answer_comes_back_as_it_was_written);
-    tcase_add_test(tcase, error_comes_back_as_it_was_written);
-    tcase_add_test(tcase, error_without_details_has_null);
-    tcase_add_test(tcase, answer_may_lack_nearly_everything);
-    tcase_add_loop_test(tcase, ill_typed_error_is_refused, 0, (int)COUNT_OF(answer_faults));
-    tcase_add_test(tcase, every_kind_has_a_name);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_fabric.c - calls between servers: requests and responses, read and written in pieces. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/fabric.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -20,6 +20,8 @@ stop(void)
 {
     ck_assert(wire_destroy(&wire));
 }
+
+TEST_FIXTURE(start, stop)
 
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
@@ -77,7 +79,7 @@ join_request(const struct fabric_request *request, struct fabric_request_split *
     return span_from(joined, size);
 }
 
-START_TEST(request_comes_back_as_it_was_written)
+TEST(request_comes_back_as_it_was_written)
 {
     struct fabric fabric;
     struct fabric_request_split split;
@@ -105,9 +107,8 @@ START_TEST(request_comes_back_as_it_was_written)
     ck_assert_int_eq(request->headers.hop_budget, 5);
     ck_assert_span(join_request(request, &split), full_request);
 }
-END_TEST
 
-START_TEST(empty_choices_of_a_request_are_null)
+TEST(empty_choices_of_a_request_are_null)
 {
     const struct fabric_request request = {
         .headers.correlation_id = SPAN("q1"),
@@ -128,9 +129,8 @@ START_TEST(empty_choices_of_a_request_are_null)
         "\"routing_path\":[],\"federation_path\":[],\"hop_budget\":null,"
         "\"priority\":\"normal\",\"metadata\":{}},\"timestamp\":1.5}}");
 }
-END_TEST
 
-START_TEST(request_needs_no_more_than_a_command)
+TEST(request_needs_no_more_than_a_command)
 {
     struct fabric fabric;
     ck_assert_int_eq(
@@ -143,7 +143,6 @@ START_TEST(request_needs_no_more_than_a_command)
     ck_assert_uint_eq(fabric.request.reply_to.size, 0);
     ck_assert(!fabric.request.headers.has_hop_budget);
 }
-END_TEST
 
 #define RESPONSE(success_, result_, error_)                                                        \
     "{\"role\":\"fabric-message\",\"payload\":{\"message_id\":\"q1\",\"topic\":"                   \
@@ -167,7 +166,7 @@ static const struct response_case {
     { RESPONSE("false", "null", "null"), false, "null", "" },
 };
 
-START_TEST(response_comes_back_as_it_was_written)
+TEST_LOOP(response_comes_back_as_it_was_written, 0, COUNT_OF(response_cases))
 {
     const struct response_case *c = &response_cases[_i];
     struct fabric fabric;
@@ -198,9 +197,8 @@ START_TEST(response_comes_back_as_it_was_written)
     ck_assert_msg(
         span_equal(tail, span_after(want, head.size + result.size)), "tail: %.*s", SPAN_ARGS(tail));
 }
-END_TEST
 
-START_TEST(response_needs_no_more_than_its_request)
+TEST(response_needs_no_more_than_its_request)
 {
     struct fabric fabric;
     ck_assert_int_eq(
@@ -210,7 +208,6 @@ START_TEST(response_needs_no_more_than_its_request)
     ck_assert_span(fabric.response.result, "null");
     ck_assert_uint_eq(fabric.response.error.size, 0);
 }
-END_TEST
 
 static const char *const others[] = {
     FABRIC(NAMES ",\"headers\":{\"correlation_id\":\"q\"}"),
@@ -229,7 +226,7 @@ static const char *const others[] = {
     RPC("\"kind\":\"rpc-gossip\""),
 };
 
-START_TEST(what_is_no_call_is_something_else)
+TEST_LOOP(what_is_no_call_is_something_else, 0, COUNT_OF(others))
 {
     struct fabric fabric;
     enum message_result result = decode(span_from_text(others[_i]), &fabric);
@@ -238,7 +235,6 @@ START_TEST(what_is_no_call_is_something_else)
     ck_assert_span(fabric.message_id, "m1");
     ck_assert_span(fabric.topic, "t1");
 }
-END_TEST
 
 #define CALL(members_)                                                                             \
     RPC("\"kind\":\"rpc-request\",\"request_id\":\"q\",\"command\":\"f\"" members_)
@@ -278,7 +274,7 @@ static const struct fault_case {
         "error" },
 };
 
-START_TEST(message_is_refused_by_key)
+TEST_LOOP(message_is_refused_by_key, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     struct fabric fabric;
@@ -287,9 +283,8 @@ START_TEST(message_is_refused_by_key)
         message_result_name(c->result));
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
-START_TEST(longest_name_can_be_called)
+TEST(longest_name_can_be_called)
 {
     static char name[NAME_SIZE_MAX + 1];
     struct fabric fabric;
@@ -308,9 +303,8 @@ START_TEST(longest_name_can_be_called)
     }
     ck_assert_str_eq(wire.fault.key, "topic");
 }
-END_TEST
 
-START_TEST(refused_message_still_says_who_waits)
+TEST(refused_message_still_says_who_waits)
 {
     static const struct {
         const char *json;
@@ -340,9 +334,8 @@ START_TEST(refused_message_still_says_who_waits)
         wire_reset(&wire);
     }
 }
-END_TEST
 
-START_TEST(path_of_a_call_is_capped)
+TEST(path_of_a_call_is_capped)
 {
     struct fabric fabric;
     for (uint32_t count = PATH_COUNT_MAX; count <= PATH_COUNT_MAX + 1; count++) {
@@ -358,17 +351,15 @@ START_TEST(path_of_a_call_is_capped)
     }
     ck_assert_str_eq(wire.fault.key, "routing_path");
 }
-END_TEST
 
-START_TEST(error_object_has_three_texts)
+TEST(error_object_has_three_texts)
 {
     fabric_error_encode(&wire.out, SPAN("bad \"x\""), SPAN("add"), SPAN("ValueError"));
     ck_assert_span(buf_span(&wire.out),
         "{\"error\":\"bad \\\"x\\\"\",\"command\":\"add\",\"error_type\":\"ValueError\"}");
 }
-END_TEST
 
-START_TEST(code_of_an_error_object_is_a_number_or_none)
+TEST(code_of_an_error_object_is_a_number_or_none)
 {
     static const struct {
         const char *error;
@@ -389,9 +380,8 @@ START_TEST(code_of_an_error_object_is_a_number_or_none)
         ck_assert_msg(code == cases[i].code, "%s: got %ld", cases[i].error, (long)code);
     }
 }
-END_TEST
 
-START_TEST(overflow_of_the_pieces_is_seen)
+TEST(overflow_of_the_pieces_is_seen)
 {
     struct buf out;
     struct fabric_request_split split;
@@ -401,35 +391,4 @@ START_TEST(overflow_of_the_pieces_is_seen)
     ck_assert(out.overflowed);
     ck_assert_uint_eq(out.size, split.head_size + split.middle_size + split.tail_size);
     buf_destroy(&out);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("fabric");
-    TCase *tcase = tcase_create("fabric");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, request_comes_back_as_it_was_written);
-    tcase_add_test(tcase, empty_choices_of_a_request_are_null);
-    tcase_add_test(tcase, request_needs_no_more_than_a_command);
-    tcase_add_loop_test(
-        tcase, response_comes_back_as_it_was_written, 0, (int)COUNT_OF(response_cases));
-    tcase_add_test(tcase, response_needs_no_more_than_its_request);
-    tcase_add_loop_test(tcase, what_is_no_call_is_something_else, 0, (int)COUNT_OF(others));
-    tcase_add_loop_test(tcase, message_is_refused_by_key, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, longest_name_can_be_called);
-    tcase_add_test(tcase, refused_message_still_says_who_waits);
-    tcase_add_test(tcase, path_of_a_call_is_capped);
-    tcase_add_test(tcase, error_object_has_three_texts);
-    tcase_add_test(tcase, code_of_an_error_object_is_a_number_or_none);
-    tcase_add_test(tcase, overflow_of_the_pieces_is_seen);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_function.c - equality of what names an advertisement, and how long it lives. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/function.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TEXT(literal_)                                                                             \
     {                                                                                              \
@@ -20,31 +20,28 @@ static const struct text_list both = { gpu_cuda, 2 };
 static const struct text_list both_again = { cuda_gpu, 3 };
 static const struct text_list one = { gpu, 1 };
 
-START_TEST(list_has_what_is_in_it)
+TEST(list_has_what_is_in_it)
 {
     ck_assert(text_list_has(&both, SPAN("cuda")));
     ck_assert(!text_list_has(&both, SPAN("cud")));
     ck_assert(!text_list_has(&none, SPAN("")));
 }
-END_TEST
 
-START_TEST(part_is_included_and_empty_always)
+TEST(part_is_included_and_empty_always)
 {
     ck_assert(text_list_includes(&both, &one));
     ck_assert(!text_list_includes(&one, &both));
     ck_assert(text_list_includes(&one, &none));
     ck_assert(text_list_includes(&none, &none));
 }
-END_TEST
 
-START_TEST(lists_are_the_same_as_sets)
+TEST(lists_are_the_same_as_sets)
 {
     ck_assert(text_list_same(&both, &both_again));
     ck_assert(!text_list_same(&both, &one));
     ck_assert(!text_list_same(&none, &one));
     ck_assert(text_list_same(&none, &none));
 }
-END_TEST
 
 static struct function_key
 some_key(void)
@@ -57,7 +54,7 @@ some_key(void)
     };
 }
 
-START_TEST(keys_are_equal_only_in_all_parts)
+TEST(keys_are_equal_only_in_all_parts)
 {
     struct function_key a = some_key();
     struct function_key b = some_key();
@@ -83,24 +80,4 @@ START_TEST(keys_are_equal_only_in_all_parts)
     other = some_key();
     other.resources = one;
     ck_assert(!function_key_equal(&a, &other));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("function");
-    TCase *tcase = tcase_create("function");
-
-    tcase_add_test(tcase, list_has_what_is_in_it);
-    tcase_add_test(tcase, part_is_included_and_empty_always);
-    tcase_add_test(tcase, lists_are_the_same_as_sets);
-    tcase_add_test(tcase, keys_are_equal_only_in_all_parts);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

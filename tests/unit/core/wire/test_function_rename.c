@@ -2,10 +2,10 @@
 /* test_function_rename.c - the old name of a function leaves errors and specs, and nothing else changes. */
 #include "core/wire/function_rename.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct {
     const char *name;
@@ -28,7 +28,7 @@ static const struct {
     { "invalid", "pay", "", "[\"hr.pay_out\"", "" },
 };
 
-START_TEST(old_name_is_replaced)
+TEST_LOOP(old_name_is_replaced, 0, COUNT_OF(rows))
 {
     struct mem mem;
     struct arena arena;
@@ -43,21 +43,4 @@ START_TEST(old_name_is_replaced)
     ck_assert_msg(span_is(got, rows[_i].want), "%s: got %.*s", rows[_i].name, SPAN_ARGS(got));
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("function_rename");
-    TCase *tcase = tcase_create("function_rename");
-
-    tcase_add_loop_test(tcase, old_name_is_replaced, 0, COUNT_OF(rows));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -7,12 +7,12 @@
  *     def kinds_of_it(x, /, y: str = "ü\n", *rest: float, flag: bool = False, opt: int | None = None, **more: Any)
  *         -> dict[str, list[int]]
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/function_spec.h"
 #include "core/wire/function_type.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const char add_spec[] =
     "{\"identity\":{\"name\":\"math.add\",\"function_id\":\"math.add\",\"version\":\"1.0.0\"}"
@@ -109,6 +109,8 @@ tear_down(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static enum message_result
 read_spec(const char *text)
 {
@@ -151,7 +153,7 @@ encode(const char *text, const char *name, const struct text_list *tags, const c
     return texts;
 }
 
-START_TEST(a_spec_is_what_the_reference_makes_of_the_function)
+TEST(a_spec_is_what_the_reference_makes_of_the_function)
 {
     const struct span tags[] = { SPAN("public"), SPAN("b"), SPAN("a"), SPAN("b") };
     const struct text_list list = { tags, COUNT_OF(tags) };
@@ -163,9 +165,8 @@ START_TEST(a_spec_is_what_the_reference_makes_of_the_function)
     ck_assert_str_eq(text_of(texts.spec), kinds_spec);
     ck_assert_str_eq(text_of(texts.summary), kinds_summary);
 }
-END_TEST
 
-START_TEST(a_type_is_not_dropped_for_lack_of_memory)
+TEST(a_type_is_not_dropped_for_lack_of_memory)
 {
     ck_assert_int_eq(read_spec("{\"returns\":\"\"}"), MESSAGE_OK);
     arena_destroy(&arena);
@@ -173,9 +174,8 @@ START_TEST(a_type_is_not_dropped_for_lack_of_memory)
     mem.cap = mem.used;
     ck_assert_int_eq(read_spec("{\"returns\":\"int\"}"), MESSAGE_NO_MEMORY);
 }
-END_TEST
 
-START_TEST(a_copy_borrows_nothing)
+TEST(a_copy_borrows_nothing)
 {
     char text[] = ADD;
     size_t size;
@@ -190,9 +190,8 @@ START_TEST(a_copy_borrows_nothing)
     ck_assert(span_is(copy->returns_doc, "Their sum."));
     mem_give(&mem, copy, size);
 }
-END_TEST
 
-START_TEST(what_is_no_signature_has_a_fault)
+TEST(what_is_no_signature_has_a_fault)
 {
     static const struct {
         const char *text;
@@ -222,9 +221,8 @@ START_TEST(what_is_no_signature_has_a_fault)
         ck_assert_str_eq(fault_of(cases[i].text), cases[i].fault);
     }
 }
-END_TEST
 
-START_TEST(what_is_no_spec_is_refused)
+TEST(what_is_no_spec_is_refused)
 {
     ck_assert_int_eq(read_spec("{\"parameters\":[{}]}"), MESSAGE_MISSING);
     ck_assert_int_eq(
@@ -233,9 +231,8 @@ START_TEST(what_is_no_spec_is_refused)
     ck_assert_int_eq(read_spec("{\"returns\":5}"), MESSAGE_NOT_OBJECT);
     ck_assert_int_eq(read_spec("{\"parameters\":5}"), MESSAGE_BAD_TYPE);
 }
-END_TEST
 
-START_TEST(a_type_says_which_values_fit)
+TEST(a_type_says_which_values_fit)
 {
     static const struct {
         const char *type;
@@ -279,7 +276,6 @@ START_TEST(a_type_says_which_values_fit)
             cases[i].value);
     }
 }
-END_TEST
 
 static const char *
 refusal(const char *args, const char *kwargs)
@@ -290,7 +286,7 @@ refusal(const char *args, const char *kwargs)
     return function_spec_accepts(&spec, SPAN("f"), &arguments, &scratch, &why) ? "" : why.text;
 }
 
-START_TEST(arguments_that_do_not_fit_are_named)
+TEST(arguments_that_do_not_fit_are_named)
 {
     static const struct {
         const char *args;
@@ -314,9 +310,8 @@ START_TEST(arguments_that_do_not_fit_are_named)
         ck_assert_str_eq(refusal(cases[i].args, cases[i].kwargs), cases[i].why);
     }
 }
-END_TEST
 
-START_TEST(parameters_of_all_kinds_get_their_arguments)
+TEST(parameters_of_all_kinds_get_their_arguments)
 {
     char text[] = KINDS;
     ck_assert_int_eq(read_spec(text), MESSAGE_OK);
@@ -336,27 +331,4 @@ START_TEST(parameters_of_all_kinds_get_their_arguments)
         "f() got a positional-only argument passed as keyword argument 'a'");
     ck_assert_str_eq(
         refusal("[1,2]", "{}"), "f() takes 1 positional argument but 2 were given: it has 'a'");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("function_spec");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_spec_is_what_the_reference_makes_of_the_function);
-    tcase_add_test(all, a_type_is_not_dropped_for_lack_of_memory);
-    tcase_add_test(all, a_copy_borrows_nothing);
-    tcase_add_test(all, what_is_no_signature_has_a_fault);
-    tcase_add_test(all, what_is_no_spec_is_refused);
-    tcase_add_test(all, a_type_says_which_values_fit);
-    tcase_add_test(all, arguments_that_do_not_fit_are_named);
-    tcase_add_test(all, parameters_of_all_kinds_get_their_arguments);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

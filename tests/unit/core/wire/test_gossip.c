@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_gossip.c - the wrapper of gossip: what is read, when it travels, how it is passed on. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/gossip.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -21,6 +21,8 @@ stop(void)
     ck_assert(wire_destroy(&wire));
 }
 
+TEST_FIXTURE(start, stop)
+
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
 
@@ -34,7 +36,7 @@ decode(struct span message, struct gossip *gossip)
     return gossip_decode(&wire.envelope, &wire.scratch, gossip, &wire.fault);
 }
 
-START_TEST(three_names_make_a_message)
+TEST(three_names_make_a_message)
 {
     struct gossip gossip;
     ck_assert_int_eq(decode(SPAN(GOSSIP(MINIMAL)), &gossip), MESSAGE_OK);
@@ -49,9 +51,8 @@ START_TEST(three_names_make_a_message)
     ck_assert_int_eq(gossip.created_at.ns, 0);
     ck_assert_uint_eq(gossip.vector_clock.size, 0);
 }
-END_TEST
 
-START_TEST(whole_message_is_read)
+TEST(whole_message_is_read)
 {
     struct gossip gossip;
     ck_assert_int_eq(
@@ -75,7 +76,6 @@ START_TEST(whole_message_is_read)
     ck_assert_span(gossip.propagation_path.items[1], "q");
     ck_assert_span(gossip.seen_by.items[0], "s");
 }
-END_TEST
 
 static const struct type_case {
     const char *text;
@@ -99,7 +99,7 @@ static const struct type_case {
     { "membership_indirect_probe", GOSSIP_OTHER_KNOWN },
 };
 
-START_TEST(every_type_of_the_reference_is_known)
+TEST_LOOP(every_type_of_the_reference_is_known, 0, COUNT_OF(type_cases))
 {
     const struct type_case *c = &type_cases[_i];
     struct gossip gossip;
@@ -111,7 +111,6 @@ START_TEST(every_type_of_the_reference_is_known)
     ck_assert_int_eq(gossip.type, c->type);
     ck_assert_span(gossip.type_text, c->text);
 }
-END_TEST
 
 static const struct fault_case {
     const char *json;
@@ -141,7 +140,7 @@ static const struct fault_case {
     { GOSSIP(MINIMAL ",\"seen_by\":[null]"), MESSAGE_BAD_TYPE, "seen_by" },
 };
 
-START_TEST(gossip_is_refused_by_key)
+TEST_LOOP(gossip_is_refused_by_key, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     struct gossip gossip;
@@ -150,7 +149,6 @@ START_TEST(gossip_is_refused_by_key)
         message_result_name(c->result));
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
 static void
 encode_path(uint32_t count)
@@ -164,7 +162,7 @@ encode_path(uint32_t count)
     buf_add_text(&wire.out, "]}}");
 }
 
-START_TEST(path_is_capped_and_a_full_one_ends_the_journey)
+TEST(path_is_capped_and_a_full_one_ends_the_journey)
 {
     struct gossip gossip;
     struct wall now = { 0 };
@@ -178,7 +176,6 @@ START_TEST(path_is_capped_and_a_full_one_ends_the_journey)
     ck_assert_int_eq(decode(buf_span(&wire.out), &gossip), MESSAGE_TOO_LARGE);
     ck_assert_str_eq(wire.fault.key, "propagation_path");
 }
-END_TEST
 
 static const struct travel_case {
     const char *name;
@@ -198,7 +195,7 @@ static const struct travel_case {
     { "seen here", GOSSIP(MINIMAL ",\"seen_by\":[\"me\"]"), false },
 };
 
-START_TEST(message_travels_by_the_rules_of_the_reference)
+TEST_LOOP(message_travels_by_the_rules_of_the_reference, 0, COUNT_OF(travel_cases))
 {
     const struct travel_case *c = &travel_cases[_i];
     const struct wall now = { INT64_C(100000000000) };
@@ -206,9 +203,8 @@ START_TEST(message_travels_by_the_rules_of_the_reference)
     ck_assert_int_eq(decode(span_from_text(c->json), &gossip), MESSAGE_OK);
     ck_assert_msg(gossip_may_travel(&gossip, SPAN("me"), now) == c->travels, "%s", c->name);
 }
-END_TEST
 
-START_TEST(message_is_passed_on_with_its_payload_untouched)
+TEST(message_is_passed_on_with_its_payload_untouched)
 {
     struct gossip gossip;
     ck_assert_int_eq(
@@ -226,9 +222,8 @@ START_TEST(message_is_passed_on_with_its_payload_untouched)
                "\"ttl\":8,\"hop_count\":2,\"max_hops\":6,\"created_at\":1.5,"
                "\"expires_at\":301.5,\"propagation_path\":[\"a\",\"me\"],\"seen_by\":[\"s\"]"));
 }
-END_TEST
 
-START_TEST(what_was_absent_stays_absent_when_passed_on)
+TEST(what_was_absent_stays_absent_when_passed_on)
 {
     struct gossip gossip;
     ck_assert_int_eq(decode(SPAN(GOSSIP(MINIMAL)), &gossip), MESSAGE_OK);
@@ -238,7 +233,6 @@ START_TEST(what_was_absent_stays_absent_when_passed_on)
                "\"payload\":null,\"vector_clock\":{},\"sequence_number\":0,\"ttl\":9,"
                "\"hop_count\":1,\"max_hops\":5,\"propagation_path\":[\"me\"],\"seen_by\":[]"));
 }
-END_TEST
 
 static void
 encode_own(bool travels)
@@ -256,7 +250,7 @@ encode_own(bool travels)
     gossip_encode_end(&wire.out, &header);
 }
 
-START_TEST(own_message_travels_as_the_reference_lets_its_own)
+TEST(own_message_travels_as_the_reference_lets_its_own)
 {
     struct gossip gossip;
     encode_own(true);
@@ -269,9 +263,8 @@ START_TEST(own_message_travels_as_the_reference_lets_its_own)
     ck_assert(gossip_may_travel(&gossip, SPAN("other"), (struct wall){ 0 }));
     ck_assert(!gossip_may_travel(&gossip, SPAN("me"), (struct wall){ 0 }));
 }
-END_TEST
 
-START_TEST(own_snapshot_stays_with_its_receiver)
+TEST(own_snapshot_stays_with_its_receiver)
 {
     struct gossip gossip;
     encode_own(false);
@@ -282,32 +275,4 @@ START_TEST(own_snapshot_stays_with_its_receiver)
                "\"expires_at\":301.5,\"propagation_path\":[],\"seen_by\":[]"));
     ck_assert_int_eq(decode(buf_span(&wire.out), &gossip), MESSAGE_OK);
     ck_assert(!gossip_may_travel(&gossip, SPAN("other"), (struct wall){ 0 }));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("gossip");
-    TCase *tcase = tcase_create("gossip");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, three_names_make_a_message);
-    tcase_add_test(tcase, whole_message_is_read);
-    tcase_add_loop_test(tcase, every_type_of_the_reference_is_known, 0, (int)COUNT_OF(type_cases));
-    tcase_add_loop_test(tcase, gossip_is_refused_by_key, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, path_is_capped_and_a_full_one_ends_the_journey);
-    tcase_add_loop_test(
-        tcase, message_travels_by_the_rules_of_the_reference, 0, (int)COUNT_OF(travel_cases));
-    tcase_add_test(tcase, message_is_passed_on_with_its_payload_untouched);
-    tcase_add_test(tcase, what_was_absent_stays_absent_when_passed_on);
-    tcase_add_test(tcase, own_message_travels_as_the_reference_lets_its_own);
-    tcase_add_test(tcase, own_snapshot_stays_with_its_receiver);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_identity.c - one block, counted; a view that was tampered with is no view of it. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/wire/identity.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/rib_rig.h"
+#include "tests/support/test.h"
 
 static struct mem mem;
 
@@ -22,7 +22,9 @@ teardown(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
-START_TEST(it_says_what_it_was_given)
+TEST_FIXTURE(setup, teardown)
+
+TEST(it_says_what_it_was_given)
 {
     struct function_identity from = rib_rig_identity("math.add", "id-1", "v1.2");
     struct identity *identity = identity_hold(&mem, &from);
@@ -33,9 +35,8 @@ START_TEST(it_says_what_it_was_given)
     ck_assert(span_is(identity_name(identity), "math.add"));
     identity_release(identity);
 }
-END_TEST
 
-START_TEST(an_id_that_is_the_name_is_kept_once)
+TEST(an_id_that_is_the_name_is_kept_once)
 {
     struct function_identity same = rib_rig_identity("a.long.name.of.a.function", NULL, NULL);
     struct identity *identity = identity_hold(&mem, &same);
@@ -50,9 +51,8 @@ START_TEST(an_id_that_is_the_name_is_kept_once)
     identity_release(longer);
     identity_release(identity);
 }
-END_TEST
 
-START_TEST(who_keeps_a_view_shares)
+TEST(who_keeps_a_view_shares)
 {
     struct function_identity from = rib_rig_identity("math.add", "id-1", NULL);
     struct identity *first = identity_hold(&mem, &from);
@@ -65,9 +65,8 @@ START_TEST(who_keeps_a_view_shares)
     ck_assert(span_is(identity_name(second), "math.add"));
     identity_release(second);
 }
-END_TEST
 
-START_TEST(a_view_with_something_else_in_it_is_copied)
+TEST(a_view_with_something_else_in_it_is_copied)
 {
     struct function_identity from = rib_rig_identity("math.add", "id-1", NULL);
     struct identity *identity = identity_hold(&mem, &from);
@@ -88,9 +87,8 @@ START_TEST(a_view_with_something_else_in_it_is_copied)
     }
     identity_release(identity);
 }
-END_TEST
 
-START_TEST(accounts_do_not_share)
+TEST(accounts_do_not_share)
 {
     struct mem other_mem;
     mem_init(&other_mem, SIZE_MAX);
@@ -103,9 +101,8 @@ START_TEST(accounts_do_not_share)
     ck_assert_uint_eq(other_mem.used, 0);
     identity_release(identity);
 }
-END_TEST
 
-START_TEST(what_cannot_be_kept_is_refused)
+TEST(what_cannot_be_kept_is_refused)
 {
     static char text[IDENTITY_TEXT_MAX + 1];
     struct function_identity from = rib_rig_identity("math.add", NULL, NULL);
@@ -119,26 +116,4 @@ START_TEST(what_cannot_be_kept_is_refused)
     struct identity *identity = identity_hold(&mem, &from);
     ck_assert_uint_eq(identity_name(identity).size, IDENTITY_TEXT_MAX);
     identity_release(identity);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("identity");
-    TCase *tcase = tcase_create("identity");
-    tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, it_says_what_it_was_given);
-    tcase_add_test(tcase, an_id_that_is_the_name_is_kept_once);
-    tcase_add_test(tcase, who_keeps_a_view_shares);
-    tcase_add_test(tcase, a_view_with_something_else_in_it_is_copied);
-    tcase_add_test(tcase, accounts_do_not_share);
-    tcase_add_test(tcase, what_cannot_be_kept_is_refused);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_message.c - tables of fields: every kind of field, every fault, and the two writers. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/message_fields.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -43,6 +43,8 @@ stop(void)
     ck_assert(wire_destroy(&wire));
 }
 
+TEST_FIXTURE(start, stop)
+
 static enum message_result
 read_places(const char *json)
 {
@@ -71,7 +73,7 @@ read_places(const char *json)
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
 
-START_TEST(every_kind_of_field_finds_its_place)
+TEST(every_kind_of_field_finds_its_place)
 {
     ck_assert_int_eq(
         read_places("{\"text\":\"t\\u0041\",\"name\":\"n\",\"prose\":\"p\",\"integer\":-5,"
@@ -98,9 +100,8 @@ START_TEST(every_kind_of_field_finds_its_place)
     ck_assert_span(json_raw(&doc, places.token), "null");
     ck_assert_span(places.required, "r");
 }
-END_TEST
 
-START_TEST(absent_and_null_keep_the_default)
+TEST_LOOP(absent_and_null_keep_the_default, 0, 2)
 {
     static const char *const documents[] = {
         "{\"required\":\"r\"}",
@@ -119,15 +120,13 @@ START_TEST(absent_and_null_keep_the_default)
     ck_assert_uint_eq(places.object, 0);
     ck_assert_uint_eq(places.token, 0);
 }
-END_TEST
 
-START_TEST(negative_ttl_is_over_at_once)
+TEST(negative_ttl_is_over_at_once)
 {
     places.ttl_ns = 9;
     ck_assert_int_eq(read_places("{\"ttl\":-3,\"required\":\"\"}"), MESSAGE_OK);
     ck_assert_uint_eq(places.ttl_ns, 0);
 }
-END_TEST
 
 static const struct fault_case {
     const char *json;
@@ -162,7 +161,7 @@ static const struct fault_case {
     { "{\"object\":[]}", MESSAGE_NOT_OBJECT, "object" },
 };
 
-START_TEST(fault_names_the_key)
+TEST_LOOP(fault_names_the_key, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     enum message_result result = read_places(c->json);
@@ -171,7 +170,6 @@ START_TEST(fault_names_the_key)
     ck_assert_int_eq(wire.fault.result, result);
     ck_assert_msg(strcmp(wire.fault.key, c->key) == 0, "%s: got %s", c->json, wire.fault.key);
 }
-END_TEST
 
 /* A text of `count` characters, each written as `character`. */
 static enum message_result
@@ -187,7 +185,7 @@ read_long_text(size_t count, const char *character)
     return read_places((const char *)wire.out.data);
 }
 
-START_TEST(text_is_capped_by_what_it_says)
+TEST(text_is_capped_by_what_it_says)
 {
     ck_assert_int_eq(read_long_text(NAME_SIZE_MAX, "a"), MESSAGE_OK);
     ck_assert_int_eq(read_long_text(NAME_SIZE_MAX + 1, "a"), MESSAGE_TOO_LARGE);
@@ -196,9 +194,8 @@ START_TEST(text_is_capped_by_what_it_says)
     ck_assert_int_eq(read_long_text(NAME_SIZE_MAX + 1, "\\u0041"), MESSAGE_TOO_LARGE);
     ck_assert_int_eq(read_long_text(NAME_SIZE_MAX, "\\u00e9"), MESSAGE_TOO_LARGE);
 }
-END_TEST
 
-START_TEST(without_memory_the_fault_says_so)
+TEST_LOOP(without_memory_the_fault_says_so, 0, 4)
 {
     static const char *const documents[] = {
         "{\"text\":\"\\t\",\"required\":\"\"}",
@@ -213,9 +210,8 @@ START_TEST(without_memory_the_fault_says_so)
     ck_assert_int_eq(read_places(documents[_i]), MESSAGE_NO_MEMORY);
     ck_assert_str_eq(wire.fault.key, keys[_i]);
 }
-END_TEST
 
-START_TEST(every_result_has_a_name)
+TEST(every_result_has_a_name)
 {
     static const char *const names[] = { "ok", "not_json", "not_object", "missing", "bad_type",
         "bad_value", "duplicate_key", "too_large", "no_memory" };
@@ -223,9 +219,8 @@ START_TEST(every_result_has_a_name)
         ck_assert_str_eq(message_result_name((enum message_result)i), names[i]);
     }
 }
-END_TEST
 
-START_TEST(joined_parts_are_one_string)
+TEST(joined_parts_are_one_string)
 {
     const struct span parts[] = { SPAN("a\""), SPAN(""), SPAN("\n\xc3\xa9"), SPAN("z") };
     struct json_writer writer = json_write_into(&wire.out);
@@ -235,9 +230,8 @@ START_TEST(joined_parts_are_one_string)
     json_end_array(&writer);
     ck_assert_span(buf_span(&wire.out), "[\"a\\\"\\n\xc3\xa9z\",\"a\\\"\"]");
 }
-END_TEST
 
-START_TEST(joined_parts_that_do_not_fit_overflow)
+TEST(joined_parts_that_do_not_fit_overflow)
 {
     const struct span parts[] = { SPAN("abc"), SPAN("defghi") };
     for (size_t size_max = 0; size_max < 12; size_max++) {
@@ -250,9 +244,8 @@ START_TEST(joined_parts_that_do_not_fit_overflow)
         buf_destroy(&out);
     }
 }
-END_TEST
 
-START_TEST(empty_optional_text_is_null)
+TEST(empty_optional_text_is_null)
 {
     struct json_writer writer = json_write_into(&wire.out);
     json_begin_object(&writer);
@@ -260,31 +253,4 @@ START_TEST(empty_optional_text_is_null)
     json_put_optional(&writer, "b", SPAN("x"));
     json_end_object(&writer);
     ck_assert_span(buf_span(&wire.out), "{\"a\":null,\"b\":\"x\"}");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("message");
-    TCase *tcase = tcase_create("message");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, every_kind_of_field_finds_its_place);
-    tcase_add_loop_test(tcase, absent_and_null_keep_the_default, 0, 2);
-    tcase_add_test(tcase, negative_ttl_is_over_at_once);
-    tcase_add_loop_test(tcase, fault_names_the_key, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, text_is_capped_by_what_it_says);
-    tcase_add_loop_test(tcase, without_memory_the_fault_says_so, 0, 4);
-    tcase_add_test(tcase, every_result_has_a_name);
-    tcase_add_test(tcase, joined_parts_are_one_string);
-    tcase_add_test(tcase, joined_parts_that_do_not_fit_overflow);
-    tcase_add_test(tcase, empty_optional_text_is_null);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

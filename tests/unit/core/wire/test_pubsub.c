@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_pubsub.c - publish and subscribe: messages, topic patterns, acknowledgements. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/pubsub.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -21,6 +21,8 @@ stop(void)
     ck_assert(wire_destroy(&wire));
 }
 
+TEST_FIXTURE(start, stop)
+
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
 
@@ -32,7 +34,7 @@ stop(void)
 #define SUBSCRIBE(members_)                                                                        \
     "{\"role\":\"pubsub-subscribe\",\"u\":\"u1\",\"subscription\":{" members_ "}}"
 
-START_TEST(published_message_is_kept_as_it_came)
+TEST(published_message_is_kept_as_it_came)
 {
     struct pubsub_publish publish;
     ck_assert_int_eq(
@@ -48,9 +50,8 @@ START_TEST(published_message_is_kept_as_it_came)
     ck_assert_span(publish.message,
         "{" MESSAGE ",\"headers\":{\"h\":1}, \"routing_path\":null,\"current_hop\":3}");
 }
-END_TEST
 
-START_TEST(subscription_is_read_with_its_patterns)
+TEST(subscription_is_read_with_its_patterns)
 {
     struct pubsub_subscribe subscribe;
     ck_assert_int_eq(
@@ -70,9 +71,8 @@ START_TEST(subscription_is_read_with_its_patterns)
     ck_assert(!subscribe.pattern_exact[0]);
     ck_assert(subscribe.pattern_exact[1]);
 }
-END_TEST
 
-START_TEST(unsubscribe_is_read)
+TEST(unsubscribe_is_read)
 {
     struct pubsub_unsubscribe unsubscribe;
     ck_assert_int_eq(
@@ -85,7 +85,6 @@ START_TEST(unsubscribe_is_read)
     ck_assert_span(unsubscribe.u, "u1");
     ck_assert_span(unsubscribe.subscription_id, "s1");
 }
-END_TEST
 
 static enum message_result
 decode_any(struct span message)
@@ -139,7 +138,7 @@ static const struct fault_case {
     { "{\"role\":\"pubsub-unsubscribe\",\"u\":\"1\"}", MESSAGE_MISSING, "subscription_id" },
 };
 
-START_TEST(message_is_refused_by_key)
+TEST_LOOP(message_is_refused_by_key, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     enum message_result result = decode_any(span_from_text(c->json));
@@ -147,9 +146,8 @@ START_TEST(message_is_refused_by_key)
         message_result_name(c->result));
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
-START_TEST(patterns_are_capped)
+TEST(patterns_are_capped)
 {
     for (uint32_t count = CLUSTER_LIST_COUNT_MAX; count <= CLUSTER_LIST_COUNT_MAX + 1; count++) {
         wire_reset(&wire);
@@ -165,7 +163,6 @@ START_TEST(patterns_are_capped)
     }
     ck_assert_str_eq(wire.fault.key, "patterns");
 }
-END_TEST
 
 static const struct match_case {
     const char *pattern;
@@ -209,24 +206,22 @@ static const struct match_case {
     { "a#", "a#", true },
 };
 
-START_TEST(pattern_matches_by_segments)
+TEST_LOOP(pattern_matches_by_segments, 0, COUNT_OF(match_cases))
 {
     const struct match_case *c = &match_cases[_i];
     bool matches =
         pubsub_topic_matches(span_from_text(c->pattern), span_from_text(c->topic), false);
     ck_assert_msg(matches == c->matches, "\"%s\" on \"%s\": got %d", c->pattern, c->topic, matches);
 }
-END_TEST
 
-START_TEST(exact_pattern_has_no_wildcards)
+TEST(exact_pattern_has_no_wildcards)
 {
     ck_assert(pubsub_topic_matches(SPAN("a.*"), SPAN("a.*"), true));
     ck_assert(!pubsub_topic_matches(SPAN("a.*"), SPAN("a.b"), true));
     ck_assert(!pubsub_topic_matches(SPAN("#"), SPAN("a"), true));
 }
-END_TEST
 
-START_TEST(many_wildcards_cost_little)
+TEST(many_wildcards_cost_little)
 {
     /* Trying every division would outlive the test. */
     static char pattern[NAME_SIZE_MAX];
@@ -239,9 +234,8 @@ START_TEST(many_wildcards_cost_little)
     ck_assert(!pubsub_topic_matches(
         span_from(pattern, sizeof(pattern)), span_from(topic, sizeof(topic)), false));
 }
-END_TEST
 
-START_TEST(acknowledgement_names_the_operation)
+TEST(acknowledgement_names_the_operation)
 {
     pubsub_ack_encode(&wire.out, true, SPAN_NONE, SPAN("u1"));
     ck_assert_span(buf_span(&wire.out),
@@ -253,39 +247,11 @@ START_TEST(acknowledgement_names_the_operation)
         "{\"role\":\"pubsub-ack\",\"operation_id\":\"u1\",\"success\":false,\"error\":\"full\","
         "\"u\":\"ack_u1\"}");
 }
-END_TEST
 
-START_TEST(notification_carries_the_message_as_it_came)
+TEST(notification_carries_the_message_as_it_came)
 {
     pubsub_notification_encode(&wire.out, SPAN("{\"topic\" : \"a\"}"), SPAN("m\"1"), SPAN("s1"));
     ck_assert_span(buf_span(&wire.out),
         "{\"role\":\"pubsub-notification\",\"message\":{\"topic\" : \"a\"},"
         "\"subscription_id\":\"s1\",\"u\":\"notification_m\\\"1_s1\"}");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("pubsub");
-    TCase *tcase = tcase_create("pubsub");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, published_message_is_kept_as_it_came);
-    tcase_add_test(tcase, subscription_is_read_with_its_patterns);
-    tcase_add_test(tcase, unsubscribe_is_read);
-    tcase_add_loop_test(tcase, message_is_refused_by_key, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, patterns_are_capped);
-    tcase_add_loop_test(tcase, pattern_matches_by_segments, 0, (int)COUNT_OF(match_cases));
-    tcase_add_test(tcase, exact_pattern_has_no_wildcards);
-    tcase_add_test(tcase, many_wildcards_cost_little);
-    tcase_add_test(tcase, acknowledgement_names_the_operation);
-    tcase_add_test(tcase, notification_carries_the_message_as_it_came);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_rpc.c - a client's request: what is read, what is refused, what our own clients send. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/rpc.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -21,6 +21,8 @@ stop(void)
     ck_assert(wire_destroy(&wire));
 }
 
+TEST_FIXTURE(start, stop)
+
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
 
@@ -34,7 +36,7 @@ decode(struct span message, struct rpc_request *request)
     return rpc_decode(&wire.envelope, &wire.scratch, request, &wire.fault);
 }
 
-START_TEST(command_needs_two_names)
+TEST(command_needs_two_names)
 {
     struct rpc_request request;
     ck_assert_int_eq(
@@ -51,9 +53,8 @@ START_TEST(command_needs_two_names)
     ck_assert_uint_eq(command->resources.count, 0);
     ck_assert_uint_eq(command->function_id.size, 0);
 }
-END_TEST
 
-START_TEST(whole_request_is_read)
+TEST(whole_request_is_read)
 {
     struct rpc_request request;
     ck_assert_int_eq(
@@ -78,15 +79,13 @@ START_TEST(whole_request_is_read)
     ck_assert_span(request.commands[1].args, "[]");
     ck_assert_span(request.commands[1].kwargs, "{}");
 }
-END_TEST
 
-START_TEST(request_without_commands_is_left_to_the_engine)
+TEST(request_without_commands_is_left_to_the_engine)
 {
     struct rpc_request request;
     ck_assert_int_eq(decode(SPAN(REQUEST("")), &request), MESSAGE_OK);
     ck_assert_uint_eq(request.command_count, 0);
 }
-END_TEST
 
 static const struct fault_case {
     const char *json;
@@ -110,7 +109,7 @@ static const struct fault_case {
         MESSAGE_BAD_TYPE, "include_execution_summary" },
 };
 
-START_TEST(request_is_refused_by_key)
+TEST_LOOP(request_is_refused_by_key, 0, COUNT_OF(fault_cases))
 {
     const struct fault_case *c = &fault_cases[_i];
     struct rpc_request request;
@@ -119,7 +118,6 @@ START_TEST(request_is_refused_by_key)
         message_result_name(c->result));
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
 static void
 write_commands(uint32_t count)
@@ -133,7 +131,7 @@ write_commands(uint32_t count)
     buf_add_text(&wire.out, "]}");
 }
 
-START_TEST(commands_are_capped)
+TEST(commands_are_capped)
 {
     struct rpc_request request;
     write_commands(COMMANDS_MAX);
@@ -143,9 +141,8 @@ START_TEST(commands_are_capped)
     ck_assert_int_eq(decode(buf_span(&wire.out), &request), MESSAGE_TOO_LARGE);
     ck_assert_str_eq(wire.fault.key, "cmds");
 }
-END_TEST
 
-START_TEST(without_memory_decoding_says_so)
+TEST(without_memory_decoding_says_so)
 {
     struct rpc_request request;
     ck_assert_int_eq(wire_scan(&wire, SPAN(REQUEST("{\"name\":\"x\",\"fun\":\"f\"}"))), MESSAGE_OK);
@@ -153,9 +150,8 @@ START_TEST(without_memory_decoding_says_so)
     ck_assert_int_eq(
         rpc_decode(&wire.envelope, &wire.scratch, &request, &wire.fault), MESSAGE_NO_MEMORY);
 }
-END_TEST
 
-START_TEST(own_request_is_what_clients_send)
+TEST(own_request_is_what_clients_send)
 {
     const struct rpc_command command = { .function = SPAN("add"), .args = SPAN("[2,3]") };
     struct rpc_request request;
@@ -169,9 +165,8 @@ START_TEST(own_request_is_what_clients_send)
     ck_assert_int_eq(decode(buf_span(&wire.out), &request), MESSAGE_OK);
     ck_assert_span(request.commands[0].args, "[2,3]");
 }
-END_TEST
 
-START_TEST(own_request_carries_every_choice)
+TEST(own_request_carries_every_choice)
 {
     const struct span resources[] = { SPAN("gpu") };
     const struct rpc_command command = {
@@ -192,29 +187,4 @@ START_TEST(own_request_carries_every_choice)
     ck_assert_span(request.commands[0].function_id, "f1");
     ck_assert_span(request.commands[0].version_constraint, ">=1");
     ck_assert_span(request.commands[0].target_cluster, "c2");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("rpc");
-    TCase *tcase = tcase_create("rpc");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, command_needs_two_names);
-    tcase_add_test(tcase, whole_request_is_read);
-    tcase_add_test(tcase, request_without_commands_is_left_to_the_engine);
-    tcase_add_loop_test(tcase, request_is_refused_by_key, 0, (int)COUNT_OF(fault_cases));
-    tcase_add_test(tcase, commands_are_capped);
-    tcase_add_test(tcase, without_memory_decoding_says_so);
-    tcase_add_test(tcase, own_request_is_what_clients_send);
-    tcase_add_test(tcase, own_request_carries_every_choice);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_status.c - STATUS and GOODBYE: what is read, what is refused, what is written. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "core/wire/status.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/wire.h"
 
 static struct wire wire;
@@ -20,6 +20,8 @@ stop(void)
 {
     ck_assert(wire_destroy(&wire));
 }
+
+TEST_FIXTURE(start, stop)
 
 #define ck_assert_span(got_, want_)                                                                \
     ck_assert_msg(span_is((got_), (want_)), "got %.*s, want %s", SPAN_ARGS(got_), (want_))
@@ -38,7 +40,7 @@ decode(struct span message, struct status *status)
     return status_decode(&wire.envelope, &wire.scratch, status, &wire.fault);
 }
 
-START_TEST(two_names_make_a_status)
+TEST(two_names_make_a_status)
 {
     struct status status;
     ck_assert_int_eq(decode(SPAN(STATUS(REQUIRED)), &status), MESSAGE_OK);
@@ -51,7 +53,6 @@ START_TEST(two_names_make_a_status)
     ck_assert_uint_eq(status.functions.count, 0);
     ck_assert_int_eq(status.messages_processed, 0);
 }
-END_TEST
 
 static const char full_status[] =
     "{\"role\":\"server\",\"server\":{\"what\":\"STATUS\",\"server_url\":\"ws://n1:1\","
@@ -62,7 +63,7 @@ static const char full_status[] =
     "\"messages_processed\":10,\"rpc_responses_skipped\":4,\"server_messages\":5,"
     "\"other_messages\":1}},\"u\":\"u1\"}";
 
-START_TEST(status_comes_back_as_it_was_written)
+TEST(status_comes_back_as_it_was_written)
 {
     struct status status;
     const struct function_identity catalog[] = {
@@ -86,9 +87,8 @@ START_TEST(status_comes_back_as_it_was_written)
     status_encode(&wire.out, &status, catalog, 1, wire.envelope.u);
     ck_assert_span(buf_span(&wire.out), full_status);
 }
-END_TEST
 
-START_TEST(metrics_may_be_anything_and_then_count_as_zero)
+TEST(metrics_may_be_anything_and_then_count_as_zero)
 {
     struct status status;
     ck_assert_int_eq(
@@ -100,7 +100,6 @@ START_TEST(metrics_may_be_anything_and_then_count_as_zero)
     ck_assert_int_eq(status.server_messages, 0);
     ck_assert_int_eq(status.other_messages, 0);
 }
-END_TEST
 
 static const struct fault_case {
     const char *json;
@@ -123,7 +122,7 @@ static const struct fault_case {
         MESSAGE_MISSING, "version" },
 };
 
-START_TEST(status_is_refused_by_key)
+TEST_LOOP(status_is_refused_by_key, 0, COUNT_OF(status_faults))
 {
     const struct fault_case *c = &status_faults[_i];
     struct status status;
@@ -132,7 +131,6 @@ START_TEST(status_is_refused_by_key)
         message_result_name(c->result));
     ck_assert_str_eq(wire.fault.key, c->key);
 }
-END_TEST
 
 static void
 encode_urls(uint32_t count)
@@ -146,7 +144,7 @@ encode_urls(uint32_t count)
     buf_add_text(&wire.out, "]},\"u\":\"1\"}");
 }
 
-START_TEST(lists_of_a_status_are_read_as_far_as_they_fit)
+TEST(lists_of_a_status_are_read_as_far_as_they_fit)
 {
     struct status status;
     for (uint32_t count = CLUSTER_LIST_COUNT_MAX; count <= CLUSTER_LIST_COUNT_MAX + 1; count++) {
@@ -155,7 +153,6 @@ START_TEST(lists_of_a_status_are_read_as_far_as_they_fit)
         ck_assert_uint_eq(status.advertised_urls.count, CLUSTER_LIST_COUNT_MAX);
     }
 }
-END_TEST
 
 static enum message_result
 decode_goodbye(struct span message, struct goodbye *goodbye)
@@ -165,7 +162,7 @@ decode_goodbye(struct span message, struct goodbye *goodbye)
     return goodbye_decode(&wire.envelope, &wire.scratch, goodbye, &wire.fault);
 }
 
-START_TEST(goodbye_comes_back_as_it_was_written)
+TEST_LOOP(goodbye_comes_back_as_it_was_written, 0, 4)
 {
     static const char *const names[] = { "graceful_shutdown", "maintenance", "cluster_rebalance",
         "manual_removal" };
@@ -186,9 +183,8 @@ START_TEST(goodbye_comes_back_as_it_was_written)
     ck_assert_span(got.instance_id, "i1");
     ck_assert_int_eq(got.timestamp.ns, goodbye.timestamp.ns);
 }
-END_TEST
 
-START_TEST(goodbye_is_written_as_servers_do)
+TEST(goodbye_is_written_as_servers_do)
 {
     const struct goodbye goodbye = {
         .departing_node_url = SPAN("ws://n1:1"),
@@ -200,7 +196,6 @@ START_TEST(goodbye_is_written_as_servers_do)
         GOODBYE("\"departing_node_url\":\"ws://n1:1\",\"cluster_id\":\"c1\","
                 "\"reason\":\"graceful_shutdown\",\"instance_id\":\"\",\"timestamp\":1.5"));
 }
-END_TEST
 
 #define LEAVING "\"departing_node_url\":\"ws://n1:1\",\"cluster_id\":\"c1\""
 
@@ -215,7 +210,7 @@ static const struct fault_case goodbye_faults[] = {
     { GOODBYE(LEAVING ",\"reason\":1"), MESSAGE_BAD_TYPE, "reason" },
 };
 
-START_TEST(goodbye_is_refused_by_key)
+TEST_LOOP(goodbye_is_refused_by_key, 0, COUNT_OF(goodbye_faults))
 {
     const struct fault_case *c = &goodbye_faults[_i];
     struct goodbye goodbye;
@@ -223,29 +218,4 @@ START_TEST(goodbye_is_refused_by_key)
     ck_assert_msg(result == c->result, "%s: got %s, want %s", c->json, message_result_name(result),
         message_result_name(c->result));
     ck_assert_str_eq(wire.fault.key, c->key);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("status");
-    TCase *tcase = tcase_create("status");
-
-    tcase_add_checked_fixture(tcase, start, stop);
-    tcase_add_test(tcase, two_names_make_a_status);
-    tcase_add_test(tcase, status_comes_back_as_it_was_written);
-    tcase_add_test(tcase, metrics_may_be_anything_and_then_count_as_zero);
-    tcase_add_loop_test(tcase, status_is_refused_by_key, 0, (int)COUNT_OF(status_faults));
-    tcase_add_test(tcase, lists_of_a_status_are_read_as_far_as_they_fit);
-    tcase_add_loop_test(tcase, goodbye_comes_back_as_it_was_written, 0, 4);
-    tcase_add_test(tcase, goodbye_is_written_as_servers_do);
-    tcase_add_loop_test(tcase, goodbye_is_refused_by_key, 0, (int)COUNT_OF(goodbye_faults));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

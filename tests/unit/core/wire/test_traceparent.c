@@ -2,10 +2,10 @@
 /* test_traceparent.c - what W3C Trace Context takes for a traceparent, and what not. */
 #include "core/wire/traceparent.h"
 
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define ID     "0af7651916cd43dd8448eb211c80319c"
 #define PARENT "b7ad6b7169203331"
@@ -34,7 +34,7 @@ static const struct {
     { "", false, false },
 };
 
-START_TEST(only_well_formed_texts_are_one)
+TEST_LOOP(only_well_formed_texts_are_one, 0, (int)(sizeof(texts) / sizeof(texts[0])))
 {
     struct span text = span_from_text(texts[_i].text);
     struct traceparent read = traceparent_read(text);
@@ -42,21 +42,4 @@ START_TEST(only_well_formed_texts_are_one)
     ck_assert_uint_eq(read.id.size, texts[_i].valid ? TRACE_ID_SIZE : 0);
     ck_assert_int_eq(read.sampled, texts[_i].sampled);
     ck_assert(!texts[_i].valid || span_is(read.id, ID));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("traceparent");
-    TCase *tests = tcase_create("traceparent");
-    tcase_add_loop_test(
-        tests, only_well_formed_texts_are_one, 0, (int)(sizeof(texts) / sizeof(texts[0])));
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_version.c - which texts are versions and constraints, and what satisfies them. */
-#include <check.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "core/limits.h"
 #include "core/wire/version.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct parse_case {
     const char *text;
@@ -44,7 +44,7 @@ static const struct parse_case {
     { "latest", false, { 0 } },
 };
 
-START_TEST(version_is_read_as_the_reference_reads_it)
+TEST_LOOP(version_is_read_as_the_reference_reads_it, 0, COUNT_OF(parse_cases))
 {
     const struct parse_case *c = &parse_cases[_i];
     struct version untouched = { 7, 7, 7 };
@@ -55,9 +55,8 @@ START_TEST(version_is_read_as_the_reference_reads_it)
     ck_assert_msg(version_compare(got, want) == 0, "\"%s\": got %" PRIu64 ".%" PRIu64 ".%" PRIu64,
         c->text, got.major, got.minor, got.patch);
 }
-END_TEST
 
-START_TEST(parts_are_compared_from_the_left)
+TEST(parts_are_compared_from_the_left)
 {
     static const struct version rising[] = { { 0, 0, 0 }, { 0, 0, 9 }, { 0, 1, 0 }, { 0, 10, 0 },
         { 1, 0, 0 }, { 2, 0, 0 }, { 10, 0, 0 } };
@@ -69,7 +68,6 @@ START_TEST(parts_are_compared_from_the_left)
         }
     }
 }
-END_TEST
 
 static const struct constraint_case {
     const char *constraint;
@@ -108,7 +106,7 @@ static const struct constraint_case {
     { ">=2,<1", "1.5", false },
 };
 
-START_TEST(all_terms_must_hold)
+TEST_LOOP(all_terms_must_hold, 0, COUNT_OF(constraint_cases))
 {
     const struct constraint_case *c = &constraint_cases[_i];
     struct version_constraint constraint;
@@ -119,7 +117,6 @@ START_TEST(all_terms_must_hold)
     ck_assert_msg(version_satisfies(version, &constraint) == c->satisfied, "\"%s\" for %s: want %d",
         c->constraint, c->version, c->satisfied);
 }
-END_TEST
 
 static const char *const no_constraints[] = {
     "x",
@@ -145,16 +142,15 @@ static const char *const no_constraints[] = {
     "<=1,<3",
 };
 
-START_TEST(everything_else_is_no_constraint)
+TEST_LOOP(everything_else_is_no_constraint, 0, COUNT_OF(no_constraints))
 {
     struct version_constraint constraint = { .count = 7 };
     ck_assert_msg(!version_constraint_parse(span_from_text(no_constraints[_i]), &constraint),
         "\"%s\"", no_constraints[_i]);
     ck_assert_uint_eq(constraint.count, 7);
 }
-END_TEST
 
-START_TEST(many_terms_keep_their_strictest_bounds)
+TEST(many_terms_keep_their_strictest_bounds)
 {
     struct version_constraint constraint;
     ck_assert(version_constraint_parse(
@@ -164,36 +160,12 @@ START_TEST(many_terms_keep_their_strictest_bounds)
             major > 2 && major < 5);
     }
 }
-END_TEST
 
-START_TEST(constraint_longer_than_a_name_is_none)
+TEST(constraint_longer_than_a_name_is_none)
 {
     uint8_t text[NAME_SIZE_MAX + 1];
     struct version_constraint constraint;
     memset(text, ',', sizeof(text));
     ck_assert(version_constraint_parse(span_from(text, NAME_SIZE_MAX), &constraint));
     ck_assert(!version_constraint_parse(span_from(text, NAME_SIZE_MAX + 1), &constraint));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("version");
-    TCase *tcase = tcase_create("version");
-
-    tcase_add_loop_test(
-        tcase, version_is_read_as_the_reference_reads_it, 0, (int)COUNT_OF(parse_cases));
-    tcase_add_test(tcase, parts_are_compared_from_the_left);
-    tcase_add_loop_test(tcase, all_terms_must_hold, 0, (int)COUNT_OF(constraint_cases));
-    tcase_add_loop_test(tcase, everything_else_is_no_constraint, 0, (int)COUNT_OF(no_constraints));
-    tcase_add_test(tcase, many_terms_keep_their_strictest_bounds);
-    tcase_add_test(tcase, constraint_longer_than_a_name_is_none);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

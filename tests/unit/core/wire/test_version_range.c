@@ -4,13 +4,13 @@
  */
 #include "core/wire/version_range.h"
 
-#include <check.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define LAST "9999999999999999999.9999999999999999999.9999999999999999999"
 
@@ -51,7 +51,7 @@ static const struct range_case {
     { ">" LAST, "none", NULL, NULL },
 };
 
-START_TEST(constraints_are_ranges)
+TEST_LOOP(constraints_are_ranges, 0, COUNT_OF(range_cases))
 {
     const struct range_case *c = &range_cases[_i];
     struct version_constraint constraint;
@@ -71,21 +71,4 @@ START_TEST(constraints_are_ranges)
         ck_assert(version_range_includes(&one, &range));
         ck_assert(!version_range_includes(&range, &one));
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("version_range");
-    TCase *tcase = tcase_create("version_range");
-
-    tcase_add_loop_test(tcase, constraints_are_ranges, 0, (int)COUNT_OF(range_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_http.c - the admin interface's server, asked by a raw client. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/http/http.h"
 #include "host/ws/http_reply.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/ws_world.h"
+
+TEST_TIMEOUT(120)
 
 #define LARGE_SIZE ((size_t)6 * 1024 * 1024)
 
@@ -200,7 +202,7 @@ raw_ends_with(struct raw *raw, const char *text)
     return raw->size >= size && memcmp(&raw->bytes[raw->size - size], text, size) == 0;
 }
 
-START_TEST(requests_are_answered)
+TEST_LOOP(requests_are_answered, 0, COUNT_OF(exchanges))
 {
     const struct exchange *c = &exchanges[_i];
     struct room room;
@@ -219,9 +221,8 @@ START_TEST(requests_are_answered)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(connection_is_used_again)
+TEST(connection_is_used_again)
 {
     struct room room;
     room_init(&room);
@@ -240,9 +241,8 @@ START_TEST(connection_is_used_again)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(handler_sees_path_query_and_headers)
+TEST(handler_sees_path_query_and_headers)
 {
     struct room room;
     room_init(&room);
@@ -258,9 +258,8 @@ START_TEST(handler_sees_path_query_and_headers)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(long_header_is_refused)
+TEST(long_header_is_refused)
 {
     struct room room;
     char request[HTTP_HEAD_SIZE_MAX + 128];
@@ -276,9 +275,8 @@ START_TEST(long_header_is_refused)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(body_waits_for_continue)
+TEST(body_waits_for_continue)
 {
     struct room room;
     room_init(&room);
@@ -301,9 +299,8 @@ START_TEST(body_waits_for_continue)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(response_has_a_date)
+TEST(response_has_a_date)
 {
     struct room room;
     int day = 0;
@@ -320,11 +317,10 @@ START_TEST(response_has_a_date)
 
     room_destroy(&room);
 }
-END_TEST
 
 static const size_t body_sizes[] = { 1, 40000, 1024 * 1024 };
 
-START_TEST(body_arrives_whole)
+TEST_LOOP(body_arrives_whole, 0, COUNT_OF(body_sizes))
 {
     struct room room;
     size_t size = body_sizes[_i];
@@ -354,9 +350,8 @@ START_TEST(body_arrives_whole)
     free(body);
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(chunks_may_come_in_any_pieces)
+TEST(chunks_may_come_in_any_pieces)
 {
     static const char request[] =
         CHUNKED "3\r\nabc\r\n00B;a=b\r\ndefghijklmn\r\n0\r\nDigest: x\r\n\r\n"
@@ -388,9 +383,8 @@ START_TEST(chunks_may_come_in_any_pieces)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(large_response_arrives_whole)
+TEST(large_response_arrives_whole)
 {
     struct room room;
     char head[64];
@@ -424,9 +418,8 @@ START_TEST(large_response_arrives_whole)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(closing_the_server_lets_answers_out)
+TEST(closing_the_server_lets_answers_out)
 {
     struct room room;
     struct reason reason;
@@ -452,9 +445,8 @@ START_TEST(closing_the_server_lets_answers_out)
 
     room_destroy(&room);
 }
-END_TEST
 
-START_TEST(requests_in_a_row_are_all_answered)
+TEST(requests_in_a_row_are_all_answered)
 {
     struct room room;
     room_init(&room);
@@ -469,7 +461,6 @@ START_TEST(requests_in_a_row_are_all_answered)
 
     room_destroy(&room);
 }
-END_TEST
 
 static const struct phrase_case {
     uint16_t status;
@@ -481,35 +472,8 @@ static const struct phrase_case {
     { 299, "Unknown" },
 };
 
-START_TEST(status_has_its_phrase)
+TEST_LOOP(status_has_its_phrase, 0, COUNT_OF(phrase_cases))
 {
     const struct phrase_case *c = &phrase_cases[_i];
     ck_assert_str_eq(http_reply_phrase(c->status), c->phrase);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("http");
-    TCase *tcase = tcase_create("http");
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, requests_are_answered, 0, (int)COUNT_OF(exchanges));
-    tcase_add_test(tcase, connection_is_used_again);
-    tcase_add_test(tcase, handler_sees_path_query_and_headers);
-    tcase_add_test(tcase, long_header_is_refused);
-    tcase_add_test(tcase, body_waits_for_continue);
-    tcase_add_test(tcase, response_has_a_date);
-    tcase_add_loop_test(tcase, body_arrives_whole, 0, (int)COUNT_OF(body_sizes));
-    tcase_add_test(tcase, chunks_may_come_in_any_pieces);
-    tcase_add_test(tcase, large_response_arrives_whole);
-    tcase_add_test(tcase, closing_the_server_lets_answers_out);
-    tcase_add_test(tcase, requests_in_a_row_are_all_answered);
-    tcase_add_loop_test(tcase, status_has_its_phrase, 0, (int)COUNT_OF(phrase_cases));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

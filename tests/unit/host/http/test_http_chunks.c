@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_http_chunks.c - bodies in chunks, as clients and proxies write them, and as nobody should. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/http/http_chunks.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define HEAD     "head"
 #define ROOM_MAX 20u
@@ -53,7 +53,7 @@ begin(struct buf *in, struct http_chunks *chunks)
     http_chunks_begin(chunks, in->size, ROOM_MAX);
 }
 
-START_TEST(bodies_are_read_at_once_and_byte_by_byte)
+TEST_LOOP(bodies_are_read_at_once_and_byte_by_byte, 0, COUNT_OF(bodies))
 {
     struct span text = span_from_text(bodies[_i].text);
     for (size_t step = 1; step <= text.size; step += text.size > 1 ? text.size - 1 : 1) {
@@ -76,9 +76,8 @@ START_TEST(bodies_are_read_at_once_and_byte_by_byte)
         buf_destroy(&in);
     }
 }
-END_TEST
 
-START_TEST(what_has_no_meaning_is_bounded)
+TEST(what_has_no_meaning_is_bounded)
 {
     static const char *const begins[] = { "0;", "0\r\n", "" };
     static const char *const more[] = { "aaaa", "a:b\r\n", "0000" };
@@ -98,20 +97,4 @@ START_TEST(what_has_no_meaning_is_bounded)
         ck_assert_int_eq(result, HTTP_CHUNKS_TOO_LARGE);
         buf_destroy(&in);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("http_chunks");
-    TCase *tcase = tcase_create("http_chunks");
-    tcase_add_loop_test(tcase, bodies_are_read_at_once_and_byte_by_byte, 0, (int)COUNT_OF(bodies));
-    tcase_add_test(tcase, what_has_no_meaning_is_bounded);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

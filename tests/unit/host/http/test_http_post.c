@@ -2,7 +2,6 @@
 /* test_http_post.c - a message arrives as it was sent, and the answer decides whether it counts. */
 #include "host/http/http_post.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define BODY "{\"status\":\"firing\"}"
 
@@ -97,7 +97,7 @@ static const struct {
     { NULL, false, "callback" },
 };
 
-START_TEST(only_a_good_answer_counts)
+TEST_LOOP(only_a_good_answer_counts, 0, COUNT_OF(answers))
 {
     struct reason reason;
     open_server(answers[_i].answer);
@@ -112,9 +112,8 @@ START_TEST(only_a_good_answer_counts)
         ck_assert_ptr_nonnull(strstr(server.asked, "Content-Type: application/json\r\n"));
     }
 }
-END_TEST
 
-START_TEST(a_server_that_is_not_there_is_named_as_such)
+TEST(a_server_that_is_not_there_is_named_as_such)
 {
     struct reason reason;
     open_server(NULL);
@@ -122,21 +121,4 @@ START_TEST(a_server_that_is_not_there_is_named_as_such)
     ck_assert(!post(&reason));
     ck_assert_str_ne(reason.text, "");
     ck_assert_ptr_null(strstr(reason.text, "/hook"));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("http_post");
-    TCase *tests = tcase_create("post");
-    tcase_add_loop_test(tests, only_a_good_answer_counts, 0, (int)COUNT_OF(answers));
-    tcase_add_test(tests, a_server_that_is_not_there_is_named_as_such);
-    suite_add_tcase(suite, tests);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

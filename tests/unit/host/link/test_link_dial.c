@@ -3,7 +3,6 @@
  * test_link_dial.c - the addresses of a name: their order, their race, and that a name is asked for anew. The resolver
  * is the test's own: this program's getaddrinfo() takes the place of the library's.
  */
-#include <check.h>
 #include <semaphore.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +15,7 @@
 #include "host/link/link_conn.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_rig.h"
+#include "tests/support/test.h"
 
 #define FOUND_MAX     20
 #define KNOCKER_COUNT 8
@@ -34,6 +34,14 @@ static size_t found_count;
 static size_t lookups;
 static char looked_up[LINK_HOST_NAME_SIZE];
 static sem_t never;
+
+static void
+init_semaphore(void)
+{
+    (void)sem_init(&never, 0, 0);
+}
+
+TEST_SHARED_FIXTURE(init_semaphore, NULL)
 
 /* In a thread of host/system/names.h; the loop sees what it wrote when it gets the answer. */
 int
@@ -99,7 +107,7 @@ static const struct order_case {
     { "66666666666666666644", "asbtcdefghijklmn" }, /* no more than sixteen */
 };
 
-START_TEST(families_take_turns_and_keep_their_order)
+TEST_LOOP(families_take_turns_and_keep_their_order, 0, COUNT_OF(order_cases))
 {
     const struct order_case *c = &order_cases[_i];
     const struct addrinfo *order[LINK_DIAL_ADDRESSES_MAX];
@@ -116,14 +124,12 @@ START_TEST(families_take_turns_and_keep_their_order)
     }
     ck_assert_str_eq(got, c->order);
 }
-END_TEST
 
-START_TEST(nothing_found_is_nothing_to_try)
+TEST(nothing_found_is_nothing_to_try)
 {
     const struct addrinfo *order[LINK_DIAL_ADDRESSES_MAX];
     ck_assert_uint_eq(link_dial_order(NULL, order), 0);
 }
-END_TEST
 
 /* --- the race --- */
 
@@ -139,7 +145,7 @@ dial_far(void)
     ck_assert_ptr_nonnull(rig_dial(&rig, "far.example", "eu"));
 }
 
-START_TEST(ipv4_is_tried_when_nobody_listens_on_ipv6)
+TEST(ipv4_is_tried_when_nobody_listens_on_ipv6)
 {
     finds_nothing();
     finds("::1");
@@ -151,9 +157,8 @@ START_TEST(ipv4_is_tried_when_nobody_listens_on_ipv6)
     ck_assert_str_eq(looked_up, "far.example");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(ipv6_is_tried_when_nobody_listens_on_ipv4)
+TEST(ipv6_is_tried_when_nobody_listens_on_ipv4)
 {
     struct reason reason;
     finds_nothing();
@@ -169,9 +174,8 @@ START_TEST(ipv6_is_tried_when_nobody_listens_on_ipv4)
     }
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(refusal_names_every_address)
+TEST(refusal_names_every_address)
 {
     finds_nothing();
     finds("127.0.0.2");
@@ -185,9 +189,8 @@ START_TEST(refusal_names_every_address)
     expect_text(rig.dialer.reason, "; 127.0.0.3:");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(name_is_looked_up_for_each_dial)
+TEST(name_is_looked_up_for_each_dial)
 {
     finds_nothing();
     finds("127.0.0.2");
@@ -201,9 +204,8 @@ START_TEST(name_is_looked_up_for_each_dial)
     ck_assert_uint_eq(lookups, 1);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(names_that_are_not_answered_hold_up_nothing)
+TEST(names_that_are_not_answered_hold_up_nothing)
 {
     finds_nothing();
     finds("127.0.0.1");
@@ -221,7 +223,6 @@ START_TEST(names_that_are_not_answered_hold_up_nothing)
     rig_close(&rig); /* waits until nothing is left on the loop */
     ck_assert_uint_eq(rig.dialer.refused, 10);
 }
-END_TEST
 
 /* Nobody accepts at 127.0.0.2, and the queue of the system is full: it does not even refuse. */
 struct deaf_address {
@@ -253,7 +254,7 @@ deaf_close(struct deaf_address *deaf)
 }
 
 /* An hour for each address: only a second attempt beside the first gets there before the test gives up. */
-START_TEST(address_that_leads_nowhere_does_not_hold_up_the_next)
+TEST(address_that_leads_nowhere_does_not_hold_up_the_next)
 {
     const struct link_config config = { .connect_timeout_ns = 3600 * SEC_NS };
     struct deaf_address deaf;
@@ -268,9 +269,8 @@ START_TEST(address_that_leads_nowhere_does_not_hold_up_the_next)
     rig_close(&rig);
     deaf_close(&deaf);
 }
-END_TEST
 
-START_TEST(each_address_has_its_time)
+TEST(each_address_has_its_time)
 {
     const struct link_config config = { .connect_timeout_ns = 400 * MS_NS };
     struct deaf_address deaf;
@@ -285,7 +285,6 @@ START_TEST(each_address_has_its_time)
     rig_close(&rig);
     deaf_close(&deaf);
 }
-END_TEST
 
 static bool
 second_attempt_runs(const struct rig *at, const void *about)
@@ -295,7 +294,7 @@ second_attempt_runs(const struct rig *at, const void *about)
     return conn->place_next == 2;
 }
 
-START_TEST(dial_that_is_closed_closes_all_that_race)
+TEST(dial_that_is_closed_closes_all_that_race)
 {
     struct deaf_address deaf;
     finds_nothing();
@@ -311,32 +310,4 @@ START_TEST(dial_that_is_closed_closes_all_that_race)
     ck_assert_str_eq(rig.dialer.reason, "not wanted any more");
     rig_close(&rig);
     deaf_close(&deaf);
-}
-END_TEST
-
-int
-main(void)
-{
-    (void)sem_init(&never, 0, 0);
-    Suite *suite = suite_create("link_dial");
-    TCase *tcase = tcase_create("link_dial");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_loop_test(
-        tcase, families_take_turns_and_keep_their_order, 0, (int)COUNT_OF(order_cases));
-    tcase_add_test(tcase, nothing_found_is_nothing_to_try);
-    tcase_add_test(tcase, ipv4_is_tried_when_nobody_listens_on_ipv6);
-    tcase_add_test(tcase, ipv6_is_tried_when_nobody_listens_on_ipv4);
-    tcase_add_test(tcase, refusal_names_every_address);
-    tcase_add_test(tcase, name_is_looked_up_for_each_dial);
-    tcase_add_test(tcase, names_that_are_not_answered_hold_up_nothing);
-    tcase_add_test(tcase, address_that_leads_nowhere_does_not_hold_up_the_next);
-    tcase_add_test(tcase, each_address_has_its_time);
-    tcase_add_test(tcase, dial_that_is_closed_closes_all_that_race);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

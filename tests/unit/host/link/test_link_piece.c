@@ -2,11 +2,11 @@
 /*
  * test_link_piece.c - where frames end: every verdict, and every cut of a stream.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/link/link_piece.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const char *
 link_piece_result_name(enum link_piece_result result)
@@ -48,7 +48,7 @@ static const struct split_case {
     { "second reserved byte", { 0, 0, 0, 0, 1, 0, 0, 1 }, 8, LINK_PIECE_BAD_HEADER, 0 },
 };
 
-START_TEST(split_judges_header)
+TEST_LOOP(split_judges_header, 0, COUNT_OF(split_cases))
 {
     const struct split_case *c = &split_cases[_i];
     struct link_piece frame = { .type = 77 };
@@ -69,11 +69,10 @@ START_TEST(split_judges_header)
         ck_assert_uint_eq(frame.type, 77);
     }
 }
-END_TEST
 
 static const size_t payload_sizes[] = { 0, 1, 255, 256, 65535, 65536, 0xffffffff };
 
-START_TEST(header_says_what_was_put_in)
+TEST(header_says_what_was_put_in)
 {
     for (size_t i = 0; i < COUNT_OF(payload_sizes); i++) {
         uint8_t header[LINK_PIECE_HEADER_SIZE];
@@ -85,22 +84,4 @@ START_TEST(header_says_what_was_put_in)
         ck_assert_uint_eq(header[6], 0);
         ck_assert_uint_eq(header[7], 0);
     }
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_piece");
-    TCase *tcase = tcase_create("split");
-
-    tcase_add_loop_test(tcase, split_judges_header, 0, COUNT_OF(split_cases));
-    tcase_add_test(tcase, header_says_what_was_put_in);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_proxy.c - PROXY headers, responses to CONNECT, networks, and the handshake limits of a source. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/link/link_gate.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define BYTES(text_)                                                                               \
     {                                                                                              \
@@ -42,7 +42,7 @@ static const struct {
     { "TLS", BYTES("\x16"), NULL },
 };
 
-START_TEST(headers_name_their_source)
+TEST_LOOP(headers_name_their_source, 0, COUNT_OF(headers))
 {
     struct link_proxy_header header;
     const char *source = headers[_i].source;
@@ -57,7 +57,6 @@ START_TEST(headers_name_their_source)
         ck_assert_uint_eq(header.port, 258);
     }
 }
-END_TEST
 
 static const struct {
     const char *text;
@@ -71,16 +70,15 @@ static const struct {
     { "SSH-", LINK_PROXY_MALFORMED, 0 },
 };
 
-START_TEST(responses_give_their_final_status)
+TEST_LOOP(responses_give_their_final_status, 0, COUNT_OF(responses))
 {
     struct link_proxy_response response = { .status = 0 };
     ck_assert_int_eq(link_proxy_read_response(span_from_text(responses[_i].text), &response),
         responses[_i].result);
     ck_assert_uint_eq(response.status, responses[_i].status);
 }
-END_TEST
 
-START_TEST(a_network_ends_at_its_prefix)
+TEST(a_network_ends_at_its_prefix)
 {
     struct link_network net = network("10.16.0.0/12");
     const struct link_network last = network("10.31.255.255");
@@ -88,14 +86,13 @@ START_TEST(a_network_ends_at_its_prefix)
     ck_assert(link_network_has(&net, &last.ip) && !link_network_has(&net, &next.ip));
     ck_assert(!link_network_read("10.0.0.0/33", &net) && !link_network_read("10.0.0.0/", &net));
 }
-END_TEST
 
 static struct link_gate gate;
 static const struct link_gate_limits limits = { .rate = { 100, SEC_NS },
     .burst = 200,
     .open_max = 128 };
 
-START_TEST(a_flood_leaves_others_their_share)
+TEST(a_flood_leaves_others_their_share)
 {
     unsigned flooded = 0;
     link_gate_init(&gate, &limits, (struct hash_key){ 1, 2 });
@@ -108,9 +105,8 @@ START_TEST(a_flood_leaves_others_their_share)
     /* The burst and ten seconds of the rate, less what the other has taken. */
     ck_assert(flooded >= 1095 && flooded <= 1105);
 }
-END_TEST
 
-START_TEST(any_number_of_sources_gets_twice_the_limits)
+TEST(any_number_of_sources_gets_twice_the_limits)
 {
     unsigned entered = 0;
     const struct link_network ips[] = { network("2001:db8::1"), network("2001:db8::2"),
@@ -123,23 +119,4 @@ START_TEST(any_number_of_sources_gets_twice_the_limits)
         entered += link_gate_enter(&gate, source, 0, 0, (struct instant){ SEC_NS }) == LINK_GATE_OK;
     }
     ck_assert_uint_eq(entered, 400);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_proxy");
-    TCase *tcase = tcase_create("all");
-    tcase_add_loop_test(tcase, headers_name_their_source, 0, COUNT_OF(headers));
-    tcase_add_loop_test(tcase, responses_give_their_final_status, 0, COUNT_OF(responses));
-    tcase_add_test(tcase, a_network_ends_at_its_prefix);
-    tcase_add_test(tcase, a_flood_leaves_others_their_share);
-    tcase_add_test(tcase, any_number_of_sources_gets_twice_the_limits);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,7 +3,6 @@
  * test_link_refusal.c - who is not let in, who breaks the rules of a link, and what both sides say
  * about it.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 
 #include "tests/support/check_failed.h"
 #include "tests/support/link_rig.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 
@@ -62,7 +62,7 @@ static const struct paper_case {
         "the other end refused: certificate names federation eu, expected ap" },
 };
 
-START_TEST(wrong_papers_are_refused_and_both_sides_know_why)
+TEST_LOOP(wrong_papers_are_refused_and_both_sides_know_why, 0, COUNT_OF(paper_cases))
 {
     const struct paper_case *c = &paper_cases[_i];
     rig_open_pki(&rig);
@@ -91,7 +91,6 @@ START_TEST(wrong_papers_are_refused_and_both_sides_know_why)
     ck_assert_uint_eq(rig.dialer.refused, 1);
     ck_assert_uint_eq(rig.acceptor.rejected, 1);
 }
-END_TEST
 
 /* --- dialers that speak another TLS, or none --- */
 
@@ -113,7 +112,7 @@ static const struct stranger_case {
         "protocol version" },
 };
 
-START_TEST(strangers_are_rejected_with_an_alert)
+TEST_LOOP(strangers_are_rejected_with_an_alert, 0, COUNT_OF(stranger_cases))
 {
     const struct stranger_case *c = &stranger_cases[_i];
     struct raw_peer peer;
@@ -128,7 +127,6 @@ START_TEST(strangers_are_rejected_with_an_alert)
     expect_text(c->name, rig.acceptor.reason, c->rejected);
     rig_close(&rig);
 }
-END_TEST
 
 static const struct noise_case {
     const char *name;
@@ -143,7 +141,7 @@ static const struct noise_case {
         "the other end does not speak TLS" },
 };
 
-START_TEST(noise_is_rejected)
+TEST_LOOP(noise_is_rejected, 0, COUNT_OF(noise_cases))
 {
     const struct noise_case *c = &noise_cases[_i];
     struct raw_peer peer;
@@ -157,7 +155,6 @@ START_TEST(noise_is_rejected)
     ck_assert_int_eq(strncmp(rig.acceptor.address, "127.0.0.1:", 10), 0);
     rig_close(&rig);
 }
-END_TEST
 
 static bool
 is_connected(const struct rig *at, const void *about)
@@ -175,7 +172,7 @@ has_said_all(const struct rig *at, const void *about)
     return peer->to_say.size == 0;
 }
 
-START_TEST(hang_up_during_the_handshake_is_told)
+TEST(hang_up_during_the_handshake_is_told)
 {
     struct raw_peer peer;
     rig_open(&rig, NULL);
@@ -189,7 +186,6 @@ START_TEST(hang_up_during_the_handshake_is_told)
     ck_assert_uint_eq(link_host_handshakes(rig.acceptor.host)[LINK_HANDSHAKE_FAILED], 1);
     rig_close(&rig);
 }
-END_TEST
 
 static bool
 has_counted_silent(const struct rig *at, const void *about)
@@ -199,7 +195,7 @@ has_counted_silent(const struct rig *at, const void *about)
 }
 
 /* A load balancer looks whether the port is open: it connects, and closes, some with a reset. */
-START_TEST(who_says_nothing_is_no_stranger)
+TEST_LOOP(who_says_nothing_is_no_stranger, 0, 2)
 {
     const struct linger reset = { .l_onoff = _i, .l_linger = 0 };
     struct raw_peer peer;
@@ -215,7 +211,6 @@ START_TEST(who_says_nothing_is_no_stranger)
     ck_assert_uint_eq(link_host_handshakes(rig.acceptor.host)[LINK_HANDSHAKE_FAILED], 0);
     rig_close(&rig);
 }
-END_TEST
 
 /* --- acceptors that are no bridges --- */
 
@@ -249,7 +244,7 @@ static const struct acceptor_case {
         "the other end refused with TLS alert 70: it does not speak TLS 1.3" },
 };
 
-START_TEST(acceptors_of_another_kind_are_refused)
+TEST_LOOP(acceptors_of_another_kind_are_refused, 0, COUNT_OF(acceptor_cases))
 {
     const struct acceptor_case *c = &acceptor_cases[_i];
     struct raw_peer peer;
@@ -261,9 +256,8 @@ START_TEST(acceptors_of_another_kind_are_refused)
         c->name, rig.dialer.reason, c->refused);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(acceptor_that_talks_plain_is_refused)
+TEST(acceptor_that_talks_plain_is_refused)
 {
     struct raw_peer peer;
     rig_open(&rig, &impatient);
@@ -271,13 +265,12 @@ START_TEST(acceptor_that_talks_plain_is_refused)
     ck_assert_ptr_nonnull(strstr(rig.dialer.reason, "the other end does not speak TLS"));
     rig_close(&rig);
 }
-END_TEST
 
 /* The transport's own frames, as bytes. */
 #define READY   "\0\0\0\0\0\0\0\0"
 #define REFUSED "\0\0\0\5\0\1\0\0no\x1b[m"
 
-START_TEST(dialer_believes_a_refusal_and_escapes_it)
+TEST(dialer_believes_a_refusal_and_escapes_it)
 {
     struct raw_peer peer;
     rig_open(&rig, &impatient);
@@ -286,9 +279,8 @@ START_TEST(dialer_believes_a_refusal_and_escapes_it)
     ck_assert_uint_eq(rig.dialer.opened, 0);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(dialer_waits_for_ready)
+TEST(dialer_waits_for_ready)
 {
     const struct link_config config = { .handshake_timeout_ns = 300 * MS_NS };
     struct raw_peer peer;
@@ -299,9 +291,8 @@ START_TEST(dialer_waits_for_ready)
     ck_assert_uint_eq(rig.dialer.opened, 0);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(silent_acceptor_is_given_up)
+TEST(silent_acceptor_is_given_up)
 {
     const struct link_config config = { .handshake_timeout_ns = 100 * MS_NS };
     struct raw_peer peer;
@@ -310,7 +301,6 @@ START_TEST(silent_acceptor_is_given_up)
     ck_assert_str_eq(rig.dialer.reason, "the handshake was not over within 100 ms");
     rig_close(&rig);
 }
-END_TEST
 
 /* --- peers with good papers and bad manners --- */
 
@@ -338,7 +328,7 @@ static const struct manners_case {
         "the other end announced a frame of 4294967295 bytes, at most 16777216 are allowed" },
 };
 
-START_TEST(bad_manners_end_the_connection)
+TEST_LOOP(bad_manners_end_the_connection, 0, COUNT_OF(manners_cases))
 {
     const struct manners_case *c = &manners_cases[_i];
     struct raw_peer peer;
@@ -358,9 +348,8 @@ START_TEST(bad_manners_end_the_connection)
     ck_assert_uint_lt(rig.mem.peak, (size_t)4 * 1024 * 1024);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(large_frame_that_never_comes_takes_no_memory)
+TEST(large_frame_that_never_comes_takes_no_memory)
 {
     struct raw_peer peer;
     rig_open(&rig, NULL);
@@ -377,7 +366,6 @@ START_TEST(large_frame_that_never_comes_takes_no_memory)
     ck_assert_uint_eq(rig.acceptor.frames, 0);
     rig_close(&rig);
 }
-END_TEST
 
 static void
 count_only(struct rig_side *side, struct link_conn *conn, struct span frame)
@@ -386,7 +374,7 @@ count_only(struct rig_side *side, struct link_conn *conn, struct span frame)
     ck_assert_uint_eq(frame.size, LINK_PIECE_HEADER_SIZE + side->frames % 3);
 }
 
-START_TEST(frames_cut_anywhere_are_whole_again)
+TEST(frames_cut_anywhere_are_whole_again)
 {
     struct raw_peer peer;
     rig_open(&rig, NULL);
@@ -405,9 +393,8 @@ START_TEST(frames_cut_anywhere_are_whole_again)
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the end");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(half_open_handshakes_are_given_up)
+TEST(half_open_handshakes_are_given_up)
 {
     const struct link_config config = { .handshake_timeout_ns = 100 * MS_NS };
     struct raw_peer peers[3];
@@ -423,9 +410,8 @@ START_TEST(half_open_handshakes_are_given_up)
     }
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(handshakes_under_way_are_bounded)
+TEST(handshakes_under_way_are_bounded)
 {
     const struct link_config config = { .handshakes_max = 2 };
     const uint64_t *counts;
@@ -449,10 +435,9 @@ START_TEST(handshakes_under_way_are_bounded)
     raw_hang_up(&peers[1]);
     rig_close(&rig);
 }
-END_TEST
 
 /* One token comes in an hour: the burst is let in, the others are reset at the door. */
-START_TEST(handshakes_beyond_the_rate_are_turned_away_at_the_door)
+TEST(handshakes_beyond_the_rate_are_turned_away_at_the_door)
 {
     const struct link_config config = {
         .handshake_rate = { .count = 1, .period_ns = 3600 * SEC_NS },
@@ -478,9 +463,8 @@ START_TEST(handshakes_beyond_the_rate_are_turned_away_at_the_door)
     ck_assert_uint_eq(rig.acceptor.closed, 0);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(each_listener_has_its_own_rate)
+TEST(each_listener_has_its_own_rate)
 {
     struct reason reason;
     const struct link_config config = {
@@ -495,20 +479,18 @@ START_TEST(each_listener_has_its_own_rate)
     rig_join(&rig);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(handshakes_have_names)
+TEST(handshakes_have_names)
 {
     ck_assert_str_eq(link_handshake_name(LINK_HANDSHAKE_OPENED), "opened");
     ck_assert_str_eq(link_handshake_name(LINK_HANDSHAKE_FAILED), "failed");
     ck_assert_str_eq(link_handshake_name(LINK_HANDSHAKE_LIMITED), "limited");
     ck_assert_str_eq(link_handshake_name(LINK_HANDSHAKE_BUSY), "busy");
 }
-END_TEST
 
 /* --- dials that reach nobody --- */
 
-START_TEST(closed_port_refuses)
+TEST(closed_port_refuses)
 {
     struct raw_listener listener;
     struct raw_peer peer;
@@ -524,9 +506,8 @@ START_TEST(closed_port_refuses)
     ck_assert_str_eq(rig.dialer.reason, want);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(unknown_name_refuses)
+TEST(unknown_name_refuses)
 {
     rig_open(&rig, NULL);
     ck_assert_ptr_nonnull(rig_dial(&rig, "..", "eu"));
@@ -534,9 +515,8 @@ START_TEST(unknown_name_refuses)
     ck_assert_int_eq(strncmp(rig.dialer.reason, "the name .. cannot be looked up: ", 33), 0);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(names_that_are_too_long_refuse)
+TEST(names_that_are_too_long_refuse)
 {
     char name[1024];
     memset(name, 'a', sizeof(name) - 1);
@@ -550,7 +530,6 @@ START_TEST(names_that_are_too_long_refuse)
     ck_assert_str_eq(rig.dialer.reason, "the federation's name is too long for any certificate");
     rig_close(&rig);
 }
-END_TEST
 
 #define KNOCKER_COUNT 8
 
@@ -587,7 +566,7 @@ deaf_port_close(struct deaf_port *deaf)
     (void)close(deaf->listener);
 }
 
-START_TEST(port_that_does_not_answer_is_given_up)
+TEST(port_that_does_not_answer_is_given_up)
 {
     const struct link_config config = { .connect_timeout_ns = 100 * MS_NS };
     struct deaf_port deaf;
@@ -600,11 +579,10 @@ START_TEST(port_that_does_not_answer_is_given_up)
     deaf_port_close(&deaf);
     rig_close(&rig);
 }
-END_TEST
 
 static const char *const stages[] = { "resolving", "connecting", "handshaking" };
 
-START_TEST(dial_may_be_called_off_at_any_stage)
+TEST_LOOP(dial_may_be_called_off_at_any_stage, 0, COUNT_OF(stages))
 {
     struct deaf_port deaf;
     struct raw_listener listener;
@@ -633,68 +611,4 @@ START_TEST(dial_may_be_called_off_at_any_stage)
     deaf_port_close(&deaf);
     rig_close(&rig);
     ck_assert_uint_eq(rig.dialer.refused, 1);
-}
-END_TEST
-
-static TCase *
-paper_tests(void)
-{
-    TCase *tcase = tcase_create("papers");
-    tcase_add_loop_test(
-        tcase, wrong_papers_are_refused_and_both_sides_know_why, 0, COUNT_OF(paper_cases));
-    tcase_add_loop_test(tcase, strangers_are_rejected_with_an_alert, 0, COUNT_OF(stranger_cases));
-    tcase_add_loop_test(tcase, noise_is_rejected, 0, COUNT_OF(noise_cases));
-    tcase_add_test(tcase, hang_up_during_the_handshake_is_told);
-    tcase_add_loop_test(tcase, who_says_nothing_is_no_stranger, 0, 2);
-    tcase_add_loop_test(tcase, acceptors_of_another_kind_are_refused, 0, COUNT_OF(acceptor_cases));
-    tcase_add_test(tcase, acceptor_that_talks_plain_is_refused);
-    tcase_add_test(tcase, dialer_believes_a_refusal_and_escapes_it);
-    tcase_add_test(tcase, dialer_waits_for_ready);
-    tcase_add_test(tcase, silent_acceptor_is_given_up);
-    return tcase;
-}
-
-static TCase *
-manners_tests(void)
-{
-    TCase *tcase = tcase_create("manners");
-    tcase_add_loop_test(tcase, bad_manners_end_the_connection, 0, COUNT_OF(manners_cases));
-    tcase_add_test(tcase, large_frame_that_never_comes_takes_no_memory);
-    tcase_add_test(tcase, frames_cut_anywhere_are_whole_again);
-    tcase_add_test(tcase, half_open_handshakes_are_given_up);
-    tcase_add_test(tcase, handshakes_under_way_are_bounded);
-    tcase_add_test(tcase, handshakes_beyond_the_rate_are_turned_away_at_the_door);
-    tcase_add_test(tcase, each_listener_has_its_own_rate);
-    tcase_add_test(tcase, handshakes_have_names);
-    return tcase;
-}
-
-static TCase *
-reach_tests(void)
-{
-    TCase *tcase = tcase_create("reach");
-    tcase_add_test(tcase, closed_port_refuses);
-    tcase_add_test(tcase, unknown_name_refuses);
-    tcase_add_test(tcase, names_that_are_too_long_refuse);
-    tcase_add_test(tcase, port_that_does_not_answer_is_given_up);
-    tcase_add_loop_test(tcase, dial_may_be_called_off_at_any_stage, 0, COUNT_OF(stages));
-    return tcase;
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_refusal");
-    TCase *cases[] = { paper_tests(), manners_tests(), reach_tests() };
-    for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        /* Sanitizers on a busy machine are slow; every wait has its own deadline. */
-        tcase_set_timeout(cases[i], 60);
-        suite_add_tcase(suite, cases[i]);
-    }
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

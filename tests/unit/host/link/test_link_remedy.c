@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_remedy.c - each reason, as the programs word it, gets the advice that fits its cause. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/span.h"
 #include "host/link/link_remedy.h"
+#include "tests/support/test.h"
 
 #define FAR  "the far side says: "
 #define DIAL "cannot connect: 10.0.0.2:9443: "
@@ -63,31 +63,13 @@ static const struct {
     { "the connection closed: connection reset by peer", "log of the other side" },
 };
 
-START_TEST(advice_fits_the_reason)
+TEST_LOOP(advice_fits_the_reason, 0, COUNT_OF(rows))
 {
     const char *remedy = link_remedy(rows[_i].reason);
     ck_assert_msg(strstr(remedy, rows[_i].advice) != NULL, "%s: %s", rows[_i].reason, remedy);
 }
-END_TEST
 
-START_TEST(no_reason_needs_no_advice)
+TEST(no_reason_needs_no_advice)
 {
     ck_assert_ptr_null(link_remedy(""));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_remedy");
-    TCase *tcase = tcase_create("link_remedy");
-    tcase_add_loop_test(tcase, advice_fits_the_reason, 0, (int)COUNT_OF(rows));
-    tcase_add_test(tcase, no_reason_needs_no_advice);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_tcp.c - when a link's socket gives up BBR. */
-#include <check.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 #include "host/link/link_tcp.h"
 #include "host/link/link_tcp_info.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static bool
 starves(struct link_tcp *tcp, uint32_t round_trip_ms, uint64_t queue_ms, uint64_t now_ms)
@@ -20,15 +20,14 @@ starves(struct link_tcp *tcp, uint32_t round_trip_ms, uint64_t queue_ms, uint64_
     return link_tcp_starves_bbr(tcp, &progress, now_ms);
 }
 
-START_TEST(bbr_stays_with_a_queue_of_one_round_trip_or_a_short_delay)
+TEST(bbr_stays_with_a_queue_of_one_round_trip_or_a_short_delay)
 {
     struct link_tcp tcp = { .chose_bbr = true };
     ck_assert(!starves(&tcp, 300, 300, 1000));
     ck_assert(!starves(&tcp, 1, 60, 1000));
 }
-END_TEST
 
-START_TEST(bbr_returns_ten_seconds_after_the_last_long_wait)
+TEST(bbr_returns_ten_seconds_after_the_last_long_wait)
 {
     struct link_tcp tcp = { .chose_bbr = true };
     ck_assert(starves(&tcp, 20, 250, 1000));
@@ -36,7 +35,6 @@ START_TEST(bbr_returns_ten_seconds_after_the_last_long_wait)
     ck_assert(starves(&tcp, 20, 0, 14999));
     ck_assert(!starves(&tcp, 20, 0, 15000));
 }
-END_TEST
 
 static bool
 kernel_allows(const char *algorithm)
@@ -48,7 +46,8 @@ kernel_allows(const char *algorithm)
     return allowed;
 }
 
-START_TEST(a_socket_goes_from_bbr_to_reno_to_cubic_and_back)
+TEST_IF(a_socket_goes_from_bbr_to_reno_to_cubic_and_back,
+    kernel_allows("bbr") && kernel_allows("cubic"))
 {
     static const struct {
         uint64_t at_ms;
@@ -75,24 +74,4 @@ START_TEST(a_socket_goes_from_bbr_to_reno_to_cubic_and_back)
         ck_assert_str_eq(progress.congestion_control, reports[i].algorithm);
     }
     (void)close(descriptor);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_tcp");
-    TCase *tcase = tcase_create("link_tcp");
-    tcase_add_test(tcase, bbr_stays_with_a_queue_of_one_round_trip_or_a_short_delay);
-    tcase_add_test(tcase, bbr_returns_ten_seconds_after_the_last_long_wait);
-    if (kernel_allows("bbr") && kernel_allows("cubic")) {
-        tcase_add_test(tcase, a_socket_goes_from_bbr_to_reno_to_cubic_and_back);
-    }
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,12 +3,12 @@
  * test_link_transport.c - links between two hosts that keep the rules: opening, frames, back-pressure, the
  * end. What is refused is in test_link_refusal.c.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
 #include "tests/support/link_rig.h"
+#include "tests/support/test.h"
 
 static struct rig rig;
 
@@ -35,7 +35,7 @@ static const size_t sizes[] = { 0, 1, 2, 7, 8, 9, 255, 256, 1000, 4096, 16375, 1
 
 /* --- opening --- */
 
-START_TEST(link_opens_and_names_both_sides)
+TEST(link_opens_and_names_both_sides)
 {
     rig_open(&rig, NULL);
     rig_join(&rig);
@@ -55,9 +55,8 @@ START_TEST(link_opens_and_names_both_sides)
     ck_assert(span_is(peer.bridge, "eu-1"));
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(dial_finds_a_name)
+TEST(dial_finds_a_name)
 {
     rig_open(&rig, NULL);
     /* It may have an IPv6 address too, where nobody listens: then the next is tried. */
@@ -65,9 +64,8 @@ START_TEST(dial_finds_a_name)
     rig_wait_count(&rig, &rig.acceptor.opened, 1, "the acceptor to open");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(link_works_over_ipv6)
+TEST(link_works_over_ipv6)
 {
     struct reason reason;
     rig_open(&rig, NULL);
@@ -80,9 +78,8 @@ START_TEST(link_works_over_ipv6)
     }
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(listening_fails_with_a_reason)
+TEST(listening_fails_with_a_reason)
 {
     struct reason reason;
     rig_open(&rig, NULL);
@@ -92,9 +89,8 @@ START_TEST(listening_fails_with_a_reason)
     ck_assert_ptr_nonnull(strstr(reason.text, "localhost: it is not an IPv4 or IPv6 address"));
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(closed_listener_lets_its_connections_live)
+TEST(closed_listener_lets_its_connections_live)
 {
     struct reason reason;
     rig_open(&rig, NULL);
@@ -110,9 +106,8 @@ START_TEST(closed_listener_lets_its_connections_live)
     ck_assert_ptr_nonnull(strstr(rig.dialer.reason, "connection refused"));
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(new_certificate_serves_new_connections)
+TEST(new_certificate_serves_new_connections)
 {
     rig_open(&rig, NULL);
     rig_join(&rig);
@@ -126,9 +121,8 @@ START_TEST(new_certificate_serves_new_connections)
     ck_assert(span_is(link_conn_peer(before).bridge, "eu-1"));
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(new_authorities_end_links_of_peers_that_they_do_not_trust)
+TEST(new_authorities_end_links_of_peers_that_they_do_not_trust)
 {
     struct wall end = { .ns = pki_now().ns + (int64_t)(3600 * SEC_NS) };
     rig_open(&rig, NULL);
@@ -148,7 +142,6 @@ START_TEST(new_authorities_end_links_of_peers_that_they_do_not_trust)
     ck_assert_ptr_nonnull(strstr(rig.acceptor.reason, "not trusted any more: certificate revoked"));
     rig_close(&rig);
 }
-END_TEST
 
 /* --- frames --- */
 
@@ -165,7 +158,7 @@ expect_next_size(struct rig_side *side, struct link_conn *conn, struct span fram
     }
 }
 
-START_TEST(frames_of_all_sizes_arrive_in_order_both_ways)
+TEST(frames_of_all_sizes_arrive_in_order_both_ways)
 {
     size_t count = 3 * COUNT_OF(sizes);
     rig_open(&rig, NULL);
@@ -185,7 +178,6 @@ START_TEST(frames_of_all_sizes_arrive_in_order_both_ways)
     ck_assert_uint_eq(link_conn_stats(rig.dialer.conn).queued, 0);
     rig_close(&rig);
 }
-END_TEST
 
 #define SMALL_COUNT 50000u
 #define SMALL_SIZE  16u
@@ -200,7 +192,7 @@ expect_next_number(struct rig_side *side, struct link_conn *conn, struct span fr
     ck_assert_uint_eq(number, side->frames);
 }
 
-START_TEST(fifty_thousand_small_frames_share_records)
+TEST(fifty_thousand_small_frames_share_records)
 {
     rig_open(&rig, NULL);
     rig.acceptor.frame_hook = expect_next_number;
@@ -220,7 +212,6 @@ START_TEST(fifty_thousand_small_frames_share_records)
         link_conn_stats(rig.dialer.conn).bytes_out, link_conn_stats(rig.acceptor.conn).bytes_in);
     rig_close(&rig);
 }
-END_TEST
 
 static void
 echo(struct rig_side *side, struct link_conn *conn, struct span frame)
@@ -229,7 +220,7 @@ echo(struct rig_side *side, struct link_conn *conn, struct span frame)
     ck_assert(link_send(conn, &frame, 1));
 }
 
-START_TEST(frames_sent_from_a_callback_leave)
+TEST(frames_sent_from_a_callback_leave)
 {
     rig_open(&rig, NULL);
     rig.acceptor.frame_hook = echo;
@@ -240,9 +231,8 @@ START_TEST(frames_sent_from_a_callback_leave)
     }
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(long_link_renews_its_keys)
+TEST(long_link_renews_its_keys)
 {
     const struct link_config config = { .key_records_max = 10 };
     rig_open(&rig, &config);
@@ -257,9 +247,8 @@ START_TEST(long_link_renews_its_keys)
     ck_assert_uint_ge(link_conn_stats(rig.acceptor.conn).key_renewals, 10);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(frame_of_the_longest_size_arrives)
+TEST(frame_of_the_longest_size_arrives)
 {
     const struct link_config config = { .frame_size_max = 100000, .send_queue_max = 100008 };
     uint8_t *payload = make_payload(0, 100000);
@@ -270,11 +259,10 @@ START_TEST(frame_of_the_longest_size_arrives)
     free(payload);
     rig_close(&rig);
 }
-END_TEST
 
 /* --- the end --- */
 
-START_TEST(close_flushes_what_is_queued)
+TEST(close_flushes_what_is_queued)
 {
     uint8_t *payload = make_payload(0, 1000000);
     rig_open(&rig, NULL);
@@ -295,9 +283,8 @@ START_TEST(close_flushes_what_is_queued)
     ck_assert_uint_eq(rig.dialer.closed, 1);
     ck_assert_uint_eq(rig.acceptor.closed, 1);
 }
-END_TEST
 
-START_TEST(both_may_close_at_once)
+TEST(both_may_close_at_once)
 {
     rig_open(&rig, NULL);
     rig_join(&rig);
@@ -309,7 +296,6 @@ START_TEST(both_may_close_at_once)
     ck_assert_str_eq(rig.acceptor.reason, "other");
     rig_close(&rig);
 }
-END_TEST
 
 static void
 close_now(struct rig_side *side, struct link_conn *conn)
@@ -326,7 +312,7 @@ close_at_frame(struct rig_side *side, struct link_conn *conn, struct span frame)
     close_now(side, conn);
 }
 
-START_TEST(closing_inside_callbacks_ends_them)
+TEST(closing_inside_callbacks_ends_them)
 {
     rig_open(&rig, NULL);
     rig.acceptor.frame_hook = close_at_frame;
@@ -342,9 +328,8 @@ START_TEST(closing_inside_callbacks_ends_them)
     rig_wait_count(&rig, &rig.dialer.closed, 2, "the dialer's second end");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(stopping_closes_every_link)
+TEST(stopping_closes_every_link)
 {
     rig_open(&rig, NULL);
     for (size_t i = 0; i < 5; i++) {
@@ -360,16 +345,14 @@ START_TEST(stopping_closes_every_link)
     ck_assert_str_eq(rig.acceptor.reason, "shutting down");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(stopped_host_dials_no_more)
+TEST(stopped_host_dials_no_more)
 {
     rig_open(&rig, NULL);
     link_host_stop(rig.dialer.host);
     ck_assert_ptr_null(rig_dial(&rig, "127.0.0.1", "eu"));
     rig_close(&rig);
 }
-END_TEST
 
 /* --- back-pressure --- */
 
@@ -385,7 +368,7 @@ join_deaf_peer(struct raw_peer *peer)
     raw_pause(peer);
 }
 
-START_TEST(slow_reader_is_closed)
+TEST(slow_reader_is_closed)
 {
     const struct link_config config = { .frame_size_max = 65536, .send_queue_max = QUEUE_MAX };
     static uint8_t payload[65536];
@@ -406,9 +389,8 @@ START_TEST(slow_reader_is_closed)
     raw_hang_up(&peer);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(congestion_is_told_and_taken_back)
+TEST(congestion_is_told_and_taken_back)
 {
     const struct link_config config = { .frame_size_max = 65536,
         .send_queue_max = QUEUE_MAX,
@@ -435,9 +417,8 @@ START_TEST(congestion_is_told_and_taken_back)
     rig_wait_count(&rig, &rig.acceptor.closed, 1, "the end");
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(close_waits_for_a_deaf_peer_only_so_long)
+TEST(close_waits_for_a_deaf_peer_only_so_long)
 {
     const struct link_config config = { .close_timeout_ns = 100 * MS_NS };
     uint8_t *payload = make_payload(0, 16000000);
@@ -452,11 +433,10 @@ START_TEST(close_waits_for_a_deaf_peer_only_so_long)
     raw_hang_up(&peer);
     rig_close(&rig);
 }
-END_TEST
 
 /* --- no memory --- */
 
-START_TEST(without_memory_newcomers_are_turned_away_and_later_served)
+TEST(without_memory_newcomers_are_turned_away_and_later_served)
 {
     rig_open(&rig, NULL);
     struct raw_peer peers[3];
@@ -477,9 +457,8 @@ START_TEST(without_memory_newcomers_are_turned_away_and_later_served)
     rig_join(&rig);
     rig_close(&rig);
 }
-END_TEST
 
-START_TEST(link_ends_when_memory_does)
+TEST(link_ends_when_memory_does)
 {
     uint8_t *payload = make_payload(0, 1000000);
     rig_open(&rig, NULL);
@@ -493,7 +472,6 @@ START_TEST(link_ends_when_memory_does)
     free(payload);
     rig_close(&rig);
 }
-END_TEST
 
 static bool
 dial_is_decided(const struct rig *at, const void *about)
@@ -509,7 +487,7 @@ all_opened_are_closed(const struct rig *at, const void *about)
     return at->dialer.opened == at->dialer.closed && at->acceptor.opened == at->acceptor.closed;
 }
 
-START_TEST(running_out_of_memory_anywhere_ends_cleanly)
+TEST(running_out_of_memory_anywhere_ends_cleanly)
 {
     rig_open(&rig, NULL);
     size_t cap = rig.mem.cap;
@@ -530,60 +508,4 @@ START_TEST(running_out_of_memory_anywhere_ends_cleanly)
     }
     ck_assert_uint_gt(rig.dialer.refused, 5);
     rig_close(&rig);
-}
-END_TEST
-
-static TCase *
-frame_cases(void)
-{
-    TCase *tcase = tcase_create("frames");
-    tcase_add_test(tcase, frames_of_all_sizes_arrive_in_order_both_ways);
-    tcase_add_test(tcase, fifty_thousand_small_frames_share_records);
-    tcase_add_test(tcase, frames_sent_from_a_callback_leave);
-    tcase_add_test(tcase, long_link_renews_its_keys);
-    tcase_add_test(tcase, frame_of_the_longest_size_arrives);
-    tcase_add_test(tcase, slow_reader_is_closed);
-    tcase_add_test(tcase, congestion_is_told_and_taken_back);
-    tcase_add_test(tcase, close_waits_for_a_deaf_peer_only_so_long);
-    tcase_add_test(tcase, without_memory_newcomers_are_turned_away_and_later_served);
-    tcase_add_test(tcase, link_ends_when_memory_does);
-    tcase_add_test(tcase, running_out_of_memory_anywhere_ends_cleanly);
-    return tcase;
-}
-
-static TCase *
-life_cases(void)
-{
-    TCase *tcase = tcase_create("life");
-    tcase_add_test(tcase, link_opens_and_names_both_sides);
-    tcase_add_test(tcase, dial_finds_a_name);
-    tcase_add_test(tcase, link_works_over_ipv6);
-    tcase_add_test(tcase, listening_fails_with_a_reason);
-    tcase_add_test(tcase, closed_listener_lets_its_connections_live);
-    tcase_add_test(tcase, new_authorities_end_links_of_peers_that_they_do_not_trust);
-    tcase_add_test(tcase, new_certificate_serves_new_connections);
-    tcase_add_test(tcase, close_flushes_what_is_queued);
-    tcase_add_test(tcase, both_may_close_at_once);
-    tcase_add_test(tcase, closing_inside_callbacks_ends_them);
-    tcase_add_test(tcase, stopping_closes_every_link);
-    tcase_add_test(tcase, stopped_host_dials_no_more);
-    return tcase;
-}
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_transport");
-    TCase *cases[] = { life_cases(), frame_cases() };
-    for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        /* Sanitizers on a busy machine are slow; every wait has its own deadline. */
-        tcase_set_timeout(cases[i], 60);
-        suite_add_tcase(suite, cases[i]);
-    }
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

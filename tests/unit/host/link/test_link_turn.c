@@ -2,7 +2,6 @@
 /*
  * test_link_turn.c - what one connection gets in one turn of the loop, and connections that are not read for a while.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,6 +10,7 @@
 #include "tests/support/beggar.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/link_rig.h"
+#include "tests/support/test.h"
 
 #define FRAMES 40u
 
@@ -84,7 +84,7 @@ work_a_little(struct rig_side *side, struct link_conn *conn, struct span frame)
 }
 
 /* Timers and whoever polls get their turn, though no socket wants anything. */
-START_TEST(hard_work_is_spread_over_turns)
+TEST(hard_work_is_spread_over_turns)
 {
     open_rig();
     rig.acceptor.frame_hook = work_hard;
@@ -94,7 +94,6 @@ START_TEST(hard_work_is_spread_over_turns)
         turn_of[FRAMES - 1] - turn_of[0], FRAMES * LINK_TURN_NS / (YIELD_LATEST_NS + LINK_TURN_NS));
     close_rig();
 }
-END_TEST
 
 /* Somebody else on the loop: a pipe that becomes readable. */
 static uv_pipe_t other;
@@ -128,7 +127,7 @@ work_hard_while_another_wants_something(
     work_hard(side, conn, frame);
 }
 
-START_TEST(hard_work_makes_room_for_another)
+TEST(hard_work_makes_room_for_another)
 {
     uv_file ends[2];
     open_rig();
@@ -147,7 +146,6 @@ START_TEST(hard_work_makes_room_for_another)
     ck_assert_int_eq(close(other_end), 0);
     close_rig();
 }
-END_TEST
 
 static struct beggar beggar;
 static uint8_t types[FRAMES];
@@ -170,7 +168,7 @@ open_patient_rig(void)
     rig.acceptor.frame_hook = note_type;
 }
 
-START_TEST(frames_that_can_wait_get_a_little_of_each_while)
+TEST(frames_that_can_wait_get_a_little_of_each_while)
 {
     open_patient_rig();
     rig.acceptor.frame_hook = work_hard;
@@ -185,10 +183,9 @@ START_TEST(frames_that_can_wait_get_a_little_of_each_while)
     beggar_stop(&beggar);
     close_rig();
 }
-END_TEST
 
 /* Not one a turn, as when somebody does. */
-START_TEST(frames_that_can_wait_are_heard_while_nobody_wants_anything)
+TEST(frames_that_can_wait_are_heard_while_nobody_wants_anything)
 {
     open_patient_rig();
     rig.acceptor.frame_hook = work_a_little;
@@ -199,10 +196,9 @@ START_TEST(frames_that_can_wait_are_heard_while_nobody_wants_anything)
     ck_assert_uint_lt(turn_of[FRAMES - 1] - turn_of[0], FRAMES - 1);
     close_rig();
 }
-END_TEST
 
 /* They came together, in one record. */
-START_TEST(frames_that_cannot_wait_get_some_of_every_turn)
+TEST(frames_that_cannot_wait_get_some_of_every_turn)
 {
     open_patient_rig();
     rig.acceptor.frame_hook = work_hard;
@@ -217,9 +213,8 @@ START_TEST(frames_that_cannot_wait_get_some_of_every_turn)
     beggar_stop(&beggar);
     close_rig();
 }
-END_TEST
 
-START_TEST(frames_keep_their_order_whether_they_can_wait_or_not)
+TEST(frames_keep_their_order_whether_they_can_wait_or_not)
 {
     open_patient_rig();
     beggar_start(&beggar, &rig.loop);
@@ -233,10 +228,9 @@ START_TEST(frames_keep_their_order_whether_they_can_wait_or_not)
     beggar_stop(&beggar);
     close_rig();
 }
-END_TEST
 
 /* Each turn takes 64 KiB off the socket, however much there is. */
-START_TEST(no_turn_reads_more_than_its_share)
+TEST(no_turn_reads_more_than_its_share)
 {
     static uint8_t payload[256 * 1024];
     open_rig();
@@ -248,7 +242,6 @@ START_TEST(no_turn_reads_more_than_its_share)
     ck_assert_uint_ge(turn - before, 8 * sizeof(payload) / ((size_t)64 * 1024));
     close_rig();
 }
-END_TEST
 
 /* What was sent before an end is delivered before it, in however many turns. */
 static void
@@ -258,7 +251,7 @@ work_hard_to_the_end(struct rig_side *side, struct link_conn *conn, struct span 
     ck_assert_uint_eq(side->closed, 0);
 }
 
-START_TEST(close_waits_for_the_frames_before_it)
+TEST(close_waits_for_the_frames_before_it)
 {
     open_rig();
     rig.acceptor.frame_hook = work_hard_to_the_end;
@@ -269,7 +262,6 @@ START_TEST(close_waits_for_the_frames_before_it)
     ck_assert_str_eq(rig.acceptor.reason, "the other end closed the link");
     close_rig();
 }
-END_TEST
 
 /* Pauses. */
 
@@ -289,7 +281,7 @@ pause_a_little(struct rig_side *side, struct link_conn *conn, struct span frame)
     link_pause(conn, 2 * MS_NS);
 }
 
-START_TEST(paused_connection_delivers_nothing_that_has_come_or_comes)
+TEST(paused_connection_delivers_nothing_that_has_come_or_comes)
 {
     open_rig();
     rig.acceptor.frame_hook = pause_for_ever;
@@ -306,9 +298,8 @@ START_TEST(paused_connection_delivers_nothing_that_has_come_or_comes)
     rig_wait_count(&rig, &rig.acceptor.frames, (size_t)2 * FRAMES, "the others");
     close_rig();
 }
-END_TEST
 
-START_TEST(pause_after_each_frame_loses_none)
+TEST(pause_after_each_frame_loses_none)
 {
     open_rig();
     rig.acceptor.frame_hook = pause_a_little;
@@ -316,9 +307,8 @@ START_TEST(pause_after_each_frame_loses_none)
     rig_wait_count(&rig, &rig.acceptor.frames, FRAMES, "all frames");
     close_rig();
 }
-END_TEST
 
-START_TEST(paused_sender_is_told_of_its_congestion)
+TEST(paused_sender_is_told_of_its_congestion)
 {
     static uint8_t payload[1024 * 1024];
     open_rig();
@@ -336,9 +326,8 @@ START_TEST(paused_sender_is_told_of_its_congestion)
     rig_wait_count(&rig, &rig.dialer.relieved, 1, "relief");
     close_rig();
 }
-END_TEST
 
-START_TEST(paused_connection_can_be_closed_from_here)
+TEST(paused_connection_can_be_closed_from_here)
 {
     open_rig();
     rig.acceptor.frame_hook = pause_for_ever;
@@ -353,9 +342,8 @@ START_TEST(paused_connection_can_be_closed_from_here)
     ck_assert_str_eq(rig.dialer.reason, "the other end closed the link");
     close_rig();
 }
-END_TEST
 
-START_TEST(peer_that_goes_in_a_pause_is_missed_after_it)
+TEST(peer_that_goes_in_a_pause_is_missed_after_it)
 {
     open_rig();
     rig.acceptor.frame_hook = pause_a_little;
@@ -365,7 +353,6 @@ START_TEST(peer_that_goes_in_a_pause_is_missed_after_it)
     ck_assert_uint_eq(rig.acceptor.frames, 3);
     close_rig();
 }
-END_TEST
 
 static void
 limit_to_ten(struct rig_side *side, struct link_conn *conn)
@@ -375,7 +362,7 @@ limit_to_ten(struct rig_side *side, struct link_conn *conn)
     link_conn_limit_frames(conn, 20);
 }
 
-START_TEST(connection_may_take_smaller_frames_than_others)
+TEST(connection_may_take_smaller_frames_than_others)
 {
     rig_open(&rig, NULL);
     rig.acceptor.open_hook = limit_to_ten;
@@ -388,35 +375,4 @@ START_TEST(connection_may_take_smaller_frames_than_others)
         rig.acceptor.reason, "the other end announced a frame of 11 bytes, at most 10 are allowed");
     ck_assert_uint_eq(rig.acceptor.frames, 1);
     rig_close(&rig);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_turn");
-    TCase *tcase = tcase_create("turn");
-
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, hard_work_is_spread_over_turns);
-    tcase_add_test(tcase, hard_work_makes_room_for_another);
-    tcase_add_test(tcase, frames_that_can_wait_get_a_little_of_each_while);
-    tcase_add_test(tcase, frames_that_can_wait_are_heard_while_nobody_wants_anything);
-    tcase_add_test(tcase, frames_that_cannot_wait_get_some_of_every_turn);
-    tcase_add_test(tcase, frames_keep_their_order_whether_they_can_wait_or_not);
-    tcase_add_test(tcase, no_turn_reads_more_than_its_share);
-    tcase_add_test(tcase, close_waits_for_the_frames_before_it);
-    tcase_add_test(tcase, paused_connection_delivers_nothing_that_has_come_or_comes);
-    tcase_add_test(tcase, pause_after_each_frame_loses_none);
-    tcase_add_test(tcase, paused_sender_is_told_of_its_congestion);
-    tcase_add_test(tcase, paused_connection_can_be_closed_from_here);
-    tcase_add_test(tcase, peer_that_goes_in_a_pause_is_missed_after_it);
-    tcase_add_test(tcase, connection_may_take_smaller_frames_than_others);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_link_zstd.c - the memo of shared blocks returns the bytes of the block that was asked for. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "host/link/link_zstd.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define BLOCK_SIZE ((size_t)100 * 1000)
 
@@ -25,55 +25,33 @@ expect_round_trip(uint64_t key, uint8_t mark)
     ck_assert_mem_eq(unpacked, block, BLOCK_SIZE);
 }
 
-START_TEST(blocks_with_one_key_keep_their_own_bytes)
+TEST(blocks_with_one_key_keep_their_own_bytes)
 {
     for (uint8_t i = 0; i < 6; i++) {
         expect_round_trip(1, i / 2);
     }
 }
-END_TEST
 
 /* 100 blocks are more than twice the memo. */
-START_TEST(blocks_that_were_overwritten_are_compressed_again)
+TEST(blocks_that_were_overwritten_are_compressed_again)
 {
     for (uint8_t i = 0; i < 100; i++) {
         expect_round_trip(i, i);
         expect_round_trip(i / 2, i / 2);
     }
 }
-END_TEST
 
-START_TEST(a_known_block_does_not_exceed_a_smaller_room)
+TEST(a_known_block_does_not_exceed_a_smaller_room)
 {
     expect_round_trip(1, 1);
     ck_assert_uint_eq(link_zstd.compress_shared(1, span_from(block, BLOCK_SIZE), packed, 4), 0);
 }
-END_TEST
 
 /* The second call could compress the block, so its result shows that the compressor has not run. */
-START_TEST(a_block_that_did_not_shrink_enough_is_not_tried_again)
+TEST(a_block_that_did_not_shrink_enough_is_not_tried_again)
 {
     const struct span input = span_from(block, BLOCK_SIZE);
     ck_assert_uint_eq(link_zstd.compress_shared(5, input, packed, 4), 0);
     ck_assert_uint_eq(link_zstd.compress_shared(5, input, packed, BLOCK_SIZE), 0);
     ck_assert_uint_gt(link_zstd.compress_shared(6, input, packed, BLOCK_SIZE), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("link_zstd");
-    TCase *tcase = tcase_create("link_zstd");
-    tcase_add_test(tcase, blocks_with_one_key_keep_their_own_bytes);
-    tcase_add_test(tcase, blocks_that_were_overwritten_are_compressed_again);
-    tcase_add_test(tcase, a_known_block_does_not_exceed_a_smaller_room);
-    tcase_add_test(tcase, a_block_that_did_not_shrink_enough_is_not_tried_again);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_file_watches.c - no change of a watched file is missed. */
-#include <check.h>
 #include <stdlib.h>
 
 #include <unistd.h>
 
 #include "host/loop/file_watches.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* libuv's default. */
 #define THREADS 4
@@ -28,7 +28,7 @@ on_change(void *owner)
     file_watches_close(owner);
 }
 
-START_TEST(change_right_after_the_start_is_seen_though_all_threads_are_busy)
+TEST(change_right_after_the_start_is_seen_though_all_threads_are_busy)
 {
     char path[] = "/tmp/mpreg-watch-XXXXXX";
     const char *const paths[] = { NULL, path, path };
@@ -51,20 +51,4 @@ START_TEST(change_right_after_the_start_is_seen_though_all_threads_are_busy)
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert(was_told);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("file_watches");
-    TCase *tcase = tcase_create("file_watches");
-    tcase_add_test(tcase, change_right_after_the_start_is_seen_though_all_threads_are_busy);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,11 +4,11 @@
  */
 #include "host/loop/log_sink.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* 2026-11-22T10:06:01.123Z */
 #define START_WALL_NS (INT64_C(1795341961) * (int64_t)SEC_NS + INT64_C(123) * (int64_t)MS_NS)
@@ -83,7 +83,7 @@ lines_with(const char *text, const char *part)
 
 #define STAMP "2026-11-22T10:06:01.123Z "
 
-START_TEST(facts_become_lines_of_text)
+TEST(facts_become_lines_of_text)
 {
     struct desk desk;
     desk_open(&desk, LOG_LEVEL_DEBUG, LOG_SINK_TEXT);
@@ -97,9 +97,8 @@ START_TEST(facts_become_lines_of_text)
         "warn  w q=\"say \\\"hi\\\"\\\\\" e=\"a=b\"\n" STAMP "debug d n=18446744073709551615\n");
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(facts_become_lines_of_json)
+TEST(facts_become_lines_of_json)
 {
     struct desk desk;
     desk_open(&desk, LOG_LEVEL_INFO, LOG_SINK_JSON);
@@ -110,9 +109,8 @@ START_TEST(facts_become_lines_of_json)
         "\"link\":\"e\\\"u\\n\",\"n\":12,\"bad\":\"\xef\xbf\xbd!\"}\n");
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(more_detailed_levels_are_not_written)
+TEST(more_detailed_levels_are_not_written)
 {
     struct desk desk;
     desk_open(&desk, LOG_LEVEL_WARN, LOG_SINK_TEXT);
@@ -121,7 +119,6 @@ START_TEST(more_detailed_levels_are_not_written)
     ck_assert_str_eq(desk_read(&desk), STAMP "warn  yes n=1\n");
     desk_close(&desk);
 }
-END_TEST
 
 static const struct shown {
     const char *name;
@@ -147,7 +144,7 @@ static const struct shown {
     { "a line separator", "\xe2\x80\xa8", "\"\\xe2\\x80\\xa8\"" },
 };
 
-START_TEST(texts_of_peers_stay_in_their_line)
+TEST_LOOP(texts_of_peers_stay_in_their_line, 0, COUNT_OF(shown))
 {
     struct desk desk;
     char want[256];
@@ -158,9 +155,8 @@ START_TEST(texts_of_peers_stay_in_their_line)
         strcmp(desk_read(&desk), want) == 0, "%s: got %s want %s", shown[_i].name, desk.text, want);
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(long_texts_are_cut_between_characters)
+TEST_LOOP(long_texts_are_cut_between_characters, 0, 2)
 {
     static const enum log_sink_format formats[] = { LOG_SINK_TEXT, LOG_SINK_JSON };
     char text[1024] = "";
@@ -176,9 +172,8 @@ START_TEST(long_texts_are_cut_between_characters)
     ck_assert_ptr_null(strstr(desk.text, "more"));
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(a_text_of_the_largest_size_is_whole)
+TEST(a_text_of_the_largest_size_is_whole)
 {
     char text[LOG_SINK_TEXT_SIZE_MAX + 1] = "";
     struct desk desk;
@@ -189,9 +184,8 @@ START_TEST(a_text_of_the_largest_size_is_whole)
     ck_assert_ptr_null(strstr(desk.text, "..."));
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(many_lines_of_one_name_are_counted_instead)
+TEST(many_lines_of_one_name_are_counted_instead)
 {
     struct desk desk;
     desk_open(&desk, LOG_LEVEL_INFO, LOG_SINK_TEXT);
@@ -216,9 +210,8 @@ START_TEST(many_lines_of_one_name_are_counted_instead)
     ck_assert_uint_eq(lines_with(desk_read(&desk), " again="), LOG_SINK_RATE_MAX);
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(what_is_suppressed_at_the_end_is_told)
+TEST(what_is_suppressed_at_the_end_is_told)
 {
     struct desk desk;
     desk_open(&desk, LOG_LEVEL_INFO, LOG_SINK_JSON);
@@ -231,9 +224,8 @@ START_TEST(what_is_suppressed_at_the_end_is_told)
         1);
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(names_beyond_the_table_are_not_limited)
+TEST(names_beyond_the_table_are_not_limited)
 {
     static char names[LOG_SINK_NAMES_MAX + 1][16];
     struct desk desk;
@@ -248,7 +240,6 @@ START_TEST(names_beyond_the_table_are_not_limited)
     ck_assert_uint_eq(lines_with(desk_read(&desk), " again="), 30);
     desk_close(&desk);
 }
-END_TEST
 
 static const struct {
     int64_t ns;
@@ -261,41 +252,15 @@ static const struct {
     { INT64_MIN, "1677-09-21T00:12:43.145Z" },
 };
 
-START_TEST(times_are_utc_with_milliseconds)
+TEST_LOOP(times_are_utc_with_milliseconds, 0, COUNT_OF(times))
 {
     ck_assert_str_eq(log_sink_time((struct wall){ times[_i].ns }).text, times[_i].want);
 }
-END_TEST
 
-START_TEST(levels_have_names)
+TEST(levels_have_names)
 {
     ck_assert_str_eq(log_sink_level_name(LOG_LEVEL_ERROR), "error");
     ck_assert_str_eq(log_sink_level_name(LOG_LEVEL_WARN), "warn");
     ck_assert_str_eq(log_sink_level_name(LOG_LEVEL_INFO), "info");
     ck_assert_str_eq(log_sink_level_name(LOG_LEVEL_DEBUG), "debug");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("log_sink");
-    TCase *tests = tcase_create("log_sink");
-    tcase_add_test(tests, facts_become_lines_of_text);
-    tcase_add_test(tests, facts_become_lines_of_json);
-    tcase_add_test(tests, more_detailed_levels_are_not_written);
-    tcase_add_loop_test(tests, texts_of_peers_stay_in_their_line, 0, (int)COUNT_OF(shown));
-    tcase_add_loop_test(tests, long_texts_are_cut_between_characters, 0, 2);
-    tcase_add_test(tests, a_text_of_the_largest_size_is_whole);
-    tcase_add_test(tests, many_lines_of_one_name_are_counted_instead);
-    tcase_add_test(tests, what_is_suppressed_at_the_end_is_told);
-    tcase_add_test(tests, names_beyond_the_table_are_not_limited);
-    tcase_add_loop_test(tests, times_are_utc_with_milliseconds, 0, (int)COUNT_OF(times));
-    tcase_add_test(tests, levels_have_names);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,7 +2,6 @@
 /* test_log_writer.c - nobody waits for who reads the log, and what is missing is said where it is missing. */
 #include "host/loop/log_writer.h"
 
-#include <check.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define LONG_NS (60 * SEC_NS)
 
@@ -68,7 +68,7 @@ desk_close(struct desk *desk)
     free(desk->text);
 }
 
-START_TEST(lines_come_whole_and_in_order)
+TEST(lines_come_whole_and_in_order)
 {
     struct desk desk;
     desk_open(&desk, 0);
@@ -86,7 +86,6 @@ START_TEST(lines_come_whole_and_in_order)
     ck_assert_uint_eq(log_writer_dropped(desk.writer), 0);
     desk_close(&desk);
 }
-END_TEST
 
 /* One line that the pipe cannot take. A thread that changed buffers while lines are dropped would leave two gaps. */
 static void
@@ -102,7 +101,7 @@ block_thread(struct desk *desk)
 }
 
 /* Without the thread, the first 64 KiB would already stop the test. */
-START_TEST(nobody_waits_for_the_reader_and_lost_lines_are_counted)
+TEST(nobody_waits_for_the_reader_and_lost_lines_are_counted)
 {
     struct desk desk;
     unsigned count = 1;
@@ -125,9 +124,8 @@ START_TEST(nobody_waits_for_the_reader_and_lost_lines_are_counted)
     ck_assert_uint_eq(log_writer_dropped(desk.writer), dropped);
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(the_end_does_not_wait_for_ever)
+TEST(the_end_does_not_wait_for_ever)
 {
     struct desk desk;
     desk_open(&desk, 2);
@@ -138,9 +136,8 @@ START_TEST(the_end_does_not_wait_for_ever)
     read_lines(&desk, 5000);
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(what_is_left_is_written_at_the_end)
+TEST(what_is_left_is_written_at_the_end)
 {
     struct desk desk;
     desk_open(&desk, 3);
@@ -151,9 +148,8 @@ START_TEST(what_is_left_is_written_at_the_end)
     read_lines(&desk, 100);
     desk_close(&desk);
 }
-END_TEST
 
-START_TEST(lines_without_a_reader_are_lost_and_counted)
+TEST(lines_without_a_reader_are_lost_and_counted)
 {
     struct desk desk;
     (void)signal(SIGPIPE, SIG_IGN);
@@ -165,9 +161,8 @@ START_TEST(lines_without_a_reader_are_lost_and_counted)
     ck_assert_uint_eq(log_writer_dropped(desk.writer), 2);
     (void)close(desk.ends[1]);
 }
-END_TEST
 
-START_TEST(a_descriptor_that_does_not_block_loses_nothing)
+TEST(a_descriptor_that_does_not_block_loses_nothing)
 {
     struct desk desk;
     desk_open(&desk, 5);
@@ -178,25 +173,4 @@ START_TEST(a_descriptor_that_does_not_block_loses_nothing)
     read_lines(&desk, 5000);
     ck_assert_uint_eq(log_writer_dropped(desk.writer), 0);
     desk_close(&desk);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("log_writer");
-    TCase *tests = tcase_create("log_writer");
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, lines_come_whole_and_in_order);
-    tcase_add_test(tests, nobody_waits_for_the_reader_and_lost_lines_are_counted);
-    tcase_add_test(tests, the_end_does_not_wait_for_ever);
-    tcase_add_test(tests, what_is_left_is_written_at_the_end);
-    tcase_add_test(tests, lines_without_a_reader_are_lost_and_counted);
-    tcase_add_test(tests, a_descriptor_that_does_not_block_loses_nothing);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

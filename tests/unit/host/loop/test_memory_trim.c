@@ -2,11 +2,11 @@
 /* test_memory_trim.c - memory is given back when much has gone, and not each time that something has. */
 #include "host/loop/memory_trim.h"
 
-#include <check.h>
 #include <stdint.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MIB ((size_t)1024 * 1024)
 
@@ -35,7 +35,7 @@ static const struct trim_case {
     { "all of a little has gone", MEMORY_TRIM_LITTLE, 0, LATER, true },
 };
 
-START_TEST(it_is_due_when_much_has_gone)
+TEST_LOOP(it_is_due_when_much_has_gone, 0, COUNT_OF(trim_cases))
 {
     const struct trim_case *c = &trim_cases[_i];
     struct memory_trim trim = { .last.ns = NOW };
@@ -45,9 +45,8 @@ START_TEST(it_is_due_when_much_has_gone)
     /* Once. */
     ck_assert_msg(!memory_trim_is_due(&trim, c->then, then), "%s: again", c->name);
 }
-END_TEST
 
-START_TEST(slow_shrinking_is_due_at_each_half)
+TEST(slow_shrinking_is_due_at_each_half)
 {
     struct memory_trim trim = { .last.ns = NOW };
     uint32_t times = 0;
@@ -58,9 +57,8 @@ START_TEST(slow_shrinking_is_due_at_each_half)
     ck_assert_uint_eq(times, 8);
     memory_trim();
 }
-END_TEST
 
-START_TEST(memory_is_kept_while_large_messages_follow_each_other)
+TEST(memory_is_kept_while_large_messages_follow_each_other)
 {
     struct memory_trim trim = { .most = 0 };
     struct instant now = { .ns = NOW };
@@ -70,23 +68,4 @@ START_TEST(memory_is_kept_while_large_messages_follow_each_other)
         ck_assert(memory_trim_is_due(&trim, MIB, now) == (i == 0));
     }
     ck_assert(memory_trim_is_due(&trim, MIB, instant_after(now, MEMORY_TRIM_PAUSE_NS)));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("memory_trim");
-    TCase *tcase = tcase_create("trim");
-
-    tcase_add_loop_test(tcase, it_is_due_when_much_has_gone, 0, (int)COUNT_OF(trim_cases));
-    tcase_add_test(tcase, slow_shrinking_is_due_at_each_half);
-    tcase_add_test(tcase, memory_is_kept_while_large_messages_follow_each_other);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

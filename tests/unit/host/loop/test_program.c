@@ -2,7 +2,6 @@
 /* test_program.c - what speaks against a program, in words that help. */
 #include "host/loop/program.h"
 
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 struct file {
     const char *name;
@@ -86,7 +86,9 @@ remove_files(void)
     (void)rmdir(folder);
 }
 
-START_TEST(faults_are_named)
+TEST_SHARED_FIXTURE(make_files, remove_files)
+
+TEST_LOOP(faults_are_named, 0, COUNT_OF(cases))
 {
     const struct program_case *c = &cases[_i];
     struct program_fault fault;
@@ -97,18 +99,16 @@ START_TEST(faults_are_named)
         ck_assert_msg(strstr(fault.advice.text, c->advice) != NULL, "got '%s'", fault.advice.text);
     }
 }
-END_TEST
 
-START_TEST(a_folder_that_is_not_there_is_named)
+TEST(a_folder_that_is_not_there_is_named)
 {
     static const char *const arguments[] = { "sh", NULL };
     struct program_fault fault;
     ck_assert(!program_check(arguments, "/no/such/folder", &fault));
     ck_assert_str_eq(fault.what.text, "cannot run in '/no/such/folder': No such file or directory");
 }
-END_TEST
 
-START_TEST(a_program_is_found_as_the_system_finds_it)
+TEST(a_program_is_found_as_the_system_finds_it)
 {
     struct program_path path;
     char want[128];
@@ -118,22 +118,4 @@ START_TEST(a_program_is_found_as_the_system_finds_it)
     in_folder(want, "./good.sh");
     ck_assert_str_eq(path.text, want);
     ck_assert(!program_find("./locked.sh", folder, &path));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("program");
-    TCase *tests = tcase_create("program");
-    tcase_add_unchecked_fixture(tests, make_files, remove_files);
-    tcase_add_loop_test(tests, faults_are_named, 0, (int)COUNT_OF(cases));
-    tcase_add_test(tests, a_folder_that_is_not_there_is_named);
-    tcase_add_test(tests, a_program_is_found_as_the_system_finds_it);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_runtime_dial.c - an engine gets an answer to each dial, also when the host's memory is used up. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/loop/runtime_state.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define DIALS 3u
 
@@ -53,7 +53,7 @@ memory_used(void *self)
     return engine_mem.used;
 }
 
-START_TEST(a_dial_without_memory_is_refused_so_that_the_engine_tries_again)
+TEST(a_dial_without_memory_is_refused_so_that_the_engine_tries_again)
 {
     static struct log discarded;
     struct reason reason;
@@ -73,21 +73,4 @@ START_TEST(a_dial_without_memory_is_refused_so_that_the_engine_tries_again)
     runtime_free(runtime);
     arena_destroy(&arena);
     ck_assert_uint_eq(mem.used, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("runtime_dial");
-    TCase *tcase = tcase_create("dial");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_dial_without_memory_is_refused_so_that_the_engine_tries_again);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

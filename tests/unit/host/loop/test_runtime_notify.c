@@ -2,7 +2,6 @@
 /* test_runtime_notify.c - the life of a program as its service manager hears it. */
 #include "host/loop/runtime.h"
 
-#include <check.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "base/arena.h"
 #include "host/loop/runtime_state.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define HEARD_MAX 32u
 
@@ -122,6 +122,8 @@ tear_down(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 /* Until somebody has called runtime_stop(). */
 static void
 run(void (*on_heard)(const char *text))
@@ -152,7 +154,7 @@ reload_and_end(const char *text)
     }
 }
 
-START_TEST(a_life_with_a_reload)
+TEST(a_life_with_a_reload)
 {
     char last[64] = "";
     static const char begin[] = "RELOADING=1\nMONOTONIC_USEC=";
@@ -168,7 +170,6 @@ START_TEST(a_life_with_a_reload)
     ck_assert_str_eq(last, "STOPPING=1\nSTATUS=better\n");
     ck_assert_int_lt(recv(world.manager, last, sizeof(last) - 1, 0), 0);
 }
-END_TEST
 
 static void
 change_line_and_end(const char *text)
@@ -180,13 +181,12 @@ change_line_and_end(const char *text)
     }
 }
 
-START_TEST(another_line_is_told_without_the_state)
+TEST(another_line_is_told_without_the_state)
 {
     run(change_line_and_end);
     ck_assert_uint_eq(world.heard_count, 2);
     ck_assert_str_eq(world.heard[1], "STATUS=better\n");
 }
-END_TEST
 
 static void
 end_after_some(const char *text)
@@ -197,7 +197,7 @@ end_after_some(const char *text)
     }
 }
 
-START_TEST(the_watchdog_hears_the_loop)
+TEST(the_watchdog_hears_the_loop)
 {
     world.notify.watchdog_ns = 2 * MS_NS;
     run(end_after_some);
@@ -206,7 +206,6 @@ START_TEST(the_watchdog_hears_the_loop)
         ck_assert_str_eq(world.heard[i], "WATCHDOG=1\n");
     }
 }
-END_TEST
 
 static void
 end_when_ready(const char *text)
@@ -216,7 +215,7 @@ end_when_ready(const char *text)
     }
 }
 
-START_TEST(what_a_busy_manager_misses_is_told_again)
+TEST(what_a_busy_manager_misses_is_told_again)
 {
     while (notify_send(&world.notify, SPAN("x"))) {
     }
@@ -224,9 +223,8 @@ START_TEST(what_a_busy_manager_misses_is_told_again)
     run(end_when_ready);
     ck_assert_str_eq(world.heard[world.heard_count - 1], "READY=1\nSTATUS=fine\n");
 }
-END_TEST
 
-START_TEST(without_a_manager_nothing_happens)
+TEST(without_a_manager_nothing_happens)
 {
     notify_close(&world.notify);
     const struct runtime_notify_config config = { .notify = &world.notify, .describe = describe };
@@ -234,24 +232,4 @@ START_TEST(without_a_manager_nothing_happens)
     ck_assert_ptr_null(world.runtime->notifier.config.notify);
     runtime_notify_reload(world.runtime, true);
     uv_close((uv_handle_t *)&world.poll, NULL);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("runtime_notify");
-    TCase *tcase = tcase_create("runtime_notify");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_life_with_a_reload);
-    tcase_add_test(tcase, another_line_is_told_without_the_state);
-    tcase_add_test(tcase, the_watchdog_hears_the_loop);
-    tcase_add_test(tcase, what_a_busy_manager_misses_is_told_again);
-    tcase_add_test(tcase, without_a_manager_nothing_happens);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -3,7 +3,6 @@
  * test_runtime_turn.c - what the runtime leaves to an engine that always has something to do: all the time that nobody
  * else wants, and a little of any other.
  */
-#include <check.h>
 #include <stdlib.h>
 
 #include "base/arena.h"
@@ -12,6 +11,7 @@
 #include "host/loop/runtime_state.h"
 #include "tests/support/beggar.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define TICKS 40u
 
@@ -118,15 +118,14 @@ run_to_the_end(void)
     ck_assert_uint_eq(mem.used, 0);
 }
 
-START_TEST(every_turn_is_used_while_nobody_wants_anything)
+TEST(every_turn_is_used_while_nobody_wants_anything)
 {
     open_busy();
     run_to_the_end();
     ck_assert_uint_le(busy.turns, TICKS + 1);
 }
-END_TEST
 
-START_TEST(there_is_a_little_time_while_somebody_always_wants_something)
+TEST(there_is_a_little_time_while_somebody_always_wants_something)
 {
     open_busy();
     beggar_start(&beggar, &busy.runtime->loop);
@@ -134,32 +133,11 @@ START_TEST(there_is_a_little_time_while_somebody_always_wants_something)
     ck_assert_uint_ge(busy.turns, TICKS);
     ck_assert_uint_ge(busy.took_ns, (TICKS - 1) * YIELD_LATEST_NS);
 }
-END_TEST
 
 /* A transport raises such an event when it sends, after the runtime has set its timer. */
-START_TEST(a_deadline_that_a_prepare_handle_causes_is_kept)
+TEST(a_deadline_that_a_prepare_handle_causes_is_kept)
 {
     open_busy();
     busy.is_idle = true;
     run_to_the_end();
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("runtime_turn");
-    TCase *tcase = tcase_create("turn");
-
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, every_turn_is_used_while_nobody_wants_anything);
-    tcase_add_test(tcase, there_is_a_little_time_while_somebody_always_wants_something);
-    tcase_add_test(tcase, a_deadline_that_a_prepare_handle_causes_is_kept);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

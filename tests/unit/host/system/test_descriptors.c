@@ -2,7 +2,6 @@
 /* test_descriptors.c - descriptors that are missing at the start, and the last ones below the limit. */
 #include "host/system/descriptors.h"
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +14,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* Everything here changes what belongs to the whole process: a child does it, and exits with 0 if all was right. */
 static void
@@ -64,12 +64,11 @@ open_ones_stay(void)
     return is_null_device(0) && write(1, "x", 1) == 1 && read(ends[0], &byte, 1) == 1;
 }
 
-START_TEST(standard_descriptors_are_always_there)
+TEST(standard_descriptors_are_always_there)
 {
     run_in_child(closed_ones_are_replaced);
     run_in_child(open_ones_stay);
 }
-END_TEST
 
 static bool
 limit_is_raised_for_us_alone(void)
@@ -93,11 +92,10 @@ limit_is_raised_for_us_alone(void)
     return getrlimit(RLIMIT_NOFILE, &raised) == 0 && raised.rlim_cur == 64;
 }
 
-START_TEST(the_limit_is_raised_and_given_back)
+TEST(the_limit_is_raised_and_given_back)
 {
     run_in_child(limit_is_raised_for_us_alone);
 }
-END_TEST
 
 static bool
 last_numbers_are_kept(void)
@@ -108,11 +106,10 @@ last_numbers_are_kept(void)
            descriptors_are_short(84, 16);
 }
 
-START_TEST(the_last_numbers_are_not_for_everybody)
+TEST(the_last_numbers_are_not_for_everybody)
 {
     run_in_child(last_numbers_are_kept);
 }
-END_TEST
 
 /* With every descriptor in use, who knocks is taken and closed: it sees the end at once. */
 static bool
@@ -140,25 +137,7 @@ one_is_refused_at_the_limit(void)
            !descriptors_refuse_one(listening);
 }
 
-START_TEST(at_the_limit_one_can_still_be_refused)
+TEST(at_the_limit_one_can_still_be_refused)
 {
     run_in_child(one_is_refused_at_the_limit);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("descriptors");
-    TCase *tests = tcase_create("descriptors");
-    tcase_add_test(tests, standard_descriptors_are_always_there);
-    tcase_add_test(tests, the_limit_is_raised_and_given_back);
-    tcase_add_test(tests, the_last_numbers_are_not_for_everybody);
-    tcase_add_test(tests, at_the_limit_one_can_still_be_refused);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_handover.c - connections pass through a child to the next process, once. */
-#include <check.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include "base/instant.h"
 #include "host/system/handover.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 /* Longer than a test may take. */
 #define FOR_EVER_NS (3600 * SEC_NS)
@@ -71,7 +71,7 @@ expect_child(int code)
     ck_assert_uint_eq(mem.used, 0);
 }
 
-START_TEST(the_next_process_gets_the_connection_and_its_bytes)
+TEST(the_next_process_gets_the_connection_and_its_bytes)
 {
     char byte = 0;
     begin(FOR_EVER_NS);
@@ -88,35 +88,31 @@ START_TEST(the_next_process_gets_the_connection_and_its_bytes)
     handover_remove(&next, connection);
     expect_child(0);
 }
-END_TEST
 
-START_TEST(the_child_stops_waiting_when_the_time_is_over)
+TEST(the_child_stops_waiting_when_the_time_is_over)
 {
     begin(MS_NS);
     fork_child(false);
     expect_child(1);
 }
-END_TEST
 
-START_TEST(the_child_stops_waiting_on_term)
+TEST(the_child_stops_waiting_on_term)
 {
     begin(FOR_EVER_NS);
     fork_child(true);
     expect_child(1);
 }
-END_TEST
 
-START_TEST(a_connection_that_its_peer_closes_is_dropped)
+TEST(a_connection_that_its_peer_closes_is_dropped)
 {
     begin(FOR_EVER_NS);
     fork_child(false);
     ck_assert_int_eq(close(far_end), 0);
     expect_child(0);
 }
-END_TEST
 
 /* As a thread that still runs holds the lock of state_dir, at a low or a high descriptor. */
-START_TEST(the_child_keeps_no_lock_of_its_parent)
+TEST_LOOP(the_child_keeps_no_lock_of_its_parent, 0, 2)
 {
     char folder[] = "/tmp/test_handover.XXXXXX";
     ck_assert_ptr_nonnull(mkdtemp(folder));
@@ -134,9 +130,8 @@ START_TEST(the_child_keeps_no_lock_of_its_parent)
     expect_child(0);
     ck_assert_int_eq(locked, 0);
 }
-END_TEST
 
-START_TEST(a_name_has_one_listener_and_no_child_starts_without_it)
+TEST(a_name_has_one_listener_and_no_child_starts_without_it)
 {
     struct handover other;
     begin(FOR_EVER_NS);
@@ -149,10 +144,9 @@ START_TEST(a_name_has_one_listener_and_no_child_starts_without_it)
     handover_destroy(&old);
     handover_destroy(&next);
 }
-END_TEST
 
 /* Only root can be a second user. */
-START_TEST(another_user_gets_nothing)
+TEST_IF(another_user_gets_nothing, geteuid() == 0)
 {
     begin(FOR_EVER_NS);
     fork_child(false);
@@ -170,28 +164,4 @@ START_TEST(another_user_gets_nothing)
     ck_assert_ptr_nonnull(handover_first(&next));
     handover_destroy(&next);
     expect_child(0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("handover");
-    TCase *tcase = tcase_create("handover");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, the_next_process_gets_the_connection_and_its_bytes);
-    tcase_add_test(tcase, the_child_stops_waiting_when_the_time_is_over);
-    tcase_add_test(tcase, the_child_stops_waiting_on_term);
-    tcase_add_test(tcase, a_connection_that_its_peer_closes_is_dropped);
-    tcase_add_loop_test(tcase, the_child_keeps_no_lock_of_its_parent, 0, 2);
-    tcase_add_test(tcase, a_name_has_one_listener_and_no_child_starts_without_it);
-    if (geteuid() == 0) {
-        tcase_add_test(tcase, another_user_gets_nothing);
-    }
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -5,7 +5,6 @@
  */
 #include "host/system/names.h"
 
-#include <check.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 
 #include "base/instant.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define DEADLINE_MS 30000u
 #define STUCK_COUNT (NAMES_THREADS_MAX + 20u)
@@ -164,7 +164,7 @@ close_all(void)
     set_gate(true);
 }
 
-START_TEST(a_number_needs_no_lookup)
+TEST(a_number_needs_no_lookup)
 {
     count_from_now("");
     struct addrinfo *number = names_read_number("127.0.0.1");
@@ -173,9 +173,8 @@ START_TEST(a_number_needs_no_lookup)
     ck_assert_ptr_null(names_read_number("stick.example"));
     ck_assert_uint_eq(count_asked(), 0);
 }
-END_TEST
 
-START_TEST(a_name_without_an_answer_delays_no_other)
+TEST(a_name_without_an_answer_delays_no_other)
 {
     static struct asker stuck[20];
     struct asker quick;
@@ -198,9 +197,8 @@ START_TEST(a_name_without_an_answer_delays_no_other)
     }
     close_all();
 }
-END_TEST
 
-START_TEST(who_asks_again_gets_the_answer_under_way)
+TEST(who_asks_again_gets_the_answer_under_way)
 {
     struct asker first;
     struct asker second;
@@ -222,9 +220,8 @@ START_TEST(who_asks_again_gets_the_answer_under_way)
     ck_assert_uint_eq(count_asked(), 2);
     close_all();
 }
-END_TEST
 
-START_TEST(names_beyond_the_threads_wait_for_their_turn)
+TEST(names_beyond_the_threads_wait_for_their_turn)
 {
     static struct asker stuck[STUCK_COUNT];
     open_all();
@@ -244,23 +241,4 @@ START_TEST(names_beyond_the_threads_wait_for_their_turn)
     ck_assert_uint_eq(stuck[STUCK_COUNT - 1].answers, 0);
     ck_assert_uint_eq(count_asked(), STUCK_COUNT - 1);
     close_all();
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("names");
-    TCase *tests = tcase_create("names");
-    tcase_set_timeout(tests, 60);
-    tcase_add_test(tests, a_number_needs_no_lookup);
-    tcase_add_test(tests, a_name_without_an_answer_delays_no_other);
-    tcase_add_test(tests, who_asks_again_gets_the_answer_under_way);
-    tcase_add_test(tests, names_beyond_the_threads_wait_for_their_turn);
-    suite_add_tcase(suite, tests);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? 0 : 1;
 }

@@ -2,7 +2,6 @@
 /* test_notify.c - a service manager that listens, one that does not, and one that has too much to read. */
 #include "host/system/notify.h"
 
-#include <check.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define MANAGER_NAME "mpreg-test-notify-%d"
 
@@ -55,6 +55,8 @@ tear_down(void)
     memcpy(folder + sizeof(folder) - 7, "XXXXXX", 6);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 expect_heard(const char *text)
 {
@@ -63,7 +65,7 @@ expect_heard(const char *text)
     ck_assert_str_eq(heard, text);
 }
 
-START_TEST(a_socket_with_a_file_hears_it)
+TEST(a_socket_with_a_file_hears_it)
 {
     listen_at(NULL);
     setenv("NOTIFY_SOCKET", path, 1);
@@ -71,9 +73,8 @@ START_TEST(a_socket_with_a_file_hears_it)
     ck_assert(notify_send(&notify, SPAN("READY=1\n")));
     expect_heard("READY=1\n");
 }
-END_TEST
 
-START_TEST(a_socket_without_a_file_hears_it)
+TEST(a_socket_without_a_file_hears_it)
 {
     char name[64];
     char address[65];
@@ -85,9 +86,8 @@ START_TEST(a_socket_without_a_file_hears_it)
     ck_assert(notify_send(&notify, SPAN("READY=1\n")));
     expect_heard("READY=1\n");
 }
-END_TEST
 
-START_TEST(nobody_has_to_listen)
+TEST(nobody_has_to_listen)
 {
     const char *const addresses[] = { NULL, "", "/", "notify", "vsock:2:1234" };
     for (size_t i = 0; i < COUNT_OF(addresses); i++) {
@@ -101,9 +101,8 @@ START_TEST(nobody_has_to_listen)
         ck_assert(!notify_send(&notify, SPAN("READY=1\n")));
     }
 }
-END_TEST
 
-START_TEST(an_address_that_is_too_long_is_none)
+TEST(an_address_that_is_too_long_is_none)
 {
     char address[sizeof(notify.address.sun_path) + 1];
     memset(address, '/', sizeof(address) - 1);
@@ -112,9 +111,8 @@ START_TEST(an_address_that_is_too_long_is_none)
     notify_open(&notify);
     ck_assert_int_eq(notify.socket, -1);
 }
-END_TEST
 
-START_TEST(who_has_gone_does_no_harm)
+TEST(who_has_gone_does_no_harm)
 {
     listen_at(NULL);
     setenv("NOTIFY_SOCKET", path, 1);
@@ -123,9 +121,8 @@ START_TEST(who_has_gone_does_no_harm)
     manager = -1;
     ck_assert(!notify_send(&notify, SPAN("READY=1\n")));
 }
-END_TEST
 
-START_TEST(who_does_not_read_is_not_waited_for)
+TEST(who_does_not_read_is_not_waited_for)
 {
     unsigned heard = 0;
     listen_at(NULL);
@@ -138,9 +135,8 @@ START_TEST(who_does_not_read_is_not_waited_for)
     expect_heard("WATCHDOG=1\n");
     ck_assert(notify_send(&notify, SPAN("READY=1\n")));
 }
-END_TEST
 
-START_TEST(programs_that_we_start_are_told_nothing)
+TEST(programs_that_we_start_are_told_nothing)
 {
     setenv("NOTIFY_SOCKET", path, 1);
     setenv("WATCHDOG_USEC", "1000000", 1);
@@ -150,7 +146,6 @@ START_TEST(programs_that_we_start_are_told_nothing)
     ck_assert_ptr_null(getenv("WATCHDOG_USEC"));
     ck_assert_ptr_null(getenv("WATCHDOG_PID"));
 }
-END_TEST
 
 /* NULL: the variable is not there. "me": our process. */
 static const struct {
@@ -170,7 +165,7 @@ static const struct {
     { NULL, "me", 0 },
 };
 
-START_TEST(the_watchdog_is_that_of_this_process)
+TEST_LOOP(the_watchdog_is_that_of_this_process, 0, COUNT_OF(watchdogs))
 {
     char own[16];
     const char *pid = watchdogs[_i].pid;
@@ -184,27 +179,4 @@ START_TEST(the_watchdog_is_that_of_this_process)
     }
     notify_open(&notify);
     ck_assert_uint_eq(notify.watchdog_ns, watchdogs[_i].watchdog_ns);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("notify");
-    TCase *tcase = tcase_create("notify");
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, a_socket_with_a_file_hears_it);
-    tcase_add_test(tcase, a_socket_without_a_file_hears_it);
-    tcase_add_test(tcase, nobody_has_to_listen);
-    tcase_add_test(tcase, an_address_that_is_too_long_is_none);
-    tcase_add_test(tcase, who_has_gone_does_no_harm);
-    tcase_add_test(tcase, who_does_not_read_is_not_waited_for);
-    tcase_add_test(tcase, programs_that_we_start_are_told_nothing);
-    tcase_add_loop_test(tcase, the_watchdog_is_that_of_this_process, 0, (int)COUNT_OF(watchdogs));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

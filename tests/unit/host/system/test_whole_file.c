@@ -2,7 +2,6 @@
 /* test_whole_file.c - a file is written whole, and another one is replaced only on request. */
 #include "host/system/whole_file.h"
 
-#include <check.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static char folder[32];
 static char path[64];
@@ -31,6 +31,8 @@ tear_down(void)
     ck_assert_int_eq(rmdir(folder), 0); /* nothing was left beside it */
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static void
 expect_content(const char *want, mode_t mode)
 {
@@ -46,14 +48,13 @@ expect_content(const char *want, mode_t mode)
     ck_assert_uint_eq(status.st_mode & 07777, mode);
 }
 
-START_TEST(a_new_file_has_its_text_and_mode)
+TEST(a_new_file_has_its_text_and_mode)
 {
     ck_assert(whole_file_write(path, SPAN("one"), 0640, false));
     expect_content("one", 0640);
 }
-END_TEST
 
-START_TEST(an_existing_file_is_replaced_on_request_only)
+TEST(an_existing_file_is_replaced_on_request_only)
 {
     ck_assert(whole_file_write(path, SPAN("one"), 0600, false));
     ck_assert(!whole_file_write(path, SPAN("two"), 0600, false));
@@ -62,16 +63,14 @@ START_TEST(an_existing_file_is_replaced_on_request_only)
     ck_assert(whole_file_write(path, SPAN("two"), 0644, true));
     expect_content("two", 0644);
 }
-END_TEST
 
-START_TEST(a_missing_folder_is_named_by_errno)
+TEST(a_missing_folder_is_named_by_errno)
 {
     ck_assert(!whole_file_write("/tmp/mpreg-no-such-folder/file", SPAN("one"), 0600, true));
     ck_assert_int_eq(errno, ENOENT);
 }
-END_TEST
 
-START_TEST(a_file_may_fill_the_buffer_but_not_exceed_it)
+TEST(a_file_may_fill_the_buffer_but_not_exceed_it)
 {
     static const uint8_t bytes[40000] = { [39999] = 7 };
     struct mem mem;
@@ -90,23 +89,4 @@ START_TEST(a_file_may_fill_the_buffer_but_not_exceed_it)
     ck_assert(!whole_file_read(folder, &text));
     ck_assert_int_eq(errno, EISDIR);
     buf_destroy(&text);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("whole_file");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, a_new_file_has_its_text_and_mode);
-    tcase_add_test(all, an_existing_file_is_replaced_on_request_only);
-    tcase_add_test(all, a_missing_folder_is_named_by_errno);
-    tcase_add_test(all, a_file_may_fill_the_buffer_but_not_exceed_it);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

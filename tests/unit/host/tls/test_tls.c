@@ -3,7 +3,6 @@
  * test_tls.c - contexts from good and bad files, and what two sessions make of each other. The
  * network's part is in test_link_refusal.c.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +19,7 @@
 #include "host/tls/tls_stream.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/pki.h"
+#include "tests/support/test.h"
 
 #define NOBODY 65534
 
@@ -38,6 +38,8 @@ tear_down(void)
 {
     pki_close(&pki);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 /* Settings that are good; tests spoil one thing of them. */
 struct draft {
@@ -86,7 +88,7 @@ end_of(enum tls_item_kind kind, const struct tls_context *context)
     return ends[kind];
 }
 
-START_TEST(good_files_give_context_with_expiry)
+TEST(good_files_give_context_with_expiry)
 {
     struct draft draft;
     struct reason reason;
@@ -102,9 +104,8 @@ START_TEST(good_files_give_context_with_expiry)
     tls_context_unref(tls_context_ref(context));
     tls_context_unref(context);
 }
-END_TEST
 
-START_TEST(missing_files_are_named)
+TEST(missing_files_are_named)
 {
     struct draft draft;
     draft_init(&draft);
@@ -120,9 +121,8 @@ START_TEST(missing_files_are_named)
     draft.settings.crl_file = "/nowhere/crl.pem";
     expect_refused(&draft, "revocation list /nowhere/crl.pem cannot be read", "No such file");
 }
-END_TEST
 
-START_TEST(unreadable_file_is_named)
+TEST(unreadable_file_is_named)
 {
     struct draft draft;
     draft_init(&draft);
@@ -136,9 +136,8 @@ START_TEST(unreadable_file_is_named)
     draft.settings.key_file = pki.folder;
     expect_refused(&draft, pki.folder, "Is a directory");
 }
-END_TEST
 
-START_TEST(what_is_not_pem_is_refused)
+TEST(what_is_not_pem_is_refused)
 {
     struct draft draft;
     draft_init(&draft);
@@ -161,18 +160,16 @@ START_TEST(what_is_not_pem_is_refused)
     draft.settings.crl_file = draft.ca.text;
     expect_refused(&draft, draft.ca.text, "BEGIN X509 CRL");
 }
-END_TEST
 
-START_TEST(huge_file_is_refused)
+TEST(huge_file_is_refused)
 {
     struct draft draft;
     draft_init(&draft);
     draft.settings.cert_file = "/dev/zero";
     expect_refused(&draft, "/dev/zero", "is larger than");
 }
-END_TEST
 
-START_TEST(key_of_another_certificate_is_refused)
+TEST(key_of_another_certificate_is_refused)
 {
     struct draft draft;
     draft_init(&draft);
@@ -182,7 +179,6 @@ START_TEST(key_of_another_certificate_is_refused)
     expect_refused(&draft, key.text, "does not belong to certificate");
     expect_refused(&draft, key.text, draft.cert.text);
 }
-END_TEST
 
 static void
 encrypt_key(const char *from, const char *to)
@@ -201,7 +197,7 @@ encrypt_key(const char *from, const char *to)
     EVP_PKEY_free(key);
 }
 
-START_TEST(encrypted_key_is_refused_without_asking)
+TEST(encrypted_key_is_refused_without_asking)
 {
     struct draft draft;
     draft_init(&draft);
@@ -210,9 +206,8 @@ START_TEST(encrypted_key_is_refused_without_asking)
     draft.settings.key_file = key.text;
     expect_refused(&draft, key.text, "is encrypted");
 }
-END_TEST
 
-START_TEST(dates_of_own_certificate_are_judged)
+TEST(dates_of_own_certificate_are_judged)
 {
     struct draft draft;
     struct reason reason = { "" };
@@ -227,9 +222,8 @@ START_TEST(dates_of_own_certificate_are_judged)
     ck_assert_int_le(tls_context_next_start(early).ns, pki_now().ns);
     tls_context_unref(early);
 }
-END_TEST
 
-START_TEST(authority_must_be_one_and_alive)
+TEST(authority_must_be_one_and_alive)
 {
     struct draft draft;
     draft_init(&draft);
@@ -246,9 +240,8 @@ START_TEST(authority_must_be_one_and_alive)
     ck_assert_ptr_null(tls_context_create(&draft.settings, later, &reason));
     ck_assert_ptr_nonnull(strstr(reason.text, "every certificate in it has expired"));
 }
-END_TEST
 
-START_TEST(revocation_list_must_be_alive)
+TEST(revocation_list_must_be_alive)
 {
     struct draft draft;
     struct reason reason;
@@ -264,7 +257,6 @@ START_TEST(revocation_list_must_be_alive)
     ck_assert_int_eq(end_of(TLS_ITEM_REVOCATIONS, context).ns, end.ns);
     tls_context_unref(context);
 }
-END_TEST
 
 static void
 have_only_an_address(X509 *certificate)
@@ -272,7 +264,7 @@ have_only_an_address(X509 *certificate)
     pki_set_extension(certificate, NID_subject_alt_name, "IP:127.0.0.1");
 }
 
-START_TEST(own_certificate_must_name_own_federation)
+TEST(own_certificate_must_name_own_federation)
 {
     struct draft draft;
     draft_init(&draft);
@@ -285,9 +277,8 @@ START_TEST(own_certificate_must_name_own_federation)
     draft.settings.key_file = key.text;
     expect_refused(&draft, cert.text, "names no federation: URI (none) does not match");
 }
-END_TEST
 
-START_TEST(own_certificate_of_another_bridge_is_refused)
+TEST(own_certificate_of_another_bridge_is_refused)
 {
     struct draft draft;
     struct reason reason;
@@ -300,7 +291,6 @@ START_TEST(own_certificate_of_another_bridge_is_refused)
     ck_assert_ptr_nonnull(context);
     tls_context_unref(context);
 }
-END_TEST
 
 static void
 be_client_only(X509 *certificate)
@@ -352,7 +342,7 @@ static const struct odd_case {
     { "257 URIs", have_many_names, "more than 256 URIs" },
 };
 
-START_TEST(odd_certificates_are_refused)
+TEST_LOOP(odd_certificates_are_refused, 0, COUNT_OF(odd_cases))
 {
     const struct odd_case *c = &odd_cases[_i];
     struct draft draft;
@@ -363,16 +353,14 @@ START_TEST(odd_certificates_are_refused)
     draft.settings.federation = "us";
     expect_refused(&draft, draft.cert.text, c->reason);
 }
-END_TEST
 
-START_TEST(identity_pattern_is_judged)
+TEST(identity_pattern_is_judged)
 {
     struct draft draft;
     draft_init(&draft);
     draft.settings.identity = "spiffe://*/*";
     expect_refused(&draft, "identity pattern spiffe://*/*", "{federation} exactly once");
 }
-END_TEST
 
 /* --- certificates as people save them --- */
 
@@ -421,7 +409,7 @@ static const struct pem_case {
     { "commented out", "# ", "\n", "\n", 1 },
 };
 
-START_TEST(pem_files_are_read_whole_or_refused)
+TEST_LOOP(pem_files_are_read_whole_or_refused, 0, COUNT_OF(pem_cases))
 {
     const struct pem_case *c = &pem_cases[_i];
     char first[PEM_SIZE];
@@ -440,10 +428,9 @@ START_TEST(pem_files_are_read_whole_or_refused)
     ck_assert(list != NULL || strstr(reason.text, path.text) != NULL);
     tls_files_free_certificates(list);
 }
-END_TEST
 
 /* As a shell of Windows writes what is redirected to a file. */
-START_TEST(pem_files_may_be_in_utf16)
+TEST(pem_files_may_be_in_utf16)
 {
     struct pki_path from = pki_file(&pki, "ca", "cert");
     struct pki_path path = pki_file(&pki, "wide", "cert");
@@ -463,7 +450,6 @@ START_TEST(pem_files_may_be_in_utf16)
     ck_assert_int_eq(sk_X509_num(list), 1);
     tls_files_free_certificates(list);
 }
-END_TEST
 
 /* --- two sessions, joined by OpenSSL's memory pipe --- */
 
@@ -513,7 +499,7 @@ pair_shake_hands(struct pair *pair)
     return -1;
 }
 
-START_TEST(sessions_identify_each_other)
+TEST(sessions_identify_each_other)
 {
     struct pair pair;
     struct tls_identity identity;
@@ -538,7 +524,6 @@ START_TEST(sessions_identify_each_other)
         end_of(TLS_ITEM_CERTIFICATE, pair.contexts[1]).ns);
     pair_destroy(&pair);
 }
-END_TEST
 
 static const struct verdict_case {
     const char *name;
@@ -582,7 +567,7 @@ join_files(const char *to, const char *const *names, size_t name_count)
     pki_write(&pki, to, "cert", content);
 }
 
-START_TEST(untrusted_peers_are_refused)
+TEST_LOOP(untrusted_peers_are_refused, 0, COUNT_OF(verdict_cases))
 {
     const struct verdict_case *c = &verdict_cases[_i];
     static const char *const both[] = { "ca", "rogue-ca" };
@@ -617,7 +602,6 @@ START_TEST(untrusted_peers_are_refused)
         reason.text, want.text);
     pair_destroy(&pair);
 }
-END_TEST
 
 static size_t updates_sent;
 static size_t updates_received;
@@ -640,7 +624,7 @@ expect_byte(SSL *from, SSL *to, uint8_t byte)
     ck_assert_uint_eq(came, byte);
 }
 
-START_TEST(peer_that_counts_nothing_renews_its_keys_too)
+TEST(peer_that_counts_nothing_renews_its_keys_too)
 {
     struct pair pair;
     size_t renewals = 0;
@@ -662,7 +646,6 @@ START_TEST(peer_that_counts_nothing_renews_its_keys_too)
     ck_assert_uint_eq(updates_received, 9);
     pair_destroy(&pair);
 }
-END_TEST
 
 static void
 be_authority(X509 *certificate)
@@ -683,7 +666,7 @@ static const struct lone_case {
     { "it has revoked the dialer", "strict", 1 },
 };
 
-START_TEST(intermediate_authority_is_trusted_without_its_root)
+TEST_LOOP(intermediate_authority_is_trusted_without_its_root, 0, COUNT_OF(lone_cases))
 {
     const struct lone_case *c = &lone_cases[_i];
     struct pair pair;
@@ -700,52 +683,12 @@ START_TEST(intermediate_authority_is_trusted_without_its_root)
     ck_assert_msg(side == c->refuses, "%s: side %d refused, want %d", c->name, side, c->refuses);
     pair_destroy(&pair);
 }
-END_TEST
 
-START_TEST(session_works_after_the_context_was_given_back)
+TEST(session_works_after_the_context_was_given_back)
 {
     struct tls_context *context = pki_context(&pki, "us-1", "ca", NULL, pki_now());
     SSL *session = tls_session_create(context, TLS_ROLE_DIAL);
     tls_context_unref(context);
     ck_assert_int_eq(SSL_get_min_proto_version(session), TLS1_3_VERSION);
     SSL_free(session);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("tls");
-    TCase *tcase = tcase_create("context");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, good_files_give_context_with_expiry);
-    tcase_add_test(tcase, missing_files_are_named);
-    tcase_add_test(tcase, unreadable_file_is_named);
-    tcase_add_test(tcase, what_is_not_pem_is_refused);
-    tcase_add_test(tcase, huge_file_is_refused);
-    tcase_add_test(tcase, key_of_another_certificate_is_refused);
-    tcase_add_test(tcase, encrypted_key_is_refused_without_asking);
-    tcase_add_test(tcase, dates_of_own_certificate_are_judged);
-    tcase_add_test(tcase, authority_must_be_one_and_alive);
-    tcase_add_test(tcase, revocation_list_must_be_alive);
-    tcase_add_test(tcase, own_certificate_must_name_own_federation);
-    tcase_add_test(tcase, own_certificate_of_another_bridge_is_refused);
-    tcase_add_loop_test(tcase, odd_certificates_are_refused, 0, COUNT_OF(odd_cases));
-    tcase_add_test(tcase, identity_pattern_is_judged);
-    tcase_add_test(tcase, peer_that_counts_nothing_renews_its_keys_too);
-    tcase_add_test(tcase, pem_files_may_be_in_utf16);
-    tcase_add_loop_test(tcase, pem_files_are_read_whole_or_refused, 0, COUNT_OF(pem_cases));
-    tcase_add_loop_test(
-        tcase, intermediate_authority_is_trusted_without_its_root, 0, COUNT_OF(lone_cases));
-    tcase_add_test(tcase, sessions_identify_each_other);
-    tcase_add_loop_test(tcase, untrusted_peers_are_refused, 0, COUNT_OF(verdict_cases));
-    tcase_add_test(tcase, session_works_after_the_context_was_given_back);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,12 +2,12 @@
 /*
  * test_tls_identity.c - who a certificate speaks for: patterns, single URIs, several of them.
  */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "host/tls/tls_identity.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const char *
 tls_identity_result_name(enum tls_identity_result result)
@@ -49,7 +49,7 @@ static const struct pattern_case {
     { "misspelt", "x/{Federation}/y", "exactly once" },
 };
 
-START_TEST(pattern_faults_are_named)
+TEST_LOOP(pattern_faults_are_named, 0, COUNT_OF(pattern_cases))
 {
     const struct pattern_case *c = &pattern_cases[_i];
     const char *fault = tls_identity_pattern_fault(span_from_text(c->pattern));
@@ -58,7 +58,6 @@ START_TEST(pattern_faults_are_named)
     ck_assert_msg(as_wanted, "%s: got %s, want %s", c->name, fault == NULL ? "(none)" : fault,
         c->fault == NULL ? "(none)" : c->fault);
 }
-END_TEST
 
 #define URI_EU "spiffe://example/federation/eu/bridge/eu-1"
 
@@ -101,7 +100,7 @@ static const struct uri_case {
     { "not ASCII", DEFAULT, "spiffe://a/federation/\xc3\xa9/bridge/b", NULL, NULL },
 };
 
-START_TEST(uri_names_federation_or_nothing)
+TEST_LOOP(uri_names_federation_or_nothing, 0, COUNT_OF(uri_cases))
 {
     const struct uri_case *c = &uri_cases[_i];
     struct tls_identity identity = { .federation = "untouched", .bridge = "untouched" };
@@ -115,17 +114,15 @@ START_TEST(uri_names_federation_or_nothing)
     ck_assert_msg(strcmp(identity.bridge, bridge) == 0, "%s: got bridge %s, want %s", c->name,
         identity.bridge, bridge);
 }
-END_TEST
 
-START_TEST(nul_in_uri_never_matches)
+TEST(nul_in_uri_never_matches)
 {
     struct span uri = SPAN("spiffe://a/federation/eu\0x/bridge/b");
     struct tls_identity identity;
     ck_assert(!tls_identity_federation(SPAN(DEFAULT), uri, &identity));
 }
-END_TEST
 
-START_TEST(names_have_a_longest_size)
+TEST(names_have_a_longest_size)
 {
     for (size_t size = TLS_IDENTITY_NAME_MAX; size <= TLS_IDENTITY_NAME_MAX + 1; size++) {
         char uri[2 + TLS_IDENTITY_NAME_MAX + 8];
@@ -144,7 +141,6 @@ START_TEST(names_have_a_longest_size)
             matched == (size == TLS_IDENTITY_NAME_MAX), "%zu bytes: got %d", size, matched);
     }
 }
-END_TEST
 
 static const struct match_case {
     const char *name;
@@ -164,14 +160,13 @@ static const struct match_case {
         false },
 };
 
-START_TEST(federation_matches_exactly)
+TEST_LOOP(federation_matches_exactly, 0, COUNT_OF(match_cases))
 {
     const struct match_case *c = &match_cases[_i];
     bool got =
         tls_identity_matches(SPAN(DEFAULT), span_from_text(c->federation), span_from_text(c->uri));
     ck_assert_msg(got == c->matches, "%s: got %d, want %d", c->name, got, c->matches);
 }
-END_TEST
 
 #define URI_US "spiffe://example/federation/us/bridge/us-1"
 
@@ -201,7 +196,7 @@ static const struct choose_case {
     { "two others, the first is told", "ap", { URI_US, URI_EU }, TLS_IDENTITY_OTHER, "us" },
 };
 
-START_TEST(certificate_with_several_uris)
+TEST_LOOP(certificate_with_several_uris, 0, COUNT_OF(choose_cases))
 {
     const struct choose_case *c = &choose_cases[_i];
     struct span uris[3];
@@ -218,26 +213,4 @@ START_TEST(certificate_with_several_uris)
         tls_identity_result_name(result), tls_identity_result_name(c->result));
     ck_assert_msg(strcmp(identity.federation, federation) == 0, "%s: got %s, want %s", c->name,
         identity.federation, federation);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("tls_identity");
-    TCase *tcase = tcase_create("identity");
-
-    tcase_add_loop_test(tcase, pattern_faults_are_named, 0, COUNT_OF(pattern_cases));
-    tcase_add_loop_test(tcase, uri_names_federation_or_nothing, 0, COUNT_OF(uri_cases));
-    tcase_add_test(tcase, nul_in_uri_never_matches);
-    tcase_add_test(tcase, names_have_a_longest_size);
-    tcase_add_loop_test(tcase, federation_matches_exactly, 0, COUNT_OF(match_cases));
-    tcase_add_loop_test(tcase, certificate_with_several_uris, 0, COUNT_OF(choose_cases));
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

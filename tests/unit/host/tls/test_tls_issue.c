@@ -2,7 +2,6 @@
 /*
  * test_tls_issue.c - what the small authority makes, and what it refuses to make.
  */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +15,7 @@
 #include "host/tls/tls_issue.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/pki.h"
+#include "tests/support/test.h"
 
 #define URI "spiffe://test/federation/eu/bridge/eu-1"
 
@@ -33,6 +33,8 @@ tear_down(void)
 {
     pki_close(&pki);
 }
+
+TEST_FIXTURE(set_up, tear_down)
 
 static X509 *
 read_certificate(const char *name)
@@ -53,7 +55,7 @@ mode_of(const char *path)
     return (unsigned)status.st_mode & 0777u;
 }
 
-START_TEST(authority_may_sign_and_revoke_only)
+TEST(authority_may_sign_and_revoke_only)
 {
     X509 *ca = read_certificate("ca");
     EVP_PKEY *key = X509_get0_pubkey(ca);
@@ -64,9 +66,8 @@ START_TEST(authority_may_sign_and_revoke_only)
     ck_assert_int_eq(X509_get_version(ca), X509_VERSION_3);
     X509_free(ca);
 }
-END_TEST
 
-START_TEST(key_is_for_its_owner_only)
+TEST(key_is_for_its_owner_only)
 {
     mode_t before = umask(0);
     pki_issue(&pki, "ca", "eu-1", URI);
@@ -74,9 +75,8 @@ START_TEST(key_is_for_its_owner_only)
     ck_assert_uint_eq(mode_of(pki_file(&pki, "eu-1", "key").text), 0600);
     ck_assert_uint_eq(mode_of(pki_file(&pki, "eu-1", "cert").text), 0644);
 }
-END_TEST
 
-START_TEST(certificate_is_signed_and_for_both_ends)
+TEST(certificate_is_signed_and_for_both_ends)
 {
     pki_issue(&pki, "ca", "eu-1", URI);
     X509 *ca = read_certificate("ca");
@@ -91,9 +91,8 @@ START_TEST(certificate_is_signed_and_for_both_ends)
     X509_free(leaf);
     X509_free(ca);
 }
-END_TEST
 
-START_TEST(serials_differ)
+TEST(serials_differ)
 {
     pki_issue(&pki, "ca", "a", URI);
     pki_issue(&pki, "ca", "b", URI);
@@ -103,7 +102,6 @@ START_TEST(serials_differ)
     X509_free(a);
     X509_free(b);
 }
-END_TEST
 
 /* A request that would be granted; tests spoil one thing of it. */
 struct draft {
@@ -144,7 +142,7 @@ seconds_between(const ASN1_TIME *from, const ASN1_TIME *to, int want_days, int w
     return days == want_days && seconds == want_seconds;
 }
 
-START_TEST(certificate_begins_before_it_was_made)
+TEST(certificate_begins_before_it_was_made)
 {
     struct draft draft;
     struct reason reason;
@@ -156,9 +154,8 @@ START_TEST(certificate_begins_before_it_was_made)
     ck_assert_int_eq(X509_cmp_current_time(X509_get0_notBefore(leaf)), -1);
     X509_free(leaf);
 }
-END_TEST
 
-START_TEST(certificate_may_be_made_expired)
+TEST(certificate_may_be_made_expired)
 {
     pki_issue_expired(&pki, "ca", "old", "eu");
     X509 *leaf = read_certificate("old");
@@ -166,7 +163,6 @@ START_TEST(certificate_may_be_made_expired)
     ck_assert(seconds_between(X509_get0_notBefore(leaf), X509_get0_notAfter(leaf), 1, 0));
     X509_free(leaf);
 }
-END_TEST
 
 /* 65 bytes. */
 #define LONG_NAME "a234567890123456789012345678901234567890123456789012345678901234x"
@@ -190,7 +186,7 @@ static const struct refusal_case {
     { "absurdly long", "n", URI, "localhost", 36501, "36501 days are too long" },
 };
 
-START_TEST(bad_requests_are_refused_without_files)
+TEST_LOOP(bad_requests_are_refused_without_files, 0, COUNT_OF(refusal_cases))
 {
     const struct refusal_case *c = &refusal_cases[_i];
     struct draft draft;
@@ -206,7 +202,6 @@ START_TEST(bad_requests_are_refused_without_files)
     ck_assert_int_ne(access(draft.cert.text, F_OK), 0);
     ck_assert_int_ne(access(draft.key.text, F_OK), 0);
 }
-END_TEST
 
 static void
 expect_refused(const struct draft *draft, const char *part_a, const char *part_b)
@@ -217,7 +212,7 @@ expect_refused(const struct draft *draft, const char *part_a, const char *part_b
         "got \"%s\", want \"%s\" and \"%s\"", reason.text, part_a, part_b);
 }
 
-START_TEST(authority_files_are_judged)
+TEST(authority_files_are_judged)
 {
     struct draft draft;
     draft_init(&draft);
@@ -238,9 +233,8 @@ START_TEST(authority_files_are_judged)
     draft.request.ca_key_file = leaf_key.text;
     expect_refused(&draft, leaf.text, "is not an authority's certificate");
 }
-END_TEST
 
-START_TEST(a_key_that_its_group_may_read_is_replaced_by_such_a_one)
+TEST(a_key_that_its_group_may_read_is_replaced_by_such_a_one)
 {
     pki_issue(&pki, "ca", "eu-1", URI);
     const struct pki_path ca[] = { pki_file(&pki, "ca", "cert"), pki_file(&pki, "ca", "key") };
@@ -257,9 +251,8 @@ START_TEST(a_key_that_its_group_may_read_is_replaced_by_such_a_one)
     ck_assert(tls_issue_create_certificate(&request, &reason));
     ck_assert_uint_eq(mode_of(own[1].text), 0640);
 }
-END_TEST
 
-START_TEST(existing_files_stay_unless_forced)
+TEST(existing_files_stay_unless_forced)
 {
     static const char *const kinds[] = { "cert", "key" };
     for (size_t i = 0; i < COUNT_OF(kinds); i++) {
@@ -283,9 +276,8 @@ START_TEST(existing_files_stay_unless_forced)
     ck_assert_uint_eq(mode_of(draft.key.text), 0600);
     X509_free(read_certificate("new"));
 }
-END_TEST
 
-START_TEST(unwritable_folder_is_named)
+TEST(unwritable_folder_is_named)
 {
     struct draft draft;
     draft_init(&draft);
@@ -300,9 +292,8 @@ START_TEST(unwritable_folder_is_named)
     strcat(aside.text, ".new");
     ck_assert_int_ne(access(aside.text, F_OK), 0);
 }
-END_TEST
 
-START_TEST(folder_in_the_place_of_a_file_is_named)
+TEST(folder_in_the_place_of_a_file_is_named)
 {
     struct draft draft;
     draft_init(&draft);
@@ -313,18 +304,16 @@ START_TEST(folder_in_the_place_of_a_file_is_named)
     (void)snprintf(aside, sizeof(aside), "%s.new", pki.folder);
     ck_assert_int_ne(access(aside, F_OK), 0);
 }
-END_TEST
 
-START_TEST(one_path_for_both_files_is_refused)
+TEST(one_path_for_both_files_is_refused)
 {
     struct draft draft;
     draft_init(&draft);
     draft.request.files.key_file = draft.request.files.cert_file;
     expect_refused(&draft, "both certificate and key", draft.cert.text);
 }
-END_TEST
 
-START_TEST(authority_is_refused_for_the_same_reasons)
+TEST(authority_is_refused_for_the_same_reasons)
 {
     struct pki_path cert = pki_file(&pki, "ca", "cert");
     struct pki_path key = pki_file(&pki, "fresh", "key");
@@ -343,35 +332,4 @@ START_TEST(authority_is_refused_for_the_same_reasons)
     ca.days = TLS_ISSUE_DAYS_MAX + 1;
     ck_assert(!tls_issue_create_ca(&ca, &reason));
     ck_assert_ptr_nonnull(strstr(reason.text, "too long"));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("tls_issue");
-    TCase *tcase = tcase_create("issue");
-
-    tcase_add_checked_fixture(tcase, set_up, tear_down);
-    tcase_add_test(tcase, authority_may_sign_and_revoke_only);
-    tcase_add_test(tcase, key_is_for_its_owner_only);
-    tcase_add_test(tcase, certificate_is_signed_and_for_both_ends);
-    tcase_add_test(tcase, serials_differ);
-    tcase_add_test(tcase, certificate_begins_before_it_was_made);
-    tcase_add_test(tcase, certificate_may_be_made_expired);
-    tcase_add_loop_test(tcase, bad_requests_are_refused_without_files, 0, COUNT_OF(refusal_cases));
-    tcase_add_test(tcase, authority_files_are_judged);
-    tcase_add_test(tcase, existing_files_stay_unless_forced);
-    tcase_add_test(tcase, a_key_that_its_group_may_read_is_replaced_by_such_a_one);
-    tcase_add_test(tcase, unwritable_folder_is_named);
-    tcase_add_test(tcase, folder_in_the_place_of_a_file_is_named);
-    tcase_add_test(tcase, one_path_for_both_files_is_refused);
-    tcase_add_test(tcase, authority_is_refused_for_the_same_reasons);
-    suite_add_tcase(suite, tcase);
-
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

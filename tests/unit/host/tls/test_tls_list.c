@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_tls_list.c - what certificates and lists say of themselves, and when somebody is to be warned. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "host/tls/tls_list.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/pki.h"
+#include "tests/support/test.h"
 
 #define DAYS(count_) ((int64_t)((count_)*86400.0 * (double)SEC_NS))
 
@@ -28,7 +28,7 @@ static const struct warn_case {
     { "soon, the first look", 12, 0, true, 12 },
 };
 
-START_TEST(each_border_is_told_once)
+TEST_LOOP(each_border_is_told_once, 0, COUNT_OF(warn_cases))
 {
     const struct warn_case *c = &warn_cases[_i];
     struct wall now = pki_now();
@@ -39,14 +39,12 @@ START_TEST(each_border_is_told_once)
     ck_assert_msg(tls_days_left(end, now) == c->days, "%s: %lld days", c->name,
         (long long)tls_days_left(end, now));
 }
-END_TEST
 
-START_TEST(what_has_no_end_is_never_warned_of)
+TEST(what_has_no_end_is_never_warned_of)
 {
     ck_assert(!tls_must_warn(PKI_LONG_AGO, (struct wall){ .ns = INT64_MAX },
         (struct wall){ .ns = INT64_MIN }, pki_now()));
 }
-END_TEST
 
 struct seen {
     size_t count;
@@ -61,7 +59,7 @@ note(void *owner, const struct tls_item *item)
     seen->items[seen->count++] = *item;
 }
 
-START_TEST(context_lists_all_that_it_was_made_of)
+TEST(context_lists_all_that_it_was_made_of)
 {
     struct pki pki;
     struct seen seen = { 0 };
@@ -91,21 +89,4 @@ START_TEST(context_lists_all_that_it_was_made_of)
     tls_context_unref(context);
     tls_context_unref(other);
     pki_close(&pki);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("tls_list");
-    TCase *tcase = tcase_create("list");
-    tcase_add_loop_test(tcase, each_border_is_told_once, 0, COUNT_OF(warn_cases));
-    tcase_add_test(tcase, what_has_no_end_is_never_warned_of);
-    tcase_add_test(tcase, context_lists_all_that_it_was_made_of);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

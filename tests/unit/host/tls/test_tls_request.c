@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_tls_request.c - what an authority reads in a request. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "host/tls/tls_issue.h"
 #include "tests/support/check_failed.h"
 #include "tests/support/pki.h"
+#include "tests/support/test.h"
 
 #define URI "spiffe://test/federation/eu/bridge/eu-1"
 
@@ -42,6 +42,8 @@ tear_down(void)
     pki_close(&pki);
 }
 
+TEST_FIXTURE(set_up, tear_down)
+
 static bool
 make(const char *cert, const char *key, struct reason *reason)
 {
@@ -59,7 +61,7 @@ read_request(void)
     return request;
 }
 
-START_TEST(it_asks_for_the_same_name_and_usages_and_proves_the_key)
+TEST(it_asks_for_the_same_name_and_usages_and_proves_the_key)
 {
     struct reason reason;
     ck_assert(make("eu-1", "eu-1", &reason));
@@ -77,9 +79,8 @@ START_TEST(it_asks_for_the_same_name_and_usages_and_proves_the_key)
     sk_X509_EXTENSION_pop_free(list, X509_EXTENSION_free);
     X509_REQ_free(request);
 }
-END_TEST
 
-START_TEST(a_certificate_without_names_asks_for_none)
+TEST(a_certificate_without_names_asks_for_none)
 {
     struct reason reason;
     ck_assert(make("eu-2", "eu-2", &reason));
@@ -89,9 +90,8 @@ START_TEST(a_certificate_without_names_asks_for_none)
     sk_X509_EXTENSION_pop_free(list, X509_EXTENSION_free);
     X509_REQ_free(request);
 }
-END_TEST
 
-START_TEST(another_key_is_refused)
+TEST(another_key_is_refused)
 {
     struct reason reason;
     ck_assert(!make("eu-1", "eu-2", &reason));
@@ -99,22 +99,4 @@ START_TEST(another_key_is_refused)
     ck_assert(!make("nobody", "eu-2", &reason));
     ck_assert_ptr_nonnull(strstr(reason.text, "nobody.cert.pem cannot be read"));
     ck_assert_uint_eq(out.size, 0);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("tls_request");
-    TCase *all = tcase_create("all");
-    tcase_add_checked_fixture(all, set_up, tear_down);
-    tcase_add_test(all, it_asks_for_the_same_name_and_usages_and_proves_the_key);
-    tcase_add_test(all, a_certificate_without_names_asks_for_none);
-    tcase_add_test(all, another_key_is_refused);
-    suite_add_tcase(suite, all);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_NORMAL);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_http_head.c - heads of requests, as clients, proxies and attackers write them. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/ws/http_head.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define GET  "GET / HTTP/1.1\r\n"
 #define HOST "Host: h\r\n"
@@ -54,15 +54,14 @@ static const struct {
     { "another expectation", GET HOST "Expect: more\r\n" END, HTTP_HEAD_BAD_EXPECT },
 };
 
-START_TEST(heads_are_judged)
+TEST_LOOP(heads_are_judged, 0, COUNT_OF(heads))
 {
     struct http_head head;
     enum http_head_result result = http_head_read(span_from_text(heads[_i].text), &head);
     ck_assert_msg(result == heads[_i].result, "%s: got %d", heads[_i].name, (int)result);
 }
-END_TEST
 
-START_TEST(head_is_taken_apart)
+TEST(head_is_taken_apart)
 {
     static const char text[] =
         "HEAD http://admin:9180?a=1 HTTP/1.1\r\nHOST: other\r\naccept: \t*/* \r\n"
@@ -81,9 +80,8 @@ START_TEST(head_is_taken_apart)
     ck_assert(span_is(head.authorization, "Basic x"));
     ck_assert(span_is(head.content_type, "a/b"));
 }
-END_TEST
 
-START_TEST(head_has_a_largest_size)
+TEST(head_has_a_largest_size)
 {
     static char text[HTTP_HEAD_SIZE_MAX + 1];
     struct http_head head;
@@ -94,7 +92,6 @@ START_TEST(head_has_a_largest_size)
     ck_assert_int_eq(
         http_head_read(span_from(text, HTTP_HEAD_SIZE_MAX), &head), HTTP_HEAD_TOO_LARGE);
 }
-END_TEST
 
 static const struct {
     const char *escaped;
@@ -109,7 +106,7 @@ static const struct {
     { "%-1", NULL },
 };
 
-START_TEST(escapes_are_undone)
+TEST_LOOP(escapes_are_undone, 0, COUNT_OF(escapes))
 {
     uint8_t room[32];
     struct span plain = SPAN_NONE;
@@ -117,9 +114,8 @@ START_TEST(escapes_are_undone)
     ck_assert_int_eq(good, escapes[_i].plain != NULL);
     ck_assert(!good || span_is(plain, escapes[_i].plain));
 }
-END_TEST
 
-START_TEST(arguments_have_a_largest_count)
+TEST(arguments_have_a_largest_count)
 {
     static struct http_arguments arguments;
     char query[4 * HTTP_ARGUMENTS_MAX + 5] = "";
@@ -131,7 +127,6 @@ START_TEST(arguments_have_a_largest_count)
     ck_assert(!http_arguments_read(span_from_text(query), &arguments));
     ck_assert(!http_arguments_read(SPAN("a=%"), &arguments));
 }
-END_TEST
 
 static const struct {
     const char *accept;
@@ -154,29 +149,9 @@ static const struct {
     { ",;q=,=;;q", false },
 };
 
-START_TEST(accept_says_what_is_liked)
+TEST_LOOP(accept_says_what_is_liked, 0, COUNT_OF(accepts))
 {
     struct span accept = span_from_text(accepts[_i].accept);
     ck_assert_msg(http_accept_prefers(accept, "application/json", "text/plain") == accepts[_i].json,
         "'%s'", accepts[_i].accept);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("http_head");
-    TCase *tcase = tcase_create("http_head");
-    tcase_add_loop_test(tcase, heads_are_judged, 0, (int)COUNT_OF(heads));
-    tcase_add_test(tcase, head_is_taken_apart);
-    tcase_add_test(tcase, head_has_a_largest_size);
-    tcase_add_loop_test(tcase, escapes_are_undone, 0, (int)COUNT_OF(escapes));
-    tcase_add_test(tcase, arguments_have_a_largest_count);
-    tcase_add_loop_test(tcase, accept_says_what_is_liked, 0, (int)COUNT_OF(accepts));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_http_host.c - whom a request was meant for, and whose page sent it. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/ws/http_host.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 static const struct {
     const char *host;
@@ -30,21 +30,19 @@ static const struct {
     { "[2001:db8::1]:1", false },
 };
 
-START_TEST(loopback_is_recognized)
+TEST_LOOP(loopback_is_recognized, 0, COUNT_OF(hosts))
 {
     ck_assert_msg(http_host_is_loopback(span_from_text(hosts[_i].host)) == hosts[_i].is_loopback,
         "%s", hosts[_i].host);
 }
-END_TEST
 
-START_TEST(hosts_are_compared_without_case_and_port)
+TEST(hosts_are_compared_without_case_and_port)
 {
     ck_assert(http_host_is(SPAN("Admin.Example:9180"), "admin.example"));
     ck_assert(http_host_is(SPAN("[2001:db8::1]:9180"), "2001:db8::1"));
     ck_assert(!http_host_is(SPAN("admin.example.org"), "admin.example"));
     ck_assert(!http_host_is(SPAN(""), "admin.example"));
 }
-END_TEST
 
 static const char *const allowed_items[] = { "https://app.example", "http://tools.example:8080" };
 static const struct http_origins allowed = { .items = allowed_items,
@@ -81,7 +79,7 @@ static const struct {
     { "begins like an allowed one", "https://app.example.org", "127.0.0.1:9101", HERE, false },
 };
 
-START_TEST(pages_may_call_or_not)
+TEST_LOOP(pages_may_call_or_not, 0, COUNT_OF(visits))
 {
     const struct http_visitor visitor = { .origin = span_from_text(visits[_i].origin),
         .host = span_from_text(visits[_i].host),
@@ -89,30 +87,11 @@ START_TEST(pages_may_call_or_not)
     ck_assert_msg(
         http_origin_may_call(&visitor, &allowed) == visits[_i].may_call, "%s", visits[_i].name);
 }
-END_TEST
 
-START_TEST(all_pages_may_be_allowed)
+TEST(all_pages_may_be_allowed)
 {
     static const char *const all[] = { "*" };
     const struct http_origins origins = { .items = all, .count = 1 };
     const struct http_visitor visitor = { .origin = SPAN("null"), .host = SPAN("a") };
     ck_assert(http_origin_may_call(&visitor, &origins));
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("http_host");
-    TCase *tcase = tcase_create("http_host");
-    tcase_add_loop_test(tcase, loopback_is_recognized, 0, (int)COUNT_OF(hosts));
-    tcase_add_test(tcase, hosts_are_compared_without_case_and_port);
-    tcase_add_loop_test(tcase, pages_may_call_or_not, 0, (int)COUNT_OF(visits));
-    tcase_add_test(tcase, all_pages_may_be_allowed);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

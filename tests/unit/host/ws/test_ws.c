@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ws.c - connections over loopback: messages, order, limits, silence, closing. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/ws_peer_uri.h"
 #include "tests/support/ws_world.h"
+
+TEST_TIMEOUT(120)
 
 static const size_t echo_sizes[] = { 0, 1, 7, 125, 126, 127, 4096, 32767, 32768, 32769, 65535,
     65536, 200 * 1024 };
 
-START_TEST(echo_keeps_every_size)
+TEST_LOOP(echo_keeps_every_size, 0, COUNT_OF(echo_sizes))
 {
     struct pair pair;
     size_t size = echo_sizes[_i];
@@ -29,9 +31,8 @@ START_TEST(echo_keeps_every_size)
     pair_destroy(&pair);
     free(bytes);
 }
-END_TEST
 
-START_TEST(connection_knows_peer_and_user)
+TEST(connection_knows_peer_and_user)
 {
     struct pair pair;
     char want[64];
@@ -50,7 +51,6 @@ START_TEST(connection_knows_peer_and_user)
 
     pair_destroy(&pair);
 }
-END_TEST
 
 #define ORDER_COUNT 20000
 
@@ -83,7 +83,7 @@ send_numbered(struct ws_conn *conn, size_t count)
 }
 
 /* Under far more load than the sockets take at once. */
-START_TEST(outstanding_messages_keep_their_order)
+TEST(outstanding_messages_keep_their_order)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -103,7 +103,6 @@ START_TEST(outstanding_messages_keep_their_order)
 
     pair_destroy(&pair);
 }
-END_TEST
 
 static void
 send_from_timer(uv_timer_t *timer)
@@ -118,7 +117,7 @@ forget_timer(uv_handle_t *handle)
     handle->data = NULL;
 }
 
-START_TEST(bytes_from_a_timer_leave_without_another_event)
+TEST(bytes_from_a_timer_leave_without_another_event)
 {
     struct pair pair;
     uv_timer_t timer;
@@ -137,7 +136,6 @@ START_TEST(bytes_from_a_timer_leave_without_another_event)
     WORLD_WAIT(&pair.world, timer.data == NULL);
     pair_destroy(&pair);
 }
-END_TEST
 
 static const struct oversize_case {
     const char *name;
@@ -152,7 +150,7 @@ static const struct oversize_case {
     { "far over the limit", 100000, 8 * 1024 * 1024, true },
 };
 
-START_TEST(message_over_the_limit_closes_with_1009)
+TEST_LOOP(message_over_the_limit_closes_with_1009, 0, COUNT_OF(oversize_cases))
 {
     const struct oversize_case *c = &oversize_cases[_i];
     struct pair pair;
@@ -176,9 +174,8 @@ START_TEST(message_over_the_limit_closes_with_1009)
     pair_destroy(&pair);
     free(bytes);
 }
-END_TEST
 
-START_TEST(fragments_are_one_message)
+TEST(fragments_are_one_message)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -206,9 +203,8 @@ START_TEST(fragments_are_one_message)
     world_destroy(&world);
     end_destroy(&server);
 }
-END_TEST
 
-START_TEST(fragments_over_the_limit_close_with_1009)
+TEST(fragments_over_the_limit_close_with_1009)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -232,9 +228,8 @@ START_TEST(fragments_over_the_limit_close_with_1009)
     world_destroy(&world);
     end_destroy(&server);
 }
-END_TEST
 
-START_TEST(slow_reader_is_closed)
+TEST(slow_reader_is_closed)
 {
     struct world world;
     struct end server = { .echoes = false };
@@ -262,9 +257,8 @@ START_TEST(slow_reader_is_closed)
     world_destroy(&world);
     free(bytes);
 }
-END_TEST
 
-START_TEST(one_large_message_is_not_congestion_but_two_are)
+TEST(one_large_message_is_not_congestion_but_two_are)
 {
     enum { SIZE = 16000000 };
     struct world world;
@@ -285,9 +279,8 @@ START_TEST(one_large_message_is_not_congestion_but_two_are)
     world_destroy(&world);
     free(bytes);
 }
-END_TEST
 
-START_TEST(messages_that_cross_the_close_frame_can_be_read)
+TEST(messages_that_cross_the_close_frame_can_be_read)
 {
     struct world world;
     struct end server = { .echoes = false };
@@ -304,9 +297,8 @@ START_TEST(messages_that_cross_the_close_frame_can_be_read)
     world_destroy(&world);
     end_destroy(&server);
 }
-END_TEST
 
-START_TEST(one_connection_can_take_larger_messages)
+TEST(one_connection_can_take_larger_messages)
 {
     struct world world;
     struct end server = { .echoes = false };
@@ -326,9 +318,8 @@ START_TEST(one_connection_can_take_larger_messages)
     world_destroy(&world);
     end_destroy(&server);
 }
-END_TEST
 
-START_TEST(ping_is_answered_with_its_payload)
+TEST(ping_is_answered_with_its_payload)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -348,9 +339,8 @@ START_TEST(ping_is_answered_with_its_payload)
     raw_close(&raw);
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(silent_peer_is_pinged_then_lost)
+TEST(silent_peer_is_pinged_then_lost)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -369,9 +359,8 @@ START_TEST(silent_peer_is_pinged_then_lost)
     raw_close(&raw);
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(each_ping_is_answered)
+TEST(each_ping_is_answered)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -389,7 +378,6 @@ START_TEST(each_ping_is_answered)
     raw_close(&raw);
     world_destroy(&world);
 }
-END_TEST
 
 static const struct breach {
     const char *name;
@@ -402,7 +390,7 @@ static const struct breach {
     { "a text that is not UTF-8", "\x81\x82\0\0\0\0\xff\xfe", 8, WS_CODE_BAD_DATA },
 };
 
-START_TEST(breaches_close_with_their_code)
+TEST_LOOP(breaches_close_with_their_code, 0, COUNT_OF(breaches))
 {
     const struct breach *breach = &breaches[_i];
     struct world world;
@@ -424,7 +412,6 @@ START_TEST(breaches_close_with_their_code)
 
     world_destroy(&world);
 }
-END_TEST
 
 static void
 reply_and_close(struct end *end, struct ws_conn *conn, struct span message)
@@ -439,7 +426,7 @@ reply_and_close(struct end *end, struct ws_conn *conn, struct span message)
 
 static const size_t reply_sizes[] = { 20, 5 * 1024 * 1024 };
 
-START_TEST(reply_before_a_close_is_delivered)
+TEST_LOOP(reply_before_a_close_is_delivered, 0, COUNT_OF(reply_sizes))
 {
     struct pair pair;
     size_t size = reply_sizes[_i];
@@ -462,9 +449,8 @@ START_TEST(reply_before_a_close_is_delivered)
     free(request);
     pair_destroy(&pair);
 }
-END_TEST
 
-START_TEST(dialed_side_closes_alike)
+TEST(dialed_side_closes_alike)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -480,9 +466,8 @@ START_TEST(dialed_side_closes_alike)
 
     pair_destroy(&pair);
 }
-END_TEST
 
-START_TEST(memory_that_ends_closes_the_connection)
+TEST(memory_that_ends_closes_the_connection)
 {
     struct pair pair;
     uint8_t *bytes = make_bytes(1024 * 1024);
@@ -497,7 +482,6 @@ START_TEST(memory_that_ends_closes_the_connection)
     free(bytes);
     pair_destroy(&pair);
 }
-END_TEST
 
 static const struct goodbye {
     const char *payload;
@@ -519,7 +503,7 @@ static const struct goodbye {
         "closed by the other end, with a reason that is not UTF-8" },
 };
 
-START_TEST(peer_that_closes_is_answered)
+TEST_LOOP(peer_that_closes_is_answered, 0, COUNT_OF(goodbyes))
 {
     const struct goodbye *goodbye = &goodbyes[_i];
     struct world world;
@@ -540,9 +524,8 @@ START_TEST(peer_that_closes_is_answered)
     raw_close(&raw);
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(silent_but_living_peers_stay)
+TEST(silent_but_living_peers_stay)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -561,40 +544,4 @@ START_TEST(silent_but_living_peers_stay)
     ck_assert_uint_eq(client.message_count + server.message_count, 0);
 
     world_destroy(&world);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ws");
-    TCase *tcase = tcase_create("messages");
-    tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, echo_keeps_every_size, 0, (int)COUNT_OF(echo_sizes));
-    tcase_add_test(tcase, connection_knows_peer_and_user);
-    tcase_add_test(tcase, outstanding_messages_keep_their_order);
-    tcase_add_test(tcase, bytes_from_a_timer_leave_without_another_event);
-    tcase_add_loop_test(
-        tcase, message_over_the_limit_closes_with_1009, 0, (int)COUNT_OF(oversize_cases));
-    tcase_add_test(tcase, fragments_are_one_message);
-    tcase_add_test(tcase, fragments_over_the_limit_close_with_1009);
-    tcase_add_test(tcase, slow_reader_is_closed);
-    tcase_add_test(tcase, one_connection_can_take_larger_messages);
-    tcase_add_test(tcase, messages_that_cross_the_close_frame_can_be_read);
-    tcase_add_test(tcase, one_large_message_is_not_congestion_but_two_are);
-    tcase_add_test(tcase, ping_is_answered_with_its_payload);
-    tcase_add_test(tcase, each_ping_is_answered);
-    tcase_add_loop_test(tcase, breaches_close_with_their_code, 0, (int)COUNT_OF(breaches));
-    tcase_add_test(tcase, silent_peer_is_pinged_then_lost);
-    tcase_add_test(tcase, silent_but_living_peers_stay);
-    tcase_add_loop_test(tcase, reply_before_a_close_is_delivered, 0, (int)COUNT_OF(reply_sizes));
-    tcase_add_test(tcase, dialed_side_closes_alike);
-    tcase_add_loop_test(tcase, peer_that_closes_is_answered, 0, (int)COUNT_OF(goodbyes));
-    tcase_add_test(tcase, memory_that_ends_closes_the_connection);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

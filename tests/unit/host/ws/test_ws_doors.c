@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ws_doors.c - listening and dialing over loopback, and leaving the loop. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/ws_world.h"
 
-START_TEST(port_in_use_is_said)
+TEST_TIMEOUT(120)
+
+TEST(port_in_use_is_said)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -36,9 +38,8 @@ START_TEST(port_in_use_is_said)
 
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(connections_outlive_their_listener_and_dialer)
+TEST(connections_outlive_their_listener_and_dialer)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -57,9 +58,8 @@ START_TEST(connections_outlive_their_listener_and_dialer)
 
     pair_destroy(&pair);
 }
-END_TEST
 
-START_TEST(connection_count_is_limited)
+TEST(connection_count_is_limited)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -83,7 +83,6 @@ START_TEST(connection_count_is_limited)
     }
     world_destroy(&world);
 }
-END_TEST
 
 static const struct refused_case {
     const char *name;
@@ -108,7 +107,7 @@ static const struct refused_case {
         NULL },
 };
 
-START_TEST(other_protocols_are_refused)
+TEST_LOOP(other_protocols_are_refused, 0, COUNT_OF(refused_cases))
 {
     const struct refused_case *c = &refused_cases[_i];
     struct world world;
@@ -128,7 +127,6 @@ START_TEST(other_protocols_are_refused)
     raw_close(&raw);
     world_destroy(&world);
 }
-END_TEST
 
 static const struct offer {
     const char *header;
@@ -139,7 +137,7 @@ static const struct offer {
     { "Sec-WebSocket-Extensions: permessage-deflate; client_max_window_bits", NULL },
 };
 
-START_TEST(clients_that_offer_more_are_served)
+TEST_LOOP(clients_that_offer_more_are_served, 0, COUNT_OF(offers))
 {
     const struct offer *offer = &offers[_i];
     struct world world;
@@ -166,7 +164,6 @@ START_TEST(clients_that_offer_more_are_served)
     world_destroy(&world);
     end_destroy(&server);
 }
-END_TEST
 
 #define UPGRADE_FROM(origin_)                                                                      \
     "GET / HTTP/1.1\r\nHost: 127.0.0.1:1\r\nUpgrade: websocket\r\nConnection: keep-alive, "        \
@@ -182,7 +179,7 @@ note_page(void *owner, const char *peer, struct span origin)
     (void)snprintf(end->reason, sizeof(end->reason), "%.*s", SPAN_ARGS(origin));
 }
 
-START_TEST(pages_of_other_origins_are_refused)
+TEST(pages_of_other_origins_are_refused)
 {
     static const char *const allowed[] = { "https://app.example" };
     struct world world;
@@ -218,7 +215,6 @@ START_TEST(pages_of_other_origins_are_refused)
 
     world_destroy(&world);
 }
-END_TEST
 
 static const struct dial_case {
     const char *name;
@@ -235,7 +231,7 @@ static const struct dial_case {
         "ws://no-such-name.invalid:9: no address found: " },
 };
 
-START_TEST(failed_dial_says_why)
+TEST_LOOP(failed_dial_says_why, 0, COUNT_OF(dial_cases))
 {
     const struct dial_case *c = &dial_cases[_i];
     struct world world;
@@ -256,9 +252,8 @@ START_TEST(failed_dial_says_why)
     ck_assert_uint_eq(client.opened_count, 0);
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(dial_resolves_names)
+TEST(dial_resolves_names)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -272,9 +267,8 @@ START_TEST(dial_resolves_names)
 
     pair_destroy(&pair);
 }
-END_TEST
 
-START_TEST(dial_gives_up_in_time)
+TEST(dial_gives_up_in_time)
 {
     struct world world;
     struct end client = { .echoes = false };
@@ -301,9 +295,8 @@ START_TEST(dial_gives_up_in_time)
     (void)close(silent);
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(cancelled_dial_is_silent)
+TEST(cancelled_dial_is_silent)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -324,7 +317,6 @@ START_TEST(cancelled_dial_is_silent)
 
     pair_destroy(&pair);
 }
-END_TEST
 
 static void
 dial_again(struct end *end)
@@ -335,7 +327,7 @@ dial_again(struct end *end)
     }
 }
 
-START_TEST(stop_refuses_dials_and_says_goodbye)
+TEST(stop_refuses_dials_and_says_goodbye)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -354,7 +346,6 @@ START_TEST(stop_refuses_dials_and_says_goodbye)
 
     pair_destroy(&pair);
 }
-END_TEST
 
 static void
 stop_when_opened(void *owner, struct ws_conn *conn)
@@ -363,7 +354,7 @@ stop_when_opened(void *owner, struct ws_conn *conn)
     ws_host_stop(((struct end *)owner)->data);
 }
 
-START_TEST(no_dial_opens_in_the_turn_of_the_stop)
+TEST(no_dial_opens_in_the_turn_of_the_stop)
 {
     struct world world;
     struct reason reason;
@@ -382,7 +373,6 @@ START_TEST(no_dial_opens_in_the_turn_of_the_stop)
     ck_assert_uint_eq(client.refused_count, 3);
     world_destroy(&world);
 }
-END_TEST
 
 static void
 close_dialer(struct end *end)
@@ -393,7 +383,7 @@ close_dialer(struct end *end)
     }
 }
 
-START_TEST(dialer_may_close_when_a_dial_is_refused)
+TEST(dialer_may_close_when_a_dial_is_refused)
 {
     struct world world;
     struct end client = { .on_refused = close_dialer };
@@ -408,9 +398,8 @@ START_TEST(dialer_may_close_when_a_dial_is_refused)
     world_destroy(&world);
     ck_assert_uint_eq(client.refused_count, 1);
 }
-END_TEST
 
-START_TEST(ordinary_life_has_no_warnings)
+TEST(ordinary_life_has_no_warnings)
 {
     struct pair pair;
     pair_init(&pair, no_limits, no_limits);
@@ -423,33 +412,4 @@ START_TEST(ordinary_life_has_no_warnings)
     WORLD_WAIT(&pair.world, pair.client.closed_count == 1 && pair.server.closed_count == 1);
     pair_destroy(&pair);
     ck_assert_msg(pair.world.turned_away_count == 0, "turned away: %s", pair.world.turned_away);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ws_doors");
-    TCase *tcase = tcase_create("doors");
-    tcase_set_timeout(tcase, 120);
-    tcase_add_test(tcase, port_in_use_is_said);
-    tcase_add_test(tcase, connections_outlive_their_listener_and_dialer);
-    tcase_add_test(tcase, connection_count_is_limited);
-    tcase_add_loop_test(tcase, other_protocols_are_refused, 0, (int)COUNT_OF(refused_cases));
-    tcase_add_loop_test(tcase, clients_that_offer_more_are_served, 0, (int)COUNT_OF(offers));
-    tcase_add_loop_test(tcase, failed_dial_says_why, 0, (int)COUNT_OF(dial_cases));
-    tcase_add_test(tcase, dial_resolves_names);
-    tcase_add_test(tcase, pages_of_other_origins_are_refused);
-    tcase_add_test(tcase, dial_gives_up_in_time);
-    tcase_add_test(tcase, cancelled_dial_is_silent);
-    tcase_add_test(tcase, dialer_may_close_when_a_dial_is_refused);
-    tcase_add_test(tcase, stop_refuses_dials_and_says_goodbye);
-    tcase_add_test(tcase, no_dial_opens_in_the_turn_of_the_stop);
-    tcase_add_test(tcase, ordinary_life_has_no_warnings);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

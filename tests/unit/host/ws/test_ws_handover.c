@@ -2,6 +2,7 @@
 /* test_ws_handover.c - a connection goes from one host to another at any byte, and loses nothing. */
 #include "host/ws/ws_frame.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/ws_world.h"
 
 /* One connection, the host that has it, and what was delivered. */
@@ -105,7 +106,7 @@ put_frame(uint8_t *at, uint8_t first_byte, struct span payload)
 
 #define STREAM_SIZE 49
 
-START_TEST(a_stream_continues_after_any_byte)
+TEST_LOOP(a_stream_continues_after_any_byte, 0, STREAM_SIZE + 1)
 {
     uint8_t stream[STREAM_SIZE];
     size_t size = put_frame(stream, 0x82, SPAN("first"));
@@ -125,9 +126,8 @@ START_TEST(a_stream_continues_after_any_byte)
     ck_assert_uint_eq(scene.raw.size, 6);
     expect_and_end("first in three\xc3\xbc ");
 }
-END_TEST
 
-START_TEST(returned_messages_come_before_the_rest_of_the_same_read)
+TEST(returned_messages_come_before_the_rest_of_the_same_read)
 {
     uint8_t stream[32];
     size_t size = put_frame(stream, 0x82, SPAN("a"));
@@ -143,9 +143,8 @@ START_TEST(returned_messages_come_before_the_rest_of_the_same_read)
     ws_resume(scene.end.conn);
     expect_and_end("a b b c d ");
 }
-END_TEST
 
-START_TEST(a_paused_connection_can_be_passed_on)
+TEST(a_paused_connection_can_be_passed_on)
 {
     begin();
     ck_assert(ws_detach(scene.end.conn, &SPAN("kept"), 1));
@@ -156,9 +155,8 @@ START_TEST(a_paused_connection_can_be_passed_on)
     ws_resume(scene.end.conn);
     expect_and_end("kept later ");
 }
-END_TEST
 
-START_TEST(a_paused_connection_closes_without_a_message)
+TEST(a_paused_connection_closes_without_a_message)
 {
     begin();
     ck_assert(ws_detach(scene.end.conn, &SPAN("kept"), 1));
@@ -170,9 +168,8 @@ START_TEST(a_paused_connection_closes_without_a_message)
     WORLD_WAIT(&scene.world, scene.end.conn == NULL);
     expect_and_end("");
 }
-END_TEST
 
-START_TEST(a_frame_that_has_left_in_part_prevents_it)
+TEST(a_frame_that_has_left_in_part_prevents_it)
 {
     const size_t size = (size_t)32 * 1024 * 1024;
     uint8_t *bytes = make_bytes(size);
@@ -184,24 +181,4 @@ START_TEST(a_frame_that_has_left_in_part_prevents_it)
     ck_assert_int_eq(scene.descriptor, -1);
     ck_assert_str_eq(scene.end.reason, "not handed over");
     expect_and_end("");
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ws_handover");
-    TCase *tcase = tcase_create("handover");
-    tcase_set_timeout(tcase, 60);
-    tcase_add_loop_test(tcase, a_stream_continues_after_any_byte, 0, STREAM_SIZE + 1);
-    tcase_add_test(tcase, returned_messages_come_before_the_rest_of_the_same_read);
-    tcase_add_test(tcase, a_paused_connection_can_be_passed_on);
-    tcase_add_test(tcase, a_paused_connection_closes_without_a_message);
-    tcase_add_test(tcase, a_frame_that_has_left_in_part_prevents_it);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

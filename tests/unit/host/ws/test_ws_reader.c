@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ws_reader.c - frames as RFC 6455 has them, and as nobody should send them, in pieces of any size. */
-#include <check.h>
 #include <stdlib.h>
 
 #include "host/ws/ws_reader.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 
 #define SIZE_MAX_HERE ((size_t)20)
 
@@ -127,7 +127,7 @@ tell(struct ws_reader *reader, struct span frames, size_t step, struct buf *told
     }
 }
 
-START_TEST(frames_are_read_in_any_pieces)
+TEST_LOOP(frames_are_read_in_any_pieces, 0, COUNT_OF(stories))
 {
     const struct story *story = &stories[_i];
     static const size_t steps[] = { 256, 1, 2, 3, 7 };
@@ -146,9 +146,8 @@ START_TEST(frames_are_read_in_any_pieces)
         ck_assert_uint_eq(mem.used, 0);
     }
 }
-END_TEST
 
-START_TEST(a_discarded_message_costs_only_itself)
+TEST_LOOP(a_discarded_message_costs_only_itself, 1, 64)
 {
     static const char frames[] = "\x82\x15"
                                  "012345678901234567890\x82\x01x\x02\x14"
@@ -166,9 +165,8 @@ START_TEST(a_discarded_message_costs_only_itself)
     ws_reader_destroy(&reader);
     buf_destroy(&told);
 }
-END_TEST
 
-START_TEST(masks_are_taken_off_at_any_offset)
+TEST(masks_are_taken_off_at_any_offset)
 {
     static const uint8_t key[4] = { 0x37, 0xfa, 0x21, 0x3d };
     uint8_t plain[100];
@@ -186,7 +184,6 @@ START_TEST(masks_are_taken_off_at_any_offset)
         }
     }
 }
-END_TEST
 
 static const struct goodbye {
     const char *payload;
@@ -210,7 +207,7 @@ static const struct goodbye {
     { "\x03\xe8\xff", 3, WS_CLOSE_BAD_TEXT, 1000 },
 };
 
-START_TEST(close_frames_say_a_code_and_a_reason)
+TEST_LOOP(close_frames_say_a_code_and_a_reason, 0, COUNT_OF(goodbyes))
 {
     const struct goodbye *goodbye = &goodbyes[_i];
     uint16_t code = 0;
@@ -221,9 +218,8 @@ START_TEST(close_frames_say_a_code_and_a_reason)
     ck_assert_uint_eq(code, goodbye->code);
     ck_assert_uint_eq(reason.size, goodbye->size > 2 ? goodbye->size - 2 : 0);
 }
-END_TEST
 
-START_TEST(no_memory_is_said)
+TEST(no_memory_is_said)
 {
     struct mem mem;
     struct ws_reader reader;
@@ -236,23 +232,4 @@ START_TEST(no_memory_is_said)
     ws_reader_skip(&reader);
     ck_assert_int_eq(ws_reader_next(&reader, &bytes, &payload), WS_READING_PING);
     ws_reader_destroy(&reader);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ws_reader");
-    TCase *tcase = tcase_create("frames");
-    tcase_add_loop_test(tcase, frames_are_read_in_any_pieces, 0, (int)COUNT_OF(stories));
-    tcase_add_loop_test(tcase, a_discarded_message_costs_only_itself, 1, 64);
-    tcase_add_test(tcase, masks_are_taken_off_at_any_offset);
-    tcase_add_loop_test(tcase, close_frames_say_a_code_and_a_reason, 0, (int)COUNT_OF(goodbyes));
-    tcase_add_test(tcase, no_memory_is_said);
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

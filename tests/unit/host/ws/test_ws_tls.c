@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_ws_tls.c - wss: who is let in, who is dialed, and which files do not do. */
-#include <check.h>
 #include <stdlib.h>
 
 #include <openssl/ssl.h>
@@ -8,6 +7,7 @@
 
 #include "host/tls/tls_peer.h"
 #include "tests/support/check_failed.h"
+#include "tests/support/test.h"
 #include "tests/support/ws_peer_uri.h"
 #include "tests/support/ws_world.h"
 
@@ -78,6 +78,9 @@ remove_files(void)
     ck_assert_int_eq(status, 0);
 }
 
+TEST_TIMEOUT(120)
+TEST_SHARED_FIXTURE(make_files, remove_files)
+
 static struct ws_tls
 make_tls(const char *name, const char *authority)
 {
@@ -127,7 +130,7 @@ static const struct admission_case {
         false, "", NULL },
 };
 
-START_TEST(certificates_decide_who_comes_in)
+TEST_LOOP(certificates_decide_who_comes_in, 0, COUNT_OF(admission_cases))
 {
     const struct admission_case *c = &admission_cases[_i];
     struct world world;
@@ -178,7 +181,6 @@ START_TEST(certificates_decide_who_comes_in)
     end_destroy(&client);
     ck_assert_uint_eq(others.opened_count, 0);
 }
-END_TEST
 
 #define ORDER_COUNT 20000
 
@@ -199,7 +201,7 @@ check_order(struct end *end, struct ws_conn *conn, struct span message)
     ck_assert_uint_eq(number, end->message_count - 1);
 }
 
-START_TEST(order_holds_over_tls_while_keys_are_renewed)
+TEST(order_holds_over_tls_while_keys_are_renewed)
 {
     struct world world;
     struct end server = { .on_message = echo_message };
@@ -232,9 +234,8 @@ START_TEST(order_holds_over_tls_while_keys_are_renewed)
 
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(closed_doors_give_their_tls_back)
+TEST(closed_doors_give_their_tls_back)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -268,7 +269,6 @@ START_TEST(closed_doors_give_their_tls_back)
     end_destroy(&server);
     end_destroy(&client);
 }
-END_TEST
 
 static SSL_CTX *
 read_context(const struct ws_tls *tls)
@@ -282,7 +282,7 @@ read_context(const struct ws_tls *tls)
     return context;
 }
 
-START_TEST(renewed_files_hold_for_new_connections)
+TEST(renewed_files_hold_for_new_connections)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -319,9 +319,8 @@ START_TEST(renewed_files_hold_for_new_connections)
 
     world_destroy(&world);
 }
-END_TEST
 
-START_TEST(tls_1_2_is_refused)
+TEST(tls_1_2_is_refused)
 {
     struct world world;
     struct end server = { .echoes = true };
@@ -358,7 +357,6 @@ START_TEST(tls_1_2_is_refused)
     raw_close(&raw);
     world_destroy(&world);
 }
-END_TEST
 
 static const struct file_case {
     const char *name;
@@ -397,7 +395,7 @@ check_outcome(const char *name, bool opened, const char *want, const char *got)
         want == NULL || strstr(got, want) != NULL, "%s: got '%s', want '%s'", name, got, want);
 }
 
-START_TEST(unusable_files_are_named)
+TEST_LOOP(unusable_files_are_named, 0, COUNT_OF(file_cases))
 {
     const struct file_case *c = &file_cases[_i];
     struct world world;
@@ -422,26 +420,4 @@ START_TEST(unusable_files_are_named)
     check_outcome(c->name, dials, c->dial_want, reason.text);
 
     world_destroy(&world);
-}
-END_TEST
-
-int
-main(void)
-{
-    Suite *suite = suite_create("ws_tls");
-    TCase *tcase = tcase_create("tls");
-    tcase_set_timeout(tcase, 120);
-    tcase_add_unchecked_fixture(tcase, make_files, remove_files);
-    tcase_add_loop_test(tcase, certificates_decide_who_comes_in, 0, (int)COUNT_OF(admission_cases));
-    tcase_add_test(tcase, order_holds_over_tls_while_keys_are_renewed);
-    tcase_add_test(tcase, closed_doors_give_their_tls_back);
-    tcase_add_test(tcase, renewed_files_hold_for_new_connections);
-    tcase_add_test(tcase, tls_1_2_is_refused);
-    tcase_add_loop_test(tcase, unusable_files_are_named, 0, (int)COUNT_OF(file_cases));
-    suite_add_tcase(suite, tcase);
-    SRunner *runner = srunner_create(suite);
-    srunner_run_all(runner, CK_ENV);
-    int failed = srunner_ntests_failed(runner);
-    srunner_free(runner);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
