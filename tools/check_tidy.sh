@@ -5,7 +5,7 @@
 # configuration and the version of clang-tidy. Exit 77: no files are given and the history is missing.
 set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 1
-since=4b12625 # the last release: CI has checked the files that are unchanged since
+since=871f0da # the last release: CI has checked the files that are unchanged since
 # The analyzer's default of 225,000 steps for each function takes six times as long, which CI cannot afford.
 flags=(-xc -std=c17 -D_GNU_SOURCE -Isrc -I. -Ibuild/tidy -Xclang -analyzer-config -Xclang max-nodes=30000)
 cache=${XDG_CACHE_HOME:-${HOME:-$PWD/build}/.cache}/mpreg-bridge/tidy
