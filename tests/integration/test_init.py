@@ -4,6 +4,7 @@ import json
 import os
 import pty
 import re
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -84,6 +85,48 @@ class InitTest(unittest.TestCase):
                               text=True, timeout=PATIENCE_SECONDS, check=True)
         self.assertIn("A first partner", done.stderr)
         self.expect_good("af", "eu")
+
+    def run_script(self, script):
+        """bash reads the script from its standard input. Returns the output, and the links of us."""
+        script = "rm -rf us\n" + script.replace("INIT", f"{program('mpregctl')} >/dev/null init --federation")
+        done = subprocess.run(["bash", "-e"], input=script, cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=True)
+        links = yaml.safe_load(self.read("us", "bridge.yaml")).get("links") or []
+        return done.stdout, [(link["name"], *link.get("connect", ())) for link in links]
+
+    def test_a_piped_partner_gets_its_link_and_the_rest_stays_unread(self):
+        dialed = [("eu", "eu.example:9443")]
+        for script, expected in (
+                ("echo 'eu eu.example:9443' | INIT us", ("", dialed)),
+                ("printf ' eu\\teu.example:9443' | INIT us", ("", dialed)),
+                ("echo 'eu eu.example:9443' | timeout 60 INIT us", ("", dialed)),
+                ("echo eu | INIT us --connect eu.example:9443", ("", dialed)),
+                ("echo eu | INIT us", ("", [("eu",)])),
+                ("printf 'eu eu.example:9443\\r\\nrest' >answers; { INIT us; cat; } <answers", ("rest", dialed)),
+                ("exec 3<<<$'eu eu.example:9443\\nrest'; INIT us <&3; cat <&3", ("rest\n", dialed))):
+            with self.subTest(script):
+                self.assertEqual(self.run_script(script), expected)
+
+    def test_input_that_only_resembles_a_partner_stays_unread(self):
+        for script, output in (
+                ("INIT us\nuname\n", "Linux\n"),
+                ("INIT us\necho host:80\necho end\n", "host:80\nend\n"),
+                ("printf 'us\\neu\\n' | while read -r name; do INIT $name; echo $name; done", "us\neu\n"),
+                ("printf 'us\\nap\\n' >names; while read -r name; do INIT $name; echo $name; done <names", "us\nap\n"),
+                ("yes | INIT us", ""),
+                ("INIT us </dev/zero", "")):
+            with self.subTest(script):
+                self.assertEqual(self.run_script(script), (output, []))
+
+    def test_input_that_stays_open_does_not_hang_it(self):
+        for name, (reading, writing) in (("pipe", os.pipe()), ("socket", [end.detach() for end in socket.socketpair()])):
+            self.addCleanup(os.close, reading)
+            self.addCleanup(os.close, writing)
+            for own, written in ((f"idle-{name}", b"eu eu.example:94"), (name, b"43\n")):
+                os.write(writing, written)
+                done = subprocess.run([program("mpregctl"), "init", "--federation", own], stdin=reading, cwd=self.folder,
+                                      capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=True)
+                self.assertEqual("eu.example:9443" in self.read(own, "bridge.yaml"), own == name)
+                self.assertEqual("named no partner" in done.stderr, own != name)
 
     def test_a_shell_reads_a_printed_path_as_one_word(self):
         for folder, options in (("my bridge; x", ()), ("it's $(x)", ("--far", "eu")), ("-x", ("--far", "eu"))):

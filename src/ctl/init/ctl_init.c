@@ -14,8 +14,9 @@
 #include "config/config_common.h"
 #include "config/config_link.h"
 #include "ctl/ctl_commands.h"
+#include "ctl/init/ctl_init_input.h"
 
-#define ANSWER_SIZE 512
+#define ANSWER_SIZE CTL_INIT_LINE_SIZE
 
 struct asking {
     struct ctl_init init;
@@ -28,6 +29,16 @@ struct asking {
 
 /* ---- Questions ---- */
 
+static void
+trim(char *answer)
+{
+    size_t size = strlen(answer);
+    while (size > 0 && isspace((unsigned char)answer[size - 1])) {
+        answer[--size] = '\0';
+    }
+    memmove(answer, &answer[strspn(answer, " \t")], size + 1 - strspn(answer, " \t"));
+}
+
 /* What somebody writes, without white space around it. false: nothing. */
 static bool
 ask(const char *question, char answer[ANSWER_SIZE])
@@ -38,11 +49,7 @@ ask(const char *question, char answer[ANSWER_SIZE])
         (void)fputs(is_terminal ? "\n" : "", stderr);
         return false;
     }
-    size_t size = strlen(answer);
-    while (size > 0 && isspace((unsigned char)answer[size - 1])) {
-        answer[--size] = '\0';
-    }
-    memmove(answer, &answer[strspn(answer, " \t")], size + 1 - strspn(answer, " \t"));
+    trim(answer);
     return answer[0] != '\0';
 }
 
@@ -59,12 +66,46 @@ split_far(struct asking *asking)
     }
 }
 
+/*
+ * Take the first line of a script's input if it names a partner. A command of the script itself can have the same form, such as `ls` or
+ * `curl host:80`. So the line stays unread if there is more than one reason to doubt it.
+ */
+static void
+take_piped_partner(const struct ctl *ctl, struct asking *asking)
+{
+    const struct ctl_init_input input = ctl_init_input_peek();
+    const struct ctl_init before = asking->init;
+    const struct ctl_init *init = &asking->init;
+    struct value_address address;
+    memcpy(asking->far, input.line, sizeof(asking->far));
+    trim(asking->far);
+    split_far(asking);
+    bool lacks_address = init->connect.count == 0;
+    bool has_form =
+        ctl_init_check_name(init->far) == NULL &&
+        (lacks_address || value_read_address(init->connect.items[0], &address) == VALUE_OK);
+    int doubt_count = lacks_address + input.has_more + input.is_shared;
+    if (has_form && doubt_count <= 1 && ctl_init_input_consume(&input)) {
+        return;
+    }
+    if (has_form) {
+        ctl_warn(ctl, "%s on standard input stays unread; if it is a partner, use --far NAME",
+            value_quote(init->far).text);
+    } else if (input.is_idle) {
+        ctl_warn(ctl,
+            "standard input named no partner within %d s; to skip this wait, add </dev/null or "
+            "--far NAME",
+            CTL_INIT_INPUT_WAIT_S);
+    }
+    asking->init = before;
+}
+
 /* APP_OK, or the exit code. */
 static int
-ask_questions(struct asking *asking, const struct options *line)
+ask_questions(const struct ctl *ctl, struct asking *asking)
 {
+    const struct options *line = &ctl->line;
     struct ctl_init *init = &asking->init;
-    /* A script that gives --federation has no answers on its input, which may stay open or be the script itself. */
     bool reads_answers = init->own == NULL || isatty(STDIN_FILENO) == 1;
     if (init->own == NULL) {
         if (!ask("Your own federation, such as us: ", asking->own)) {
@@ -73,10 +114,13 @@ ask_questions(struct asking *asking, const struct options *line)
         }
         init->own = asking->own;
     }
-    if (reads_answers && init->far == NULL && init->identity == NULL &&
-        ask("A first partner, such as eu, or eu eu.example:9443 if this bridge connects to it.\n"
-            "Press Enter to add partners later, with mpregctl peer: ",
-            asking->far)) {
+    bool wants_partner = init->far == NULL && init->identity == NULL;
+    if (wants_partner && !reads_answers) {
+        take_piped_partner(ctl, asking);
+    } else if (wants_partner && ask("A first partner, such as eu, or eu eu.example:9443 if this "
+                                    "bridge connects to it.\n"
+                                    "Press Enter to add partners later, with mpregctl peer: ",
+                                    asking->far)) {
         split_far(asking);
     }
     if (init->far == NULL && init->connect.count > 0) {
@@ -253,7 +297,7 @@ ctl_init(struct ctl *ctl)
     init->identity = ctl_option(ctl, "identity");
     init->folder = ctl_option(ctl, "out");
     init->force = ctl_option(ctl, "force") != NULL;
-    int code = ask_questions(&asking, &ctl->line);
+    int code = ask_questions(ctl, &asking);
     code = code == APP_OK ? complete(&asking, &ctl->line) : code;
     return code == APP_OK ? ctl_init_make(ctl, &asking.init) : code;
 }

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ctl_init_input.c - see ctl_init_input.h. */
+#include "ctl/init/ctl_init_input.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/instant.h"
+#include "ctl/common/ctl.h"
+
+#define PAUSE_NS (10 * MS_NS)
+
+static ssize_t
+peek_pipe(char *bytes, size_t capacity)
+{
+    int copy[2];
+    if (pipe2(copy, O_CLOEXEC) != 0) {
+        return -1;
+    }
+    ssize_t size = tee(STDIN_FILENO, copy[1], capacity, SPLICE_F_NONBLOCK);
+    size = size > 0 ? read(copy[0], bytes, capacity) : size;
+    (void)close(copy[0]);
+    (void)close(copy[1]);
+    return size;
+}
+
+/* Copy the bytes that wait. Returns whether the first line may still grow. */
+static bool
+peek(const struct stat *status, char text[CTL_INIT_LINE_SIZE])
+{
+    const size_t capacity = CTL_INIT_LINE_SIZE - 1;
+    struct pollfd end = { .fd = STDIN_FILENO, .events = POLLRDHUP };
+    bool is_open =
+        (S_ISFIFO(status->st_mode) || S_ISSOCK(status->st_mode)) && poll(&end, 1, 0) == 0;
+    ssize_t size = 0;
+    if (S_ISFIFO(status->st_mode)) {
+        size = peek_pipe(text, capacity);
+    } else if (S_ISSOCK(status->st_mode)) {
+        size = recv(STDIN_FILENO, text, capacity, MSG_PEEK | MSG_DONTWAIT);
+    } else if (S_ISREG(status->st_mode)) {
+        size = pread(STDIN_FILENO, text, capacity, lseek(STDIN_FILENO, 0, SEEK_CUR));
+    }
+    text[size > 0 ? size : 0] = '\0';
+    return is_open && size < (ssize_t)capacity && strchr(text, '\n') == NULL;
+}
+
+static bool
+is_shared(const struct stat *status)
+{
+    if (S_ISREG(status->st_mode)) {
+        return lseek(STDIN_FILENO, 0, SEEK_CUR) > 0;
+    }
+    char path[64];
+    struct stat parent;
+    (void)snprintf(path, sizeof(path), "/proc/%ld/fd/0", (long)getppid());
+    return stat(path, &parent) == 0 && parent.st_dev == status->st_dev &&
+           parent.st_ino == status->st_ino;
+}
+
+struct ctl_init_input
+ctl_init_input_peek(void)
+{
+    struct ctl_init_input input = { .line = "" };
+    struct stat status;
+    if (fstat(STDIN_FILENO, &status) != 0) {
+        return input;
+    }
+    for (uint64_t waited_ns = 0; peek(&status, input.line); waited_ns += PAUSE_NS) {
+        if (waited_ns >= CTL_INIT_INPUT_WAIT_S * SEC_NS) {
+            return (struct ctl_init_input){ .is_idle = true };
+        }
+        ctl_sleep(PAUSE_NS);
+    }
+    char *newline = strchr(input.line, '\n');
+    if (newline != NULL) {
+        input.has_more = newline[strspn(newline, " \t\r\n")] != '\0';
+        newline[1] = '\0';
+    } else if (strlen(input.line) == CTL_INIT_LINE_SIZE - 1) {
+        input.line[0] = '\0';
+    }
+    input.is_shared = is_shared(&status);
+    return input;
+}
+
+bool
+ctl_init_input_consume(const struct ctl_init_input *input)
+{
+    char bytes[CTL_INIT_LINE_SIZE];
+    size_t size = strnlen(input->line, sizeof(bytes));
+    return read(STDIN_FILENO, bytes, size) == (ssize_t)size;
+}
